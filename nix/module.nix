@@ -52,7 +52,7 @@ in
         type = lib.types.listOf lib.types.str;
         default = [ "*" ];
         example = [ "chainfire.service" ];
-        description = "The units on which they may act.";
+        description = "The units on which they may act. The default allows every unit, also poweroff.target.";
       };
     };
   };

@@ -10,6 +10,7 @@ import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag
 import { loadConfigFor } from './load-config.ts';
 import { incidentNotice, incidentText, type RecordedIncident } from './replay/incident-text.ts';
 import { readFrom, type Wrong } from './replay/start-time.ts';
+import { trustWritten } from './trust.ts';
 
 const MAX_SPEED = 1000;
 
@@ -95,6 +96,7 @@ export const demo: CommandRun = async (context) => {
         stderr.write(`plasmatop: --config-out ${out}: ${problem}\n`);
         return exitCode.usage;
       }
+      trustWritten(resolve(cwd, out), context);
     }
     if (booleanFlag(context, 'headless')) {
       stdout.write(

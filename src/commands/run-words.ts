@@ -25,6 +25,7 @@ const load: Readonly<Record<LookingCommand, () => Promise<CommandRun>>> = {
   doctor: async () => (await import('./doctor/doctor.ts')).doctor,
   discover: async () => (await import('./discover/command.ts')).discover,
   init: async () => (await import('./init/init.ts')).init,
+  trust: async () => (await import('./trust.ts')).trust,
   schema: async () => (await import('./schema.ts')).schema,
 };
 

@@ -1,46 +1,35 @@
 /** Reads what the health checks of single services present: HTTP headers, and TLS files beside those of `tls`. */
 import type { ServiceName } from '../core/model/topology.ts';
-import type { Report } from '../topology/source.ts';
-import { keyFault } from './modes.ts';
-import { readText } from './read-text.ts';
+import type { NamedFiles } from './named-files.ts';
 import type { ConfigFile } from './schema.ts';
 import { readPemFiles } from './tls.ts';
 import type { Credentials } from './types.ts';
 
 const MAX_KIB = 64;
-const HEADER = /^([!#$%&'*+.^_`|~\w-]+):[ \t]*([\t\x20-\x7e]*?)[ \t]*$/u;
+const HEADER = /^([!#$%&'*+.^_`|~\w-]+):([\t\x20-\x7e]*)$/u;
 /** They describe the connection, which is not the business of a file. */
 const OF_CONNECTION = new Set([
   ...['connection', 'content-length', 'expect', 'keep-alive'],
   ...['te', 'trailer', 'transfer-encoding', 'upgrade'],
 ]);
 
-type Source = {
-  readonly locate: (path: string) => string;
-  readonly report: Report;
-};
-
 /** Reads one `Name: value` per line, as `curl -H @FILE` does. No message contains text of the file. */
 export const readHeaders = (
   file: string,
   path: readonly string[],
-  { locate, report }: Source,
+  { read, report }: NamedFiles,
 ): Credentials['headers'] => {
-  const content = readText(locate(file), MAX_KIB);
-  if ('reason' in content) {
-    report(
-      path,
-      `"${file}" cannot be read: ${content.reason}`,
-      'name a readable file with "Name: value" lines',
-    );
-    return undefined;
-  }
-  const fault = keyFault(locate(file));
-  if (fault !== undefined) report(path, `"${file}" ${fault.message}`, fault.remedy);
+  const text = read(file, path, {
+    maxKib: MAX_KIB,
+    isSecret: true,
+    remedy: 'name a readable file with "Name: value" lines',
+  });
+  if (text === undefined) return undefined;
   const headers = new Map<string, string>();
-  content.text.split(/\r?\n/u).forEach((line, index) => {
+  text.split(/\r?\n/u).forEach((line, index) => {
     if (line.trim() === '' || line.startsWith('#')) return;
-    const [, written = '', value = ''] = HEADER.exec(line) ?? [];
+    const [, written = '', padded = ''] = HEADER.exec(line) ?? [];
+    const value = padded.trim();
     const name = written.toLowerCase();
     const before = headers.get(name);
     // A list in one line means the same as several lines with one name.
@@ -57,7 +46,7 @@ export const readHeaders = (
 /** Reads the files that the `services` block names. A service without any is not in the result. */
 export const readCredentials = (
   services: NonNullable<ConfigFile['services']>,
-  source: Source,
+  source: NamedFiles,
 ): ReadonlyMap<ServiceName, Credentials> =>
   new Map(
     Object.entries(services).flatMap(([name, { headers: file, ca, cert, key }]) => {
@@ -67,10 +56,4 @@ export const readCredentials = (
       const credentials = { ...readPemFiles({ ca, cert, key }, path, source), ...(headers && { headers }) };
       return [[name, credentials] as const];
     }),
-  );
-
-/** The files themselves, so that a change of one is noticed. */
-export const credentialFiles = (services: NonNullable<ConfigFile['services']>): readonly string[] =>
-  Object.values(services).flatMap(({ headers, ca, cert, key }) =>
-    [headers, ca, cert, key].filter((file) => file !== undefined),
   );

@@ -7,7 +7,7 @@ export type Surroundings = {
   readonly home: string;
 };
 
-const FILE = 'plasmatop.yaml';
+export const CONFIG_FILE = 'plasmatop.yaml';
 
 /** As XDG requires, a variable with a relative path counts as unset. */
 const xdg = (value: string | undefined, fallback: string): string =>
@@ -27,9 +27,9 @@ export const requestedFile = (
 
 /** The files to try when none was named; the first that exists is used. */
 export const candidateFiles = ({ env, cwd, home }: Surroundings): string[] => [
-  join(cwd, FILE),
-  join(xdg(env.XDG_CONFIG_HOME, join(home, '.config')), 'plasmatop', FILE),
-  join('/etc/plasmatop', FILE),
+  join(cwd, CONFIG_FILE),
+  join(xdg(env.XDG_CONFIG_HOME, join(home, '.config')), 'plasmatop', CONFIG_FILE),
+  join('/etc/plasmatop', CONFIG_FILE),
 ];
 
 const stateDirectory = ({ env, home }: Surroundings): string =>
@@ -42,6 +42,10 @@ export const defaultAuditFile = (surroundings: Surroundings): string =>
 /** `$XDG_STATE_HOME/plasmatop/hint-shown`: exists once a console has run for this account. */
 export const hintMarker = (surroundings: Surroundings): string =>
   join(stateDirectory(surroundings), 'hint-shown');
+
+/** `$XDG_STATE_HOME/plasmatop/trusted`: one file for each configuration that the operator has trusted. */
+export const trustDirectory = (surroundings: Surroundings): string =>
+  join(stateDirectory(surroundings), 'trusted');
 
 /** `$XDG_STATE_HOME/plasmatop/recordings/CLUSTER`. */
 export const recordingDirectory = (cluster: string, surroundings: Surroundings): string =>

@@ -8,7 +8,7 @@ import { builtinTopology } from '../topology/builtin.ts';
 import { loadTopology } from '../topology/load.ts';
 import { type Parsed, type ProblemAt, parseYaml, sortProblems } from '../topology/source.ts';
 import { readPoll } from './check-schedule.ts';
-import { credentialFiles, readCredentials } from './credentials.ts';
+import { readCredentials } from './credentials.ts';
 import {
   candidateFiles,
   defaultAuditFile,
@@ -19,12 +19,14 @@ import {
 } from './discover.ts';
 import { buildInventory, inventoryOfFlag, sameUnits } from './inventory.ts';
 import { readKeys } from './keys.ts';
-import { ownerFault, writerFault } from './modes.ts';
+import { namedFiles } from './named-files.ts';
 import { readPrometheus } from './prometheus.ts';
 import { readText, SSH_CONFIG_MAX_KIB } from './read-text.ts';
+import { NO_OTHERS, readSafeText, type SafeText } from './safe-file.ts';
 import { type ConfigFile, configSchema, type NodeEntry } from './schema.ts';
 import { withThresholds } from './thresholds.ts';
 import { readTls } from './tls.ts';
+import { type Trust, trustNeeded, trustState } from './trust.ts';
 import type { Config } from './types.ts';
 
 export type LoadOptions = Surroundings & {
@@ -41,6 +43,8 @@ export type LoadOptions = Surroundings & {
   readonly topologyFile?: string;
   /** What was found on the nodes, where no file describes them. */
   readonly discovered?: { readonly topology: Topology; readonly nodes: readonly NodeEntry[] };
+  /** The operator is about to trust the file: only what is wrong with it counts, whatever flags come with it later. */
+  readonly isTrusting?: boolean;
   readonly readOnly?: boolean;
   readonly insecure?: boolean;
   readonly ascii?: boolean;
@@ -48,14 +52,14 @@ export type LoadOptions = Surroundings & {
   readonly screenReader?: boolean;
 };
 
-export type LoadedConfig =
-  | { readonly ok: true; readonly config: Config }
-  | { readonly ok: false; readonly problems: readonly Problem[] };
+type Refused = { readonly ok: false; readonly problems: readonly Problem[] };
+
+export type LoadedConfig = { readonly ok: true; readonly config: Config } | Refused;
 
 const BUILTIN = 'plasmacloud';
 
 /** Returns the configuration, or everything that is wrong with it. */
-export const loadConfig = (options: LoadOptions): LoadedConfig => {
+export const loadConfig = (options: LoadOptions): Assembled => {
   const found = findFile(options);
   if (!found.ok) return found;
   const { file } = found;
@@ -69,10 +73,23 @@ export const loadConfig = (options: LoadOptions): LoadedConfig => {
     parsed?.value.nodes === undefined || isBare(options, parsed.value)
       ? options
       : { ...options, discovered: undefined };
-  const topology = chooseTopology(known, parsed, file?.path);
+  const topology = chooseTopology(known, parsed, file);
   if (!topology.ok) return topology;
-  return assemble(known, topology, parsed, file?.path);
+  const loaded = assemble(known, topology, parsed, file);
+  if (!loaded.ok || parsed === undefined || !file?.needsTrust) return loaded;
+  const { powers } = loaded.trust;
+  const state = powers.length === 0 ? 'trusted' : trustState(file.path, loaded.trust, options);
+  if (state === 'trusted') return loaded;
+  const why = state === 'new' ? 'is not trusted yet' : 'has changed since it was trusted';
+  const remedy = 'read it and the files that it names; if you trust them: plasmatop trust';
+  const problems = powers.map(({ at, does }) =>
+    parsed.problemAt(at, `${does}, but this configuration of the current folder ${why}`, remedy),
+  );
+  return { ok: false, problems: sortProblems(problems) };
 };
+
+/** `trust`: what the file needs if it is only found in the current folder. */
+type Assembled = { readonly ok: true; readonly config: Config; readonly trust: Trust } | Refused;
 
 /** The file names nodes, but says nothing of what runs there. */
 const isBare = ({ topologyFile }: LoadOptions, { topology, nodes, services }: Partial<ConfigFile>): boolean =>
@@ -87,34 +104,34 @@ const withFound = (written: readonly NodeEntry[], found?: readonly NodeEntry[]):
     return { ...entry, services, ...(ports && { ports }) };
   });
 
-type Found =
-  | { readonly ok: true; readonly file?: { readonly path: string; readonly text: string } }
-  | { readonly ok: false; readonly problems: readonly Problem[] };
+/** `needsTrust`: it is only found in the current folder. */
+type SourceFile = SafeText & { readonly path: string; readonly needsTrust: boolean };
 
-const findFile = (options: LoadOptions): Found => {
+const findFile = (options: LoadOptions): { readonly ok: true; readonly file?: SourceFile } | Refused => {
   const requested = requestedFile(options.file, options);
   const fixed = requested?.path ?? options.found;
-  const candidates = fixed === undefined ? candidateFiles(options) : [fixed];
+  const [here = '', ...usual] = candidateFiles(options);
+  const candidates = fixed === undefined ? [here, ...usual] : [fixed];
   for (const path of candidates) {
-    const read = readText(path);
+    // A configuration can run programs. So one of another user is used only if it was named explicitly.
+    const read = readSafeText(path, requested === undefined ? NO_OTHERS : 'any');
     if ('text' in read) {
-      // A configuration can name an ssh_config, and that can run programs. So a file that others can write to is
-      // refused, and one that belongs to another user is used only if it was named explicitly.
-      const fault = writerFault(path) ?? (requested === undefined ? ownerFault(path) : undefined);
-      if (fault === undefined) return { ok: true, file: { path, text: read.text } };
-      const message = `${fault.message}: not used`;
-      return { ok: false, problems: [{ file: path, path: '', message, remedy: fault.remedy }] };
+      const needsTrust = requested === undefined && !usual.includes(path) && !options.isTrusting;
+      return { ok: true, file: { ...read, path, needsTrust } };
     }
+    const refused = (message: string, remedy: string): Refused => ({
+      ok: false,
+      problems: [{ file: path, path: '', message, remedy }],
+    });
+    if ('fault' in read)
+      return refused(`${read.fault}: not used`, read.remedy ?? `if you trust it: --config ${path}`);
     // A file that exists but cannot be read must not be skipped: the next one may be for another cluster.
     if (fixed !== undefined || read.reason !== 'no such file') {
       const remedy =
         read.reason === 'permission denied'
           ? `make ${path} readable, or name another file with --config`
           : 'name a configuration with --config, or write one there';
-      return {
-        ok: false,
-        problems: [{ file: path, path: '', message: `cannot be read: ${read.reason}`, remedy }],
-      };
+      return refused(`cannot be read: ${read.reason}`, remedy);
     }
   }
   if (options.nodes !== undefined) return { ok: true };
@@ -138,31 +155,28 @@ type ChosenTopology = { readonly topology: Topology; readonly path?: string };
 const chooseTopology = (
   options: LoadOptions,
   parsed: ParsedFile | undefined,
-  file: string | undefined,
-):
-  | (ChosenTopology & { readonly ok: true })
-  | { readonly ok: false; readonly problems: readonly Problem[] } => {
+  file: SourceFile | undefined,
+): (ChosenTopology & { readonly ok: true }) | Refused => {
   const flag = options.topologyFile;
   const written = parsed?.value.topology;
   const chosen = flag ?? written ?? BUILTIN;
   if (chosen === BUILTIN) return { ok: true, topology: options.discovered?.topology ?? builtinTopology() };
 
-  const path = fromDirectory(
-    flag === undefined && file !== undefined ? dirname(file) : options.cwd,
-    options.home,
-  )(chosen);
-  const read = readText(path);
-  if ('text' in read) {
-    const loaded = loadTopology({ path, text: read.text });
-    return loaded.ok ? { ...loaded, path } : loaded;
-  }
-  const message = `topology "${chosen}" cannot be read: ${read.reason}`;
+  const problems: Problem[] = [];
+  const isWritten = flag === undefined && file !== undefined && parsed !== undefined;
+  const locate = fromDirectory(isWritten ? dirname(file.path) : options.cwd, options.home);
+  const files = namedFiles(locate, isWritten ? file.owners : 'any', (at, what, remedy) => {
+    const message = `topology ${what}`;
+    problems.push(
+      isWritten ? parsed.problemAt(at, message, remedy) : { file: '--topology', path: '', message, remedy },
+    );
+  });
   const remedy = `write ${BUILTIN} for the built-in one, or the path of a topology file`;
-  const problem =
-    flag === undefined && parsed !== undefined
-      ? parsed.problemAt(['topology'], message, remedy)
-      : { file: '--topology', path: '', message, remedy };
-  return { ok: false, problems: [problem] };
+  const text = files.read(chosen, ['topology'], { remedy });
+  if (text === undefined) return { ok: false, problems };
+  const path = locate(chosen);
+  const loaded = loadTopology({ path, text });
+  return loaded.ok ? { ...loaded, path } : loaded;
 };
 
 /**
@@ -191,8 +205,9 @@ const assemble = (
   options: LoadOptions,
   { topology: documented, path: topologyFile }: ChosenTopology,
   parsed: ParsedFile | undefined,
-  file: string | undefined,
-): LoadedConfig => {
+  source: SourceFile | undefined,
+): Assembled => {
+  const file = source?.path;
   const written: Partial<ConfigFile> = parsed?.value ?? {};
   const problems: Problem[] = [];
   const problemAt: ProblemAt =
@@ -201,6 +216,7 @@ const assemble = (
     problems.push(problemAt(path, message, remedy));
   };
   const locate = fromDirectory(file === undefined ? options.cwd : dirname(file), options.home);
+  const files = namedFiles(locate, source?.owners ?? NO_OTHERS, report);
 
   const poll = readPoll(written.poll ?? {}, report);
   const topology = withThresholds(documented, written, poll, report);
@@ -223,7 +239,7 @@ const assemble = (
     if (chosen.ok) inventory = chosen.inventory;
     else problems.push(...chosen.problems);
   }
-  if (written.nodes === undefined && options.nodes === undefined && written.prometheus === undefined) {
+  if ((written.nodes ?? options.nodes ?? written.prometheus) === undefined && !options.isTrusting) {
     report(
       ['nodes'],
       '"nodes" is missing',
@@ -240,19 +256,25 @@ const assemble = (
       'describe them as one service, or list the nodes under "nodes:"',
     );
   }
-  const tls = readTls({ tls: written.tls ?? {}, insecure: options.insecure ?? false, locate, report });
-  const services = written.services ?? {};
-  const credentials = readCredentials(services, { locate, report });
+  const tls = readTls(written.tls ?? {}, options.insecure ?? false, files);
+  const credentials = readCredentials(written.services ?? {}, files);
   const ssh = written.ssh ?? {};
   if (ssh.enabled === false) inventory = withoutSsh(inventory);
-  const { ca, cert, key } = written.tls ?? {};
-  const { prometheus } = written;
-  const named = [ca, cert, key, ssh.config, prometheus?.ca, prometheus?.headers, ...credentialFiles(services)]
-    .filter((one) => one !== undefined)
-    .map(locate);
+  const prometheus = written.prometheus && readPrometheus(written.prometheus, files);
+  // /dev/null is a common way to make ssh ignore every configuration.
+  const sshText =
+    ssh.config === undefined || locate(ssh.config) === '/dev/null'
+      ? undefined
+      : files.read(ssh.config, ['ssh', 'config'], {
+          maxKib: SSH_CONFIG_MAX_KIB,
+          remedy: 'name a readable ssh_config',
+        });
+  const command = written.notify?.command ?? [];
+  // A name without a slash is looked for in the operator's PATH.
+  const program = command[0]?.includes('/') ? files.program(command[0], ['notify', 'command']) : undefined;
   const config: Config = {
     file,
-    files: [file, topologyFile, ...named].filter((one) => one !== undefined),
+    files: [file, topologyFile, ...files.paths].filter((one) => one !== undefined),
     cluster,
     topology,
     ...(options.nodes !== undefined && written.nodes === undefined && !isTopologyNamed
@@ -261,7 +283,7 @@ const assemble = (
     ...(isBare(options, written) ? { isAssumed: true } : {}),
     inventory,
     ...(isFleet ? { isFleet } : {}),
-    ...(prometheus === undefined ? {} : { prometheus: readPrometheus(prometheus, { locate, report }) }),
+    ...(prometheus === undefined ? {} : { prometheus }),
     poll,
     tls,
     credentials,
@@ -290,7 +312,7 @@ const assemble = (
     notify: {
       bell: written.notify?.bell ?? false,
       terminal: written.notify?.terminal ?? false,
-      command: written.notify?.command ?? [],
+      command: program === undefined ? command : command.with(0, program),
     },
     record: {
       enabled: written.record?.enabled ?? true,
@@ -304,17 +326,14 @@ const assemble = (
     audit: auditOf(written.audit ?? {}, options, locate),
     actions: { batch: written.actions?.batch ?? 1 },
   };
-  // /dev/null is a common way to make ssh ignore every configuration.
-  if (config.ssh.configFile !== undefined && config.ssh.configFile !== '/dev/null') {
-    const read = readText(config.ssh.configFile, SSH_CONFIG_MAX_KIB);
-    if ('reason' in read)
-      report(
-        ['ssh', 'config'],
-        `"${ssh.config}" cannot be read: ${read.reason}`,
-        'name a readable ssh_config',
-      );
-  }
-  return problems.length === 0 ? { ok: true, config } : { ok: false, problems: sortProblems(problems) };
+  if (problems.length > 0) return { ok: false, problems: sortProblems(problems) };
+  const script = program === undefined ? undefined : readText(program);
+  const texts = [source?.text, sshText, script && 'text' in script ? script.text : undefined];
+  return {
+    ok: true,
+    config,
+    trust: trustNeeded(written, options.topologyFile === undefined ? topology : undefined, texts),
+  };
 };
 
 /** Has the same effect as `ssh: false` at each node. */

@@ -1,7 +1,7 @@
 /** Reads the `prometheus` block and its files. */
 import type * as z from 'zod';
-import type { Report } from '../topology/source.ts';
 import { readHeaders } from './credentials.ts';
+import type { NamedFiles } from './named-files.ts';
 import type { prometheusSchema } from './prometheus-schema.ts';
 import { readPemFiles } from './tls.ts';
 import type { PrometheusConfig, SeriesNames } from './types.ts';
@@ -9,15 +9,15 @@ import type { PrometheusConfig, SeriesNames } from './types.ts';
 /** The names that most Prometheus servers use. */
 export const USUAL_NAMES: SeriesNames = { select: '', job: 'node', node: 'instance', scrapeMs: 60_000 };
 
-/** Reads the block and its files; `locate` resolves their paths. */
+/** Reads the block and its files. */
 export const readPrometheus = (
   written: z.infer<typeof prometheusSchema>,
-  source: { readonly locate: (path: string) => string; readonly report: Report },
+  source: NamedFiles,
 ): PrometheusConfig => {
   const { url, headers, ca, scrape, ...names } = written;
   const path = ['prometheus'];
   return {
-    url: url.replace(/\/+$/u, ''),
+    url: url.replace(/(?<!\/)\/+$/u, ''),
     headers: (headers === undefined ? undefined : readHeaders(headers, [...path, 'headers'], source)) ?? {},
     ...readPemFiles({ ca }, path, source),
     ...USUAL_NAMES,

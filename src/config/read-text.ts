@@ -1,5 +1,6 @@
 /** Reads a text file, or returns the reason why it cannot be read. */
-import { readFileSync, statSync } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readFileSync, type Stats, statSync } from 'node:fs';
+import { codeOf } from '../lib/error-code.ts';
 
 /**
  * Enough for a thousand nodes with all their settings. Parsing a larger file may take minutes and all of the memory.
@@ -9,30 +10,56 @@ const MAX_KIB = 256;
 /** For an ssh_config: some tools write a host for each machine of a large company into one file. */
 export const SSH_CONFIG_MAX_KIB = 16 * 1024;
 
-/** Reads a file; on failure, why: "no such file", "permission denied". */
+/** `reason`: "no such file", "permission denied". */
+export type Unread = { readonly reason: string };
+
+const unfit = (stats: Stats, maxKib: number): Unread | undefined => {
+  if (stats.isDirectory()) return { reason: 'it is a directory' };
+  // Reading a pipe or a device may never end, and signals are not handled meanwhile.
+  if (!stats.isFile()) return { reason: 'it is not a regular file' };
+  return stats.size > maxKib * 1024 ? { reason: `it is larger than ${maxKib} KiB` } : undefined;
+};
+
+const unread = (error: unknown): Unread => {
+  switch (codeOf(error)) {
+    case 'ENOENT':
+    case 'ENOTDIR':
+      return { reason: 'no such file' };
+    case 'EACCES':
+    case 'EPERM':
+      return { reason: 'permission denied' };
+    default:
+      return { reason: error instanceof Error ? error.message : 'it cannot be read' };
+  }
+};
+
+/** Why the file cannot be read, as far as this shows without opening it. To open a device may have effects. */
+export const lookAt = (path: string, maxKib = MAX_KIB): Unread | undefined => {
+  try {
+    return unfit(statSync(path), maxKib);
+  } catch (error) {
+    return unread(error);
+  }
+};
+
+/** Opens the file once: `stats` are those of the very file that `text` comes from. Never throws. */
 export const readText = (
   path: string,
   maxKib = MAX_KIB,
-): { readonly text: string } | { readonly reason: string } => {
+): { readonly text: string; readonly stats: Stats } | Unread => {
+  const refused = lookAt(path, maxKib);
+  if (refused !== undefined) return refused;
+  let handle: number | undefined;
   try {
-    const found = statSync(path);
-    if (found.isDirectory()) return { reason: 'it is a directory' };
-    // Reading a pipe or a device may never end, and signals are not handled meanwhile.
-    if (!found.isFile()) return { reason: 'it is not a regular file' };
-    if (found.size > maxKib * 1024) return { reason: `it is larger than ${maxKib} KiB` };
-    const text = readFileSync(path, 'utf8');
-    return text.includes('\0') ? { reason: 'it is not a text file' } : { text };
+    handle = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+    const stats = fstatSync(handle);
+    const replaced = unfit(stats, maxKib);
+    if (replaced !== undefined) return replaced;
+    const text = readFileSync(handle, 'utf8');
+    return text.includes('\0') ? { reason: 'it is not a text file' } : { text, stats };
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined;
-    switch (code) {
-      case 'ENOENT':
-      case 'ENOTDIR':
-        return { reason: 'no such file' };
-      case 'EACCES':
-      case 'EPERM':
-        return { reason: 'permission denied' };
-      default:
-        return { reason: error instanceof Error ? error.message : 'it cannot be read' };
-    }
+    return unread(error);
+  } finally {
+    if (handle !== undefined) closeSync(handle);
   }
 };

@@ -243,7 +243,7 @@ export const configSchema = strict({
       user: key(userSchema, 'User name on the nodes. Default: the value of ssh_config.', {
         examples: ['ops'],
       }),
-      options: key(z.array(sshOptionSchema), 'Options for ssh -o. Options that run a program are refused.', {
+      options: key(z.array(sshOptionSchema), 'Options for ssh -o that say where and how to log in.', {
         default: [],
         examples: [['ServerAliveInterval=5']],
       }),

@@ -3,9 +3,7 @@
  * is reported before anything starts.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import type { Report } from '../topology/source.ts';
-import { keyFault } from './modes.ts';
-import { readText } from './read-text.ts';
+import type { NamedFiles } from './named-files.ts';
 import type { ConfigFile } from './schema.ts';
 import type { TlsConfig } from './types.ts';
 
@@ -35,35 +33,23 @@ const isPem = (kind: Kind, text: string): boolean => {
 
 type Pem = { readonly [K in Kind]?: string };
 
-/** Reads the files of these keys, which are at `path` in the configuration; `locate` resolves their paths. */
+/** Reads the files of these keys, which are at `path` in the configuration. */
 export const readPemFiles = (
   files: { readonly [K in Kind]?: string | undefined },
   path: readonly string[],
-  { locate, report }: { readonly locate: (path: string) => string; readonly report: Report },
+  source: NamedFiles,
 ): Pem => {
+  const { report } = source;
   const read = (kind: Kind): Pem => {
     const file = files[kind];
     if (file === undefined) return {};
-    const content = readText(locate(file), MAX_KIB);
-    if ('reason' in content) {
-      report(
-        [...path, kind],
-        `"${file}" cannot be read: ${content.reason}`,
-        `name a readable ${NAMES[kind]}`,
-      );
-      return {};
-    }
-    if (!isPem(kind, content.text)) {
-      report(
-        [...path, kind],
-        `"${file}" holds no ${NAMES[kind]}`,
-        'convert it with openssl, or name another file',
-      );
-      return {};
-    }
-    const fault = kind === 'key' ? keyFault(locate(file)) : undefined;
-    if (fault !== undefined) report([...path, kind], `"${file}" ${fault.message}`, fault.remedy);
-    return { [kind]: content.text };
+    const at = [...path, kind];
+    const remedy = `name a readable ${NAMES[kind]}`;
+    const text = source.read(file, at, { maxKib: MAX_KIB, isSecret: kind === 'key', remedy });
+    if (text === undefined) return {};
+    if (isPem(kind, text)) return { [kind]: text };
+    report(at, `"${file}" holds no ${NAMES[kind]}`, 'convert it with openssl, or name another file');
+    return {};
   };
   if ((files.cert === undefined) !== (files.key === undefined)) {
     const [there, absent] =
@@ -73,19 +59,14 @@ export const readPemFiles = (
   return { ...read('ca'), ...read('cert'), ...read('key') };
 };
 
-/** Reads the `tls` block and its files; `locate` resolves their paths. */
-export const readTls = (source: {
-  readonly tls: NonNullable<ConfigFile['tls']>;
-  /** `--insecure`. */
-  readonly insecure: boolean;
-  readonly locate: (path: string) => string;
-  readonly report: Report;
-}): TlsConfig => {
-  const { tls } = source;
-  return {
-    ...readPemFiles(tls, ['tls'], source),
-    warnDays: tls.warnDays ?? DEFAULT_WARN_DAYS,
-    insecure: source.insecure || (tls.insecure ?? false),
-    ...(tls.serverName === undefined ? {} : { serverName: tls.serverName }),
-  };
-};
+/** Reads the `tls` block and its files. `insecure`: the flag of that name. */
+export const readTls = (
+  tls: NonNullable<ConfigFile['tls']>,
+  insecure: boolean,
+  files: NamedFiles,
+): TlsConfig => ({
+  ...readPemFiles(tls, ['tls'], files),
+  warnDays: tls.warnDays ?? DEFAULT_WARN_DAYS,
+  insecure: insecure || (tls.insecure ?? false),
+  ...(tls.serverName === undefined ? {} : { serverName: tls.serverName }),
+});

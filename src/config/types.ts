@@ -66,9 +66,7 @@ export type SshConfig = {
   /** An ssh_config to use instead of the user's own. */
   readonly configFile?: string;
   readonly user?: string;
-  /**
-   * `Key=value` words for `ssh -o`. Options that run code on this machine are refused when the configuration is loaded.
-   */
+  /** `Key=value` words for `ssh -o`. None runs a program or weakens the connection. */
   readonly options: readonly string[];
   /** Commands on the nodes are prefixed with `sudo -n`. */
   readonly sudo: boolean;

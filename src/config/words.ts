@@ -7,20 +7,29 @@ export const USER_NAME = /^[A-Za-z_][A-Za-z0-9_.-]{0,63}$/u;
 const SSH_OPTION = /^([A-Za-z][A-Za-z0-9]*)=(.+)$/u;
 const CONTROL = /[\x00-\x1f\x7f-\x9f]/u;
 const JUMP_HOSTS = /^(?!-)[A-Za-z0-9_.:@,[\]%-]+$/u;
+/** ssh puts some values into the ProxyCommand of ssh_config, where a shell reads them. */
+const PLAIN_VALUE = /^(?!-)[\w.:@,%/~+-]+$/u;
 
-/** ssh options that run a program or load a library on this machine, lower case. */
-const RUNS_CODE = new Set([
-  'proxycommand',
-  'localcommand',
-  'permitlocalcommand',
-  'knownhostscommand',
-  'match',
-  'include',
-  'pkcs11provider',
-  'smartcarddevice',
-  'securitykeyprovider',
-  'xauthlocation',
-]);
+/** The ssh options that say where to connect and with which key. Many others run a program or weaken the connection. */
+const SSH_OPTIONS = [
+  'AddressFamily',
+  'BindAddress',
+  'BindInterface',
+  'CertificateFile',
+  'Compression',
+  'HostName',
+  'IdentitiesOnly',
+  'IdentityAgent',
+  'IdentityFile',
+  'IPQoS',
+  'Port',
+  'PreferredAuthentications',
+  'ProxyJump',
+  'ServerAliveCountMax',
+  'ServerAliveInterval',
+  'TCPKeepAlive',
+  'User',
+];
 
 /** ssh options that plasmatop sets itself because its connections depend on them, lower case. */
 const SET_BY_US = new Set([
@@ -63,11 +72,20 @@ export const sshOptionFault = (
     };
   }
   const name = key.toLowerCase();
-  if (RUNS_CODE.has(name))
-    return { message: 'would run code on this machine', remedy: 'put it in ssh_config' };
   if (SET_BY_US.has(name)) return { message: 'is set by plasmatop itself', remedy: 'remove it' };
-  if (name === 'proxyjump' && !JUMP_HOSTS.test(value)) {
-    return { message: 'is not a list of jump hosts', remedy: 'write it as ProxyJump=user@host:port,host' };
+  if (/^StrictHostKeyChecking=(?:yes|ask)$/iu.test(option)) return undefined;
+  if (!SSH_OPTIONS.some((allowed) => allowed.toLowerCase() === name)) {
+    return {
+      message: 'is not allowed here, where no option may run a program or weaken the connection',
+      remedy: `put it in ssh_config; allowed are ${SSH_OPTIONS.join(', ')} and StrictHostKeyChecking=yes`,
+    };
   }
-  return undefined;
+  if (name === 'proxyjump') {
+    return JUMP_HOSTS.test(value)
+      ? undefined
+      : { message: 'is not a list of jump hosts', remedy: 'write it as ProxyJump=user@host:port,host' };
+  }
+  return PLAIN_VALUE.test(value)
+    ? undefined
+    : { message: 'has a value that a shell could read as code', remedy: 'put it in ssh_config' };
 };

@@ -349,6 +349,7 @@ const TRIALS: Readonly<
   explain: [['chainfire']],
   completion: [['bash'], ['zsh'], ['fish']],
   schema: [[], ['topology']],
+  trust: [[]],
   doctor: [[], ['--json']],
   discover: [['--out', '-']],
   init: [['node01', '--out', '-']],

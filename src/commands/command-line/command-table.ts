@@ -308,6 +308,19 @@ export const commands = {
       ['78', 'the configuration would be invalid; nothing was written'],
     ],
   },
+  trust: {
+    usage: 'plasmatop trust',
+    help: 'let the plasmatop.yaml of this folder run programs',
+    flags: {},
+    words: 0,
+    without: ['config', 'topology', 'read-only', 'no-color', 'ascii'],
+    examples: [['plasmatop trust', 'after you have read the file; it holds until the file changes']],
+    exits: [
+      ['0', 'trusted, or the file needs no trust'],
+      ['73', 'the trust cannot be saved'],
+      ['78', 'wrong configuration'],
+    ],
+  },
   completion: {
     usage: 'plasmatop completion SHELL',
     help: 'print the completion script for a shell',

@@ -29,6 +29,7 @@ export const sectionsOf = async (command: CommandName): Promise<readonly HelpSec
     case 'doctor':
     case 'explain':
     case 'discover':
+    case 'trust':
       return [];
     default:
       return command satisfies never;

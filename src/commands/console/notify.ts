@@ -1,4 +1,5 @@
 /** Tells an operator who is not looking: by the terminal's bell, its notifications, and a command of their own. */
+import { dirname } from 'node:path';
 import type { App } from '../../app/app.ts';
 import type { NotifyConfig } from '../../config/types.ts';
 import { type Alert, NOTHING_TOLD, nextAlert } from '../../core/headline/alert.ts';
@@ -33,9 +34,11 @@ const runCommand = async (
   file: string,
   args: readonly string[],
   facts: Readonly<Record<string, string>>,
+  cwd: string,
 ): Promise<string | undefined> => {
   const { execa } = await import('execa');
   const ended = await execa(file, args, {
+    cwd,
     env: facts,
     stdin: 'ignore',
     stdout: 'ignore',
@@ -54,7 +57,7 @@ export const notifyOn = ({ store, config }: App, { env, stdout, stopped }: Comma
     told = next.told;
     const { alert } = next;
     if (alert === undefined) return;
-    const { notify } = config();
+    const { notify, file: written = '/' } = config();
     if (stdout.isTTY && canPlaceCursor(env.TERM)) {
       const text = terminalAlert(alert, inventory.cluster, notify, env.TMUX !== undefined);
       if (text !== '') stdout.write(text);
@@ -68,7 +71,8 @@ export const notifyOn = ({ store, config }: App, { env, stdout, stopped }: Comma
       PLASMATOP_USERS: alert.users,
       PLASMATOP_CAUSE: alert.cause,
     };
-    void runCommand(file, args, facts).then((why) => {
+    // In the current folder, a relative path among the arguments could mean a file of anybody.
+    void runCommand(file, args, facts, dirname(written)).then((why) => {
       if (why === undefined || stopped.aborted) return;
       store.dispatch({ kind: 'notice', text: `notify.command failed: ${why}`, tone: 'bad' });
     });

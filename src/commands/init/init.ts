@@ -10,6 +10,7 @@ import { formatProblems, type Problem } from '../../core/model/problem.ts';
 import { canAsk } from '../act/ask.ts';
 import type { HelpSection } from '../command-line/help-text.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
+import { trustWritten } from '../trust.ts';
 import { askAuthority, askCluster, askNodes, askReadOnly, askSearch, askUser } from './ask.ts';
 import { gatherNodes } from './nodes.ts';
 import { keepFile, loadText, problemOfPlace, TOPOLOGY_FILE } from './save.ts';
@@ -163,6 +164,7 @@ export const init: CommandRun = async (context) => {
   }
   const kept = keepFile(text, path, force, context);
   if (!kept.ok) return fail([kept.problem], exitCode.cannotCreate);
+  trustWritten(path, context);
   const count = nodes.length === 1 ? '1 node' : `${nodes.length} nodes`;
   stdout.write(`wrote ${path} (mode ${kept.mode}): ${count}\n`);
   const isFound = candidateFiles(context).includes(path);

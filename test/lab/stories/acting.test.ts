@@ -103,6 +103,36 @@ describe.skipIf(inject('whyNoLab') !== '')('an action', () => {
     await session.until(/restart fiberlb@node02[\s\S]*recovered in/, 40_000);
   });
 
+  it('acts with the sudoers for named units, which allows no other unit', async () => {
+    const sudoers = '/etc/sudoers.d/plasmatop';
+    onTestFinished(async () => {
+      await script(`mv /root/plasmatop.sudoers ${sudoers}`);
+    });
+    // The lab has both files of docs/rights.md in one; only the lines of the second have a star.
+    await script(`cp -p ${sudoers} /root/plasmatop.sudoers; sed -i '/[*]/d; s/iam/fiberlb/' ${sudoers}`);
+    const allowed = await script(
+      [
+        'restart -- fiberlb.service flaredb.service',
+        'cancel -- 12',
+        'start -- poweroff.target',
+        'start -- poweroff.target fiberlb.service',
+        'stop -- ssh.service',
+      ]
+        .map((words) => `sudo -l -U ops /usr/bin/systemctl ${words} || true`)
+        .join('; '),
+    );
+    expect(allowed.trim().split('\n')).toEqual([
+      '/usr/bin/systemctl restart -- fiberlb.service flaredb.service',
+      '/usr/bin/systemctl cancel -- 12',
+    ]);
+    const session = await desk().open();
+    await session.until(healthy, 30_000);
+    await selectInstance(session, 'fiberlb', NODE);
+    await asked(session, 'r', `Restart fiberlb on ${NODE}`);
+    await sayYes(session);
+    await session.until(/restart fiberlb@node02[\s\S]*recovered in/, 40_000);
+  });
+
   it('asks for the password of sudo, and uses it', async () => {
     const sudoers = '/etc/sudoers.d/plasmatop';
     onTestFinished(async () => {

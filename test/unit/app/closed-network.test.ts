@@ -34,7 +34,7 @@ const openConsole = async (address: string, port: number, poll: string) => {
     `poll: ${poll}`,
   ];
   writeFileSync(join(directory, 'plasmatop.yaml'), text.join('\n'));
-  const loaded = loadConfig({ env: {}, cwd: directory, home: directory });
+  const loaded = loadConfig({ env: {}, cwd: directory, home: directory, file: 'plasmatop.yaml' });
   if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
   const app = createApp({
     ...{ config: loaded.config, clock: systemClock, random: Math.random, source: 'live' },

@@ -20,7 +20,7 @@ it('says once that there is no live log, and keeps the reason on the page of the
   const file = join(directory, 'plasmatop.yaml');
   const node = '{ name: node01, address: 127.0.0.1, ssh: node01 }';
   writeFileSync(file, `nodes: [${node}]\nssh: { config: ${server.configFile} }\n`);
-  const loaded = loadConfig({ env: {}, cwd: directory, home: directory, found: file });
+  const loaded = loadConfig({ env: {}, cwd: directory, home: directory, file });
   if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
   const runtime = { clock: systemClock, random: Math.random, source: 'live', runtimeDir: directory } as const;
   const app = createApp({ config: loaded.config, ...runtime });

@@ -22,7 +22,7 @@ it('polls a failing check again at each new connection', async () => {
     'poll: { interval: 1h, timeout: 5s }',
   ];
   writeFileSync(join(directory, 'plasmatop.yaml'), text.join('\n'));
-  const loaded = loadConfig({ env: {}, cwd: directory, home: directory });
+  const loaded = loadConfig({ env: {}, cwd: directory, home: directory, file: 'plasmatop.yaml' });
   if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
   let polls = 0;
   const app = createApp({

@@ -17,7 +17,7 @@ const tasksOf = (
   const directory = mkdtempSync(join(tmpdir(), 'pt-paces-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   writeFileSync(join(directory, 'plasmatop.yaml'), ['nodes: [node01, node02, node03]', ...yaml].join('\n'));
-  const loaded = loadConfig({ env: {}, cwd: directory, home: directory });
+  const loaded = loadConfig({ env: {}, cwd: directory, home: directory, file: 'plasmatop.yaml' });
   if (!loaded.ok) throw new Error('the configuration is bad');
   const { config } = loaded;
   const world = worldOf(1, undefined, config.topology);

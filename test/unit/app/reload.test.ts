@@ -17,7 +17,7 @@ const setUp = () => {
   const file = join(directory, 'plasmatop.yaml');
   const load = (text: string, found?: string): LoadedConfig => {
     writeFileSync(file, text);
-    return loadConfig({ env: {}, cwd: directory, home: directory, ...(found && { found }) });
+    return loadConfig({ env: {}, cwd: directory, home: directory, file: found ?? 'plasmatop.yaml' });
   };
   const first = load('nodes: [node01]\n');
   if (!first.ok) throw new Error('the first configuration is bad');

@@ -56,8 +56,7 @@ const bad = (more: Partial<LoadOptions> = {}): readonly Problem[] => {
 };
 
 const config = (text: string): Config => {
-  write('plasmatop.yaml', text);
-  return good();
+  return good({ file: write('plasmatop.yaml', text) });
 };
 
 const problems = (text: string): readonly Problem[] => {
@@ -645,9 +644,9 @@ describe('the credentials of a service', () => {
       ),
     );
     expect(JSON.stringify(rest)).not.toContain(SECRET);
-    const before = good();
+    const before = good({ file: 'plasmatop.yaml' });
     writeSecret('Authorization: Bearer another');
-    expect(good()).not.toEqual(before);
+    expect(good({ file: 'plasmatop.yaml' })).not.toEqual(before);
   });
 
   it('are refused if others can read them', () => {
@@ -766,16 +765,26 @@ const MISTAKES: readonly (readonly [string, string, RegExp, RegExp])[] = [
   [
     'ssh: { options: ["ProxyCommand=nc %h %p"] }',
     'ssh.options[0]',
-    /would run code/u,
+    /is not allowed here/u,
     /put it in ssh_config/u,
   ],
-  ['ssh: { options: ["proxycommand=x"] }', 'ssh.options[0]', /would run code/u, /put it in ssh_config/u],
-  ['ssh: { options: ["Port=22", "LocalCommand=x"] }', 'ssh.options[1]', /would run code/u, /ssh_config/u],
-  ['ssh: { options: ["PermitLocalCommand=yes"] }', 'ssh.options[0]', /would run code/u, /ssh_config/u],
-  ['ssh: { options: ["KnownHostsCommand=/bin/x"] }', 'ssh.options[0]', /would run code/u, /ssh_config/u],
-  ['ssh: { options: ["Match=exec x"] }', 'ssh.options[0]', /would run code/u, /ssh_config/u],
-  ['ssh: { options: ["Include=/tmp/x"] }', 'ssh.options[0]', /would run code/u, /ssh_config/u],
-  ['ssh: { options: ["PKCS11Provider=/tmp/x.so"] }', 'ssh.options[0]', /would run code/u, /ssh_config/u],
+  ['ssh: { options: ["proxycommand=x"] }', 'ssh.options[0]', /is not allowed here/u, /put it in ssh_config/u],
+  [
+    'ssh: { options: ["Port=22", "LocalCommand=x"] }',
+    'ssh.options[1]',
+    /is not allowed here/u,
+    /ssh_config/u,
+  ],
+  ['ssh: { options: ["PermitLocalCommand=yes"] }', 'ssh.options[0]', /is not allowed here/u, /ssh_config/u],
+  ['ssh: { options: ["KnownHostsCommand=/bin/x"] }', 'ssh.options[0]', /is not allowed here/u, /ssh_config/u],
+  ['ssh: { options: ["Match=exec x"] }', 'ssh.options[0]', /is not allowed here/u, /ssh_config/u],
+  ['ssh: { options: ["Include=/tmp/x"] }', 'ssh.options[0]', /is not allowed here/u, /ssh_config/u],
+  ['ssh: { options: ["PKCS11Provider=/tmp/x.so"] }', 'ssh.options[0]', /is not allowed here/u, /ssh_config/u],
+  ['ssh: { options: [StrictHostKeyChecking=no] }', 'ssh.options[0]', /not allowed here/u, /=yes/u],
+  ['ssh: { options: [stricthostkeychecking=accept-new] }', 'ssh.options[0]', /not allowed here/u, /=yes/u],
+  ['ssh: { options: [UserKnownHostsFile=/dev/null] }', 'ssh.options[0]', /not allowed here/u, /ssh_config/u],
+  ['ssh: { options: [Ciphers=3des-cbc] }', 'ssh.options[0]', /not allowed here/u, /ssh_config/u],
+  ['ssh: { options: ["HostName=a;b"] }', 'ssh.options[0]', /could read as code/u, /ssh_config/u],
   ['ssh: { options: ["ProxyCommand x"] }', 'ssh.options[0]', /not an ssh option/u, /Key=value/u],
   ['ssh: { options: [" ProxyCommand=x"] }', 'ssh.options[0]', /not an ssh option/u, /Key=value/u],
   ['ssh: { options: ["Port=22\\nProxyCommand=x"] }', 'ssh.options[0]', /not an ssh option/u, /Key=value/u],
@@ -845,7 +854,7 @@ const NODE_MISTAKES: readonly (readonly [string, string, RegExp, RegExp])[] = [
 
 describe('a mistake in the configuration file', () => {
   it.each(MISTAKES)('is reported with its line and a remedy: %s', (text, path, message, remedy) => {
-    write('client.pem', client.cert);
+    chmodSync(write('client.pem', client.cert), 0o600);
     writeKey();
     const found = problems(`# a comment\nnodes: [a]\n${text}\n`);
     expect(found).toHaveLength(1);

@@ -15,7 +15,7 @@ describe('readText', () => {
   it('reads text up to a size limit', () => {
     const path = join(directory, 'text');
     writeFileSync(path, 'ä'.repeat(512));
-    expect(readText(path, 1)).toEqual({ text: 'ä'.repeat(512) });
+    expect(readText(path, 1)).toMatchObject({ text: 'ä'.repeat(512) });
     writeFileSync(path, `${'ä'.repeat(512)}b`);
     expect(readText(path, 1)).toEqual({ reason: 'it is larger than 1 KiB' });
   });

@@ -1,0 +1,49 @@
+/** `plasmatop trust`: lets the configuration in the current folder do all that it says, until its content changes. */
+import { basename } from 'node:path';
+import { CONFIG_FILE, candidateFiles, type Surroundings } from '../config/discover.ts';
+import { loadConfig } from '../config/load.ts';
+import { recordTrust } from '../config/trust.ts';
+import { formatProblems } from '../core/model/problem.ts';
+import { sanitiseLine } from '../core/text/sanitise.ts';
+import { type CommandRun, exitCode } from './context.ts';
+
+/**
+ * Trusts a configuration that was just written for the operator. If that fails, it is refused where it needs trust, with
+ * the remedy.
+ */
+export const trustWritten = (file: string, { env, cwd, home }: Surroundings): void => {
+  if (basename(file) !== CONFIG_FILE) return;
+  const loaded = loadConfig({ env, cwd, home, file });
+  if (loaded.ok && loaded.trust.powers.length > 0) recordTrust(file, loaded.trust, { env, cwd, home });
+};
+
+export const trust: CommandRun = async ({ env, cwd, home, stdout, stderr }) => {
+  const surroundings = { env, cwd, home };
+  const [file = ''] = candidateFiles(surroundings);
+  const loaded = loadConfig({
+    env: { ...env, PLASMATOP_CONFIG: '' },
+    cwd,
+    home,
+    found: file,
+    isTrusting: true,
+  });
+  if (!loaded.ok) {
+    stderr.write(`${formatProblems(loaded.problems)}\n`);
+    return exitCode.config;
+  }
+  const { powers } = loaded.trust;
+  if (powers.length === 0) {
+    stdout.write(`${file} needs no trust: it runs nothing, and sends no secret\n`);
+    return exitCode.ok;
+  }
+  const failure = recordTrust(file, loaded.trust, surroundings);
+  if (failure !== undefined) {
+    stderr.write(
+      `plasmatop: the trust cannot be saved: ${failure}\n  name the file instead: --config ${file}\n`,
+    );
+    return exitCode.cannotCreate;
+  }
+  const lines = powers.map(({ at, does }) => `  ${sanitiseLine(`${at.join('.')} ${does}`)}\n`);
+  stdout.write(`${file} is trusted until it changes\n${lines.join('')}`);
+  return exitCode.ok;
+};

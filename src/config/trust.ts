@@ -1,0 +1,97 @@
+/**
+ * A configuration that is only found in the current folder may come with a cloned repository. What it could do harm with
+ * waits until the operator has trusted its content.
+ */
+import { createHash } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Topology } from '../core/model/topology.ts';
+import { KNOWN } from '../topology/known/index.ts';
+import { type Surroundings, trustDirectory } from './discover.ts';
+import { NO_OTHERS, readSafeText } from './safe-file.ts';
+import type { ConfigFile } from './schema.ts';
+
+/** A setting that needs trust. `at`: its place in the configuration. `does`: "runs page-me on this host". */
+export type Power = { readonly at: readonly string[]; readonly does: string };
+
+export type Trust = {
+  readonly powers: readonly Power[];
+  /** Changes with the configuration, and with whatever it runs or sends. */
+  readonly digest: string;
+};
+
+const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+/** A line may be any command of the service. Those of known software only ask. */
+const ownLines = ({ services }: Topology): readonly string[] => {
+  const sent = (checks: readonly object[]): readonly string[] =>
+    checks.flatMap((check) => ('send' in check ? [check.send].flat().map(String) : []));
+  const known = new Set(['PING', ...KNOWN.flatMap(({ checks }) => sent(checks))]);
+  return [...new Set(services.flatMap(({ checks }) => sent(checks)))].filter((line) => !known.has(line));
+};
+
+const powersOf = (written: Partial<ConfigFile>, topology: Topology | undefined): readonly Power[] => {
+  const { ssh, notify, audit, tls, prometheus, services = {} } = written;
+  const power = (at: readonly string[], value: string | undefined, does: string): readonly Power[] =>
+    value === undefined || value === '' ? [] : [{ at, does: does.replace('%', () => JSON.stringify(value)) }];
+  const [sends, logsIn] = ['sends the headers in %', 'logs in with the key %'];
+  const sshConfig = ssh?.config === '/dev/null' ? undefined : ssh?.config;
+  return [
+    ...power(['ssh', 'config'], sshConfig, 'lets % run programs on this host'),
+    ...power(['ssh', 'options'], ssh?.options?.join(' '), 'gives ssh the options %'),
+    ...power(['notify', 'command'], notify?.command?.join(' '), 'runs % on this host'),
+    ...power(['audit', 'file'], audit?.file, 'writes to %'),
+    ...power(['tls', 'key'], tls?.key, logsIn),
+    ...power(['prometheus', 'headers'], prometheus?.headers, sends),
+    ...Object.entries(services).flatMap(([name, { headers, key }]) => [
+      ...power(['services', name, 'headers'], headers, sends),
+      ...power(['services', name, 'key'], key, logsIn),
+    ]),
+    ...(topology === undefined ? [] : ownLines(topology)).flatMap((line) =>
+      power(['topology'], line, 'sends % to a service'),
+    ),
+  ];
+};
+
+/** `topology`: undefined if the operator has named it. `texts`: of the configuration, and of the files that it runs. */
+export const trustNeeded = (
+  written: Partial<ConfigFile>,
+  topology: Topology | undefined,
+  texts: readonly (string | undefined)[],
+): Trust => {
+  const powers = powersOf(written, topology);
+  return { powers, digest: sha256(JSON.stringify([texts, powers])) };
+};
+
+/** A copy in another folder is not trusted: its relative paths mean other files. */
+const recordOf = (file: string, surroundings: Surroundings): string =>
+  join(trustDirectory(surroundings), sha256(file));
+
+const recordText = (file: string, { digest }: Trust): string => `${digest} ${file}\n`;
+
+/** `changed`: it was trusted with another content. */
+export const trustState = (
+  file: string,
+  trust: Trust,
+  surroundings: Surroundings,
+): 'trusted' | 'changed' | 'new' => {
+  const record = readSafeText(recordOf(file, surroundings), NO_OTHERS);
+  if (!('text' in record)) return 'new';
+  return record.text === recordText(file, trust) ? 'trusted' : 'changed';
+};
+
+/** Trusts this content of the file, and no longer any other. Returns why that failed; undefined if it has worked. */
+export const recordTrust = (file: string, trust: Trust, surroundings: Surroundings): string | undefined => {
+  const path = recordOf(file, surroundings);
+  try {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    // Nothing is written through a link of another account.
+    const before = readSafeText(path, NO_OTHERS);
+    if ('fault' in before) return `${path} is not used: ${before.fault}`;
+    writeFileSync(path, recordText(file, trust), { mode: 0o600, flag: 'text' in before ? 'w' : 'wx' });
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+  const after = readSafeText(path, NO_OTHERS);
+  return 'fault' in after ? `${path} is not used: ${after.fault}` : undefined;
+};
