@@ -1,44 +1,54 @@
+import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { defineConfig } from 'vitest/config';
+import { join } from 'node:path';
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { PATIENCE_MS, TEST_MS } from './test/helpers/patience.ts';
 
-const shared = {
-  // A process for each file costs as much as all that the files do.
-  isolate: false,
-  setupFiles: ['test/helpers/property-seed.ts', 'test/helpers/tidy.ts'],
-  testTimeout: TEST_MS,
-  hookTimeout: TEST_MS,
-  expect: { poll: { timeout: PATIENCE_MS } },
-  // They share the machine with servers, terminals and each other. The report names what needed a second try.
-  retry: process.env.CI === 'true' ? 1 : 0,
-  env: { FORCE_COLOR: '1', TZ: 'UTC', LC_ALL: 'C.UTF-8' },
-};
+const UNIT = 'test/{unit,frames}/**/*.test.{ts,tsx}';
+const root = import.meta.dirname;
+const properties = globSync(UNIT, { cwd: root }).filter((file) =>
+  readFileSync(join(root, file), 'utf8').includes("from 'fast-check'"),
+);
 
-/** Two groups, one after the other: what computes gets a core each; of what waits for programs more go at a time. */
+/** What computes gets a core each, and goes first. Of what waits for programs, more go at a time. */
+const computing = { maxWorkers: availableParallelism(), sequence: { groupOrder: 0 } };
+const waiting = { maxWorkers: availableParallelism() + 1, sequence: { groupOrder: 1 } };
+
+const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration => ({
+  test: {
+    // A process for each file costs as much as all that the files do.
+    isolate: false,
+    setupFiles: ['test/helpers/cases.ts', 'test/helpers/tidy.ts'],
+    testTimeout: TEST_MS,
+    hookTimeout: TEST_MS,
+    expect: { poll: { timeout: PATIENCE_MS } },
+    ...test,
+    env: { FORCE_COLOR: '1', TZ: 'UTC', LC_ALL: 'C.UTF-8', ...test?.env },
+  },
+});
+
+/** The tiers that need no root. CONTRIBUTING.md says what belongs in which. */
 export default defineConfig({
   test: {
     projects: [
-      {
-        test: {
-          ...shared,
-          name: 'inside',
-          // Whole incidents are simulated: how long that takes is the machine's affair.
-          testTimeout: 900_000,
-          include: ['test/{unit,frames}/**/*.test.{ts,tsx}'],
-          maxWorkers: availableParallelism(),
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        test: {
-          ...shared,
-          name: 'program',
-          include: ['test/e2e/**/*.test.ts'],
-          globalSetup: ['test/e2e/steady-setup.ts'],
-          maxWorkers: availableParallelism() + 1,
-          sequence: { groupOrder: 1 },
-        },
-      },
+      tier({ name: 'unit', include: [UNIT], env: { TEST_CASES: 'few', TEST_IO: 'none' }, ...computing }),
+      tier({ name: 'smoke', include: ['test/smoke/*.test.ts'], ...waiting }),
+      tier({
+        name: 'deep',
+        include: ['test/deep/**/*.test.ts', ...properties],
+        // Whole incidents are simulated: how long that takes is the machine's affair.
+        testTimeout: 900_000,
+        ...computing,
+      }),
+      tier({ name: 'io', include: ['test/io/**/*.test.ts'], ...waiting }),
+      tier({
+        name: 'e2e',
+        include: ['test/e2e/**/*.test.ts'],
+        globalSetup: ['test/e2e/steady-setup.ts'],
+        // They share the machine with servers, terminals and each other. The report names what needed a second try.
+        retry: process.env.CI === 'true' ? 1 : 0,
+        ...waiting,
+      }),
     ],
   },
 });

@@ -1,14 +1,29 @@
-// Everything that needs no root: the tests, and beside them lint, types and dead code.
+// Runs the tiers of tests that the first word names, and beside them lint, types and dead code.
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { pinnedNode, root, run } from './setup.mjs';
 
 const bin = (name) => join(root, 'node_modules', '.bin', name);
-const filters = process.argv.slice(2);
+const QUICK = ['unit', 'smoke'];
+const TIERS = {
+  quick: QUICK,
+  all: [...QUICK, 'deep', 'io', 'e2e'],
+  deep: ['deep'],
+  io: ['io'],
+  e2e: ['e2e'],
+};
 
-// Named test files run alone: quick while working.
-if (filters.length > 0) process.exit(run(pinnedNode, [bin('vitest'), 'run', ...filters]));
+const [name, ...filters] = process.argv.slice(2);
+const project = TIERS[name];
+
+// Named files run alone, in whichever tier they are. Property tests are in two tiers, and run with few cases.
+if (filters.length > 0 || !project.includes('unit')) {
+  const isDeep = filters.some((filter) => filter.includes('deep/'));
+  const anywhere = TIERS.all.filter((tier) => tier !== 'deep' || isDeep);
+  const projects = (name === 'quick' ? anywhere : project).map((tier) => `--project=${tier}`);
+  process.exit(run(pinnedNode, [bin('vitest'), 'run', ...projects, ...filters]));
+}
 
 /** Keeps what the check says, so that it stands between no lines of the tests. */
 const check = async (title, ...command) => {
@@ -23,7 +38,8 @@ const check = async (title, ...command) => {
 
 const checks = [
   check('lint', bin('biome'), 'check', '--error-on-warnings', '.'),
-  check('types', bin('tsc'), '-p', '.'),
+  // With several threads it needs twice the CPU time, which the tests beside it would lack.
+  check('types', bin('tsc'), '-p', '.', '--singleThreaded'),
   check('dead code', bin('knip')),
 ];
 const failed = new Promise((resolve) => {
@@ -39,7 +55,7 @@ const endWithTheChecks = {
 const reporters = ['default', ...(process.env.GITHUB_ACTIONS ? ['github-actions'] : []), endWithTheChecks];
 
 const { startVitest } = await import('vitest/node');
-await startVitest([], { root, run: true, reporters });
+await startVitest([], { root, run: true, project, reporters });
 const testsFailed = process.exitCode;
 
 const ends = await Promise.all(checks);

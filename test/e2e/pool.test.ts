@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { systemClock } from '../../src/lib/clock.ts';
 import { loadTopology } from '../../src/topology/load.ts';
-import { ssh, startTestDemo } from '../unit/demo/demos.ts';
+import { ssh, startTestDemo } from '../io/demo/demos.ts';
 import { sayYes } from './answer.ts';
 import { clusterAt } from './demo-cluster.ts';
 import { openConsole } from './driver.ts';

@@ -12,8 +12,8 @@ import type {
   UnitFacts,
 } from '../../src/core/model/observation.ts';
 import { expectedTargets } from '../../src/core/topology/graph.ts';
-import type { Mode } from '../../src/store/state.ts';
-import { type AppStore, createAppStore } from '../../src/store/store.ts';
+import type { AppState, Mode } from '../../src/store/state.ts';
+import { type AppStore, createAppStore, createStoreFrom } from '../../src/store/store.ts';
 import { builtinTopology } from '../../src/topology/builtin.ts';
 
 /** 2026-11-23 14:02:31 UTC: the current time on every sample screen. */
@@ -332,8 +332,18 @@ const roundOf = (
 
 const ROUNDS = 28;
 
+/** States are never changed, so each situation is played once. */
+const played = new Map<string, AppState>();
+
 /** A store in the named situation, at NOW_MS; failures of `quorum-lost` and `node-lost` began 40 s before. */
 export const sampleStore = (situation: Situation, mode: Partial<Mode> = {}): AppStore => {
+  const key = JSON.stringify([situation, mode]);
+  const state = played.get(key) ?? play(situation, mode).getState();
+  played.set(key, state);
+  return createStoreFrom(state);
+};
+
+const play = (situation: Situation, mode: Partial<Mode>): AppStore => {
   const topology = builtinTopology();
   const inventory = sampleInventory(NODE_COUNT[situation] ?? 3);
   const startMs = NOW_MS - (ROUNDS - 1) * INTERVAL_MS - 1000;

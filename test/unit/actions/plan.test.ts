@@ -5,6 +5,7 @@ import { expectedMs } from '../../../src/core/actions/expected-ms.ts';
 import { verbCommands, verbs } from '../../../src/core/actions/verbs.ts';
 import type { Job, Plan } from '../../../src/core/model/action.ts';
 import type { InstanceId, Inventory } from '../../../src/core/model/inventory.ts';
+import { cases } from '../../helpers/cases.ts';
 import { instanceTarget, planRestart } from '../../helpers/plan-restart.ts';
 import { createWorld, healthyWorld, inventoryOf, options, topology, type World } from './world.ts';
 
@@ -345,7 +346,7 @@ describe('the plan of a restart', () => {
           expect(planned.typed !== undefined).toBe(takes);
         },
       ),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 });

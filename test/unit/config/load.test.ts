@@ -13,6 +13,7 @@ import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { formatProblems, type Problem } from '../../../src/core/model/problem.ts';
 import { loadTopology } from '../../../src/topology/load.ts';
+import { cases } from '../../helpers/cases.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 
 let directory = '';
@@ -937,7 +938,7 @@ describe('any content of the configuration file', () => {
           for (const problem of loaded.problems) expect(problem.remedy).not.toBe('');
         }
       }),
-      { numRuns: 300 },
+      { numRuns: cases(300) },
     );
   });
 });

@@ -15,6 +15,7 @@ import type { CheckTarget } from '../../../src/core/model/inventory.ts';
 import { type InstanceId, instanceId } from '../../../src/core/model/inventory.ts';
 import type { ProbeResult } from '../../../src/core/model/observation.ts';
 import { builtinTopology } from '../../../src/topology/builtin.ts';
+import { cases, enough } from '../../helpers/cases.ts';
 import { fail, judged, looked, pass, rounds, sick, unit, type World, worldOf } from './world.ts';
 
 type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
@@ -396,9 +397,9 @@ describe('the capabilities for any verdicts', () => {
           if (rank(one) > rank(before[index])) better += 1;
         });
       }),
-      { numRuns: 500 },
+      { numRuns: cases(500) },
     );
-    expect(better).toBeGreaterThan(30);
+    expect(better).toBeGreaterThan(enough(30));
   });
 
   test('are at risk only while they work, and lost only if an impact row of a named service says so', () => {
@@ -424,7 +425,7 @@ describe('the capabilities for any verdicts', () => {
           }
         }
       }),
-      { numRuns: 500 },
+      { numRuns: cases(500) },
     );
     expect(seen).toEqual(new Set(WORST));
   });

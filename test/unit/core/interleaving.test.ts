@@ -5,6 +5,7 @@ import type { Observation } from '../../../src/core/model/observation.ts';
 import { reduce } from '../../../src/store/reduce.ts';
 import type { AppState } from '../../../src/store/state.ts';
 import { createAppStore } from '../../../src/store/store.ts';
+import { cases } from '../../helpers/cases.ts';
 import { type History, histories, reported } from './arbitrary.ts';
 import { judged, seen } from './world.ts';
 
@@ -56,7 +57,7 @@ describe('observations of several nodes', () => {
         expect(dealt.facts).toEqual(straight.facts);
         expect(judged(dealt)).toEqual(judged(straight));
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 
@@ -93,7 +94,7 @@ describe('observations of several nodes', () => {
           expect(snapshot.units.map(({ active }) => active)).toEqual(units.map(({ active }) => active));
         }
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 
@@ -113,7 +114,7 @@ describe('observations of several nodes', () => {
         );
         expect(after.verdict).toBe(before.verdict);
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 });

@@ -12,20 +12,19 @@ import type { Observation } from '../../../src/core/model/observation.ts';
 import { reasonText } from '../../../src/core/reason/text.ts';
 import { watchedUnits } from '../../../src/core/topology/graph.ts';
 import { nextProblem, treeRows } from '../../../src/core/tree/rows.ts';
+import { cases, enough } from '../../helpers/cases.ts';
 import { type History, histories, reported } from './arbitrary.ts';
 import { fail, judged, later, pass, rounds, seen, unit, type World, worldOf } from './world.ts';
 
-/** Runs `check` on every judged state of every generated history. */
-const always = (
-  check: (state: ClusterState, world: World) => void,
-  options: fc.Parameters<[History]> = {},
-): void => {
-  fc.assert(
-    fc.property(histories, (history) => {
-      for (const world of reported(history, judged)) check(judged(world), world);
-    }),
-    { numRuns: 150, ...options },
-  );
+const statesOf = (history: History) =>
+  reported(history, judged).map((world) => ({ state: judged(world), world }));
+
+let sample: readonly ReturnType<typeof statesOf>[] | undefined;
+
+/** Runs `check` on every judged state of every generated history. The histories are judged once, for all properties. */
+const always = (check: (state: ClusterState, world: World) => void): void => {
+  sample ??= fc.sample(histories, cases(150)).map(statesOf);
+  for (const { state, world } of sample.flat()) check(state, world);
 };
 
 const last = (history: History): World => {
@@ -90,7 +89,7 @@ describe('an instance at start-up', () => {
         expect(world.facts.links.get(instance.node)?.state).not.toBe('none');
       }
     });
-    expect(patient).toBeGreaterThan(3);
+    expect(patient).toBeGreaterThan(enough(3));
   });
 
   test('is starting only while its unit starts or has just started, within the time limit', () => {
@@ -109,7 +108,7 @@ describe('an instance at start-up', () => {
         young += 1;
       }
     });
-    expect(young).toBeGreaterThan(10);
+    expect(young).toBeGreaterThan(enough(10));
   });
 });
 
@@ -149,7 +148,7 @@ describe('blockers', () => {
       }
     });
     // With fewer chains the test would prove nothing.
-    expect(chains).toBeGreaterThan(50);
+    expect(chains).toBeGreaterThan(enough(50));
   });
 
   test('leave the cluster neither ok nor unknown', () => {
@@ -185,7 +184,7 @@ describe('root causes', () => {
       }
       explained += echoes.length;
     });
-    expect(explained).toBeGreaterThan(200);
+    expect(explained).toBeGreaterThan(enough(200));
   });
 
   test('have a place, a text and a time range for the change', () => {
@@ -225,7 +224,7 @@ describe('root causes', () => {
         const shuffled = keyed.toSorted(([a], [b]) => a - b).map(([, one]) => one);
         expect(judged(seen(world, shuffled))).toEqual(judged(seen(world, batch)));
       }),
-      { numRuns: 80 },
+      { numRuns: cases(80) },
     );
   });
 
@@ -275,9 +274,9 @@ describe('systemd data', () => {
           for (const { active } of required) expect(active).toBe('active');
         }
       }),
-      { numRuns: 150 },
+      { numRuns: cases(150) },
     );
-    expect(left).toBeGreaterThan(5);
+    expect(left).toBeGreaterThan(enough(5));
   });
 
   test('degrades the node and the cluster if a first-boot step has failed or was left behind', () => {
@@ -297,7 +296,7 @@ describe('systemd data', () => {
         expect(state.nodes.get(instance.node)?.steps.map(({ unit }) => unit)).toContain(instance.unmet);
       }
     });
-    expect(wrong).toBeGreaterThan(50);
+    expect(wrong).toBeGreaterThan(enough(50));
   });
 });
 
@@ -356,7 +355,7 @@ describe('the roll-up', () => {
         }
       }
     });
-    expect(held).toBeGreaterThan(20);
+    expect(held).toBeGreaterThan(enough(20));
   });
 
   test('loses a capability only if a service fails everywhere or has lost its quorum', () => {
@@ -402,7 +401,7 @@ describe('the roll-up', () => {
         expect(instance.raft).toBeUndefined();
       }
     });
-    expect(unreachable).toBeGreaterThan(10);
+    expect(unreachable).toBeGreaterThan(enough(10));
   });
 });
 
@@ -421,7 +420,7 @@ test('the cluster is ok, and its headline says so, when all checks pass', () => 
       expect(state.headline.sentence).toMatch(/(?:are|is) healthy\.$/u);
       expect(state.headline.users).toBeUndefined();
     }),
-    { numRuns: 60 },
+    { numRuns: cases(60) },
   );
 });
 
@@ -451,7 +450,7 @@ test('verdicts never improve without new data, and all become unknown in the end
         for (const instance of end.instances.values()) expect(instance.verdict).toBe('unknown');
       },
     ),
-    { numRuns: 100 },
+    { numRuns: cases(100) },
   );
 });
 
@@ -497,7 +496,7 @@ describe('a new judgement', () => {
           }
         }
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 });
@@ -529,7 +528,7 @@ describe('events', () => {
           }
         }
       }),
-      { numRuns: 100 },
+      { numRuns: cases(100) },
     );
   });
 });
@@ -556,7 +555,7 @@ describe('tree rows', () => {
         expect(new Set(rows.map((row) => row.id)).size).toBe(rows.length);
         for (const row of rows) expect(row.prefix.length).toBe(ask.mode === 'levels' ? 0 : row.depth);
       }),
-      { numRuns: 100 },
+      { numRuns: cases(100) },
     );
   });
 
@@ -571,7 +570,7 @@ describe('tree rows', () => {
         );
         for (const order of orders) expect(order).toEqual(orders[0]);
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 
@@ -588,7 +587,7 @@ describe('tree rows', () => {
         const some = services(rowsOf(world, { ...ask, unfolded: none }));
         expect(some).toEqual(all.filter((id) => some.includes(id)));
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 
@@ -617,7 +616,7 @@ describe('tree rows', () => {
         const real = having('down', 'late', 'degraded');
         expect(visited).toEqual(real.length > 0 ? real : having('blocked', 'unknown'));
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 });

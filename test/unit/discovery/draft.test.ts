@@ -1,9 +1,10 @@
-import * as fc from 'fast-check';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { describe as describeCluster } from '../../../src/discovery/describe.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { parseSockets, parseUnits, parseUserUnits } from '../../../src/discovery/node-answers.ts';
 import { type Found, nodeEntries, topologyText } from '../../../src/discovery/write-files.ts';
+import { cases } from '../../helpers/cases.ts';
 import { shop } from './shop.ts';
 
 const found = (nodes = shop()) => ({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] });
@@ -334,7 +335,7 @@ describe('the answer of a node', () => {
         expect(() => describeCluster(found(nodes))).not.toThrow();
         expect(topologyText(found(nodes), 'cluster')).not.toMatch(/\p{Cc}(?<!\n)/u);
       }),
-      { numRuns: 50 },
+      { numRuns: cases(50) },
     );
   });
 });

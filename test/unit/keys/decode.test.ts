@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createDecoder, type Keys } from '../../../src/keys/decode.ts';
+import { cases } from '../../helpers/cases.ts';
 
 const ESC = '\u001b';
 
@@ -80,7 +81,7 @@ describe('a key that arrives in parts', () => {
           expect(read([...parts, 'k'], gapMs)).toEqual([...read([sequence]), 'k']);
         },
       ),
-      { numRuns: 2000 },
+      { numRuns: cases(2000) },
     );
   });
 

@@ -15,6 +15,7 @@ import type { AppEvent, Effect } from '../../../src/store/events.ts';
 import { awaitedQuiet } from '../../../src/store/quiet.ts';
 import { reduce } from '../../../src/store/reduce.ts';
 import type { AppState, Dialog, Mode } from '../../../src/store/state.ts';
+import { cases, enough } from '../../helpers/cases.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const SITUATIONS = ['healthy', 'quorum-lost', 'node-lost', 'dns-lost', 'starting'] as const;
@@ -203,7 +204,7 @@ describe('any keys, in any order', () => {
         const kinds = done.map(({ effect }) => effect.kind);
         expect(kinds.filter((kind) => ACTING.includes(kind) || kind.startsWith('plan'))).toEqual([]);
       }),
-      { numRuns: 150 },
+      { numRuns: cases(150) },
     );
   });
 
@@ -228,10 +229,10 @@ describe('any keys, in any order', () => {
           if (needsReason) expect(effect.reason?.trim()).toBeTruthy();
         }
       }),
-      { numRuns: 500 },
+      { numRuns: cases(500) },
     );
     // With fewer actions, the test would prove nothing.
-    expect(ran).toBeGreaterThan(10);
+    expect(ran).toBeGreaterThan(enough(10));
   });
 
   it('never prevent Esc alone from leading back to the home view', () => {
@@ -254,7 +255,7 @@ describe('any keys, in any order', () => {
         expect(ui.marks.size).toBe(0);
         expect(logs).toBeUndefined();
       }),
-      { numRuns: 150 },
+      { numRuns: cases(150) },
     );
   });
 
@@ -302,9 +303,9 @@ describe('any keys, in any order', () => {
         );
         expect(sent).toEqual([]);
       }),
-      { numRuns: 1000 },
+      { numRuns: cases(1000) },
     );
     // With fewer unwanted dialogs, the test would prove nothing.
-    expect(asked).toBeGreaterThan(300);
+    expect(asked).toBeGreaterThan(enough(300));
   });
 });

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../src/core/model/observation.ts';
 import { parseJobs } from '../../../src/systemd/jobs.ts';
 import { linesOf, parseShow } from '../../../src/systemd/show.ts';
+import { cases } from '../../helpers/cases.ts';
 
 const directory = new URL('../../fixtures/systemd/', import.meta.url);
 const said = (name: string): string => readFileSync(new URL(name, directory), 'utf8');
@@ -89,7 +90,7 @@ describe('recorded units with noise', () => {
           expectNoMoreThan(parseShow(cut), parseShow(said(name)));
         },
       ),
-      { numRuns: 400 },
+      { numRuns: cases(400) },
     );
   });
 

@@ -12,6 +12,7 @@ import { observationSchema } from '../../../src/recording/schema/observation.ts'
 import { meaningOf } from '../../../src/recording/schema/text.ts';
 import { builtinTopology } from '../../../src/topology/builtin.ts';
 import { publicNames } from '../../../src/topology/public-names.ts';
+import { cases } from '../../helpers/cases.ts';
 import { histories } from '../core/arbitrary.ts';
 import { START } from '../core/world.ts';
 import { type Batch, linesOf, recorded, withoutNames } from './replayed.ts';
@@ -194,6 +195,6 @@ test('a copy is judged as the original, and its changes are told in the same ord
         expect(after.map(({ changes }) => changes.map(({ to, atMs }) => [to, atMs]))).toEqual(order);
       }
     }),
-    { numRuns: 30 },
+    { numRuns: cases(30, 5) },
   );
 });

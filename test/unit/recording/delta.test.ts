@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { applyDelta, deltaOf } from '../../../src/recording/delta.ts';
+import { cases } from '../../helpers/cases.ts';
 
 /** Few names and values, so that many are equal before and after. */
 const name = fc.constantFrom('a', 'b', '0', 'length', 'v', 's', '__proto__', 'constructor');
@@ -26,7 +27,7 @@ test('a value and a difference give the next value', () => {
       expect(next).toEqual(after);
       expect(Object.getPrototypeOf(next ?? {})).toBe(Object.getPrototypeOf(after ?? {}));
     }),
-    { numRuns: 500 },
+    { numRuns: cases(500) },
   );
 });
 

@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { momentsOf } from '../../../src/recording/play.ts';
+import { cases } from '../../helpers/cases.ts';
 import { type History, histories } from '../core/arbitrary.ts';
 import { pass, worldOf } from '../core/world.ts';
 import { type Batch, judgementOf, linesOf, recorded } from './replayed.ts';
@@ -33,7 +34,7 @@ describe('a recording that is judged again', () => {
           expect(moment.events.slice(0, 100)).toEqual(said.events.slice(0, 100));
         }
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 
@@ -46,7 +47,7 @@ describe('a recording that is judged again', () => {
         expect(moment && judgementOf(moment.cluster)).toEqual(said && judgementOf(said.cluster));
         expect(moment?.events).toEqual(said?.events);
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 });

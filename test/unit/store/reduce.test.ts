@@ -11,6 +11,7 @@ import { reduce } from '../../../src/store/reduce.ts';
 import { rowIds, selectedRow } from '../../../src/store/rows.ts';
 import { type AppState, shown, topFrame } from '../../../src/store/state.ts';
 import type { AppStore } from '../../../src/store/store.ts';
+import { cases } from '../../helpers/cases.ts';
 import { planRestart } from '../../helpers/plan-restart.ts';
 import { answerOk, failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
@@ -131,7 +132,7 @@ describe('the cursor', () => {
           expect(state.ui.stack[0].view).toBe('tree');
         }
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 

@@ -8,6 +8,7 @@ import {
   type OutgoingMessage,
 } from '../../../src/lib/dbus/message.ts';
 import { BusClient, BusRefusal } from '../../../src/systemd/bus-client.ts';
+import { cases } from '../../helpers/cases.ts';
 import { recording } from '../probes/bus-recording.ts';
 
 const LOGIN = Buffer.from('DATA\r\nOK 6d62d92bfbe3575456725c376b0484b4\r\n');
@@ -101,7 +102,7 @@ describe('a client of the system bus', () => {
         }
         expect(signals).toEqual(whole.signals);
       }),
-      { numRuns: 20 },
+      { numRuns: cases(20) },
     );
   });
 
@@ -188,7 +189,7 @@ describe('a client of the system bus', () => {
           }
         },
       ),
-      { numRuns: 1000 },
+      { numRuns: cases(1000) },
     );
   });
 });

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Observation, UnitFacts } from '../../../src/core/model/observation.ts';
 import { decodeMessage, encodeMessage, MESSAGE_TYPE, type Message } from '../../../src/lib/dbus/message.ts';
 import { isReloaded, UnitSignals } from '../../../src/systemd/unit-signals.ts';
+import { cases } from '../../helpers/cases.ts';
 import { type RecordingName, recordedMessages } from '../probes/bus-recording.ts';
 
 const UNITS = [
@@ -128,7 +129,7 @@ describe('signals of a real systemd', () => {
           expect(seldom.facts).toEqual(often.facts);
           expect(seldom.ends.sort()).toEqual(often.ends.sort());
         }),
-        { numRuns: 20 },
+        { numRuns: cases(20) },
       );
       expect(replay(name, 10_000).pushed).toBeLessThan(often.pushed / 3);
     }

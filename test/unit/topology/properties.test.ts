@@ -8,6 +8,7 @@ import type { Inventory } from '../../../src/core/model/inventory.ts';
 import { formatProblems } from '../../../src/core/model/problem.ts';
 import { expectedTargets } from '../../../src/core/topology/graph.ts';
 import { loadTopology } from '../../../src/topology/load.ts';
+import { cases } from '../../helpers/cases.ts';
 import { OPTIONS, START } from '../core/world.ts';
 
 const lines = readFileSync(new URL('../../../src/topology/plasmacloud.yaml', import.meta.url), 'utf8').split(
@@ -96,7 +97,7 @@ it('a randomly edited topology is either judged without an error or refused with
       const cluster = judge({ ...known, previous: undefined });
       expect([...cluster.services.keys()]).toEqual(services);
     }),
-    { numRuns: 60 },
+    { numRuns: cases(60) },
   );
   // With fewer files of either kind, the test would prove nothing.
   expect(Math.min(counts.taken, counts.refused)).toBeGreaterThan(5);

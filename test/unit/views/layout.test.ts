@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../../src/core/model/inventory.ts';
 import { frameFor, MIN_COLUMNS, MIN_ROWS, paneColumns } from '../../../src/views/layout.ts';
 import { cellsWidth, markCells, nameColumnsOf, treeColumns } from '../../../src/views/tree/columns.ts';
+import { cases } from '../../helpers/cases.ts';
 import { sampleInventory } from '../../helpers/sample-cluster.ts';
 
 const columns = fc.integer({ min: MIN_COLUMNS, max: 400 });
@@ -51,7 +52,7 @@ describe('treeColumns', () => {
         const { name, state, cells } = treeColumns(nodes, nameColumnsOf(names, nodes), width);
         expect(1 + name + 1 + state + 1 + cellsWidth(cells)).toBeLessThanOrEqual(width);
       }),
-      { numRuns: 300 },
+      { numRuns: cases(300) },
     );
   });
 

@@ -26,6 +26,7 @@ import { createTheme } from '../../../src/views/theme.ts';
 import { treeLines } from '../../../src/views/tree/tree-lines.ts';
 import { whatIfLines } from '../../../src/views/what-if/what-if-lines.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
+import { cases } from '../../helpers/cases.ts';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -145,7 +146,7 @@ describe('the views', () => {
           );
         },
       ),
-      { numRuns: 300 },
+      { numRuns: cases(300) },
     );
   });
 
@@ -188,7 +189,7 @@ describe('the views', () => {
           );
         },
       ),
-      { numRuns: 200 },
+      { numRuns: cases(200) },
     );
   });
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Operation } from '../../../../src/core/model/rollout.ts';
-import '../../../helpers/property-seed.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { type Rolling, rolling } from './rolling.ts';
 
 const states = ({ told }: Rolling): readonly string[] => told.map(({ state }) => state);
@@ -255,7 +255,7 @@ describe('a rolling restart of any group', () => {
           expect(['done', 'stopped']).toContain(ended.state);
         },
       ),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 });

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Command } from '../../../../src/commands/command-line/command.ts';
 import { commands } from '../../../../src/commands/command-line/command-table.ts';
 import { completionLines, unquoted } from '../../../../src/commands/completion/answer.ts';
+import { cases } from '../../../helpers/cases.ts';
 
 let directory: string;
 beforeAll(() => {
@@ -134,7 +135,7 @@ describe('any typed text', () => {
         const last = typed.at(-1) ?? '';
         for (const line of text.split('\n').slice(1, -1)) expect(line.startsWith(last)).toBe(true);
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 

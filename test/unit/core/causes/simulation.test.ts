@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { dependenciesOf, isHard } from '../../../../src/core/topology/graph.ts';
 import { builtinTopology } from '../../../../src/topology/builtin.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { startIncident } from '../situations/incident.ts';
 
 const NODES = ['node01', 'node02', 'node03'];
@@ -51,7 +52,7 @@ test('the causes are the injected faults, other failures are symptoms, and repai
     }),
     // This example always has symptoms. Random faults alone may have none.
     {
-      numRuns: 8,
+      numRuns: cases(8, 2),
       examples: [
         [
           [

@@ -6,6 +6,7 @@ import { bootProgress } from '../../../../src/core/first-boot/progress.ts';
 import type { Observation, UnitFacts } from '../../../../src/core/model/observation.ts';
 import type { UnitName } from '../../../../src/core/model/topology.ts';
 import { watchedUnits } from '../../../../src/core/topology/graph.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { histories, reported } from '../arbitrary.ts';
 import { judged, START, seen, unit, type World, worldOf } from '../world.ts';
 
@@ -42,7 +43,7 @@ describe('the boot progress of a random cluster', () => {
           expectSound(bootProgress({ ...world, cluster: judged(world) }));
         }
       }),
-      { numRuns: 30 },
+      { numRuns: cases(30, 4) },
     );
   });
 });
@@ -138,7 +139,7 @@ describe('a boot without faults', () => {
           if (progress.phase === 'ready') expect(progress.tookMs).toBeCloseTo(readyMs - firstMs, 3);
         }
       }),
-      { numRuns: 25 },
+      { numRuns: cases(25, 4) },
     );
   });
 });

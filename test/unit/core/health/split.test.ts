@@ -9,6 +9,7 @@ import { byItself, stillSplit } from '../../../../src/core/health/split.ts';
 import type { ClusterEvent, ClusterState } from '../../../../src/core/model/cluster.ts';
 import { concurrentLeadersText, sizeText } from '../../../../src/core/reason/group-text.ts';
 import { reasonText } from '../../../../src/core/reason/text.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { saying } from '../../../helpers/saying.ts';
 import { type Answers, fail, judged, later, pass, rounds, seen, sick, worldOf } from '../world.ts';
 
@@ -48,7 +49,7 @@ test('a member that contradicts its group does not count as healthy', () => {
       for (const node of rivals) expect(instances.get(`chainfire@${node}`)?.split).toBe('two-leaders');
       expect(counts).toEqual(countVerdicts(instances.values()));
     }),
-    { numRuns: 80 },
+    { numRuns: cases(80) },
   );
   expect([...kinds].toSorted()).toEqual(['sizes', 'two-leaders']);
   expect([...standings].toSorted()).toEqual(['held', 'lost']);

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { ClusterState } from '../../../../src/core/model/cluster.ts';
 import type { Observation } from '../../../../src/core/model/observation.ts';
 import { reasonText } from '../../../../src/core/reason/text.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { histories } from '../arbitrary.ts';
 import {
   type Answers,
@@ -77,7 +78,7 @@ test.each(Object.entries(TELLS))('a cached verdict equals a new one after %s', (
         step(seen(now(), thought));
       },
     ),
-    { numRuns: 100 },
+    { numRuns: cases(100) },
   );
   expect(ok).toBeGreaterThan(200);
 });

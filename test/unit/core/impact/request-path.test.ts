@@ -5,6 +5,7 @@ import { type RequestPath, requestPath } from '../../../../src/core/impact/reque
 import type { CheckTarget } from '../../../../src/core/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/core/model/observation.ts';
 import type { Topology } from '../../../../src/core/model/topology.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { histories, reported } from '../arbitrary.ts';
 import { fail, judged, looked, pass, rounds, sick, unit, type World, worldOf } from '../world.ts';
 
@@ -180,7 +181,7 @@ test('any history gives a sentence of one line, and hops are reached only up to 
         expect(path.diesAt !== undefined).toBe(path.state === 'dead');
       }
     }),
-    { numRuns: 100 },
+    { numRuns: cases(100) },
   );
   expect([...states]).toEqual(expect.arrayContaining(['dead', 'passes', 'uncertain']));
 });

@@ -14,6 +14,7 @@ import { expectedTargets } from '../../../../src/core/topology/graph.ts';
 import { isLookedAt } from '../../../../src/core/wait/state.ts';
 import { whileOut } from '../../../../src/core/what-if/consequences.ts';
 import { builtinTopology } from '../../../../src/topology/builtin.ts';
+import { cases } from '../../../helpers/cases.ts';
 import {
   type Answers,
   activeFor,
@@ -158,7 +159,7 @@ test('cached verdicts equal newly computed ones, whatever the check schedules', 
         }
       },
     ),
-    { numRuns: 100 },
+    { numRuns: cases(100) },
   );
 });
 

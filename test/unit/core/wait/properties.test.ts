@@ -5,8 +5,9 @@ import { bootProgress } from '../../../../src/core/first-boot/progress.ts';
 import { changesSince, type Reported } from '../../../../src/core/wait/changes.ts';
 import type { WaitMemory } from '../../../../src/core/wait/final.ts';
 import { holderOf } from '../../../../src/core/wait/holder.ts';
-import type { WaitGoal } from '../../../../src/core/wait/model.ts';
+import type { WaitGoal, WaitInput } from '../../../../src/core/wait/model.ts';
 import { waitState } from '../../../../src/core/wait/state.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { histories, reported as toldWorlds } from '../arbitrary.ts';
 import { judged, type World } from '../world.ts';
 
@@ -27,21 +28,21 @@ const goalsOf = ({ topology, inventory }: World): WaitGoal[] => {
 
 /** Evaluates every goal on each state of every generated history and passes the result to `look`. */
 const forEachStep = (
-  look: (world: World, goal: WaitGoal, step: ReturnType<typeof waitState>, index: number) => void,
+  look: (world: WaitInput, goal: WaitGoal, step: ReturnType<typeof waitState>, index: number) => void,
 ): void => {
   fc.assert(
     fc.property(histories, (history) => {
-      const worlds = toldWorlds(history, judged);
+      const moments = toldWorlds(history, judged).map((world) => ({ ...world, cluster: judged(world) }));
       for (const goal of goalsOf(history.world)) {
         let memory: WaitMemory = new Map();
-        for (const [index, world] of worlds.entries()) {
-          const step = waitState({ ...world, cluster: judged(world) }, goal, memory);
+        for (const [index, world] of moments.entries()) {
+          const step = waitState(world, goal, memory);
           memory = step.memory;
           look(world, goal, step, index);
         }
       }
     }),
-    { numRuns: 30 },
+    { numRuns: cases(30) },
   );
 };
 
@@ -55,16 +56,19 @@ describe('a wait goal', () => {
   });
 
   test('holds only if the verdicts of the cluster agree', () => {
+    let held = 0;
     forEachStep((world, goal, { outcome }) => {
       if (outcome.kind !== 'holds') return;
-      const cluster = judged(world);
+      held += 1;
+      const { cluster } = world;
       if (goal.kind === 'healthy') expect(cluster.verdict).toBe('ok');
-      if (goal.kind === 'ready') expect(bootProgress({ ...world, cluster }).phase).toBe('ready');
+      if (goal.kind === 'ready') expect(bootProgress(world).phase).toBe('ready');
       if (goal.kind !== 'service') return;
       for (const node of goal.nodes) {
         expect(cluster.instances.get(`${goal.service}@${node}`)?.verdict).toBe('ok');
       }
     });
+    expect(held).toBeGreaterThan(0);
   });
 
   test('fails only for a unit that the newest snapshot shows as down, without a job or a next try', () => {
@@ -86,7 +90,7 @@ describe('a wait goal', () => {
       expect(changesSince(first.reported, items).changes).toEqual([]);
       reported = new Map();
       if (outcome.kind === 'holds') return;
-      const holder = holderOf({ ...world, cluster: judged(world) }, goal, outcome.missing);
+      const holder = holderOf(world, goal, outcome.missing);
       if (holder !== undefined) expect(holder.name).not.toBe('');
     });
   });

@@ -5,6 +5,7 @@ import type { CapabilityState, ClusterState } from '../../../../src/core/model/c
 import type { Stop, WhatIf } from '../../../../src/core/what-if/model.ts';
 import { whatIf } from '../../../../src/core/what-if/what-if.ts';
 import { builtinTopology } from '../../../../src/topology/builtin.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { histories, reported } from '../arbitrary.ts';
 import { judged, type World } from '../world.ts';
 
@@ -40,7 +41,7 @@ const always = (check: (moment: Moment, stop: Stop) => void): void => {
       const stop = stops[pick % stops.length];
       if (stop !== undefined) check({ world, cluster: judged(world) }, stop);
     }),
-    { numRuns: 250 },
+    { numRuns: cases(250) },
   );
 };
 

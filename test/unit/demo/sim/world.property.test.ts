@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MULTI_USER } from '../../../../src/demo/sim/units.ts';
 import type { World } from '../../../../src/demo/sim/world.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { nodeNames, topology, worldOf } from '../worlds.ts';
 
 const nodes = nodeNames(3);
@@ -106,7 +107,7 @@ test('any actions and faults leave at most one leader and no unsatisfied depende
         }
       },
     ),
-    { numRuns: 150 },
+    { numRuns: cases(150) },
   );
 });
 
@@ -124,6 +125,6 @@ test('the same seed and the same commands give the same journal', () => {
       };
       expect(tell()).toEqual(tell());
     }),
-    { numRuns: 20 },
+    { numRuns: cases(20) },
   );
 });

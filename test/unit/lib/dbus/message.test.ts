@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DbusError } from '../../../../src/lib/dbus/frames.ts';
 import { decodeMessage, encodeMessage, MESSAGE_TYPE } from '../../../../src/lib/dbus/message.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { recordedFrames } from '../../probes/bus-recording.ts';
 
 /** A message with this body and this signature, even if they do not match. */
@@ -147,7 +148,7 @@ describe('D-Bus messages', () => {
           reads(bytes.subarray(0, cut % bytes.length));
         },
       ),
-      { numRuns: 2000 },
+      { numRuns: cases(2000) },
     );
   });
 
@@ -157,7 +158,7 @@ describe('D-Bus messages', () => {
       fc.property(signature, fc.uint8Array({ maxLength: 300 }), (types, body) => {
         reads(forged(types, Buffer.from(body)));
       }),
-      { numRuns: 3000 },
+      { numRuns: cases(3000) },
     );
   });
 });

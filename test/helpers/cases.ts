@@ -1,0 +1,14 @@
+/** Decides which cases a property test tries, and how many. */
+import fc from 'fast-check';
+
+const QUICK_CASES = 20;
+const isQuick = process.env.TEST_CASES === 'few';
+
+/** The number of cases to try: `all` in `npm run test:deep`, the first few of them in `npm test`. */
+export const cases = (all: number, few = QUICK_CASES): number => (isQuick ? Math.min(all, few) : all);
+
+/** How many cases must have met a condition for a property to prove something. A few cases need only one. */
+export const enough = (ofAll: number): number => (isQuick ? 0 : ofAll);
+
+// Every run tries the same cases, so that a failure comes from the change. `FC_SEED=$RANDOM` tries new ones.
+fc.configureGlobal({ seed: Number(process.env.FC_SEED ?? 20_261_123), numRuns: cases(100) });
