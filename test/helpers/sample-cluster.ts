@@ -333,17 +333,16 @@ const roundOf = (
 const ROUNDS = 28;
 
 /** States are never changed, so each situation is played once. */
-const played = new Map<string, AppState>();
+const played = new Map<Situation, AppState>();
 
 /** A store in the named situation, at NOW_MS; failures of `quorum-lost` and `node-lost` began 40 s before. */
 export const sampleStore = (situation: Situation, mode: Partial<Mode> = {}): AppStore => {
-  const key = JSON.stringify([situation, mode]);
-  const state = played.get(key) ?? play(situation, mode).getState();
-  played.set(key, state);
-  return createStoreFrom(state);
+  const state = played.get(situation) ?? play(situation).getState();
+  played.set(situation, state);
+  return createStoreFrom({ ...state, mode: { ...state.mode, ...mode } });
 };
 
-const play = (situation: Situation, mode: Partial<Mode>): AppStore => {
+const play = (situation: Situation): AppStore => {
   const topology = builtinTopology();
   const inventory = sampleInventory(NODE_COUNT[situation] ?? 3);
   const startMs = NOW_MS - (ROUNDS - 1) * INTERVAL_MS - 1000;
@@ -358,7 +357,7 @@ const play = (situation: Situation, mode: Partial<Mode>): AppStore => {
       firstPollMs: 10_000,
       certificateWarnMs: 14 * DAY_MS,
     },
-    mode: { readOnly: false, source: 'live', ...mode },
+    mode: { readOnly: false, source: 'live' },
     nowMs: situation === 'unseen' ? NOW_MS : startMs - 1000,
     utcOffsetMinutes: 0,
   });

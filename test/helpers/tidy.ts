@@ -42,10 +42,15 @@ const placeOf = ({ origin }: Opened): string | undefined =>
     )
     ?.trim();
 
-/** The test runner has timers of its own. One that fires once and holds no process does no harm. */
-const isLeftover = (one: Opened): boolean =>
-  one.what !== 'timer' ||
-  ((one.resource.hasRef?.() === true || Boolean(one.resource._repeat)) && placeOf(one) !== undefined);
+/**
+ * The test runner has timers of its own, and the clock has one for the life of the process. One that fires once and
+ * holds no process does no harm.
+ */
+const isLeftover = (one: Opened): boolean => {
+  if (one.what !== 'timer') return true;
+  const isLasting = one.resource.hasRef?.() === true || Boolean(one.resource._repeat);
+  return isLasting && placeOf(one)?.startsWith('at servedMs ') === false;
+};
 
 const describe = (one: Opened): string => `${one.what} ${placeOf(one) ?? ''}`;
 

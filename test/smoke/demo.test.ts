@@ -48,8 +48,9 @@ it('names a service that was stopped, starts it on a key, and writes the audit',
   await cluster.ssh('node02', 'sudo systemctl stop k8shost');
   await session.until(/K8sHost is down on node02/u);
   session.press('n');
-  await session.until(/❯.*node02/u);
+  await session.until(/❯.*(?:k8shost|node02)/u);
   session.press('r');
+  await session.until(/Restart k8shost on node02/u);
   await sayYes(session);
   await session.until(/recovered in/u);
   expect(await cluster.audit()).toMatchObject([
