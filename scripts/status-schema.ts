@@ -18,6 +18,7 @@ const headline = z.strictObject({
   sentence: z.string(),
   users: z.string().optional().describe('what it means for users'),
   cause: z.string().optional(),
+  remedy: z.string().optional().describe('what to do, where a node cannot be read'),
 });
 
 const capability = z.strictObject({
@@ -359,6 +360,10 @@ const nodeState = z.strictObject({
       ]),
     )
     .describe('what its services lack: space for their data, memory, or the right time'),
+  failedUnits: z
+    .array(unit)
+    .optional()
+    .describe('failed units that no failing service stands for; empty if the node has not named them'),
   steps: z
     .array(
       z.strictObject({

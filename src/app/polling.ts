@@ -43,6 +43,7 @@ export const unitTaskId = (node: NodeName): string => `${node}#units`;
 export const relationsTaskId = (node: NodeName): string => `${node}#relations`;
 const conditionsTaskId = (node: NodeName): string => `${node}#conditions`;
 
+const hostTaskId = (node: NodeName): string => `${node}#host`;
 export const rightsTaskId = (node: NodeName): string => `${node}#rights`;
 
 /** A node with an ssh connection. */
@@ -218,6 +219,8 @@ export const pollTasks = ({
   const noteUnits = ({ node: { name: node }, units }: WatchedNode, snapshot: NodeUnits): void => {
     const before = snapshots.get(node);
     snapshots.set(node, snapshot);
+    // It changes when the first unit fails, and when the last one is mended. The host's answer says which.
+    if (before?.systemState !== snapshot.systemState) nudge([hostTaskId(node)]);
     if (!units.some(isPattern)) return;
     const known = new Set(before?.units.map(({ unit }) => unit));
     if (snapshot.units.every(({ unit }) => known.has(unit))) return;
@@ -303,7 +306,7 @@ export const pollTasks = ({
   const hostTasks = nodes.map(({ node: { name: node }, link, folders }): PollTask => {
     const ask = createHostQuestion();
     return {
-      id: `${node}#host`,
+      id: hostTaskId(node),
       intervalMs: HOST_MS,
       run: async (signal) => {
         const host = link.state().state === 'up' ? await ask(link, folders, clock, signal) : undefined;

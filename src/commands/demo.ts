@@ -7,7 +7,7 @@ import { builtinTopology } from '../topology/builtin.ts';
 import { suggestName } from '../topology/names.ts';
 import type { HelpSection } from './command-line/help-text.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from './context.ts';
-import { loadConfigFor } from './load-config.ts';
+import { readConfig } from './load-config.ts';
 import { incidentNotice, incidentText, type RecordedIncident } from './replay/incident-text.ts';
 import { readFrom, type Wrong } from './replay/start-time.ts';
 import { trustWritten } from './trust.ts';
@@ -112,7 +112,7 @@ export const demo: CommandRun = async (context) => {
       }
       return exitCode.ok;
     }
-    const config = await loadConfigFor(context, cluster.configFile);
+    const config = await readConfig(context, cluster.configFile);
     if (!config) return exitCode.config;
     const { runConsole } = await import('./console/console.ts');
     // A demo leaves nothing behind.

@@ -1,10 +1,12 @@
 /** Loads the configuration that the flags select, or prints its problems. */
 import type { LoadedConfig, LoadOptions } from '../config/load.ts';
 import type { Config } from '../config/types.ts';
+import { sshFailureOf } from '../core/health/first-poll.ts';
 import { formatProblems } from '../core/model/problem.ts';
+import type { Links } from '../ssh/control.ts';
 import type { CommandName } from './command-line/command-table.ts';
-import type { Invocation } from './command-line/parse.ts';
 import { booleanFlag, type CommandContext, stringFlag } from './context.ts';
+import { openLinks } from './open-links.ts';
 
 /**
  * Returns a function that reads the configuration each time it is called; `file` overrides `--config`. If no flag names
@@ -44,56 +46,68 @@ export const configLoader = async (
 /** Commands that need no nodes, or ask Prometheus themselves. */
 const FOR_FLEETS: readonly CommandName[] = ['status', 'doctor', 'audit', 'prometheus-rules'];
 
-/** Commands that take their time, or log in to the nodes anyway. A search before them is no burden. */
-const UNHURRIED: readonly CommandName[] = ['wait', 'logs', 'metrics', 'record', 'doctor'];
-
-/**
- * Whether to ask the nodes what runs there before the command begins. A file that names only nodes mostly means
- * PlasmaCloud: where the words of the command fit that, nobody has to wait for a search.
- */
-export const isSearchNeeded = (
-  { isUndescribed, isAssumed, ssh, topology, inventory }: Config,
-  { command, words, flags }: Invocation,
-): boolean => {
-  if (!ssh.enabled) return false;
-  if (!isAssumed) return isUndescribed === true;
-  const known = new Set([
-    ...topology.services.flatMap(({ name, title, unit }) => [name, title.toLowerCase(), unit]),
-    ...topology.firstBoot.steps.flatMap(({ name, unit }) => [name, unit]),
-    ...inventory.nodes.map(({ name }) => name),
-  ]);
-  const named = typeof flags.for === 'string' ? [flags.for] : words;
-  return named.length === 0
-    ? UNHURRIED.includes(command)
-    : named.some((word) => !known.has(word.toLowerCase().replace(/(?<=.)@.*/u, '')));
-};
-
-/** The configuration with the services that were found on its nodes; undefined when it is right as it is. */
-export const loadAsFound = async (
-  config: Config,
-  context: CommandContext,
-  file?: string,
-): Promise<LoadedConfig | undefined> => {
-  const { findOnce } = await import('./discover/find-services.ts');
-  const discovered = await findOnce(config, context);
-  return discovered && (await configLoader(context, file))(undefined, discovered);
-};
-
-/**
- * The configuration to run with; undefined after its problems were printed. `file` overrides `--config`. Nodes that no
- * file describes are asked what runs there.
- */
-export const loadConfigFor = async (context: CommandContext, file?: string): Promise<Config | undefined> => {
-  let loaded = (await configLoader(context, file))();
-  if (loaded.ok && isSearchNeeded(loaded.config, context.invocation))
-    loaded = (await loadAsFound(loaded.config, context, file)) ?? loaded;
-  if (loaded.ok && loaded.config.isFleet && !FOR_FLEETS.includes(context.invocation.command)) {
-    context.stderr.write(
+const accepted = (loaded: LoadedConfig, { stderr, invocation }: CommandContext): Config | undefined => {
+  if (!loaded.ok) stderr.write(`${formatProblems(loaded.problems)}\n`);
+  else if (!loaded.config.isFleet || FOR_FLEETS.includes(invocation.command)) return loaded.config;
+  else
+    stderr.write(
       'plasmatop: only Prometheus knows the nodes of this configuration\n  name those that are meant: --nodes a,b,c\n',
     );
-    return undefined;
-  }
-  if (loaded.ok) return loaded.config;
-  context.stderr.write(`${formatProblems(loaded.problems)}\n`);
   return undefined;
+};
+
+/** The configuration as it is written; undefined after its problems were printed. `file` overrides `--config`. */
+export const readConfig = async (context: CommandContext, file?: string): Promise<Config | undefined> =>
+  accepted((await configLoader(context, file))(), context);
+
+/**
+ * Adds the services that are found on nodes which nothing describes. There are none if no node could be asked before
+ * `patience` was aborted. Undefined after the problems of the result were printed.
+ */
+export const withFoundServices = async (
+  config: Config,
+  links: Links | undefined,
+  context: CommandContext,
+  patience?: AbortSignal,
+): Promise<Config | undefined> => {
+  if (!config.isUndescribed) return config;
+  const { findOnce } = await import('./discover/find-services.ts');
+  const discovered = await findOnce(config, links, context, patience);
+  if (discovered === undefined) return config;
+  return accepted((await configLoader(context))(undefined, discovered), context);
+};
+
+/** Why no service is known, in lines for the operator. */
+const noServices = (links: Links | undefined): string => {
+  const failures = [...(links?.states() ?? [])].flatMap(([node, link]) => {
+    const failure = sshFailureOf(link);
+    return failure === undefined ? [] : [`  ${node}  ${failure.detail}\n    ${failure.remedy}\n`];
+  });
+  return `plasmatop: no service was found on the nodes\n${failures[0] ?? '  describe them in a topology file\n'}`;
+};
+
+/**
+ * The configuration with the services of its nodes; undefined after its problems were printed. If no service is found,
+ * that is printed, and the topology is empty.
+ */
+export const searchConfig = async (
+  context: CommandContext,
+  patience?: AbortSignal,
+): Promise<Config | undefined> => {
+  const written = await readConfig(context);
+  if (!written?.isUndescribed) return written;
+  const links = await openLinks(written, context);
+  try {
+    const config = await withFoundServices(written, links, context, patience);
+    if (config?.topology.services.length === 0) context.stderr.write(noServices(links));
+    return config;
+  } finally {
+    await links?.close();
+  }
+};
+
+/** The configuration for a command that needs services; undefined after it was printed why there are none. */
+export const loadConfigFor = async (context: CommandContext): Promise<Config | undefined> => {
+  const config = await searchConfig(context);
+  return config?.topology.services.length === 0 ? undefined : config;
 };

@@ -272,15 +272,27 @@ const assemble = (
   const command = written.notify?.command ?? [];
   // A name without a slash is looked for in the operator's PATH.
   const program = command[0]?.includes('/') ? files.program(command[0], ['notify', 'command']) : undefined;
+  const isUndescribed =
+    isBare(options, written) ||
+    (options.nodes !== undefined && written.nodes === undefined && !isTopologyNamed);
+  if (
+    isUndescribed &&
+    inventory.nodes.length > 0 &&
+    inventory.nodes.every((node) => node.ssh === undefined)
+  ) {
+    report(
+      ['topology'],
+      'nothing says what runs on the nodes, and without ssh they cannot be asked',
+      `write "topology: ${BUILTIN}", or the path of a topology file`,
+    );
+  }
   const config: Config = {
     file,
     files: [file, topologyFile, ...files.paths].filter((one) => one !== undefined),
     cluster,
     topology,
-    ...(options.nodes !== undefined && written.nodes === undefined && !isTopologyNamed
-      ? { isUndescribed: true }
-      : {}),
-    ...(isBare(options, written) ? { isAssumed: true } : {}),
+    ...(isUndescribed && { isUndescribed }),
+    ignoredUnits: written.ignoreUnits ?? [],
     inventory,
     ...(isFleet ? { isFleet } : {}),
     ...(prometheus === undefined ? {} : { prometheus }),

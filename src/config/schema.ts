@@ -13,6 +13,7 @@ import {
   shortNameSchema,
   sizeSchema,
 } from '../topology/fields.ts';
+import { isUnitName } from '../topology/names.ts';
 import { strict, withRemedy } from '../topology/source.ts';
 import { key } from './key.ts';
 import { prometheusSchema } from './prometheus-schema.ts';
@@ -114,8 +115,8 @@ export const configSchema = strict({
   }),
   topology: key(
     fileSchema,
-    'The services of the cluster and their dependencies. plasmacloud is built in; any other value is the path of a topology file.',
-    { default: 'plasmacloud' },
+    'The services of the cluster and their dependencies. plasmacloud is built in; any other value is the path of a topology file. Default: what is found on the nodes, or plasmacloud if this file names services or ports.',
+    { examples: ['plasmacloud'] },
   ),
   nodes: key(
     z
@@ -350,6 +351,18 @@ export const configSchema = strict({
     keysSchema,
     'Other keys for commands: one key, a list of keys, or none. keys.md lists the names of the commands.',
     { examples: [{ restart: ['Z', 'ctrl-r'], 'next-problem': 'tab', shell: 'none' }] },
+  ),
+  ignoreUnits: key(
+    z.array(
+      z.string().refine((name) => isUnitName(name.replace('*', 'x')), {
+        error: withRemedy(
+          'is not a unit name',
+          'write it in full, like fwupd-refresh.service; one * may stand for a part',
+        ),
+      }),
+    ),
+    'Units whose failure is no warning. Any other failed unit on a node keeps the headline from being green. One * may stand for a part of the name.',
+    { examples: [['fwupd-refresh.service', 'session-*.scope']] },
   ),
   readOnly: key(z.boolean(), 'true: refuse every action on the cluster.', { default: false }),
   actions: key(

@@ -130,10 +130,10 @@ export type Config = {
   readonly files: readonly string[];
   readonly cluster: string;
   readonly topology: Topology;
-  /** No file says what runs on the nodes: they are only named by `--nodes`. */
+  /** Nothing says what runs on the nodes, so they must be asked. Until then, `topology` is only the built-in one. */
   readonly isUndescribed?: true;
-  /** The file names nodes, but not what runs there: that it is PlasmaCloud may prove wrong. */
-  readonly isAssumed?: true;
+  /** Units and patterns whose failure is no warning. */
+  readonly ignoredUnits: readonly string[];
   readonly inventory: Inventory;
   /** Only Prometheus knows the nodes. */
   readonly isFleet?: true;

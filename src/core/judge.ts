@@ -79,7 +79,8 @@ const withCauses = (
  * The best verdict that the cluster can have with this node, whatever its services report. A booting host counts as
  * starting, as its services do.
  */
-const clusterWith = ({ reachable, power, steps }: NodeState): Verdict => {
+const clusterWith = ({ reachable, power, steps, reason }: NodeState): Verdict => {
+  if (reason?.kind === 'node-unread') return 'unknown';
   if (steps.some(isStepCause)) return 'degraded';
   if (reachable) return 'ok';
   return power === 'booting' ? 'starting' : 'degraded';

@@ -320,10 +320,18 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
 }
 
 /**
- * Whether a node has several of these units: then the cluster is described already. A single one may be another program
- * of the same name.
+ * Whether the cluster is the one that has these units: most of its nodes have several of them. One odd node proves
+ * nothing, and a single unit may be another program of the same name. `isComplete`: the silent nodes have had their time.
+ * Most may be dead then, and it is enough that each of the others has most of the units.
  */
-export const hasUnits = ({ nodes }: Found, wanted: ReadonlySet<UnitName>): boolean =>
-  nodes.some(
-    ({ units }) => units.filter(({ unit, load }) => load === 'loaded' && wanted.has(unit)).length > 1,
+export const hasUnits = (
+  { nodes, silent }: Found,
+  wanted: ReadonlySet<UnitName>,
+  isComplete: boolean,
+): boolean => {
+  const counts = nodes.map(
+    ({ units }) => units.filter(({ unit, load }) => load === 'loaded' && wanted.has(unit)).length,
   );
+  if (2 * counts.filter((count) => count > 1).length > nodes.length + silent.length) return true;
+  return isComplete && counts.length > 0 && counts.every((count) => 2 * count > wanted.size);
+};

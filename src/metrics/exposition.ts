@@ -101,7 +101,7 @@ const fillQuorum = ({ set, setWord }: Gauges, quorum: QuorumState): void => {
 
 const fillCluster = (gauges: Gauges, { cluster, options }: Known): void => {
   const { set, setWord } = gauges;
-  setWord('plasmatop_cluster_verdict', {}, cluster.verdict);
+  setWord('plasmatop_cluster_verdict', {}, cluster.headline.verdict);
   set('plasmatop_insecure', {}, cluster.insecure ? 1 : 0);
   set('plasmatop_host_too_busy', {}, options.lag?.everyMs === undefined ? 0 : 1);
   set('plasmatop_causes', {}, cluster.causes.length);

@@ -138,7 +138,8 @@ const whyOf = (
   columns: number,
   rowColumns = columns,
 ): readonly [label: string, text: string] | undefined => {
-  const { verdict, cause, causeParts } = shown(state).cluster.headline;
+  const { verdict, headline } = shown(state).cluster;
+  const { cause, causeParts } = headline;
   if (cause !== undefined) {
     const line = causeParts === undefined ? cause : causeLine(causeParts, columns);
     // The core counts characters, and some take two columns.
@@ -168,9 +169,14 @@ const whyLines = (state: AppState, columns: number, rows: 1 | 2): readonly Line[
   ];
 };
 
+/** An empty tree has space for the whole remedy, and shows it. */
+const remedyOf = (state: AppState): string | undefined =>
+  state.topology.services.length === 0 ? undefined : shown(state).cluster.headline.remedy;
+
 const answerLines = (state: AppState, columns: number, theme: Theme): readonly Line[] => {
   const { here, verdict, sentence, users } = shown(state).cluster.headline;
-  const isRoomy = here === undefined && users === undefined;
+  const remedy = remedyOf(state);
+  const isRoomy = here === undefined && users === undefined && remedy === undefined;
   const why = whyLines(state, columns, isRoomy ? 2 : 1);
   return [
     ...(here === undefined || hereInBrief(state) !== undefined
@@ -181,6 +187,9 @@ const answerLines = (state: AppState, columns: number, theme: Theme): readonly L
     // Right above the rows, as the last line of the header.
     ...(isRoomy && why.length === 1 ? [[]] : []),
     ...why,
+    ...(remedy === undefined
+      ? []
+      : [[spacer(3), span('next', 'faint'), spacer(3), span(clip(remedy, columns - 11))]]),
   ];
 };
 
@@ -206,7 +215,7 @@ const compactAnswer = (state: AppState, { columns, headerRows }: Frame, theme: T
     ...body,
     ...below(users === undefined ? [] : fewWords(state, users, columns - 4, Math.max(1, rows - body.length))),
     ...below(here === undefined ? [] : wrap(here, columns - 4), 'alarm'),
-    ...below(why === undefined ? [] : wrap(why, columns - 4)),
+    ...[why, remedyOf(state)].flatMap((text) => below(text === undefined ? [] : wrap(text, columns - 4))),
   ];
   if (lines.length <= rows) return lines;
   const last = lines[rows - 1] ?? [];

@@ -11,7 +11,7 @@ import { sanitiseLine } from '../../core/text/sanitise.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
 import { codeOf } from '../../lib/error-code.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
-import { loadConfigFor } from '../load-config.ts';
+import { readConfig } from '../load-config.ts';
 import { parseAuditArgs } from './args.ts';
 import { auditJson, auditLines } from './output.ts';
 
@@ -23,7 +23,7 @@ type Source = { readonly file: string; readonly config?: Config };
 const sourceOf = async (context: CommandContext): Promise<Source | undefined> => {
   const named = stringFlag(context, 'file');
   if (named !== undefined) return { file: resolve(context.cwd, named) };
-  const config = await loadConfigFor(context);
+  const config = await readConfig(context);
   return config === undefined ? undefined : { file: config.audit.file, config };
 };
 

@@ -20,14 +20,15 @@ export const configurationLine = (words: string, atMs: number, utcOffsetMinutes:
 
 /** The headline in one line: what is wrong, what users notice, and the cause. */
 export const headlineLine = (cluster: ClusterState, utcOffsetMinutes: number): string => {
-  const { here, sentence, users, cause } = cluster.headline;
+  const { verdict, here, sentence, users, cause, remedy } = cluster.headline;
   return [
     formatDateTime(cluster.atMs, utcOffsetMinutes),
-    cluster.verdict,
+    verdict,
     here,
     sentence,
     users,
     cause ? `cause: ${cause}` : undefined,
+    remedy,
   ]
     .filter(Boolean)
     .join('  ');

@@ -2,7 +2,6 @@
 import { formatProblems } from '../../core/model/problem.ts';
 import { type CommandRun, exitCode } from '../context.ts';
 import { configLoader } from '../load-config.ts';
-import { followAssumed } from './follow-assumed.ts';
 import { followFiles } from './watch-files.ts';
 
 export const watch: CommandRun = async (context) => {
@@ -18,10 +17,7 @@ export const watch: CommandRun = async (context) => {
     const { followFleet } = await import('./follow-fleet.ts');
     return runConsole(config, 'live', context, followFleet(load, context));
   }
-  if (config.isAssumed && config.ssh.enabled)
-    return runConsole(config, 'live', context, followAssumed(load, context));
-  if (!config.isUndescribed || !config.ssh.enabled)
-    return runConsole(config, 'live', context, (app) => followFiles(app, load));
+  if (!config.isUndescribed) return runConsole(config, 'live', context, (app) => followFiles(app, load));
   const { showAsFound } = await import('../discover/find-services.ts');
   const { first, follow } = showAsFound(load, context);
   return runConsole(first(), 'live', context, follow);

@@ -21,8 +21,6 @@ import { openLinks } from '../open-links.ts';
 const RETRY_MS = 5000;
 /** How often an open console looks for new services. What was there twice is taken over. */
 const WATCH_MS = 10_000;
-const NOT_ASKED =
-  "no node could be asked over ssh, so PlasmaCloud's services are shown as a guess; plasmatop doctor says why";
 
 /**
  * How often connections are listed: for a console that stays open, for a single command, and to write files, which
@@ -106,27 +104,37 @@ export const findAll = async (config: Config, context: CommandContext): Promise<
 
 const builtinUnits = (): ReadonlySet<string> => new Set(builtinTopology().services.map(({ unit }) => unit));
 
-/** Whether the built-in topology describes these nodes. */
-export const isBuiltin = (found: Found): boolean => hasUnits(found, builtinUnits());
+/** Whether the built-in topology describes these nodes. `isComplete`: more than the first answer was waited for. */
+export const isBuiltin = (found: Found, isComplete = true): boolean =>
+  hasUnits(found, builtinUnits(), isComplete);
 
-/** What a single command needs to know of the nodes; undefined when the built-in topology describes them. */
-export const findOnce = async (config: Config, context: CommandContext): Promise<Discovered | undefined> => {
-  const links = await openLinks(config, context);
+const pause = (signal: AbortSignal): Promise<void> =>
+  sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
+
+/**
+ * What a single command needs to know of the nodes: undefined when the built-in topology describes them, NOTHING_YET
+ * when none could be asked. It tries again until `patience` is aborted.
+ */
+export const findOnce = async (
+  config: Config,
+  links: Links | undefined,
+  context: CommandContext,
+  patience = AbortSignal.abort(),
+): Promise<Discovered | undefined> => {
   let last: Found | undefined;
-  try {
+  for (;;) {
     for await (const found of findServices(
       { config: () => config, links },
       { rounds: ROUNDS.command },
       context,
     )) {
-      if (isBuiltin(found)) return undefined;
+      if (isBuiltin(found, last !== undefined)) return undefined;
       last = found;
     }
-  } finally {
-    await links?.close();
+    if (last !== undefined) return describe(last);
+    await pause(patience);
+    if (patience.aborted) return NOTHING_YET;
   }
-  if (last === undefined) context.stderr.write(`plasmatop: ${NOT_ASKED}\n`);
-  return last && describe(last);
 };
 
 /**
@@ -156,7 +164,7 @@ export const showAsFound = (
     for await (const found of findServices(app, options, { ...context, stopped })) {
       if (stopped.aborted) return true;
       count += 1;
-      if (isBuiltin(found)) {
+      if (isBuiltin(found, count > 1)) {
         discovered = undefined;
         app.reload(reload(), 'these nodes run PlasmaCloud');
         return true;
@@ -167,11 +175,7 @@ export const showAsFound = (
     return count > 0;
   };
   const searchUntilFound = async (app: App, stopped: AbortSignal): Promise<void> => {
-    if ((await search(app, stopped)) || stopped.aborted) return;
-    discovered = undefined;
-    app.reload(reload(), NOT_ASKED);
-    while (app.links !== undefined && !stopped.aborted && !(await search(app, stopped)))
-      await sleep(RETRY_MS, undefined, { signal: stopped }).catch(() => undefined);
+    while (!stopped.aborted && !(await search(app, stopped))) await pause(stopped);
   };
   return {
     first: () => {

@@ -10,7 +10,7 @@ import { createProber, type Prober } from '../../probes/prober.ts';
 import { createLinks, type Links } from '../../ssh/control.ts';
 import { suggestName } from '../../topology/names.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, listFlag } from '../context.ts';
-import { loadConfigFor } from '../load-config.ts';
+import { searchConfig } from '../load-config.ts';
 import { endpointFinding } from './endpoint.ts';
 import { type Finding, type Section, skipped, worstOf } from './finding.ts';
 import { localFindings } from './here.ts';
@@ -96,7 +96,7 @@ const chosenNodes = (
 const EXIT = { ok: exitCode.ok, warning: exitCode.degraded, failed: exitCode.down } as const;
 
 export const doctor: CommandRun = async (context) => {
-  const config = await loadConfigFor(context);
+  const config = await searchConfig(context);
   if (!config) return exitCode.config;
   const { stdout, stderr, clock, random, stopped } = context;
   const chosen = chosenNodes(config, context);

@@ -14,13 +14,7 @@ const MAX_SPEED = 1000;
 
 /** The operator's own settings for the screen, with the cluster of the recording. */
 const configOf = (own: Config, { topology, inventory }: Moment): Config => {
-  const {
-    prometheus: _,
-    isFleet: _isFleet,
-    isUndescribed: _isUndescribed,
-    isAssumed: _isAssumed,
-    ...config
-  } = own;
+  const { prometheus: _, isFleet: _isFleet, isUndescribed: _isUndescribed, ...config } = own;
   return {
     ...config,
     ...{ topology, inventory, cluster: inventory.cluster, readOnly: true },

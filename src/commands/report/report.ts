@@ -25,7 +25,7 @@ import type { Unrecorded } from '../../views/report/journal-blocks.ts';
 import { type KeyMoment, reportBlocks, reportTitle, type Told } from '../../views/report/report.ts';
 import { parseSince } from '../audit/args.ts';
 import { type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
-import { configLoader, loadConfigFor } from '../load-config.ts';
+import { configLoader, readConfig } from '../load-config.ts';
 import { AROUND_MS, isWithin, withActsByHand } from './acts-by-hand.ts';
 import { readJournals } from './journals.ts';
 import { screenOf } from './screen.ts';
@@ -190,7 +190,7 @@ export const report: CommandRun = async (context) => {
   const [named] = invocation.words;
   // A recording from elsewhere needs no configuration; with one, the report also has what was done from here.
   const loaded = (await configLoader(context))();
-  const config = loaded.ok ? loaded.config : named === undefined ? await loadConfigFor(context) : undefined;
+  const config = loaded.ok ? loaded.config : named === undefined ? await readConfig(context) : undefined;
   if (config === undefined && named === undefined) return exitCode.config;
   const opened = await open(
     named === undefined ? (config?.record.directory ?? '') : resolve(cwd, named),

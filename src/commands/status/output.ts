@@ -125,6 +125,15 @@ const nextLines = (
   return ['', 'Next', ...alignColumns(rows)];
 };
 
+const failedUnitLines = ({ nodes }: ClusterState): readonly string[] => {
+  const rows = [...nodes.values()].flatMap(({ name, failedUnits = [] }) =>
+    failedUnits.map((unit) => [`  ${name}`, unit]),
+  );
+  const advice =
+    '  systemctl status UNIT on the node tells why; ignoreUnits in the configuration leaves one out';
+  return rows.length === 0 ? [] : ['', 'Other failed units', ...alignColumns(rows), advice];
+};
+
 /**
  * The whole state in lines without colour or escape codes: the headline, a row per service with a column per node, then
  * impact, causes, failures and next steps.
@@ -141,7 +150,8 @@ export const statusText = (
     `${inventory.cluster}: ${headline.sentence}`,
   ];
   if (headline.users) head.push(`  users  ${headline.users}`);
-  if (headline.cause) head.push(`  ${headline.verdict === 'ok' ? 'note ' : 'cause'}  ${headline.cause}`);
+  if (headline.cause) head.push(`  ${cluster.verdict === 'ok' ? 'note ' : 'cause'}  ${headline.cause}`);
+  if (headline.remedy) head.push(`  next   ${headline.remedy}`);
   const nodes = inventory.nodes.length <= 12 ? inventory.nodes : [];
   const rows = [['SERVICE', 'STATE', 'REASON', ...nodes.map(({ name }) => name)]];
   for (const service of cluster.services.values()) {
@@ -165,11 +175,11 @@ export const statusText = (
   const drift = findDrift({ topology, inventory, relations }).map((one) => `  ${driftLine(one)}`);
   return [
     ...head,
-    '',
-    ...alignColumns(rows),
+    ...(cluster.services.size === 0 ? [] : ['', ...alignColumns(rows)]),
     ...impactLines(cluster, topology),
     ...causeLines(cluster, topology, facts),
     ...(failing.length > 0 ? ['', 'Failing', ...alignColumns(failing)] : []),
+    ...failedUnitLines(cluster),
     ...nextLines(cluster, inventory, topology, facts),
     ...(drift.length > 0 ? ['', 'Drift from the topology', ...drift] : []),
     ...(links.length > 0 ? ['', 'No ssh, so no data from systemd', ...links] : []),
@@ -247,7 +257,7 @@ export const statusJson = (
       schema: 1,
       cluster: inventory.cluster,
       atMs: cluster.atMs,
-      verdict: cluster.verdict,
+      verdict: cluster.headline.verdict,
       headline: withoutParts(cluster.headline),
       counts: cluster.counts,
       insecure: cluster.insecure,

@@ -15,7 +15,7 @@ import { FIRST_CONTACT_SPACING_MS } from '../../poll/schedule.ts';
 import type { Links } from '../../ssh/control.ts';
 import type { Link } from '../../ssh/types.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode } from '../context.ts';
-import { loadAsFound, loadConfigFor } from '../load-config.ts';
+import { readConfig, withFoundServices } from '../load-config.ts';
 import { openLinks } from '../open-links.ts';
 import { statusJson, statusText, verdictExit } from './output.ts';
 
@@ -32,41 +32,33 @@ const SSH_MAX_MS = 60_000;
 const LOG_LINES = 50;
 
 export const status: CommandRun = async (context) => {
-  const config = await loadConfigFor(context);
-  if (!config) return exitCode.config;
-  if (config.isFleet && config.prometheus !== undefined)
-    return (await import('./fleet.ts')).fleetStatus(config, config.prometheus, context);
-  const { cluster, facts, inventory, topology } = await pollAsFound(config, context);
-  context.stdout.write(
-    booleanFlag(context, 'json')
-      ? statusJson(cluster, inventory, topology, facts)
-      : statusText(cluster, inventory, topology, facts),
-  );
-  return verdictExit(cluster.verdict);
+  const written = await readConfig(context);
+  if (!written) return exitCode.config;
+  if (written.isFleet && written.prometheus !== undefined)
+    return (await import('./fleet.ts')).fleetStatus(written, written.prometheus, context);
+  // The search and the poll share one login.
+  const links = await openLinks(written, context);
+  try {
+    const config = await withFoundServices(written, links, context);
+    if (!config) return exitCode.config;
+    const { cluster, facts } = await pollOnce(config, links, context);
+    const format = booleanFlag(context, 'json') ? statusJson : statusText;
+    context.stdout.write(format(cluster, config.inventory, config.topology, facts));
+    return verdictExit(cluster.headline.verdict);
+  } finally {
+    await links?.close();
+  }
 };
 
 type ProbeObservation = Extract<Observation, { readonly kind: 'probe' }>;
 
-type Seen = Pick<Config, 'topology' | 'inventory'> & {
-  readonly cluster: ClusterState;
-  readonly facts: ClusterFacts;
-};
-
-/** Polls again with the services of the nodes if a file names only nodes, and they run nothing that is assumed of them. */
-const pollAsFound = async (config: Config, context: CommandContext): Promise<Seen> => {
-  const seen = await pollOnce(config, context);
-  if (!config.isAssumed || !config.ssh.enabled) return seen;
-  const { isElsewhere } = await import('../console/follow-assumed.ts');
-  const found = isElsewhere(seen.cluster) ? await loadAsFound(config, context) : undefined;
-  return found?.ok && found.config.topology.services.length > 0 ? pollOnce(found.config, context) : seen;
-};
+type Seen = { readonly cluster: ClusterState; readonly facts: ClusterFacts };
 
 /** Polls every check, failed ones up to `fall` times, and judges the results. */
-const pollOnce = async (config: Config, context: CommandContext): Promise<Seen> => {
+const pollOnce = async (config: Config, links: Links | undefined, context: CommandContext): Promise<Seen> => {
   const { topology, inventory } = config;
   const { clock, random, stopped } = context;
   const { createProber } = await import('../../probes/prober.ts');
-  const links = await openLinks(config, context);
   const prober = createProber({
     tls: config.tls,
     credentials: config.credentials,
@@ -142,9 +134,9 @@ const pollOnce = async (config: Config, context: CommandContext): Promise<Seen> 
       nowMs,
       previous: first,
     });
-    return { cluster, facts: last, topology, inventory };
+    return { cluster, facts: last };
   } finally {
-    await Promise.all([prober.close(), links?.close()]);
+    await prober.close();
   }
 };
 

@@ -13,7 +13,7 @@ import { isLookedAt, waitState } from '../../core/wait/state.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
 import { afterServed } from '../../lib/served.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
-import { loadConfigFor } from '../load-config.ts';
+import { searchConfig } from '../load-config.ts';
 import { parseGoal, parseTimeout, type WaitArgs } from './args.ts';
 import { jsonWriter, textWriter, type WaitEnd, type WaitWriter } from './output.ts';
 
@@ -39,8 +39,15 @@ export const wait: CommandRun = async (context) => {
       'Write it like 90s, 10m or 1h30m, at most 168h; 0 checks once.',
     );
   }
-  const config = await loadConfigFor(context);
+  const { clock, random, stopped } = context;
+  const beganMs = clock.monotonic();
+  // Nodes that nothing describes may not be powered on yet.
+  const config = await searchConfig(context, AbortSignal.any([stopped, AbortSignal.timeout(timeoutMs)]));
   if (!config) return exitCode.config;
+  if (config.topology.services.length === 0) return exitCode.timeout;
+  const searchMs = config.isUndescribed ? clock.monotonic() - beganMs : 0;
+  // A time limit of 0 means a single look.
+  const leftMs = Math.max(0, Math.round(timeoutMs - searchMs));
   const parsed = parseGoal(stringFlag(context, 'for') ?? 'ready', config);
   if (!parsed.ok) {
     const { message, remedy } = parsed.refusal;
@@ -51,11 +58,10 @@ export const wait: CommandRun = async (context) => {
     stderr.write(`plasmatop: not waiting for these nodes, because they have no ssh: ${leftOut.join(', ')}\n`);
   }
 
-  const { clock, random } = context;
   // The connections use ssh's batch mode: there may be no operator to answer its questions.
   const app = createApp({ config, clock, random, source: 'live', runtimeDir: tmpdir() });
   try {
-    return await untilItHolds(app, config, parsed.words, timeoutMs, context);
+    return await untilItHolds(app, config, parsed.words, leftMs, context);
   } finally {
     await app.stop();
   }

@@ -63,7 +63,7 @@ const othersGoOn = (state: Judged): string => {
     : carryOn(state);
 };
 
-const unreachable = (cause: RootCause, { inventory, state }: CandidateInput): Telling => {
+const unreachable = (cause: RootCause, { topology, inventory, state }: CandidateInput): Telling => {
   const { nodes } = cause;
   if (nodes.length === inventory.nodes.length) {
     return {
@@ -81,10 +81,18 @@ const unreachable = (cause: RootCause, { inventory, state }: CandidateInput): Te
   const holds = tightest === undefined ? '' : ` Quorum holds, ${tightest.votes} of ${tightest.expected}.`;
   const who = asSentence(placeOf(cause, inventory.nodes.length), cause);
   const are = nodes.length === 1 ? 'is' : 'are';
+  // It was gone before its services could be found, and it may have been the only one to run some.
+  if (hidden === 0 && topology.isFound)
+    return {
+      rank: RANK.unreachable,
+      sentence: `${who} ${are} unreachable.${holds}`,
+      withoutData: true,
+      users: 'It is not known what ran there, nor what users lose.',
+    };
   return {
     rank: RANK.unreachable,
     sentence: firstThatFits([
-      `${who} ${are} unreachable: ${plural(hidden, 'instance')} unknown.${holds}`,
+      ...(hidden === 0 ? [] : [`${who} ${are} unreachable: ${plural(hidden, 'instance')} unknown.${holds}`]),
       `${who} ${are} unreachable.${holds}`,
     ]),
     users: othersGoOn(state),

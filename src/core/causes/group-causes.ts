@@ -106,8 +106,10 @@ const unreachableDraft = (input: CauseInput): Draft[] => {
     sinceMs: earliest(nodes),
     roots: nodes.map(({ name: node }) => ({ kind: 'node', node })),
   });
+  const hasChecks = gone.some(({ name }) => hereOn(input, name).some(({ checks }) => checks.length > 0));
+  const silence: Reason = { kind: 'no-check-answered', ...(!hasChecks && { hasNoChecks: true }) };
   return [
-    ...(unreachable?.length ? [draft('unreachable', unreachable, { kind: 'no-check-answered' })] : []),
+    ...(unreachable?.length ? [draft('unreachable', unreachable, silence)] : []),
     ...(booting?.length ? [draft('booting', booting, { kind: 'all-refused' })] : []),
   ];
 };

@@ -22,6 +22,7 @@ import { reasonText } from '../reason/text.ts';
 import { formatAge, plural } from '../text/durations.ts';
 import { fitLine, LINE_CHARS, listNodes } from '../text/fit-line.ts';
 import { slowNote, sshNote } from '../this-end/notes.ts';
+import { failedUnits, unreadNodes } from './nodes.ts';
 import { recoveringLine } from './recovering.ts';
 import { bringUp } from './starting-up.ts';
 import { usersText } from './user-impact.ts';
@@ -33,11 +34,10 @@ const unseen = (inventory: Inventory, state: Judged): Headline => {
   const seen = all.filter((instance) => instance.ageMs !== undefined).length;
   const stale = all.filter((instance) => instance.stale).length;
   const looking = `Checking ${plural(inventory.nodes.length, 'node')}`;
-  if (state.services.size === 0)
-    return {
-      verdict: 'unknown',
-      sentence: `Looking for services on ${plural(inventory.nodes.length, 'node')} …`,
-    };
+  if (state.services.size === 0) {
+    const sentence = `Looking for services on ${plural(inventory.nodes.length, 'node')} …`;
+    return failedUnits(state) ?? { verdict: 'unknown', sentence };
+  }
   if (all.length === 0) return { verdict: 'unknown', sentence: 'No service is assigned to any node.' };
   if (seen === 0) return { verdict: 'unknown', sentence: `${looking} …` };
   if (stale === all.length) {
@@ -55,6 +55,12 @@ const unseen = (inventory: Inventory, state: Judged): Headline => {
     const which = silent.size === inventory.nodes.length ? 'any node' : listNodes([...silent]);
     return { verdict: 'unknown', sentence: `No answer from ${which}. Trying again.` };
   }
+  const awaited = [...state.nodes.values()].filter(({ reason }) => reason?.kind === 'node-unread');
+  if (state.counts.unknown === 0 && awaited.length > 0)
+    return {
+      verdict: 'unknown',
+      sentence: `Waiting for ssh to ${listNodes(awaited.map(({ name }) => name))} …`,
+    };
   const known = all.length - state.counts.unknown;
   return { verdict: 'unknown', sentence: `${looking}: ${known} of ${all.length} instances known.` };
 };
@@ -78,20 +84,26 @@ const healthy = (topology: Topology, inventory: Inventory, state: Judged): Headl
   );
   const [first] = placed;
   const where = plural(inventory.nodes.length, 'node');
+  const failed = failedUnits(state);
   if (topology.isAsking)
-    return {
-      verdict: 'ok',
-      sentence: `${plural(placed.length, 'service')} on ${where}: all units run. Asking their ports …`,
-    };
+    return (
+      failed ?? {
+        verdict: 'ok',
+        sentence: `${plural(placed.length, 'service')} on ${where}: all units run. Asking their ports …`,
+      }
+    );
   const missing = topology.missing === undefined ? undefined : `not found: ${topology.missing}`;
   const note = hostNote(state) ?? sshNote(state) ?? missing ?? certificateSoonest(instancesOf(state));
+  const cause = note === undefined ? {} : { cause: fitLine(note) };
+  if (failed !== undefined)
+    return { ...failed, users: 'The watched services work. Whether users notice is not known.', ...cause };
   return {
     verdict: 'ok',
     sentence:
       placed.length === 1 && first !== undefined
         ? `${first.title} on ${where} is healthy.`
         : `All ${placed.length} services on ${where} are healthy.`,
-    ...(note === undefined ? {} : { cause: fitLine(note) }),
+    ...cause,
   };
 };
 
@@ -191,7 +203,7 @@ const clusterLines = (topology: Topology, inventory: Inventory, state: Judged, f
     case 'late':
       return bringUp(topology, state);
     case 'unknown':
-      return unseen(inventory, state);
+      return unreadNodes(state) ?? unseen(inventory, state);
     case 'degraded':
     case 'down':
     case 'blocked':

@@ -17,6 +17,7 @@ import type { NodeUnits } from '../model/observation.ts';
 import type { Power, Reason } from '../model/reason.ts';
 import type { Service, Topology, UnitName } from '../model/topology.ts';
 import type { CheckReading } from './check-verdict.ts';
+import type { FailedUnits } from './failed-units.ts';
 
 export type JudgeInput = {
   readonly topology: Topology;
@@ -45,6 +46,9 @@ export type NodeContext = {
   /** The node is silent, and it is not known yet whether the cause is the node or the network. */
   readonly isUndecided: boolean;
   readonly hostFaults: readonly HostFault[];
+  readonly failed: FailedUnits;
+  /** It has an ssh connection, which does not work or has brought nothing yet. */
+  readonly isUnread: boolean;
   /** The node's first-boot steps that have a problem. */
   readonly steps: readonly StepState[];
 };

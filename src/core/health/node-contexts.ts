@@ -4,12 +4,13 @@ import type { CheckFacts } from '../model/cluster.ts';
 import type { ClusterNode } from '../model/inventory.ts';
 import type { Placements } from '../topology/placements.ts';
 import { stepsOf } from './failed-steps.ts';
+import { findFailedUnits, NONE_FAILED } from './failed-units.ts';
 import { awaitsFirstPoll } from './first-poll.ts';
 import { clockFaultsOf, commonClockMs, diskFaultsOf, memoryFaultsOf } from './host-faults.ts';
 import { freshPoll } from './inactive-reason.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import { powerOf } from './power.ts';
-import { answering, isReachable } from './reachability.ts';
+import { answering, isReachable, isSshSilent } from './reachability.ts';
 import { hasSilence, isUndecided, type Responses, responsesOf } from './silence.ts';
 
 export const NO_CONTEXT: NodeContext = {
@@ -20,6 +21,8 @@ export const NO_CONTEXT: NodeContext = {
   power: undefined,
   isUndecided: false,
   hostFaults: [],
+  failed: NONE_FAILED,
+  isUnread: false,
   steps: [],
 };
 
@@ -46,8 +49,12 @@ export const contextJudge = (
     const snapshot = facts.units.get(name);
     const before = previous?.nodes.get(name);
     const probed = answering(checks, options);
-    const power = powerOf(checks, snapshot, facts.links.get(name), options, nowMs);
-    const isThere = isReachable(probed, snapshot, options, nowMs);
+    const link = facts.links.get(name);
+    const power = powerOf(checks, snapshot, link, options, nowMs);
+    // Before any service is known, a silence is more likely that of this host's own network.
+    const isGone = checks.length === 0 && topology.services.length > 0 && isSshSilent(link);
+    const isThere = !isGone && isReachable(probed, snapshot, options, nowMs);
+    const isUnread = link !== undefined && link.state !== 'none' && (link.state !== 'up' || !snapshot);
     const isOpen =
       isSupposed !== true &&
       power === undefined &&
@@ -72,6 +79,8 @@ export const contextJudge = (
         ),
         ...clockFaultsOf(facts.hosts.get(name), clockMs, nowMs),
       ],
+      failed: findFailedUnits(snapshot, facts.hosts.get(name)?.now, options.ignoredUnits),
+      isUnread,
       // After a shutdown, the last systemd snapshot is no longer true.
       steps:
         power === undefined ? stepsOf(topology, freshPoll(snapshot, nowMs), before?.steps ?? [], nowMs) : [],

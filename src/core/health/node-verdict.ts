@@ -68,14 +68,8 @@ const overdueOf = (
  */
 export const judgeNode = (
   instances: readonly InstanceState[],
-  {
-    steps: allSteps,
-    reachable,
-    allTimedOut,
-    power,
-    hostFaults: allFaults,
-  }: Pick<NodeContext, 'steps' | 'reachable' | 'allTimedOut' | 'power' | 'hostFaults'>,
-): Pick<NodeState, 'verdict' | 'reachable' | 'power' | 'reason' | 'steps' | 'overdue' | 'hostFaults'> => {
+  { steps: allSteps, reachable, allTimedOut, power, hostFaults: allFaults, failed, isUnread }: NodeContext,
+): Omit<NodeState, 'name' | 'sinceMs' | 'link'> => {
   if (!reachable) {
     return {
       verdict: power === 'booting' ? 'starting' : 'down',
@@ -86,6 +80,8 @@ export const judgeNode = (
       ...(power && { power }),
     };
   }
+  if (instances.length === 0 && isUnread)
+    return { verdict: 'unknown', reachable, reason: { kind: 'node-unread' }, steps: [], hostFaults: [] };
   const steps = allSteps.filter(isStepCause);
   const hostFaults = allFaults.filter((fault) => !('isChosen' in fault));
   const sum = instances.length === 0 ? 'ok' : worst(instances.map((instance) => instance.verdict));
@@ -97,15 +93,22 @@ export const judgeNode = (
   // A failed instance already names what it lacks.
   const isNamed = instances.some(({ reason }) => reason?.kind === 'host');
   const host = isNamed ? undefined : hostFaults[0];
+  // A service or step that is not well stands for its own units.
+  const failedUnits = [
+    ...(sum === 'ok' && steps.length === 0 ? failed.watched : []),
+    ...(failed.others ?? []),
+  ];
   const found = {
     ...(overdue === undefined ? {} : { overdue: overdue.checks }),
     ...instancesOf(counted),
     ...stepsOf(unnamed),
     ...(host === undefined ? {} : { host }),
+    ...(failedUnits.length === 0 ? {} : { failedUnits }),
   };
   const isHealthy = Object.keys(found).length === 0;
+  const hasFaults = steps.length + hostFaults.length + failedUnits.length > 0;
   return {
-    verdict: (steps.length > 0 || hostFaults.length > 0) && isWorse('degraded', sum) ? 'degraded' : sum,
+    verdict: hasFaults && isWorse('degraded', sum) ? 'degraded' : sum,
     reachable,
     reason: !isHealthy
       ? { kind: 'node', ...found }
@@ -114,6 +117,7 @@ export const judgeNode = (
         : undefined,
     steps: allSteps,
     hostFaults,
+    ...((failedUnits.length > 0 || failed.others === undefined) && { failedUnits }),
     overdue,
   };
 };

@@ -1,7 +1,8 @@
 /** Decides whether a node is reachable, so that an unreachable node is one fact and not one per service. */
 import type { CheckFacts, CheckSchedule, JudgeOptions, Sample } from '../model/cluster.ts';
-import type { NodeUnits, ProbeFailureKind } from '../model/observation.ts';
+import type { LinkState, NodeUnits, ProbeFailureKind } from '../model/observation.ts';
 import { scheduleOf } from '../topology/check-schedule.ts';
+import { sshFailureOf } from './first-poll.ts';
 
 /** A systemd snapshot older than this no longer proves that the node answers. */
 const SSH_PROOF_MS = 15_000;
@@ -12,6 +13,12 @@ const isUnsent = (kind: ProbeFailureKind): boolean => kind === 'dns' || kind ===
 /** Nothing came back, not even a refusal. */
 export const isUnreachable = (kind: ProbeFailureKind): boolean =>
   kind === 'timeout' || kind === 'unreachable' || isUnsent(kind);
+
+/** ssh gets no response from the node. That is all that can be known of a node without checks. */
+export const isSshSilent = (link: LinkState | undefined): boolean => {
+  const failure = sshFailureOf(link);
+  return failure?.atJump !== true && (failure?.kind === 'timeout' || failure?.kind === 'unreachable');
+};
 
 const isUnreachableFor = (
   facts: CheckFacts,

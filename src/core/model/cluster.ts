@@ -112,6 +112,8 @@ export type JudgeOptions = CheckSchedule & {
   readonly firstPollMs: number;
   /** A certificate that ends within this time causes a warning, ms. */
   readonly certificateWarnMs: number;
+  /** Units and patterns whose failure is no warning. */
+  readonly ignoredUnits?: readonly UnitName[];
   /** Absent while this process keeps up with its polls. */
   readonly lag?: OwnLag;
 };
@@ -265,7 +267,7 @@ export type Overdue = { readonly checks: number; readonly instances: readonly In
 export type NodeState = {
   readonly name: NodeName;
   readonly verdict: Verdict;
-  /** False if every check of it times out or has no route, and while it refuses all connections. */
+  /** False if every check, or else ssh, times out or has no route, and while it refuses all connections. */
   readonly reachable: boolean;
   /** What the node seems to do; set only while it refuses all connections, ssh included. */
   readonly power?: Power;
@@ -274,6 +276,8 @@ export type NodeState = {
   readonly steps: readonly StepState[];
   /** What its services lack: space for their data, memory, or the right time; usually empty. */
   readonly hostFaults: readonly HostFault[];
+  /** Failed units that no failing service stands for; absent if there is none, empty until the node has named them. */
+  readonly failedUnits?: readonly UnitName[];
   readonly sinceMs: number;
   readonly link: LinkState;
   /** Set only if ssh reaches the node and no check is answered in time. */
@@ -345,6 +349,7 @@ export type CauseParts = {
 
 /** The lines at the top: what is wrong, what it means for users, and why. Plain text without markup. */
 export type Headline = {
+  /** What people and scripts are told: the verdict of the cluster, but never `ok` while a unit has failed anywhere. */
   readonly verdict: Verdict;
   /** A problem on this host that affects everything shown about the nodes; shown first. */
   readonly here?: string;
@@ -353,12 +358,15 @@ export type Headline = {
   readonly about?: readonly ServiceName[];
   readonly users?: string;
   readonly cause?: string;
+  /** What to do; only where nothing is known of the services, so that no next step can say it. */
+  readonly remedy?: string;
   /** The parts of `cause`, for a shorter line. */
   readonly causeParts?: CauseParts;
 };
 
 export type ClusterState = {
   readonly atMs: number;
+  /** Of the services and nodes. Warnings leave it `ok`: they page nobody, hold up no wait and begin no incident. */
   readonly verdict: Verdict;
   readonly headline: Headline;
   readonly levels: readonly LevelState[];

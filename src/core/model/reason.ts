@@ -239,6 +239,8 @@ type ServiceReason =
 type NodeReason =
   | { readonly kind: 'node-dark'; readonly instances: number; readonly power?: Power }
   | { readonly kind: 'node-idle' }
+  /** No service is known to run there, and ssh has not told whether one does. */
+  | { readonly kind: 'node-unread' }
   | {
       readonly kind: 'node';
       /** The number of checks, if none of them is answered in time although ssh works. */
@@ -249,11 +251,12 @@ type NodeReason =
         | readonly { readonly verdict: string; readonly count: number }[];
       readonly steps?: { readonly name: string; readonly because: Reason } | { readonly count: number };
       readonly host?: HostFault;
+      readonly failedUnits?: readonly UnitName[];
     };
 
 /** Reasons of a cause, where it has no reason of an instance, a step or a service. */
 type CauseReason =
-  | { readonly kind: 'no-check-answered' }
+  | { readonly kind: 'no-check-answered'; readonly hasNoChecks?: true }
   /** All checks are refused, and ssh too, so the state of systemd is not known yet. */
   | { readonly kind: 'all-refused' }
   /**

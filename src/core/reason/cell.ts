@@ -138,6 +138,7 @@ const textOf = (reason: Reason): string => {
     case 'sizes-differ':
     case 'node-dark':
     case 'node-idle':
+    case 'node-unread':
     case 'node':
     case 'no-check-answered':
     case 'all-refused':

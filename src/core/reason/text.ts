@@ -103,7 +103,7 @@ const contradictedText = ({ unit }: ReasonOf<'contradicted'>): string => {
   }
 };
 
-const nodeText = ({ overdue, instances, steps, host }: ReasonOf<'node'>): string => {
+const nodeText = ({ overdue, instances, steps, host, failedUnits = [] }: ReasonOf<'node'>): string => {
   const instancesText =
     instances === undefined
       ? ''
@@ -121,6 +121,9 @@ const nodeText = ({ overdue, instances, steps, host }: ReasonOf<'node'>): string
     instancesText,
     stepsText,
     host === undefined ? '' : hostFaultText(host),
+    failedUnits.length > 1
+      ? `${failedUnits.length} failed units`
+      : failedUnits.map((unit) => `${unit} failed`).join(),
   );
 };
 
@@ -329,8 +332,13 @@ export const reasonText = (reason: Reason | undefined): string => {
 
     case 'node-dark':
       return reason.power === undefined
-        ? `unreachable, ${plural(reason.instances, 'instance')} unknown`
+        ? joined(
+            'unreachable',
+            reason.instances === 0 ? '' : `${plural(reason.instances, 'instance')} unknown`,
+          )
         : `${POWER[reason.power]}: it refuses all connections, no systemd data yet`;
+    case 'node-unread':
+      return 'not read over ssh';
     case 'node-idle':
       return 'runs no services';
     case 'node':
@@ -339,7 +347,7 @@ export const reasonText = (reason: Reason | undefined): string => {
     case 'all-refused':
       return 'refuses all connections, no systemd data yet';
     case 'no-check-answered':
-      return 'no answer to any check';
+      return reason.hasNoChecks ? 'no answer to ssh' : 'no answer to any check';
     case 'end-fault':
       return endCauseText(reason);
     case 'bad-path':

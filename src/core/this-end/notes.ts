@@ -4,7 +4,7 @@
  */
 import { sshFailureOf } from '../health/first-poll.ts';
 import type { ClusterState, InstanceState } from '../model/cluster.ts';
-import type { SshFailureKind } from '../model/observation.ts';
+import type { SshFailure, SshFailureKind } from '../model/observation.ts';
 import { formatLatency } from '../text/durations.ts';
 import { onNodes } from '../text/fit-line.ts';
 import { endFaultOf } from './fault.ts';
@@ -25,6 +25,10 @@ const SSH_WORDS: Readonly<Record<SshFailureKind, string>> = {
   'no-systemd': 'systemd does not answer over it',
   cancelled: 'cancelled',
 };
+
+/** Why ssh fails, in a few words: "login refused at the jump host". */
+export const sshWords = ({ kind, atJump }: SshFailure): string =>
+  `${SSH_WORDS[kind]}${atJump === true ? ' at the jump host' : ''}`;
 
 /** Undefined unless everything that answers is slow. Shown before any other text. */
 export const slowNote = (instances: readonly InstanceState[]): string | undefined => {

@@ -196,5 +196,6 @@ export const optionsSchema = z.object({
   timeoutMs: number,
   firstPollMs: number,
   certificateWarnMs: number,
+  ignoredUnits: z.array(say.unit).readonly().optional(),
   lag: lagSchema.optional(),
 }) satisfies z.ZodType<JudgeOptions>;

@@ -51,12 +51,13 @@ const sayEvents = (events: readonly ClusterEvent[]): readonly string[] => {
 
 /** The summary sentence, the effect on users, and the cause. */
 export const sayHeadline = ({ cluster }: AppState): readonly string[] => {
-  const { here, sentence, users, cause } = cluster.headline;
+  const { here, sentence, users, cause, remedy } = cluster.headline;
   return [
     ...(here === undefined ? [] : [here]),
     sentence,
     ...(users === undefined || users === '' ? [] : [users]),
     ...(cause === undefined ? [] : [`Cause: ${cause}`]),
+    ...(remedy === undefined ? [] : [remedy]),
   ].map(screenReaderLine);
 };
 

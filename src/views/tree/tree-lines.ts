@@ -10,6 +10,7 @@ import { fleetLines } from '../fleet/fleet-lines.ts';
 import { paneColumns } from '../layout.ts';
 import { clipLine, field, fitLine, type Line, spacer, span } from '../paint.ts';
 import type { ListRenderer, Viewport } from '../renderer.ts';
+import { wrap } from '../text.ts';
 import type { Theme } from '../theme.ts';
 import { belowTree } from './below-tree.ts';
 import { nameColumnsOf, placedByDependency, type TreeColumns, treeColumns } from './columns.ts';
@@ -73,6 +74,9 @@ const listLines = (state: AppState, viewport: Viewport, isWide: boolean, theme: 
   );
   // With a dialog open, there may be space for little more than the row that it is about.
   const head = viewport.compact || viewport.rows < 3 ? [] : [heading(columns)];
+  const { remedy } = shown(state).cluster.headline;
+  if (state.topology.services.length === 0 && remedy !== undefined)
+    return [[], ...wrap(remedy, viewport.columns - 4).map((text): Line => [spacer(3), span(text)])];
   if (rows.length === 0) return [...head, ...emptyLines(state, theme, 'No services are known yet.')];
   const selected = selectedRow(state);
   const height = viewport.rows - head.length;

@@ -112,6 +112,7 @@ X
 # console_config USER
 console_config() {
   local node
+  [ "$LAB_CLUSTER" != plasmacloud ] || echo 'topology: plasmacloud'
   printf 'cluster: lab\nnodes:\n'
   for node in $(nodes); do printf '  - { name: %s, address: %s, ssh: %s }\n' "$node" "$(node_ip "$node")" "$node"; done
   printf 'tls: { ca: %s }\n' "$lab/pki/ca.crt"

@@ -37,7 +37,7 @@ const loaded = (text: string): Config => {
   const result = loadConfig({ env: {}, cwd: directory, home: directory, file });
   if (!result.ok) throw new Error(formatProblems(result.problems));
   // That nothing is said of the services is kept beside the values.
-  const { isAssumed: _isAssumed, ...config } = result.config;
+  const { isUndescribed: _isUndescribed, ...config } = result.config;
   return config;
 };
 
