@@ -13,7 +13,6 @@ import {
   shortNameSchema,
   sizeSchema,
 } from '../topology/fields.ts';
-import { isUnitName } from '../topology/names.ts';
 import { strict, withRemedy } from '../topology/source.ts';
 import { key } from './key.ts';
 import { prometheusSchema } from './prometheus-schema.ts';
@@ -354,7 +353,7 @@ export const configSchema = strict({
   ),
   ignoreUnits: key(
     z.array(
-      z.string().refine((name) => isUnitName(name.replace('*', 'x')), {
+      z.string().regex(/^(?=.*\.[a-z]+$)[\w:.@\\-]*(?:\*[\w:.@\\-]*)?$/u, {
         error: withRemedy(
           'is not a unit name',
           'write it in full, like fwupd-refresh.service; one * may stand for a part',

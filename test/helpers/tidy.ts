@@ -49,7 +49,7 @@ const placeOf = ({ origin }: Opened): string | undefined =>
 const isLeftover = (one: Opened): boolean => {
   if (one.what !== 'timer') return true;
   const isLasting = one.resource.hasRef?.() === true || Boolean(one.resource._repeat);
-  return isLasting && placeOf(one)?.startsWith('at servedMs ') === false;
+  return isLasting && placeOf(one)?.includes('servedMs') === false;
 };
 
 const describe = (one: Opened): string => `${one.what} ${placeOf(one) ?? ''}`;

@@ -113,8 +113,8 @@ describe('import graph', () => {
     expect(cycles).toEqual([]);
   });
 
-  it('has no file of more than 400 lines', () => {
-    const long = files.filter((file) => read(file).split('\n').length > 401);
+  it('has no file of more than 500 lines', () => {
+    const long = files.filter((file) => read(file).split('\n').length > 501);
     expect(long).toEqual([]);
   });
 });

@@ -23,7 +23,11 @@ type Poller = {
   on: boolean;
   /** Facts of other units on node02. */
   units: Readonly<Record<string, Partial<UnitFacts>>>;
+  /** Makes a change once the runner has watched the present state for some polls. Changes keep their order. */
+  readonly later: (change: () => void) => void;
 };
+
+const POLLS_PER_STATE = 6;
 
 export type Bench = {
   /** `handle` gets every command but those that clear the start limit, which succeed. */
@@ -83,9 +87,15 @@ export const bench = async (
     ...rest
   } = changes;
   const world = healthyWorld(inventory, Date.now());
-  const poller: Poller = { down: [], invocation: 'before', active: 'active', on: true, units };
+  const jobs: Job[] = [];
+  const due: (() => void)[] = [];
+  const later: Poller['later'] = (change) => void due.push(change);
+  const poller: Poller = { down: [], invocation: 'before', active: 'active', on: true, units, later };
+  let watched = 0;
   const poll = (): void => {
     if (!poller.on) return;
+    watched = due.length > 0 && jobs.at(-1)?.phase === 'watching' ? watched + 1 : 0;
+    if (watched > 0 && watched % POLLS_PER_STATE === 0) due.shift()?.();
     world.poll(Date.now(), poller.down);
     if (!looks) return;
     world.look(Date.now(), 'node02', {
@@ -97,7 +107,6 @@ export const bench = async (
   const timer = setInterval(poll, 20);
   onTestFinished(() => clearInterval(timer));
 
-  const jobs: Job[] = [];
   const settings: RunnerOptions = {
     topology,
     inventory,

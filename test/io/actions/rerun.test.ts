@@ -34,12 +34,12 @@ describe('a rerun that works', () => {
       answer(channel, 0);
       if (command !== RESTART) return;
       poller.units = { [STEP]: { ...FAILED, active: 'inactive', sub: 'dead', job: 7 } };
-      setTimeout(() => {
+      poller.later(() => {
         poller.units = { [STEP]: step({ active: 'activating', sub: 'start', invocation: 'after', job: 7 }) };
-      }, 150);
-      setTimeout(() => {
+      });
+      poller.later(() => {
         poller.units = { [STEP]: DONE };
-      }, 300);
+      });
     });
     const job = await runner.execute(planOf(rerun));
     expect(job).toMatchObject({ outcome: 'succeeded', words: 'done in 3 s, exit 0' });
@@ -105,9 +105,9 @@ describe('a rerun that works', () => {
     server.handle((command, channel) => {
       if (command.includes('restart')) {
         poller.units = { [UNIT]: { invocation: 'after' } };
-        setTimeout(() => {
+        poller.later(() => {
           poller.down = [];
-        }, 200);
+        });
       }
       answer(channel, 0);
     });
@@ -178,14 +178,14 @@ describe('a rerun that fails', () => {
       if (command !== RESTART) return;
       poller.units = { [STEP]: { ...FAILED, invocation: 'after' } };
       // The journal is a little behind the unit.
-      setTimeout(() => {
+      poller.later(() => {
         const lines = [
           line('an older run', 'unit', 'before'),
           line('join refused', 'unit', 'after'),
           line('Failed to start', 'systemd', 'after'),
         ];
         world.observe([{ kind: 'log', node: 'node02', lines, dropped: 0 }], Date.now());
-      }, 200);
+      });
     });
     expect((await runner.execute(planOf(rerun))).words).toMatch(
       /^failed: exit 1 after 0:0\d; systemd does not try again; last log: join refused$/u,
@@ -218,9 +218,9 @@ describe('a rerun that loses its connection', () => {
     const { server, runner, planOf, poller } = await failedBench();
     server.handle(() => {
       server.drop();
-      setTimeout(() => {
+      poller.later(() => {
         poller.units = { [STEP]: DONE };
-      }, 200);
+      });
     });
     expect(await runner.execute(planOf(rerun))).toMatchObject({
       outcome: 'succeeded',

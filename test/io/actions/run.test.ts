@@ -22,9 +22,9 @@ describe('a restart that works', () => {
       poller.down = ['fiberlb@node02'];
       poller.invocation = 'after';
       answer(channel, 0);
-      setTimeout(() => {
+      poller.later(() => {
         poller.down = [];
-      }, 300);
+      });
     });
     const job = await runner.execute(plan());
     expect(job).toMatchObject({

@@ -29,9 +29,9 @@ describe('a stop', () => {
       poller.units = { [IAM]: { active: 'deactivating', sub: 'stop-sigterm' }, [SETUP]: DEAD };
       poller.down = ['iam@node02'];
       answer(channel, 0);
-      setTimeout(() => {
+      poller.later(() => {
         poller.units = { [IAM]: DEAD, [SETUP]: DEAD };
-      }, 200);
+      });
     });
     const job = await runner.execute(planOf(on('stop', 'iam')));
     expect(job.outcome).toBe('succeeded');
@@ -98,9 +98,9 @@ describe('a stop', () => {
     const { server, runner, planOf, poller, world } = await bench();
     server.handle(() => {
       server.drop();
-      setTimeout(() => {
+      poller.later(() => {
         poller.units = { [IAM]: DEAD, [SETUP]: DEAD };
-      }, 200);
+      });
     });
     expect(world.cluster().nodes.get(node)?.link.state).toBe('up');
     expect(await runner.execute(planOf(on('stop', 'iam')))).toMatchObject({
@@ -125,9 +125,9 @@ describe('a stop', () => {
       poller.active = 'inactive';
       poller.units = { ...steps, 'flaredb-cluster-join.service': { sub: 'exited' } };
       answer(channel, 0);
-      setTimeout(() => {
+      poller.later(() => {
         poller.units = { ...steps, 'flaredb-cluster-join.service': DEAD };
-      }, 200);
+      });
     });
     const job = await runner.execute(planOf(whole('stop')));
     expect(job).toMatchObject({ outcome: 'succeeded' });
@@ -164,9 +164,9 @@ describe('a start', () => {
     server.handle((_command, channel) => {
       poller.units = { [IAM]: UP };
       answer(channel, 0);
-      setTimeout(() => {
+      poller.later(() => {
         poller.down = [];
-      }, 300);
+      });
     });
     const job = await runner.execute(planOf(on('start', 'iam')));
     expect(job).toMatchObject({ outcome: 'succeeded' });
@@ -217,9 +217,9 @@ describe('a start', () => {
     server.handle((_command, channel) => {
       poller.units = { [IAM]: UP, 'flaredb.service': { active: 'activating', sub: 'start' }, [SETUP]: DEAD };
       answer(channel, 0);
-      setTimeout(() => {
+      poller.later(() => {
         poller.units = { [IAM]: UP, 'flaredb.service': UP, [SETUP]: DEAD };
-      }, 300);
+      });
     });
     expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
       outcome: 'succeeded',
@@ -284,10 +284,10 @@ describe('a restart of a node', () => {
       poller.invocation = 'after';
       poller.units = { ...all(UP), 'chainfire.service': { active: 'activating', sub: 'start' } };
       answer(channel, 0);
-      setTimeout(() => {
+      poller.later(() => {
         const steps = ['chainfire-cluster-join.service', 'flaredb-cluster-join.service', SETUP];
         poller.units = { ...all(UP), ...Object.fromEntries(steps.map((unit) => [unit, UP])) };
-      }, 300);
+      });
     });
     const job = await runner.execute(planOf(whole('restart')));
     expect(job).toMatchObject({ outcome: 'succeeded' });
@@ -310,9 +310,9 @@ describe('a reset-failed', () => {
     const { server, handleAll, runner, planOf, poller } = await bench({ units: { [IAM]: FAILED } });
     handleAll((_command, channel) => {
       answer(channel, 0);
-      setTimeout(() => {
+      poller.later(() => {
         poller.units = { [IAM]: DEAD };
-      }, 100);
+      });
     });
     expect(await runner.execute(planOf(on('reset-failed', 'iam')))).toMatchObject({
       outcome: 'succeeded',

@@ -58,7 +58,9 @@ describe('verdicts', () => {
       expect(cause.length).toBeLessThanOrEqual(84);
       for (const line of [sentence, users, cause])
         expect(line).not.toMatch(/\n|undefined|NaN|: \.|Infinity/u);
-      expect(state.headline.verdict).toBe(state.verdict);
+      const hasWarning = [...state.nodes.values()].some(({ failedUnits }) => failedUnits !== undefined);
+      if (state.verdict === 'ok' && hasWarning) expect(state.headline.verdict).not.toBe('ok');
+      else expect(state.headline.verdict).toBe(state.verdict);
       expect(state.verdict).not.toBe('blocked');
     });
   });

@@ -55,15 +55,15 @@ describe('a bring-up', () => {
     server.handle((_command, channel) => {
       poller.units = all({ ...DEAD, job: 3 });
       answer(channel, 0);
-      setTimeout(() => {
+      poller.later(() => {
         poller.units = all(UP);
-      }, 100);
-      setTimeout(() => {
+      });
+      poller.later(() => {
         poller.down = ['iam@node02'];
-      }, 200);
-      setTimeout(() => {
+      });
+      poller.later(() => {
         poller.down = [];
-      }, 400);
+      });
     });
     const job = await runner.execute(planOf(bringUp));
     expect(job).toMatchObject({
@@ -178,10 +178,10 @@ describe('a bring-up', () => {
     const { server, runner, planOf, poller } = await halfDead();
     server.handle(() => {
       server.drop();
-      setTimeout(() => {
+      poller.later(() => {
         poller.units = all(UP);
         poller.down = [];
-      }, 200);
+      });
     });
     expect(await runner.execute(planOf(bringUp))).toMatchObject({ outcome: 'succeeded' });
   });

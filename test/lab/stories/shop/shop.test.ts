@@ -1,9 +1,9 @@
 /** Tests the console on a cluster of other software, of which it gets only the names of the nodes. */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { sayYes } from '../../../e2e/answer.ts';
-import { asked, bareDesk, type Node, nodes, onHost, ownDirectory, statusSays } from '../../hosts.ts';
+import { asked, bareDesk, lab, type Node, nodes, onHost, ownDirectory, statusSays } from '../../hosts.ts';
 
 const healthy = /All \d+ services on 3 nodes are healthy/;
 const patronictl = (...words: readonly string[]): Promise<string> =>
@@ -93,6 +93,38 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
     expect(services.map(({ name }) => name)).toContain('etcd');
     expect((await at.run('wait', '--for', 'etcd')).exitCode).toBe(0);
     expect((await at.run('restart', 'etcd@node01', '--dry-run')).stdout).toMatch(/etcd/);
+  });
+
+  it('says that no node can be read when the user is wrong, and pages nobody', async () => {
+    const place = ownDirectory();
+    const [file, paged] = [join(place, 'plasmatop.yaml'), join(place, 'paged')];
+    writeFileSync(file, `ssh: { user: nobody }\nnotify: { command: [touch, ${paged}] }\n`);
+    const at = bareDesk(['--config', file, '--nodes', nodes.join(',')], place);
+    const session = await at.open(80, 24);
+    await session.until(/No node can be read over ssh: login refused[\s\S]*nobody@.*Permission denied/);
+    expect(await at.run('status')).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringMatching(/^cluster: No node can be read/),
+    });
+    expect(session.output()).not.toMatch(/chainfire/i);
+    expect(existsSync(paged)).toBe(false);
+  });
+
+  it('is not green when it is opened after a unit of a package has failed, or a node has died', async () => {
+    const file = '/lib/systemd/system/slurmctld.service';
+    onTestFinished(async () => {
+      await lab('heal', 'node03');
+      await onHost('node02', 'sh', '-c', `rm -f ${file}; systemctl reset-failed; systemctl daemon-reload`);
+    });
+    const unit = '[Service]\\nExecStart=/bin/false\\n';
+    await onHost('node02', 'sh', '-c', `printf '${unit}' >${file}; systemctl start slurmctld`);
+    const at = bareDesk();
+    const session = await at.open();
+    await session.until(/slurmctld has failed on node02/, 60_000);
+    expect(session.output()).not.toMatch(/are healthy/);
+    expect((await statusSays(at, /slurmctld has failed on node02/)).headline.verdict).toBe('degraded');
+    await lab('cut', 'node03');
+    await statusSays(at, /node03 is unreachable/);
   });
 
   it('gets a service that is installed while the console is open, and keeps it when it stops', async () => {

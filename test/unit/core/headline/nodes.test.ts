@@ -1,10 +1,11 @@
 /** A node that cannot be read, and a failed unit beside the services, are never green. */
 import { describe, expect, test } from 'vitest';
+import { emptyFacts } from '../../../../src/core/facts/fold-facts.ts';
 import { NOTHING_TOLD, nextAlert } from '../../../../src/core/headline/alert.ts';
 import type { SshFailureKind } from '../../../../src/core/model/observation.ts';
 import { waitState } from '../../../../src/core/wait/state.ts';
 import { NOTHING_YET } from '../../../../src/discovery/describe.ts';
-import { judged, later, looked, rounds, seen, unit, type World, worldOf } from '../world.ts';
+import { judged, later, looked, rounds, START, seen, unit, type World, worldOf } from '../world.ts';
 
 const sshFails = (world: World, kind: SshFailureKind, ...nodes: readonly string[]): World => {
   const failure = { kind, detail: 'what ssh said', remedy: 'what to do' };
@@ -43,13 +44,14 @@ describe('before any service is known', () => {
 describe('a node of which no service was found', () => {
   const base = worldOf(2, ['chainfire'], { ...worldOf().topology, isFound: true });
   const head = { name: 'head', address: '10.0.0.9', ssh: 'head', services: [], ports: new Map(), tags: [] };
-  const world = rounds({ ...base, inventory: { ...base.inventory, nodes: [...base.inventory.nodes, head] } }, 3);
+  const inventory = { ...base.inventory, nodes: [...base.inventory.nodes, head] };
+  const world = rounds({ ...base, inventory, facts: emptyFacts(base.targets, inventory.nodes, START) }, 3);
 
   test('is unreachable if ssh gets no answer, and what users lose is not known', () => {
     const dead = sshFails(world, 'timeout', 'head');
     expect(judged(dead).headline).toMatchObject({
       verdict: 'degraded',
-      sentence: 'head is unreachable.',
+      sentence: 'head is unreachable. Quorum holds, 2 of 3.',
       users: 'It is not known what ran there, nor what users lose.',
     });
     expect(pages(dead)).toBe(true);
@@ -72,7 +74,9 @@ describe('a node of which no service was found', () => {
 describe('a failed unit beside healthy services', () => {
   const healthy = looked(rounds(worldOf(3), 3), 'node02', [unit('iam')]);
   const failedOn = (world: World, ...failedUnits: readonly string[]): World =>
-    seen(world, [{ kind: 'host', node: 'node02', host: { atMs: world.nowMs, fileSystems: [], failedUnits } }]);
+    seen(world, [
+      { kind: 'host', node: 'node02', host: { atMs: world.nowMs, fileSystems: [], failedUnits } },
+    ]);
 
   test('is named in a headline that is not green', () => {
     const { headline, nodes } = judged(failedOn(healthy, 'slurmctld.service'));
