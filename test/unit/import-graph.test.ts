@@ -97,6 +97,15 @@ describe('import graph', () => {
     expect(offenders).toEqual([]);
   });
 
+  // The check after each file sees every process but those that are waited for synchronously.
+  it('keeps processes out of the quick tests', () => {
+    const quick = globSync('../test/{unit,frames}/**/*.{ts,tsx}', { cwd: src });
+    expect(quick.length).toBeGreaterThan(20);
+    const isSlow = ({ specifier }: Import): boolean =>
+      /^(?:node:child_process|execa)$|\/(?:io|e2e)\//.test(specifier);
+    expect(quick.flatMap(importsOf).filter(isSlow)).toEqual([]);
+  });
+
   it('has no cycles', () => {
     const graph = new Map(
       files.map((file) => [file, importsOf(file).flatMap((entry) => targetOf(entry) ?? [])]),

@@ -122,7 +122,7 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
     const session = await at.open();
     await session.until(/slurmctld has failed on node02/, 60_000);
     expect(session.output()).not.toMatch(/are healthy/);
-    expect((await statusSays(at, /slurmctld has failed on node02/)).headline.verdict).toBe('degraded');
+    expect((await statusSays(at, /slurmctld has failed on node02/)).verdict).toBe('degraded');
     await lab('cut', 'node03');
     await statusSays(at, /node03 is unreachable/);
   });
