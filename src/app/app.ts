@@ -22,7 +22,7 @@ import type { KnownWays } from '../probes/ways.ts';
 import { createLinks, type LinkNode, type Links } from '../ssh/control.ts';
 import type { Effect } from '../store/events.ts';
 import type { AppState, ConfigStatus, Mode, Reloaded } from '../store/state.ts';
-import { type AppStore, createAppStore } from '../store/store.ts';
+import { type AppStore, createAppStore, dispatchObserved } from '../store/store.ts';
 import { createSeenLines, type SeenLines } from '../systemd/journal-intake.ts';
 import { createLogSessions } from '../systemd/log-sessions.ts';
 import { noteFailedChecks } from './debug-notes.ts';
@@ -119,18 +119,16 @@ export const createApp = (options: AppOptions): App => {
 
   // The state must not change before start(): the first frame is rendered twice, and both must be equal.
   const load = createLoadMeter(clock, () => session.behindMs());
-  const judgeNow = (observations: readonly Observation[]): void => {
+  const judgeNow = (all: readonly Observation[]): readonly Observation[] => {
     const before = store.getState();
-    const common = { nowMs: clock.now(), load: load() };
-    store.dispatch(
-      observations.length === 0 ? { kind: 'tick', ...common } : { kind: 'observed', observations, ...common },
-    );
+    const observations = dispatchObserved(store, all, { nowMs: clock.now(), load: load() });
     onMoment?.(observations, before, store.getState());
+    return observations;
   };
   const inbox = createInbox({
     clock,
-    deliver: (observations) => {
-      judgeNow(observations);
+    deliver: (all) => {
+      const observations = judgeNow(all);
       noteFailedChecks(observations);
       onObserved?.(observations);
     },

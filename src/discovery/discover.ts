@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClusterNode, NodeName } from '../core/model/inventory.ts';
 import type { UnitName } from '../core/model/topology.ts';
+import { SHORT_BYTES, tryRead } from '../lib/try-read.ts';
 import type { Prober } from '../probes/prober.ts';
 import type { Link } from '../ssh/types.ts';
 import { type AskedNode, type ChosenCheck, chooseChecks } from './choose-checks.ts';
@@ -22,6 +23,7 @@ import {
   unitsQuestion,
   userUnitsQuestion,
 } from './node-answers.ts';
+import { oddNodes } from './without-odd.ts';
 import { type Found, modelNode, portsInstead } from './write-files.ts';
 
 type Place = Pick<ClusterNode, 'name' | 'address' | 'via'>;
@@ -43,6 +45,9 @@ export type DiscoverOptions = {
 /** Connecting included; some hosts have hundreds of units. */
 const ANSWER_MS = 15_000;
 const ANSWER_BYTES = 8 * 1024 ** 2;
+const READ_MS = 2000;
+/** Connections are listed to so many addresses of a node. Its own come first; a proxy for containers adds thousands. */
+const ADDRESSES_ASKED = 64;
 const BETWEEN_ROUNDS_MS = 500;
 /** How long the others are waited for once a node has answered. */
 const OTHERS_MS = 2000;
@@ -58,7 +63,9 @@ const answerOf = async <T>(
   signal: AbortSignal,
 ): Promise<T | undefined> => {
   const ended = await link?.runLine(question, { timeoutMs: ANSWER_MS, signal, maxBytes: ANSWER_BYTES });
-  return ended?.ok === true && !ended.truncated ? parse(ended.stdout) : undefined;
+  if (ended?.ok !== true || ended.truncated) return undefined;
+  const read = tryRead(() => parse(ended.stdout), ended.stdout.length > SHORT_BYTES, READ_MS);
+  return read.ok ? read.value : undefined;
 };
 
 const wait = (ms: number, signal: AbortSignal): Promise<void> =>
@@ -120,14 +127,17 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
       const findings = answered.get(name);
       return findings === undefined ? [] : [{ ...findings, address }];
     });
+  const conclude = (nodes: readonly NodeFindings[]): Found => ({
+    draft: draftOf(nodes, names, groupsIn(memberships)),
+    checks: new Map(checks),
+    nodes,
+    silent: options.nodes().filter(({ name }) => !nodes.some(({ node }) => node === name)),
+  });
   const known = (): Found => {
-    const nodes = present();
-    return {
-      draft: draftOf(nodes, names, groupsIn(memberships)),
-      checks: new Map(checks),
-      nodes,
-      silent: missing(),
-    };
+    const odd = oddNodes(present(), conclude);
+    const { draft, ...rest } = conclude(present().filter(({ node }) => !odd.has(node)));
+    const gaps = [...odd].map(([node, why]) => `the services of ${node}: ${why}`);
+    return { ...rest, draft: { ...draft, gaps: [...gaps, ...draft.gaps] } };
   };
   const look = async (findings: NodeFindings, round = 0): Promise<void> => {
     const { node, sockets } = findings;
@@ -148,7 +158,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
       answered.set(node, { ...findings, sockets: { ...sockets, closed, connections } });
       return;
     }
-    const addresses = present().flatMap((one) => one.sockets?.addresses ?? []);
+    const addresses = present().flatMap((one) => one.sockets?.addresses.slice(0, ADDRESSES_ASKED) ?? []);
     const more = await answerOf(link(node), connectionsQuestion(addresses), parseConnections, signal);
     if (more === undefined) return;
     answered.set(node, {

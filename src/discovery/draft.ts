@@ -113,7 +113,7 @@ const pools = (found: readonly NodeFindings[]): ReadonlySet<string> => {
       const name = unit.slice(template?.length).replace(/\.service$/u, '');
       const port = listenersOf(unit, sockets)[0]?.port;
       const isNumber = /^\d+$/u.test(name) && Number(name) !== port;
-      const isAlike = isNumber || name === node || name === node.replace(/\..*$/u, '');
+      const isAlike = isNumber || name === node || name === node.replace(/\..*/su, '');
       return template === undefined ? [] : [{ template, name, isAlike, node, port }];
     }),
   );
@@ -237,19 +237,20 @@ const namesOf = (
       .toLowerCase()
       .replace(/\\x([0-9a-f]{2})/gu, '-')
       .replace(/[^a-z0-9_.-]+/gu, '-')
-      .replace(/^[^a-z0-9]+|-+$/gu, '')
+      .replace(/^[^a-z0-9]+|(?<!-)-+$/gu, '')
       .slice(0, 40) || 'service';
   const bare = (unit: string): string => {
     const known = systemdName(unit);
     return known.replace(/\.service$/u, '');
   };
-  const short = (unit: string): string => plain(bare(unit).replace(/@.*$/u, ''));
+  const short = (unit: string): string => plain(bare(unit).replace(/@.*/su, ''));
+  const alike = Map.groupBy(units, short);
   const taken = new Set(units.flatMap((unit) => given.get(unit) ?? []));
   return new Map(
     units.map((unit) => {
       const before = given.get(unit);
       if (before !== undefined) return [unit, before];
-      const isOnly = units.filter((other) => short(other) === short(unit)).length === 1;
+      const isOnly = alike.get(short(unit))?.length === 1;
       const label = labelOf(unit);
       const wanted =
         label === undefined

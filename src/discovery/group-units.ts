@@ -53,7 +53,7 @@ const unitOfGroup = (unit: UnitName, { key }: Group): UnitName =>
   unit.replace(/(@[^@]*)?\.service$/u, (_, instance = '@') => `${instance}=${key}.service`);
 
 /** The name by which systemd knows the unit of a group. */
-export const withoutGroup = (unit: UnitName): UnitName => unit.replace(/@?=.*\.service$/u, '.service');
+export const withoutGroup = (unit: UnitName): UnitName => unit.replace(/@?=.{0,300}\.service$/u, '.service');
 
 export type GroupUnits = {
   /** The name of a unit on a node: that of its group, if its members belong to several. */

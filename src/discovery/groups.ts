@@ -78,7 +78,7 @@ const groupsAmong = (said: ReadonlyMap<NodeName, Said>): readonly Found[] => {
 const startOf = ([first = '', ...others]: readonly NodeName[]): string => {
   let length = first.length;
   while (!others.every((other) => other.startsWith(first.slice(0, length)))) length -= 1;
-  return first.slice(0, length).replace(/[^\p{L}\p{N}]+$/u, '');
+  return first.slice(0, length).replace(/[^\p{L}\p{N}]{1,253}$/u, '');
 };
 
 /** The names of the groups, else how the names of their nodes begin, else numbers. */

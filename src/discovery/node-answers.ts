@@ -141,7 +141,12 @@ export const connectionsQuestion = (addresses: readonly string[]): string => {
     const version = /^fe80:/iu.test(address) ? 0 : isIP(address);
     return version === 0 ? [] : [`dst ${version === 6 ? `[${address}]` : address}`];
   });
-  const filter = `( ${known.join(' or ')} )`;
+  let chars = 0;
+  const fitting = known.filter(({ length }) => {
+    chars += length + ' or '.length;
+    return chars < LINE_CHARS;
+  });
+  const filter = `( ${fitting.join(' or ')} )`;
   const list = [...SOCKETS, '-t', 'state', 'established', filter];
   const length = Math.max(1, Math.min(MOMENTS, Math.floor(LINE_CHARS / filter.length)));
   const moments = Array.from({ length }, () => [list, ['sleep', '0.1']]).flat();
@@ -261,7 +266,8 @@ export const parseUserUnits = (text: string): readonly FoundUnit[] =>
 const hostPortOf = (text = ''): HostPort | undefined => {
   const [, host = '', port = ''] =
     /^\[?([0-9a-fA-F.:*]+)(?:%[\w.-]+)?\]?(?:%[\w.-]+)?:(\d+)$/u.exec(text) ?? [];
-  return host === '' ? undefined : { host: host.replace(/^::ffff:(?=\d+\.)/iu, ''), port: Number(port) };
+  const isPort = Number(port) >= 1 && Number(port) <= 65_535;
+  return !isPort ? undefined : { host: host.replace(/^::ffff:(?=\d+\.)/iu, ''), port: Number(port) };
 };
 
 /** The service in whose control group a socket was opened: of the node, or of the own systemd of an account. */

@@ -19,13 +19,26 @@ export type Found = {
   readonly silent: readonly { readonly name: NodeName; readonly address: string }[];
 };
 
-/** The ports that the topology names: those of the first node with the most of them. */
-const documentedPorts = ({ ports }: DraftService): readonly number[] =>
-  [...ports.values()].toSorted((a, b) => b.length - a.length)[0] ?? [];
+/**
+ * The ports that the topology names: those of the first node with the most of them. A node that has neither a usual port
+ * of the software nor one in common with another node comes last: it must not take the checks from the others.
+ */
+const documentedPorts = ({ ports, known }: DraftService): readonly number[] => {
+  const all = [...ports.values()];
+  const listeners = Map.groupBy(
+    [...all.flat(), ...new Set(known?.checks.map(({ port }) => port))],
+    (port) => port,
+  );
+  const isCommon = (own: readonly number[]): boolean => own.some((port) => listeners.get(port)?.length !== 1);
+  const common = all.filter(isCommon);
+  return (common.length > 0 ? common : all).toSorted((a, b) => b.length - a.length)[0] ?? [];
+};
 
 /** The node from which the ports and the answers of a service are taken. */
-export const modelNode = (service: DraftService): NodeName | undefined =>
-  [...service.ports].find(([, ports]) => ports === documentedPorts(service))?.[0];
+export const modelNode = (service: DraftService): NodeName | undefined => {
+  const documented = documentedPorts(service);
+  return [...service.ports].find(([, ports]) => ports === documented)?.[0];
+};
 
 const startText = ({ known, unit }: DraftService): string | undefined => {
   if (known?.start !== undefined) return known.start;
@@ -116,7 +129,7 @@ const titleOf = ({ known, unit, group }: DraftService, { services }: Draft): str
   if (known !== undefined && group !== undefined) return `${known.title} ${group}`;
   if (known === undefined || services.filter((other) => other.known === known).length === 1)
     return known?.title;
-  const instance = /@(.+)\.service$/u.exec(unit.unit)?.[1];
+  const instance = /^[^@]*@(.+)\.service$/u.exec(unit.unit)?.[1];
   if (instance !== undefined) return `${known.title} ${instance}`;
   return knownSoftware(unit.unit) === known ? known.title : undefined;
 };

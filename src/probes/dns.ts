@@ -9,8 +9,9 @@ import type { DnsAnswer, DnsCheck } from '../core/checks/dns.ts';
 import type { CheckTarget } from '../core/model/inventory.ts';
 import type { Phases, ProbeResult } from '../core/model/observation.ts';
 import type { Clock } from '../lib/clock.ts';
+import { SHORT_BYTES } from '../lib/try-read.ts';
 import { startDeadline } from './deadline.ts';
-import { failureOf, overdueFailure, type ProbeFailure, probeFailure } from './failure.ts';
+import { failureOf, overdueFailure, type ProbeFailure, probeFailure, readOrFail } from './failure.ts';
 import { type Reaching, reach, reachTcp, type Way } from './reach.ts';
 import { startStopwatch } from './stopwatch.ts';
 
@@ -121,6 +122,9 @@ export const probeDns = (
       else if (answer !== undefined) resolve({ ok: true, atMs, phases, answer });
     };
 
+    const read = (message: Buffer): DnsReading | undefined =>
+      readOrFail(() => readDnsAnswer(message, id, spec), message.length > SHORT_BYTES);
+
     /** Over TCP, each message follows its length in two bytes. */
     const askOverTcp = (way: Way): Reaching =>
       reachTcp({
@@ -135,7 +139,7 @@ export const probeDns = (
             received = Buffer.concat([received, chunk]);
             const length = received.length < 2 ? Number.POSITIVE_INFINITY : received.readUInt16BE(0);
             if (received.length < 2 + length) return;
-            const reading = readDnsAnswer(received.subarray(2, 2 + length), id, spec);
+            const reading = read(received.subarray(2, 2 + length));
             end(reading ?? { failure: probeFailure('protocol', 'an answer to another question') });
           });
           socket.on('end', () =>
@@ -156,7 +160,7 @@ export const probeDns = (
           const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
           socket.on('error', onFailed);
           socket.on('message', (message) => {
-            const reading = readDnsAnswer(message, id, spec);
+            const reading = read(message);
             if (reading === undefined) {
               unrelatedReplies += 1;
               return;

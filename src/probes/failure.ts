@@ -1,7 +1,9 @@
 /** Maps errors of Node, undici and OpenSSL to the kinds of probe failures. All error codes are listed here. */
+import { unreadText } from '../core/facts/readable.ts';
 import type { ProbeFailureKind } from '../core/model/observation.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import { codeOf } from '../lib/error-code.ts';
+import { tryRead } from '../lib/try-read.ts';
 
 export type ProbeFailure = { readonly kind: ProbeFailureKind; readonly detail: string };
 
@@ -18,6 +20,18 @@ export const probeFailure = (kind: ProbeFailureKind, detail: string): ProbeFailu
   kind,
   detail: sanitiseLine(detail, DETAIL_CHARS),
 });
+
+/**
+ * What `read` makes of an answer; the failure `unread` if it throws, or if it `mayBeSlow` and takes too long. `read` must
+ * have no effects.
+ */
+export const readOrFail = <T>(
+  read: () => T,
+  mayBeSlow: boolean,
+): T | { readonly answer?: undefined; readonly failure: ProbeFailure } => {
+  const tried = tryRead(read, mayBeSlow);
+  return tried.ok ? tried.value : { failure: probeFailure('unread', unreadText(tried.why)) };
+};
 
 type Entry = readonly [kind: ProbeFailureKind, words?: string];
 

@@ -103,6 +103,10 @@ export type BodySpec = Pick<HttpSpec, 'body' | 'fields'>;
 export const isBodyIgnored = ({ body, fields }: BodySpec): boolean =>
   body === undefined && fields.length === 0;
 
+/** A pattern or a JSONPath of the topology can be slow even on a short answer. */
+export const hasOwnPattern = ({ body, fields }: BodySpec): boolean =>
+  body?.kind === 'pattern' || fields.some(({ name }) => name.startsWith('$') && /\.\.|\?/u.test(name));
+
 /** The values that the fields of the check name, from JSON or from metrics; undefined when the body is neither. */
 export const valuesIn = (
   { body, fields }: BodySpec,

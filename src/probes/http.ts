@@ -7,11 +7,20 @@ import type { CheckTarget } from '../core/model/inventory.ts';
 import type { Phases, ProbeResult } from '../core/model/observation.ts';
 import { hostPort } from '../core/text/host-port.ts';
 import { codeOf } from '../lib/error-code.ts';
+import { SHORT_BYTES } from '../lib/try-read.ts';
 import { withCertificate } from './certificate.ts';
 import { startDeadline } from './deadline.ts';
 import { type ExchangeSpec, exchangeOf } from './exchange.ts';
-import { failureOf, overdueFailure, type ProbeFailure, probeFailure, type Stage } from './failure.ts';
+import {
+  failureOf,
+  overdueFailure,
+  type ProbeFailure,
+  probeFailure,
+  readOrFail,
+  type Stage,
+} from './failure.ts';
 import type { HttpReply } from './http-answer.ts';
+import { hasOwnPattern } from './http-answer.ts';
 import {
   type Connection,
   createDialler,
@@ -178,15 +187,10 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
         if (broken === undefined) giveBack(target, line);
         else void drop(line);
 
+        const reply = head && { ...head, fields, ...(broken && { broken }) };
+        const mayBeSlow = bytes > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
         const reading =
-          head === undefined
-            ? undefined
-            : read({
-                ...head,
-                fields,
-                body: mask.bytes(Buffer.concat(chunks)),
-                ...(broken && { broken }),
-              });
+          reply && readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.concat(chunks)) }), mayBeSlow);
         const failure = reading === undefined ? broken : reading.failure;
         if (failure !== undefined) {
           resolve({

@@ -8,19 +8,72 @@ export type Mask = {
   readonly bytes: (bytes: Buffer) => Buffer;
 };
 
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
+
+/** One character as a URL, JSON, a program's source or HTML writes it, also if that was done several times over. */
+const ESCAPE =
+  /(?:%(?:25){0,3}|\\{1,8}(?:u00|x))([0-7][0-9a-f])|\\{1,8}([^a-z0-9])|&(?:amp;){0,3}(?:#x0{0,4}([0-7][0-9a-f])|#0{0,4}(\d{2,3})|(amp|lt|gt|quot|apos));|\+/giu;
+
+const characterOf = ([, hex, quoted, htmlHex, decimal, entity = '']: readonly (
+  | string
+  | undefined
+)[]): string => {
+  const code = decimal === undefined ? Number.parseInt(hex ?? htmlHex ?? '', 16) : Number(decimal);
+  const character = quoted ?? ENTITIES[entity.toLowerCase()] ?? (code >= 0 ? String.fromCharCode(code) : '+');
+  // In a form, a plus stands for a space.
+  return character === '+' ? ' ' : character;
+};
+
+const unescaped = (text: string): string => text.replace(ESCAPE, (...match) => characterOf(match));
+
+/** For each character of `unescaped(text)` and for its end, where that is in `text`. */
+const placesIn = (text: string): readonly number[] => {
+  const places: number[] = [];
+  let next = 0;
+  for (const match of text.matchAll(ESCAPE)) {
+    while (next <= match.index) places.push(next++);
+    next = match.index + match[0].length + 1 - characterOf(match).length;
+  }
+  while (next <= text.length) places.push(next++);
+  return places;
+};
+
+const withoutEscaped = (text: string, secrets: readonly string[]): string => {
+  const plain = unescaped(text);
+  const found = secrets.filter((secret) => plain.includes(secret));
+  if (found.length === 0) return text;
+  const spans = found.flatMap((secret) => {
+    const own: (readonly [number, number])[] = [];
+    for (let at = plain.indexOf(secret); at !== -1; at = plain.indexOf(secret, at + secret.length))
+      own.push([at, at + secret.length]);
+    return own;
+  });
+  const places = placesIn(text);
+  let shown = '';
+  let done = 0;
+  for (const [from, to] of spans.toSorted(([a], [b]) => a - b)) {
+    if (from >= done) shown += `${text.slice(places[done], places[from])}***`;
+    done = Math.max(done, to);
+  }
+  return `${shown}${text.slice(places[done])}`;
+};
+
+/** `user:password` and the password of a value such as `Basic dXNlcjpwYXNzd29yZA==`. */
+const loginIn = (value: string): readonly string[] => {
+  const login = Buffer.from(/^Basic +(\S+)$/iu.exec(value)?.[1] ?? '', 'base64').toString('latin1');
+  return [login, login.slice(login.indexOf(':') + 1)];
+};
+
 export const createMask = (headers: Readonly<Record<string, string>>): Mask => {
-  // Of `Bearer TOKEN` or `session=TOKEN; theme=dark`, an endpoint may repeat the token alone.
+  // Of `Bearer TOKEN` or `session="TOKEN"; theme=dark`, an endpoint may repeat the token alone, and without its padding.
   const secrets = Object.values(headers)
-    .flatMap((value) => [value, ...value.split(/[\s,;]+/u)])
-    .flatMap((part) => [part, part.slice(part.indexOf('=') + 1)])
+    .flatMap((value) => [value, ...value.split(/[\s,;"]+/u), ...loginIn(value)])
+    .flatMap((part) => [part, part.slice(part.indexOf('=') + 1), part.replace(/={1,2}$/u, '')])
     .filter(({ length }) => length >= LEAST_CHARS);
+  if (secrets.length === 0) return { text: (shown) => shown, bytes: (bytes) => bytes };
+  // A secret may hold what looks like an escape, and come back with that decoded or escaped once more.
+  const plain = [...new Set(secrets.flatMap((secret) => [secret.replaceAll('+', ' '), unescaped(secret)]))];
   const text: Mask['text'] = (shown) =>
-    secrets.reduce((left, secret) => left.replaceAll(secret, '***'), shown);
-  return {
-    text,
-    bytes: (bytes) =>
-      secrets.some((secret) => bytes.includes(secret))
-        ? Buffer.from(text(bytes.toString('latin1')), 'latin1')
-        : bytes,
-  };
+    secrets.reduce((left, secret) => left.replaceAll(secret, '***'), withoutEscaped(shown, plain));
+  return { text, bytes: (bytes) => Buffer.from(text(bytes.toString('latin1')), 'latin1') };
 };

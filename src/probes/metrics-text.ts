@@ -3,7 +3,10 @@
  * metric, and the other columns of its row are the labels: `status{svname="BACKEND"}`.
  */
 
-const LABEL = /([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/gu;
+/** Longer lines are passed over. The head of the table of HAProxy has about 2500 characters. */
+const LINE_CHARS = 16_384;
+
+const LABEL = /\b([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/gu;
 const SAMPLE = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})?\s+(\S+)/u;
 
 const labelsOf = (text: string): ReadonlyMap<string, string> =>
@@ -12,7 +15,9 @@ const labelsOf = (text: string): ReadonlyMap<string, string> =>
 /** The names of the columns. HAProxy begins them with "# ", and the last one is empty. */
 const TABLE_HEAD = /^(?:# )?([\w-]+(?:,[\w-]*)+)\r?\n/u;
 /** A cell in quotes may contain commas, and two quotes for each one. */
-const CELL = /(?:"((?:[^"]|"")*)"|([^,]*))(?:,|$)/gu;
+const CELL = /(?:"((?:[^"]|"")*)"|([^,]*))(?:,|$)/guy;
+
+const headOf = (text: string): string | undefined => TABLE_HEAD.exec(text.slice(0, LINE_CHARS))?.[1];
 
 const cellsOf = (row: string): readonly string[] =>
   !row.includes('"')
@@ -31,6 +36,7 @@ function* rowsOf(text: string, head: string, name: string): Generator<Sample> {
   const column = columns.indexOf(name);
   if (column === -1) return;
   for (const row of text.split(/\r?\n/u).slice(1)) {
+    if (row.length > LINE_CHARS) continue;
     const cells = cellsOf(row);
     const cell = cells[column];
     if (row === '' || cell === undefined) continue;
@@ -44,7 +50,7 @@ function* rowsOf(text: string, head: string, name: string): Generator<Sample> {
 
 function* linesOf(text: string, name: string): Generator<Sample> {
   for (const line of text.split('\n')) {
-    if (!line.startsWith(name)) continue;
+    if (!line.startsWith(name) || line.length > LINE_CHARS) continue;
     const [, metric, own = '', value] = SAMPLE.exec(line) ?? [];
     if (metric === name && value !== undefined) yield { line, labels: labelsOf(own), value };
   }
@@ -54,7 +60,7 @@ function* linesOf(text: string, name: string): Generator<Sample> {
 export function* samplesOf(text: string, selector: string): Generator<Sample> {
   const [name = '', labels = ''] = selector.split('{', 2);
   const wanted = [...labelsOf(labels)];
-  const head = TABLE_HEAD.exec(text)?.[1];
+  const head = headOf(text);
   for (const sample of head === undefined ? linesOf(text, name) : rowsOf(text, head, name))
     if (wanted.every(([label, content]) => sample.labels.get(label) === content)) yield sample;
 }
@@ -64,7 +70,7 @@ export function* samplesOf(text: string, selector: string): Generator<Sample> {
  * tells why it has none.
  */
 export const shownSamples = (text: string, selector: string): readonly Sample[] => [
-  ...samplesOf(text, TABLE_HEAD.test(text) ? selector.replace(/\{.*/u, '') : selector),
+  ...samplesOf(text, headOf(text) === undefined ? selector : selector.replace(/\{.*/u, '')),
 ];
 
 /** The value of the first of these samples; undefined when there is none. */

@@ -2,10 +2,13 @@
  * Probes a target with the method that its check requires. Each method's code is loaded at its first use, not at
  * start-up.
  */
+import { unreadResult } from '../core/facts/readable.ts';
+import { readAnswer } from '../core/health/answer.ts';
 import type { CheckTarget, NodeName } from '../core/model/inventory.ts';
 import type { ProbeResult } from '../core/model/observation.ts';
 import type { ServiceName } from '../core/model/topology.ts';
 import type { Clock } from '../lib/clock.ts';
+import { tryRead } from '../lib/try-read.ts';
 import { failureOf } from './failure.ts';
 import type { HttpProbe } from './http.ts';
 import type { Credentials, ProbeTls } from './http-connect.ts';
@@ -109,7 +112,10 @@ export const createProber = (options: ProberOptions): Prober => {
     const atMs = clock.now();
     const watch = startStopwatch(clock);
     try {
-      return await dispatch(target, signal);
+      const result = await dispatch(target, signal);
+      // Whoever gets the result can rely on it: the judge, the poller, the search for services.
+      const read = tryRead(() => result.answer && readAnswer(target.spec, result));
+      return read.ok ? result : unreadResult(result, read.why);
     } catch (error) {
       // A host or path that cannot be requested at all: the target is wrong, and the console must go on.
       return {

@@ -7,7 +7,14 @@ import { LOGGED_IN, type MysqlCheck } from '../core/checks/mysql.ts';
 import { ASKS_FOR_PASSWORD, type PostgresqlCheck } from '../core/checks/postgresql.ts';
 import { sanitiseBlock, sanitiseLine } from '../core/text/sanitise.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
-import { BODY_KEPT_CHARS, type BodySpec, bodyFailure, isBodyIgnored, valuesIn } from './http-answer.ts';
+import {
+  BODY_KEPT_CHARS,
+  type BodySpec,
+  bodyFailure,
+  hasOwnPattern,
+  isBodyIgnored,
+  valuesIn,
+} from './http-answer.ts';
 import { isWholeSearch, ldapError, ldapRequest } from './ldap-search.ts';
 import { helloRequest, isWholeMessage, readHello } from './mongodb-hello.ts';
 import { isWholeConnack, mqttError, mqttRequest } from './mqtt-connect.ts';
@@ -20,6 +27,8 @@ export type Talk = {
   readonly replies?: (received: Buffer) => readonly Buffer[];
   /** Whether the answer is complete. Without it, the service closes the connection after its answer. */
   readonly isWhole?: (received: Buffer) => boolean;
+  /** `read` applies a pattern of the topology. */
+  readonly hasOwnPattern?: boolean;
   readonly read: (received: Buffer) => { readonly answer: TextAnswer; readonly failure?: ProbeFailure };
 };
 
@@ -103,6 +112,7 @@ const mysqlTalk = (spec: MysqlCheck): Talk => {
 
 const lineTalk = (spec: LineCheck): Talk => ({
   request: Buffer.from(spec.send.map((one) => `${one}\r\n`).join('')),
+  hasOwnPattern: hasOwnPattern(spec),
   read: (received) => {
     const text = received.toString('utf8');
     const names = spec.fields.map(({ name }) => name);
@@ -120,7 +130,9 @@ export const talkOf = (spec: TalkSpec): Talk => {
       isWhole: isWholeMessage,
       read: (received) => {
         const hello = readHello(received);
-        const values = spec.fields.flatMap(({ name }) => (name in hello ? [[name, hello[name]]] : []));
+        const values = spec.fields.flatMap(({ name }) =>
+          Object.hasOwn(hello, name) ? [[name, hello[name]]] : [],
+        );
         return readText(spec, JSON.stringify(hello), Object.fromEntries(values));
       },
     };

@@ -3,13 +3,23 @@ import { isIP, type Socket } from 'node:net';
 import type { CheckTarget } from '../core/model/inventory.ts';
 import type { Phases, ProbeResult } from '../core/model/observation.ts';
 import type { Clock } from '../lib/clock.ts';
+import { SHORT_BYTES } from '../lib/try-read.ts';
 import { startDeadline } from './deadline.ts';
-import { failureOf, overdueFailure, type ProbeFailure, probeFailure, type Stage } from './failure.ts';
+import {
+  failureOf,
+  overdueFailure,
+  type ProbeFailure,
+  probeFailure,
+  readOrFail,
+  type Stage,
+} from './failure.ts';
 import { reachTcp, type Way } from './reach.ts';
 import { startStopwatch } from './stopwatch.ts';
 import type { Talk } from './talk.ts';
 
 const ANSWER_MAX_BYTES = 65_536;
+/** All that has come is looked at with each piece. An honest answer comes in a few. */
+const PIECES_MAX = 1000;
 
 type Options = {
   readonly timeoutMs: number;
@@ -30,19 +40,24 @@ const converse = (
 ): void => {
   let received: Buffer = Buffer.alloc(0);
   let replied = 0;
+  let pieces = 0;
   const end = (failure?: ProbeFailure): void => onOver(received, failure);
+  const nextStep = (): { readonly failure?: ProbeFailure; readonly due?: readonly Buffer[] } => {
+    if (received.length > ANSWER_MAX_BYTES)
+      return { failure: probeFailure('too-large', `answer larger than ${ANSWER_MAX_BYTES / 1024} KiB`) };
+    if (pieces > PIECES_MAX)
+      return { failure: probeFailure('too-large', `answer in more than ${PIECES_MAX} pieces`) };
+    return isWhole?.(received) ? {} : { due: replies?.(received).slice(replied) ?? [] };
+  };
   socket
     .on('data', (chunk: Buffer) => {
       if (received.length === 0) onFirstByte();
       received = Buffer.concat([received, chunk]);
-      if (received.length > ANSWER_MAX_BYTES)
-        end(probeFailure('too-large', `answer larger than ${ANSWER_MAX_BYTES / 1024} KiB`));
-      else if (isWhole?.(received)) end();
-      else if (replies !== undefined) {
-        const due = replies(received).slice(replied);
-        replied += due.length;
-        for (const reply of due) socket.write(reply);
-      }
+      pieces += 1;
+      const step: ReturnType<typeof nextStep> = readOrFail(nextStep, false);
+      if (step.due === undefined) end(step.failure);
+      for (const reply of step.due ?? []) socket.write(reply);
+      replied += step.due?.length ?? 0;
     })
     // A service that refuses its clients often cuts the connection right after it has said why: the close follows.
     .on('error', () => {})
@@ -109,7 +124,14 @@ export const probeTcp = (
           stage = 'body';
         };
         converse(reached, talk, onFirstByte, (received, failure) =>
-          end(failure === undefined ? talk.read(received) : { failure }),
+          end(
+            failure === undefined
+              ? readOrFail(
+                  () => talk.read(received),
+                  talk.hasOwnPattern === true || received.length > SHORT_BYTES,
+                )
+              : { failure },
+          ),
         );
       },
       onFailed: (error) => end({ failure: failureOf(error) }),

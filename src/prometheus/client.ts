@@ -7,6 +7,7 @@ import type { Answers, QuestionName, Sample } from '../core/fleet/model.ts';
 import { hostIn } from '../core/fleet/read.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import { failureOf } from '../probes/failure.ts';
+import { createMask, type Mask } from '../probes/mask.ts';
 import {
   ageQuestion,
   probesQuestion,
@@ -28,6 +29,8 @@ const COMPLETE = { partial_response: 'false', deny_partial_response: '1' };
 /** So many nodes are asked for the exact state of their units. */
 const STATES_MAX = 300;
 const LABEL_CHARS = 200;
+/** Longer than any header, so that a token that is repeated there is whole when it is masked. */
+const ERROR_CHARS = 256 * 1024;
 
 export type Trouble = { readonly problem: string; readonly remedy: string };
 
@@ -77,8 +80,11 @@ const REMEDIES: Readonly<Record<number, string>> = {
   422: 'Prometheus refuses questions of this size: load the rules of "plasmatop prometheus-rules"',
 };
 
-const refusal = (status: number, body: unknown): Trouble => {
-  const error = isObject(body) && body.error !== undefined ? `: ${clean(body.error)}` : '';
+const refusal = (status: number, body: unknown, mask: Mask): Trouble => {
+  const error =
+    isObject(body) && typeof body.error === 'string'
+      ? `: ${clean(mask.text(body.error.slice(0, ERROR_CHARS)))}`
+      : '';
   return {
     problem: `Prometheus answers ${status}${error}`,
     remedy: REMEDIES[status] ?? 'look into the log of Prometheus, and check prometheus.select',
@@ -106,6 +112,7 @@ const TOTALS: readonly QuestionName[] = ['nodes', 'units', 'probes'];
 
 export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): PrometheusClient => {
   const agent = new Agent({ connect: ca === undefined ? {} : { ca }, bodyTimeout: TIMEOUT_MS });
+  const mask = createMask(headers);
 
   const ask: PrometheusClient['ask'] = async (question) => {
     try {
@@ -130,7 +137,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
       const raw = Buffer.concat(chunks);
       const isZipped = response.headers['content-encoding'] === 'gzip';
       const body = parse(String(isZipped ? await unzip(raw, { maxOutputLength: MAX_BYTES }) : raw));
-      if (response.statusCode !== 200) return { ok: false, ...refusal(response.statusCode, body) };
+      if (response.statusCode !== 200) return { ok: false, ...refusal(response.statusCode, body, mask) };
       if (isObject(body) && body.isPartial === true) {
         const problem = 'a part of the stores behind Prometheus does not answer';
         return { ok: false, problem, remedy: 'look into the log of VictoriaMetrics' };

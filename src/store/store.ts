@@ -1,5 +1,7 @@
 /** Creates the store: events go in, effects come out. No React, no clock, no I/O. */
 import { createStore } from 'zustand/vanilla';
+import { readable } from '../core/facts/readable.ts';
+import type { Observation } from '../core/model/observation.ts';
 import type { AppEvent, Effect } from './events.ts';
 import { type AppInit, initialState } from './initial.ts';
 import { reduce } from './reduce.ts';
@@ -35,4 +37,26 @@ export const createStoreFrom = (first: AppState): AppStore => {
       for (const effect of effects) for (const handler of handlers) handler(effect);
     },
   };
+};
+
+/** Has the store judge the observations, or only the time if there are none. Returns them as they could be judged. */
+export const dispatchObserved = (
+  store: AppStore,
+  all: readonly Observation[],
+  moment: Omit<Extract<AppEvent, { readonly kind: 'tick' }>, 'kind'>,
+): readonly Observation[] => {
+  const before = store.getState();
+  const eventOf = (observations: readonly Observation[]): AppEvent =>
+    observations.length === 0 ? { kind: 'tick', ...moment } : { kind: 'observed', observations, ...moment };
+  try {
+    store.dispatch(eventOf(all));
+    return all;
+  } catch (error) {
+    // They were judged: a subscriber has failed.
+    if (store.getState() !== before) throw error;
+  }
+  const { observations, faults } = readable(all, (some) => reduce(before, eventOf(some)));
+  store.dispatch(eventOf(observations));
+  for (const text of new Set(faults)) store.dispatch({ kind: 'notice', text, tone: 'bad' });
+  return observations;
 };

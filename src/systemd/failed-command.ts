@@ -10,24 +10,28 @@ import type { Link } from '../ssh/types.ts';
 import { linesOf } from './show.ts';
 
 const TIMEOUT_MS = 5000;
-const LINE_CHARS = 40;
+const NAME_CHARS = 40;
 const SIGTERM = 15;
 
 const PROPERTIES = 'Id,ExecStartPre,ExecStartPost,ExecStop,ExecStopPost';
 
 /** `{ path=/bin/false ; argv[]=/bin/false ; ignore_errors=no ; … ; code=exited ; status=1 }` */
-const COMMAND =
-  /^(Exec[A-Za-z]+)=\{ path=.*? ; argv\[\]=(.*) ; ignore_errors=no ; .* ; code=(exited|killed|dumped) ; status=(\d{1,3})(?:\/\w*)? \}$/u;
+const PROGRAM = /^(Exec[A-Za-z]+)=\{ path=(\S+) /u;
+/** Arguments may hold any text, so this is looked for at the end of the line. */
+const END =
+  / ; ignore_errors=no ; (?:[^;]{1,100} ; ){3}code=(exited|killed|dumped) ; status=(\d{1,3})(?:\/\w{0,20})? \}$/u;
 
 const HOW = { exited: 1, killed: 2, dumped: 3 } as const;
 
 const commandIn = (line: string): readonly FailedCommand[] => {
-  const [, setting = '', argv = '', how = '', status = '0'] = COMMAND.exec(line) ?? [];
-  if (Number(status) === 0) return [];
+  const [, setting, path = ''] = PROGRAM.exec(line) ?? [];
+  const [, how = '', status = '0'] = END.exec(line) ?? [];
+  if (setting === undefined || Number(status) === 0) return [];
   return [
     {
       setting,
-      line: sanitiseLine(argv.replace(/^\S*\//u, ''), LINE_CHARS),
+      // Its arguments may be passwords, in any form.
+      program: sanitiseLine(path.slice(path.lastIndexOf('/') + 1), NAME_CHARS),
       exitHow: HOW[how as keyof typeof HOW],
       exitCode: Number(status),
     },

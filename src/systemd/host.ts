@@ -171,7 +171,7 @@ const fileSystemsIn = (
   });
 };
 
-const FOLDER = /^(\/.*?) +(\/.*)$/u;
+const FOLDER = /^(\/.*?)(?<! ) +(\/.*)$/su;
 const ON_DEVICE = /^(\d{1,10}),(\/.*)$/u;
 
 /** As in the list of mounts: "254:17". */

@@ -1,6 +1,8 @@
 /** Turns the output of `journalctl -f -o json` into a limited number of log lines, however fast it arrives. */
+
 import type { UnitName } from '../core/model/topology.ts';
 import type { UnitSet } from '../core/topology/service-units.ts';
+import { tryRead } from '../lib/try-read.ts';
 import { type JournalEntry, parseJournalLine, unitAtGlance } from './journal-line.ts';
 
 /** A longer line is not a valid entry, because journalctl leaves long fields out. */
@@ -88,7 +90,9 @@ export const createJournalIntake = (
     waiting.clear();
     waitingChars = 0;
     for (const { seq, text } of all) {
-      const entry = parseJournalLine(text, units, textChars);
+      const parsed = tryRead(() => parseJournalLine(text, units, textChars));
+      if (!parsed.ok) dropped += 1;
+      const entry = parsed.ok ? parsed.value : undefined;
       if (entry === undefined) continue;
       if (seen.isRepeated(entry.cursor)) {
         repeated += 1;

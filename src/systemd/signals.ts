@@ -1,10 +1,12 @@
 /** Receives systemd's signals from a node's system bus, over ssh through `systemd-stdio-bridge`. Needs no rights. */
+import { unreadText } from '../core/facts/readable.ts';
 import type { NodeName } from '../core/model/inventory.ts';
 import type { Observation, UnitFacts } from '../core/model/observation.ts';
 import type { UnitName } from '../core/model/topology.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import type { Clock } from '../lib/clock.ts';
 import { DbusError } from '../lib/dbus/frames.ts';
+import { tryRead } from '../lib/try-read.ts';
 import type { Link } from '../ssh/types.ts';
 import { BusClient, BusRefusal } from './bus-client.ts';
 import { createFeed, type Feed, type FeedSession, type FeedTrouble } from './feed.ts';
@@ -67,7 +69,12 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
   const drain = (): void => {
     drainTimer = undefined;
     drainedMs = clock.monotonic();
-    const { observations, moved } = signals.drain(clock.now(), known);
+    const read = tryRead(() => signals.drain(clock.now(), known));
+    if (!read.ok) {
+      fail({ kind: 'ended', detail: unreadText(read.why), remedy: POLLED });
+      return;
+    }
+    const { observations, moved } = read.value;
     for (const observation of observations) observe(observation);
     if (moved.size > 0) options.onMoved(moved);
   };

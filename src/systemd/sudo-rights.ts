@@ -15,7 +15,7 @@ import type { Link } from '../ssh/types.ts';
 
 const TIMEOUT_MS = 20_000;
 
-const MISSING = /sudo.*not found/iu;
+const MISSING = /sudo.{0,200}not found/iu;
 /** A warning that does not keep sudo from working. */
 const HARMLESS = /^sudo: unable to resolve host /iu;
 

@@ -1,4 +1,5 @@
 /** Takes a snapshot of a node's systemd: everything the console needs, with one command over ssh. */
+import { unreadFailure } from '../core/facts/readable.ts';
 import type { NodeUnits, SshFailure, UnitFacts } from '../core/model/observation.ts';
 import type { UnitName } from '../core/model/topology.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
@@ -6,6 +7,7 @@ import { remoteSequence } from '../core/text/shell-quote.ts';
 import { isPattern } from '../core/topology/service-units.ts';
 import { isUserUnit } from '../core/topology/user-units.ts';
 import type { Clock } from '../lib/clock.ts';
+import { tryRead } from '../lib/try-read.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
 import { askSingly } from './ask-singly.ts';
 import {
@@ -22,6 +24,8 @@ import { parseTriggers, triggerNames, triggersCommand, withTriggers } from './tr
 import { askUserUnits } from './user-units.ts';
 
 const SNAPSHOT_TIMEOUT_MS = 5000;
+/** The answer about a hundred units. */
+const LONG_CHARS = 65_536;
 
 /** Marker lines between the parts of the answer; login scripts may print anything before the first one. */
 const MARK = {
@@ -197,6 +201,9 @@ const muteFailure = async (
   };
 };
 
+/** The console itself has failed at the answer. */
+const unread = (why: unknown): SnapshotResult => ({ ok: false, failure: unreadFailure(why) });
+
 /** The facts of a unit that `systemctl show` cannot print. */
 const unreadable = (unit: UnitName): UnitFacts => ({
   unit,
@@ -296,7 +303,9 @@ const takeSystemSnapshot = async (
     signal,
   });
   if (!ran.ok) return ran;
-  const parsed = parseSnapshot(ran.stdout, names, atMs);
+  const read = tryRead(() => parseSnapshot(ran.stdout, names, atMs), ran.stdout.length > LONG_CHARS);
+  if (!read.ok) return unread(read.why);
+  const parsed = read.value;
   if (parsed.ok) {
     const options = { timeoutMs, signal };
     const listed = parseInstances(parsed.listed, patterns);
@@ -334,7 +343,7 @@ export const takeSnapshot = async (
 ): Promise<SnapshotResult> => {
   const { timeoutMs = SNAPSHOT_TIMEOUT_MS, signal, isRepeated } = options;
   const system = units.filter((unit) => !isUserUnit(unit));
-  const taken = await takeSystemSnapshot(link, system, options);
+  const taken = await takeSystemSnapshot(link, system, options).catch(unread);
   if (!taken.ok || system.length === units.length) return taken;
   // Afterwards, so that both use the same session.
   const ofAccount = await askUserUnits(link, units.filter(isUserUnit), { timeoutMs, signal, isRepeated });

@@ -16,7 +16,7 @@ const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 
 /** As systemd writes it: `Mon..Fri *-*-* 06:00:00`, `*-*-* *:00/15:00 UTC`. */
-const CALENDAR = /^TimersCalendar=\{ OnCalendar=(?:([A-Z]\S*) )?\*-\*-\* (\S+?):(\S+?):/u;
+const CALENDAR = /^TimersCalendar=\{ OnCalendar=(?:([A-Z]\S*) )?\*-\*-\* ([^\s:]+):([^\s:]+):/u;
 const AFTER_START = /^TimersMonotonic=\{ OnUnitActiveUSec=(.+?) ; /u;
 
 /** The longest time between two runs by this setting of a timer, ms. */

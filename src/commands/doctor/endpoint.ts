@@ -32,6 +32,8 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
     case 'too-large':
     case 'no-tls':
       return `something else may listen on port ${target.port}: correct "ports:" of ${node}`;
+    case 'unread':
+      return 'simplify the pattern or JSONPath of this check; if it has none, this is a fault of plasmatop';
     default:
       return kind satisfies never;
   }

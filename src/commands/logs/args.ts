@@ -71,7 +71,7 @@ const SPAN = /^\d{1,6}[smhd]$/u;
 const TIME = /^(?!-{2})[@+\w-][\w :.+-]{0,40}$/u;
 
 const priorityOf = (text: string): number | undefined =>
-  /^[0-7]$/u.test(text) ? Number(text) : PRIORITIES[text];
+  /^[0-7]$/u.test(text) ? Number(text) : Object.hasOwn(PRIORITIES, text) ? PRIORITIES[text] : undefined;
 
 const usage = (message: string, remedy: string): ParsedLogs => ({
   ok: false,

@@ -4,6 +4,7 @@ import { judgeOptionsOf } from '../../config/judge-options.ts';
 import type { Config } from '../../config/types.ts';
 import { emptyFacts, failureOf, observe } from '../../core/facts/fold-facts.ts';
 import { lagOfPoll } from '../../core/facts/own-lag.ts';
+import { readable, unreadFailure } from '../../core/facts/readable.ts';
 import { isFailing } from '../../core/health/unit-verdict.ts';
 import { judge } from '../../core/judge.ts';
 import type { ClusterFacts, ClusterState, JudgeOptions } from '../../core/model/cluster.ts';
@@ -11,6 +12,7 @@ import type { CheckTarget, NodeName } from '../../core/model/inventory.ts';
 import type { LinkState, LogLine, Observation } from '../../core/model/observation.ts';
 import type { UnitName } from '../../core/model/topology.ts';
 import { expectedTargets } from '../../core/topology/graph.ts';
+import { tryRead } from '../../lib/try-read.ts';
 import { FIRST_CONTACT_SPACING_MS } from '../../poll/schedule.ts';
 import type { Links } from '../../ssh/control.ts';
 import type { Link } from '../../ssh/types.ts';
@@ -113,8 +115,26 @@ const pollOnce = async (config: Config, links: Links | undefined, context: Comma
     );
     const silent = probing.then((seen) => silentNodes(targets, seen));
     const [units, probes] = await Promise.all([takeSnapshots(config, context, links, silent), probing]);
-    const facts = observe(emptyFacts(targets, inventory.nodes, startedAtMs), [...units, ...probes.flat()]);
-    const first = judge({ topology, inventory, facts, options: optionsNow(), nowMs: clock.now() });
+    const judged = (before: ClusterFacts, all: readonly Observation[], previous?: ClusterState): Seen => {
+      const attempt = (some: readonly Observation[]): Seen => {
+        const facts = observe(before, some);
+        const cluster = judge({
+          topology,
+          inventory,
+          facts,
+          options: optionsNow(),
+          nowMs: clock.now(),
+          previous,
+        });
+        return { cluster, facts };
+      };
+      const whole = tryRead(() => attempt(all));
+      if (whole.ok) return whole.value;
+      const { observations, faults } = readable(all, attempt);
+      for (const fault of faults) context.stderr.write(`plasmatop: ${fault}\n`);
+      return attempt(observations);
+    };
+    const first = judged(emptyFacts(targets, inventory.nodes, startedAtMs), [...units, ...probes.flat()]);
 
     // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
     const quorate = new Set(topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])));
@@ -124,17 +144,7 @@ const pollOnce = async (config: Config, links: Links | undefined, context: Comma
     const again = await Promise.all(
       targets.filter((target) => quorate.has(target.service) || passed.has(target)).map(probe),
     );
-    const last = observe(facts, again);
-    const nowMs = clock.now();
-    const cluster = judge({
-      topology,
-      inventory,
-      facts: last,
-      options: optionsNow(),
-      nowMs,
-      previous: first,
-    });
-    return { cluster, facts: last };
+    return judged(first.facts, again, first.cluster);
   } finally {
     await prober.close();
   }
@@ -238,7 +248,7 @@ const takeSnapshots = async (
   ]);
   const timeoutMs = Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE));
   const named = knownUnits(topology);
-  const snapshots = await Promise.all(
+  const snapshots = await Promise.allSettled(
     inventory.nodes.map(async (node): Promise<Observation[]> => {
       const link = links.link(node.name);
       if (!link) return [];
@@ -277,5 +287,10 @@ const takeSnapshots = async (
       ];
     }),
   );
-  return snapshots.flat();
+  return inventory.nodes.flatMap(({ name: node }, index): Observation[] => {
+    const asked = snapshots[index];
+    if (asked?.status === 'fulfilled') return asked.value;
+    const failure = unreadFailure(asked?.reason);
+    return [{ kind: 'link', node, link: { state: 'failed', sinceMs: clock.now(), failure } }];
+  });
 };

@@ -40,6 +40,7 @@ export const failureReason = ({ kind, detail }: Failure): Reason => {
     case 'too-large':
     case 'no-tls':
     case 'ssh':
+    case 'unread':
       return { kind: 'bad-answer', failure: kind, detail };
     case 'status':
     case 'body':
@@ -59,6 +60,12 @@ const isWantedRole = ({ oneOf }: BodyField, role: RaftRole): boolean =>
   oneOf === undefined ? role !== 'removed' : oneOf.some((word) => raftRole(word) === role);
 
 const isWord = (value: string): boolean => !/^(?:true|false|[\d.+-]*)$/u.test(value);
+
+/** The word that the topology gives for what a member says; undefined if it gives none. */
+const roleWord = ({ roles }: BodyField, said: string): string | undefined => {
+  if (roles === undefined) return said;
+  return Object.hasOwn(roles, said) ? roles[said] : undefined;
+};
 
 const readFields = (
   fields: readonly BodyField[],
@@ -95,8 +102,7 @@ const readFields = (
         break;
       case 'raft': {
         const said = value === undefined ? undefined : String(value);
-        const reported =
-          said === undefined ? undefined : field.roles === undefined ? said : field.roles[said];
+        const reported = said === undefined ? undefined : roleWord(field, said);
         // An earlier field has told the role, or a later one may.
         if (raft !== undefined || (field.roles !== undefined && reported === undefined)) break;
         const role = reported === undefined ? undefined : raftRole(reported);

@@ -183,6 +183,8 @@ const judge = (facts: CheckFacts | undefined, common: Scheduled, nowMs: number):
     const reason = { kind: 'stale', ageMs: shownAgeMs(ageMs) } as const;
     return { ...PLAIN, status: 'stale', verdict: 'unknown', reason };
   }
+  if (!last.ok && last.failure.kind === 'unread')
+    return { ...PLAIN, status: 'pending', verdict: 'unknown', reason: failureReason(last.failure) };
   return judgeSeen(facts, last, pace);
 };
 

@@ -4,7 +4,7 @@ import type { HostFacts } from './host.ts';
 import type { CheckId, NodeName } from './inventory.ts';
 import type { UnitName, UnitType } from './topology.ts';
 
-/** Every way in which a probe can fail. The set is closed: views and tests switch over it. */
+/** Every way in which a probe can fail. `unread`: the console itself has failed at the answer. */
 export type ProbeFailureKind =
   | 'timeout'
   | 'refused'
@@ -20,7 +20,8 @@ export type ProbeFailureKind =
   | 'status'
   | 'body'
   | 'protocol'
-  | 'too-large';
+  | 'too-large'
+  | 'unread';
 
 /** How long each phase took, ms. A kept-alive connection has neither connect nor tls. */
 export type Phases = {
@@ -133,11 +134,10 @@ export type UnitFacts = {
   readonly failedRun?: UnitEnd;
 };
 
-/** A command of a unit beside its main process: `ExecStartPre=touch /srv/lock`. `exitHow` is as of the main process. */
+/** A command of a unit beside its main process, without its arguments. `exitHow` is as of the main process. */
 export type FailedCommand = {
   readonly setting: string;
-  /** The beginning of the command, without the folder of its program. */
-  readonly line: string;
+  readonly program: string;
   readonly exitHow: number;
   readonly exitCode: number;
 };

@@ -45,7 +45,7 @@ type CheckReason =
   /** Something came back that is not a valid answer; for `ssh`, it says why the check did not reach the node. */
   | {
       readonly kind: 'bad-answer';
-      readonly failure: 'protocol' | 'too-large' | 'no-tls' | 'ssh';
+      readonly failure: 'protocol' | 'too-large' | 'no-tls' | 'ssh' | 'unread';
       readonly detail: string;
     }
   /** A valid answer with the wrong content. `code`: an HTTP status other than the expected one, or a DNS rcode. */

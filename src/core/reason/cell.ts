@@ -45,6 +45,7 @@ const textOf = (reason: Reason): string => {
       return NO_ANSWER[reason.failure];
     case 'bad-answer':
       if (reason.failure === 'ssh') return 'no ssh';
+      if (reason.failure === 'unread') return 'not read';
       return reason.failure === 'too-large' ? 'too large' : 'bad reply';
     case 'answer': {
       const [flaw] = reason.flaws;
@@ -69,7 +70,7 @@ const textOf = (reason: Reason): string => {
     case 'unit-down':
       return 'stopped';
     case 'stopped':
-      if (reason.how === 'untriggered') return `no ${reason.by?.replace(/.*\./u, '')}`;
+      if (reason.how === 'untriggered') return `no ${reason.by?.replace(/^.*\./u, '')}`;
       return reason.how === 'dropped' || reason.how === 'not-since-boot' ? 'not run' : 'stopped';
     case 'failed': {
       if (reason.state === 'restarting') return 'retrying';

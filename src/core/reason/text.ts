@@ -197,7 +197,7 @@ export const reasonText = (reason: Reason | undefined): string => {
     case 'bad-answer':
       if (reason.failure === 'too-large') return 'answer too large';
       // The remedy behind the dash is one of the next steps.
-      if (reason.failure === 'ssh') return answerLine(reason.detail.replace(/ – .*$/u, ''));
+      if (reason.failure === 'ssh') return answerLine(reason.detail.replace(/ – .*/su, ''));
       return reason.detail === '' ? 'not a proper answer' : answerLine(reason.detail);
     case 'answer':
       return answerText(reason);

@@ -42,8 +42,8 @@ const PROTOCOL: Readonly<Record<string, string>> = {
  */
 export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
   if (failedCommand !== undefined) {
-    const { setting, line, exitCode, exitHow } = failedCommand;
-    return `${setting}=${line}: ${resultText({ ...unit, exitCode, exitHow })}`;
+    const { setting, program, exitCode, exitHow } = failedCommand;
+    return `${setting}=${program}: ${resultText({ ...unit, exitCode, exitHow })}`;
   }
   switch (unit.result) {
     case 'success':

@@ -37,6 +37,7 @@ export const failureKindSchema = z.enum([
   'body',
   'protocol',
   'too-large',
+  'unread',
 ]);
 
 const text = {
@@ -101,7 +102,7 @@ const unitEnd = {
   type: say.word.optional(),
   memory: z.object({ ...memoryUse, slice: z.object({ ...memoryUse, name: say.unit }).optional() }).optional(),
   failedCommand: z
-    .object({ setting: say.word, line: say.command, exitHow: number, exitCode: number })
+    .object({ setting: say.word, program: say.command, exitHow: number, exitCode: number })
     .optional(),
 };
 

@@ -9,6 +9,7 @@ import type { ProbeResult } from '../../../src/core/model/observation.ts';
 import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 import { BODY_KEPT_CHARS } from '../../../src/probes/http-answer.ts';
 import { createProber, type Prober, type ProberOptions } from '../../../src/probes/prober.ts';
+import { checkSchema } from '../../../src/topology/schema.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { createTestCa, type Issued, type TestCa } from '../../helpers/tls.ts';
 import { jsonSpec, target, textSpec } from '../../unit/probes/target.ts';
@@ -638,6 +639,14 @@ describe('what a single service asks for', () => {
       failure: { detail: '302 Found, redirects to /login?token=***' },
       answer: { json: { status: 'healthy', token: '***' } },
     });
+  });
+});
+
+describe('an answer that the console cannot read in time', () => {
+  it('is given up', async () => {
+    const { port } = await servers.https(good, (_, response) => response.end(`${'a'.repeat(60)}!`));
+    const spec = checkSchema.parse({ id: 'page', kind: 'https', port, matches: '^(a+)+$' });
+    expect(failureOf(await look(target(port, spec)))).toMatch(/^unread: .* takes more than 500 ms$/u);
   });
 });
 

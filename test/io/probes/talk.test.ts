@@ -4,6 +4,8 @@ import type { Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/probes/prober.ts';
+import { type Talk, type TalkSpec, talkOf } from '../../../src/probes/talk.ts';
+import { probeTcp } from '../../../src/probes/tcp.ts';
 import { checkSchema } from '../../../src/topology/schema.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { target } from '../../unit/probes/target.ts';
@@ -66,6 +68,43 @@ it('tells a service that closes at once from one that is silent, or never ends',
   });
   expect(await ask(info, (socket) => socket.resume().write('x'.repeat(100_000)))).toMatchObject({
     failure: { kind: 'too-large', detail: 'answer larger than 64 KiB' },
+  });
+});
+
+it('does not read an answer to its end that comes byte by byte', async () => {
+  // Each byte follows the reply to the last one, so no two come as one piece, however fast or slow this machine is.
+  const { port } = await servers.tcp((socket) => socket.setNoDelay().on('data', () => socket.write('x')));
+  const go = Buffer.from('?');
+  const talk: Talk = {
+    request: go,
+    replies: ({ length }) => Array.from({ length }, () => go),
+    isWhole: ({ length }) => length === 1500,
+    read: () => ({ answer: { kind: 'text', body: 'whole' } }),
+  };
+  const options = { timeoutMs: 3_600_000, clock: systemClock, talk };
+  const { signal } = new AbortController();
+  expect(await probeTcp(target(port, checkSchema.parse(hello)), options, signal)).toMatchObject({
+    failure: { kind: 'too-large', detail: 'answer in more than 1000 pieces' },
+  });
+});
+
+it.each(['isWhole', 'replies', 'read'])('ends only this check if its own %s throws', async (part) => {
+  const { port } = await servers.tcp((socket) => socket.resume().end('x'));
+  const broken = () => {
+    throw new Error('out of range');
+  };
+  const talk = { ...talkOf(checkSchema.parse(info) as TalkSpec), [part]: broken };
+  const options = { timeoutMs: 3_600_000, clock: systemClock, talk };
+  const { signal } = new AbortController();
+  expect(await probeTcp(target(port, checkSchema.parse(info)), options, signal)).toMatchObject({
+    failure: { kind: 'unread', detail: 'its answer could not be read: out of range' },
+  });
+});
+
+it('ends a pattern of the topology that does not end by itself', async () => {
+  const serve = (socket: Socket) => socket.resume().end(`${'a'.repeat(60)}!`);
+  expect(await ask({ ...info, matches: '^(a+)+$' }, serve, 3_600_000)).toMatchObject({
+    failure: { kind: 'unread', detail: expect.stringContaining('takes more than') },
   });
 });
 

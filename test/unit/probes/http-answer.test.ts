@@ -1,11 +1,20 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BODY_KEPT_CHARS, readReply, scalarFields } from '../../../src/probes/http-answer.ts';
+import { sampleOf } from '../../../src/probes/metrics-text.ts';
 import { jsonSpec, textSpec } from './target.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const reply = (body: string, over = {}) => ({ status: 200, statusText: 'OK', body: bytes(body), ...over });
 const CONTROL = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202a-\u202e]/u;
+
+it.each([
+  ['metrics', (word: string) => `up{job="${word}"} 0\nup 1\n`],
+  ['a table', (word: string) => `# name,up,\n"${word}",0,\nb,1,\n`],
+])('passes over a line of %s that no program writes so long', (_, body) => {
+  expect(sampleOf(body('a'.repeat(1000)), 'up')).toBe('0');
+  expect(sampleOf(body('a'.repeat(20_000)), 'up')).toBe('1');
+});
 
 describe('scalarFields', () => {
   it('keeps the top-level scalars and drops the rest', () => {

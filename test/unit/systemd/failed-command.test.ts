@@ -17,6 +17,7 @@ ExecStartPre={ path=/usr/bin/touch ; argv[]=/usr/bin/touch /srv/full/a b ; ignor
 ExecStartPre={ path=/bin/true ; argv[]=/bin/true ; ignore_errors=no ; start_time=[n/a] ; stop_time=[n/a] ; pid=0 ; code=(null) ; status=0/0 }`,
   'post.service': `ExecStartPost={ path=/bin/sh ; argv[]=/bin/sh -c exit 3 ; ignore_errors=no ; ${TIMES} ; code=exited ; status=3 }`,
   'late.service': `ExecStartPre={ path=/bin/sleep ; argv[]=/bin/sleep 100 ; ignore_errors=no ; ${TIMES} ; code=killed ; status=15/TERM }`,
+  'secret.service': `ExecStartPre={ path=/usr/bin/mysql ; argv[]=hunter1 -phunter2 ; ignore_errors=no ; x ; ignore_errors=no ; ${TIMES} ; code=exited ; status=1 }`,
   'ignored.service': `ExecStartPre={ path=/bin/false ; argv[]=/bin/false ; ignore_errors=yes ; ${TIMES} ; code=exited ; status=1 }`,
 };
 
@@ -44,6 +45,10 @@ const asking = () => {
 };
 
 describe('a unit that fails although its main process does not', () => {
+  it('keeps none of the arguments of the command', async () => {
+    expect(await asking().ask(failed('secret'))).toEqual(['ExecStartPre=mysql: exit 1']);
+  });
+
   it('names the command that failed', async () => {
     const { ask, asked } = asking();
     const stopped = { exitHow: 2, exitCode: 15 };
@@ -55,9 +60,9 @@ describe('a unit that fails although its main process does not', () => {
         failed('ignored'),
       ),
     ).toEqual([
-      'ExecStartPre=touch /srv/full/a b: exit 1',
-      'ExecStartPost=sh -c exit 3: exit 3',
-      'ExecStartPre=sleep 100: timed out',
+      'ExecStartPre=touch: exit 1',
+      'ExecStartPost=sh: exit 3',
+      'ExecStartPre=sleep: timed out',
       '',
     ]);
     expect(asked).toEqual(['pre.service post.service late.service ignored.service']);
