@@ -40,6 +40,7 @@ const checks = [
   check('lint', bin('biome'), 'check', '--error-on-warnings', '.'),
   // With several threads it needs twice the CPU time, which the tests beside it would lack.
   check('types', bin('tsc'), '-p', '.', '--singleThreaded'),
+  check('patterns', join(root, 'scripts', 'lint-patterns.ts')),
   check('dead code', bin('knip')),
 ];
 const failed = new Promise((resolve) => {

@@ -51,7 +51,7 @@ export const nodesOfList = (text: string, file: string): ListedNodes => {
   const problems: Problem[] = [];
   text.split(/\r?\n/u).forEach((line, index) => {
     const from = { file, line: index + 1 };
-    const [first, second, ...more] = line.replace(/#.*$/u, '').trim().split(/\s+/u);
+    const [first, second, ...more] = line.replace(/#.*/su, '').trim().split(/\s+/u);
     if (first === undefined || first === '') return;
     if (second !== undefined && isIP(first) !== 0) {
       if (OF_THIS_HOST.test(second)) left.push(second);

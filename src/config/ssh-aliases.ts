@@ -25,7 +25,7 @@ const wordsOf = (value: string): string[] => {
 const isPattern = (word: string): boolean => /[*?!]/u.test(word);
 
 /** Matches `Keyword value` and `Keyword=value`, but not comments and empty lines. */
-const LINE = /^\s*([A-Za-z]+)(?:\s*=\s*|\s+)(.+?)\s*$/u;
+const LINE = /^([A-Za-z]+)(?:\s*=|\s)(.*)/su;
 
 /** Whether the pattern matches the alias. As in ssh_config, only `*` and `?` are special. */
 export const isMeant = (alias: string, pattern: string): boolean => {
@@ -61,7 +61,7 @@ export const sshAliases = (source: {
       return;
     }
     for (const line of content.text.split(/\r?\n/u)) {
-      const [, keyword = '', value = ''] = LINE.exec(line) ?? [];
+      const [, keyword = '', value = ''] = LINE.exec(line.trim()) ?? [];
       switch (keyword.toLowerCase()) {
         case 'host':
           for (const word of wordsOf(value)) if (!isPattern(word)) aliases.add(word);

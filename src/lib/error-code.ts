@@ -7,5 +7,7 @@ export const codeOf = (error: unknown): string =>
 /** The reason in a Node error such as "ENOSPC: no space left on device, write". */
 export const reasonIn = (error: unknown): string => {
   const message = error instanceof Error ? error.message : String(error);
-  return codeOf(error) === '' ? message : message.replace(/^\w+: /u, '').replace(/, \w+(?: '.*')?$/u, '');
+  return codeOf(error) === ''
+    ? message
+    : message.replace(/^\w+: /u, '').replace(/, \w+(?: '.{0,9000}')?$/u, '');
 };

@@ -59,7 +59,7 @@ export const parseLogin = (stderr: string): LoginTest => {
     hostKey,
     knownFrom: known,
     certified:
-      first(before, /^debug1: Host '.*' is known and matches the .*-CERT host certificate/u) !== undefined,
+      first(before, /^debug1: Host '.*' is known and matches the \S+-CERT host certificate/u) !== undefined,
   };
 };
 

@@ -13,7 +13,7 @@ const KILL_AFTER_MS = 500;
 const LAST_WORDS_MS = 50;
 const STDERR_KEPT_CHARS = 8192;
 /** All that ssh logs about a connection that it could not open from the node; one of the lines has the reason. */
-const OPEN_FAILURES = /^.*channel_input_open_failure\(\).*?(?:open failed: (.*?))?\r?\n/gmu;
+const OPEN_FAILURES = /^.{0,200}channel_input_open_failure\(\)(?:.{0,200}?open failed: (.*)|.*)\r?\n/gmu;
 const FIRST_POLL_MS = 15;
 const SLOWEST_POLL_MS = 100;
 

@@ -12,7 +12,7 @@ const cutBytes = (text: string): string => {
   return `${bytes
     .subarray(0, MAX_BYTES - 3)
     .toString('utf8')
-    .replace(/\uFFFD+$/u, '')}…`;
+    .replace(/\uFFFD{1,3}$/u, '')}…`;
 };
 
 /** Resolves with the reason if the text could not be logged, else with undefined. Never rejects. */

@@ -40,7 +40,7 @@ const unitIn = ({ plan, line }: FailedCommand): UnitName => {
 
 const RULES: readonly Rule[] = [
   {
-    says: matches(/sudo.*not found/u),
+    says: matches(/sudo.{0,200}not found/u),
     remedy: () => 'install sudo there, or set ssh.sudo: false',
   },
   {
@@ -48,11 +48,11 @@ const RULES: readonly Rule[] = [
     remedy: () => 'set ssh.sudo: true, or allow it with polkit',
   },
   {
-    says: matches(/Unit .* not (?:found|loaded)/u),
+    says: matches(/Unit .{1,300} not (?:found|loaded)/u),
     remedy: () => 'check the unit name in the topology',
   },
   {
-    says: matches(/Unit .* is masked/u),
+    says: matches(/Unit .{1,300} is masked/u),
     remedy: (failed) => `systemctl unmask ${unitIn(failed)} first`,
   },
   {

@@ -87,7 +87,7 @@ const prepare = (command: string): PreparedAction | undefined => {
   if (!OF_UNITS.includes(verb) || named.some((word) => !UNIT.test(word))) return;
   // Of these verbs only `reset-failed` works without a unit: it then resets all.
   if (named.length === 0 && verb !== 'reset-failed') return;
-  const isVague = named.some((word) => /[?[\]!]|\*.*\*/u.test(word));
+  const isVague = named.some((word) => /[?[\]!]|\*[^*]*\*/u.test(word));
   return { words, verb, units: isVague ? [] : named.map(unitOf) };
 };
 

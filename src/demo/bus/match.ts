@@ -11,7 +11,7 @@ export type MatchRule = ReadonlyMap<string, string>;
 
 /** The parts of a rule. A value with a quote in it is not supported. */
 export const parseRule = (text: string): MatchRule =>
-  new Map([...text.matchAll(/(\w+)='([^']*)'/gu)].map(([, key = '', value = '']) => [key, value]));
+  new Map([...text.matchAll(/\b(\w+)='([^']*)'/gu)].map(([, key = '', value = '']) => [key, value]));
 
 /** `senders` maps well-known names to their owners. A rule about arguments matches no signal of a unit or a job. */
 export const matches = (rule: MatchRule, signal: Signal, senders: ReadonlyMap<string, string>): boolean =>

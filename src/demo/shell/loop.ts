@@ -1,7 +1,8 @@
 /** Recognises the only loops that the demo's shell supports: one runs for each line of input, one for each unit. */
 import { parseScript } from './words.ts';
 
-const LOOP = /^while read -r line; do case \$line in (?<cases>.*);; esac <\/dev\/null; (?<last>.*); done$/su;
+const LOOP =
+  /^while read -r line; do case \$line in (?<cases>.*);; esac <\/dev\/null; (?<last>.{0,1000}); done$/su;
 
 /** The commands that run for each line of input, by the number in it, if `script` is such a loop. */
 export const loopBodies = (script: string): readonly string[] | undefined => {

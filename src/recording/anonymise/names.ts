@@ -75,7 +75,7 @@ const OWN_HOSTS = new Set(['', 'localhost', '127.0.0.1', '::1', '0.0.0.0', '::',
 const NUMBER = /^(?:true|false|[\d.+-]*)$/u;
 const UNIT =
   /^(?<base>[^@]*)(?<instance>@.*)?(?<type>\.(?:service|target|socket|mount|automount|timer|path|slice|scope|swap|device))$/u;
-const CONDITION = /^(?<kind>(?:Condition|Assert)[A-Za-z]+=)(?<flags>[|!]*)(?<value>.*)$/u;
+const CONDITION = /^(?<kind>(?:Condition|Assert)[A-Za-z]+=)(?<flags>[|!]*)(?<value>.*)/su;
 const DATE = /^[A-Z][a-z]{2} \d{4}-\d\d-\d\d \d\d:\d\d:\d\d/u;
 
 export const createNames = (options: NamesOptions): Names => {
@@ -117,7 +117,7 @@ export const createNames = (options: NamesOptions): Names => {
     if (OWN_HOSTS.has(text)) return text;
     const known = nodeNames.get(text);
     if (known !== undefined) return known;
-    const version = isIP(text.replace(/%.*$/u, ''));
+    const version = isIP(text.replace(/%.*/su, ''));
     if (version !== 0) return once(text, () => addressFor(counted('address'), version === 4));
     // Label by label, because a certificate may be for all names of a domain.
     return text

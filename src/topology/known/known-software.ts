@@ -48,7 +48,7 @@ export type KnownSoftware = {
 };
 
 /** `redis-server@cart.service` → `redis-server`. */
-const baseName = (unit: string): string => unit.replace(/(?:@.*)?\.[a-z]+$/u, '');
+const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.[a-z]+$/u, '');
 
 /** The software that runs as this unit. */
 export const softwareIn = (known: readonly KnownSoftware[], unit: string): KnownSoftware | undefined =>

@@ -38,10 +38,10 @@ export const SCREEN_READER: Theme = {
 export const SCREEN_READER_COLUMNS = 400;
 
 const WORDS: readonly (readonly [RegExp, string])[] = [
-  [/ *→ */gu, ' to '],
+  [/(?:(?<! ) +)?→ */gu, ' to '],
   [/ ± /gu, ' plus or minus '],
   [/(?<=\d)–(?=\d)/gu, ' to '],
-  [/ *· */gu, ', '],
+  [/(?:(?<! ) +)?· */gu, ', '],
   [/…/gu, '...'],
   [/(?<=[a-z0-9-])@(?=[a-z0-9])/giu, ' on '],
 ];
