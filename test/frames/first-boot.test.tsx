@@ -3,7 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { factsIn } from '../../src/actions/outcome/unit-run.ts';
 import type { Observation, UnitFacts } from '../../src/core/model/observation.ts';
-import type { AppStore } from '../../src/store/store.ts';
+import type { AppState } from '../../src/store/state.ts';
+import { type AppStore, createStoreFrom } from '../../src/store/store.ts';
 import type { ThemeOptions } from '../../src/views/theme.ts';
 import { watchBoot } from '../helpers/boot-cluster.ts';
 import { openScreen } from '../helpers/frame.tsx';
@@ -25,10 +26,17 @@ type Shot = {
   readonly theme?: ThemeOptions;
 };
 
+/** Each boot is simulated once, for all sizes. */
+const booted = new Map<string, AppState>();
+
 const bootAt = (endMs: number, options: Parameters<typeof watchBoot>[0] = {}): AppStore => {
-  const boot = watchBoot({ ...options, endMs });
-  boot.watch(endMs);
-  return boot.store;
+  const key = JSON.stringify([endMs, options]);
+  const known = booted.get(key);
+  if (known !== undefined) return createStoreFrom(known);
+  const { watch, store } = watchBoot({ ...options, endMs });
+  watch(endMs);
+  booted.set(key, store.getState());
+  return store;
 };
 
 /** On the last node, flaredb-cluster-join has failed. With another `step`, the units that require it did not start. */
@@ -39,9 +47,7 @@ const refusedJoin = (atMs: number, invocation: string | undefined): Observation 
 };
 
 const failed = (step = 'flaredb-cluster-join'): AppStore => {
-  const boot = watchBoot({ endMs: 60_000 });
-  boot.watch(60_000);
-  const { store } = boot;
+  const store = bootAt(60_000);
   withPlanner(store);
   const { facts, inventory, nowMs } = store.getState();
   const snapshot = facts.units.get('node03');

@@ -78,7 +78,7 @@ test.each(Object.entries(TELLS))('a cached verdict equals a new one after %s', (
         step(seen(now(), thought));
       },
     ),
-    { numRuns: cases(100) },
+    { numRuns: cases(100, 8) },
   );
   expect(ok).toBeGreaterThan(200);
 });
