@@ -7,12 +7,14 @@ import { pendingText } from '../core/actions/pending-jobs.ts';
 import { rightsRefusals } from '../core/actions/permissions.ts';
 import { verbs } from '../core/actions/verbs.ts';
 import { isConnected, isMute } from '../core/health/first-poll.ts';
+import { loadFault } from '../core/health/unit-file-notes.ts';
 import { isFailing } from '../core/health/unit-verdict.ts';
 import type { ActionTarget } from '../core/model/action.ts';
 import type { ClusterNode, NodeName } from '../core/model/inventory.ts';
 import type { LinkState, SshFailure } from '../core/model/observation.ts';
-import type { Topology } from '../core/model/topology.ts';
-import { serviceByName, stepByName } from '../core/topology/graph.ts';
+import type { LoadFaultKind } from '../core/model/reason.ts';
+import type { Topology, UnitName } from '../core/model/topology.ts';
+import { serviceByName, serviceByUnit, stepByName } from '../core/topology/graph.ts';
 import { isPattern } from '../core/topology/service-units.ts';
 import type { GuardInput } from './guard-input.ts';
 import { isCalm } from './turn.ts';
@@ -102,6 +104,38 @@ const unitRefusal = ({ factsOf, target, units }: GuardInput): string[] =>
     }
   });
 
+/** The units that `units` require, directly or through others. */
+const requiredUnits = ({ topology, units }: GuardInput): readonly UnitName[] => {
+  const found = new Set(units);
+  for (const unit of found)
+    for (const other of (serviceByUnit(topology, unit) ?? stepByName(topology, unit))?.requires ?? [])
+      found.add(other);
+  return [...found].filter((unit) => !units.includes(unit));
+};
+
+/**
+ * Refuses what systemd would refuse, also for a unit that still runs. It starts nothing if it cannot load a unit of the
+ * transaction: one that is named, required, or restarted along with them. Version 257 does not even stop a frozen one.
+ */
+const transactionRefusal = (input: GuardInput): string[] => {
+  const { verb, target, units, takesAlong, factsOf } = input;
+  const { needsHealth = false, interrupts = false } = verbs[verb];
+  const among = (names: readonly UnitName[], ...kinds: readonly LoadFaultKind[]): string[] =>
+    names.flatMap((unit) => {
+      const facts = factsOf(unit);
+      const fault = facts && loadFault(facts);
+      return fault !== undefined && kinds.includes(fault.kind)
+        ? [`${unit} on ${target.node}: ${fault.words} – ${fault.advice(unit)}`]
+        : [];
+    });
+  const own = [...units, ...takesAlong];
+  return [
+    ...(interrupts ? among(own, 'frozen') : []),
+    ...(needsHealth ? among(own, 'bad-setting', 'error') : []),
+    ...(needsHealth ? among(requiredUnits(input), 'bad-setting', 'error', 'masked') : []),
+  ];
+};
+
 /** Refuses an action that conflicts with a systemd job that is already queued or running for a unit it names. */
 const pendingRefusal = ({ pending, units, verb, factsOf, target }: GuardInput): string[] => {
   const own = pending.filter(({ unit }) => units.includes(unit));
@@ -143,7 +177,7 @@ export const refusalsFor = (input: GuardInput): string[] => {
   const busy = running.find(
     (job) => job.plan.target.node === node && job.phase !== 'done' && job.from === undefined && !isCalm(job),
   );
-  const unit = unitRefusal(input);
+  const unit = [...unitRefusal(input), ...transactionRefusal(input)];
   const links = linkRefusal(input, node, link);
   return [
     ...(unreachable ? [`${node} is unreachable`] : []),

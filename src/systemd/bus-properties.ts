@@ -40,6 +40,7 @@ const SOURCE: {
   statusText: 'StatusText',
   invocation: 'InvocationID',
   needsReload: 'NeedDaemonReload',
+  isFrozen: 'FreezerState',
   job: 'Job',
   inactiveExitMs: 'InactiveExitTimestampMonotonic',
   activeEnterMs: 'ActiveEnterTimestampMonotonic',

@@ -18,6 +18,7 @@ export const UNIT_PROPERTIES = [
   'StatusText',
   'InvocationID',
   'NeedDaemonReload',
+  'FreezerState',
   'Job',
   'InactiveExitTimestampMonotonic',
   'ActiveEnterTimestampMonotonic',
@@ -150,6 +151,8 @@ export const factsOf = (properties: Properties): UnitFacts | undefined => {
     statusText: statusText ? sanitiseLine(statusText, STATUS_TEXT_CHARS) : undefined,
     invocation: word(get('InvocationID')),
     needsReload: flag(get('NeedDaemonReload')),
+    // From systemd 256 on, also `frozen-by-parent`.
+    isFrozen: get('FreezerState')?.startsWith('frozen') || undefined,
     job: positive(get('Job')),
     inactiveExitMs: monotonicMs(get('InactiveExitTimestampMonotonic')),
     activeEnterMs: monotonicMs(get('ActiveEnterTimestampMonotonic')),

@@ -57,13 +57,26 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     yet: 'answers, but systemd does not run for its account',
     advice: () => 'loginctl enable-linger starts it, now and at each boot',
   },
+  frozen: {
+    kind: 'frozen',
+    word: 'frozen',
+    words: 'unit is frozen',
+    remedy: 'thaw it',
+    yet: 'answers, but its unit is frozen',
+    advice: (unit) => systemctlText('thaw', unit),
+  },
 };
 
 const isLoadFault = (load: string): load is LoadFaultKind => Object.hasOwn(LOAD_FAULTS, load);
 
-/** Why systemd cannot start a unit at all; undefined when it can. */
-export const loadFault = ({ load }: Pick<UnitFacts, 'load'>): LoadFault | undefined =>
-  isLoadFault(load) ? LOAD_FAULTS[load] : undefined;
+/** Why systemd cannot run a unit at all; undefined when it can. */
+export const loadFault = ({
+  load,
+  isFrozen,
+}: Pick<UnitFacts, 'load' | 'isFrozen'>): LoadFault | undefined => {
+  if (isFrozen === true) return LOAD_FAULTS.frozen;
+  return isLoadFault(load) ? LOAD_FAULTS[load] : undefined;
+};
 
 /** Something about a unit that runs and needs attention all the same. */
 export type UnitNote = { readonly how: UnitNoteKind; readonly advice: string };

@@ -97,6 +97,7 @@ export type UnitFacts = {
   readonly statusText?: string;
   readonly invocation?: string;
   readonly needsReload?: boolean;
+  readonly isFrozen?: boolean;
   /** Id of the unit's queued or running systemd job. */
   readonly job?: number;
   /** Times on the node's monotonic clock, ms; `NodeUnits.monotonicMs` is the time of the snapshot on the same clock. */
@@ -127,10 +128,7 @@ export type UnitFacts = {
   readonly triggers?: readonly Trigger[];
   /** Not from systemd, but counted from one snapshot to the next; absent once the unit has been up for a while. */
   readonly crashes?: CrashSeries;
-  /**
-   * Not from systemd either, which forgets it at the next start: how the last run of a triggered oneshot failed. Present
-   * while the next one is under way.
-   */
+  /** How the last run of a triggered oneshot failed, while the next one is under way: systemd has forgotten it then. */
   readonly failedRun?: UnitEnd;
 };
 

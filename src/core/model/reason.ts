@@ -23,7 +23,7 @@ export type Power = 'stopping' | 'booting';
 export type TlsFailure = Extract<ProbeFailureKind, `tls-${string}`>;
 
 /** `LoadState` of a unit that systemd cannot start. */
-export type LoadFaultKind = 'not-found' | 'masked' | 'bad-setting' | 'error' | 'no-manager';
+export type LoadFaultKind = 'not-found' | 'masked' | 'bad-setting' | 'error' | 'no-manager' | 'frozen';
 
 /** The setting of a unit file that made systemd skip a start: a `Condition…=` or an `Assert…=`. */
 export type SkippedBy = 'condition' | 'assertion';

@@ -84,6 +84,7 @@ export const unitProperties = (shell: Shell, name: UnitName): readonly Property[
     ['Description', definition.description],
     ['LoadState', 'loaded'],
     ['ActiveState', unit.active],
+    ['FreezerState', 'running'],
     ['SubState', unit.sub],
     ['FragmentPath', `/etc/systemd/system/${name}`],
     ['UnitFileState', definition.kind === 'target' ? 'static' : 'enabled'],

@@ -118,6 +118,7 @@ const unitSchema = z.object({
   statusText: say.unsaid.optional(),
   invocation: say.id.optional(),
   needsReload: z.boolean().optional(),
+  isFrozen: z.boolean().optional(),
   job: maybe,
   inactiveExitMs: maybe,
   activeEnterMs: maybe,

@@ -155,7 +155,7 @@ const noteLines = (instance: InstanceState, unit: UnitFacts, columns: number): r
   const fault = loadFault(unit);
   const against = instance.verdict === 'ok' ? reasonText(contradiction(unit)) : '';
   return [
-    ...labelled('load', fault === undefined ? '' : `${unit.load}: ${fault.words}`, columns, 'down'),
+    ...labelled('load', fault === undefined ? '' : `${fault.kind}: ${fault.words}`, columns, 'down'),
     ...labelled('repair', adviceFor(unit), columns, 'strong'),
     ...labelled('note', against, columns, 'degraded'),
     ...(fault === undefined ? unitNotes(unit) : []).flatMap(({ advice }) =>

@@ -55,8 +55,13 @@ describe('an action on a service of several units', () => {
   });
 
   it('leaves out what cannot start, so that the others can', () => {
+    const planned = plan('restart', 'worker', { 'worker@1.service': { load: 'masked', active: 'inactive' } });
+    expect(planned).toMatchObject({ units: all.slice(1), refusals: [] });
+  });
+
+  it('is refused if what cannot start is required by the others', () => {
     const planned = plan('restart', 'web', { 'web.socket': { load: 'masked', active: 'inactive' } });
-    expect(planned).toMatchObject({ units: ['web.service'], refusals: [] });
+    expect(planned).toMatchObject({ units: ['web.service'], refusals: [expect.stringContaining('masked')] });
   });
 
   it('runs only those again that have failed', () => {
