@@ -331,6 +331,7 @@ export const createSession = ({
         cluster: () => store.getState().cluster,
         subscribe: (listener) => store.subscribe(() => listener()),
         onJob: (job) => store.dispatch({ kind: 'job', job }),
+        onCutOff: (rollout) => store.dispatch({ kind: 'cut-off', rollout }),
         self,
       });
     },

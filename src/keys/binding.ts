@@ -29,6 +29,8 @@ export type Binding = {
   readonly risk?: true;
   /** The key works only while the past is shown. */
   readonly past?: true;
+  /** The key exists only while this holds; otherwise the help and the palette leave it out. */
+  readonly when?: (state: AppState) => boolean;
   /** Shown in the footer, in the table's order. `live`: only while the key may act. `past`: only in the past. */
   readonly footer?: true | 'live' | 'past';
   /** True, or why the key is off now; the text may name keys as in `help`. */

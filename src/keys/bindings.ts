@@ -64,7 +64,10 @@ export const liveBindings = (state: AppState): readonly Binding[] => {
   const scopes = liveScopes(state);
   const isPast = state.mode.source === 'past';
   return bindingsOf(state).filter(
-    (binding) => (isPast || !binding.past) && binding.scopes.some((scope) => scopes.includes(scope)),
+    (binding) =>
+      (isPast || !binding.past) &&
+      binding.when?.(state) !== false &&
+      binding.scopes.some((scope) => scopes.includes(scope)),
   );
 };
 

@@ -17,7 +17,7 @@ import { selectedJob } from '../store/job-page.ts';
 import { runningEntries } from '../store/jobs.ts';
 import { canMark } from '../store/marks.ts';
 import type { ResolvedTarget } from '../store/offer-kinds.ts';
-import { hasEnded, markedFor, selectedOperation, severalOf } from '../store/operations.ts';
+import { hasEnded, markedFor, restOfCutOff, selectedOperation, severalOf } from '../store/operations.ts';
 import { resolveTarget } from '../store/resolve-target.ts';
 import { selectedQueued, selectedRow, selectedStep, selectedSubject } from '../store/rows.ts';
 import { resolveShellNode } from '../store/shell-offer.ts';
@@ -196,3 +196,8 @@ export const textIsNoYes = ({ ui: { dialog } }: AppState): string => {
 
 export const needsHelpCard = ({ ui }: AppState): true | string =>
   showsHelpCard(ui) || 'every key is explained already';
+
+export const needsCutOff = (state: AppState): true | string => {
+  const rest = restOfCutOff(state);
+  return typeof rest === 'string' ? rest : true;
+};

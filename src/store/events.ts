@@ -1,5 +1,6 @@
 /** Defines the events that change the state, and the effects that the state requests from the rest of the program. */
 
+import type { CutOffRollout } from '../core/audit/cut-off.ts';
 import type { FleetReport } from '../core/fleet/headline.ts';
 import type { JournalEvent } from '../core/journals/model.ts';
 import type { LogBatches, LogRequest, LogRow } from '../core/logs/model.ts';
@@ -96,6 +97,7 @@ export type Command =
   | 'shell'
   | 'page-job'
   | 'hold-operation'
+  | 'continue-rollout'
   | 'mark'
   | 'copy'
   | 'pause'
@@ -147,6 +149,7 @@ export type AppEvent =
   /** As `journals` in the state. */
   | { readonly kind: 'journals'; readonly events: readonly JournalEvent[] }
   /** As `earlierActs` in the state. */
+  | { readonly kind: 'cut-off'; readonly rollout: CutOffRollout | undefined }
   | { readonly kind: 'earlier-acts'; readonly acts: readonly Act[] }
   /** As `actsByHand` in the state. */
   | { readonly kind: 'acts-by-hand'; readonly acts: readonly Act[] }

@@ -37,7 +37,8 @@ export const endedEntries = (state: AppState, running: readonly Entry[]): readon
 
 /** Acknowledges every end so far. Returns the same state if there is none to acknowledge. */
 export const noteEnds = (state: AppState): AppState => {
-  const ended = jobEntries(state).filter((entry) => !isOpen(entry));
-  if (ended.every((entry) => state.ui.noted.has(idOf(entry)))) return state;
-  return { ...state, ui: { ...state.ui, noted: new Set(ended.map(idOf)) } };
+  const ended = jobEntries(state).flatMap((entry) => (isOpen(entry) ? [] : [idOf(entry)]));
+  if (state.cutOff !== undefined) ended.push(state.cutOff.id);
+  if (ended.every((id) => state.ui.noted.has(id))) return state;
+  return { ...state, ui: { ...state.ui, noted: new Set(ended) } };
 };

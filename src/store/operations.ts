@@ -2,9 +2,13 @@
 
 import { operationName } from '../core/actions/rollout-text.ts';
 import { verbs } from '../core/actions/verbs.ts';
+import { type CutOffRollout, serviceLeft } from '../core/audit/cut-off.ts';
 import type { ActionTarget, Job, Verb } from '../core/model/action.ts';
+import { partsOf } from '../core/model/resource-ref.ts';
 import type { Operation, OperationRequest, OperationStep } from '../core/model/rollout.ts';
 import type { NextStep } from '../core/next-steps/model.ts';
+import { plural } from '../core/text/durations.ts';
+import { serviceByName, stepByName } from '../core/topology/graph.ts';
 import { markedTargets } from './marks.ts';
 import { nextStepsOf } from './next-steps.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
@@ -72,6 +76,29 @@ export const stepsLike = (
   const { batch = ONE_AT_A_TIME } = state.mode;
   const what = kindOf(target);
   return { verb, targets, name: `${what === '' ? '' : `${what} on `}${targets.length} nodes`, batch };
+};
+
+/** The rollout that was cut off, until the operator has closed the line about it. */
+export const unreadCutOff = ({ cutOff, ui }: AppState): CutOffRollout | undefined =>
+  cutOff === undefined || ui.noted.has(cutOff.id) ? undefined : cutOff;
+
+/** A rollout over what is left of the one that was cut off, or why there is none. */
+export const restOfCutOff = ({ cutOff, topology }: AppState): OperationRequest | string => {
+  if (cutOff === undefined) return 'no rolling action was cut off';
+  const { verb, batch, left } = cutOff;
+  const targets: ActionTarget[] = [];
+  for (const target of left) {
+    const { name, node } = partsOf(target);
+    if (node === '') targets.push({ kind: 'node', node: name });
+    else if (serviceByName(topology, name) !== undefined)
+      targets.push({ kind: 'instance', service: name, node });
+    else if (stepByName(topology, name) !== undefined) targets.push({ kind: 'step', step: name, node });
+    else return `${name} has not been found on the nodes`;
+  }
+  const service = serviceLeft(cutOff);
+  const name =
+    service === undefined ? plural(left.length, 'target') : `${service} on ${plural(left.length, 'node')}`;
+  return { verb, targets, name, batch };
 };
 
 export const selectedOperation = (state: AppState): Operation | undefined => {

@@ -52,6 +52,7 @@ export const pastOf = (state: AppState): AppState => ({
   ...shown(state),
   mode: { ...state.mode, readOnly: true, source: 'past' },
   ...{ operations: [], config: undefined, held: undefined, earlier: undefined },
+  cutOff: undefined,
   now: presentOf(state),
   ui: { ...state.ui, marks: new Set(), notice: undefined, hint: false },
 });

@@ -91,6 +91,8 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => {
       return withoutEffects(steady(state, configured(state, event)));
     case 'config':
       return withoutEffects({ ...state, config: event.update });
+    case 'cut-off':
+      return withoutEffects(event.rollout === state.cutOff ? state : { ...state, cutOff: event.rollout });
     case 'earlier-acts':
       return withoutEffects(steady(state, { ...state, earlierActs: event.acts }));
     case 'acts-by-hand':

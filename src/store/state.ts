@@ -1,5 +1,6 @@
 /** Defines the application state: facts, the verdicts from them, events, actions, and the user interface. */
 
+import type { CutOffRollout } from '../core/audit/cut-off.ts';
 import type { FleetReport } from '../core/fleet/headline.ts';
 import type { JournalEvent } from '../core/journals/model.ts';
 import type { Job, Plan } from '../core/model/action.ts';
@@ -220,6 +221,8 @@ export type AppState = Shown & {
   readonly jobs: readonly Job[];
   /** Newest first. */
   readonly operations: readonly Operation[];
+  /** A rollout whose console ended before it did, as the audit tells. */
+  readonly cutOff?: CutOffRollout;
   /** Set while the logs view is open. */
   readonly logs: LogsState | undefined;
   /** Number of logs opened so far. */

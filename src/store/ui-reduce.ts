@@ -9,7 +9,15 @@ import { editSearch, runLogsCommand } from './logs/reduce.ts';
 import { toggleMarks } from './marks.ts';
 import { fold, move, moveColumn, pageStep, toFirst, unfold } from './move.ts';
 import { goToNextProblem } from './next-problem.ts';
-import { hasEnded, holdOperation, markedFor, selectedOperation, severalOf, stepsLike } from './operations.ts';
+import {
+  hasEnded,
+  holdOperation,
+  markedFor,
+  restOfCutOff,
+  selectedOperation,
+  severalOf,
+  stepsLike,
+} from './operations.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { resolveTarget } from './resolve-target.ts';
 import { rowText } from './row-text.ts';
@@ -136,6 +144,10 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
     }
     case 'hold-operation':
       return holdOperation(state);
+    case 'continue-rollout': {
+      const request = restOfCutOff(state);
+      return { state, effects: typeof request === 'string' ? [] : [{ kind: 'plan-operation', request }] };
+    }
     case 'mark':
       return withoutEffects(toggleMarks(state));
     case 'copy': {

@@ -2,6 +2,7 @@
 import { withRoom } from '../store/room.ts';
 import { type AppState, topFrame } from '../store/state.ts';
 import { bottomLines, lastLine } from './bottom.ts';
+import { cutOffLines } from './cut-off-line.ts';
 import { headerLines, tinyLines } from './header.ts';
 import { type Frame, frameFor, roomOf, type Size } from './layout.ts';
 import { type Line, spacer, span, spread } from './paint.ts';
@@ -51,7 +52,8 @@ export const drawScreen = (state: AppState, frame: Frame, theme: Theme, parts: P
   const { columns, bodyRows, headerRows, kind } = frame;
   if (kind === 'tiny') return { lines: fill(tinyLines(state, frame, theme), frame.rows) };
   const bottom = bottomLines(state, frame, theme);
-  const left = Math.max(0, bodyRows + (kind === 'full' ? 1 : 0) - bottom.length);
+  const top = cutOffLines(state, columns);
+  const left = Math.max(0, bodyRows + (kind === 'full' ? 1 : 0) - bottom.length - top.length);
   const viewport = { columns, rows: left, compact: kind === 'compact' };
   const dialog = parts.dialog(state, viewport, theme).slice(0, left);
   const rows = left - dialog.length;
@@ -60,6 +62,7 @@ export const drawScreen = (state: AppState, frame: Frame, theme: Theme, parts: P
     ...view,
     lines: [
       ...fill(headerLines(state, frame, theme), headerRows),
+      ...top,
       ruleLine(state, columns, theme),
       ...fill(view.lines, rows),
       ...dialog,

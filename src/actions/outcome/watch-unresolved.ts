@@ -3,7 +3,9 @@
  * once.
  */
 import { stat } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { isVerb } from '../../core/actions/verbs.ts';
+import { type CutOffRollout, cutOffRollout } from '../../core/audit/cut-off.ts';
 import {
   type AuditEntry,
   type AuditRecord,
@@ -37,6 +39,8 @@ export type UnresolvedOptions = {
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;
   readonly onJob: (job: Job) => void;
+  /** Called after the first read, and when another rollout is cut off or less is left of it. */
+  readonly onCutOff?: (rollout: CutOffRollout | undefined) => void;
   /** This process. Its own actions are watched by its runner. */
   readonly self: Writer;
   /** How often the audit file is checked, ms. */
@@ -180,6 +184,15 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     }
   };
 
+  let told: { readonly rollout: CutOffRollout | undefined } | undefined;
+  const tellCutOff = (): void => {
+    const isGone = ({ host, pid, start }: Writer): boolean => host === self.host && !isRunning(pid, start);
+    const found = { rollout: cutOffRollout(entries, options.inventory, clock.now(), isGone) };
+    if (isDeepStrictEqual(found, told)) return;
+    told = found;
+    options.onCutOff?.(found.rollout);
+  };
+
   const refresh = async (): Promise<void> => {
     const found = await stat(file).catch(() => undefined);
     const now = found === undefined ? '' : `${found.ino} ${found.size} ${found.mtimeMs}`;
@@ -187,7 +200,9 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
       seen = now;
       entries = (await readRecentAudit(file).catch(() => ({ entries: [] }))).entries;
     }
-    if (!closed) check();
+    if (closed) return;
+    check();
+    tellCutOff();
   };
 
   // One check at a time, however slow the disk is.

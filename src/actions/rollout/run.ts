@@ -47,7 +47,7 @@ export type Operations = {
   readonly abort: (id: string) => void;
   /** The unfinished rollouts. */
   readonly running: () => readonly Operation[];
-  /** Aborts all; resolves when each has ended, after its present steps. */
+  /** Aborts all, and records them as cut off; resolves when each has ended, after its present steps. */
   readonly close: () => Promise<void>;
 };
 
@@ -68,6 +68,8 @@ export const createOperations = (options: OperationsOptions): Operations => {
   const { runner, clock, audit } = options;
   const all = new Map<string, Progress>();
   const executing = new Set<Promise<Operation>>();
+  /** Ids of the rollouts that end with this console, although the operator did not end them. */
+  const cutOff = new Set<string>();
   let begun = 0;
 
   const leaderOf = ({ target }: Plan): NodeName | undefined =>
@@ -230,6 +232,7 @@ export const createOperations = (options: OperationsOptions): Operations => {
       outcome,
       words: ended.words,
       durationMs: Math.round(clock.monotonic() - begunMs),
+      ...(cutOff.has(id) && { left: true }),
     });
     return kept.ok ? ended : progress.close(outcome, `${ended.words} (not in the audit: ${kept.problem})`);
   };
@@ -249,7 +252,10 @@ export const createOperations = (options: OperationsOptions): Operations => {
     abort: (id) => all.get(id)?.ask('abort'),
     running: () => [...all.values()].map((progress) => progress.now()),
     close: async () => {
-      for (const progress of all.values()) progress.ask('abort');
+      for (const [id, progress] of all) {
+        if (progress.asked() !== 'abort') cutOff.add(id);
+        progress.ask('abort');
+      }
       await Promise.all(executing);
     },
   };

@@ -140,7 +140,7 @@ export const preparedRollout = (app: App, request: OperationRequest): PreparedAc
     },
     stop: () => {
       isAborted = true;
-      for (const { id } of app.operations?.running() ?? []) app.operations?.abort(id);
+      void app.operations?.close();
       cancelAll(app.runner);
     },
   };

@@ -56,6 +56,8 @@ export type OperationRecord =
       readonly outcome: 'done' | 'stopped';
       readonly words: string;
       readonly durationMs: number;
+      /** It stopped only because its console ended. */
+      readonly left?: true;
     });
 
 /**
@@ -148,6 +150,8 @@ export type AuditEntry = {
   readonly target: string;
   /** Those of a rollout, in the planned order; absent for a single action. */
   readonly targets?: readonly string[];
+  /** How many targets of a rollout run at a time. */
+  readonly batch?: number;
   readonly node: NodeName;
   /** The units that the commands name; empty for entries that concern no unit. */
   readonly units: readonly UnitName[];

@@ -74,7 +74,7 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     // Records of other kinds have no verb, but a `kind`.
     verb: text(fields.verb) || text(fields.kind) || '?',
     target: text(fields.target) || node,
-    ...(Array.isArray(fields.targets) ? { targets: texts(fields.targets) } : {}),
+    ...(Array.isArray(fields.targets) ? { targets: texts(fields.targets), batch: number(fields.batch) } : {}),
     node,
     units: units.filter((unit) => unit !== ''),
     user: operatorOf(fields.user),

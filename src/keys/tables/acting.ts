@@ -1,6 +1,6 @@
 /** Keys that change the cluster, after a confirmation. */
 import { type Binding, LISTS } from '../binding.ts';
-import { needsOwnStep, needsShell, needsTarget } from '../conditions.ts';
+import { needsCutOff, needsOwnStep, needsShell, needsTarget } from '../conditions.ts';
 
 export const ACTING_KEYS: readonly Binding[] = [
   {
@@ -97,5 +97,15 @@ export const SELDOM_KEYS: readonly Binding[] = [
     risk: true,
     footer: 'live',
     enabled: needsTarget('reset-failed'),
+  },
+  {
+    chords: ['C'],
+    command: 'continue-rollout',
+    scopes: [...LISTS, 'first-boot', 'steps', 'impact'],
+    title: 'continue',
+    help: 'Go on with a rolling action whose console ended before it did. Asks first.',
+    risk: true,
+    when: ({ cutOff }) => cutOff !== undefined,
+    enabled: needsCutOff,
   },
 ];

@@ -11,6 +11,7 @@ import { logRows } from '../../store/logs/state.ts';
 import { eventSubject, rowIds, selectedRow } from '../../store/rows.ts';
 import { type AppState, topFrame } from '../../store/state.ts';
 import { configStatusText } from '../config-lines.ts';
+import { cutOffSentence } from '../cut-off-line.ts';
 import { typedText } from '../footer.ts';
 import { sayDialog, sayPalette, sayRow, sayView, sayYesKey } from './say-view.ts';
 import { screenReaderLine } from './theme.ts';
@@ -84,6 +85,11 @@ const clusterChanges = (before: AppState, after: AppState): readonly string[] =>
 /** Why a changed configuration is not active. */
 const configChanges = (before: AppState, { config }: AppState): readonly string[] =>
   config === undefined || config === before.config ? [] : [screenReaderLine(configStatusText(config))];
+
+const cutOffChanges = (before: AppState, after: AppState): readonly string[] => {
+  const sentence = cutOffSentence(after);
+  return sentence === undefined || sentence === cutOffSentence(before) ? [] : [screenReaderLine(sentence)];
+};
 
 /** The progress of actions and rollouts, and how they end. */
 const jobChanges = (before: AppState, after: AppState): readonly string[] => [
@@ -211,6 +217,7 @@ export const announce = (before: AppState, after: AppState): readonly string[] =
     ...(isTyped ? [`typed: ${typed}`] : []),
     ...(notice !== undefined && notice !== before.ui.notice ? [screenReaderLine(notice.text)] : []),
     ...(isIgnoring(after) && !isIgnoring(before) ? ['Typing is ignored until you pause.'] : []),
+    ...cutOffChanges(before, after),
     ...configChanges(before, after),
     ...logChanges(before, after),
     ...jobChanges(before, after),
