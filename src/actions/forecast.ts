@@ -4,20 +4,23 @@ import { bothRisks } from '../core/actions/risk.ts';
 import { type VerbSpec, verbs } from '../core/actions/verbs.ts';
 import { forUsers, ownWords, usersLine } from '../core/headline/user-impact.ts';
 import { freshPoll } from '../core/health/inactive-reason.ts';
+import { membersIn } from '../core/health/members.ts';
+import { isRefusing } from '../core/health/refusing.ts';
 import { concurrentLeadersOf } from '../core/health/split.ts';
-import { isLed, isVoter, isVoting } from '../core/health/votes.ts';
+import { isVoter } from '../core/health/votes.ts';
 import { isWorse, judgeEffects } from '../core/impact/capabilities.ts';
 import type { Job, Plan, QuorumForecast, Risk } from '../core/model/action.ts';
-import type { CapabilityState } from '../core/model/cluster.ts';
+import type { CapabilityState, ClusterState } from '../core/model/cluster.ts';
 import { instanceId, type NodeName } from '../core/model/inventory.ts';
 import type { UnitFacts } from '../core/model/observation.ts';
 import type { Service, ServiceName, Topology, UnitName } from '../core/model/topology.ts';
-import { serviceByUnit } from '../core/topology/graph.ts';
+import { serviceByName, serviceByUnit } from '../core/topology/graph.ts';
 import { isSameService, topologyAt } from '../core/topology/same-unit.ts';
 import { hasSeveral, hasUnit, unitNames } from '../core/topology/service-units.ts';
 import { isOut, type UnitsOut, whileOut } from '../core/what-if/consequences.ts';
 import type { CapabilityChange, Consequences, WhatIfInput } from '../core/what-if/model.ts';
 import { isWorsened, newEffects, undescribedText } from '../core/what-if/sentence.ts';
+import { countedMembers, doubtAbout, holdsVote, remainingMembers } from './vote-forecast.ts';
 
 export type Scope = WhatIfInput & {
   /** Actions that have not ended yet. */
@@ -75,37 +78,23 @@ const outOf = (scope: Scope, units: readonly UnitName[]): UnitsOut => {
   return new Map([...outElsewhere(scope, units), [scope.node, [...units, ...gone]]]);
 };
 
-const isCounted = ({ cluster }: Scope, service: ServiceName, node: NodeName): boolean =>
-  isVoting(cluster.instances.get(instanceId(service, node)) ?? {});
-
-/** Whether this node's member has a vote now; undefined without data. */
-const holdsVote = ({ cluster, node }: Scope, service: ServiceName): boolean | undefined => {
-  const instance = cluster.instances.get(instanceId(service, node));
-  if (instance === undefined) return undefined;
-  if (isLed(instance)) return true;
-  return isVoter(instance) && instance.verdict === 'unknown' ? undefined : false;
-};
-
 /** The service's quorum now, during the action and after it. */
-const forecast = (
-  scope: Scope,
-  service: Service,
-  spec: VerbSpec,
-  { quorums }: Consequences,
-): QuorumForecast[] => {
+const forecast = (scope: Scope, service: Service, spec: VerbSpec, found: Consequences): QuorumForecast[] => {
   const known = scope.cluster.services.get(service.name)?.quorum;
   if (known === undefined) return [];
-  const { expected, needed, votes: now } = known;
-  const during = quorums.find((one) => one.service === service.name)?.during ?? now;
+  const { expected, needed } = known;
+  const counted = countedMembers(scope.cluster, service);
+  const remaining = remainingMembers(scope.cluster, found.during, service);
+  const [now, during] = [counted.length, remaining.length];
+  const holds = holdsVote(scope.cluster, service, scope.node);
   // A unit that is started has a vote afterwards, but not yet during the action.
   const own = scope.cluster.instances.get(instanceId(service.name, scope.node));
-  const gains =
-    (own === undefined || isVoter(own)) &&
-    (spec.interrupts ? !spec.leavesDown : holdsVote(scope, service.name) !== true);
+  const gains = (own === undefined || isVoter(own)) && (spec.interrupts ? !spec.leavesDown : holds !== true);
   const after = gains ? Math.min(expected, during + 1) : during;
   const away = [...outElsewhere(scope, unitNames(service))].flatMap(([node, units]) =>
-    isOut(scope, service, node, units) && isCounted(scope, service.name, node) ? [node] : [],
+    isOut(scope, service, node, units) && counted.some((member) => member.node === node) ? [node] : [],
   );
+  const doubt = spec.interrupts && holds !== false ? doubtAbout(scope, service, known, remaining) : undefined;
   return [
     {
       service: service.name,
@@ -116,6 +105,7 @@ const forecast = (
       after,
       breaks: (spec.interrupts ? during : after) < needed,
       ...(away.length === 0 ? {} : { away }),
+      ...(doubt !== undefined && { doubt }),
     },
   ];
 };
@@ -161,24 +151,55 @@ const usersOf = (topology: Topology, spec: VerbSpec, found: Consequences): reado
 const isTaken = ({ before, during }: CapabilityChange): boolean =>
   during === 'lost' && (before === 'works' || before === 'at-risk' || before === 'degraded');
 
+const isSeenWorking = ({ instances }: ClusterState, service: ServiceName): boolean =>
+  membersIn(instances, service).some(
+    (instance) => instance.verdict === 'ok' || (instance.verdict === 'degraded' && !isRefusing(instance)),
+  );
+
+/**
+ * The services of which no instance is seen to work during the action, although one does now. A restart is left to the
+ * topology where that says what users lose.
+ */
+const lastInstances = (
+  { topology, cluster }: Scope,
+  spec: VerbSpec,
+  { touched, gone, during }: Consequences,
+): readonly ServiceName[] =>
+  touched.filter((name) => {
+    const { standing = 'held' } = cluster.services.get(name)?.quorum ?? {};
+    if (standing !== 'held' || !isSeenWorking(cluster, name) || isSeenWorking(during, name)) return false;
+    const impact = serviceByName(topology, name)?.impact ?? [];
+    // Instances that start or give no data keep a loss out of the forecast for users, but may never work.
+    const isHidden = !gone.includes(name) && impact.some(({ severity }) => severity === 'lost');
+    return spec.leavesDown || impact.length === 0 || isHidden;
+  });
+
 /** Why the action needs a typed confirmation; undefined when Enter is enough. */
 const riskOf = (
   scope: Scope,
   spec: VerbSpec,
   quorum: readonly QuorumForecast[],
-  { capabilities, effects }: Consequences,
+  found: Consequences,
 ): Risk | undefined => {
+  const { capabilities, effects } = found;
   const { services } = scope.cluster;
   if (quorum.some(({ service }) => concurrentLeadersOf(services.get(service) ?? {}).length > 0))
     return { kind: 'split' };
   // A member without a vote takes none away: restarting it is how a lost quorum is repaired.
-  if (quorum.some((one) => one.breaks && holdsVote(scope, one.service) !== false)) return { kind: 'quorum' };
+  const takesVote = (name: ServiceName): boolean => {
+    const service = serviceByName(scope.topology, name);
+    return service === undefined || holdsVote(scope.cluster, service, scope.node) !== false;
+  };
+  if (quorum.some(({ breaks, service }) => breaks && takesVote(service))) return { kind: 'quorum' };
+  if (quorum.some(({ doubt }) => doubt !== undefined)) return { kind: 'unknown-votes' };
   const titles = [
     ...forUsers(capabilities.filter(isTaken)).map(({ title }) => title),
     // Where the topology names no capability, the service itself is what users lose.
     ...new Set(effects.filter(isTaken).flatMap(({ because }) => because)),
   ];
   if (titles.length > 0) return { kind: 'capability', titles };
+  const last = lastInstances(scope, spec, found);
+  if (last.length > 0) return { kind: 'last-instance', titles: last };
   if (!spec.leavesDown) return undefined;
   const shorter = quorum.filter(({ now, during }) => during < now);
   if (shorter.some(({ breaks }) => breaks)) return { kind: 'quorum' };

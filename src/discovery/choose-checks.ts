@@ -24,6 +24,8 @@ export type ChosenCheck = {
   readonly isOff?: true;
   /** Its answer shows a version whose members need a majority. */
   readonly isVoter?: true;
+  /** No member has answered in time, so it is the program's usual check and may not fit. */
+  readonly isGuess?: true;
 };
 
 /** Where programs commonly tell their health, the most telling first. */
@@ -99,16 +101,19 @@ const knownCheck = async (
   return redirecting === undefined ? [] : [redirecting];
 };
 
-/** Whether the answer lacks the metric that only members without a vote have. */
+/** Whether this installation is one of those whose members vote. */
 const isVoter = async (check: WrittenCheck, known: KnownSoftware | undefined, ask: Ask): Promise<boolean> => {
-  const votesWithout = known?.votesWithout;
-  if (votesWithout?.check !== check.id || !('fields' in check)) return false;
-  const { metric } = votesWithout;
+  const votesIf = known?.votesIf;
+  if (votesIf?.check !== check.id || !('fields' in check)) return false;
+  const { field, path, equals } = votesIf;
   const { ok, answer } = await ask({
     ...check,
-    fields: [...(check.fields ?? []), { name: metric, role: 'info' }],
+    ...(path !== undefined && { path }),
+    fields: [...(check.fields ?? []), { name: field, role: 'info' }],
   });
-  return ok && valuesOf(answer)?.[metric] === undefined;
+  const value = valuesOf(answer)?.[field];
+  // An installation that does not say how it keeps its data may need a majority.
+  return equals === undefined ? ok && value === undefined : (value ?? equals) === equals;
 };
 
 type Field = { name: string; role: 'raft' | 'status'; equals?: string };

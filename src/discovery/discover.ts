@@ -6,9 +6,10 @@ import type { UnitName } from '../core/model/topology.ts';
 import { SHORT_BYTES, tryRead } from '../lib/try-read.ts';
 import type { Prober } from '../probes/prober.ts';
 import type { Link } from '../ssh/types.ts';
-import { type AskedNode, type ChosenCheck, chooseChecks } from './choose-checks.ts';
+import type { AskedNode, ChosenCheck } from './choose-checks.ts';
+import { chooseAmong } from './choose-member.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
-import { askGroup, groupsIn, type Said } from './groups.ts';
+import { askGroup, groupsIn, type Said, withTold } from './groups.ts';
 import { countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
 import {
   connectionsQuestion,
@@ -128,7 +129,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
       return findings === undefined ? [] : [{ ...findings, address }];
     });
   const conclude = (nodes: readonly NodeFindings[]): Found => ({
-    draft: draftOf(nodes, names, groupsIn(memberships)),
+    draft: withTold(draftOf(nodes, names, groupsIn(memberships)), memberships),
     checks: new Map(checks),
     nodes,
     silent: options.nodes().filter(({ name }) => !nodes.some(({ node }) => node === name)),
@@ -207,7 +208,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     const before = chosenFor.get(name);
     if (model === undefined || (before !== undefined && ports.isSubsetOf(before))) return;
     chosenFor.set(name, ports);
-    const chosen = await chooseChecks(service, model, prober, signal);
+    const chosen = await chooseAmong(service, model, members, prober, signal);
     // It may have stopped just now.
     if (chosen.length > 0 || !checks.has(name)) checks.set(name, chosen);
   };
@@ -264,12 +265,12 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     hasNews = true;
   };
   let looks = 0;
-  /** An operator may have followed the advice that stands beside a check that is off. */
+  /** An operator may have followed the advice that stands beside a check that is off, and what hung may answer by now. */
   const askRefusedAgain = (): void => {
     looks += 1;
-    if (looks % REFUSED_LOOKS !== 0) return;
     for (const [name, chosen] of checks) {
-      if (chosen.length === 0 || !chosen.every(({ isOff }) => isOff)) continue;
+      const isRefused = chosen.length > 0 && chosen.every(({ isOff }) => isOff);
+      if (!(isRefused && looks % REFUSED_LOOKS === 0) && !chosen.some(({ isGuess }) => isGuess)) continue;
       chosenFor.delete(name);
       hasNews = true;
     }

@@ -8,7 +8,7 @@ import type { UnitName } from '../core/model/topology.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import type { Prober } from '../probes/prober.ts';
 import { type AskedNode, type ChosenCheck, targetOf, WAYS, type WrittenCheck } from './choose-checks.ts';
-import type { DraftService } from './draft.ts';
+import type { Draft, DraftService } from './draft.ts';
 import type { Group, Groups } from './group-units.ts';
 
 /**
@@ -93,6 +93,16 @@ const labelled = (groups: readonly Found[]): readonly Group[] => {
     nodes,
   }));
 };
+
+/** Members that name the same group belong together, also while they hang or are cut off and have no connections. */
+export const withTold = (draft: Draft, memberships: Memberships): Draft => ({
+  ...draft,
+  services: draft.services.map((service) => {
+    const said = [...(memberships.get(service.unit.unit) ?? [])].filter(([node]) => service.ports.has(node));
+    const isOne = groupsAmong(new Map(said)).some(({ nodes, ids }) => nodes.length > 1 || ids.size > 1);
+    return isOne ? { ...service, isApart: false } : service;
+  }),
+});
 
 /** The units whose members belong to several groups. */
 export const groupsIn = (memberships: Memberships): Groups =>

@@ -110,8 +110,7 @@ const quorumLines = (
     ];
   if (ports.size < 2) return [];
   if (areAlone) return ['# Each of its members works for itself.'];
-  const quorum =
-    known?.quorum ?? (chosen.some(({ isVoter }) => isVoter) ? known?.votesWithout?.quorum : undefined);
+  const quorum = chosen.some(({ isVoter }) => isVoter) ? known?.votesIf?.quorum : known?.quorum;
   // Where something else chooses who leads, the members need no connections to each other.
   if (quorum !== undefined && quorum.votes === undefined && isApart)
     return [

@@ -167,7 +167,7 @@ export const METRICS = {
   },
   plasmatop_quorum_votes: {
     kind: 'gauge',
-    help: 'Voting members of a Raft service that answer',
+    help: 'Members of a Raft service that lead or follow; without a quorum, those that answer',
     labels: ['service'],
   },
   plasmatop_quorum_votes_needed: {

@@ -115,11 +115,15 @@ export const valuesIn = (
 ): Readonly<Record<string, JsonScalar>> | undefined => {
   const names = fields.map(({ name }) => name);
   const paths = names.filter((name) => name.startsWith('$'));
+  const sizes = fields.flatMap(({ name, role }) => (role === 'cluster-size' ? [name] : []));
   if (value !== undefined) {
     const own = isObject(value) ? scalarFields(value, names) : {};
     const found = paths.flatMap((path) => {
       const scalars = query(value as Parameters<typeof query>[0], path).map(scalar);
-      return scalars[0] === undefined ? [] : [[path, scalars[0]] as const];
+      // A program may list its members instead of counting them.
+      const isList = sizes.includes(path) && scalars.length > 0 && typeof scalars[0] !== 'number';
+      const found = isList ? scalars.length : scalars[0];
+      return found === undefined ? [] : [[path, found] as const];
     });
     return isObject(value) || found.length > 0 ? { ...own, ...Object.fromEntries(found) } : undefined;
   }

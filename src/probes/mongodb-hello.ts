@@ -40,7 +40,20 @@ export const helloRequest = Buffer.concat([
 export const isWholeMessage = (received: Buffer): boolean =>
   received.length >= 4 && received.length >= received.readInt32LE(0);
 
-/** How to read the types of BSON that the answer has: the value, if it is a single one, and its length. */
+/** More than a replica set can have members. */
+const MOST_TEXTS = 100;
+
+/** How many texts the array at this place begins with. Each has its type, its index as a name, and its length. */
+const textsIn = (bytes: Buffer, start: number): number => {
+  let count = 0;
+  for (let at = start + 4; bytes[at] === 2 && count < MOST_TEXTS; count += 1) {
+    const lengthAt = at + String(count).length + 2;
+    at = lengthAt + 4 + bytes.readUInt32LE(lengthAt);
+  }
+  return count;
+};
+
+/** How to read the types of BSON that the answer has: its length, and a single value or the number of texts in a list. */
 const TYPES: Readonly<
   Record<number, (bytes: Buffer, at: number) => readonly [length: number, value?: Value]>
 > = {
@@ -50,7 +63,7 @@ const TYPES: Readonly<
     return [4 + length, bytes.toString('utf8', at + 4, at + 3 + length)];
   },
   3: (bytes, at) => [bytes.readInt32LE(at)],
-  4: (bytes, at) => [bytes.readInt32LE(at)],
+  4: (bytes, at) => [bytes.readInt32LE(at), textsIn(bytes, at)],
   5: (bytes, at) => [5 + bytes.readInt32LE(at)],
   7: () => [12],
   8: (bytes, at) => [1, bytes[at] === 1],
@@ -85,15 +98,19 @@ const documentValues = (bytes: Buffer): Readonly<Record<string, Value>> => {
 /** By the rules that MongoDB gives to the authors of its drivers ("Server Discovery and Monitoring"). */
 const stateOf = (hello: Readonly<Record<string, Value>>): string => {
   if (hello.isWritablePrimary === true) return 'primary';
-  if (hello.isreplicaset === true) return 'not initiated';
+  if (hello.isreplicaset === true) return 'in no replica set';
   if (hello.arbiterOnly === true) return 'arbiter';
   return hello.secondary === true ? 'secondary' : 'recovering';
 };
 
-/** Its single values, its `state`, and "none" as the `primary` of a member that knows none. */
+/**
+ * Its single values, its `state`, "none" as the `primary` of a member that knows none, and how many `voters` its set has
+ * at least: the answer leaves out hidden members, and does not say whether passive ones vote.
+ */
 export const readHello = (received: Buffer): Readonly<Record<string, Value>> => {
   const hello = documentValues(received);
   if (hello.isWritablePrimary === undefined) return hello;
   const state = stateOf(hello);
-  return { state, ...(state !== 'primary' && { primary: 'none' }), ...hello };
+  const voters = Number(hello.hosts ?? 0) + Number(hello.arbiters ?? 0);
+  return { state, ...(state !== 'primary' && { primary: 'none' }), ...(voters > 0 && { voters }), ...hello };
 };

@@ -2,7 +2,7 @@
 
 import type { BodyField } from '../core/checks/http.ts';
 import { fieldsOf } from '../core/checks/kinds.ts';
-import { ROLE_WORDS, raftRole } from '../core/health/votes.ts';
+import { ROLE_WORDS } from '../core/health/votes.ts';
 import type { CheckSpec, Service, Step, Topology, UnitName } from '../core/model/topology.ts';
 import { fits, hasSeveral, hasUnit, isPattern, unitNames, unitSet } from '../core/topology/service-units.ts';
 import { isUserUnit, systemdName } from '../core/topology/user-units.ts';
@@ -216,7 +216,7 @@ const checkFields = (
     if (field.service !== undefined) known(field.service, at('fields', index, 'service'));
     if (field.role === 'raft') {
       const role = (word: string, ...place: Path): void => {
-        if (raftRole(word) !== undefined) return;
+        if (ROLE_WORDS.includes(word.toLowerCase())) return;
         const remedy = `who has a vote goes by these: ${ROLE_WORDS.join(', ')}`;
         report(at('fields', index, ...place), `${word} is no Raft role`, remedy);
       };

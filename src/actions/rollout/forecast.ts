@@ -36,6 +36,13 @@ const mended = (forecast: QuorumForecast, votes: number): QuorumForecast => {
  * confirmation. Should it break the quorum after all, the step's guard refuses it when its turn comes.
  */
 export const afterMending = (topology: Topology, plan: Plan, before: readonly PlannedStep[]): Plan => {
+  const { typed: _, risk, ...rest } = plan;
+  const isBack = (service: ServiceName): boolean =>
+    before.some(
+      ({ role, plan: { target } }) =>
+        role === 'down' && target.kind === 'instance' && target.service === service,
+    );
+  if (risk?.kind === 'last-instance' && plan.skips === undefined && risk.titles.every(isBack)) return rest;
   const healed = before.flatMap((step) => mends(topology, step));
   if (healed.length === 0) return plan;
   const quorum = plan.quorum.map((forecast) =>
@@ -44,7 +51,8 @@ export const afterMending = (topology: Topology, plan: Plan, before: readonly Pl
   const broke = plan.quorum.some(({ breaks }) => breaks);
   // Units that stay stopped are a risk that no restored vote removes.
   if (!broke || plan.skips !== undefined || quorum.some(({ breaks }) => breaks)) return { ...plan, quorum };
-  const { typed: _, risk: __, ...rest } = plan;
+  if (quorum.some(({ doubt }) => doubt !== undefined))
+    return { ...plan, quorum, users: [], risk: { kind: 'unknown-votes' } };
   return { ...rest, quorum, users: [] };
 };
 
@@ -103,6 +111,13 @@ export const worstOf = (
     const away = Math.max(0, ...own.map((one) => one.away?.length ?? 0));
     const sum = own.reduce((votes, one) => votes + gainOf(one), now - away);
     const after = Math.min(expected, Math.max(0, sum));
-    return { ...forecast, now, after, breaks: interrupts ? forecast.breaks : after < needed };
+    const doubt = own.find((one) => one.doubt !== undefined)?.doubt;
+    return {
+      ...forecast,
+      ...(doubt !== undefined && { doubt }),
+      now,
+      after,
+      breaks: interrupts ? forecast.breaks : after < needed,
+    };
   });
 };

@@ -4,7 +4,8 @@ import { stepId } from '../../core/causes/judgement.ts';
 import { causeText } from '../../core/causes/words.ts';
 import { fieldsOf } from '../../core/checks/kinds.ts';
 import { isAnswer, readAnswer } from '../../core/health/answer.ts';
-import { isVoting } from '../../core/health/votes.ts';
+import { membersIn } from '../../core/health/members.ts';
+import { votesAmong } from '../../core/health/votes.ts';
 import type { ActionTarget } from '../../core/model/action.ts';
 import type { CheckFacts, ClusterFacts, ClusterState, QuorumState } from '../../core/model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../core/model/inventory.ts';
@@ -35,8 +36,8 @@ const troubleOf = (cluster: ClusterState): readonly string[] => [
   ...[...cluster.nodes.values()].flatMap(({ name, steps }) => steps.map(({ unit }) => stepId(unit, name))),
 ];
 
-const hasVote = (cluster: ClusterState, service: ServiceName, node: NodeName): boolean =>
-  isVoting(cluster.instances.get(instanceId(service, node)) ?? {});
+const votersOf = ({ instances }: ClusterState, { service, needed }: QuorumState): ReadonlySet<NodeName> =>
+  new Set(votesAmong(membersIn(instances, service), needed).map(({ node }) => node));
 
 /**
  * Records the present state. Keeps what was better in `before` and counts the votes of `mended` targets: the next batch
@@ -56,7 +57,7 @@ export const baselineOf = (
     );
     const voters = new Set([
       ...(known?.voters ?? []),
-      ...quorum.members.filter((node) => hasVote(cluster, name, node)),
+      ...votersOf(cluster, quorum),
       ...own.map(({ node }) => node),
     ]);
     return [[name, { voters, held: quorum.standing === 'held' || known?.held === true }] as const];
@@ -109,7 +110,7 @@ const quorumWait = (
 ): string | undefined => {
   const { service, votes, expected, standing, faults } = quorum;
   const goal = `waiting for quorum ${wanted.voters.size}/${expected}`;
-  if ([...wanted.voters].some((node) => !hasVote(cluster, service, node))) {
+  if (!wanted.voters.isSubsetOf(votersOf(cluster, quorum))) {
     return `${goal}: ${service} has ${votes}`;
   }
   if (wanted.held && standing !== 'held') return `${goal}: ${service} has no quorum`;

@@ -32,6 +32,9 @@ export const roleOf = (cluster: ClusterState, target: ActionTarget): StepRole =>
     return 'leader';
   }
   if (instance?.raft === 'follower') return 'follower';
+  // The others have a leader without it.
+  if (instance?.raft === 'candidate' && cluster.services.get(target.service)?.quorum?.leader !== undefined)
+    return 'down';
   return instance?.verdict === 'down' || instance?.verdict === 'late' ? 'down' : 'plain';
 };
 

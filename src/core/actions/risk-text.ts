@@ -7,7 +7,7 @@ import { sentenceList } from '../text/durations.ts';
 const FEW = 2;
 
 const titlesText = (titles: readonly string[]): string => {
-  const named = titles.slice(0, FEW).map(inSentence);
+  const named = titles.slice(0, FEW);
   const more = titles.length - named.length;
   return sentenceList(more > 0 ? [...named, `${more} more`] : named);
 };
@@ -19,8 +19,12 @@ export const riskText = (risk: Risk): string => {
       return 'lose changes that only one side of a split group has';
     case 'quorum':
       return 'break a quorum';
+    case 'unknown-votes':
+      return 'risk a quorum whose votes are not known';
+    case 'last-instance':
+      return `stop the last working instance of ${titlesText(risk.titles)}`;
     case 'capability':
-      return `make ${titlesText(risk.titles)} fail`;
+      return `make ${titlesText(risk.titles.map(inSentence))} fail`;
     case 'stays-down':
       return 'reduce redundancy';
     default:
@@ -35,8 +39,12 @@ export const riskSentence = (risk: Risk): string => {
       return 'Two sides lead this group: changes may be lost.';
     case 'quorum':
       return 'This breaks the quorum.';
+    case 'unknown-votes':
+      return 'This may break the quorum.';
+    case 'last-instance':
+      return `This stops the last instance of ${titlesText(risk.titles)}.`;
     case 'capability':
-      return `This makes ${titlesText(risk.titles)} fail.`;
+      return `This makes ${titlesText(risk.titles.map(inSentence))} fail.`;
     case 'stays-down':
       return 'It does not start again by itself.';
     default:

@@ -9,7 +9,7 @@ export type JsonScalar = string | number | boolean | null;
  * - `status`: must equal `equals` or be in `oneOf`, otherwise the instance is degraded.
  * - `link`: the connection to another service; must equal `equals` if present.
  * - `raft`: leader, follower or candidate; with `roles`, the word that means each of them.
- * - `cluster-size`: the number of members that this one sees.
+ * - `cluster-size`: the number of members that this one sees, or a JSONPath that finds each of them.
  * - `info`: shown, not judged.
  */
 export type BodyField = {

@@ -5,7 +5,7 @@ import type { RaftRole } from '../model/cluster.ts';
 import type { ProbeFailureKind, ProbeResult } from '../model/observation.ts';
 import type { AnswerFlaw, Reason, ReasonOf } from '../model/reason.ts';
 import type { CheckSpec, ServiceName } from '../model/topology.ts';
-import { raftRole } from './votes.ts';
+import { INACTIVE, raftRole } from './votes.ts';
 
 type Failure = Extract<ProbeResult, { readonly ok: false }>['failure'];
 
@@ -77,6 +77,7 @@ const readFields = (
   let raft: RaftRole | undefined;
   let clusterSize: number | undefined;
   let statusFlaw: AnswerFlaw | undefined;
+  let isInactive = false;
   const hasSeveral = fields.filter(({ role }) => role === 'status').length > 1;
 
   for (const field of fields) {
@@ -104,7 +105,13 @@ const readFields = (
         const said = value === undefined ? undefined : String(value);
         const reported = said === undefined ? undefined : roleWord(field, said);
         // An earlier field has told the role, or a later one may.
-        if (raft !== undefined || (field.roles !== undefined && reported === undefined)) break;
+        if (raft !== undefined || isInactive || (field.roles !== undefined && reported === undefined)) break;
+        if (reported?.toLowerCase() === INACTIVE) {
+          isInactive = true;
+          // A status field may say why.
+          statusFlaw ??= { kind: 'status', value: INACTIVE };
+          break;
+        }
         const role = reported === undefined ? undefined : raftRole(reported);
         if (reported === undefined) flaws.push({ kind: 'no-role', field: field.name });
         else if (role === 'candidate') {

@@ -4,7 +4,7 @@ import type { QuorumFault, QuorumState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { Service } from '../model/topology.ts';
 import type { InstanceReading } from './judge-instance.ts';
-import { isLed, isVoter, isVoting } from './votes.ts';
+import { isLed, isVoter, isVoting, votesAmong } from './votes.ts';
 
 /** What the vote count uses of a member. */
 export type Member = Pick<
@@ -247,11 +247,18 @@ const standingOf = (
 export const isWorking = ({ verdict, reason }: Pick<Member, 'verdict' | 'reason'>): boolean =>
   verdict === 'ok' || reason?.kind === 'slow';
 
-const byHealth = (member: Member): Member => (isWorking(member) ? { ...member, raft: 'follower' } : member);
+/** The members with the roles by which they are counted. */
+export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft'>>(
+  service: Service,
+  members: readonly T[],
+): readonly T[] =>
+  reportsRoles(service)
+    ? members
+    : members.map((member) => (isWorking(member) ? { ...member, raft: 'follower' } : member));
 
 /**
- * Counts the votes of a service: of the members that answer and have a vote. The quorum is held when enough of
- * them lead or follow; `sizeOf` determines how many that is, whether they are up or not. `watchedMs`: how long this
+ * Counts the votes of a service. The quorum is held when enough members
+ * lead or follow; `sizeOf` determines how many that is, whether they are up or not. `watchedMs`: how long this
  * process has been polling. `forming` is only for a quorum that was never seen held; after that, too few votes mean
  * `lost`.
  */
@@ -261,7 +268,7 @@ export const judgeQuorum = (
   previous: QuorumState | undefined,
   watchedMs: number,
 ): QuorumState => {
-  const instances = reportsRoles(service) ? readings : readings.map(byHealth);
+  const instances = withRoles(service, readings);
   const members = instances.filter(isVoter);
   const voteless = instances.filter((member) => !isVoter(member));
   const size = sizeOf(service, members, voteless, previous);
@@ -279,7 +286,7 @@ export const judgeQuorum = (
     ...(voteless.length === 0 ? {} : { voteless: voteless.map((member) => member.node) }),
     expected,
     needed,
-    votes: voters.length,
+    votes: votesAmong(members, needed).length,
     standing,
     ...(standing === 'held' || previous?.everHeld === true ? { everHeld: true } : {}),
     ...(leader === undefined ? {} : { leader: leader.node }),

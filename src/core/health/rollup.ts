@@ -245,7 +245,8 @@ const withQuorum = (members: readonly Member[], quorum: QuorumState): ServiceVer
         ? { ...sum, reason: formingOf(quorum) }
         : sum;
     case 'held': {
-      const isShort = quorum.votes < quorum.expected;
+      // A step that failed says more than the vote that it costs.
+      const isShort = quorum.votes < quorum.expected && sum.reason?.kind !== 'unmet-step';
       const counted = isPartlyBlocked(members)
         ? partlyBlocked(members, quorum.votes, quorum.expected)
         : sum.verdict === 'ok' || (isShort && sum.verdict !== 'blocked')

@@ -14,7 +14,10 @@ const ROLES: ReadonlyMap<string, RaftRole> = new Map([
   ['removed', 'removed'],
 ]);
 
-export const ROLE_WORDS: readonly string[] = [...ROLES.keys()];
+/** Says that a member takes no part for now, as a sealed Vault: like a silent one, it counts towards the size only. */
+export const INACTIVE = 'inactive';
+
+export const ROLE_WORDS: readonly string[] = [...ROLES.keys(), INACTIVE];
 
 /** The role that a word in an answer or a topology means; undefined for an unknown word. */
 export const raftRole = (word: string): RaftRole | undefined => ROLES.get(word.toLowerCase());
@@ -32,3 +35,12 @@ export const isVoting = ({ raft }: Member): boolean => raft !== undefined && !is
 
 /** It has a vote, and leads or follows a leader. */
 export const isLed = ({ raft }: Member): boolean => raft === 'leader' || raft === 'follower';
+
+/**
+ * The members whose votes a group has. Beside enough members that lead or follow, a candidate is cut off from them or
+ * has never joined. Otherwise there is an election, in which all that answer may take part.
+ */
+export const votesAmong = <T extends Member>(members: readonly T[], needed: number): readonly T[] => {
+  const led = members.filter(isLed);
+  return led.length >= needed ? led : members.filter(isVoting);
+};

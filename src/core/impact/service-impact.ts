@@ -4,7 +4,7 @@ import { membersIn } from '../health/members.ts';
 import { isRefusing } from '../health/refusing.ts';
 import { isFunctionLost } from '../health/rollup.ts';
 import { byItself } from '../health/split.ts';
-import { isLed, isVoter } from '../health/votes.ts';
+import { isVoter } from '../health/votes.ts';
 import type {
   ClusterState,
   InstanceState,
@@ -133,16 +133,6 @@ type Found = Wording & Pick<ServiceImpact, 'kind' | 'risk'>;
 const WORKS: Found = { kind: 'works', ...wording('') };
 
 /**
- * Members that answer but do not belong to the group that has the quorum: they never joined, or are cut off from it.
- */
-const outsiders = (members: readonly Member[], quorum: QuorumState): readonly Member[] => {
-  const led = members.filter(isLed);
-  // If too few members have a leader, there is an election, and all of them may take part in it.
-  if (led.length < quorum.needed) return [];
-  return members.filter((member) => member.raft === 'candidate' && member.verdict === 'degraded');
-};
-
-/**
  * True if no vote can be spared. Members that are starting or without data count as votes, because they may still vote.
  */
 const isQuorumTight = (members: readonly Member[], quorum: QuorumState): boolean => {
@@ -153,12 +143,12 @@ const isQuorumTight = (members: readonly Member[], quorum: QuorumState): boolean
       (member.verdict === 'starting' || member.verdict === 'unknown'),
   ).length;
   const outside = quorum.expected - quorum.members.length;
-  const counted = quorum.votes - outsiders(members, quorum).length + coming + outside;
+  const counted = quorum.votes + coming + outside;
   return counted < quorum.expected && counted <= quorum.needed;
 };
 
 const raftImpact = (members: readonly Member[], quorum: QuorumState): Found | undefined => {
-  const votes = `${quorum.votes - outsiders(members, quorum).length} of ${quorum.expected} votes`;
+  const votes = `${quorum.votes} of ${quorum.expected} votes`;
   if (quorum.standing === 'forming') return { kind: 'starting', ...wording(`forming, ${votes}`, 'forming') };
   if (quorum.standing === 'unknown') return { kind: 'unseen', ...wording(`${votes} seen`) };
   for (const fault of quorum.faults) {

@@ -28,6 +28,8 @@ export type QuorumForecast = {
    * none.
    */
   readonly away?: readonly NodeName[];
+  /** Why the votes may be too few whatever these numbers say: "no check tells who votes". Absent if they are sure. */
+  readonly doubt?: string;
 };
 
 /** A unit that is down and that the action does not start, with the reason: "failed, exit 3". */
@@ -49,13 +51,16 @@ export type PendingJob = {
  * Why the operator must type a word to confirm.
  * - `split`: the group has several leaders, and changes that only one side has accepted may be lost.
  * - `quorum`: the action breaks a quorum.
+ * - `unknown-votes`: it may break one, because the votes or the size of the group are not known.
  * - `capability`: users lose something that works now.
+ * - `last-instance`: no instance of these services is seen to work then.
  * - `stays-down`: nothing is lost yet, but less is left than now, and nothing comes back by itself.
  */
 export type Risk =
   | { readonly kind: 'split' }
   | { readonly kind: 'quorum' }
-  | { readonly kind: 'capability'; readonly titles: readonly string[] }
+  | { readonly kind: 'unknown-votes' }
+  | { readonly kind: 'capability' | 'last-instance'; readonly titles: readonly string[] }
   | { readonly kind: 'stays-down' };
 
 /** An action of this console that must end first. */

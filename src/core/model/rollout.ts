@@ -15,7 +15,7 @@ export type OperationRequest = {
 
 /**
  * What a target is to its Raft group.
- * - `down`: already down, so restarting it costs no vote.
+ * - `down`: already down, or cut off from its group, so restarting it costs no vote.
  * - `alone`: of several leaders, the one that counts the fewest members: the others have left it.
  * - `plain`: no member of a group, or its role is unknown.
  */

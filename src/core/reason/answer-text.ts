@@ -14,7 +14,7 @@ const flawText = (flaw: AnswerFlaw): string => {
       return flaw.field === undefined ? `says ${flaw.value}` : `${flaw.field} ${flaw.value}`;
     case 'link':
     case 'role':
-      return `${flaw.field} ${flaw.value}`;
+      return flaw.value === 'removed' ? 'is not a member of its group' : `${flaw.field} ${flaw.value}`;
     case 'no-role':
       return `no ${flaw.field} field`;
     case 'no-leader':

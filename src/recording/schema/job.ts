@@ -26,12 +26,15 @@ export const votesSchema = z.object({
   after: number,
   breaks: z.boolean(),
   away: z.array(say.node).optional(),
+  doubt: say.unsaid.optional(),
 });
 
 export const riskSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('split') }),
   z.object({ kind: z.literal('quorum') }),
   z.object({ kind: z.literal('capability'), titles: z.array(say.name('text')) }),
+  z.object({ kind: z.literal('unknown-votes') }),
+  z.object({ kind: z.literal('last-instance'), titles: z.array(say.service) }),
   z.object({ kind: z.literal('stays-down') }),
 ]);
 

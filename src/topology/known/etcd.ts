@@ -27,6 +27,14 @@ export const etcd: KnownSoftware = {
       path: '/health',
       fields: [{ name: 'health', role: 'status', equals: 'true', otherwise: 'takes no changes' }],
     },
+    {
+      // Only this list has the members that are down, or on nodes that nobody watches.
+      id: 'members',
+      kind: 'http',
+      port: 2380,
+      path: '/members',
+      fields: [{ name: '$[?@.isLearner != true]', role: 'cluster-size' }],
+    },
   ],
   quorum: {},
   group: { port: 2380, path: '/members', member: /"id":\d+/gu },

@@ -22,10 +22,15 @@ export type KnownSoftware = {
   readonly unanswered?: Readonly<Record<string, string>>;
   /** Without the name of a check, because a node may not answer that one: then the healthy members count. */
   readonly quorum?: Omit<z.input<typeof quorumSchema>, 'check'>;
-  /** Instead of `quorum`, if only some of them vote: a check, and a metric that only the others answer to it. */
-  readonly votesWithout?: {
+  /**
+   * Instead of `quorum`, if only some installations vote: those that answer the check, or its other `path`, with the value
+   * `equals` in `field`. Without `equals`, only the others have the field.
+   */
+  readonly votesIf?: {
     readonly check: string;
-    readonly metric: string;
+    readonly path?: string;
+    readonly field: string;
+    readonly equals?: string;
     readonly quorum: NonNullable<KnownSoftware['quorum']>;
   };
   /**

@@ -13,8 +13,11 @@ export const mongodb: KnownSoftware = {
       port: 27017,
       fields: [
         { name: 'state', role: 'status', oneOf: ['primary', 'secondary', 'arbiter'] },
+        // So says a member that was removed from its set, and one that was never added to any.
+        { name: 'isreplicaset', role: 'raft', roles: { true: 'removed' } },
         { name: 'primary', role: 'raft', roles: { none: 'candidate' } },
         { name: 'isWritablePrimary', role: 'raft', roles: { true: 'leader', false: 'follower' } },
+        { name: 'voters', role: 'cluster-size' },
       ],
     },
   ],

@@ -35,4 +35,4 @@ export const MYSQL_UNANSWERED = {
  * Only members of a Galera cluster have no role. Those that leave in order are no longer counted, so that the last one
  * still works: whoever is healthy has the majority.
  */
-export const GALERA_VOTES = { check: 'state', metric: 'role', quorum: { votes: 1 } };
+export const GALERA_VOTES = { check: 'state', field: 'role', quorum: { votes: 1 } };

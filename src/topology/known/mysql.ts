@@ -9,6 +9,6 @@ export const mysql: KnownSoftware = {
   start: '5s',
   checks: mysqlChecks('mysql'),
   unanswered: MYSQL_UNANSWERED,
-  votesWithout: GALERA_VOTES,
+  votesIf: GALERA_VOTES,
   loss: 'Programs cannot read or write their database',
 };

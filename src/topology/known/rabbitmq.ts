@@ -30,6 +30,6 @@ export const rabbitmq: KnownSoftware = {
   },
   // With Mnesia, one member can do everything. With its successor Khepri, the default of version 4.2, no queue can be
   // declared without a majority. No health check says so.
-  votesWithout: { check: 'alarms', metric: 'erlang_mnesia_held_locks', quorum: {} },
+  votesIf: { check: 'alarms', field: 'erlang_mnesia_held_locks', quorum: {} },
   loss: 'Messages between programs get stuck',
 };

@@ -34,12 +34,13 @@ export const forecastEntry = (
   verb: Verb,
   isBrief: boolean,
 ): Omit<Entry, 'label'> => {
-  const { service, expected, needed, now, during, after, breaks, away = [] } = forecast;
+  const { service, expected, needed, now, during, after, breaks, doubt, away = [] } = forecast;
   const of = (votes: number): string => `${votes}/${expected}`;
   const isLost = now < needed;
   const elsewhere =
     away.length === 0 ? '' : `; ${sentenceList(away)} ${away.length === 1 ? 'is' : 'are'} down, too`;
-  const tone = breaks && during < now ? 'flag' : 'plain';
+  const isUnsure = doubt !== undefined && !breaks;
+  const tone = (breaks && during < now) || isUnsure ? 'flag' : 'plain';
   if (verb === 'start') {
     const holds = after < needed ? `still BELOW ${needed}` : isLost ? 'regained' : 'holds';
     const phrase = isBrief
@@ -47,11 +48,11 @@ export const forecastEntry = (
       : `${service}${isLost ? ' lost:' : ''} now ${of(now)} · after ${of(after)} ${holds}, ${needed} needed`;
     return { text: `${phrase}${elsewhere}`, tone };
   }
-  const how = !breaks ? 'holds' : isLost ? 'already lost' : `BELOW ${needed}`;
+  const how = isUnsure ? 'NOT SURE' : !breaks ? 'holds' : isLost ? 'already lost' : `BELOW ${needed}`;
   const phrase = isBrief
     ? `${service} ${of(now)} to ${of(during)}: ${how}`
     : `${service}${isLost ? ' lost:' : ''} now ${of(now)} · during ${of(during)}${isLost ? '' : ` ${how}`} · after ${of(after)}, ${needed} needed`;
-  return { text: `${phrase}${elsewhere}`, tone };
+  return { text: `${phrase}${elsewhere}${isUnsure ? `; ${doubt}` : ''}`, tone };
 };
 
 type StatusText = { readonly words: readonly string[]; readonly tone: Tone };
@@ -133,11 +134,16 @@ const quorumEntries = (plan: Plan, state: AppState, isBrief: boolean): readonly 
   return [...forecasts, ...concurrentEntries(plan.quorum, state.cluster)];
 };
 
+/** Members that nobody watches may keep the quorum, so no loss is forecast. That is no promise to users. */
+export const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boolean =>
+  (risk?.kind === 'quorum' || risk?.kind === 'unknown-votes') &&
+  quorum.every(({ now, needed }) => now >= needed);
+
 const usersEntries = (plan: Plan, isBrief: boolean): readonly Entry[] => {
   const { interrupts, leavesDown } = verbs[plan.verb];
   if (!interrupts) return [];
   // A first-boot step serves no users: only units that stop along with it can affect them.
-  const isQuiet = isBrief || plan.target.kind === 'step';
+  const isQuiet = isBrief || plan.target.kind === 'step' || isQuorumAtStake(plan);
   const label = leavesDown ? 'afterwards' : 'meanwhile';
   return listed(label, plan.users.length > 0 || isQuiet ? plan.users : [NOTHING_LOST], 'plain');
 };

@@ -11,6 +11,7 @@ import type { AppState, OperationDialog } from '../../store/state.ts';
 import {
   concurrentEntries,
   forecastEntry,
+  isQuorumAtStake,
   limitEntries,
   mayRunEntries,
   skipEntries,
@@ -133,7 +134,7 @@ export const operationEntries = (
   const label = plan.gated ? 'meanwhile' : 'users';
   const users = listed(
     label,
-    plan.users.length > 0 || isBrief ? plan.users : ['no new user impact'],
+    plan.users.length > 0 || isBrief || isQuorumAtStake(plan) ? plan.users : ['no new user impact'],
     'plain',
   );
   const along = alongEntry(plan, topology, columns - LABEL_COLUMNS);
