@@ -129,7 +129,7 @@ describe('signals of a real systemd', () => {
           expect(seldom.facts).toEqual(often.facts);
           expect(seldom.ends.sort()).toEqual(often.ends.sort());
         }),
-        { numRuns: cases(20) },
+        { numRuns: cases(20, 4) },
       );
       expect(replay(name, 10_000).pushed).toBeLessThan(often.pushed / 3);
     }

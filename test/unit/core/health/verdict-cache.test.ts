@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { ClusterState } from '../../../../src/core/model/cluster.ts';
 import type { Observation } from '../../../../src/core/model/observation.ts';
 import { reasonText } from '../../../../src/core/reason/text.ts';
-import { cases } from '../../../helpers/cases.ts';
+import { cases, enough } from '../../../helpers/cases.ts';
 import { histories } from '../arbitrary.ts';
 import {
   type Answers,
@@ -80,7 +80,7 @@ test.each(Object.entries(TELLS))('a cached verdict equals a new one after %s', (
     ),
     { numRuns: cases(100, 8) },
   );
-  expect(ok).toBeGreaterThan(200);
+  expect(ok).toBeGreaterThan(enough(200));
 });
 
 const unreachable =
