@@ -2,7 +2,7 @@
 import { type Context, createContext, Script } from 'node:vm';
 import { codeOf } from './error-code.ts';
 
-/** The largest honest answers take a tenth of it. */
+/** The largest honest answers take a fraction of it. */
 const READ_MS = 500;
 
 /** On a shorter text no parser of ours is slow, and to watch the time costs a thread. */

@@ -93,8 +93,11 @@ const blockProperties = (lines: readonly string[]): Properties => {
   return properties;
 };
 
-/** Splits into lines, also at CRLF, which a terminal or a proxy may have inserted. */
-export const linesOf = (text: string): string[] => text.split(/\r?\n/u);
+/** A million empty lines fit into one answer, and would take every parser a second. */
+const LINES_MAX = 100_000;
+
+/** Splits also at CRLF, which a terminal or a proxy may have inserted. An answer with too many lines lacks its end. */
+export const linesOf = (text: string): string[] => text.split(/\r?\n/u, LINES_MAX);
 
 const word = (value: string | undefined): string | undefined => {
   const text = value === undefined ? '' : sanitiseLine(value, WORD_CHARS);

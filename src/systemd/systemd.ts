@@ -99,11 +99,12 @@ export type ParsedSnapshot =
 
 /**
  * An alias is answered with the name of the unit behind it. If every unit was answered, the order tells which is which.
+ * No more is kept than was asked for.
  */
 const named = (facts: readonly UnitFacts[], units: readonly UnitName[]): UnitFacts[] =>
   facts.length === units.length
     ? facts.map((fact, index) => ({ ...fact, unit: units[index] ?? fact.unit }))
-    : [...facts];
+    : facts.filter(({ unit }) => facts.length < units.length || units.includes(unit)).slice(0, units.length);
 
 const splitAt = (lines: readonly string[], mark: string): readonly (readonly string[])[] => {
   const at = lines.indexOf(mark);

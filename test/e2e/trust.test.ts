@@ -1,8 +1,10 @@
 /** What the files in the current folder make the built program run. The programs in them only create a marker. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { runProgram } from './demo-cluster.ts';
 
 let cwd = '';
@@ -39,6 +41,24 @@ it('does not trust what others can change', async () => {
   configure();
   chmodSync(join(cwd, 'ssh_config'), 0o666);
   expect(await run('trust')).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('chmod o-w') });
+});
+
+it('is not fooled by a file that is removed as soon as it is read', async () => {
+  configure();
+  chmodSync(join(cwd, 'plasmatop.yaml'), 0o666);
+  // 1024 is F_SETLEASE: the holder of a lease is told when somebody opens the file.
+  const script = `$| = 1; open F, "+<", "plasmatop.yaml" or die; $SIG{IO} = sub { unlink "plasmatop.yaml"; exit };
+    fcntl(F, 1024, 1) or die; print "held"; <STDIN>`;
+  const holder = spawn('perl', ['-e', script], { cwd, stdio: ['pipe', 'pipe', 'inherit'] });
+  const closed = once(holder, 'close');
+  onTestFinished(async () => {
+    holder.kill();
+    await closed;
+  });
+  await once(holder.stdout, 'data');
+  const { stderr } = await run('status', '--config', 'plasmatop.yaml');
+  expect(stderr).toContain('everybody may write to it: not used');
+  expect(hasRun()).toBe(false);
 });
 
 it('trusts what init has written', async () => {
