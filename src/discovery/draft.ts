@@ -30,6 +30,8 @@ export type DraftService = {
   readonly isUnplaced?: true;
   /** Each member says that it belongs to no other one. */
   readonly areAlone?: true;
+  /** The members that have said to which group they belong. They answer where they are asked, whatever `ports` says. */
+  readonly answering?: readonly NodeName[];
   /** The TCP ports on which it listens, lowest first, by node. */
   readonly ports: ReadonlyMap<NodeName, readonly number[]>;
   /** Only programs on its own node can reach these ports. */

@@ -100,7 +100,8 @@ export const withTold = (draft: Draft, memberships: Memberships): Draft => ({
   services: draft.services.map((service) => {
     const said = [...(memberships.get(service.unit.unit) ?? [])].filter(([node]) => service.ports.has(node));
     const isOne = groupsAmong(new Map(said)).some(({ nodes, ids }) => nodes.length > 1 || ids.size > 1);
-    return isOne ? { ...service, isApart: false } : service;
+    const told = said.length === 0 ? service : { ...service, answering: said.map(([node]) => node) };
+    return isOne ? { ...told, isApart: false } : told;
   }),
 });
 

@@ -240,6 +240,7 @@ const isLost = (
   checks: Found['checks'],
 ): boolean =>
   sockets !== undefined &&
+  service.answering?.includes(node) !== true &&
   units.some((here) => here.unit === service.unit.unit && here.active === 'active') &&
   (sockets.listeners === undefined
     ? (checks.get(service.name) ?? []).some(

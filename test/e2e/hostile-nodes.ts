@@ -107,7 +107,8 @@ const pour = (stream: NodeJS.WritableStream, bytes: number, then: () => void): v
 const trickle = (channel: ServerChannel, stream: NodeJS.WritableStream): void => {
   const block = Buffer.from(`${ATTACK}\r\n`.repeat(500));
   const timer = setInterval(() => stream.write(block), 20);
-  channel.on('close', () => clearInterval(timer));
+  // A channel that nobody reads never tells that it has closed.
+  channel.on('close', () => clearInterval(timer)).resume();
 };
 
 /** An unencrypted SSH packet, as it is sent before the key exchange. */

@@ -29,8 +29,15 @@ const answer = ({ units = [], ports = [2379], addresses = 1 }: Host, question: s
   ].join('\n');
 };
 
+const MEMBERS = '[{"id":1,"peerURLs":["http://a:2380"]},{"id":2,"peerURLs":["http://b:2380"]}]';
+
 const prober: Prober = {
-  probe: async () => ({ ok: true, atMs: 0, phases: { totalMs: 1 }, answer: { kind: 'tcp' } }),
+  probe: async ({ spec }) => ({
+    ok: true,
+    atMs: 0,
+    phases: { totalMs: 1 },
+    answer: spec.id === 'members' ? { kind: 'http', status: 200, body: MEMBERS } : { kind: 'tcp' },
+  }),
   close: async () => {},
 };
 
@@ -59,10 +66,10 @@ it.each([99_999, 0])('passes over the port %i', async (port) => {
   expect(await search({ ports: [port, 2379] })).toMatchObject({ placed: ['a', 'b', 'c'], ports: [2379] });
 });
 
-it('takes the ports from the nodes that agree', async () => {
-  const { found, ports } = await search({ ports: [3379, 3380, 3479] });
+it('takes the ports from the nodes that agree, and keeps a member that answers there', async () => {
+  const { found, ports, placed } = await search({ ports: [3379, 3380, 3479] });
   expect(found.draft.services.map(modelNode)).toEqual(['b']);
-  expect(ports).toEqual([2379]);
+  expect({ ports, placed }).toEqual({ ports: [2379], placed: ['a', 'b', 'c'] });
 });
 
 it('asks no question that is too long for a command line', async () => {
