@@ -42,6 +42,7 @@ export const describe = (found: Found): Discovered => {
       ...loaded.topology,
       isFound: true,
       ...(isAsking(found) && { isAsking: true }),
+      ...(found.silent.length > 0 && { unreadNodes: found.silent.map(({ name }) => name) }),
       ...(missing !== undefined && { missing }),
     },
     nodes: nodeEntries(found),

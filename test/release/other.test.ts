@@ -36,7 +36,9 @@ describe('the release', () => {
         return execa('qemu-aarch64-static', [...emulator, ...args], { reject: false });
       };
       expect((await run('--version')).stdout).toBe(`plasmatop ${version}`);
-      expect((await run('status', '--nodes', '127.0.0.1')).stdout).toMatch(/chainfire .*\n.*flaredb/u);
+      expect((await run('status', '--nodes', '127.0.0.1', '--topology', 'plasmacloud')).stdout).toMatch(
+        /chainfire .*\n.*flaredb/u,
+      );
     },
   );
 });

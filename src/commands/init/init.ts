@@ -150,7 +150,8 @@ export const init: CommandRun = async (context) => {
   if (seeks) {
     const described = await describeNodes(loaded.config, nodes, context);
     if (stopped.aborted) return cancelled();
-    if (described !== undefined) {
+    if (described === 'built-in') text = configText({ nodes, values: values.set('topology', 'plasmacloud') });
+    else if (described !== undefined) {
       text = configText({ nodes: described.nodes, values: values.set('topology', TOPOLOGY_FILE) });
       const kept = keepFile(described.topology, topologyPath, force, context);
       if (!kept.ok) return fail([kept.problem], exitCode.cannotCreate);

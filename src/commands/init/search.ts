@@ -12,12 +12,12 @@ export type Described = {
   readonly topology: string;
 };
 
-/** Undefined, after it has said why, when the built-in topology is the right one or no node could be asked. */
+/** `built-in` when that topology is the right one; undefined, after it has said so, when no node could be asked. */
 export const describeNodes = async (
   config: Config,
   nodes: readonly NamedNode[],
   context: CommandContext,
-): Promise<Described | undefined> => {
+): Promise<Described | 'built-in' | undefined> => {
   const found = await findAll(config, context);
   if (context.stopped.aborted) return undefined;
   if (found === undefined || isBuiltin(found)) {
@@ -26,7 +26,7 @@ export const describeNodes = async (
         ? 'no node could be asked over ssh, so no service is described; plasmatop doctor says why'
         : 'the nodes run PlasmaCloud, whose topology is built in';
     context.stderr.write(`plasmatop: ${why}\n`);
-    return undefined;
+    return found && 'built-in';
   }
   for (const gap of gapsIn(found)) context.stderr.write(`plasmatop: not found: ${gap}\n`);
   const entries = new Map(nodeEntries(found).map((entry) => [entry.name, entry]));

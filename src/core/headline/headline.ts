@@ -29,7 +29,7 @@ import { usersText } from './user-impact.ts';
 
 const instancesOf = (state: Judged): readonly InstanceState[] => [...state.instances.values()];
 
-const unseen = (inventory: Inventory, state: Judged): Headline => {
+const unseen = (topology: Topology, inventory: Inventory, state: Judged): Headline => {
   const all = instancesOf(state);
   const seen = all.filter((instance) => instance.ageMs !== undefined).length;
   const stale = all.filter((instance) => instance.stale).length;
@@ -59,7 +59,8 @@ const unseen = (inventory: Inventory, state: Judged): Headline => {
   if (state.counts.unknown === 0 && awaited.length > 0)
     return {
       verdict: 'unknown',
-      sentence: `Waiting for ssh to ${listNodes(awaited.map(({ name }) => name))} …`,
+      sentence: `It is not known yet what runs on ${listNodes(awaited.map(({ name }) => name))}.`,
+      ...(topology.missing !== undefined && { cause: fitLine(`not found: ${topology.missing}`) }),
     };
   const known = all.length - state.counts.unknown;
   return { verdict: 'unknown', sentence: `${looking}: ${known} of ${all.length} instances known.` };
@@ -203,11 +204,14 @@ const clusterLines = (topology: Topology, inventory: Inventory, state: Judged, f
     case 'late':
       return bringUp(topology, state);
     case 'unknown':
-      return unreadNodes(state) ?? unseen(inventory, state);
+      return unreadNodes(state) ?? unseen(topology, inventory, state);
     case 'degraded':
     case 'down':
     case 'blocked':
-      return { ...(worstService(topology, state) ?? unseen(inventory, state)), verdict: state.verdict };
+      return {
+        ...(worstService(topology, state) ?? unseen(topology, inventory, state)),
+        verdict: state.verdict,
+      };
     default: {
       const never: never = state.verdict;
       return never;

@@ -47,7 +47,7 @@ export type NodeContext = {
   readonly isUndecided: boolean;
   readonly hostFaults: readonly HostFault[];
   readonly failed: FailedUnits;
-  /** It has an ssh connection, which does not work or has brought nothing yet. */
+  /** Its ssh connection does not work or has brought nothing yet, or its services could not be found. */
   readonly isUnread: boolean;
   /** The node's first-boot steps that have a problem. */
   readonly steps: readonly StepState[];

@@ -54,7 +54,8 @@ export const contextJudge = (
     // Before any service is known, a silence is more likely that of this host's own network.
     const isGone = checks.length === 0 && topology.services.length > 0 && isSshSilent(link);
     const isThere = !isGone && isReachable(probed, snapshot, options, nowMs);
-    const isUnread = link !== undefined && link.state !== 'none' && (link.state !== 'up' || !snapshot);
+    const isAwaited = link !== undefined && link.state !== 'none' && (link.state !== 'up' || !snapshot);
+    const isUnread = isAwaited || topology.unreadNodes?.includes(name) === true;
     const isOpen =
       isSupposed !== true &&
       power === undefined &&

@@ -187,6 +187,8 @@ export type Topology = {
   readonly isFound?: true;
   /** The ports of some services have not been asked yet, so systemd alone tells how these are. */
   readonly isAsking?: true;
+  /** Nodes that have not told which services they run, or whose answer could not be used. */
+  readonly unreadNodes?: readonly string[];
   /** What could not be found out about a cluster that no file describes. */
   readonly missing?: string;
 };

@@ -338,7 +338,7 @@ export const reasonText = (reason: Reason | undefined): string => {
           )
         : `${POWER[reason.power]}: it refuses all connections, no systemd data yet`;
     case 'node-unread':
-      return 'not read over ssh';
+      return 'its services are not known';
     case 'node-idle':
       return 'runs no services';
     case 'node':

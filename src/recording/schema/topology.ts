@@ -151,6 +151,7 @@ export const topologySchema = z.object({
   request: text.optional(),
   isFound: z.literal(true).optional(),
   isAsking: z.literal(true).optional(),
+  unreadNodes: z.array(say.node).readonly().optional(),
   missing: text.optional(),
   flow: z.array(
     z.object({

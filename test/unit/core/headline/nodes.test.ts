@@ -66,8 +66,20 @@ describe('a node of which no service was found', () => {
 
   test('is unknown until its systemd has answered', () => {
     const up = seen(world, [{ kind: 'link', node: 'head', link: { state: 'up', sinceMs: world.nowMs } }]);
-    expect(judged(up).headline).toEqual({ verdict: 'unknown', sentence: 'Waiting for ssh to head …' });
+    expect(judged(up).headline).toEqual({
+      verdict: 'unknown',
+      sentence: 'It is not known yet what runs on head.',
+    });
     expect(judged(looked(up, 'head', [])).headline.verdict).toBe('ok');
+  });
+
+  test('is unknown if its systemd answers, but the search could not use what it told', () => {
+    const topology = { ...world.topology, unreadNodes: ['head'], missing: 'the services of head' };
+    expect(judged(looked({ ...world, topology }, 'head', [])).headline).toEqual({
+      verdict: 'unknown',
+      sentence: 'It is not known yet what runs on head.',
+      cause: 'not found: the services of head',
+    });
   });
 });
 
