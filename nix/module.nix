@@ -32,6 +32,7 @@ in
       default = { };
       example = {
         cluster = "prod-tokyo";
+        topology = "plasmacloud";
         nodes = [
           "node01"
           "node02"

@@ -61,21 +61,22 @@ export const readConfig = async (context: CommandContext, file?: string): Promis
   accepted((await configLoader(context, file))(), context);
 
 /**
- * Adds the services that are found on nodes which nothing describes. There are none if no node could be asked before
- * `patience` was aborted. Undefined after the problems of the result were printed.
+ * Adds the services that are found on nodes which nothing describes. There are none if no node could be asked.
+ * Undefined after the problems of the result were printed.
  */
 export const withFoundServices = async (
   config: Config,
   links: Links | undefined,
   context: CommandContext,
-  patience?: AbortSignal,
 ): Promise<Config | undefined> => {
   if (!config.isUndescribed) return config;
   const { findOnce } = await import('./discover/find-services.ts');
-  const discovered = await findOnce(config, links, context, patience);
+  const discovered = await findOnce(config, links, context);
   if (discovered === undefined) return config;
   return accepted((await configLoader(context))(undefined, discovered), context);
 };
+
+const isEmpty = (config: Config | undefined): boolean => config?.topology.services.length === 0;
 
 /** Why no service is known, in lines for the operator. */
 const noServices = (links: Links | undefined): string => {
@@ -88,18 +89,23 @@ const noServices = (links: Links | undefined): string => {
 
 /**
  * The configuration with the services of its nodes; undefined after its problems were printed. If no service is found,
- * that is printed, and the topology is empty.
+ * that is printed, and the search goes on until `patience` is aborted. The topology is empty then.
  */
 export const searchConfig = async (
   context: CommandContext,
-  patience?: AbortSignal,
+  patience = AbortSignal.abort(),
 ): Promise<Config | undefined> => {
   const written = await readConfig(context);
   if (!written?.isUndescribed) return written;
   const links = await openLinks(written, context);
   try {
-    const config = await withFoundServices(written, links, context, patience);
-    if (config?.topology.services.length === 0) context.stderr.write(noServices(links));
+    let config = await withFoundServices(written, links, context);
+    if (isEmpty(config)) context.stderr.write(noServices(links));
+    const { pause } = await import('./discover/find-services.ts');
+    while (isEmpty(config) && !patience.aborted) {
+      await pause(patience);
+      if (!patience.aborted) config = await withFoundServices(written, links, context);
+    }
     return config;
   } finally {
     await links?.close();
@@ -107,7 +113,10 @@ export const searchConfig = async (
 };
 
 /** The configuration for a command that needs services; undefined after it was printed why there are none. */
-export const loadConfigFor = async (context: CommandContext): Promise<Config | undefined> => {
-  const config = await searchConfig(context);
-  return config?.topology.services.length === 0 ? undefined : config;
+export const loadConfigFor = async (
+  context: CommandContext,
+  patience?: AbortSignal,
+): Promise<Config | undefined> => {
+  const config = await searchConfig(context, patience);
+  return isEmpty(config) ? undefined : config;
 };

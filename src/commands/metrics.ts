@@ -34,7 +34,8 @@ export const metrics: CommandRun = async (context) => {
       `Write it like ${DEFAULT_LISTEN} or [::1]:9808; 0.0.0.0:9808 is open to every host that reaches this one.`,
     );
   }
-  const loaded = await loadConfigFor(context);
+  // It may be started during an outage, and then waits for the nodes.
+  const loaded = await loadConfigFor(context, context.stopped);
   if (!loaded) return exitCode.config;
   // This command runs no action and shows no logs, so it neither asks for rights nor follows a journal.
   const config = { ...loaded, readOnly: true, ssh: { ...loaded.ssh, follow: false } };

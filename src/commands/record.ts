@@ -7,7 +7,8 @@ import { loadConfigFor } from './load-config.ts';
 
 export const record: CommandRun = async (context) => {
   const { clock, random, stdout, stderr, stopped } = context;
-  const loaded = await loadConfigFor(context);
+  // It may be started during an outage, and then waits for the nodes.
+  const loaded = await loadConfigFor(context, context.stopped);
   if (!loaded) return exitCode.config;
   // Whoever names this command wants a recording, also where consoles write none.
   const config = { ...loaded, readOnly: true, record: { ...loaded.record, enabled: true } };

@@ -1,7 +1,7 @@
 /** Asks a node about its disks, memory and load with one command, which needs no rights. */
 import { isSilent } from '../core/facts/host-samples.ts';
 import { mountAbove } from '../core/health/host-faults.ts';
-import type { FileSystem, HostFacts } from '../core/model/host.ts';
+import { FAILED_UNITS_KEPT, type FileSystem, type HostFacts } from '../core/model/host.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import { remoteSequence } from '../core/text/shell-quote.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -10,7 +10,6 @@ import { linesOf } from './show.ts';
 
 const TIMEOUT_MS = 5000;
 const PATH_CHARS = 200;
-const UNITS_KEPT = 20;
 
 const MARK = {
   disks: 'plasmatop:disks',
@@ -277,7 +276,7 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
     ...(oomKills !== undefined && { oomKills }),
     ...(softReboots !== undefined && { softReboots }),
     ...(clockMs !== undefined && { clockMs }),
-    ...(failed !== undefined && { failedUnits: failed.slice(0, UNITS_KEPT) }),
+    ...(failed !== undefined && { failedUnits: failed.slice(0, FAILED_UNITS_KEPT) }),
   };
 };
 

@@ -64,6 +64,22 @@ it('explain knows a service that only the nodes know', async () => {
   expect(exitCode).toBe(0);
 });
 
+it('no command takes nodes that cannot be read for PlasmaCloud', async () => {
+  const closed = join(node.directory, 'closed.yaml');
+  const options = `{ config: ${node.configFile}, options: [Port=1] }`;
+  writeFileSync(closed, `nodes: [{ name: node01, address: 127.0.0.1, ssh: node01 }]\nssh: ${options}\n`);
+  const run = (...words: readonly string[]) => runInside([...words, '--config', closed]);
+  expect(await run('status')).toMatchObject({
+    exitCode: 3,
+    stdout: expect.stringMatching(/^cluster: node01 cannot be read over ssh: connection refused/u),
+  });
+  const refused = expect.stringMatching(/no service was found[\s\S]*Connection refused/u);
+  expect(await run('restart', 'iam@node01', '--yes')).toMatchObject({ exitCode: 78, stderr: refused });
+  const waited = await run('wait', '--timeout', '1s', '--json');
+  expect(waited).toMatchObject({ exitCode: 1, stderr: refused });
+  expect(JSON.parse(waited.stdout.split('\n').at(-1) ?? '')).toMatchObject({ outcome: 'timeout' });
+});
+
 it('discover keeps a configuration that it replaces, and names the settings that the new one lacks', async () => {
   const directory = join(node.directory, 'again');
   const replaced = join(directory, 'plasmatop.yaml');

@@ -166,6 +166,7 @@ describe('init on a terminal', () => {
     await session.until(/the nodes run PlasmaCloud, whose topology is built in[\s\S]*next: plasmatop doctor/);
     expect(await session.exited).toMatchObject({ code: 0 });
     expect(readdirSync(dirname(home()))).toEqual(['plasmatop.yaml']);
+    expect(read(home())).toMatchObject({ topology: 'plasmacloud' });
     session.dispose();
   });
 

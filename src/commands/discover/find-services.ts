@@ -108,33 +108,23 @@ const builtinUnits = (): ReadonlySet<string> => new Set(builtinTopology().servic
 export const isBuiltin = (found: Found, isComplete = true): boolean =>
   hasUnits(found, builtinUnits(), isComplete);
 
-const pause = (signal: AbortSignal): Promise<void> =>
+/** The time between two searches that found nothing. */
+export const pause = (signal: AbortSignal): Promise<void> =>
   sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
 
-/**
- * What a single command needs to know of the nodes: undefined when the built-in topology describes them, NOTHING_YET
- * when none could be asked. It tries again until `patience` is aborted.
- */
+/** What a single command needs to know of the nodes; undefined when the built-in topology describes them. */
 export const findOnce = async (
   config: Config,
   links: Links | undefined,
   context: CommandContext,
-  patience = AbortSignal.abort(),
 ): Promise<Discovered | undefined> => {
+  const cluster = { config: () => config, links };
   let last: Found | undefined;
-  for (;;) {
-    for await (const found of findServices(
-      { config: () => config, links },
-      { rounds: ROUNDS.command },
-      context,
-    )) {
-      if (isBuiltin(found, last !== undefined)) return undefined;
-      last = found;
-    }
-    if (last !== undefined) return describe(last);
-    await pause(patience);
-    if (patience.aborted) return NOTHING_YET;
+  for await (const found of findServices(cluster, { rounds: ROUNDS.command }, context)) {
+    if (isBuiltin(found, last !== undefined)) return undefined;
+    last = found;
   }
+  return last === undefined ? NOTHING_YET : describe(last);
 };
 
 /**

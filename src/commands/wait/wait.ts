@@ -44,7 +44,6 @@ export const wait: CommandRun = async (context) => {
   // Nodes that nothing describes may not be powered on yet.
   const config = await searchConfig(context, AbortSignal.any([stopped, AbortSignal.timeout(timeoutMs)]));
   if (!config) return exitCode.config;
-  if (config.topology.services.length === 0) return exitCode.timeout;
   const searchMs = config.isUndescribed ? clock.monotonic() - beganMs : 0;
   // A time limit of 0 means a single look.
   const leftMs = Math.max(0, Math.round(timeoutMs - searchMs));

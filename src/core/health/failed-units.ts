@@ -1,5 +1,5 @@
 /** Finds the failed units of a node, whether or not the topology knows them. */
-import type { HostFacts } from '../model/host.ts';
+import { FAILED_UNITS_KEPT, type HostFacts } from '../model/host.ts';
 import type { NodeUnits } from '../model/observation.ts';
 import type { UnitName } from '../model/topology.ts';
 import { unitSet } from '../topology/service-units.ts';
@@ -7,7 +7,7 @@ import { unitSet } from '../topology/service-units.ts';
 export type FailedUnits = {
   /** Units that the topology names. */
   readonly watched: readonly UnitName[];
-  /** All others; undefined if systemd reports that there is one, and the node has not told yet which. */
+  /** All others; undefined if there may be one that the node has not named. */
   readonly others: readonly UnitName[] | undefined;
 };
 
@@ -24,8 +24,11 @@ export const findFailedUnits = (
   const isTold = (unit: UnitName): boolean => !leftOut.has(unit);
   const failed = snapshot.units.flatMap(({ unit, active }) => (active === 'failed' ? [unit] : []));
   const watched = failed.filter(isTold);
-  if (host?.failedUnits === undefined)
-    return { watched, others: snapshot.systemState === 'degraded' && failed.length === 0 ? undefined : [] };
+  const listed = host?.failedUnits ?? [];
   const isOther = (name: UnitName): boolean => !snapshot.units.some(({ unit }) => unit === name);
-  return { watched, others: host.failedUnits.filter(isOther).filter(isTold) };
+  const others = listed.filter(isOther).filter(isTold);
+  const isUnnamed =
+    (snapshot.systemState === 'degraded' && failed.length + listed.length === 0) ||
+    (listed.length >= FAILED_UNITS_KEPT && others.length === 0);
+  return { watched, others: isUnnamed ? undefined : others };
 };

@@ -1,6 +1,9 @@
 /** What a node's own system reports, beside systemd: its disks, its memory and its load. */
 import type { ServiceName, UnitName } from './topology.ts';
 
+/** A node's list of failed units is cut after so many. */
+export const FAILED_UNITS_KEPT = 200;
+
 export type FileSystem = {
   /** Where it is mounted, the first place first; a bind mount is another place of the same file system. */
   readonly mounts: readonly string[];

@@ -151,7 +151,7 @@ export const topologySchema = z.object({
   request: text.optional(),
   isFound: z.literal(true).optional(),
   isAsking: z.literal(true).optional(),
-  unreadNodes: z.array(say.node).readonly().optional(),
+  unreadNodes: z.array(say.node).optional(),
   missing: text.optional(),
   flow: z.array(
     z.object({
@@ -197,6 +197,6 @@ export const optionsSchema = z.object({
   timeoutMs: number,
   firstPollMs: number,
   certificateWarnMs: number,
-  ignoredUnits: z.array(say.unit).readonly().optional(),
+  ignoredUnits: units.optional(),
   lag: lagSchema.optional(),
 }) satisfies z.ZodType<JudgeOptions>;

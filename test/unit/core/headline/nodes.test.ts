@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { emptyFacts } from '../../../../src/core/facts/fold-facts.ts';
 import { NOTHING_TOLD, nextAlert } from '../../../../src/core/headline/alert.ts';
+import { FAILED_UNITS_KEPT } from '../../../../src/core/model/host.ts';
 import type { SshFailureKind } from '../../../../src/core/model/observation.ts';
 import { waitState } from '../../../../src/core/wait/state.ts';
 import { NOTHING_YET } from '../../../../src/discovery/describe.ts';
@@ -114,12 +115,19 @@ describe('a failed unit beside healthy services', () => {
     expect(verdictWith('a.service', 'b.service')).toBe('degraded');
   });
 
-  test('is not green while only systemd has said that there is one', () => {
+  test('is not green while only systemd has said that there is one, whatever an older list says', () => {
     const snapshot = { atMs: healthy.nowMs, monotonicMs: 1, systemState: 'degraded', units: [] };
-    expect(judged(seen(healthy, [{ kind: 'units', node: 'node02', snapshot }])).headline).toMatchObject({
-      verdict: 'unknown',
-      sentence: 'systemd reports a failed unit on node02. Asking which …',
-    });
+    for (const world of [healthy, failedOn(healthy)])
+      expect(judged(seen(world, [{ kind: 'units', node: 'node02', snapshot }])).headline).toMatchObject({
+        verdict: 'unknown',
+        sentence: 'systemd reports a failed unit on node02. Asking which …',
+      });
+  });
+
+  test('may be behind the end of a list that is full of ignored ones', () => {
+    const options = { ...healthy.options, ignoredUnits: ['session-*.scope'] };
+    const scopes = Array.from({ length: FAILED_UNITS_KEPT }, (_, index) => `session-${index}.scope`);
+    expect(judged(failedOn({ ...healthy, options }, ...scopes)).headline.verdict).toBe('unknown');
   });
 
   test('may be the unit of a service whose port something else answers', () => {
