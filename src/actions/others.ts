@@ -52,17 +52,20 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
   const leases = createLeases(options);
   const { clock, self, auditFile } = options;
   let audited: readonly Open[] = [];
+  /** Ids of the actions whose end is known. The note of a console that was killed outlives that. */
+  let ended: ReadonlySet<string> = new Set();
   let again: NodeJS.Timeout | undefined;
   let isClosed = false;
 
   const readAudit = async (): Promise<void> => {
     const read = await readRecentAudit(auditFile).catch(() => ({ entries: [] }));
     audited = openIn(read.entries, options);
+    ended = new Set(read.entries.filter((entry) => !isUnseen(entry)).map(({ id }) => id));
   };
   const open = (): readonly Job[] => {
     const nowMs = clock.now();
     const known = audited.filter(({ entry }) => !isOver(entry, self.host, nowMs)).map(({ job }) => job);
-    const isNew = (job: Job): boolean => known.every(({ id }) => id !== job.id);
+    const isNew = (job: Job): boolean => !ended.has(job.id) && known.every(({ id }) => id !== job.id);
     return [...known, ...leases.others().filter(isNew)];
   };
   const track = (): void => {

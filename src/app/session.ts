@@ -331,7 +331,11 @@ export const createSession = ({
         cluster: () => store.getState().cluster,
         subscribe: (listener) => store.subscribe(() => listener()),
         onJob: (job) => store.dispatch({ kind: 'job', job }),
-        onCutOff: (rollout) => store.dispatch({ kind: 'cut-off', rollout }),
+        onCutOff: async (rollout) => {
+          // The plan for the rest must know whether the last step is still open.
+          if (rollout !== undefined) await others?.readAudit();
+          store.dispatch({ kind: 'cut-off', rollout });
+        },
         self,
       });
     },

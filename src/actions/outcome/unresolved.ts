@@ -31,6 +31,7 @@ const ON_ITS_WAY_MS = 15_000;
 /** Whether a process on another machine still runs cannot be checked; it is assumed to for this long. */
 const FOREIGN_MS = 600_000;
 const HEALTH_MS = 30_000;
+const SEARCH_MS = 60_000;
 
 export type Finding =
   /** More data is needed. */
@@ -162,6 +163,11 @@ export const findingOf = (entry: AuditEntry, context: FindingContext): Finding =
   // A bring-up names only the boot target.
   const names = [...new Set([...(tracking === 'bring-up' ? [] : entry.units), ...entry.starts])];
   const units = names.flatMap((name) => factsIn(snapshot, name) ?? []);
+  // Where no file describes the cluster, units and their checks are watched only once they have been found.
+  const isSearching =
+    topology.services.length === 0 || topology.isAsking || (topology.isFound && units.length === 0);
+  if (isSearching && nowMs - sinceMs < SEARCH_MS)
+    return { kind: 'looking', words: 'it may have run: checking once the services are found' };
   if (units.length === 0) return found('unknown', `outcome not known: ${entry.node} has none of its units`);
   const seen: Seen = { entry, snapshot, topology, concurrent: concurrentActionsOf(entry, context) };
   const outcomes = units.map((unit) => [unit.unit, OUTCOMES[tracking](seen, unit)] as const);

@@ -40,7 +40,7 @@ export type UnresolvedOptions = {
   readonly subscribe: (listener: () => void) => () => void;
   readonly onJob: (job: Job) => void;
   /** Called after the first read, and when another rollout is cut off or less is left of it. */
-  readonly onCutOff?: (rollout: CutOffRollout | undefined) => void;
+  readonly onCutOff?: (rollout: CutOffRollout | undefined) => Promise<void>;
   /** This process. Its own actions are watched by its runner. */
   readonly self: Writer;
   /** How often the audit file is checked, ms. */
@@ -185,12 +185,12 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
   };
 
   let told: { readonly rollout: CutOffRollout | undefined } | undefined;
-  const tellCutOff = (): void => {
+  const tellCutOff = async (): Promise<void> => {
     const isGone = ({ host, pid, start }: Writer): boolean => host === self.host && !isRunning(pid, start);
     const found = { rollout: cutOffRollout(entries, options.inventory, clock.now(), isGone) };
     if (isDeepStrictEqual(found, told)) return;
     told = found;
-    options.onCutOff?.(found.rollout);
+    await options.onCutOff?.(found.rollout);
   };
 
   const refresh = async (): Promise<void> => {
@@ -202,7 +202,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     }
     if (closed) return;
     check();
-    tellCutOff();
+    await tellCutOff();
   };
 
   // One check at a time, however slow the disk is.

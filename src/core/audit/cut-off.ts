@@ -22,14 +22,16 @@ const KEPT_MS = 24 * 3_600_000;
 /** The node of "chainfire@node03", or of "node03". */
 const nodeOfTarget = (target: string): string => partsOf(target).node || target;
 
-/** Its own step has worked, somebody has done the same since, or a later rollout has taken the target over. */
+/** Its own step has worked, somebody has done the same since, or a later rollout has it and has not ended. */
 const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditEntry[]): boolean =>
   entries.some(
     (entry) =>
       entry.id !== rollout.id &&
       entry.verb === rollout.verb &&
       entry.atMs >= rollout.atMs &&
-      (entry.targets?.includes(target) ?? (entry.target === target && entry.end?.outcome === 'succeeded')),
+      (entry.targets === undefined
+        ? entry.target === target && entry.end?.outcome === 'succeeded'
+        : entry.targets.includes(target) && (entry.end?.left ?? true)),
   );
 
 /**

@@ -1,8 +1,21 @@
-/** Tests on a real etcd that a plain yes is not enough where its votes are easy to miscount. */
+/** Tests on a real etcd that a plain yes is not enough where its votes are easy to miscount, and a rollout. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
-import { bareDesk, configDesk, type Desk, lab, nodes, onHost, ownDirectory, shown } from '../../hosts.ts';
+import { sayYes } from '../../../e2e/answer.ts';
+import { childOf } from '../../../e2e/processes.ts';
+import {
+  asked,
+  bareDesk,
+  configDesk,
+  type Desk,
+  lab,
+  type Node,
+  nodes,
+  onHost,
+  ownDirectory,
+  shown,
+} from '../../hosts.ts';
 import { labDirectory } from '../../script.ts';
 
 const etcdctl = (...words: readonly string[]): Promise<string> => onHost('node01', 'etcdctl', ...words);
@@ -82,5 +95,29 @@ describe.skipIf(inject('whyNoLab') !== '')('a restart of one member of etcd', ()
       `ssh: { config: ssh_config }\naudit: { file: audit.jsonl }\nnodes: [${nodes.join(', ')}, { name: node04, address: 10.77.0.14 }]\n`,
     );
     expect(await refusedVotes(configDesk(file))).toMatchObject({ now: 3, during: 2, expected: 4, needed: 3 });
+  });
+
+  it('is followed by the others in the next console, if kill -9 has cut off the rollout', async () => {
+    const at = bareDesk();
+    const sent = (): readonly Node[] =>
+      at.audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node as Node] : []));
+    const runs = () => Promise.all(nodes.map((node) => shown(node, 'etcd', 'InvocationID')));
+    const before = await runs();
+    const first = await at.openUnderShell();
+    await first.until(/▸ etcd +● 3\/3 leader/, 60_000);
+    first.press('/', 'etcd', 'enter', 'g');
+    await asked(first, 'r', 'Restart etcd on 3 nodes');
+    await sayYes(first);
+    await expect.poll(runs, { timeout: 60_000, interval: 100 }).not.toEqual(before);
+    process.kill(await childOf(first.pid), 'SIGKILL');
+
+    const next = await at.open();
+    // The step that was under way is looked up, and is then no longer among those that are left.
+    const left = nodes.length - sent().length;
+    await next.until(new RegExp(`was cut off: (?:node0\\d(?: and )?){${left}} left. C continues.`), 60_000);
+    await asked(next, 'C', `Restart etcd on ${left} node`);
+    await sayYes(next);
+    await next.until(new RegExp(`${left} of ${left} done`), 90_000);
+    expect(sent().toSorted()).toEqual(nodes);
   });
 });

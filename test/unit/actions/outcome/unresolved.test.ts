@@ -70,11 +70,12 @@ const finding = (
     alive = false,
     host = 'jump1',
     others = [] as readonly AuditEntry[],
+    known = topology,
   } = {},
 ) =>
   findingOf(entry, {
     entries: [entry, ...others],
-    topology,
+    topology: known,
     facts: world.facts(),
     cluster: world.cluster(),
     nowMs,
@@ -86,6 +87,14 @@ const finding = (
 const newRun: Partial<UnitFacts> = { invocation: 'after', inactiveExitMs: nodeMs(SENT + 3000) };
 
 describe('an unresolved action', () => {
+  it('waits for a while until its service has been found, where no file describes the cluster', () => {
+    const entry = entryOf({ units: ['etcd.service'] });
+    const known = { ...topology, isFound: true } as const;
+    expect(finding(entry, worldOf({}), { known }).kind).toBe('looking');
+    expect(finding(entry, worldOf({}), { known, sinceMs: LATER - 60_000 }).kind).toBe('found');
+    expect(finding(entry, worldOf({})).kind).toBe('found');
+  });
+
   it('needs its intent record: without it, there is nothing to compare the present runs with', () => {
     const rest = readAudit([
       JSON.stringify({

@@ -52,5 +52,7 @@ it('says nothing of one that still runs, is of other nodes or another cluster, o
 it('is over when the rest was done one by one, or a later rollout has taken it over', () => {
   expect(found([begin(), ...ALL.flatMap((target) => step(target, 'succeeded'))])).toBeUndefined();
   expect(found([begin(), begin({ id: 'later', pid: ALIVE })])).toBeUndefined();
+  const refused = record('later', 'operation-end', { outcome: 'stopped' });
+  expect(found([begin(), begin({ id: 'later', pid: ALIVE }), refused])?.left).toEqual(ALL);
   expect(found([begin(), begin({ id: 'later', pid: ALIVE, verb: 'start' })])?.left).toEqual(ALL);
 });
