@@ -41,11 +41,17 @@ export const holdsVote = (cluster: ClusterState, service: Service, node: NodeNam
   const own = members.find((member) => member.node === node);
   const quorum = cluster.services.get(service.name)?.quorum;
   if (own === undefined || quorum === undefined) return undefined;
+  // Who leads or follows has a majority behind it. If too few are seen to, members that run and tell no role may vote.
+  const mayVote = (member: InstanceState): boolean =>
+    isLed(member) || (isVoter(member) && member.raft === undefined && member.unit?.active === 'active');
+  const led = members.filter(isLed).length;
+  const isHidden = led > 0 && led < quorum.needed && members.filter(mayVote).length >= quorum.needed;
+  if (isHidden && mayVote(own)) return undefined;
   // Where only health tells, a healthy member of a group without a quorum is what a candidate is elsewhere.
   const isAssumed = cluster.instances.get(own.id)?.raft === undefined;
   if (isLed(own)) return !isAssumed || quorum.standing !== 'lost';
   // An election is under way, and needs it.
-  if (isVoting(own)) return quorum.standing === 'held' && members.filter(isLed).length < quorum.needed;
+  if (isVoting(own)) return quorum.standing === 'held' && led < quorum.needed;
   return isVoter(own) && own.verdict === 'unknown' ? undefined : false;
 };
 

@@ -14,7 +14,7 @@ import { patroni } from '../../../src/topology/known/patroni.ts';
 import { vault } from '../../../src/topology/known/vault.ts';
 import { forecastEntry } from '../../../src/views/confirm/confirm-entries.ts';
 import { topologyOf } from '../core/shop.ts';
-import { type Answers, fail, judged, rounds, type World, worldOf } from '../core/world.ts';
+import { type Answers, fail, judged, looked, rounds, unit, type World, worldOf } from '../core/world.ts';
 
 type Values = Readonly<Record<string, JsonScalar>>;
 /** What the members answer, from node01 on; undefined: it refuses connections. */
@@ -169,5 +169,19 @@ describe('the guard assumes the worst', () => {
     const world = groupOf(patroni.checks.slice(0, 1), members, { votes: 1 });
     expect(doubtOf(plan(world, 'node01'))).toContain('node02 may not vote');
     expect(plan(world, 'node02')).not.toHaveProperty('typed');
+  });
+});
+
+describe('a member that runs and tells no role, beside one that works and one that is gone', () => {
+  const running = (world: World): World => looked(world, 'node02', [unit('db')]);
+
+  it('may hold the vote that keeps the leader', () => {
+    const world = groupOf(etcd.checks, [leader, undefined, undefined]);
+    expect(plan(world)).not.toHaveProperty('typed');
+    expect(plan(running(world))).toMatchObject({ typed: 'db' });
+  });
+
+  it.each(['node01', 'node02'])('makes a restart of %s a risk where only health tells', (node) => {
+    expect(plan(running(groupOf(PAGE, [{}, undefined, undefined])), node)).toMatchObject({ typed: 'db' });
   });
 });
