@@ -21,12 +21,12 @@ import { buildInventory, inventoryOfFlag, sameUnits } from './inventory.ts';
 import { readKeys } from './keys.ts';
 import { namedFiles } from './named-files.ts';
 import { readPrometheus } from './prometheus.ts';
-import { readText, SSH_CONFIG_MAX_KIB } from './read-text.ts';
+import { SSH_CONFIG_MAX_KIB } from './read-text.ts';
 import { NO_OTHERS, readSafeText, type SafeText } from './safe-file.ts';
 import { type ConfigFile, configSchema, type NodeEntry } from './schema.ts';
 import { withThresholds } from './thresholds.ts';
 import { readTls } from './tls.ts';
-import { type Trust, trustNeeded, trustState } from './trust.ts';
+import { programDigest, type Trust, trustNeeded, trustState } from './trust.ts';
 import type { Config } from './types.ts';
 
 export type LoadOptions = Surroundings & {
@@ -339,8 +339,7 @@ const assemble = (
     actions: { batch: written.actions?.batch ?? 1 },
   };
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) };
-  const script = program === undefined ? undefined : readText(program);
-  const texts = [source?.text, sshText, script && 'text' in script ? script.text : undefined];
+  const texts = [source?.text, sshText, program && programDigest(program)];
   return {
     ok: true,
     config,

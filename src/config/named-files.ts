@@ -8,6 +8,8 @@ type Wanted = {
   readonly maxKib?: number;
   /** Others must not be able to read it. */
   readonly isSecret?: boolean;
+  /** It may belong to the account of a service, as the certificates in /etc/etcd do. It can run nothing. */
+  readonly isOfService?: boolean;
 };
 
 /** `file` is a path as it is written, and `at` its place in the configuration. */
@@ -21,6 +23,14 @@ export type NamedFiles = {
   readonly paths: readonly string[];
 };
 
+/** Accounts of people begin here (UID_MIN of login.defs). */
+const FIRST_PERSON = 1000;
+
+const withServices = (owners: Owners): Owners =>
+  owners === 'any'
+    ? owners
+    : { ...owners, users: owners.users.union(new Set(Array.from({ length: FIRST_PERSON }).keys())) };
+
 /** `locate` resolves a path; `owners` are those of the configuration. */
 export const namedFiles = (locate: (path: string) => string, owners: Owners, report: Report): NamedFiles => {
   const paths: string[] = [];
@@ -33,10 +43,10 @@ export const namedFiles = (locate: (path: string) => string, owners: Owners, rep
   return {
     report,
     paths,
-    read: (file, at, { remedy, maxKib, isSecret }) => {
+    read: (file, at, { remedy, maxKib, isSecret, isOfService }) => {
       const path = locate(file);
       paths.push(path);
-      const read = readSafeText(path, owners, maxKib);
+      const read = readSafeText(path, isOfService ? withServices(owners) : owners, maxKib);
       if ('reason' in read) report(at, `"${file}" cannot be read: ${read.reason}`, remedy);
       else if ('fault' in read) refuse(file, at, read);
       else if (isSecret && !read.isPrivate)

@@ -9,10 +9,13 @@ import { lookAt, readText, type Unread } from './read-text.ts';
 /** `remedy` is absent if the owner is at fault: what helps then depends on the file. */
 export type Unsafe = { readonly fault: string; readonly remedy?: string };
 
-/** The user ids, besides the operator and root, that may own a file. `any`: the operator has named the file. */
-export type Owners = ReadonlySet<number> | 'any';
+/** The ids of the users that own the way to a file, and of the groups that may write to its folders. */
+export type Accounts = { readonly users: ReadonlySet<number>; readonly groups: ReadonlySet<number> };
 
-export const NO_OTHERS: Owners = new Set();
+/** Who is trusted besides the operator and root. `any`: the operator has named the file. */
+export type Owners = Accounts | 'any';
+
+export const NO_OTHERS: Owners = { users: new Set(), groups: new Set() };
 
 const STICKY = 0o1000;
 /** The limit of Linux. */
@@ -20,13 +23,20 @@ const MAX_LINKS = 40;
 
 /** In a user namespace root has another number: that of the owner of `/`. */
 const isOwner = (uid: number, owners: Owners): boolean =>
-  owners === 'any' || uid === 0 || uid === process.getuid?.() || owners.has(uid) || uid === statSync('/').uid;
+  owners === 'any' ||
+  uid === 0 ||
+  uid === process.getuid?.() ||
+  owners.users.has(uid) ||
+  uid === statSync('/').uid;
 
-const writerFault = ({ mode, gid }: Stats, path: string, name: string): Unsafe | undefined => {
+const writerFault = (stats: Stats, path: string, name: string, owners: Owners): Unsafe | undefined => {
+  const { mode, gid } = stats;
   if ((mode & 0o002) !== 0) return { fault: `everybody may write to ${name}`, remedy: `chmod o-w ${path}` };
   // Many systems give each user a group of their own, which may write to all their files.
   const isForeignGroup = gid !== process.getgid?.() && gid !== 0;
-  return (mode & 0o020) !== 0 && isForeignGroup
+  // A team keeps its configuration in a folder of its group.
+  const isTeam = stats.isDirectory() && (owners === 'any' || owners.groups.has(gid));
+  return (mode & 0o020) !== 0 && isForeignGroup && !isTeam
     ? { fault: `group ${gid} may write to ${name}`, remedy: `chmod g-w ${path}` }
     : undefined;
 };
@@ -40,18 +50,15 @@ const faultOf = (stats: Stats, path: string, owners: Owners): Unsafe | undefined
   if (!isOwner(stats.uid, owners)) return { fault: `${name} belongs to another user (uid ${stats.uid})` };
   // A link has no mode of its own. In a folder like /tmp, nobody can replace what belongs to somebody else.
   const isGuarded = stats.isSymbolicLink() || (stats.isDirectory() && (stats.mode & STICKY) !== 0);
-  return isGuarded ? undefined : writerFault(stats, path, name);
+  return isGuarded ? undefined : writerFault(stats, path, name, owners);
 };
 
 /**
  * Follows an absolute path as the kernel does, from `/` on, so that nothing that has passed can be replaced meanwhile.
  * Returns the owners on the way. A file that does not exist is safe if no other account can create it. Never throws.
  */
-export const checkPath = (
-  path: string,
-  owners: Owners,
-): Unsafe | { readonly owners: ReadonlySet<number> } => {
-  const seen = new Set<number>();
+export const checkPath = (path: string, owners: Owners): Unsafe | { readonly owners: Accounts } => {
+  const seen = { users: new Set<number>(), groups: new Set<number>() };
   const names = path.split('/');
   let folder = '/';
   try {
@@ -59,12 +66,13 @@ export const checkPath = (
       const here = join(folder, names.shift() ?? '');
       const stats = lstatSync(here, { throwIfNoEntry: false });
       if (stats === undefined) {
-        const shared = writerFault(lstatSync(folder), folder, `the folder ${folder}`);
+        const shared = writerFault(lstatSync(folder), folder, `the folder ${folder}`, owners);
         return shared === undefined ? { owners: seen } : { fault: shared.fault };
       }
       const fault = faultOf(stats, here, owners);
       if (fault !== undefined) return fault;
-      seen.add(stats.uid);
+      seen.users.add(stats.uid);
+      if (stats.isDirectory() && (stats.mode & (0o020 | STICKY)) === 0o020) seen.groups.add(stats.gid);
       if (!stats.isSymbolicLink()) {
         folder = here;
         continue;
@@ -86,7 +94,7 @@ export const checkPath = (
 export type SafeText = {
   readonly text: string;
   /** Who owns the file, and the folders and links on the way to it. */
-  readonly owners: ReadonlySet<number>;
+  readonly owners: Accounts;
   /** By the rules of ssh for a key: our own file is readable only for us, another user's at least not for everybody. */
   readonly isPrivate: boolean;
 };

@@ -45,7 +45,12 @@ export const readPemFiles = (
     if (file === undefined) return {};
     const at = [...path, kind];
     const remedy = `name a readable ${NAMES[kind]}`;
-    const text = source.read(file, at, { maxKib: MAX_KIB, isSecret: kind === 'key', remedy });
+    const text = source.read(file, at, {
+      maxKib: MAX_KIB,
+      isSecret: kind === 'key',
+      isOfService: true,
+      remedy,
+    });
     if (text === undefined) return {};
     if (isPem(kind, text)) return { [kind]: text };
     report(at, `"${file}" holds no ${NAMES[kind]}`, 'convert it with openssl, or name another file');

@@ -3,7 +3,7 @@
  * waits until the operator has trusted its content.
  */
 import { createHash } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Topology } from '../core/model/topology.ts';
 import { KNOWN } from '../topology/known/index.ts';
@@ -20,7 +20,16 @@ export type Trust = {
   readonly digest: string;
 };
 
-const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
+const sha256 = (text: string | Buffer): string => createHash('sha256').update(text).digest('hex');
+
+/** The digest of a script or a binary; undefined if it is no file that can be read. */
+export const programDigest = (path: string): string | undefined => {
+  try {
+    return statSync(path).isFile() ? sha256(readFileSync(path)) : undefined;
+  } catch {
+    return undefined;
+  }
+};
 
 /** A line may be any command of the service. Those of known software only ask. */
 const ownLines = ({ services }: Topology): readonly string[] => {
@@ -31,7 +40,7 @@ const ownLines = ({ services }: Topology): readonly string[] => {
 };
 
 const powersOf = (written: Partial<ConfigFile>, topology: Topology | undefined): readonly Power[] => {
-  const { ssh, notify, audit, tls, prometheus, services = {} } = written;
+  const { ssh, notify, audit, record, tls, prometheus, services = {} } = written;
   const power = (at: readonly string[], value: string | undefined, does: string): readonly Power[] =>
     value === undefined || value === '' ? [] : [{ at, does: does.replace('%', () => JSON.stringify(value)) }];
   const [sends, logsIn] = ['sends the headers in %', 'logs in with the key %'];
@@ -41,6 +50,11 @@ const powersOf = (written: Partial<ConfigFile>, topology: Topology | undefined):
     ...power(['ssh', 'options'], ssh?.options?.join(' '), 'gives ssh the options %'),
     ...power(['notify', 'command'], notify?.command?.join(' '), 'runs % on this host'),
     ...power(['audit', 'file'], audit?.file, 'writes to %'),
+    // What is beyond these limits is deleted, also of the cluster whose name the file has taken.
+    ...power(['audit', 'keep'], audit?.keep?.toString(), 'keeps only % audit files'),
+    ...power(['audit', 'maxSize'], audit?.maxSize?.toString(), 'keeps only % bytes in each audit file'),
+    ...power(['record', 'hours'], record?.hours?.toString(), 'keeps only % hours of recordings'),
+    ...power(['record', 'megabytes'], record?.megabytes?.toString(), 'keeps only % MB of recordings'),
     ...power(['tls', 'key'], tls?.key, logsIn),
     ...power(['prometheus', 'headers'], prometheus?.headers, sends),
     ...Object.entries(services).flatMap(([name, { headers, key }]) => [

@@ -108,6 +108,24 @@ describe('the way to a configuration', () => {
   });
 });
 
+it.runIf(isRoot)('takes the files in the folder of a team, if the configuration there is named', () => {
+  const file = configure('ssh: { config: ssh_config }');
+  write('here/ssh_config', 'Port 22');
+  lchownSync(at('here'), 0, OTHER);
+  chmodSync(at('here'), 0o2775);
+  expect(said()).toContain(`group ${OTHER} may write to the folder`);
+  expect(said({ file })).toBe('taken');
+});
+
+it.runIf(isRoot)('takes a CA from the account of a service, but no ssh_config', () => {
+  lchownSync(dirname(write('etcd/ca.pem', client.cert)), 110, 0);
+  write('etcd/ssh_config', 'Port 22');
+  expect(said({ file: configure('tls: { ca: ../etcd/ca.pem }') })).toBe('taken');
+  expect(said({ file: configure('ssh: { config: ../etcd/ssh_config }') })).toContain(
+    'another user (uid 110)',
+  );
+});
+
 it('refuses a program that is missing where anybody could put one', () => {
   const file = configure('notify: { command: [../shared/page-me] }');
   mkdirSync(at('shared'));
@@ -137,6 +155,8 @@ describe('a configuration that is only found in the current folder', () => {
     ['ssh: { options: [User=root] }', 'ssh.options: gives ssh the options "User=root"'],
     ['notify: { command: [touch, marker] }', 'notify.command: runs "touch marker"'],
     ['audit: { file: ~/notes }', 'audit.file: writes to "~/notes"'],
+    ['audit: { keep: 1 }', 'audit.keep: keeps only "1" audit files'],
+    ['record: { hours: 1 }', 'record.hours: keeps only "1" hours'],
     ['tls: { cert: cert.pem, key: key.pem }', 'tls.key: logs in with the key "key.pem"'],
     ['services: { iam: { cert: cert.pem, key: key.pem } }', 'services.iam.key: logs in'],
     ['services: { iam: { headers: headers } }', 'services.iam.headers: sends the headers'],
@@ -170,6 +190,14 @@ describe('a configuration that is only found in the current folder', () => {
     configure('topology: own.yaml\nssh: { config: ssh_config }\nnotify: { command: [./page] }');
     trust();
     write(`here/${name}`, text);
+    expect(said()).toContain('has changed since it was trusted');
+  });
+
+  it('needs it again after a change of a program that is no text', () => {
+    configure('notify: { command: [./page] }');
+    write('here/page', '\0one');
+    trust();
+    write('here/page', '\0another');
     expect(said()).toContain('has changed since it was trusted');
   });
 
