@@ -308,6 +308,10 @@ const hostFacts = z
       }),
     ),
     remoteMounts: z.array(z.string()).optional().describe('file systems of other hosts'),
+    hangingPaths: z
+      .array(z.string())
+      .optional()
+      .describe('present if df hangs: the mounts and data folders that do not answer'),
     linkedFolders: z
       .array(z.strictObject({ folder: z.string(), mount: z.string() }))
       .optional()
@@ -357,6 +361,10 @@ const nodeState = z.strictObject({
           ms: z.number().describe('how far its clock is ahead; negative if it is behind'),
         }),
         z.strictObject({ kind: z.literal('memory') }).describe('hardly any memory is left'),
+        z.strictObject({
+          kind: z.literal('hanging'),
+          path: z.string().optional().describe('the mount or folder for which df does not answer, if known'),
+        }),
       ]),
     )
     .describe('what its services lack: space for their data, memory, or the right time'),

@@ -21,10 +21,11 @@ import type { PollTask } from '../poll/poller.ts';
 import type { Prober } from '../probes/prober.ts';
 import type { Links } from '../ssh/control.ts';
 import type { Link } from '../ssh/types.ts';
+import { createHostQuestion } from '../systemd/ask-host.ts';
 import { askConditions } from '../systemd/conditions.ts';
-import { createHostQuestion } from '../systemd/host.ts';
 import { askNodeRights } from '../systemd/node-rights.ts';
 import { askRelations, knownUnits } from '../systemd/relations.ts';
+import { sparingPorts } from './quiet-ports.ts';
 import { unitPoll } from './unit-look.ts';
 
 /** Dependencies change only when an administrator edits unit files, and systemd then signals a reload. */
@@ -156,6 +157,13 @@ export const pollTasks = ({
       onResponse(back);
     }
   };
+  const links = new Map(nodes.map(({ node, link }) => [node.name, link]));
+  const probe = sparingPorts({
+    probe: prober.probe,
+    link: (node) => links.get(node),
+    intervalMs: poll.intervalMs,
+    clock,
+  });
   const probeTasks = targets.map((target): PollTask => {
     const { intervalMs, fall } = scheduleOf(target.spec, poll);
     const first = firstPolls(target, poll);
@@ -174,7 +182,7 @@ export const pollTasks = ({
       patience: fall,
       paceMs: () => (first.areOver() ? intervalMs : Math.min(intervalMs, poll.intervalMs)),
       run: async (signal) => {
-        const result = await prober.probe(target, signal);
+        const result = await probe(target, signal);
         if (signal.aborted) return false;
         observe({ kind: 'probe', check: target.id, result }, isRoutine(result) && !isAwaited());
         if (result.ok || !isUnreachable(result.failure.kind)) comeBack(target.node);

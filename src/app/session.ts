@@ -289,6 +289,7 @@ export const createSession = ({
       case 'suspend':
       case 'copy':
       case 'shell':
+      case 'log-in':
       case 'page':
         // Handled where the terminal is controlled.
         return;

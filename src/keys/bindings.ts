@@ -9,7 +9,7 @@ import { chordLabel } from './chords.ts';
 import { withKeys } from './remap.ts';
 import { ACTING_KEYS, SELDOM_KEYS } from './tables/acting.ts';
 import { DIALOG_KEYS } from './tables/dialog.ts';
-import { EVERYWHERE_KEYS } from './tables/everywhere.ts';
+import { EVERYWHERE_KEYS, LOG_IN_KEY } from './tables/everywhere.ts';
 import { LOGS_KEYS } from './tables/logs.ts';
 import { LOOKING_KEYS } from './tables/looking.ts';
 import { PALETTE_KEYS } from './tables/palette.ts';
@@ -19,6 +19,7 @@ import { TYPING_KEYS } from './tables/typing.ts';
 export const BINDINGS: readonly Binding[] = [
   ...DIALOG_KEYS,
   ...PALETTE_KEYS,
+  LOG_IN_KEY,
   ...ACTING_KEYS,
   ...LOGS_KEYS,
   ...LOOKING_KEYS,

@@ -4,7 +4,7 @@ import { actionName } from '../core/actions/action-name.ts';
 import { nodeEligibility } from '../core/actions/eligibility.ts';
 import { verbBarred } from '../core/actions/permissions.ts';
 import { operationName } from '../core/actions/rollout-text.ts';
-import { isConnected, isMute } from '../core/health/first-poll.ts';
+import { isConnected, isMute, needsPerson } from '../core/health/first-poll.ts';
 import { deadUnits } from '../core/health/units-to-start.ts';
 import type { ActionTarget, Verb } from '../core/model/action.ts';
 import type { NodeName } from '../core/model/inventory.ts';
@@ -152,6 +152,9 @@ export const needsShell = (state: AppState): true | string => {
       return link satisfies never;
   }
 };
+
+export const hasRefusedLogin = ({ mode, cluster }: AppState): boolean =>
+  mode.source !== 'past' && [...cluster.nodes.values()].some(({ link }) => needsPerson(link));
 
 export const needsJob = (state: AppState): true | string =>
   selectedJob(state) === undefined ? 'no action is selected' : true;

@@ -2,7 +2,8 @@
 import type { SshFailure } from '../core/model/observation.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import type { Clock } from '../lib/clock.ts';
-import { type Destination, effectiveSsh } from './effective.ts';
+import type { Destination } from './argv.ts';
+import { effectiveSsh } from './effective.ts';
 import { runProcess } from './run.ts';
 
 const TIMEOUT_MS = 5000;

@@ -1,7 +1,7 @@
 /** Classifies a failure from the stderr of the OpenSSH client and suggests a remedy. Pure. */
 import type { SshFailure, SshFailureKind } from '../core/model/observation.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
-import { NO_MASTER_WORDS } from './argv.ts';
+import { ASKED_WORDS, NO_MASTER_WORDS, type SshEndpoint } from './argv.ts';
 
 type Rule = {
   readonly kind: SshFailureKind;
@@ -9,6 +9,12 @@ type Rule = {
   readonly says: RegExp;
   readonly remedy: string;
 };
+
+export const noClient = (detail: string): SshFailure => ({
+  kind: 'no-client',
+  detail: sanitiseLine(detail, 200),
+  remedy: 'install the OpenSSH client and have `ssh` on PATH',
+});
 
 /** The first rule that matches any line wins, so the more specific rules come first. */
 const RULES: readonly Rule[] = [
@@ -19,7 +25,7 @@ const RULES: readonly Rule[] = [
   },
   {
     kind: 'config',
-    says: /Bad configuration option|bad configuration options|Bad owner or permissions|Can't open user config file|no argument after keyword|extra arguments at end|^command-line.*line \d|(?:unknown|illegal|invalid) option|ControlPath too long|too long for Unix domain socket|unix_listener:|muxserver_listen/u,
+    says: /Bad configuration option|bad configuration options|Bad owner or permissions|Can't open user config file|no argument after keyword|extra arguments at end|^command-line.*line \d|(?:unknown|illegal|invalid) option|ControlPath too long|too long for Unix domain socket|unix_listener:|muxserver_listen|jumphost loop/u,
     remedy:
       'correct ssh_config or the ssh section of the configuration; `ssh -G NODE` shows what ssh makes of it',
   },
@@ -32,6 +38,12 @@ const RULES: readonly Rule[] = [
     kind: 'host-key-unknown',
     says: /host key is known for|Host key verification failed/u,
     remedy: 'connect once by hand and check the fingerprint, or add its key to known_hosts',
+  },
+  {
+    // No key is among the ways that are left.
+    kind: 'asks',
+    says: new RegExp(`Permission denied \\((?:keyboard-interactive|password|,)+\\)|^${ASKED_WORDS}$`, 'u'),
+    remedy: 'it wants a code or a password: the console asks for it at its start, and with its key "log in"',
   },
   {
     kind: 'auth',
@@ -51,7 +63,7 @@ const RULES: readonly Rule[] = [
   },
   {
     kind: 'closed',
-    says: /not permitted to log in/u,
+    says: /not permitted to log in|^"?System is (?:booting up|going down)/u,
     remedy: 'wait until it has booted; if it stays like this, remove /run/nologin there as root',
   },
   {
@@ -76,7 +88,7 @@ const RULES: readonly Rule[] = [
   },
   {
     kind: 'unreachable',
-    says: /No route to host|Network is unreachable|Host is down|Network is down/u,
+    says: /No route to host|Network is unreachable|Host is down|Network is down|jump host does not reach it/u,
     remedy: 'check the address and the route from here to the node',
   },
   {
@@ -97,7 +109,25 @@ const isAtJump = (lines: readonly string[], detail: string): boolean =>
   lines.some((line) => /^kex_exchange_identification: Connection closed/u.test(line)) &&
   !/^(?:kex_exchange_identification|channel \d|stdio forwarding)/u.test(detail);
 
-const CLOSED_REMEDY = 'the connection ended and is opened again by itself';
+/** The failure of a jump host, as that of a host behind it. */
+export const atJump = (failure: SshFailure, jump: string): SshFailure => {
+  if (failure.atJump === true) return failure;
+  const { kind, detail, remedy } = failure;
+  const isOfNetwork = ['refused', 'timeout', 'unreachable', 'dns'].includes(kind);
+  return { kind, detail: `${jump}: ${detail}`, remedy: isOfNetwork ? JUMP_REMEDY : remedy, atJump: true };
+};
+
+/** Why a jump host did not connect onwards is told only to the master there. Puts it into the stderr of a login. */
+export const withJumpReason = (stderr: string, { proxy }: SshEndpoint): string =>
+  stderr
+    .replace(
+      /^Stdio forwarding request failed: .*$/mu,
+      () => `channel 0: open failed: ${proxy?.openFailure?.() || 'the jump host does not reach it'}`,
+    )
+    .replace(/^Connection to UNKNOWN port \d+ timed out/mu, 'the connection from the jump host timed out');
+
+/** The remedy of a connection that has ended for no known reason. */
+export const CLOSED_REMEDY = 'the connection ended and is opened again by itself';
 
 const linesOf = (stderr: string): string[] =>
   stderr
@@ -107,12 +137,13 @@ const linesOf = (stderr: string): string[] =>
 
 /** Why a connection, or an attempt to connect, ended; `stderr` is the output of that ssh process. */
 export const classifyConnection = (stderr: string): SshFailure => {
-  const lines = linesOf(stderr);
+  // This line only sums up the one before it.
+  const lines = linesOf(stderr).filter((line, at) => at === 0 || !line.startsWith('banner exchange: '));
   for (const { kind, says, remedy } of RULES) {
     const detail = lines.findLast((line) => says.test(line));
     if (detail === undefined) continue;
     return isAtJump(lines, detail)
-      ? { kind, detail, remedy: JUMP_REMEDY, atJump: true }
+      ? { kind, detail, remedy: kind === 'asks' ? remedy : JUMP_REMEDY, atJump: true }
       : { kind, detail, remedy };
   }
   // What the node says before it closes the connection is the reason.

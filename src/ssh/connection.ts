@@ -3,7 +3,7 @@ import type { SshFailure } from '../core/model/observation.ts';
 import { remoteCommand } from '../core/text/shell-quote.ts';
 import type { Clock } from '../lib/clock.ts';
 import { type SshEndpoint, sshArgv } from './argv.ts';
-import { classifyCommand } from './classify.ts';
+import { classifyCommand, noClient } from './classify.ts';
 import { type Destination, type Forwarded, forwardFailure, startForward } from './forward.ts';
 import type { Master } from './master.ts';
 import { type OpenProcess, openProcess } from './open.ts';
@@ -23,12 +23,6 @@ export const NO_MASTER: SshFailure = {
   detail: 'the connection has ended',
   remedy: 'it is opened again by itself',
 };
-
-export const noClient = (detail: string): SshFailure => ({
-  kind: 'no-client',
-  detail,
-  remedy: 'install the OpenSSH client and have `ssh` on PATH',
-});
 
 export type Connection = Master & {
   readonly endpoint: SshEndpoint;

@@ -6,13 +6,19 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import PQueue from 'p-queue';
 import type { NodeName } from '../core/model/inventory.ts';
-import type { LinkState } from '../core/model/observation.ts';
+import type { LinkState, SshFailure } from '../core/model/observation.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import type { Clock } from '../lib/clock.ts';
 import { makeProcessDirectory } from '../lib/process-directory.ts';
-import type { SshEndpoint } from './argv.ts';
+import type { Destination, SshEndpoint } from './argv.ts';
+import { askAll } from './ask.ts';
 import { isOldClient } from './client.ts';
+import { NO_MASTER } from './connection.ts';
+import { isIndirect } from './effective.ts';
+import { createJumps } from './jumps.ts';
 import { createLink, type ManagedLink } from './link.ts';
+import type { Login, LoginDeps, Person } from './login.ts';
+import { type LoginResult, testLogin } from './login-test.ts';
 import { guardConnections, sweepConnections } from './sweep.ts';
 import type { Link, ShellWay } from './types.ts';
 import { waitAtMost } from './wait.ts';
@@ -26,10 +32,6 @@ const COLD_CONNECTS = 8;
 const CONTROL_PATH_BYTES = 86;
 const DIRECTORY_PREFIX = 'plasmatop';
 const PREFLIGHT_MS = 10_000;
-/**
- * After this many refusals in a row the other nodes are not asked about: a wrong key is usually wrong on every node.
- */
-const REFUSALS_IN_ROW = 3;
 const CLOSE_MS = 900;
 
 export type SshSettings = {
@@ -75,6 +77,10 @@ export type Links = {
    * time.
    */
   readonly preflight: (options: Preflight) => Promise<ReadonlyMap<NodeName, LinkState>>;
+  /** Tries the logins again that wait for a person. ssh asks on the terminal, once for all nodes behind a jump host. */
+  readonly logIn: (person: Person) => Promise<void>;
+  /** Logs in over a connection of its own, by the same way, and tells how; asks no questions. */
+  readonly testLogin: (node: NodeName, signal: AbortSignal) => Promise<LoginResult>;
   /**
    * Changes the set of nodes: known ones keep their connection, removed ones are disconnected, and new ones connect
    * when first used.
@@ -86,9 +92,11 @@ export type Links = {
   readonly close: () => Promise<void>;
 };
 
-/** True when a password, a passphrase or the confirmation of a host key would help. */
-const canBeAsked = (state: LinkState): boolean =>
-  state.state === 'failed' && ['auth', 'expired', 'host-key-unknown'].includes(state.failure.kind);
+const noSocket = (detail: string): SshFailure => ({
+  kind: 'config',
+  detail,
+  remedy: 'set TMPDIR or XDG_RUNTIME_DIR to a short directory that you may write to',
+});
 
 /** Creates one link per node. Nothing connects before the first command or the preflight. */
 export const createLinks = ({
@@ -102,7 +110,6 @@ export const createLinks = ({
   const cold = new PQueue({ concurrency: COLD_CONNECTS });
   let directory: string | undefined;
   let stopGuard = (): void => {};
-  let closing = false;
 
   const socketPath = (index: number): string => {
     if (directory === undefined) {
@@ -114,44 +121,49 @@ export const createLinks = ({
   };
 
   let isOld: Promise<boolean> | undefined;
-  const endpointOf = async (
-    target: string,
-    index: number,
-  ): Promise<SshEndpoint | { readonly problem: string }> => {
-    try {
-      const controlPath = socketPath(index);
-      if (Buffer.byteLength(controlPath) > CONTROL_PATH_BYTES) {
-        return { problem: `the path of the ssh socket is too long: ${controlPath}` };
+  /** Counts the logins, so that each has its own socket path: one that is closing may still use its old one. */
+  let opened = 0;
+  const endpointFor = ({ options = [], ...to }: Destination): (() => Promise<SshEndpoint | SshFailure>) => {
+    const index = opened;
+    opened += 1;
+    return async () => {
+      try {
+        const controlPath = socketPath(index);
+        if (Buffer.byteLength(controlPath) > CONTROL_PATH_BYTES)
+          return noSocket(`the path of the ssh socket is too long: ${controlPath}`);
+        isOld ??= isOldClient(clock);
+        return {
+          ...to,
+          options,
+          connectTimeoutMs: ssh.connectTimeoutMs,
+          controlPath,
+          isOldClient: await isOld,
+        };
+      } catch (error) {
+        return noSocket(sanitiseLine(`no place for the ssh sockets: ${String(error)}`, 200));
       }
-      const { configFile, user, options, connectTimeoutMs } = ssh;
-      isOld ??= isOldClient(clock);
-      return {
-        target,
-        options,
-        connectTimeoutMs,
-        controlPath,
-        configFile,
-        user,
-        isOldClient: await isOld,
-      };
-    } catch (error) {
-      return { problem: sanitiseLine(`no place for the ssh sockets: ${String(error)}`, 200) };
-    }
+    };
   };
+  const jumps = createJumps({ endpointFor, clock });
 
   const links = new Map<NodeName, ManagedLink>();
   const targets = new Map<NodeName, string>();
   const leaving = new Set<Promise<unknown>>();
-  /** Counts the links, so that each has its own socket path: a link that is closing may still use its old one. */
-  let opened = 0;
+  const endpoints = new WeakMap<ManagedLink, LoginDeps['endpoint']>();
 
   const add = ({ name, target }: LinkNode): void => {
-    const index = opened;
-    const link = createLink({
+    const to = { target, configFile: ssh.configFile, user: ssh.user, options: ssh.options };
+    const direct = endpointFor(to);
+    const endpoint: LoginDeps['endpoint'] = async (signal) => {
+      const found = await direct();
+      return 'remedy' in found ? found : jumps.route(link.login, found, signal);
+    };
+    const link: ManagedLink = createLink({
       node: name,
-      endpoint: () => endpointOf(target, index),
+      endpoint,
+      isIndirect: (signal) => isIndirect(to, clock, signal),
       maxChannels: ssh.maxChannels,
-      limit: (start, isThere) => cold.add(start, { priority: isThere ? 1 : 0 }),
+      limit: (start, isThere) => void cold.add(start, { priority: isThere ? 1 : 0 }),
       clock,
       onFewSessions: () => onFewSessions?.(name),
       // State changes of a removed node are ignored.
@@ -159,7 +171,7 @@ export const createLinks = ({
         if (links.get(name) === link) onState(name, state);
       },
     });
-    opened += 1;
+    endpoints.set(link, endpoint);
     links.set(name, link);
     targets.set(name, target);
   };
@@ -173,26 +185,27 @@ export const createLinks = ({
   };
   for (const node of nodes) add(node);
 
-  /** Lets ssh ask for the missing password, passphrase or confirmation, one node at a time. */
-  const askAll = async (write: (line: string) => void, signal: AbortSignal | undefined): Promise<void> => {
-    const asking = [...links.values()].filter((link) => canBeAsked(link.state()));
-    let refusals = 0;
-    for (const [index, link] of asking.entries()) {
-      const state = link.state();
-      if (closing || signal?.aborted) return;
-      if (state.state !== 'failed') continue;
-      if (refusals === REFUSALS_IN_ROW) {
-        write(`${refusals} refusals in a row: ${asking.length - index} more nodes are not asked about`);
-        return;
-      }
-      write(`${link.node}: ${state.failure.detail}`);
-      write(`${link.node}: ssh asks now; a security key may want to be touched`);
-      const now = await link.connect('ask', { onLine: write, ...(signal && { signal }) });
-      // Ctrl-C cancels all remaining questions, not only this one.
-      if (now.state === 'failed' && now.failure.kind === 'cancelled') return;
-      refusals = now.state === 'up' ? 0 : refusals + 1;
-    }
+  const logins = (): readonly Login[] => [
+    ...[...links.values()].map(({ login }) => login),
+    ...jumps.logins(),
+  ];
+
+  /** Runs `work`; the signal cancels the attempts to connect that are under way meanwhile. */
+  const untilAborted = async (signal: AbortSignal | undefined, work: () => Promise<void>): Promise<void> => {
+    const interrupt = (): void => {
+      for (const login of logins()) login.interrupt();
+    };
+    if (signal?.aborted) return;
+    signal?.addEventListener('abort', interrupt, { once: true });
+    await work().finally(() => signal?.removeEventListener('abort', interrupt));
   };
+
+  const ask = (person: Person): Promise<void> =>
+    askAll(
+      [...links].map(([name, { login }]) => ({ name, login })),
+      jumps.before,
+      person,
+    );
 
   const states = (): ReadonlyMap<NodeName, LinkState> =>
     new Map([...links].map(([name, link]) => [name, link.state()]));
@@ -203,19 +216,20 @@ export const createLinks = ({
       links.get(node)?.shell() ?? { ok: false, reason: 'it has no ssh name in the configuration' },
     states,
     preflight: async ({ interactive, write, timeoutMs = PREFLIGHT_MS, signal }) => {
-      const interrupt = (): void => {
-        for (const link of links.values()) link.interrupt();
-      };
-      if (signal?.aborted) return states();
-      signal?.addEventListener('abort', interrupt, { once: true });
-      try {
-        const all = Promise.all([...links.values()].map((link) => link.connect('batch')));
+      await untilAborted(signal, async () => {
+        const all = Promise.all([...links.values()].map(({ login }) => login.ready()));
         await waitAtMost(all, timeoutMs, signal);
-        if (interactive) await askAll(write, signal);
-      } finally {
-        signal?.removeEventListener('abort', interrupt);
-      }
+        if (interactive) await ask({ onLine: write, signal });
+      });
       return states();
+    },
+    logIn: (person) => untilAborted(person.signal, () => ask(person)),
+    testLogin: async (node, signal) => {
+      const link = links.get(node);
+      const endpoint = (await (link && endpoints.get(link))?.(signal)) ?? NO_MASTER;
+      return 'remedy' in endpoint
+        ? { failure: endpoint, certified: false, durationMs: 0 }
+        : testLogin(endpoint, clock, signal);
     },
     update: (wanted) => {
       const known = [...targets];
@@ -224,12 +238,11 @@ export const createLinks = ({
       }
       for (const node of wanted) if (!links.has(node.name)) add(node);
     },
-    noteResponse: (node) => links.get(node)?.noteResponse(),
+    noteResponse: (node) => links.get(node)?.login.noteResponse(),
     close: async () => {
-      closing = true;
       // Does not wait for a client that ignores TERM and is killed a little later.
       await waitAtMost(
-        Promise.all([...leaving, ...[...links.values()].map((link) => link.close())]),
+        Promise.all([...leaving, ...[...links.values(), ...jumps.logins()].map((one) => one.close())]),
         CLOSE_MS,
       );
       stopGuard();

@@ -1,20 +1,14 @@
 /** Reads ssh's effective configuration for one destination with `ssh -G`, which does not connect. */
 import { homedir } from 'node:os';
+import type { SshFailure } from '../core/model/observation.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import type { Clock } from '../lib/clock.ts';
+import { type Destination, destinationArgv } from './argv.ts';
+import { classifyConnection, noClient } from './classify.ts';
 import { runProcess } from './run.ts';
 
 const TIMEOUT_MS = 5000;
 const MAX_BYTES = 64 * 1024;
-
-export type Destination = {
-  /** An alias of ssh_config, a host name or an address. */
-  readonly target: string;
-  readonly configFile?: string;
-  readonly user?: string;
-  /** `Key=value`, each passed with -o. */
-  readonly options?: readonly string[];
-};
 
 export type EffectiveSsh = {
   readonly hostName: string;
@@ -24,6 +18,8 @@ export type EffectiveSsh = {
   readonly jump?: string;
   /** The connection goes through another host, by a ProxyCommand. */
   readonly proxied: boolean;
+  /** As in ssh_config; not sanitised, and not to be shown. */
+  readonly proxyCommand?: string;
   /** The name under which the host key is stored, when it differs from the host name. */
   readonly hostKeyAlias?: string;
   /** The socket of the agent; absent if ssh uses that of the environment. */
@@ -36,20 +32,13 @@ export type EffectiveSsh = {
 
 export type Effective =
   | { readonly ok: true; readonly ssh: EffectiveSsh }
-  | { readonly ok: false; readonly reason: string };
+  | { readonly ok: false; readonly reason: string; readonly failure: SshFailure };
 
 /** It looks up host keys in a directory server, and connects by itself, without a host between. */
 const DIRECT_PROXY = /(?:^|\/)sss_ssh_knownhostsproxy\b/u;
 
 /** The arguments of `ssh`, without `ssh` itself. */
-export const effectiveArgv = ({ target, configFile, user, options = [] }: Destination): string[] => [
-  ...(configFile === undefined ? [] : ['-F', configFile]),
-  ...(user === undefined ? [] : ['-l', user]),
-  ...options.flatMap((option) => ['-o', option]),
-  '-G',
-  '--',
-  target,
-];
+export const effectiveArgv = (to: Destination): string[] => [...destinationArgv(to), '-G', '--', to.target];
 
 /** ssh looks for the certificate of `id_ed25519` in `id_ed25519-cert.pub`. */
 const certificateFilesOf = (stdout: string): readonly string[] =>
@@ -70,7 +59,7 @@ export const parseEffective = (stdout: string): EffectiveSsh | undefined => {
     return found === 'none' ? undefined : found;
   };
   const hostName = value('hostname');
-  const proxy = value('proxycommand');
+  const proxy = /^proxycommand (?!none$)(.+)$/mu.exec(stdout)?.[1];
   const port = Number(value('port'));
   if (hostName === undefined || !Number.isInteger(port)) return undefined;
   const [jump, hostKeyAlias, agent] = ['proxyjump', 'hostkeyalias', 'identityagent'].map(value);
@@ -79,6 +68,7 @@ export const parseEffective = (stdout: string): EffectiveSsh | undefined => {
     user: value('user') ?? '',
     port,
     proxied: proxy !== undefined && !DIRECT_PROXY.test(proxy),
+    proxyCommand: proxy,
     jump,
     hostKeyAlias,
     identityAgent: agent === 'SSH_AUTH_SOCK' ? undefined : agent?.replace(/^~(?=\/)/u, homedir()),
@@ -91,12 +81,12 @@ export const parseEffective = (stdout: string): EffectiveSsh | undefined => {
 
 /** Whether ssh leads there through a jump host or a ProxyCommand; false when that is not known. */
 export const isIndirect = async (
-  destination: Destination | { readonly problem: string },
+  destination: Destination,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const effective = 'problem' in destination ? undefined : await effectiveSsh(destination, clock, signal);
-  return effective?.ok === true && (effective.ssh.jump !== undefined || effective.ssh.proxied);
+  const effective = await effectiveSsh(destination, clock, signal);
+  return effective.ok && (effective.ssh.jump !== undefined || effective.ssh.proxied);
 };
 
 /** Runs `ssh -G`; never rejects. */
@@ -114,5 +104,14 @@ export const effectiveSsh = async (
   const ssh = ran.exitCode === 0 ? parseEffective(ran.stdout) : undefined;
   if (ssh !== undefined) return { ok: true, ssh };
   const output = ran.stderr.trim().split('\n').at(-1) ?? '';
-  return { ok: false, reason: sanitiseLine(output || ran.reason || 'ssh -G said nothing', 200) };
+  const reason = sanitiseLine(output || ran.reason || 'ssh -G said nothing', 200);
+  const failure = ran.end === 'not-started' ? noClient(reason) : classifyConnection(ran.stderr || reason);
+  return { ok: false, reason, failure };
+};
+
+/** Whether the operator has an open connection there that ssh_config lets others share; never rejects. */
+export const hasOwnMaster = async (to: Destination, clock: Clock, signal: AbortSignal): Promise<boolean> => {
+  const argv = [...destinationArgv(to), '-O', 'check', '--', to.target];
+  const ran = await runProcess('ssh', argv, { timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, clock, signal });
+  return ran.exitCode === 0;
 };

@@ -1,32 +1,26 @@
-/** Manages the ssh connection to one node: connects, reconnects, and runs a limited number of commands over it. */
+/** Runs a limited number of commands over the login to one node. */
 import { existsSync } from 'node:fs';
 import PQueue from 'p-queue';
 import type { NodeName } from '../core/model/inventory.ts';
-import type { LinkState, SshFailure } from '../core/model/observation.ts';
+import type { SshFailure } from '../core/model/observation.ts';
 import { remoteCommand } from '../core/text/shell-quote.ts';
-import type { Clock } from '../lib/clock.ts';
 import { debugNote } from '../lib/debug-channel.ts';
 import { afterServed } from '../lib/served.ts';
-import { type SshEndpoint, sshArgv } from './argv.ts';
-import { classifyCommand, expiredPassword } from './classify.ts';
-import { CANCELLED, CLOSING, type Connection, createConnection, NO_MASTER, noClient } from './connection.ts';
-import { isIndirect } from './effective.ts';
-import { explainLogin } from './login-test.ts';
-import { type Master, type MasterStart, startMaster } from './master.ts';
-import { failedAgain, retryDelayMs, retryNow, type Tries } from './retry.ts';
+import { sshArgv } from './argv.ts';
+import { classifyCommand, expiredPassword, noClient } from './classify.ts';
+import { CANCELLED, CLOSING, NO_MASTER } from './connection.ts';
+import { createLogin, type Login, type LoginDeps } from './login.ts';
 import { runProcess } from './run.ts';
+import { createNoiseFilter } from './said.ts';
 import type { Link, RunOptions, RunResult, ShellWay } from './types.ts';
 import { waitAtMost } from './wait.ts';
 
-/**
- * ConnectTimeout covers only the connection and the key exchange; the login may take longer, for example with a
- * directory server.
- */
-const LOGIN_GRACE_MS = 10_000;
 /** After this many commands in a row without an answer, the connection is closed. */
 const SILENCES_TO_END = 2;
 /** A command that sshd had no session for is not sent again if less than this is left of its time. */
 const LEAST_MS = 500;
+/** The marker with which questions end. */
+const END = 'plasmatop:end';
 const DEFAULT_MAX_BYTES = 1024 * 1024;
 /** A look at the units of a node is long, and the same every time. */
 const NOTED_CHARS = 500;
@@ -34,32 +28,14 @@ const NOTED_CHARS = 500;
 export type ManagedLink = Link & {
   /** The command for a login over the current connection. It uses one of the sessions that the node's sshd allows. */
   readonly shell: () => ShellWay;
-  /** Connects unless already connected; with `ask`, ssh may ask questions on the terminal. */
-  readonly connect: (
-    mode: 'batch' | 'ask',
-    options?: { readonly onLine?: (line: string) => void; readonly signal?: AbortSignal },
-  ) => Promise<LinkState>;
-  /** Cancels the current attempt to connect; an established connection stays. */
-  readonly interrupt: () => void;
-  /**
-   * Called when the node answers in another way after a silence: retries at once and more often, unless the failure
-   * needs a fix first.
-   */
-  readonly noteResponse: () => void;
+  readonly login: Login;
   readonly close: () => Promise<void>;
 };
 
-export type LinkDeps = {
+export type LinkDeps = LoginDeps & {
   readonly node: NodeName;
-  /** Called for each attempt to connect; `problem` says why there is no directory for the socket. */
-  readonly endpoint: () => Promise<SshEndpoint | { readonly problem: string }>;
   readonly maxChannels: number;
-  /** Limits how many connects run at once; nodes that are known to be up go first. */
-  readonly limit: (start: () => Promise<MasterStart>, isThere: boolean) => Promise<MasterStart>;
-  readonly clock: Clock;
-  readonly onState: (state: LinkState) => void;
-  /** Called when the journal or the signals are given up because sshd allows too few sessions. */
-  readonly onFewSessions: () => void;
+  readonly isIndirect: (signal: AbortSignal) => Promise<boolean>;
 };
 
 /** How a command ended, without what it printed. */
@@ -74,127 +50,37 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   const { node, clock } = deps;
   const channels = new PQueue({ concurrency: deps.maxChannels });
   const closing = new AbortController();
-  let state: LinkState = { state: 'none' };
-  let master: Connection | undefined;
-  let connecting: Promise<LinkState> | undefined;
-  let retryTimer: NodeJS.Timeout | undefined;
-  let interrupting = new AbortController();
-  let tries: Tries | undefined;
-  /** Why there is no connection; undefined before the first attempt has ended. */
-  let problem: SshFailure | undefined;
+  const withoutNoise = createNoiseFilter();
   let lastResponseMs = 0;
   let silences = 0;
   let indirect: Promise<boolean> | undefined;
-
-  const enter = (next: LinkState): LinkState => {
-    state = next;
-    const { kind, detail }: Partial<SshFailure> = next.state === 'failed' ? next.failure : {};
-    debugNote(() => ({ what: 'ssh', node, state: next.state, kind, detail }));
-    if (!closing.signal.aborted) deps.onState(next);
-    return next;
-  };
-
-  const fail = (failure: SshFailure): LinkState => {
-    const nowMs = clock.monotonic();
-    tries = failedAgain(tries, failure.kind, nowMs);
-    problem = failure;
-    if (!closing.signal.aborted) {
-      retryTimer = setTimeout(() => void connect('batch'), retryDelayMs(tries, nowMs));
-    }
-    return enter({ state: 'failed', sinceMs: clock.now(), failure });
-  };
-
-  const adopt = (started: Master, endpoint: SshEndpoint): LinkState => {
-    const { onFewSessions } = deps;
-    const current = createConnection({
-      ...{ master: started, endpoint, clock, onFewSessions },
-      closing: closing.signal,
-    });
-    master = current;
-    problem = undefined;
-    // Its configuration may have changed since the last connection.
-    indirect = undefined;
-    silences = 0;
-    void started.ended.then((failure) => {
-      if (master !== current) return;
-      master = undefined;
-      fail(failure);
-    });
-    return enter({ state: 'up', sinceMs: clock.now() });
-  };
-
-  const attempt = async (mode: 'batch' | 'ask', onLine?: (line: string) => void): Promise<LinkState> => {
-    clearTimeout(retryTimer);
-    interrupting = new AbortController();
-    const signal = AbortSignal.any([closing.signal, interrupting.signal]);
-    enter({ state: 'connecting', sinceMs: clock.now() });
-    const endpoint = await deps.endpoint();
-    if ('problem' in endpoint) {
-      return fail({
-        kind: 'config',
-        detail: endpoint.problem,
-        remedy: 'set TMPDIR or XDG_RUNTIME_DIR to a short directory that you may write to',
-      });
-    }
-    const start = async (): Promise<MasterStart> => {
-      const started = await startMaster({
-        argv: sshArgv(endpoint, { kind: 'master', batch: mode === 'batch' }),
-        controlPath: endpoint.controlPath,
-        timeoutMs: mode === 'ask' ? undefined : endpoint.connectTimeoutMs + LOGIN_GRACE_MS,
-        signal,
-        asks: mode === 'ask',
-        onLine,
-      });
-      if (started.ok || mode === 'ask') return started;
-      return { ok: false, failure: await explainLogin(started.failure, endpoint, clock, signal) };
-    };
-    const started = await deps.limit(
-      start,
-      tries !== undefined && (tries.count === 0 || tries.kind === 'refused'),
-    );
-    if (!started.ok) return fail(started.failure);
-    if (!closing.signal.aborted) return adopt(started.master, endpoint);
-    // The connection came up while the console was closing.
-    started.master.kill(CLOSING);
-    await started.master.ended;
-    return state;
-  };
-
-  const connect: ManagedLink['connect'] = async (mode, { onLine, signal } = {}) => {
-    // The current attempt may not be allowed to ask questions: wait for its end, then start one that is.
-    const under = connecting && (await connecting);
-    if (closing.signal.aborted || signal?.aborted) return state;
-    if (master?.alive() || (under !== undefined && mode === 'batch')) return state;
-    connecting ??= attempt(mode, onLine).finally(() => {
-      connecting = undefined;
-    });
-    return connecting;
-  };
-
-  /**
-   * Resolves to undefined when commands can run, otherwise to the reason why not. Does not reconnect a failed link,
-   * which has its own retry timer.
-   */
-  const ready = async (): Promise<SshFailure | undefined> => {
-    if (master?.alive()) return undefined;
-    const now = connecting !== undefined || state.state === 'none' ? await connect('batch') : state;
-    if (now.state === 'up' && master?.alive()) return undefined;
-    return now.state === 'failed' ? now.failure : NO_MASTER;
-  };
+  const login = createLogin({
+    ...deps,
+    onState: (state) => {
+      const { kind, detail }: Partial<SshFailure> = state.state === 'failed' ? state.failure : {};
+      debugNote(() => ({ what: 'ssh', node, state: state.state, kind, detail }));
+      if (state.state === 'up') {
+        // Its configuration may have changed since the last connection.
+        indirect = undefined;
+        silences = 0;
+      }
+      deps.onState(state);
+    },
+  });
 
   /** True when no other command is running; called by a command as it ends. */
   const isOnlyCommand = (): boolean => channels.pending <= 1;
 
   const runOnce = async (line: string, timeoutMs: number, options: RunOptions): Promise<RunResult> => {
     const startedAt = clock.monotonic();
-    const failed = (failure: SshFailure, sent: boolean): RunResult => ({
+    const failed = (failure: SshFailure, sent: boolean): RunResult & { readonly ok: false } => ({
       ok: false,
       failure,
       sent,
       durationMs: clock.monotonic() - startedAt,
     });
-    const over = master;
-    if (!over?.alive()) return failed(NO_MASTER, false);
+    const over = login.connection();
+    if (over === undefined) return failed(NO_MASTER, false);
     const { endpoint, repeater, room } = over;
     const processOptions = {
       maxBytes: options.maxBytes ?? DEFAULT_MAX_BYTES,
@@ -212,6 +98,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       (canRepeat && (await repeater.run(line, { timeoutMs, ...processOptions }))) ||
       (await runProcess('ssh', sshArgv(endpoint, { kind: 'command', line }), {
         timeoutMs: Math.max(1, timeoutMs - (clock.monotonic() - startedAt)),
+        lastLine: line.endsWith(`echo ${END}`) ? END : undefined,
         ...processOptions,
       }));
     switch (ran.end) {
@@ -228,11 +115,11 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
         // For the second time nothing came back over this connection: it may be dead without having noticed. A single
         // slow answer is no proof and must not end a running restart, so while other commands are running, ServerAlive
         // decides.
-        if (lastResponseMs < startedAt && isOnlyCommand()) {
+        if (ran.stdout === '' && lastResponseMs < startedAt && isOnlyCommand()) {
           silences += 1;
           if (silences >= SILENCES_TO_END) over.kill(failure);
         }
-        return failed(failure, true);
+        return { ...failed(failure, true), printed: ran.stdout };
       }
       case 'exited': {
         if (ran.exitCode === undefined || ran.exitCode === 255) {
@@ -253,11 +140,11 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
         }
         lastResponseMs = clock.monotonic();
         silences = 0;
-        tries = undefined;
+        login.noteUse();
         return {
           ok: true,
           exitCode: ran.exitCode,
-          stdout: ran.stdout,
+          stdout: withoutNoise(line, ran.stdout),
           stderr: ran.stderr,
           truncated: ran.truncated,
           durationMs: ran.durationMs,
@@ -277,7 +164,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     options: RunOptions,
   ): Promise<RunResult> => {
     for (;;) {
-      const room = master?.room;
+      const room = login.connection()?.room;
       const ran = await runOnce(line, remainingMs(), options);
       debugNote(() => ({ what: 'command', node, line: line.slice(0, NOTED_CHARS), ...endOf(ran) }));
       const isRefused = !ran.ok && ran.failure.kind === 'busy';
@@ -304,9 +191,12 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     if (closing.signal.aborted) return unsent(CLOSING);
     if (signal?.aborted) return unsent(CANCELLED);
 
-    const up = await waitAtMost(ready(), timeoutMs, signal);
+    const up = await waitAtMost(login.ready(), timeoutMs, signal);
     if (up.kind === 'aborted') return unsent(CANCELLED);
     if (up.kind === 'late') {
+      const state = login.state();
+      // It waits for its approval.
+      if (state.state === 'failed') return unsent(state.failure);
       return unsent({
         kind: 'timeout',
         detail: `not connected within ${seconds(timeoutMs)}`,
@@ -348,19 +238,21 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
 
   const open: Link['open'] = async (command, use) => {
     if (closing.signal.aborted) return { ok: false, failure: CLOSING };
-    return master?.alive() ? master.open(command, use) : { ok: false, failure: NO_MASTER };
+    return login.connection()?.open(command, use) ?? { ok: false, failure: NO_MASTER };
   };
 
   const forward: Link['forward'] = async (to, signal) => {
     // A further attempt to connect may take longer than the caller can wait.
-    const failure = master?.alive() ? undefined : (problem ?? (await ready()));
+    const failure = login.connection() ? undefined : (login.problem() ?? (await login.ready()));
     if (failure !== undefined) return { ok: false, failure };
     if (closing.signal.aborted || signal.aborted) return { ok: false, failure: CANCELLED };
-    return master?.alive() ? master.forward(to, signal) : { ok: false, failure: NO_MASTER };
+    return login.connection()?.forward(to, signal) ?? { ok: false, failure: NO_MASTER };
   };
 
   const shell = (): ShellWay => {
-    if (master?.alive()) return master.shell();
+    const connection = login.connection();
+    if (connection !== undefined) return connection.shell();
+    const state = login.state();
     const { detail, remedy } = state.state === 'failed' ? state.failure : NO_MASTER;
     return {
       ok: false,
@@ -370,9 +262,10 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
 
   return {
     node,
-    state: () => state,
+    login,
+    state: login.state,
     isIndirect: () => {
-      indirect ??= deps.endpoint().then((endpoint) => isIndirect(endpoint, clock, closing.signal));
+      indirect ??= deps.isIndirect(closing.signal);
       return indirect;
     },
     shell,
@@ -380,21 +273,9 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     forward,
     run: (command, options) => runLine(remoteCommand(command), options),
     runLine,
-    connect,
-    interrupt: () => interrupting.abort(),
-    noteResponse: () => {
-      const retried = tries && retryNow(tries, clock.monotonic());
-      if (retried === undefined || master?.alive() === true) return;
-      // The current attempt may have begun before the node was up: with the reset count the next one follows soon.
-      tries = retried;
-      if (connecting === undefined && !closing.signal.aborted) void connect('batch');
-    },
     close: async () => {
       closing.abort();
-      clearTimeout(retryTimer);
-      const last = master;
-      master = undefined;
-      await Promise.all([connecting, last?.close(CLOSING), channels.onIdle()]);
+      await Promise.all([login.close(), channels.onIdle()]);
     },
   };
 };

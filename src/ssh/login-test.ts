@@ -5,11 +5,12 @@
 import type { SshFailure } from '../core/model/observation.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import type { Clock } from '../lib/clock.ts';
-import { type SshEndpoint, sshArgv } from './argv.ts';
+import { type SshEndpoint, sshArgv, unattendedEnvironment } from './argv.ts';
 import { withExpiredCertificate } from './certificates.ts';
-import { classifyConnection } from './classify.ts';
+import { CLOSED_REMEDY, classifyConnection, noClient, withJumpReason } from './classify.ts';
 import { isOldClient } from './client.ts';
 import { runProcess } from './run.ts';
+import { quoted, withBanner } from './said.ts';
 
 /** The client logs a line for each key, and there may be many. */
 const MAX_CHARS = 64 * 1024;
@@ -64,16 +65,29 @@ export const parseLogin = (stderr: string): LoginTest => {
 };
 
 /**
- * The lines that name the failure: without debug lines, and without the node's banner, which they follow. What the node
+ * `own`: the lines that name the failure, without debug lines, and without the node's banner, which they follow. What the node
  * says about a refused login stands after the last of them.
  */
-const withoutBanner = (stderr: string): string => {
+const splitLog = (stderr: string): { readonly own: string; readonly banner: string } => {
   const lines = stderr.split('\n');
   const isDebug = (line: string): boolean => /^(?:debug\d: |Transferred: |Bytes per second: )/u.test(line);
   const banner = lines.findIndex((line) => line.startsWith('debug1: SSH2_MSG_SERVICE_ACCEPT received'));
   const end = lines.findLastIndex(isDebug);
-  return lines.filter((line, at) => !isDebug(line) && (banner < 0 || at < banner || at > end)).join('\n');
+  const isOwn = (at: number): boolean => banner < 0 || at < banner || at > end;
+  const part = (own: boolean): string =>
+    lines.filter((line, at) => !isDebug(line) && isOwn(at) === own).join('\n');
+  return { own: part(true), banner: quoted(part(false)) };
 };
+
+/** sshd ends the connection like this when PAM does not let the account in, whatever the rule is. */
+const asRefusal = (failure: SshFailure, stderr: string): SshFailure =>
+  failure.remedy === CLOSED_REMEDY && /^debug1: (?:Server accepts key|Offering public key): /mu.test(stderr)
+    ? {
+        ...failure,
+        kind: 'auth',
+        remedy: 'the node does not let this account in: its journal of sshd says why',
+      }
+    : failure;
 
 const CANCELLED: SshFailure = { kind: 'cancelled', detail: 'stopped before it was through', remedy: '' };
 
@@ -89,24 +103,29 @@ export const testLogin = async (
     timeoutMs,
     maxBytes: MAX_CHARS,
     maxStderrChars: MAX_CHARS,
+    env: unattendedEnvironment(own),
     clock,
     signal,
   });
   const { durationMs } = ran;
-  const failureIn = (stderr: string): Promise<SshFailure> =>
-    withExpiredCertificate(classifyConnection(withoutBanner(stderr)), endpoint, clock, signal);
+  const { own: log, banner } = splitLog(ran.stderr);
+  const failureIn = async (stderr: string): Promise<SshFailure> => {
+    const failure = withBanner(classifyConnection(withJumpReason(log, endpoint)), banner);
+    return asRefusal(await withExpiredCertificate(failure, endpoint, clock, signal), stderr);
+  };
   const login = parseLogin(ran.stderr);
   switch (ran.end) {
     case 'cancelled':
       return { ...login, failure: CANCELLED, durationMs };
-    case 'not-started': {
-      const remedy = 'install the OpenSSH client and have `ssh` on PATH';
-      return { ...login, failure: { kind: 'no-client', detail: ran.reason, remedy }, durationMs };
-    }
+    case 'not-started':
+      return { ...login, failure: noClient(ran.reason), durationMs };
     case 'timeout': {
+      // What hangs is the command.
+      if (login.method !== undefined) return { ...login, durationMs };
       const detail = `no login within ${Math.round(timeoutMs / 1000)} s`;
       const remedy = 'check the load of the node and its sshd';
-      return { ...login, failure: { kind: 'timeout', detail, remedy }, durationMs };
+      const failure = withBanner({ kind: 'timeout', detail, remedy }, banner);
+      return { ...login, failure, durationMs };
     }
     case 'exited':
       return login.method === undefined
@@ -126,7 +145,12 @@ export const explainLogin = async (
 ): Promise<SshFailure> => {
   if (failure.kind === 'auth') return withExpiredCertificate(failure, endpoint, clock, signal);
   if (failure.kind !== 'closed') return failure;
-  // At the log level of the console's connections, ssh does not print what the node says.
-  const { failure: found = failure } = await testLogin(endpoint, clock, signal);
-  return found.kind === 'cancelled' ? failure : found;
+  // Only the debug messages tell how far the login came, and which words are not part of the banner.
+  const test = async (): Promise<SshFailure> => {
+    const { failure: found = failure } = await testLogin(endpoint, clock, signal);
+    return found.kind === 'cancelled' ? failure : found;
+  };
+  const found = await test();
+  // A refusal is final. But a node that goes down during a login ends it in the same way, once.
+  return found.kind === 'auth' ? test() : found;
 };

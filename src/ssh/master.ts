@@ -4,16 +4,22 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { SshFailure } from '../core/model/observation.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import { afterServed } from '../lib/served.ts';
-import { classifyConnection } from './classify.ts';
+import { type SshEndpoint, unattendedEnvironment } from './argv.ts';
+import { classifyConnection, noClient, withJumpReason } from './classify.ts';
 import { DETACHED, endWithUs } from './detached.ts';
 import { SSH_ENVIRONMENT } from './run.ts';
+import { awaitedApproval, splitBanner, withBanner } from './said.ts';
 
 const KILL_AFTER_MS = 500;
 /** The last output of ssh may arrive a moment after its end. */
 const LAST_WORDS_MS = 50;
 const STDERR_KEPT_CHARS = 8192;
-/** All that ssh logs about a connection that it could not open from the node; one of the lines has the reason. */
-const OPEN_FAILURES = /^.{0,200}channel_input_open_failure\(\)(?:.{0,200}?open failed: (.*)|.*)\r?\n/gmu;
+/** What ssh logs about a connection that could not be opened from the host. */
+const OPEN_FAILURES = /^channel \d+: open failed: (.*)\r?\n/gmu;
+/** A login that takes this long after a banner with a link waits for somebody to follow it. */
+const APPROVAL_AFTER_MS = 1500;
+/** As long as sshd waits by default. The next attempt may bring another link. */
+const APPROVAL_MS = 120_000;
 const FIRST_POLL_MS = 15;
 const SLOWEST_POLL_MS = 100;
 
@@ -36,14 +42,14 @@ export type MasterStart =
 
 export type MasterOptions = {
   readonly argv: readonly string[];
-  readonly controlPath: string;
+  readonly endpoint: SshEndpoint;
   /** Time limit for the login, ms; undefined waits until the operator has answered. */
   readonly timeoutMs: number | undefined;
   readonly signal: AbortSignal;
-  /** ssh may ask questions, and therefore needs the terminal. */
-  readonly asks: boolean;
-  /** Receives the output of ssh line by line, sanitised. */
-  readonly onLine?: (line: string) => void;
+  /** Given if ssh may ask on the terminal. Receives its output until the login is through, by lines and sanitised. */
+  readonly onLine?: ((line: string) => void) | undefined;
+  /** Called when a login without questions turns out to wait for a step in the browser. It then gets more time. */
+  readonly onApproval: (why: SshFailure) => void;
 };
 
 /** ssh shares the terminal here, so Ctrl-C at its question ends it directly. */
@@ -55,13 +61,14 @@ const exists = (path: string): Promise<boolean> =>
     () => false,
   );
 
-const noClient = (detail: string): SshFailure => ({
-  kind: 'no-client',
-  detail: sanitiseLine(detail, 200),
-  remedy: 'install the OpenSSH client and have `ssh` on PATH',
-});
+type Spawned = Master & {
+  /** What the host has said to people so far. */
+  readonly banner: () => string;
+  /** To call after the login, whose output says nothing about the end of the connection. */
+  readonly loggedIn: () => void;
+};
 
-const spawnMaster = async ({ argv, asks, onLine }: MasterOptions): Promise<Master> => {
+const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions): Promise<Spawned> => {
   const { execa } = await import('execa');
   const child = execa('ssh', argv, {
     stdin: 'ignore',
@@ -69,23 +76,27 @@ const spawnMaster = async ({ argv, asks, onLine }: MasterOptions): Promise<Maste
     stderr: 'pipe',
     buffer: false,
     reject: false,
-    env: SSH_ENVIRONMENT,
-    ...(asks ? {} : DETACHED),
+    env: { ...SSH_ENVIRONMENT, ...(onLine ? {} : unattendedEnvironment(endpoint)) },
+    ...(onLine ? {} : DETACHED),
     forceKillAfterDelay: KILL_AFTER_MS,
   });
   endWithUs(child, child);
   let errorText = '';
   let openFailure = '';
   let alive = true;
+  let isIn = false;
   let reason: SshFailure | undefined;
   let endedBy: NodeJS.Signals | null = null;
   child.stderr.setEncoding('utf8');
   child.stderr.on('data', (output: string) => {
-    const chunk = output.replace(OPEN_FAILURES, (_, reason?: string) => {
-      openFailure = reason === undefined ? openFailure : sanitiseLine(reason, 200);
+    const chunk = output.replace(OPEN_FAILURES, (all, reason: string) => {
+      // Before the login it is that of a jump host.
+      if (!isIn) return all;
+      openFailure = sanitiseLine(reason, 200);
       return '';
     });
     errorText = (errorText + chunk).slice(-STDERR_KEPT_CHARS);
+    if (isIn) return;
     for (const line of chunk.split(/\r?\n/u)) if (line.trim() !== '') onLine?.(sanitiseLine(line, 200));
   });
   // Waits for the end of the process, not of the pipe: a ProxyCommand that outlives ssh keeps the pipe open.
@@ -99,12 +110,20 @@ const spawnMaster = async ({ argv, asks, onLine }: MasterOptions): Promise<Maste
     alive = false;
     child.stderr.destroy();
     if (result?.code === 'ENOENT' || result?.code === 'EACCES') return noClient(result.originalMessage ?? '');
-    return reason ?? (endedBy === 'SIGINT' ? INTERRUPTED : classifyConnection(errorText));
+    if (endedBy === 'SIGINT') return reason ?? INTERRUPTED;
+    const { own, banner } = splitBanner(errorText, reason === undefined);
+    const failure = reason ?? classifyConnection(withJumpReason(own, endpoint));
+    return isIn ? failure : withBanner(failure, banner);
   });
   return {
     ended,
     alive: () => alive,
     openFailure: () => openFailure,
+    banner: () => splitBanner(errorText, false).banner,
+    loggedIn: () => {
+      isIn = true;
+      errorText = '';
+    },
     kill: (failure) => {
       reason ??= failure;
       child.kill();
@@ -117,7 +136,8 @@ const spawnMaster = async ({ argv, asks, onLine }: MasterOptions): Promise<Maste
  * only after the login, so the socket shows that the connection is ready.
  */
 export const startMaster = async (options: MasterOptions): Promise<MasterStart> => {
-  const { controlPath, timeoutMs, signal } = options;
+  const { timeoutMs, signal } = options;
+  const { controlPath } = options.endpoint;
   const cancelled: SshFailure = { kind: 'cancelled', detail: 'the console is closing', remedy: '' };
   if (signal.aborted) return { ok: false, failure: cancelled };
   // A master that was killed outright leaves its socket behind. It would be mistaken for the new one, and ssh would not
@@ -126,26 +146,39 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
   const master = await spawnMaster(options);
   const cancel = (): void => master.kill(cancelled);
   signal.addEventListener('abort', cancel, { once: true });
-  const endDeadline =
-    timeoutMs === undefined
-      ? undefined
-      : afterServed(timeoutMs, () =>
-          master.kill({
-            kind: 'timeout',
-            detail: `no login within ${Math.round(timeoutMs / 1000)} s`,
-            remedy: 'the node accepts connections but does not let anybody in: check its load and its sshd',
-          }),
-        );
+  const giveUpAfter = (ms: number): (() => void) =>
+    afterServed(ms, () =>
+      master.kill({
+        kind: 'timeout',
+        detail: `no login within ${Math.round(ms / 1000)} s`,
+        remedy: 'the node accepts connections but does not let anybody in: check its load and its sshd',
+      }),
+    );
+  let endDeadline = timeoutMs === undefined ? undefined : giveUpAfter(timeoutMs);
+  let endPatience: (() => void) | undefined;
+  const awaitApproval = (): void => {
+    const why = awaitedApproval(master.banner());
+    if (why === undefined) return;
+    endDeadline?.();
+    endDeadline = giveUpAfter(APPROVAL_MS);
+    options.onApproval(why);
+  };
   try {
     // The signal may have been aborted while execa was loading, before there was a process to kill.
     if (signal.aborted) cancel();
     for (let pauseMs = FIRST_POLL_MS; master.alive(); pauseMs = Math.min(SLOWEST_POLL_MS, pauseMs * 1.5)) {
-      if (!signal.aborted && (await exists(controlPath)) && master.alive()) return { ok: true, master };
+      if (!signal.aborted && (await exists(controlPath)) && master.alive()) {
+        master.loggedIn();
+        return { ok: true, master };
+      }
+      if (timeoutMs !== undefined && endPatience === undefined && awaitedApproval(master.banner()))
+        endPatience = afterServed(APPROVAL_AFTER_MS, awaitApproval);
       await Promise.race([sleep(pauseMs), master.ended]);
     }
     return { ok: false, failure: await master.ended };
   } finally {
     endDeadline?.();
+    endPatience?.();
     signal.removeEventListener('abort', cancel);
   }
 };

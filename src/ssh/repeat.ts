@@ -15,7 +15,7 @@ const ENDS_WITH_OVER = new RegExp(`\\n${OVER}\\n$`, 'u');
 const TAIL_CHARS = OVER.length + 2;
 
 /** How many lines a session knows: more come up when what they ask about has changed. */
-const LINES_KEPT = 3;
+const LINES_KEPT = 6;
 
 /** A shell loop that runs the line whose number it reads. */
 const repeatedLines = (lines: readonly string[]): string => {

@@ -3,8 +3,6 @@ import type { SshFailureKind } from '../core/model/observation.ts';
 
 const FIRST_RETRY_MS = 1000;
 const SLOWEST_RETRY_MS = 15_000;
-/** Tools such as fail2ban count refused logins: few attempts, so that a wrong key does not lock out the jump host. */
-const AUTH_RETRY_MS = 300_000;
 /**
  * A booting host refuses connections until its sshd listens, and accepts logins some time later. For this long it is
  * tried more often.
@@ -24,7 +22,8 @@ export type Tries = {
   readonly upSinceMs?: number;
 };
 
-const isRefusedLogin = (kind: SshFailureKind): boolean => kind === 'auth' || kind === 'expired';
+const isRefusedLogin = (kind: SshFailureKind): boolean =>
+  kind === 'auth' || kind === 'asks' || kind === 'expired';
 
 /** True for failures that somebody must fix: that the host is up does not help. */
 const isLasting = (kind: SshFailureKind): boolean =>
@@ -47,12 +46,15 @@ export const failedAgain = (before: Tries | undefined, kind: SshFailureKind, now
 export const retryNow = (tries: Tries, nowMs: number): Tries | undefined =>
   isLasting(tries.kind) ? undefined : { ...tries, count: 0, upSinceMs: nowMs };
 
-/** Time from the end of the last attempt to the next, ms. */
-export const retryDelayMs = ({ kind, count, upSinceMs }: Tries, nowMs: number): number => {
+/**
+ * Time from the end of the last attempt to the next, ms. Undefined after a refused login: fail2ban and pam_faillock count
+ * those, and lock the operator out.
+ */
+export const retryDelayMs = ({ kind, count, upSinceMs }: Tries, nowMs: number): number | undefined => {
   const isBooting = upSinceMs !== undefined && nowMs - upSinceMs < BOOT_MS;
   // Early in a boot the directory server for the accounts may not be reachable yet, so the login is tried once more
   // soon.
-  if (isRefusedLogin(kind)) return isBooting && count === 1 ? SLOWEST_RETRY_MS : AUTH_RETRY_MS;
+  if (isRefusedLogin(kind)) return kind === 'auth' && isBooting && count === 1 ? SLOWEST_RETRY_MS : undefined;
   if (isBooting && kind === 'refused') return FIRST_RETRY_MS;
   const slowestMs = isBooting && !isLasting(kind) ? SLOWEST_BOOT_RETRY_MS : SLOWEST_RETRY_MS;
   return Math.min(slowestMs, FIRST_RETRY_MS * 2 ** Math.min(Math.max(0, count - 1), 10));

@@ -5,6 +5,7 @@ import { afterServed } from '../lib/served.ts';
 import { DETACHED, endWithUs } from './detached.ts';
 
 export const KILL_AFTER_MS = 2000;
+const LINGER_MS = 1000;
 export const STDERR_KEPT_CHARS = 8192;
 
 export type ProcessOptions = {
@@ -19,6 +20,10 @@ export type ProcessOptions = {
   readonly clock: Clock;
   readonly signal?: AbortSignal;
   readonly input?: string;
+  /** The answer is complete with this last line, even if a process that hangs on the node keeps its pipe open. */
+  readonly lastLine?: string | undefined;
+  /** Added to the environment. */
+  readonly env?: Readonly<Record<string, string>>;
 };
 
 export type ProcessResult = {
@@ -66,7 +71,16 @@ export const createCollector = (maxBytes: number): Collector => {
 export const runProcess = async (
   file: string,
   argv: readonly string[],
-  { timeoutMs, maxBytes, maxStderrChars = STDERR_KEPT_CHARS, clock, signal, input }: ProcessOptions,
+  {
+    timeoutMs,
+    maxBytes,
+    maxStderrChars = STDERR_KEPT_CHARS,
+    clock,
+    signal,
+    input,
+    env,
+    lastLine,
+  }: ProcessOptions,
 ): Promise<ProcessResult> => {
   const { execa } = await import('execa');
   const startedAt = clock.monotonic();
@@ -77,7 +91,7 @@ export const runProcess = async (
     buffer: false,
     encoding: 'buffer',
     reject: false,
-    env: SSH_ENVIRONMENT,
+    env: { ...SSH_ENVIRONMENT, ...env },
     ...DETACHED,
     forceKillAfterDelay: KILL_AFTER_MS,
     ...(signal === undefined ? {} : { cancelSignal: signal }),
@@ -87,7 +101,20 @@ export const runProcess = async (
   subprocess.stdin?.on('error', () => {}).end(input);
   const out = createCollector(maxBytes);
   const err = createCollector(maxBytes);
-  subprocess.stdout.on('data', out.take);
+  let tail = '';
+  let isComplete = false;
+  let endLingering: (() => void) | undefined;
+  subprocess.stdout.on('data', (chunk: Buffer) => {
+    out.take(chunk);
+    if (lastLine === undefined) return;
+    tail = (tail + chunk.toString('latin1')).slice(-lastLine.length - 2);
+    endLingering?.();
+    if (tail !== `\n${lastLine}\n`) return;
+    endLingering = afterServed(LINGER_MS, () => {
+      isComplete = true;
+      subprocess.kill();
+    });
+  });
   subprocess.stderr.on('data', err.take);
   let isOver = false;
   const endDeadline = afterServed(timeoutMs, () => {
@@ -96,13 +123,15 @@ export const runProcess = async (
   });
   const result = await subprocess;
   endDeadline();
+  endLingering?.();
   const ended = result.exitCode !== undefined || result.signal !== undefined;
   return {
-    exitCode: result.exitCode,
+    exitCode: isComplete ? 0 : result.exitCode,
     stdout: out.text(),
     stderr: sanitiseBlock(err.text(), maxStderrChars),
     truncated: out.full() || err.full(),
-    end: isOver ? 'timeout' : result.isCanceled ? 'cancelled' : ended ? 'exited' : 'not-started',
+    end:
+      isOver && !isComplete ? 'timeout' : result.isCanceled ? 'cancelled' : ended ? 'exited' : 'not-started',
     reason: ended ? '' : sanitiseBlock(result.originalMessage ?? '', 200),
     durationMs: clock.monotonic() - startedAt,
   };

@@ -23,6 +23,8 @@ export type RunResult =
       readonly failure: SshFailure;
       /** The command may have reached the node and may still be running there. */
       readonly sent: boolean;
+      /** What had come on stdout when the time was over; not sanitised. */
+      readonly printed?: string;
       readonly durationMs: number;
     };
 

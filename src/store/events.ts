@@ -95,6 +95,7 @@ export type Command =
   | 'cancel-job'
   | 'cancel-queued'
   | 'shell'
+  | 'log-in'
   | 'page-job'
   | 'hold-operation'
   | 'continue-rollout'
@@ -199,7 +200,7 @@ export type AppEvent =
   /** This notice was shown for long enough. Needed where time stands still; else `tick` removes it. */
   | { readonly kind: 'notice-over'; readonly notice: Notice }
   /**
-   * The effect `shell`, `page` or `suspend` has ended, and the screen has the terminal again. `isSudden`: the user may
+   * The effect `shell`, `log-in`, `page` or `suspend` has ended, and the screen has the terminal again. `isSudden`: the user may
    * still be typing into the program that ended.
    */
   | { readonly kind: 'returned'; readonly isSudden?: boolean }
@@ -268,6 +269,8 @@ export type Effect =
     }
   /** Opens a login shell on this node in the console's terminal; answered with the event `returned`. */
   | { readonly kind: 'shell'; readonly node: NodeName; readonly reason?: string }
+  /** Lets ssh ask in the console's terminal for what logins lack; answered with the event `returned`. */
+  | { readonly kind: 'log-in' }
   /** Shows plain text without control characters in the operator's pager; answered with the event `returned`. */
   | { readonly kind: 'page'; readonly title: string; readonly text: string }
   /** Reads the configuration now, and applies it or keeps the old one; the event `notice` says which. */

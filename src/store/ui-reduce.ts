@@ -128,6 +128,8 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
         withUi(state, { dialog: { kind: 'shell', node: resolved.node, ...whyOf(state) } }),
       );
     }
+    case 'log-in':
+      return { state: withUi(state, { away: true }), effects: [{ kind: 'log-in' }] };
     case 'page-job': {
       const page = jobPage(state);
       return page === undefined

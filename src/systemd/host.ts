@@ -1,23 +1,24 @@
-/** Asks a node about its disks, memory and load with one command, which needs no rights. */
-import { isSilent } from '../core/facts/host-samples.ts';
+/** The command that asks a node about its disks, memory and load, which needs no rights, and its answer. Pure. */
 import { mountAbove } from '../core/health/host-faults.ts';
 import { FAILED_UNITS_KEPT, type FileSystem, type HostFacts } from '../core/model/host.ts';
 import { sanitiseLine } from '../core/text/sanitise.ts';
 import { remoteSequence } from '../core/text/shell-quote.ts';
-import type { Clock } from '../lib/clock.ts';
-import type { Link } from '../ssh/types.ts';
+import { type DiskQuestion, QUESTION_S } from './disk-questions.ts';
 import { linesOf } from './show.ts';
 
-const TIMEOUT_MS = 5000;
+const MOUNTS_ASKED = 32;
 const PATH_CHARS = 200;
 
-const MARK = {
+export const MARK = {
+  begin: 'plasmatop:begin',
+  time: 'plasmatop:time',
   disks: 'plasmatop:disks',
   inodes: 'plasmatop:inodes',
   devices: 'plasmatop:devices',
   folders: 'plasmatop:folders',
   mounts: 'plasmatop:mounts',
   units: 'plasmatop:failed',
+  end: 'plasmatop:end',
 } as const;
 
 /** What the lines contain that count. Only those about the load have a slash. */
@@ -29,49 +30,45 @@ const REMOTE = /^(?:nfs4?|cifs|ceph|fuse\..+)$/u;
 
 type Commands = readonly (readonly string[])[];
 
-/** It hangs where a file system in user space does not answer, and the rest of the answer must not. */
-const within = (seconds: number, ...command: readonly string[]): readonly string[] => [
-  ...['timeout', '-s', 'KILL', String(seconds)],
+/** Kills the command if it hangs and can be killed. The rest of the answer does not wait for it in either case. */
+export const within = (...command: readonly string[]): readonly string[] => [
+  'timeout',
+  ...['-s', 'KILL', String(QUESTION_S)],
   ...command,
 ];
 
-const diskCommands = (folders: readonly string[]): Commands => [
-  ['echo', MARK.disks],
-  within(2, 'df', '-l', '--output=source,size,avail,itotal,iavail,target'),
-  ['echo', MARK.folders],
-  // Unlike their paths, `df` follows links.
-  ...(folders.length === 0 ? [] : [within(1, 'df', '--output=file,target', ...folders)]),
+const NOW = ['date', '+%s.%N'] as const;
+
+/** The time before and after each question shows which of them hang: a filter on the node allows no exit codes. */
+const diskCommands = (questions: readonly DiskQuestion[]): Commands => [
+  ...questions.flatMap(({ part, words }) => [
+    ['echo', MARK.time],
+    NOW,
+    ['echo', MARK[part]],
+    within(...words),
+  ]),
+  ['echo', MARK.time],
+  NOW,
 ];
 
-/** The `df` of busybox knows neither `--output` nor `-l`, and does not say which folder a line is about. */
-const busyboxDiskCommands = (folders: readonly string[]): Commands => [
-  ['echo', MARK.disks],
-  within(2, 'df', '-kP'),
-  ['echo', MARK.inodes],
-  within(2, 'df', '-kPi'),
-  ['echo', MARK.devices],
-  ...(folders.length === 0 ? [] : [within(1, 'stat', '-L', '-c', '%d,%n', ...folders)]),
-];
-
-/**
- * Each part may be missing on a node. Read by `grep`, so that files with hundreds of lines give only those that count.
- * `folders`: where its services keep their data.
- */
-export const hostCommand = (folders: readonly string[], isBusybox = false): string =>
+/** Each part may be missing on a node. Read by `grep`, so that files with hundreds of lines give only those that count. */
+export const hostCommand = (questions: readonly DiskQuestion[]): string =>
   remoteSequence([
+    ['echo', MARK.begin],
     // First, so that the time of the answer says the most.
-    ['date', '+%s.%N'],
+    NOW,
     [
       ...['grep', '-s', ...NUMBERS.flatMap((word) => ['-e', word]), '/proc/loadavg', '/proc/meminfo'],
       ...['/proc/pressure/cpu', '/proc/pressure/memory', '/proc/pressure/io', '/proc/vmstat'],
     ],
     ['systemctl', 'show', '-p', 'SoftRebootsCount'],
-    ...(isBusybox ? busyboxDiskCommands(folders) : diskCommands(folders)),
+    ...diskCommands(questions),
     ['echo', MARK.mounts],
     // Not the mounts of containers, of which there may be hundreds.
     ['grep', '-s', ...REMOTE_TYPES.flatMap((type) => ['-e', type]), '-e', '/dev/', '/proc/self/mountinfo'],
     ['echo', MARK.units],
     ['systemctl', 'list-units', '--failed', '--plain', '--no-legend', '--no-pager', '--full'],
+    ['echo', MARK.end],
   ]);
 
 const numberIn = (lines: readonly string[], pattern: RegExp): number | undefined => {
@@ -87,10 +84,14 @@ const WRITABLE = /^(?:ext[234]|xfs|btrfs|f2fs)$/u;
 /** An image of one of these formats is always full. */
 const IMAGE = /^(?:squashfs|iso9660|udf|erofs|cramfs)$/u;
 
+const OF_PROGRAMS = /^\/(?:proc|sys|run|var\/lib\/(?:kubelet|docker|containers))\//u;
+
 type Mount = {
   /** The same for all mounts of a file system. */
   readonly device: string;
   readonly target: string;
+  /** It is no view of the kernel, and belongs to no container. */
+  readonly holdsData: boolean;
   readonly isImage: boolean;
   readonly isRemote: boolean;
   readonly readOnly?: 'error' | 'chosen';
@@ -110,19 +111,38 @@ const mountsIn = (lines: readonly string[]): readonly Mount[] =>
     const fields = line.split(' ');
     const end = fields.indexOf('-', 6);
     const [, , device, , target, mount = ''] = fields;
-    const [type = '', , fileSystem = ''] = end < 0 ? [] : fields.slice(end + 1);
+    const [type = '', source = '', fileSystem = ''] = end < 0 ? [] : fields.slice(end + 1);
     if (device === undefined || target === undefined || type === '') return [];
     const readOnly = readOnlyOf(type, mount, fileSystem);
     return [
       {
         device,
         target: sanitiseLine(unescapeMount(target), PATH_CHARS),
+        holdsData:
+          target === '/' ||
+          source.startsWith('/dev/') ||
+          REMOTE.test(type) ||
+          (type === 'tmpfs' ? !OF_PROGRAMS.test(target) : type === 'zfs' || type === 'fuse'),
         isImage: IMAGE.test(type),
         isRemote: REMOTE.test(type),
         ...(readOnly !== undefined && { readOnly }),
       },
     ];
   });
+
+/** It becomes part of a command, and a filter on the node refuses a whole line for one odd character. */
+const PLAIN_PATH = /^\/[\w ./:,@%+=-]*$/u;
+
+/** One place of each file system in `/proc/self/mountinfo` that may hold data; those nearest to the root first. */
+export const mountsToAsk = (lines: readonly string[]): readonly string[] => {
+  const mounts = mountsIn(lines)
+    .filter(({ holdsData, isImage, target }) => holdsData && !isImage && PLAIN_PATH.test(target))
+    .toSorted((one, other) => one.target.length - other.target.length);
+  const places = [...Map.groupBy(mounts, ({ device }) => device).values()].flatMap(
+    ([one]) => one?.target ?? [],
+  );
+  return [...new Set(places)].slice(0, MOUNTS_ASKED);
+};
 
 /**
  * A line of `df` about a local disk, in the columns asked for or, with a share in percent, in those of POSIX. The remote
@@ -225,18 +245,37 @@ const clockIn = (lines: readonly string[], ours: readonly [asked: number, answer
   return toMs < Math.min(...ours) ? toMs - Math.min(...ours) : 0;
 };
 
+/** The lines from each mark to the next one. */
+const partsOf = (stdout: string): readonly { readonly mark: string; readonly lines: readonly string[] }[] => {
+  const marks: readonly string[] = Object.values(MARK);
+  const parts = [{ mark: MARK.begin as string, lines: [] as string[] }];
+  for (const line of linesOf(stdout)) {
+    if (marks.includes(line)) parts.push({ mark: line, lines: [] });
+    else parts.at(-1)?.lines.push(line);
+  }
+  return parts;
+};
+
+/** Those of the questions of `hostCommand` that have used up their time without a word. */
+export const lateQuestions = (stdout: string, asked: readonly DiskQuestion[]): readonly DiskQuestion[] => {
+  const parts = partsOf(stdout);
+  const first = parts.findIndex(({ mark }) => mark === MARK.time);
+  const secondsAt = (at: number): number => Number.parseInt(parts[at]?.lines[0] ?? '', 10);
+  return asked.filter((_, index) => {
+    const at = first + 2 * index;
+    return parts[at + 1]?.lines.length === 0 && secondsAt(at + 2) - secondsAt(at) >= QUESTION_S;
+  });
+};
+
 /** Parses the answer to `hostCommand`, which came at `answeredMs`. What is missing in it is left out. */
 export const parseHost = (stdout: string, atMs: number, answeredMs: number): HostFacts => {
-  const lines = linesOf(stdout);
-  const marks: readonly string[] = Object.values(MARK);
-  /** The lines from a mark to the next one; undefined without this mark. */
+  const parts = partsOf(stdout);
+  /** The lines behind this mark, wherever it stands; undefined without it. */
   const after = (mark: string): readonly string[] | undefined => {
-    const from = lines.indexOf(mark) + 1;
-    const to = lines.findIndex((line, index) => index >= from && marks.includes(line));
-    return from === 0 ? undefined : lines.slice(from, to < 0 ? undefined : to);
+    const found = parts.filter((part) => part.mark === mark);
+    return found.length === 0 ? undefined : found.flatMap(({ lines }) => lines);
   };
-  const disks = lines.indexOf(MARK.disks);
-  const head = lines.slice(0, disks < 0 ? undefined : disks);
+  const head = after(MARK.begin) ?? [];
   const kib = (name: string): number | undefined =>
     numberIn(head, new RegExp(`^/proc/meminfo:${name}: +(\\d+) kB$`, 'u'));
   const waits = (of: string): number | undefined =>
@@ -279,29 +318,3 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
     ...(failed !== undefined && { failedUnits: failed.slice(0, FAILED_UNITS_KEPT) }),
   };
 };
-
-type AskHost = (
-  link: Link,
-  folders: readonly string[],
-  clock: Clock,
-  signal: AbortSignal,
-) => Promise<HostFacts | undefined>;
-
-/** Remembers how the `df` of the node wants to be asked. Undefined if the node could not be asked. */
-export const createHostQuestion = (): AskHost => {
-  let isBusybox = false;
-  const ask: AskHost = async (link, folders, clock, signal) => {
-    const atMs = clock.now();
-    const options = { timeoutMs: TIMEOUT_MS, signal, isRepeated: true };
-    const ran = await link.runLine(hostCommand(folders, isBusybox), options);
-    if (!ran.ok) return undefined;
-    const host = parseHost(ran.stdout, atMs, clock.now());
-    if (host.fileSystems.length > 0 || isSilent(host)) return host;
-    isBusybox = !isBusybox;
-    return isBusybox ? ((await ask(link, folders, clock, signal)) ?? host) : host;
-  };
-  return ask;
-};
-
-/** Asks once. */
-export const askHost: AskHost = (...node) => createHostQuestion()(...node);

@@ -126,7 +126,8 @@ const ownerOf = (fields: Fields, units: UnitSet): Owner | undefined => {
 
 const parse = (text: string): unknown => {
   try {
-    return JSON.parse(text) as unknown;
+    // What a login script has printed without a line end stands before the first entry.
+    return JSON.parse(text.slice(Math.max(0, text.indexOf('{"')))) as unknown;
   } catch {
     return undefined;
   }

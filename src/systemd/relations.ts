@@ -3,6 +3,7 @@
  */
 import type { UnitRelations } from '../core/model/observation.ts';
 import type { Topology, UnitName } from '../core/model/topology.ts';
+import { remoteSequence } from '../core/text/shell-quote.ts';
 import { unitNames } from '../core/topology/service-units.ts';
 import { isUserUnit } from '../core/topology/user-units.ts';
 import type { Link } from '../ssh/types.ts';
@@ -11,6 +12,9 @@ import { askSingly } from './ask-singly.ts';
 import { linesOf, parseProperties, parseSpan } from './show.ts';
 
 const TIMEOUT_MS = 10_000;
+
+/** It may be the first question to a node: the marker sets the answer apart from what login scripts print. */
+const BEGIN = 'plasmatop:begin';
 
 const RELATIONS = ['Requires', 'Requisite', 'BindsTo', 'PartOf', 'Wants', 'After'] as const;
 
@@ -85,7 +89,7 @@ export const askRelations = async (
   // Without units, `show` would print the properties of the manager.
   if (units.length === 0) return [];
   const options = { timeoutMs: TIMEOUT_MS, signal };
-  const ran = await link.run(relationsCommand(units), options);
+  const ran = await link.runLine(remoteSequence([['echo', BEGIN], relationsCommand(units)]), options);
   if (!ran.ok || ran.truncated) return undefined;
   if (ran.exitCode === 0) return parseRelations(ran.stdout, known);
   const singly = await askSingly(link, units, (unit) => relationsCommand([unit]), options);

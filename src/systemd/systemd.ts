@@ -8,6 +8,7 @@ import { isPattern } from '../core/topology/service-units.ts';
 import { isUserUnit } from '../core/topology/user-units.ts';
 import type { Clock } from '../lib/clock.ts';
 import { tryRead } from '../lib/try-read.ts';
+import { saidInstead } from '../ssh/said.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
 import { askSingly } from './ask-singly.ts';
 import {
@@ -303,7 +304,7 @@ const takeSystemSnapshot = async (
     isRepeated,
     signal,
   });
-  if (!ran.ok) return ran;
+  if (!ran.ok) return { ok: false, failure: saidInstead(ran.printed ?? '') ?? ran.failure };
   const read = tryRead(() => parseSnapshot(ran.stdout, names, atMs), ran.stdout.length > LONG_CHARS);
   if (!read.ok) return unread(read.why);
   const parsed = read.value;
@@ -328,6 +329,8 @@ const takeSystemSnapshot = async (
     return { ok: false, failure: { kind: 'closed', detail, remedy: CUT_REMEDY } };
   }
   if (parsed.detail === MUTE) return muteFailure(link, { timeoutMs, signal }, MUTE, ran.stderr);
+  const said = ran.exitCode === REFUSED ? undefined : saidInstead(`${ran.stdout}\n${ran.stderr}`);
+  if (said !== undefined) return { ok: false, failure: said };
   const detail = withError(parsed.detail, ran.stderr);
   const remedy = ran.exitCode === REFUSED ? REFUSED_REMEDY : MUTE_REMEDY;
   return { ok: false, failure: { kind: 'config', detail, remedy } };

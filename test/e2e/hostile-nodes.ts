@@ -192,7 +192,7 @@ export const HOSTILE_NODES: Readonly<Record<string, HostileNode>> = {
   'n-endless': { ssh: { exec: answering({ look: (to) => trickle(to, to) }) }, fails: /no answer in 5 s/ },
   'n-refusal': {
     ssh: { exec: answering({ look: (to) => answer(to, 1, '', `Failed to connect to bus: ${ATTACK}\n`) }) },
-    fails: /did not run the command: Failed to connect to bus: ·LIVE/,
+    fails: /runs no command, and says: Failed to connect to bus: ·LIVE/,
   },
   'n-texts': {
     ssh: {

@@ -1,7 +1,7 @@
 /** A real SSH server on loopback, with its own keys, known_hosts and ssh_config, for the system's OpenSSH client. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
@@ -56,6 +56,8 @@ export type SshServer = {
   readonly peakSessions: () => number;
   /** Every command line that clients have sent. */
   readonly commands: () => readonly string[];
+  /** Every answer that clients have given when they were asked for the code. */
+  readonly answers: () => readonly string[];
   /** Changes how commands are handled from now on. */
   readonly handle: (exec: Exec) => void;
   /** Refuses every further session while true. */
@@ -81,6 +83,12 @@ export type SshServerOptions = {
   readonly banner?: string;
   /** Every login ends with this text instead of a session, as when PAM does not let the account in. */
   readonly refusal?: string;
+  /** Asked for after the key. */
+  readonly code?: string;
+  /** A login with the right key waits for this. */
+  readonly approval?: Promise<void>;
+  /** It connects its clients to other ports, as a jump host does. */
+  readonly forwards?: boolean;
   /** The port to listen on; a free one by default. */
   readonly port?: number;
 };
@@ -120,6 +128,7 @@ export const startSshServer = async (options: SshServerOptions = {}): Promise<Ss
   const clients = new Set<Connection>();
   const sockets = new Set<{ destroy: () => void }>();
   const commands: string[] = [];
+  const answers: string[] = [];
   let exec = options.exec ?? realShell;
   let refuse = false;
   let connections = 0;
@@ -131,14 +140,43 @@ export const startSshServer = async (options: SshServerOptions = {}): Promise<Ss
     clients.add(client);
     client.on('error', () => {});
     client.on('close', () => clients.delete(client));
+    let hasKey = false;
     client.on('authentication', (context) => {
+      if (hasKey && context.method === 'keyboard-interactive') {
+        context.prompt('Code: ', (given) => {
+          // ssh2 passes an error if the client has given up.
+          if (!Array.isArray(given)) return;
+          answers.push(...given);
+          if (given[0] === options.code) context.accept();
+          else context.reject(['keyboard-interactive']);
+        });
+        return;
+      }
       const right = context.method === 'publickey' && context.key.data.equals(allowed.getPublicSSH());
       if (right && options.refusal !== undefined) {
         sendBanner(client, options.refusal);
         client.end();
-      } else if (right) context.accept();
+      } else if (right && options.code !== undefined && context.signature !== undefined) {
+        hasKey = true;
+        context.reject(['keyboard-interactive'], true);
+      } else if (right && options.approval !== undefined) void options.approval.then(() => context.accept());
+      else if (right) context.accept();
       else context.reject(['publickey']);
     });
+    if (options.forwards) {
+      client.on('tcpip', (accept, reject, { destIP, destPort }) => {
+        const onward = connect(destPort, destIP).once('error', reject);
+        onward.once('connect', () => {
+          const channel = accept();
+          onward.off('error', reject).on('error', () => {});
+          channel
+            .on('error', () => {})
+            .pipe(onward)
+            .pipe(channel);
+        });
+        client.on('close', () => onward.destroy());
+      });
+    }
     let accepted = 0;
     client.on('session', (accept, reject) => {
       if (refuse || accepted === options.maxSessions) {
@@ -208,6 +246,7 @@ export const startSshServer = async (options: SshServerOptions = {}): Promise<Ss
     open: () => sockets.size,
     peakSessions: () => peak,
     commands: () => commands,
+    answers: () => answers,
     handle: (next) => {
       exec = next;
     },

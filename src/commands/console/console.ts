@@ -8,6 +8,7 @@ import { type App, createApp } from '../../app/app.ts';
 import { createJournals } from '../../app/journals.ts';
 import type { Config } from '../../config/types.ts';
 import { actionName } from '../../core/actions/action-name.ts';
+import { needsPerson } from '../../core/health/first-poll.ts';
 import type { NodeName } from '../../core/model/inventory.ts';
 import { isUtf8 } from '../../core/text/locale.ts';
 import { createScreenStore } from '../../store/screen-store.ts';
@@ -172,6 +173,7 @@ const onTerminal = async (
   // Nothing that acts listens to the past.
   app.store.onEffect((effect) => {
     if (effect.kind === 'shell') void openShell(app, lender, effect);
+    if (effect.kind === 'log-in') void logIn(app, lender, context);
   });
   stopped.addEventListener('abort', close, { once: true });
   // The signal, or a crash, may have come while the screen was loading.
@@ -259,6 +261,25 @@ const openShell = async (
   // Not called yet if no shell was started.
   after(true);
   store.dispatch({ kind: 'notice', text, tone });
+};
+
+const logIn = async (
+  { links, store }: App,
+  lender: ForegroundRunner,
+  { stderr, stopped }: CommandContext,
+): Promise<void> => {
+  const onLine = (line: string): void => void stderr.write(`plasmatop: ${line}\n`);
+  await lender.lend(async () => links?.logIn({ onLine, signal: stopped }));
+  // A question may have ended while a code was being typed.
+  store.dispatch({ kind: 'returned', isSudden: true });
+  const [refused] = [...(links?.states() ?? [])].flatMap(([node, link]) =>
+    link.state === 'failed' && needsPerson(link) ? [`no login to ${node}: ${link.failure.detail}`] : [],
+  );
+  store.dispatch({
+    kind: 'notice',
+    text: refused ?? 'no login is refused now',
+    tone: refused ? 'bad' : 'good',
+  });
 };
 
 const page = async (

@@ -31,7 +31,7 @@ const fileName = (title: string): string =>
     .slice(0, 80) || 'text';
 
 export type PagerOptions = {
-  readonly lender: ForegroundRunner;
+  readonly lender: Pick<ForegroundRunner, 'run'>;
   readonly pager: string | undefined;
   /** The directory in which the private directory is created. */
   readonly runtimeDir: string;

@@ -21,6 +21,8 @@ export type ForegroundRun = {
 export type ForegroundRunner = {
   /** Runs the first candidate that can be started, until it ends. Never rejects. */
   readonly run: (candidates: readonly Words[], loan?: ForegroundRun) => Promise<ChildEnd>;
+  /** Leaves the terminal to `work`; undefined if that was not possible. Never rejects. */
+  readonly lend: <Result>(work: () => Promise<Result>) => Promise<Result | undefined>;
   /** Asks for a line that is not shown; undefined when the operator cancelled. Never rejects. */
   readonly askHidden: (question: string) => Promise<string | undefined>;
   /** Ends the running program, and lets no other start. */
@@ -63,28 +65,33 @@ export const createForegroundRunner = (
       );
     });
 
+  const lend: ForegroundRunner['lend'] = async (work) => {
+    if (closing) return undefined;
+    takeInterrupts(() => {});
+    try {
+      return await screen.runInForeground(async () => {
+        const modes = await terminalModes();
+        return work().finally(() => restoreModes(modes));
+      });
+    } catch {
+      return undefined;
+    } finally {
+      takeInterrupts(undefined);
+    }
+  };
+
   return {
     close: end,
-    askHidden: async (question) => {
-      if (closing) return undefined;
-      takeInterrupts(() => {});
-      try {
-        return await screen.runInForeground(async () => {
-          const modes = await terminalModes();
-          const onChild = (reader: ChildProcess): void => {
-            child = reader;
-          };
-          const settings = await readHidden({ question, on: 1, onChild });
-          child = undefined;
-          await restoreModes(modes);
-          return settings;
-        });
-      } catch {
-        return undefined;
-      } finally {
-        takeInterrupts(undefined);
-      }
-    },
+    lend,
+    askHidden: (question) =>
+      lend(async () => {
+        const onChild = (reader: ChildProcess): void => {
+          child = reader;
+        };
+        const typed = await readHidden({ question, on: 1, onChild });
+        child = undefined;
+        return typed;
+      }),
     run: async (candidates, { says, env = {}, after } = {}) => {
       // Ctrl-C and Ctrl-\ may signal every process on the terminal, but they are meant for the child.
       takeInterrupts(() => {});

@@ -44,7 +44,7 @@ const endpointPoll = async ({ prober, config, context }: Doctor, target: CheckTa
 
 const ssh = async (doctor: Doctor, node: ClusterNode): Promise<readonly Finding[]> => {
   const { config, context, links } = doctor;
-  const login = await loginFindings(node, config, context, tmpdir());
+  const login = await loginFindings(node, config, context, links);
   const link = links.link(node.name);
   if (!login.isIn || link === undefined) {
     const isUsed = config.ssh.enabled && node.ssh !== undefined;

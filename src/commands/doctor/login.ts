@@ -1,14 +1,14 @@
 /** Checks the connection to a node: its name, the ssh settings, the login and the host key. */
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { join } from 'node:path';
 import type { Config } from '../../config/types.ts';
 import type { ClusterNode } from '../../core/model/inventory.ts';
 import type { SshFailure } from '../../core/model/observation.ts';
 import { hostPort } from '../../core/text/host-port.ts';
 import { sanitiseLine } from '../../core/text/sanitise.ts';
+import type { Links } from '../../ssh/control.ts';
 import { type EffectiveSsh, effectiveSsh } from '../../ssh/effective.ts';
-import { type LoginResult, testLogin } from '../../ssh/login-test.ts';
+import type { LoginResult } from '../../ssh/login-test.ts';
 import { waitAtMost } from '../../ssh/wait.ts';
 import type { CommandContext } from '../context.ts';
 import { bad, type Finding, ok, skipped } from './finding.ts';
@@ -67,6 +67,7 @@ const remedyOf = (
     (effective.port === 22 ? effective.hostName : `[${effective.hostName}]:${effective.port}`);
   const [file] = effective.knownHosts;
   const where = file === undefined ? '' : `-f ${file} `;
+  if (failure.atJump === true) return failure.remedy;
   switch (failure.kind) {
     case 'host-key-changed':
       return `find out why; if the node was rebuilt: ssh-keygen ${where}-R '${known}'`;
@@ -79,8 +80,8 @@ const remedyOf = (
   }
 };
 
-const isAboutHostKey = ({ kind }: SshFailure): boolean =>
-  kind === 'host-key-changed' || kind === 'host-key-unknown';
+const isAboutHostKey = ({ kind, atJump }: SshFailure): boolean =>
+  atJump !== true && (kind === 'host-key-changed' || kind === 'host-key-unknown');
 
 const hostKeyFinding = ({ hostKey, knownFrom, certified, failure }: LoginResult, cure: string): Finding => {
   const print = hostKey ?? 'no key was shown';
@@ -96,19 +97,19 @@ const hostKeyFinding = ({ hostKey, knownFrom, certified, failure }: LoginResult,
 /** The findings, and whether commands can be sent to the node. */
 export type LoginFindings = { readonly findings: readonly Finding[]; readonly isIn: boolean };
 
-/** Logs in once, over a connection of its own. `runtimeDir` is only part of a socket path: no socket is made. */
+/** Logs in once, over a connection of its own. */
 export const loginFindings = async (
   node: ClusterNode,
   config: Config,
   context: CommandContext,
-  runtimeDir: string,
+  links: Links,
 ): Promise<LoginFindings> => {
   const { clock, stopped } = context;
   const target = node.ssh;
   if (!config.ssh.enabled || target === undefined) {
     return { findings: [ok('ssh', 'not used: only its endpoints are checked')], isIn: false };
   }
-  const { configFile, user, options, connectTimeoutMs } = config.ssh;
+  const { configFile, user, options } = config.ssh;
   const common = {
     target,
     options,
@@ -121,11 +122,7 @@ export const loginFindings = async (
     return { findings: [bad('failed', 'ssh', effective.reason, remedy)], isIn: false };
   }
   const { ssh } = effective;
-  const login = await testLogin(
-    { ...common, connectTimeoutMs, controlPath: join(runtimeDir, 'none') },
-    clock,
-    stopped,
-  );
+  const login = await links.testLogin(node.name, stopped);
   const { failure, durationMs } = login;
   const cure = failure === undefined ? '' : remedyOf(failure, node, ssh, config);
   const hostKey = hostKeyFinding(login, cure);

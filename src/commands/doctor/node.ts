@@ -6,18 +6,19 @@ import { rulesOf } from '../../core/actions/sudo-rule.ts';
 import { findDrift } from '../../core/drift/drift.ts';
 import { DRIFT_REMEDY, driftText } from '../../core/drift/words.ts';
 import { isSilent } from '../../core/facts/host-samples.ts';
+import { hangFaultsOf } from '../../core/health/host-faults.ts';
 import type { ClusterNode } from '../../core/model/inventory.ts';
 import type { NodeUnits } from '../../core/model/observation.ts';
-import { SILENT } from '../../core/reason/host-text.ts';
+import { HANG_REMEDY, hostFaultText, SILENT } from '../../core/reason/host-text.ts';
 import { plural } from '../../core/text/durations.ts';
 import { sanitiseLine } from '../../core/text/sanitise.ts';
 import { dataFolders, watchedUnits } from '../../core/topology/graph.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Link } from '../../ssh/types.ts';
 import { waitAtMost } from '../../ssh/wait.ts';
+import { askHost } from '../../systemd/ask-host.ts';
 import { BusClient } from '../../systemd/bus-client.ts';
 import { troubleOf } from '../../systemd/feed.ts';
-import { askHost } from '../../systemd/host.ts';
 import { journalWays, MISSING, refusalAtEnd } from '../../systemd/journal.ts';
 import { askNodeRights } from '../../systemd/node-rights.ts';
 import { askRelations, knownUnits } from '../../systemd/relations.ts';
@@ -67,7 +68,10 @@ const hostFindings = async ({
   signal,
 }: NodeSnapshot): Promise<readonly Finding[]> => {
   const host = await askHost(link, dataFolders(config.topology, node), clock, signal);
-  return host !== undefined && isSilent(host) ? [bad('warning', 'host', SILENT.words, SILENT.remedy)] : [];
+  if (host === undefined) return [];
+  if (isSilent(host)) return [bad('warning', 'host', SILENT.words, SILENT.remedy)];
+  const hanging = hangFaultsOf({ now: host }, host.atMs);
+  return hanging.map((fault) => bad('warning', 'disks', hostFaultText(fault), HANG_REMEDY));
 };
 
 const rightsFinding = async ({ link, config, clock, signal, node }: NodeSnapshot): Promise<Finding> => {
@@ -189,8 +193,16 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
     timeoutMs: config.ssh.connectTimeoutMs + ASK_MS,
   });
   if (!seen.ok) {
-    const { detail, remedy } = seen.failure;
-    return [bad('failed', 'systemd', detail, remedy, clock.monotonic() - startedMs)];
+    const { kind, detail, remedy } = seen.failure;
+    return [
+      bad(
+        'failed',
+        kind === 'no-commands' ? 'commands' : 'systemd',
+        detail,
+        remedy,
+        clock.monotonic() - startedMs,
+      ),
+    ];
   }
   const systemd = systemdFinding(seen.snapshot, clock.monotonic() - startedMs);
   return [

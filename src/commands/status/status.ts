@@ -242,7 +242,7 @@ const takeSnapshots = async (
   ] = await Promise.all([
     import('../../systemd/systemd.ts'),
     import('../../systemd/failed-command.ts'),
-    import('../../systemd/host.ts'),
+    import('../../systemd/ask-host.ts'),
     import('../../systemd/relations.ts'),
     import('../../core/topology/graph.ts'),
   ]);

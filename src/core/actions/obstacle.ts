@@ -26,6 +26,21 @@ const lastOf = (lines: readonly LogLine[]): readonly LogLine[] => {
   return lines.filter(({ atMs }, at) => at >= lines.length - LAST_LINES || atMs > endMs - LAST_MS);
 };
 
+/** A program that has worked for long logs errors about its clients, too: also about the connections of a check. */
+const RECENT_MS = 30_000;
+const ENDED = /Main process exited/u;
+
+/** The lines that may say why a unit has ended. One that hung was ended long after its last words. */
+const lastWords = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogLine[] => {
+  const own = lastOf(linesOfFailure(unit, lines));
+  const run = own.at(-1)?.invocation;
+  const end = lines.find(
+    ({ from, invocation, text }) => from === 'systemd' && invocation === run && ENDED.test(text),
+  );
+  if (end === undefined || !hasWorked(unit) || ['timeout', 'watchdog'].includes(unit.result)) return own;
+  return own.filter(({ atMs }) => atMs > end.atMs - RECENT_MS);
+};
+
 /** Another start does not help a unit that needs more memory than it gets. */
 const memoryFirst = (memory: UnitMemory | undefined): string => {
   const reached = reachedLimit(memory);
@@ -78,8 +93,7 @@ export const knownFailure = (
 ): Obstacle | undefined => {
   const { exitCode = 0, exitHow = 1, result } = unit;
   const hasExited = result === 'exit-code' || (result === 'start-limit-hit' && exitHow === 1);
-  const found =
-    (hasExited ? setupError(exitCode) : undefined) ?? knownError(lastOf(linesOfFailure(unit, lines)));
+  const found = (hasExited ? setupError(exitCode) : undefined) ?? knownError(lastWords(unit, lines));
   if (found?.ask === undefined || host === undefined) return found;
   if (found.ask === 'clock') return wrongClock(host, hosts) ?? found;
   const [disk, ...others] = usedUpDisks(host.now);

@@ -4,6 +4,7 @@ import type {
   ClockFault,
   DiskFault,
   FileSystem,
+  HangFault,
   HostFacts,
   HostReadings,
   Lack,
@@ -83,6 +84,9 @@ export const mountAbove = (
 const holding = (path: string, host: HostFacts): FileSystem | undefined => {
   const linked = host.linkedFolders?.find(({ folder }) => folder === path);
   const mount = linked?.mount ?? mountAbove(path, host) ?? '';
+  // A mount that hangs is missing among the file systems, and the one above it does not hold the folder.
+  if (host.hangingPaths?.some((hanging) => isWithin(path, hanging) && isWithin(hanging, mount)))
+    return undefined;
   return host.fileSystems.find(({ mounts }) => mounts.includes(mount));
 };
 
@@ -149,6 +153,15 @@ const isLacking = (lack: Lack, readings: Lacking | undefined, nowMs: number): bo
 
 export const memoryFaultsOf = (readings: Lacking | undefined, nowMs: number): readonly MemoryFault[] =>
   isLacking('memory', readings, nowMs) ? [{ kind: 'memory' }] : [];
+
+/** A folder is not named beside the mount that it is on. */
+export const hangFaultsOf = (readings: Readings | undefined, nowMs: number): readonly HangFault[] => {
+  const paths = readings !== undefined && isFresh(readings, nowMs) ? readings.now.hangingPaths : undefined;
+  if (paths?.length === 0) return [{ kind: 'hanging' }];
+  return (paths ?? [])
+    .filter((path) => !paths?.some((other) => other !== path && isWithin(path, other)))
+    .map((path) => ({ kind: 'hanging', path }));
+};
 
 /** No fault by itself: a healthy node may work to capacity. */
 export const isOverloaded = (readings: Lacking | undefined, nowMs: number): boolean =>

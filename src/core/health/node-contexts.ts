@@ -6,7 +6,7 @@ import type { Placements } from '../topology/placements.ts';
 import { stepsOf } from './failed-steps.ts';
 import { findFailedUnits, NONE_FAILED } from './failed-units.ts';
 import { awaitsFirstPoll } from './first-poll.ts';
-import { clockFaultsOf, commonClockMs, diskFaultsOf, memoryFaultsOf } from './host-faults.ts';
+import { clockFaultsOf, commonClockMs, diskFaultsOf, hangFaultsOf, memoryFaultsOf } from './host-faults.ts';
 import { freshPoll } from './inactive-reason.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import { powerOf } from './power.ts';
@@ -78,6 +78,7 @@ export const contextJudge = (
           (byNode[at] ?? []).map(({ service }) => service),
           nowMs,
         ),
+        ...hangFaultsOf(facts.hosts.get(name), nowMs),
         ...clockFaultsOf(facts.hosts.get(name), clockMs, nowMs),
       ],
       failed: findFailedUnits(snapshot, facts.hosts.get(name)?.now, options.ignoredUnits),

@@ -25,6 +25,8 @@ export type HostFacts = {
   readonly remoteMounts?: readonly string[];
   /** Data folders that symbolic links lead to another mount than their path says. */
   readonly linkedFolders?: readonly { readonly folder: string; readonly mount: string }[];
+  /** Present if `df` hangs: the mounts and data folders that do not answer, as far as they were found. */
+  readonly hangingPaths?: readonly string[];
   readonly memoryKib?: { readonly total: number; readonly available: number };
   readonly swapKib?: { readonly total: number; readonly free: number };
   /** Processes that ran or waited to run, averaged over the last minute. */
@@ -87,4 +89,7 @@ export type ClockFault = { readonly kind: 'clock'; readonly ms: number };
 /** So little memory is left that everything on the node waits for it. */
 export type MemoryFault = { readonly kind: 'memory' };
 
-export type HostFault = DiskFault | ClockFault | MemoryFault;
+/** `df` hangs: at this mount or folder or, without one, only when it is asked about all at once. */
+export type HangFault = { readonly kind: 'hanging'; readonly path?: string };
+
+export type HostFault = DiskFault | ClockFault | MemoryFault | HangFault;

@@ -2,7 +2,10 @@
 import type { Answer } from '../checks/kinds.ts';
 import type { HostFacts } from './host.ts';
 import type { CheckId, NodeName } from './inventory.ts';
+import type { LinkState } from './link.ts';
 import type { UnitName, UnitType } from './topology.ts';
+
+export type { LinkState, SshFailure, SshFailureKind } from './link.ts';
 
 /** Every way in which a probe can fail. `unread`: the console itself has failed at the answer. */
 export type ProbeFailureKind =
@@ -311,53 +314,6 @@ export type NodeRights =
   | { readonly by: 'account'; readonly atMs: number; readonly privilege: Privilege }
   /** The question was asked, but the answer was of no use. */
   | { readonly by: 'unknown'; readonly atMs: number };
-
-/** Every way in which a command on a node can fail because of ssh. The set is closed. */
-export type SshFailureKind =
-  | 'host-key-changed'
-  | 'host-key-unknown'
-  | 'auth'
-  /** The account, its password or its certificate is no longer valid. */
-  | 'expired'
-  | 'refused'
-  | 'timeout'
-  | 'unreachable'
-  | 'dns'
-  | 'config'
-  | 'busy'
-  | 'closed'
-  | 'no-client'
-  /** ssh works, but systemd does not answer over it. */
-  | 'no-systemd'
-  | 'cancelled';
-
-export type SshFailure = {
-  readonly kind: SshFailureKind;
-  /** ssh's own last line, sanitised. */
-  readonly detail: string;
-  /** What the operator can do, in one line. */
-  readonly remedy: string;
-  /** The jump host (ProxyJump, ProxyCommand) cannot be reached, and not the node itself. */
-  readonly atJump?: true;
-};
-
-export type LinkState =
-  | { readonly state: 'none' }
-  | {
-      readonly state: 'connecting';
-      readonly sinceMs: number;
-      /** Why the attempt before this one failed; absent at the first attempt and after a connection. */
-      readonly after?: SshFailure;
-      /** When the last connection ended; absent if there was none yet. */
-      readonly goneMs?: number;
-    }
-  | { readonly state: 'up'; readonly sinceMs: number; readonly goneMs?: number }
-  | {
-      readonly state: 'failed';
-      readonly sinceMs: number;
-      readonly failure: SshFailure;
-      readonly goneMs?: number;
-    };
 
 /** "ConditionPathExists=/etc/iam.yaml", by unit, where it was not met when it was last checked. */
 export type UnmetConditions = ReadonlyMap<UnitName, string>;

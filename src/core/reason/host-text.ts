@@ -8,6 +8,10 @@ export const SILENT = {
   remedy: 'if its key has a forced command, take the filter anew from docs/security.md',
 } as const;
 
+/** What to do about a `df` that hangs. */
+export const HANG_REMEDY =
+  'a mount hangs: see its server or program (findmnt, dmesg), or detach it with umount -l';
+
 /** "12 s ahead", "3 m behind" */
 const clockText = (ms: number): string => `${formatAge(Math.abs(ms))} ${ms > 0 ? 'ahead' : 'behind'}`;
 
@@ -23,6 +27,7 @@ export const lackText = (lacks: Lack): string =>
 export const hostFaultText = (fault: HostFault): string => {
   if (fault.kind === 'clock') return `its clock is ${clockText(fault.ms)}`;
   if (fault.kind === 'memory') return 'its memory is used up';
+  if (fault.kind === 'hanging') return `df does not answer${fault.path ? ` for ${fault.path}` : ''}`;
   const { kind, mount, ms = 0 } = fault;
   switch (kind) {
     case 'full':

@@ -195,6 +195,7 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['df', df],
   // `timeout -s KILL 2 COMMAND`; nothing hangs here.
   ['timeout', (shell, args) => runCommand(shell, args.slice(3))],
+  ['pgrep', () => done('', 1)],
   ['uptime', uptime],
   ['date', date],
   ['ln', ln],

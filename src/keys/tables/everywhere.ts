@@ -1,7 +1,13 @@
 /** Keys that work in every view. */
 import type { Command } from '../../store/events.ts';
 import { type Binding, LISTS } from '../binding.ts';
-import { needsConfigFile, needsNoRunningJob, needsPast, needsRecording } from '../conditions.ts';
+import {
+  hasRefusedLogin,
+  needsConfigFile,
+  needsNoRunningJob,
+  needsPast,
+  needsRecording,
+} from '../conditions.ts';
 
 const NUMBERED: readonly (readonly [string, Command, string, string])[] = [
   ['1', 'view-tree', 'tree', 'Open the home view: levels, services and what is wrong with them.'],
@@ -35,6 +41,17 @@ const EVERY_SCOPE = [
 
 /** The views that show the cluster, now or in the past. */
 const CLUSTER_VIEWS = [...LISTS, 'first-boot', 'impact', 'steps', 'detail', 'what-if'] as const;
+
+/** While it exists, it comes first in the footer: nothing can be done on a node without a login. */
+export const LOG_IN_KEY: Binding = {
+  chords: ['A'],
+  command: 'log-in',
+  scopes: ['view'],
+  title: 'log in',
+  help: 'Try the refused logins again. ssh asks for a code or a password, once for all nodes behind a jump host.',
+  footer: true,
+  when: hasRefusedLogin,
+};
 
 export const EVERYWHERE_KEYS: readonly Binding[] = [
   {

@@ -29,8 +29,10 @@ export class Auth {
     for (let end = this.#held.indexOf('\n'); end !== -1; end = this.#held.indexOf('\n')) {
       const line = this.#held.toString('latin1', 0, end).trimEnd();
       this.#held = this.#held.subarray(end + 1);
-      if (/^OK [0-9a-f]+$/u.test(line)) return { send: `${send}BEGIN\r\n`, rest: this.#held };
-      if (/^DATA\b/u.test(line)) send += 'DATA\r\n';
+      // What a login script has printed without a line end stands before the first answer.
+      if (/OK [0-9a-f]{32}$|^OK [0-9a-f]+$/u.test(line))
+        return { send: `${send}BEGIN\r\n`, rest: this.#held };
+      if (/DATA$|^DATA\b/u.test(line)) send += 'DATA\r\n';
       else if (/^(?:REJECTED|ERROR)\b/u.test(line)) send += this.#tryAnonymous();
     }
     if (this.#heard > NOISE_BYTES_MAX) throw new DbusError('what came is no D-Bus login');

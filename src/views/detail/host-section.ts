@@ -2,7 +2,7 @@
 import { disksOf, isSilent } from '../../core/facts/host-samples.ts';
 import type { HostFacts } from '../../core/model/host.ts';
 import type { NodeName } from '../../core/model/inventory.ts';
-import { clockHereText, hostFaultText, SILENT } from '../../core/reason/host-text.ts';
+import { clockHereText, HANG_REMEDY, hostFaultText, SILENT } from '../../core/reason/host-text.ts';
 import { formatAge, plural } from '../../core/text/durations.ts';
 import { type AppState, shown } from '../../store/state.ts';
 import { FRESH_MS } from '../host-hour.ts';
@@ -39,6 +39,12 @@ export const hostSection = (state: AppState, node: NodeName, columns: number): r
     ...(isSilent(host) ? labelled('note', `${SILENT.words}; ${SILENT.remedy}`, columns, 'degraded') : []),
     ...faults.flatMap((fault) => labelled('problem', hostFaultText(fault), columns, 'down')),
     ...labelled('repair', isClockWrong ? SET_CLOCK : '', columns, 'strong'),
+    ...labelled(
+      'repair',
+      faults.some(({ kind }) => kind === 'hanging') ? HANG_REMEDY : '',
+      columns,
+      'strong',
+    ),
     ...labelledItems(
       'disks',
       disksOf(host)

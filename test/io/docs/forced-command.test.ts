@@ -9,9 +9,12 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { remoteCommand } from '../../../src/core/text/shell-quote.ts';
+import { LOOK_COMMAND } from '../../../src/systemd/ask-host.ts';
+import { planDisks, usualQuestions } from '../../../src/systemd/disk-questions.ts';
 import { hostCommand } from '../../../src/systemd/host.ts';
 import { journalCommand } from '../../../src/systemd/journal.ts';
 import { queryCommand } from '../../../src/systemd/journal-query.ts';
+import { LISTENERS_COMMAND } from '../../../src/systemd/listeners.ts';
 import { relationsCommand } from '../../../src/systemd/relations.ts';
 import { snapshotCommand } from '../../../src/systemd/systemd.ts';
 import { changesQuery } from '../../../src/systemd/unit-changes.ts';
@@ -21,12 +24,17 @@ const page = readFileSync(new URL('../../../docs/security.md', import.meta.url),
 const filter = /^```sh\n(#!\/bin\/sh\n[\s\S]*?)^```$/m.exec(page)?.[1] ?? '';
 const units = builtinTopology().services.map(({ unit }) => unit);
 
+const singly = (isBusybox: boolean) => {
+  const processes = usualQuestions([], isBusybox).map(({ words }) => words.join(' '));
+  return planDisks({ mounts: ['/'], folders: [], isBusybox, processes, hanging: new Map(), nowMs: 0 }).ask;
+};
+
 let directory: string;
 beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), 'plasmatop-filter-'));
   writeFileSync(join(directory, 'filter'), filter);
   // These commands only print how they were called, so the tests do not need systemd.
-  for (const name of ['systemctl', 'journalctl', 'systemd-stdio-bridge', 'sudo', 'rm', 'id']) {
+  for (const name of ['systemctl', 'journalctl', 'systemd-stdio-bridge', 'sudo', 'rm', 'id', 'ss']) {
     writeFileSync(join(directory, name), `#!/bin/sh\necho "ran ${name} $*"\n`);
     chmodSync(join(directory, name), 0o755);
   }
@@ -70,10 +78,18 @@ describe('the forced command', () => {
     ],
     [
       'what a host lacks',
-      hostCommand(['/var/lib', '/tmp']),
+      hostCommand(usualQuestions(['/var/lib', '/tmp'])),
       /MemTotal[\s\S]*plasmatop:disks[\s\S]*\n\/tmp +\/[\s\S]*ran systemctl list-units/,
     ],
-    ['its disks, where df is that of busybox', hostCommand(['/var/lib'], true), /% \/[\s\S]*\d,\/var\/lib/],
+    [
+      'its disks, where df is that of busybox',
+      hostCommand(usualQuestions(['/var/lib'], true)),
+      /% \/[\s\S]*\d,\/var\/lib/,
+    ],
+    ['what hangs', LOOK_COMMAND, /plasmatop:mounts\n\d+ /],
+    ['its disks one by one', hostCommand(singly(false)), /\d \/\n/],
+    ['its disks one by one, where df is that of busybox', hostCommand(singly(true)), /% \/\n/],
+    ['its ports', LISTENERS_COMMAND, /ran ss -n -l -t/],
     ['the bridge', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],
   ])('lets %s through', async (_, line, said) => {
     const end = await sent(line);

@@ -232,7 +232,7 @@ describe('a connection by the real ssh client', () => {
       /remove \/run\/nologin/,
     ],
     ['Your account has expired; please contact your system administrator.', 'expired', /chage -l/],
-    ['Closed until 5 pm.', 'closed', /again/],
+    ['Closed until 5 pm.', 'auth', /does not let this account in/],
   ])('fails with what the node says: %s', async (refusal, kind, remedy) => {
     const server = await serve({ refusal: `${refusal}\n\n`, banner: 'Sessions that timed out are closed.' });
     const { link } = bench(server.configFile);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type IPty, spawn } from '@lydell/node-pty';
 import { afterEach, expect, it } from 'vitest';
+import { behindJump } from '../../helpers/jump-host.ts';
 import { type SshServer, startSshServer } from '../../helpers/ssh-server.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
 
@@ -24,10 +25,18 @@ type Asking = {
 const ask = async (...names: readonly string[]): Promise<Asking> => {
   const server = await startSshServer({ known: 'nothing' });
   cleanups.push(() => server.close());
+  return { server, ...(await askWith(server.configFile, names, 'continue connecting (yes/no')) };
+};
+
+const askWith = async (
+  configFile: string,
+  names: readonly string[],
+  question: string,
+): Promise<Omit<Asking, 'server'>> => {
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-run-'));
   cleanups.push(() => rmSync(runtimeDir, { recursive: true, force: true }));
   const script = fileURLToPath(new URL('../../fixtures/ssh/ask.ts', import.meta.url));
-  const words = ['--no-warnings', script, server.configFile, runtimeDir, ...names];
+  const words = ['--no-warnings', script, configFile, runtimeDir, ...names];
   const terminal = spawn(process.execPath, words, { cols: 200 });
   let text = '';
   terminal.onData((chunk) => {
@@ -35,8 +44,8 @@ const ask = async (...names: readonly string[]): Promise<Asking> => {
   });
   const ended = new Promise<void>((resolve) => terminal.onExit(() => resolve()));
   cleanups.push(() => terminal.kill('SIGKILL'));
-  await waitFor(() => expect(text).toContain('continue connecting (yes/no'));
-  return { server, terminal, screen: () => text, ended };
+  await waitFor(() => expect(text).toContain(question));
+  return { terminal, screen: () => text, ended };
 };
 
 it('the preflight asks about an unknown host key, and commands run after a yes', async () => {
@@ -47,6 +56,16 @@ it('the preflight asks about an unknown host key, and commands run after a yes',
   expect(screen()).toContain('"stdout":"hello\\n"');
   expect(readFileSync(join(server.directory, 'known_hosts'), 'utf8')).toContain('ssh-ed25519');
   await ended;
+});
+
+it('the preflight asks once for the code of a jump host, for all nodes behind it', async () => {
+  const { configFile, jump, node } = await behindJump({ code: '123456' });
+  const { terminal, screen, ended } = await askWith(configFile, ['node01', 'node02', 'node03'], 'Code: ');
+  terminal.write('123456\r');
+  await ended;
+  expect(screen()).toContain('"stdout":"hello\\n"');
+  expect(screen().match(/\w+(?=: ssh asks now)/gu)).toEqual(['jump']);
+  expect([jump.answers(), node.connections()]).toEqual([['123456'], 3]);
 });
 
 it('the preflight asks nothing more after Ctrl-C at a question', async () => {

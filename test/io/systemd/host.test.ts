@@ -6,7 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { usedUpDisks } from '../../../src/core/health/host-faults.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { Link } from '../../../src/ssh/types.ts';
-import { askHost, createHostQuestion, parseHost } from '../../../src/systemd/host.ts';
+import { askHost, createHostQuestion } from '../../../src/systemd/ask-host.ts';
+import { parseHost } from '../../../src/systemd/host.ts';
 import { toolOrSkip, toolPath } from '../../helpers/tool.ts';
 
 /** As a Debian 13 with a second disk answers. */

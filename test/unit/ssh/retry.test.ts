@@ -1,16 +1,20 @@
-/** When ssh is retried: rarely for a silent host, often for a host that boots, hardly ever after a refused login. */
+/** When ssh is retried: rarely for a silent host, often for a host that boots, not after a refused login. */
 import { describe, expect, test } from 'vitest';
 import type { SshFailureKind } from '../../../src/core/model/observation.ts';
 import { failedAgain, retryDelayMs, retryNow, type Tries } from '../../../src/ssh/retry.ts';
 
 /** The waits after these failures, if the attempts themselves take no time. */
-const waitsOf = (kinds: readonly SshFailureKind[], first?: Tries, nowMs = 0): readonly number[] => {
+const waitsOf = (
+  kinds: readonly SshFailureKind[],
+  first?: Tries,
+  nowMs = 0,
+): readonly (number | undefined)[] => {
   let tries = first;
   let atMs = nowMs;
   return kinds.map((kind) => {
     tries = failedAgain(tries, kind, atMs);
     const waitMs = retryDelayMs(tries, atMs);
-    atMs += waitMs;
+    atMs += waitMs ?? 0;
     return waitMs;
   });
 };
@@ -34,9 +38,10 @@ describe('the next attempt', () => {
     ]);
   });
 
-  test('after a refused login comes rarely, but once sooner if the host may still be booting', () => {
-    expect(waitsOf(times(2, 'auth'))).toEqual([300_000, 300_000]);
-    expect(waitsOf(['refused', 'auth', 'auth'])).toEqual([1000, 15_000, 300_000]);
+  test('after a refused login does not come, but once if the accounts of a booting host may not be there yet', () => {
+    for (const kind of ['auth', 'asks', 'expired'] as const) expect(waitsOf([kind])).toEqual([undefined]);
+    expect(waitsOf(['refused', 'asks'])).toEqual([1000, undefined]);
+    expect(waitsOf(['refused', 'auth', 'auth'])).toEqual([1000, 15_000, undefined]);
   });
 
   test('comes soon if the host answers in another way, unless somebody must fix the failure', () => {

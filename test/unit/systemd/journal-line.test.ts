@@ -104,9 +104,13 @@ describe('a line of journalctl -o json', () => {
     for (let length = 0; length < whole.length; length += 1) {
       expect(parseJournalLine(whole.slice(0, length), UNITS)).toBeUndefined();
     }
-    for (const noise of ['-- No entries --', 'null', '[]', '7', '"x"', `motd ${whole}`]) {
+    for (const noise of ['-- No entries --', 'null', '[]', '7', '"x"']) {
       expect(parseJournalLine(noise, UNITS)).toBeUndefined();
     }
+  });
+
+  it('is read behind what a login script has printed without a line end', () => {
+    expect(parseJournalLine(`\u001b[m${line({})}`, UNITS)?.line.text).toBe('hello');
   });
 
   it('never makes the parser throw, and gives text without control characters', () => {

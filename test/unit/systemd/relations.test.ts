@@ -62,9 +62,9 @@ describe('a partly unusable output', () => {
   });
 });
 
-const linkThat = (result: RunResult): { link: Link; sent: (readonly string[])[] } => {
-  const sent: (readonly string[])[] = [];
-  const run: Link['run'] = async (command) => {
+const linkThat = (result: RunResult): { link: Link; sent: string[] } => {
+  const sent: string[] = [];
+  const runLine: Link['runLine'] = async (command) => {
     sent.push(command);
     return result;
   };
@@ -74,8 +74,8 @@ const linkThat = (result: RunResult): { link: Link; sent: (readonly string[])[] 
   const link: Link = {
     node: 'node01',
     state: () => ({ state: 'up', sinceMs: 0 }),
-    run,
-    runLine: refuse,
+    run: refuse,
+    runLine,
     open: refuse,
     forward: refuse,
     isIndirect: async () => false,
@@ -107,7 +107,7 @@ describe('the question for relations', () => {
         after: ['chainfire.service'],
       },
     ]);
-    expect(sent).toEqual([relationsCommand(['flaredb.service'])]);
+    expect(sent).toEqual([`echo plasmatop:begin; ${relationsCommand(['flaredb.service']).join(' ')}`]);
   });
 
   test('has no answer if systemctl fails or its output is cut', async () => {

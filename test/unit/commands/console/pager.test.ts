@@ -44,8 +44,6 @@ describe('a text in the pager', () => {
       isGone = !existsSync(dirname(seen));
     };
     const lender = {
-      close: () => {},
-      askHidden: async () => undefined,
       run: async ([words]: readonly Words[], loan?: ForegroundRun) => {
         seen = words?.at(-1) ?? '';
         expect(readFileSync(seen, 'utf8')).toBe('one\n');
@@ -67,8 +65,6 @@ describe('a text in the pager', () => {
 
   it('reports that its file cannot be written', async () => {
     const lender = {
-      close: () => {},
-      askHidden: async () => undefined,
       run: async () => ({ kind: 'exited', code: 0 }) as const,
     };
     const problem = await showInPager(

@@ -13,6 +13,7 @@ test('the JSON status has all facts and faults of a host as its schema describes
       { mounts: ['/'], sizeKib: 1000, freeKib: 0, freeInodes: 9 },
       { mounts: ['/usr'], sizeKib: 1000, freeKib: 9, isReadOnly: true, isChosen: true },
     ],
+    hangingPaths: ['/mnt/share', '/mnt/share/iam'],
     remoteMounts: ['/home'],
     linkedFolders: [{ folder: '/var/lib/iam', mount: '/' }],
     memoryKib: { total: 1000, available: 1 },
@@ -29,5 +30,5 @@ test('the JSON status has all facts and faults of a host as its schema describes
     JSON.parse(statusJson(judged(after), after.inventory, after.topology, after.facts)),
   );
   expect(told.nodes.map((node) => node.host)).toEqual([undefined, host, undefined]);
-  expect(told.nodes[1]?.hostFaults.map(({ kind }) => kind)).toEqual(['memory', 'full', 'clock']);
+  expect(told.nodes[1]?.hostFaults.map(({ kind }) => kind)).toEqual(['memory', 'full', 'hanging', 'clock']);
 });

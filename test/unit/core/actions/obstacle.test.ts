@@ -24,6 +24,16 @@ const line = (text: string, over: Partial<LogLine> = {}): LogLine => ({
 });
 
 describe('the obstacle to a start', () => {
+  test('is not taken from what a program has logged long before it was killed', () => {
+    const times = { activeEnterMs: 0, activeExitMs: 600_000 };
+    const killed = unit('iam.service', { ...FAILED, ...times, result: 'signal', exitHow: 2, exitCode: 9 });
+    const end = line('Main process exited, code=killed, status=9/KILL', { from: 'systemd', atMs: 600_000 });
+    const said = (atMs: number) =>
+      line('Unable to get address: Temporary failure in name resolution', { atMs });
+    expect(obstacleOf(killed, [said(400_000), end])).toBeUndefined();
+    expect(obstacleOf(killed, [said(599_000), end])?.why).toContain('does not resolve');
+  });
+
   test.each([
     ['listen tcp :8080: bind: address already in use', 'another process uses its port'],
     ['Error: listen EADDRINUSE: address already in use :::8080', 'another process uses its port'],

@@ -26,6 +26,11 @@ describe('a login to a bus', () => {
     expect(() => say(refused, 'REJECTED\r\n')).toThrow(DbusError);
   });
 
+  it('goes on behind what a login script has printed without a line end', () => {
+    expect(say(new Auth(), '\u001b[mDATA\r\n').send).toBe('DATA\r\n');
+    expect(say(new Auth(), `\u001b[m${OK}`).send).toBe('BEGIN\r\n');
+  });
+
   it('skips the output of login scripts, up to a limit', () => {
     const auth = new Auth();
     expect(say(auth, 'Welcome to node02!\nDATABASE host\nDATA\r\n').send).toBe('DATA\r\n');

@@ -1,0 +1,79 @@
+/**
+ * Spares the ports of plain TCP checks. Many programs log an error for each connection that ends without a word. Once a
+ * port has accepted one, the node's own list of listening sockets stands in for the next ones.
+ */
+import { DEFAULT_SLOW_MS } from '../core/health/check-verdict.ts';
+import type { CheckId, CheckTarget, NodeName } from '../core/model/inventory.ts';
+import type { ProbeResult } from '../core/model/observation.ts';
+import type { Clock } from '../lib/clock.ts';
+import type { Prober } from '../probes/prober.ts';
+import type { Link } from '../ssh/types.ts';
+import { waitAtMost } from '../ssh/wait.ts';
+import { askListeners, type Listeners } from '../systemd/listeners.ts';
+
+/** The node does not see a firewall, so a real connection is still made this often. */
+export const CONNECT_EVERY_MS = 300_000;
+
+/** With an interval of its own, the operator has said how often to connect. Another host is not in the node's list. */
+const canBeSpared = ({ spec }: CheckTarget): boolean =>
+  spec.kind === 'tcp' &&
+  spec.tls !== true &&
+  spec.intervalMs === undefined &&
+  [undefined, '127.0.0.1', '::1', 'localhost', '{address}'].includes(spec.host);
+
+export type QuietOptions = {
+  readonly probe: Prober['probe'];
+  readonly link: (node: NodeName) => Link | undefined;
+  /** Of the checks, ms. */
+  readonly intervalMs: number;
+  readonly clock: Clock;
+};
+
+/** The last connection, and where the node listened on that port at the time. */
+type Accepted = {
+  readonly result: ProbeResult & { readonly ok: true };
+  readonly atMs: number;
+  readonly locals: Promise<string | undefined>;
+};
+
+/** Returns a `probe` that connects only where the node's word is not enough. A failure is always that of a connection. */
+export const sparingPorts = ({ probe, link, intervalMs, clock }: QuietOptions): Prober['probe'] => {
+  const accepted = new Map<CheckId, Accepted>();
+  /** The newest question to each node, which serves all its checks until `untilMs`. */
+  const asked = new Map<NodeName, { untilMs: number; readonly answer: Promise<Listeners | undefined> }>();
+
+  const listenersOf = (node: NodeName, signal: AbortSignal): Promise<Listeners | undefined> | undefined => {
+    const way = link(node);
+    if (way?.state().state !== 'up') return undefined;
+    const nowMs = clock.monotonic();
+    const known = asked.get(node);
+    if (known !== undefined && nowMs < known.untilMs) return known.answer;
+    const answer = askListeners(way, signal).then((found) => {
+      question.untilMs = nowMs + (found === 'untold' ? CONNECT_EVERY_MS : intervalMs / 2);
+      return typeof found === 'string' ? undefined : found;
+    });
+    const question = { untilMs: Number.POSITIVE_INFINITY, answer };
+    asked.set(node, question);
+    return answer;
+  };
+
+  return async (target, signal) => {
+    if (!canBeSpared(target)) return probe(target, signal);
+    const { slowMs = DEFAULT_SLOW_MS } = target.spec;
+    const atMs = clock.now();
+    const locals = Promise.resolve(listenersOf(target.node, signal)).then((all) => all?.get(target.port));
+    const last = accepted.get(target.id);
+    if (last !== undefined && clock.monotonic() - last.atMs < CONNECT_EVERY_MS) {
+      // A slow answer may come from a slow network, which only a connection can measure.
+      const told = await waitAtMost(Promise.all([locals, last.locals]), slowMs, signal);
+      const [now, then] = told.kind === 'value' ? told.value : [];
+      if (now !== undefined && now === then)
+        return { ...last.result, atMs, answer: { kind: 'tcp', isListed: true } };
+    }
+    const result = await probe(target, signal);
+    if (result.ok && result.phases.totalMs <= slowMs)
+      accepted.set(target.id, { result, atMs: clock.monotonic(), locals });
+    else accepted.delete(target.id);
+    return result;
+  };
+};

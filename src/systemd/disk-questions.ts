@@ -1,0 +1,109 @@
+/**
+ * Chooses how a node is asked about its disks. A `df` that waits for a mount often cannot be killed, so no question is
+ * asked again while its process is still there. Meanwhile the mounts are asked one by one, which shows the one that
+ * hangs and keeps the others. Pure.
+ */
+
+/** After this long a question counts as hanging, and is killed if it can be. */
+export const QUESTION_S = 2;
+/** A question that could be killed is asked again after this long, and then ever more rarely. */
+const FIRST_REST_MS = 60_000;
+const LONGEST_REST_MS = 600_000;
+
+export type DiskQuestion = {
+  /** The part of the answer that it fills. */
+  readonly part: 'disks' | 'inodes' | 'folders' | 'devices';
+  readonly words: readonly string[];
+  /** The mount or folder, if it is about a single one. */
+  readonly path?: string;
+};
+
+const COLUMNS = '--output=source,size,avail,itotal,iavail,target';
+
+/** About one mount, or all. The `df` of busybox knows neither `--output` nor `-l`. */
+const aboutMounts = (isBusybox: boolean, path?: string): readonly DiskQuestion[] => {
+  const paths = path === undefined ? [] : [path];
+  if (!isBusybox) return [{ part: 'disks', words: ['df', ...(path ? [] : ['-l']), COLUMNS, ...paths], path }];
+  return [
+    { part: 'disks', words: ['df', '-kP', ...paths], path },
+    { part: 'inodes', words: ['df', '-kPi', ...paths], path },
+  ];
+};
+
+/** Unlike their paths, `df` follows links. That of busybox does not say which folder a line is about. */
+const aboutFolders = (isBusybox: boolean, folders: readonly string[]): readonly DiskQuestion[] => {
+  if (folders.length === 0) return [];
+  const path = folders.length === 1 ? folders[0] : undefined;
+  return isBusybox
+    ? [{ part: 'devices', words: ['stat', '-L', '-c', '%d,%n', ...folders], path }]
+    : [{ part: 'folders', words: ['df', '--output=file,target', ...folders], path }];
+};
+
+/** The questions while nothing hangs. `folders`: where the node's services keep their data. */
+export const usualQuestions = (folders: readonly string[], isBusybox = false): readonly DiskQuestion[] => [
+  ...aboutMounts(isBusybox),
+  ...aboutFolders(isBusybox, folders),
+];
+
+/** The questions that hang, by their words: when each may be asked again (monotonic, ms), and how long it rests. */
+export type Hanging = ReadonlyMap<string, { readonly untilMs: number; readonly restMs: number }>;
+
+const keyOf = ({ words }: DiskQuestion): string => words.join(' ');
+
+export type DiskPlan = {
+  readonly ask: readonly DiskQuestion[];
+  /** Left out, because they hang. */
+  readonly held: readonly DiskQuestion[];
+  /** Those of them whose process is still there. */
+  readonly stuck: readonly DiskQuestion[];
+};
+
+export type DiskSituation = {
+  readonly mounts: readonly string[];
+  readonly folders: readonly string[];
+  readonly isBusybox: boolean;
+  /** The command lines of the processes that hang on the node, whichever console has started them. */
+  readonly processes: readonly string[];
+  readonly hanging: Hanging;
+  readonly nowMs: number;
+};
+
+export const planDisks = (situation: DiskSituation): DiskPlan => {
+  const { mounts, folders, isBusybox, processes, hanging, nowMs } = situation;
+  const isStuck = (one: DiskQuestion): boolean => processes.some((line) => line.endsWith(keyOf(one)));
+  const isHeld = (one: DiskQuestion): boolean =>
+    isStuck(one) || nowMs < (hanging.get(keyOf(one))?.untilMs ?? 0);
+  /** What includes a path that has hung is not asked before that path has answered. */
+  const choose = (together: readonly DiskQuestion[], singly: readonly DiskQuestion[]) =>
+    together.some(isHeld) || singly.some((one) => isStuck(one) || hanging.has(keyOf(one)))
+      ? [...together.filter((one) => one.path === undefined && isHeld(one)), ...singly]
+      : together;
+  const all = [
+    ...choose(
+      aboutMounts(isBusybox),
+      mounts.flatMap((mount) => aboutMounts(isBusybox, mount)),
+    ),
+    ...choose(
+      aboutFolders(isBusybox, folders),
+      folders.flatMap((folder) => aboutFolders(isBusybox, [folder])),
+    ),
+  ];
+  return { ask: all.filter((one) => !isHeld(one)), held: all.filter(isHeld), stuck: all.filter(isStuck) };
+};
+
+/** What hangs after a round in which `late` gave no answer. The end of a stuck process shows that its mount is back. */
+export const hangingAfter = (
+  before: Hanging,
+  { held, stuck }: DiskPlan,
+  late: readonly DiskQuestion[],
+  nowMs: number,
+): Hanging =>
+  new Map(
+    [...held, ...late].map((one) => {
+      const known = before.get(keyOf(one));
+      if (stuck.includes(one)) return [keyOf(one), { untilMs: 0, restMs: 0 }];
+      if (known !== undefined && held.includes(one)) return [keyOf(one), known];
+      const restMs = Math.min(LONGEST_REST_MS, 2 * (known?.restMs ?? 0) || FIRST_REST_MS);
+      return [keyOf(one), { untilMs: nowMs + restMs, restMs }];
+    }),
+  );

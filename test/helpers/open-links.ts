@@ -1,0 +1,30 @@
+/** Opens real ssh connections for the running test. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { systemClock } from '../../src/lib/clock.ts';
+import { createLinks, type Links } from '../../src/ssh/control.ts';
+import type { Link } from '../../src/ssh/types.ts';
+
+/** All of these nodes are the host `node01` of the ssh_config. `link` is that of the first. */
+export const linksTo = (
+  configFile: string,
+  names = ['node01'],
+): { readonly links: Links; readonly link: Link } => {
+  const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-run-'));
+  const links = createLinks({
+    nodes: names.map((name) => ({ name, target: 'node01' })),
+    ssh: { configFile, options: [], connectTimeoutMs: 10_000, maxChannels: 4 },
+    runtimeDir,
+    clock: systemClock,
+    onState: () => {},
+  });
+  onTestFinished(async () => {
+    await links.close();
+    rmSync(runtimeDir, { recursive: true, force: true });
+  });
+  const link = links.link(names[0] ?? '');
+  if (link === undefined) throw new Error('no link');
+  return { links, link };
+};
