@@ -15,6 +15,7 @@ const header = (why: string, users?: string): readonly string[] => {
   const { users: _, ...headline } = state.cluster.headline;
   const cluster: AppState['cluster'] = {
     ...state.cluster,
+    verdict: 'degraded',
     headline: {
       ...headline,
       ...{ verdict: 'degraded', sentence: 'PlasmaVMC is down on node02.', cause: why, causeParts },
