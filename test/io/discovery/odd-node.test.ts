@@ -63,7 +63,9 @@ const search = async (odd: Host) => {
 };
 
 it.each([99_999, 0])('passes over the port %i', async (port) => {
-  expect(await search({ ports: [port, 2379] })).toMatchObject({ placed: ['a', 'b', 'c'], ports: [2379] });
+  const { found, placed } = await search({ ports: [port, 2379] });
+  expect(found.draft.services[0]?.ports.get('a')).toEqual([2379]);
+  expect(placed).toEqual(['a', 'b', 'c']);
 });
 
 it('takes the ports from the nodes that agree, and keeps a member that answers there', async () => {
