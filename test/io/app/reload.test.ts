@@ -120,7 +120,7 @@ it('drops the data from ssh when ssh is turned off', async () => {
   void app.links?.preflight({ interactive: false, write: () => {} });
   // The connecting state was just reported, and waits for the next frame.
   expect(link()).toBe('none');
-  app.reload(load('nodes: [node01]\nssh: { enabled: false }\n'));
+  app.reload(load('topology: plasmacloud\nnodes: [node01]\nssh: { enabled: false }\n'));
   expect(app.links).toBeUndefined();
   expect(observed.map(({ kind }) => kind)).toContain('link');
   const before = observed.length;
