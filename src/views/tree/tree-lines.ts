@@ -74,9 +74,14 @@ const listLines = (state: AppState, viewport: Viewport, isWide: boolean, theme: 
   );
   // With a dialog open, there may be space for little more than the row that it is about.
   const head = viewport.compact || viewport.rows < 3 ? [] : [heading(columns)];
-  const { remedy } = shown(state).cluster.headline;
-  if (state.topology.services.length === 0 && remedy !== undefined)
-    return [[], ...wrap(remedy, viewport.columns - 4).map((text): Line => [spacer(3), span(text)])];
+  const { cause = '', remedy } = shown(state).cluster.headline;
+  if (state.topology.services.length === 0 && remedy !== undefined) {
+    // The header cuts a long cause, whose end may be a link or the name of the right user.
+    const texts = cause.length > viewport.columns - 11 ? [cause, remedy] : [remedy];
+    return texts
+      .flatMap((text) => ['', ...wrap(text, viewport.columns - 4)])
+      .map((text): Line => (text === '' ? [] : [spacer(3), span(text)]));
+  }
   if (rows.length === 0) return [...head, ...emptyLines(state, theme, 'No services are known yet.')];
   const selected = selectedRow(state);
   const height = viewport.rows - head.length;
