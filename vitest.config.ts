@@ -6,8 +6,9 @@ import { PATIENCE_MS, TEST_MS } from './test/helpers/patience.ts';
 
 const UNIT = 'test/{unit,frames}/**/*.test.{ts,tsx}';
 const root = import.meta.dirname;
-const properties = globSync(UNIT, { cwd: root }).filter((file) =>
-  readFileSync(join(root, file), 'utf8').includes("from 'fast-check'"),
+/** These files run a second time, with all their cases and their long tests. */
+const shortened = globSync(UNIT, { cwd: root }).filter((file) =>
+  /from '(?:fast-check|[./]+helpers\/cases\.ts)'/.test(readFileSync(join(root, file), 'utf8')),
 );
 
 /** What computes gets a core each, and goes first. Of what waits for programs, more go at a time. */
@@ -35,7 +36,7 @@ export default defineConfig({
       tier({ name: 'smoke', include: ['test/smoke/*.test.ts'], ...waiting }),
       tier({
         name: 'deep',
-        include: ['test/deep/**/*.test.ts', ...properties],
+        include: ['test/deep/**/*.test.ts', ...shortened],
         // Whole incidents are simulated: how long that takes is the machine's affair.
         testTimeout: 900_000,
         ...computing,

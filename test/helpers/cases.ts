@@ -1,5 +1,6 @@
-/** Decides which cases a property test tries, and how many. */
+/** Decides what `npm test` leaves to `npm run test:deep`: most cases of a property, and tests that compute for seconds. */
 import fc from 'fast-check';
+import { test } from 'vitest';
 
 const QUICK_CASES = 20;
 const isQuick = process.env.TEST_CASES === 'few';
@@ -9,6 +10,11 @@ export const cases = (all: number, few = QUICK_CASES): number => (isQuick ? Math
 
 /** How many cases must have met a condition for a property to prove something. A few cases need only one. */
 export const enough = (ofAll: number): number => (isQuick ? 0 : ofAll);
+
+/** A test that computes for seconds. Only `npm run test:deep` has it. */
+export const deepTest = (name: string, body: () => void | Promise<void>): void => {
+  if (!isQuick) test(name, body);
+};
 
 // Every run tries the same cases, so that a failure comes from the change. `FC_SEED=$RANDOM` tries new ones.
 fc.configureGlobal({ seed: Number(process.env.FC_SEED ?? 20_261_123), numRuns: cases(100) });

@@ -8,7 +8,7 @@ import type { Observation, ProbeResult } from '../../../src/core/model/observati
 import { watchedUnits } from '../../../src/core/topology/graph.ts';
 import type { World as Simulation } from '../../../src/demo/sim/world.ts';
 import { parseSnapshot, snapshotCommand } from '../../../src/systemd/systemd.ts';
-import { cases } from '../../helpers/cases.ts';
+import { cases, enough } from '../../helpers/cases.ts';
 import { run } from '../demo/shells.ts';
 import { worldOf as simulationOf } from '../demo/worlds.ts';
 import { fail, judged, pass, START, seen, sick, worldOf } from './world.ts';
@@ -117,7 +117,7 @@ test('a first boot shows nothing as down, blocked or degraded, and the headline 
       }
     }),
     // A course is slow, so the same twenty run each time. Hundreds of others have been run once.
-    { numRuns: cases(20, 3), seed: 20_261_123 },
+    { numRuns: cases(20, 1), seed: 20_261_123 },
   );
-  expect(startings).toBeGreaterThan(100);
+  expect(startings).toBeGreaterThan(enough(100));
 });

@@ -335,7 +335,7 @@ describe('the answer of a node', () => {
         expect(() => describeCluster(found(nodes))).not.toThrow();
         expect(topologyText(found(nodes), 'cluster')).not.toMatch(/\p{Cc}(?<!\n)/u);
       }),
-      { numRuns: cases(50) },
+      { numRuns: cases(50, 4) },
     );
   });
 });

@@ -12,7 +12,7 @@ import { observationSchema } from '../../../src/recording/schema/observation.ts'
 import { meaningOf } from '../../../src/recording/schema/text.ts';
 import { builtinTopology } from '../../../src/topology/builtin.ts';
 import { publicNames } from '../../../src/topology/public-names.ts';
-import { cases } from '../../helpers/cases.ts';
+import { cases, deepTest } from '../../helpers/cases.ts';
 import { histories } from '../core/arbitrary.ts';
 import { START } from '../core/world.ts';
 import { type Batch, linesOf, recorded, withoutNames } from './replayed.ts';
@@ -144,7 +144,7 @@ describe('a copy for strangers', () => {
     expect(SCHEMAS.flatMap((schema) => untold(schema, ''))).toEqual([]);
   });
 
-  test('has nothing of what a cluster with secrets in every text says', () => {
+  deepTest('has nothing of what a cluster with secrets in every text says', () => {
     for (const schema of SCHEMAS) {
       for (let seed = 0; seed < 400; seed += 1) {
         let count = 0;

@@ -34,7 +34,7 @@ describe('a recording that is judged again', () => {
           expect(moment.events.slice(0, 100)).toEqual(said.events.slice(0, 100));
         }
       }),
-      { numRuns: cases(60) },
+      { numRuns: cases(60, 6) },
     );
   });
 
@@ -47,7 +47,7 @@ describe('a recording that is judged again', () => {
         expect(moment && judgementOf(moment.cluster)).toEqual(said && judgementOf(said.cluster));
         expect(moment?.events).toEqual(said?.events);
       }),
-      { numRuns: cases(60) },
+      { numRuns: cases(60, 6) },
     );
   });
 });

@@ -11,7 +11,7 @@ import { reduce } from '../../../src/store/reduce.ts';
 import { rowIds, selectedRow } from '../../../src/store/rows.ts';
 import { type AppState, shown, topFrame } from '../../../src/store/state.ts';
 import type { AppStore } from '../../../src/store/store.ts';
-import { cases } from '../../helpers/cases.ts';
+import { cases, deepTest } from '../../helpers/cases.ts';
 import { planRestart } from '../../helpers/plan-restart.ts';
 import { answerOk, failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
@@ -69,7 +69,7 @@ describe('new observations', () => {
     );
   });
 
-  it('keep only a limited number of events', () => {
+  deepTest('keep only a limited number of events', () => {
     const store = sampleStore('healthy');
     for (let round = 1; round < 800; round += 1) {
       observing(store, () => round % 4 < 2, NOW_MS + round * 2000);

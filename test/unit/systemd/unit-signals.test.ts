@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Observation, UnitFacts } from '../../../src/core/model/observation.ts';
 import { decodeMessage, encodeMessage, MESSAGE_TYPE, type Message } from '../../../src/lib/dbus/message.ts';
 import { isReloaded, UnitSignals } from '../../../src/systemd/unit-signals.ts';
-import { cases } from '../../helpers/cases.ts';
+import { cases, deepTest } from '../../helpers/cases.ts';
 import { type RecordingName, recordedMessages } from '../probes/bus-recording.ts';
 
 const UNITS = [
@@ -215,7 +215,7 @@ describe('unit signals', () => {
     expect(observations[0]).toMatchObject({ unit: { job: 10 } });
   });
 
-  it('give no escape codes, and few observations in a flood', () => {
+  deepTest('give no escape codes, and few observations in a flood', () => {
     const signals = new UnitSignals('node02', ['chainfire.service']);
     for (let count = 0; count < 20_000; count++) {
       signals.take(

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { explainAll } from '../../../src/commands/explain/topology.ts';
 import type { Topology } from '../../../src/core/model/topology.ts';
 import { loadTopology } from '../../../src/topology/load.ts';
+import { deepTest } from '../../helpers/cases.ts';
 import { type DocumentFacts, readDocument } from './document-facts.ts';
 import { topologyFacts } from './topology-facts.ts';
 
@@ -206,7 +207,7 @@ describe('the comparison of the topology with the document', () => {
     /^│ First-Boot Automation Services │$/u,
   ];
 
-  it('notices a change of any word in the document', () => {
+  deepTest('notices a change of any word in the document', () => {
     const normal = said(document);
     const lines = text.split('\n');
     const notices = (changedLines: readonly string[]): boolean => {

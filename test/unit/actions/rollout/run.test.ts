@@ -255,7 +255,7 @@ describe('a rolling restart of any group', () => {
           expect(['done', 'stopped']).toContain(ended.state);
         },
       ),
-      { numRuns: cases(60) },
+      { numRuns: cases(60, 6) },
     );
   });
 });

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { evidenceOf } from '../../../../src/core/causes/evidence.ts';
 import { causeLine, explainsText, isAgeUnknown } from '../../../../src/core/causes/words.ts';
 import type { Certificate, LogLine, ProbeResult } from '../../../../src/core/model/observation.ts';
+import { deepTest } from '../../../helpers/cases.ts';
 import { startIncident } from '../situations/incident.ts';
 import {
   fail,
@@ -350,28 +351,26 @@ describe('the error that a failed unit logged', () => {
   });
 });
 
-describe('the age of a cause', () => {
-  test('is kept through a crash loop, and starts again after a recovery', () => {
-    const { crash, mend, wait, state } = startIncident();
-    crash('chainfire.service', ['node02']);
-    const verdicts = new Set<string>();
-    const begun = new Set<number>();
-    // Each start lasts 300 ms, so a snapshot every 200 ms sees it.
-    for (let tries = 0; tries < 150; tries += 1) {
-      wait(0.2);
-      verdicts.add(state().instances.get('chainfire@node02')?.verdict ?? '');
-      for (const { where, kind, sinceMs } of state().causes) {
-        if (where.startsWith('chainfire') && kind !== 'starting') begun.add(sinceMs);
-      }
+deepTest('the age of a cause is kept through a crash loop, and starts again after a recovery', () => {
+  const { crash, mend, wait, state } = startIncident();
+  crash('chainfire.service', ['node02']);
+  const verdicts = new Set<string>();
+  const begun = new Set<number>();
+  // Each start lasts 300 ms, so a snapshot every 200 ms sees it.
+  for (let tries = 0; tries < 150; tries += 1) {
+    wait(0.2);
+    verdicts.add(state().instances.get('chainfire@node02')?.verdict ?? '');
+    for (const { where, kind, sinceMs } of state().causes) {
+      if (where.startsWith('chainfire') && kind !== 'starting') begun.add(sinceMs);
     }
-    expect([...verdicts]).toEqual(expect.arrayContaining(['starting', 'down']));
-    expect([...begun]).toHaveLength(1);
+  }
+  expect([...verdicts]).toEqual(expect.arrayContaining(['starting', 'down']));
+  expect([...begun]).toHaveLength(1);
 
-    mend();
-    wait();
-    expect(state().instances.get('chainfire@node02')).not.toHaveProperty('downSinceMs');
-    crash('chainfire.service', ['node02']);
-    wait(15);
-    expect(Math.min(...state().causes.map(({ sinceMs }) => sinceMs))).toBeGreaterThan(Math.max(...begun));
-  });
+  mend();
+  wait();
+  expect(state().instances.get('chainfire@node02')).not.toHaveProperty('downSinceMs');
+  crash('chainfire.service', ['node02']);
+  wait(15);
+  expect(Math.min(...state().causes.map(({ sinceMs }) => sinceMs))).toBeGreaterThan(Math.max(...begun));
 });

@@ -52,7 +52,7 @@ test('the causes are the injected faults, other failures are symptoms, and repai
     }),
     // This example always has symptoms. Random faults alone may have none.
     {
-      numRuns: cases(8, 2),
+      numRuns: cases(8, 1),
       examples: [
         [
           [

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { observe } from '../../../../src/core/facts/fold-facts.ts';
 import type { ClusterFacts } from '../../../../src/core/model/cluster.ts';
 import type { CrashSeries, Observation, UnitFacts } from '../../../../src/core/model/observation.ts';
+import { deepTest } from '../../../helpers/cases.ts';
 import { startIncident } from '../situations/incident.ts';
 import { START, unit, worldOf } from '../world.ts';
 
@@ -100,23 +101,26 @@ describe('the crashes of a unit', () => {
   });
 });
 
-test('a service that comes up and crashes again and again is down all the time, until it stays up', () => {
-  const { kill, wait, known, state } = startIncident();
-  const seen: (string | undefined)[] = [];
-  const verdict = () => state().instances.get('fiberlb@node02')?.verdict;
-  for (let crash = 1; crash <= 4; crash += 1) {
-    kill('fiberlb.service', 'node02');
-    for (let polls = 0; polls < 14; polls += 1) {
-      wait(2);
-      if (crash >= 2) seen.push(verdict());
+deepTest(
+  'a service that comes up and crashes again and again is down all the time, until it stays up',
+  () => {
+    const { kill, wait, known, state } = startIncident();
+    const seen: (string | undefined)[] = [];
+    const verdict = () => state().instances.get('fiberlb@node02')?.verdict;
+    for (let crash = 1; crash <= 4; crash += 1) {
+      kill('fiberlb.service', 'node02');
+      for (let polls = 0; polls < 14; polls += 1) {
+        wait(2);
+        if (crash >= 2) seen.push(verdict());
+      }
     }
-  }
-  expect(new Set(seen)).toEqual(new Set(['down']));
-  expect(state().headline).toMatchObject({
-    sentence: 'FiberLB is down on node02: keeps crashing, killed by SIGKILL.',
-  });
-  wait(120);
-  expect(state().verdict).toBe('ok');
-  const events = known().events.filter(({ subject }) => subject.kind === 'instance');
-  expect(events.map(({ to }) => to).toReversed()).toEqual(['down', 'starting', 'ok', 'down', 'ok']);
-});
+    expect(new Set(seen)).toEqual(new Set(['down']));
+    expect(state().headline).toMatchObject({
+      sentence: 'FiberLB is down on node02: keeps crashing, killed by SIGKILL.',
+    });
+    wait(120);
+    expect(state().verdict).toBe('ok');
+    const events = known().events.filter(({ subject }) => subject.kind === 'instance');
+    expect(events.map(({ to }) => to).toReversed()).toEqual(['down', 'starting', 'ok', 'down', 'ok']);
+  },
+);

@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 import type { ClusterState } from '../../../../src/core/model/cluster.ts';
 import type { CheckTarget } from '../../../../src/core/model/inventory.ts';
 import type { LinkState, ProbeResult } from '../../../../src/core/model/observation.ts';
+import { deepTest } from '../../../helpers/cases.ts';
 import {
   activeFor,
   fail,
@@ -196,7 +197,7 @@ describe('a host that boots', () => {
     expect(reported.at(-1)).toContain('lost its quorum');
   });
 
-  test('counts as down when it takes too long', () => {
+  deepTest('counts as down when it takes too long', () => {
     const { reported } = play(gone(['node02']), 75_000, refuses('node02'));
     expect(reported.at(-1)).toMatch(/services are down on node02: refused\.$/u);
   });

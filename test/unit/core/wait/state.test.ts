@@ -6,6 +6,7 @@ import { holderOf } from '../../../../src/core/wait/holder.ts';
 import type { WaitGoal } from '../../../../src/core/wait/model.ts';
 import { isLookedAt, waitState } from '../../../../src/core/wait/state.ts';
 import { watchBoot } from '../../../helpers/boot-cluster.ts';
+import { deepTest } from '../../../helpers/cases.ts';
 import { fail, judged, later, rounds, seen, type World, worldOf } from '../world.ts';
 import {
   type Changes,
@@ -383,7 +384,7 @@ describe('a simulated boot', () => {
     }
   });
 
-  test('fails when the last try of the join step has failed, and not before', () => {
+  deepTest('fails when the last try of the join step has failed, and not before', () => {
     const all = outcomes('join-failure', (nodes) => ({ kind: 'ready', nodes }));
     const first = all.findIndex(({ outcome }) => outcome.kind === 'failed');
     expect(all[first]?.outcome).toMatchObject({
