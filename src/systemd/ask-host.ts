@@ -5,7 +5,7 @@ import type { HostFacts } from '../core/model/host.ts';
 import { remoteSequence } from '../core/text/shell-quote.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Link } from '../ssh/types.ts';
-import { type Hanging, hangingAfter, planDisks, QUESTION_S } from './disk-questions.ts';
+import { type Hanging, hangingAfter, planDisks, QUESTION_S, unanswered } from './disk-questions.ts';
 import { hostCommand, lateQuestions, MARK, mountsToAsk, parseHost, within } from './host.ts';
 import { linesOf } from './show.ts';
 
@@ -88,9 +88,10 @@ export const createHostQuestion = (): AskHost => {
       host.fileSystems.length === 0 && !isSilent(host) && !silent.some(({ part }) => part === 'disks');
     if (isOtherDf) isBusybox = !isBusybox;
     else isAllWell = silent.length === 0;
-    const hangingPaths = [...new Set(silent.flatMap(({ path }) => path ?? []))];
+    const faulty = unanswered(plan, late);
+    const hangingPaths = [...new Set(faulty.flatMap(({ path }) => path ?? []))];
     return {
-      host: silent.length === 0 ? host : { ...host, hangingPaths },
+      host: faulty.length === 0 ? host : { ...host, hangingPaths },
       isComplete: !isOtherDf && late.every(({ path }) => path !== undefined),
     };
   };

@@ -107,3 +107,16 @@ export const hangingAfter = (
       return [keyOf(one), { untilMs: nowMs + restMs, restMs }];
     }),
   );
+
+/**
+ * The questions that show a fault. An old process that asks about all mounts or folders does not, if they were asked one
+ * by one instead: it may wait for a mount that was detached long ago.
+ */
+export const unanswered = (
+  { ask, held, stuck }: DiskPlan,
+  late: readonly DiskQuestion[],
+): readonly DiskQuestion[] => {
+  const isReplaced = (one: DiskQuestion): boolean =>
+    one.path === undefined && stuck.includes(one) && ask.some(({ part }) => part === one.part);
+  return [...held.filter((one) => !isReplaced(one)), ...late];
+};

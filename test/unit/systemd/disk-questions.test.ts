@@ -5,6 +5,7 @@ import {
   type Hanging,
   hangingAfter,
   planDisks,
+  unanswered,
 } from '../../../src/systemd/disk-questions.ts';
 import { lateQuestions, mountsToAsk } from '../../../src/systemd/host.ts';
 
@@ -52,6 +53,29 @@ describe('while a mount hangs', () => {
 
   it.each([true, false])('all are asked together again once it is back; killable: %s', (isKillable) => {
     expect(hour(isKillable, 100_000).rounds[20]).toBe('disks folders');
+  });
+});
+
+describe('while the question about all mounts is left out', () => {
+  const { processes } = hour(false);
+  const detached = { ...node, mounts: ['/'], folders: [], hanging: new Map(), nowMs: 0 };
+
+  it('its old process is no fault once every mount answers', () => {
+    expect(unanswered(planDisks({ ...detached, processes }), [])).toEqual([]);
+  });
+
+  it('a mount that still hangs is a fault', () => {
+    expect(names(unanswered(planDisks({ ...detached, mounts: node.mounts, processes }), []))).toBe('/mnt');
+  });
+
+  it('it is a fault if no mount could be asked instead', () => {
+    expect(names(unanswered(planDisks({ ...detached, mounts: [], processes }), []))).toBe('disks');
+  });
+
+  it('it is a fault if it was killed and rests', () => {
+    const first = planDisks({ ...detached, processes: [] });
+    const hanging = hangingAfter(new Map(), first, first.ask, 0);
+    expect(names(unanswered(planDisks({ ...detached, processes: [], hanging }), []))).toBe('disks');
   });
 });
 
