@@ -13,6 +13,8 @@ import { askListeners, type Listeners } from '../systemd/listeners.ts';
 
 /** The node does not see a firewall, so a real connection is still made this often. */
 export const CONNECT_EVERY_MS = 300_000;
+/** The same where ssh takes another way than the check: its answers do not show that the check's way is open. */
+const OTHER_WAY_EVERY_MS = 30_000;
 
 /** With an interval of its own, the operator has said how often to connect. Another host is not in the node's list. */
 const canBeSpared = ({ spec }: CheckTarget): boolean =>
@@ -57,13 +59,22 @@ export const sparingPorts = ({ probe, link, intervalMs, clock }: QuietOptions): 
     return answer;
   };
 
+  const isRecent = async ({ node, host }: CheckTarget, { result, atMs }: Accepted): Promise<boolean> => {
+    const ageMs = clock.monotonic() - atMs;
+    if (ageMs < OTHER_WAY_EVERY_MS) return true;
+    if (ageMs >= CONNECT_EVERY_MS) return false;
+    return (
+      result.fromNode !== undefined || (await link(node)?.directHost())?.toLowerCase() === host.toLowerCase()
+    );
+  };
+
   return async (target, signal) => {
     if (!canBeSpared(target)) return probe(target, signal);
     const { slowMs = DEFAULT_SLOW_MS } = target.spec;
     const atMs = clock.now();
     const locals = Promise.resolve(listenersOf(target.node, signal)).then((all) => all?.get(target.port));
     const last = accepted.get(target.id);
-    if (last !== undefined && clock.monotonic() - last.atMs < CONNECT_EVERY_MS) {
+    if (last !== undefined && (await isRecent(target, last))) {
       // A slow answer may come from a slow network, which only a connection can measure.
       const told = await waitAtMost(Promise.all([locals, last.locals]), slowMs, signal);
       const [now, then] = told.kind === 'value' ? told.value : [];

@@ -89,7 +89,8 @@ const noServices = (links: Links | undefined): string => {
 
 /**
  * The configuration with the services of its nodes; undefined after its problems were printed. If no service is found,
- * that is printed, and the search goes on until `patience` is aborted. The topology is empty then.
+ * that is printed, and the search goes on until `patience` is aborted or every login is refused for good. The topology
+ * is empty then.
  */
 export const searchConfig = async (
   context: CommandContext,
@@ -100,9 +101,14 @@ export const searchConfig = async (
   const links = await openLinks(written, context);
   try {
     let config = await withFoundServices(written, links, context);
-    if (isEmpty(config)) context.stderr.write(noServices(links));
+    const why = noServices(links);
+    if (isEmpty(config)) context.stderr.write(why);
     const { pause } = await import('./discover/find-services.ts');
     while (isEmpty(config) && !patience.aborted) {
+      if (links?.hasGivenUp()) {
+        if (noServices(links) !== why) context.stderr.write(noServices(links));
+        break;
+      }
       await pause(patience);
       if (!patience.aborted) config = await withFoundServices(written, links, context);
     }

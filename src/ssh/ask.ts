@@ -11,11 +11,17 @@ const REFUSALS_IN_ROW = 3;
 /** How long the nodes behind a jump host get to tell whether they have questions of their own. */
 const BEHIND_MS = 10_000;
 
+/** When each login was last asked about, as a serial number. */
+const turns = new WeakMap<Login, number>();
+let lastTurn = 0;
+const byTurn = (a: Asked, b: Asked): number => (turns.get(a.login) ?? 0) - (turns.get(b.login) ?? 0);
+
 export type Asked = { readonly name: string; readonly login: Login };
 
 /**
- * Asks one host at a time and each once at most, a jump host before the nodes behind it. `before` gives the jump hosts of
- * a login.
+ * Asks one host at a time and each once at most, a jump host before the nodes behind it. The least recently asked go
+ * first, so that a few which always refuse do not keep the others from their turn. `before` gives the jump hosts of a
+ * login.
  */
 export const askAll = async (
   nodes: readonly Asked[],
@@ -25,10 +31,12 @@ export const askAll = async (
   const { onLine, signal } = person;
   const asked = new Set<Login>();
   const open = (): readonly Asked[] =>
-    nodes.flatMap((node) => {
-      const first = [...before(node.login), node].find(({ login }) => login.connection() === undefined);
-      return first && !asked.has(first.login) && needsPerson(first.login.state()) ? [first] : [];
-    });
+    nodes
+      .flatMap((node) => {
+        const first = [...before(node.login), node].find(({ login }) => login.connection() === undefined);
+        return first && !asked.has(first.login) && needsPerson(first.login.state()) ? [first] : [];
+      })
+      .toSorted(byTurn);
   let refusals = 0;
   for (let [next] = open(); next !== undefined && !signal?.aborted; [next] = open()) {
     if (refusals === REFUSALS_IN_ROW) {
@@ -37,6 +45,8 @@ export const askAll = async (
     }
     const { name, login } = next;
     asked.add(login);
+    lastTurn += 1;
+    turns.set(login, lastTurn);
     onLine(`${name}: ${login.problem()?.detail}`);
     onLine(`${name}: ssh asks now; a security key may want to be touched`);
     const now = await login.connect(person);

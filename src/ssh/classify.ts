@@ -139,7 +139,11 @@ const linesOf = (stderr: string): string[] =>
 export const classifyConnection = (stderr: string): SshFailure => {
   // This line only sums up the one before it.
   const lines = linesOf(stderr).filter((line, at) => at === 0 || !line.startsWith('banner exchange: '));
+  // Whatever went wrong before it, such as a key that cannot be read: the host has counted a refused login.
+  const last = lines.findLast((line) => !/^(?:kex_exchange_identification|Connection closed by)/u.test(line));
+  const isDenied = last?.includes('Permission denied (') === true;
   for (const { kind, says, remedy } of RULES) {
+    if (isDenied && kind !== 'asks' && kind !== 'auth') continue;
     const detail = lines.findLast((line) => says.test(line));
     if (detail === undefined) continue;
     return isAtJump(lines, detail)

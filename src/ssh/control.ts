@@ -14,7 +14,7 @@ import type { Destination, SshEndpoint } from './argv.ts';
 import { askAll } from './ask.ts';
 import { isOldClient } from './client.ts';
 import { NO_MASTER } from './connection.ts';
-import { isIndirect } from './effective.ts';
+import { directHost, isIndirect } from './effective.ts';
 import { createJumps } from './jumps.ts';
 import { createLink, type ManagedLink } from './link.ts';
 import type { Login, LoginDeps, Person } from './login.ts';
@@ -72,6 +72,8 @@ export type Links = {
   readonly link: (node: NodeName) => Link | undefined;
   readonly shell: (node: NodeName) => ShellWay;
   readonly states: () => ReadonlyMap<NodeName, LinkState>;
+  /** Every login was refused, and none is tried again without a person. */
+  readonly hasGivenUp: () => boolean;
   /**
    * Connects to every node. Nodes that need a password or the confirmation of a host key then ask for it, one at a
    * time.
@@ -154,14 +156,15 @@ export const createLinks = ({
   const add = ({ name, target }: LinkNode): void => {
     const to = { target, configFile: ssh.configFile, user: ssh.user, options: ssh.options };
     const direct = endpointFor(to);
-    const endpoint: LoginDeps['endpoint'] = async (signal) => {
+    const endpoint: LoginDeps['endpoint'] = async (signal, onWaiting) => {
       const found = await direct();
-      return 'remedy' in found ? found : jumps.route(link.login, found, signal);
+      return 'remedy' in found ? found : jumps.route(link.login, found, signal, onWaiting);
     };
     const link: ManagedLink = createLink({
       node: name,
       endpoint,
       isIndirect: (signal) => isIndirect(to, clock, signal),
+      directHost: (signal) => directHost(to, clock, signal),
       maxChannels: ssh.maxChannels,
       limit: (start, isThere) => void cold.add(start, { priority: isThere ? 1 : 0 }),
       clock,
@@ -190,6 +193,9 @@ export const createLinks = ({
     ...jumps.logins(),
   ];
 
+  const isOpenJump = (login: Login): boolean =>
+    jumps.logins().includes(login) && login.connection() !== undefined;
+
   /** Runs `work`; the signal cancels the attempts to connect that are under way meanwhile. */
   const untilAborted = async (signal: AbortSignal | undefined, work: () => Promise<void>): Promise<void> => {
     const interrupt = (): void => {
@@ -215,6 +221,7 @@ export const createLinks = ({
     shell: (node) =>
       links.get(node)?.shell() ?? { ok: false, reason: 'it has no ssh name in the configuration' },
     states,
+    hasGivenUp: () => links.size > 0 && logins().every((one) => one.hasGivenUp() || isOpenJump(one)),
     preflight: async ({ interactive, write, timeoutMs = PREFLIGHT_MS, signal }) => {
       await untilAborted(signal, async () => {
         const all = Promise.all([...links.values()].map(({ login }) => login.ready()));

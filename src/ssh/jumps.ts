@@ -3,7 +3,7 @@
  * which BatchMode does not apply: without a terminal it answers every question with an empty word, until the account is
  * locked.
  */
-import { writeFile } from 'node:fs/promises';
+import { access, constants, writeFile } from 'node:fs/promises';
 import type { SshFailure } from '../core/model/observation.ts';
 import type { Clock } from '../lib/clock.ts';
 import { ASKED_WORDS, type Destination, proxyThrough, type SshEndpoint } from './argv.ts';
@@ -11,13 +11,22 @@ import { atJump } from './classify.ts';
 import { CLOSING, NO_MASTER } from './connection.ts';
 import { effectiveSsh, hasOwnMaster } from './effective.ts';
 import { hopOf, inBatchMode } from './hop.ts';
-import { createLogin, type Login } from './login.ts';
+import { createLogin, LOGIN_GRACE_MS, type Login } from './login.ts';
+import { waitAtMost } from './wait.ts';
 
 export type Jump = { readonly name: string; readonly login: Login };
 
 export type Jumps = {
-  /** Adds the way to an endpoint of `login`, and waits for the jump host on it. Never rejects. */
-  readonly route: (login: Login, to: SshEndpoint, signal: AbortSignal) => Promise<SshEndpoint | SshFailure>;
+  /**
+   * Adds the way to an endpoint of `login`, and waits for the jump host on it. `onWaiting` is called if the login
+   * there seems to wait for its approval. Never rejects.
+   */
+  readonly route: (
+    login: Login,
+    to: SshEndpoint,
+    signal: AbortSignal,
+    onWaiting?: (why: SshFailure) => void,
+  ) => Promise<SshEndpoint | SshFailure>;
   /** The jump hosts of its last attempt, the one nearest to this host first. */
   readonly before: (login: Login) => readonly Jump[];
   readonly logins: () => readonly Login[];
@@ -42,10 +51,21 @@ echo "${ASKED_WORDS}" >&2
 kill "$PPID"
 `;
 
-/** For a ProxyCommand that cannot be shared. */
-const withoutQuestions = async (to: SshEndpoint, command: string): Promise<SshEndpoint> => {
+const NO_ASKPASS: SshFailure = {
+  kind: 'config',
+  detail: 'the script that keeps a ProxyCommand from sending empty passwords cannot run',
+  remedy: 'set TMPDIR to a directory that you may write to, and that is not mounted noexec',
+};
+
+/** For a ProxyCommand that cannot be shared. Undefined if the script cannot run: ssh takes that for an empty answer. */
+const withoutQuestions = async (to: SshEndpoint, command: string): Promise<SshEndpoint | undefined> => {
   const askpass = `${to.controlPath}.ask`;
-  await writeFile(askpass, NO_PERSON, { mode: 0o700 }).catch(() => {});
+  try {
+    await writeFile(askpass, NO_PERSON, { mode: 0o700 });
+    await access(askpass, constants.X_OK);
+  } catch {
+    return undefined;
+  }
   return { ...to, unattended: { askpass, proxyCommand: inBatchMode(command) } };
 };
 
@@ -65,9 +85,9 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
   const open = (hop: Destination): Jump => {
     const endpoint = endpointFor(hop);
     const login: Login = createLogin({
-      endpoint: async (signal) => {
+      endpoint: async (signal, onWaiting) => {
         const to = await endpoint();
-        return 'remedy' in to ? to : route(login, to, signal);
+        return 'remedy' in to ? to : route(login, to, signal, onWaiting);
       },
       limit: (start) => void start(),
       clock,
@@ -100,14 +120,18 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
       else if (state !== 'connecting') wake();
     });
 
-  const route: Jumps['route'] = async (login, to, signal) => {
+  const route: Jumps['route'] = async (login, to, signal, onWaiting) => {
     const effective = await effectiveSsh(to, clock, signal);
     through.delete(login);
     // Without its configuration, ssh might go through a jump host all the same.
     if (!effective.ok) return signal.aborted ? CLOSING : effective.failure;
     const hop = hopOf(effective.ssh, to.configFile);
-    const { proxyCommand } = effective.ssh;
-    if (hop === undefined) return proxyCommand === undefined ? to : withoutQuestions(to, proxyCommand);
+    const { proxyCommand, proxied } = effective.ssh;
+    if (hop === undefined) {
+      if (proxyCommand === undefined) return to;
+      // The proxy of SSSD logs in nowhere.
+      return (await withoutQuestions(to, proxyCommand)) ?? (proxied ? NO_ASKPASS : to);
+    }
 
     const key = JSON.stringify(hop);
     if (jumps.get(key)?.login.connection() === undefined && (await hasOwnMaster(hop, clock, signal)))
@@ -118,6 +142,12 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
     if ([...before(jump.login), jump].some((one) => one.login === login)) return LOOP;
     through.set(login, jump);
     await settled(jump.login, signal);
+    const why = jump.login.problem();
+    if (why?.kind === 'approval' && !signal.aborted) {
+      // It may be only a slow login after an ordinary banner with a link.
+      onWaiting?.(atJump(why, jump.name));
+      await waitAtMost(jump.login.ready(), to.connectTimeoutMs + LOGIN_GRACE_MS, signal);
+    }
     if (signal.aborted) return CLOSING;
     const connection = jump.login.connection();
     if (connection !== undefined) {

@@ -36,6 +36,7 @@ export type LinkDeps = LoginDeps & {
   readonly node: NodeName;
   readonly maxChannels: number;
   readonly isIndirect: (signal: AbortSignal) => Promise<boolean>;
+  readonly directHost: (signal: AbortSignal) => Promise<string | undefined>;
 };
 
 /** How a command ended, without what it printed. */
@@ -54,6 +55,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   let lastResponseMs = 0;
   let silences = 0;
   let indirect: Promise<boolean> | undefined;
+  let host: Promise<string | undefined> | undefined;
   const login = createLogin({
     ...deps,
     onState: (state) => {
@@ -62,6 +64,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       if (state.state === 'up') {
         // Its configuration may have changed since the last connection.
         indirect = undefined;
+        host = undefined;
         silences = 0;
       }
       deps.onState(state);
@@ -267,6 +270,10 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     isIndirect: () => {
       indirect ??= deps.isIndirect(closing.signal);
       return indirect;
+    },
+    directHost: () => {
+      host ??= deps.directHost(closing.signal);
+      return host;
     },
     shell,
     open,

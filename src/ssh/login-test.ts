@@ -136,12 +136,16 @@ export const testLogin = async (
   }
 };
 
-/** Finds out more about a failed login where ssh's own message does not name the reason; never rejects. */
+/**
+ * Finds out more about a failed login where ssh's own message does not name the reason; never rejects. `wasUp`: the
+ * attempt before this one has led to a connection.
+ */
 export const explainLogin = async (
   failure: SshFailure,
   endpoint: SshEndpoint,
   clock: Clock,
   signal: AbortSignal,
+  wasUp: boolean,
 ): Promise<SshFailure> => {
   if (failure.kind === 'auth') return withExpiredCertificate(failure, endpoint, clock, signal);
   if (failure.kind !== 'closed') return failure;
@@ -152,5 +156,5 @@ export const explainLogin = async (
   };
   const found = await test();
   // A refusal is final. But a node that goes down during a login ends it in the same way, once.
-  return found.kind === 'auth' ? test() : found;
+  return found.kind === 'auth' && wasUp ? test() : found;
 };

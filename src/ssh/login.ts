@@ -11,7 +11,7 @@ import { failedAgain, retryDelayMs, retryNow, type Tries } from './retry.ts';
  * ConnectTimeout covers only the connection and the key exchange; the login may take longer, for example with a
  * directory server.
  */
-const LOGIN_GRACE_MS = 10_000;
+export const LOGIN_GRACE_MS = 10_000;
 
 /** The operator at the terminal, whom ssh may ask. `onLine` shows what ssh and the host say meanwhile. */
 export type Person = { readonly onLine: (line: string) => void; readonly signal?: AbortSignal | undefined };
@@ -22,6 +22,8 @@ export type Login = {
   readonly connection: () => Connection | undefined;
   /** Why there is no connection; undefined before the first attempt has ended. */
   readonly problem: () => SshFailure | undefined;
+  /** The login was refused, and only a person can start another attempt. */
+  readonly hasGivenUp: () => boolean;
   /** Connects unless already connected, also after a refusal. ssh asks questions only if there is a person. */
   readonly connect: (person?: Person) => Promise<LinkState>;
   /**
@@ -42,8 +44,11 @@ export type Login = {
 };
 
 export type LoginDeps = {
-  /** Called for each attempt to connect: how to get there now, or why there is no way. */
-  readonly endpoint: (signal: AbortSignal) => Promise<SshEndpoint | SshFailure>;
+  /** Called for each attempt to connect: how to get there now, or why there is no way. `onWaiting` shows what the way waits for meanwhile. */
+  readonly endpoint: (
+    signal: AbortSignal,
+    onWaiting?: (why: SshFailure) => void,
+  ) => Promise<SshEndpoint | SshFailure>;
   /** Limits how many connects run at once; hosts that are known to be up go first. */
   readonly limit: (start: () => Promise<unknown>, isThere: boolean) => void;
   readonly clock: Clock;
@@ -62,6 +67,8 @@ export const createLogin = (deps: LoginDeps): Login => {
   let interrupting = new AbortController();
   let tries: Tries | undefined;
   let problem: SshFailure | undefined;
+  /** The last attempt has led to a connection. */
+  let wasUp = false;
 
   const enter = (next: LinkState): LinkState => {
     state = next;
@@ -86,6 +93,7 @@ export const createLogin = (deps: LoginDeps): Login => {
   const adopt = (master: Master, endpoint: SshEndpoint): LinkState => {
     const current = createConnection({ master, endpoint, clock, onFewSessions, closing: closing.signal });
     connection = current;
+    wasUp = true;
     problem = undefined;
     void master.ended.then((failure) => {
       if (connection !== current) return;
@@ -114,8 +122,13 @@ export const createLogin = (deps: LoginDeps): Login => {
             onWaiting();
           },
         });
+        const mayGoDown = wasUp;
+        wasUp = false;
         if (started.ok || person !== undefined) return started;
-        return { ok: false, failure: await explainLogin(started.failure, endpoint, clock, signal) };
+        return {
+          ok: false,
+          failure: await explainLogin(started.failure, endpoint, clock, signal, mayGoDown),
+        };
       };
       deps.limit(
         () => new Promise<void>((makeRoom) => resolve(start(makeRoom).finally(makeRoom))),
@@ -129,8 +142,13 @@ export const createLogin = (deps: LoginDeps): Login => {
     const signal = AbortSignal.any([closing.signal, interrupting.signal]);
     const before = problem;
     enter({ state: 'connecting', sinceMs: clock.now() });
-    const endpoint = await deps.endpoint(signal);
+    const endpoint = await deps.endpoint(signal, report);
     if ('remedy' in endpoint) return fail(endpoint);
+    if (state.state === 'failed') {
+      // What the way has waited for is over.
+      problem = before;
+      enter({ state: 'connecting', sinceMs: clock.now() });
+    }
     const started = await startInTurn(endpoint, signal, person);
     if (!started.ok) {
       // A question that was not answered has changed nothing.
@@ -161,6 +179,11 @@ export const createLogin = (deps: LoginDeps): Login => {
     state: () => state,
     connection: () => (connection?.alive() ? connection : undefined),
     problem: () => problem,
+    hasGivenUp: () =>
+      state.state === 'failed' &&
+      connecting === undefined &&
+      tries !== undefined &&
+      retryDelayMs(tries, clock.monotonic()) === undefined,
     connect,
     ready: async () => {
       if (connection?.alive()) return undefined;

@@ -24,7 +24,14 @@ const LATE_END =
   /: Permission denied \(|^(?:Connection (?:closed|reset) by|Disconnected from) (?!UNKNOWN)\S+ port |^Connection to \S+ port \d+ timed out/u;
 /** What ssh itself says on the way there. */
 const OWN =
-  /^(?:Received disconnect|Connection timed out during|kex_exchange_ident|Warning: Permanently|Load key|sign_and_send|no such identity|Permissions 0|It is required|This private key|\*\* |@ +WARNING)/u;
+  /^(?:Received disconnect|Connection timed out during|kex_exchange_ident|Warning: Permanently|Load key|sign_and_send|no such identity|Permissions 0|It is required|This private key|@ +WARNING)/u;
+/** The three lines with which OpenSSH 10.1 and later warn of an old key exchange. */
+const QUANTUM_WARNING =
+  /^\*\* (?:WARNING: connection is not using a post-quantum|This session may be vulnerable to "store now|The server may need to be upgraded\. See )/u;
+const PROXY_END = /^(?:Connection (?:closed|reset) by|Disconnected from) UNKNOWN port /u;
+/** What ssh, or the ssh of a proxy, says when the host was not reached. */
+const EARLY =
+  /^(?:(?:kex|ssh)_exchange_ident|banner exchange|channel \d|[Ss]tdio forwarding|ssh: |mux_client|Control socket|Host key verification failed\.|plasmatop: )|: Permission denied \(/u;
 
 /** Splits the stderr of an ssh that logs in: ssh passes on a banner among its own lines. `hasFailed`: it has given up. */
 export const splitBanner = (
@@ -32,9 +39,12 @@ export const splitBanner = (
   hasFailed: boolean,
 ): { readonly own: string; readonly banner: string } => {
   const lines = stderr.trimEnd().split('\n');
-  if (hasFailed && !LATE_END.test(lines.at(-1) ?? '')) return { own: stderr, banner: '' };
+  const last = lines.at(-1) ?? '';
+  // If these are the words of another proxy after all, the login test that follows a closed connection tells.
+  const isLate = LATE_END.test(last) || (PROXY_END.test(last) && !lines.some((line) => EARLY.test(line)));
+  if (hasFailed && !isLate) return { own: stderr, banner: '' };
   const { own = [], banner = [] } = Object.groupBy(lines, (line) =>
-    OWN.test(line) || LATE_END.test(line) ? 'own' : 'banner',
+    [OWN, QUANTUM_WARNING, LATE_END, PROXY_END].some((says) => says.test(line)) ? 'own' : 'banner',
   );
   return { own: own.join('\n'), banner: quoted(banner.join('\n')) };
 };

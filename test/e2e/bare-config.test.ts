@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { type SshServer, startSshServer } from '../helpers/ssh-server.ts';
 import { runInside } from './inside.ts';
 
@@ -78,6 +78,18 @@ it('no command takes nodes that cannot be read for PlasmaCloud', async () => {
   const waited = await run('wait', '--timeout', '1s', '--json');
   expect(waited).toMatchObject({ exitCode: 1, stderr: refused });
   expect(JSON.parse(waited.stdout.split('\n').at(-1) ?? '')).toMatchObject({ outcome: 'timeout' });
+});
+
+it('the search for services ends when every login is refused', async () => {
+  const locked = await startSshServer({ wrongKey: true });
+  onTestFinished(locked.close);
+  const config = join(locked.directory, 'locked.yaml');
+  const ssh = `{ config: ${locked.configFile} }`;
+  writeFileSync(config, `nodes: [{ name: node01, address: 127.0.0.1, ssh: node01 }]\nssh: ${ssh}\n`);
+  const stderr = expect.stringContaining('Permission denied');
+  expect(await runInside(['record', '--config', config])).toMatchObject({ exitCode: 78, stderr });
+  const waited = await runInside(['wait', '--timeout', '1h', '--config', config]);
+  expect(waited).toMatchObject({ exitCode: 1, stderr });
 });
 
 it('discover keeps a configuration that it replaces, and names the settings that the new one lacks', async () => {

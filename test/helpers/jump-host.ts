@@ -12,10 +12,14 @@ export type BehindJump = {
 };
 
 /** `way`: the line of ssh_config that leads to the node; `CONFIG` stands for the path of that file. */
-export const behindJump = async (options: SshServerOptions, way = 'ProxyJump jump'): Promise<BehindJump> => {
+export const behindJump = async (
+  options: SshServerOptions,
+  way = 'ProxyJump jump',
+  ofNode: SshServerOptions = {},
+): Promise<BehindJump> => {
   const jump = await startSshServer({ ...options, forwards: true });
   onTestFinished(jump.close);
-  const node = await startSshServer();
+  const node = await startSshServer(ofNode);
   onTestFinished(node.close);
   const configFile = join(node.directory, 'both');
   const sections = [

@@ -46,7 +46,8 @@ export const wait: CommandRun = async (context) => {
   if (!config) return exitCode.config;
   const searchMs = config.isUndescribed ? clock.monotonic() - beganMs : 0;
   // A time limit of 0 means a single look.
-  const leftMs = Math.max(0, Math.round(timeoutMs - searchMs));
+  const hasSearchFailed = config.isUndescribed && config.topology.services.length === 0;
+  const leftMs = hasSearchFailed ? 0 : Math.max(0, Math.round(timeoutMs - searchMs));
   const parsed = parseGoal(stringFlag(context, 'for') ?? 'ready', config);
   if (!parsed.ok) {
     const { message, remedy } = parsed.refusal;

@@ -54,7 +54,18 @@ describe.skipIf(toolOrSkip('ss') !== undefined)('a plain TCP check', () => {
     const { poll, connects } = await watch();
     expect(await poll()).toMatchObject({ answer: { isListed: true } });
     expect(connects()).toBe(1);
+    await poll(60_000);
+    expect(connects()).toBe(1);
     await poll(CONNECT_EVERY_MS);
+    expect(connects()).toBe(2);
+  });
+
+  it('connects again after half a minute where ssh uses another address', async () => {
+    const { poll, connects } = await watch({
+      config: ['HostName localhost', 'HostKeyAlias other', 'StrictHostKeyChecking no'],
+    });
+    expect(connects()).toBe(1);
+    await poll(30_000);
     expect(connects()).toBe(2);
   });
 

@@ -45,6 +45,7 @@ const linkOf = (unit: string, port: number): Link => {
   return {
     state: () => ({ state: 'up' }),
     isIndirect: async () => false,
+    directHost: async () => undefined,
     runLine: async (question: string) => ({ ok: true, truncated: false, stdout: answer(question) }),
   } as unknown as Link;
 };

@@ -241,6 +241,8 @@ describe('a connection by the real ssh client', () => {
       detail: refusal,
       remedy: expect.stringMatching(remedy) as unknown,
     });
+    // The login itself, and one to find out why it has ended.
+    if (kind === 'auth') expect(server.connections()).toBe(2);
   });
 
   it('reports an expired password, which keeps the node from running commands', async () => {

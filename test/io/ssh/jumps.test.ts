@@ -5,7 +5,10 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { systemClock } from '../../../src/lib/clock.ts';
 import type { Links } from '../../../src/ssh/control.ts';
+import { createJumps } from '../../../src/ssh/jumps.ts';
+import { createLogin } from '../../../src/ssh/login.ts';
 import { behindJump } from '../../helpers/jump-host.ts';
 import { linksTo } from '../../helpers/open-links.ts';
 import { startSshd } from '../../helpers/sshd.ts';
@@ -42,6 +45,27 @@ describe('a jump host that asks for a code', () => {
       expect(jump.answers()).toEqual([]);
     },
   );
+});
+
+it('a ProxyCommand is not started if the script that stands in for a person cannot run', async () => {
+  const { configFile, jump } = await behindJump(
+    { code: '1' },
+    'ProxyCommand env ssh -F CONFIG -W %h:%p jump',
+  );
+  const controlPath = join(jump.directory, 'socket');
+  writeFileSync(`${controlPath}.ask`, '', { mode: 0o600 });
+  const to = { target: 'node01', configFile, options: [], connectTimeoutMs: 10_000, controlPath };
+  const { route } = createJumps({ endpointFor: () => async () => to, clock: systemClock });
+  const login = createLogin({
+    endpoint: (signal) => route(login, to, signal),
+    limit: (start) => void start(),
+    clock: systemClock,
+    onState: () => {},
+    onFewSessions: () => {},
+  });
+  onTestFinished(login.close);
+  expect(await login.ready()).toMatchObject({ kind: 'config', remedy: expect.stringContaining('noexec') });
+  expect(jump.connections()).toBe(0);
 });
 
 describe('a jump host', () => {

@@ -27,7 +27,13 @@ describe('a banner', () => {
     await expect.poll(link.state).toMatchObject({ failure: { kind: 'approval', detail } });
     approve();
     await expect.poll(link.state).toMatchObject({ state: 'up' });
-    await first;
+    expect(await first).toMatchObject({ ok: true });
+  });
+
+  it('does not change the kind of a refusal by PAM behind a jump host', async () => {
+    const node = { banner: 'Idle sessions are timed out.\n', refusal: 'Closed until 5 pm.\n' };
+    const { link } = linksTo((await behindJump({}, 'ProxyJump jump', node)).configFile);
+    expect(await link.run(['true'], ANSWER)).toMatchObject({ failure: { kind: 'auth' } });
   });
 
   it('is quoted with a refused login, and does not change its kind', async () => {

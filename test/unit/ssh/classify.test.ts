@@ -51,6 +51,12 @@ describe('classifyConnection', () => {
       'unreachable',
     ],
     ['Connection to 10.0.0.1 closed by remote host.', 'closed'],
+    ['Load key "/k": invalid format\r\nops@a: Permission denied (publickey).', 'auth'],
+    ['Load key "/k": invalid format\r\nops@a: Permission denied (password).', 'asks'],
+    [
+      'Load key "/k": invalid format\r\nops@jump: Permission denied (publickey).\r\nConnection closed by UNKNOWN port 65535',
+      'auth',
+    ],
     ['something else', 'closed'],
     ['', 'closed'],
   ])('%j is %s', (text, kind) => {

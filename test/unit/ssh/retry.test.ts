@@ -38,10 +38,22 @@ describe('the next attempt', () => {
     ]);
   });
 
-  test('after a refused login does not come, but once if the accounts of a booting host may not be there yet', () => {
+  test('after a refused login does not come', () => {
     for (const kind of ['auth', 'asks', 'expired'] as const) expect(waitsOf([kind])).toEqual([undefined]);
     expect(waitsOf(['refused', 'asks'])).toEqual([1000, undefined]);
-    expect(waitsOf(['refused', 'auth', 'auth'])).toEqual([1000, 15_000, undefined]);
+  });
+
+  test.each(['timeout', 'unreachable', 'refused', 'closed'] as const)(
+    'after a refused key comes three times if the host was away, however long: %s',
+    (kind) => {
+      const waits = waitsOf([...times(70, kind), ...times(4, 'auth')]);
+      expect(waits.slice(70)).toEqual([15_000, 60_000, 300_000, undefined]);
+    },
+  );
+
+  test('after a refused key does not come more often if the host is away in between', () => {
+    const waits = waitsOf(times(4, 'auth').flatMap((kind) => ['refused', kind] as const));
+    expect(waits.at(-1)).toBeUndefined();
   });
 
   test('comes soon if the host answers in another way, unless somebody must fix the failure', () => {
