@@ -149,7 +149,7 @@ describe('plasmatop without a terminal', () => {
     try {
       const config = join(directory, 'five.yaml');
       const nodes = [1, 2, 3, 4, 5].map((number) => `  - { name: n${number}, address: 192.0.2.${number} }`);
-      writeFileSync(config, ['cluster: five', 'nodes:', ...nodes, ''].join('\n'));
+      writeFileSync(config, ['topology: plasmacloud', 'nodes:', ...nodes, ''].join('\n'));
       expect((await runProgram(['explain', 'chainfire', '--config', config])).stdout).toContain(
         'on one node  Safe: quorum stays 4 of 5, no user impact.',
       );
