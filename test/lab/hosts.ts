@@ -158,7 +158,9 @@ const deskWith = (
     open: async (columns = 100, rows = 36) =>
       begin(console, [columns, rows], (session) => {
         session.press('ctrl-c');
-        return session.exited;
+        // After ssh has had the terminal, keys are ignored until there is a pause.
+        const again = setInterval(() => session.press('ctrl-c'), 3000);
+        return session.exited.finally(() => clearInterval(again));
       }),
     openUnderShell: async () =>
       begin(['sh', '-c', '"$@"; read never', 'sh', ...console], [100, 36], async () => {}),
