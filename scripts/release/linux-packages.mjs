@@ -24,7 +24,17 @@ const filesOf = (zshFolder) => {
     'usr/share/bash-completion/completions/plasmatop': printed('completion', 'bash'),
     [`usr/share/zsh/${zshFolder}/_plasmatop`]: printed('completion', 'zsh'),
     'usr/share/fish/vendor_completions.d/plasmatop.fish': printed('completion', 'fish'),
-    [`${doc}/examples/plasmatop.yaml`]: printed('init', 'node01', 'node02', 'node03', '--yes', '--out', '-'),
+    [`${doc}/examples/plasmatop.yaml`]: printed(
+      'init',
+      'node01',
+      'node02',
+      'node03',
+      '--topology',
+      'plasmacloud',
+      '--yes',
+      '--out',
+      '-',
+    ),
     [`${doc}/examples/plasmatop.schema.json`]: printed('schema'),
   };
 };
