@@ -111,7 +111,7 @@ const consoleOf = (from: Situation, mode: Partial<Mode>) => {
       dispatch({ kind: 'planned', plan: planAction({ ...effect.request, ...known }) });
     } else if (effect.kind === 'plan-operation') {
       dispatch({ kind: 'planned-operation', plan: planOperation({ ...effect.request, ...known }) });
-    } else if (['shell', 'page', 'suspend'].includes(effect.kind)) dispatch({ kind: 'returned' });
+    } else if (['shell', 'page', 'suspend', 'log-in'].includes(effect.kind)) dispatch({ kind: 'returned' });
   };
   const dispatch = (event: AppEvent): void => {
     const { dialog: closed } = state.ui;
