@@ -61,7 +61,8 @@ describe.skipIf(inject('whyNoLab') !== '')('watching', () => {
     await giveCode(2);
     await session.until(bothUp, 30_000);
 
-    const log = await sh('node02', `journalctl -u ssh -o cat --since ${since}`);
+    // Not by unit: the journal cannot tell the unit of a process that has ended right after its line.
+    const log = await sh('node02', `journalctl -t sshd -t sshd-session -o cat --since ${since}`);
     expect(log).not.toContain('authentication failure');
     expect(log.match(/^Accepted /gm)).toHaveLength(2);
     // Each has learnt that a code is needed: status, the console, and the console after the cut.
