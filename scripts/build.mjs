@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
+import { standIn } from './fast-ink/index.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -23,16 +24,18 @@ const ssh2Apart = {
   resolveId: { filter: { id: /^ssh2$/ }, handler: () => ({ id: './ssh2.js', external: true }) },
 };
 
-/**
- * These libraries compile patterns for all emoji as they load, which takes a tenth of the time until the first frame.
- * Few texts need them: each is loaded when it is called first.
- */
+const fastInk = {
+  name: 'fast-ink',
+  resolveId: {
+    filter: { id: /^(?:string-width|@alcalzone\/ansi-tokenize|\.\/output\.js)$/ },
+    handler: (id, importer) => standIn(id, importer) ?? null,
+  },
+};
+
+/** These libraries compile patterns for all emoji as they load. Few texts need them: each is loaded when it is called first. */
 const lateWidths = {
   name: 'late-widths',
-  resolveId: {
-    filter: { id: /^(?:string-width|cli-truncate)$/ },
-    handler: (id, importer) => (importer?.startsWith(join(root, 'src')) ? `\0late:${id}` : null),
-  },
+  resolveId: { filter: { id: /^(?:string-width|cli-truncate)$/ }, handler: (id) => `\0late:${id}` },
   load: {
     filter: { id: /^\0late:/ },
     handler: (id) => {
@@ -92,7 +95,7 @@ const program = await bundle(
   { cli: join(root, 'src', 'cli.ts') },
   {
     // Ink asks for react-devtools-core only when DEV=true; a bundle cannot, so it gets an empty module.
-    plugins: [replace(/^react-devtools-core$/, 'export default {};'), ssh2Apart, lateWidths],
+    plugins: [replace(/^react-devtools-core$/, 'export default {};'), ssh2Apart, fastInk, lateWidths],
     codeSplitting: { groups },
   },
 );

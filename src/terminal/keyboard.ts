@@ -18,23 +18,15 @@ export type Keyboard = {
 type KeyboardOptions = {
   readonly store: AppStore;
   readonly stdin: NodeJS.ReadStream;
-  readonly stdout: NodeJS.WriteStream;
+  readonly stdout: NodeJS.WritableStream;
   /** Resolves when the screen shows the store's current state. */
   readonly drawn: () => Promise<void>;
   /** False for a terminal that prints escape codes as text. */
-  readonly hasCodes?: boolean;
-  /** The terminal shows a screen, and not lines that may be longer than it is wide. */
-  readonly hasScreen?: boolean;
+  readonly hasCodes: boolean;
 };
 
 const PASTE_ON = '\u001b[?2004h';
 const PASTE_OFF = '\u001b[?2004l';
-/**
- * Terminals disagree on the width of some characters. Without wrapping, a line that is too long for one of them stays
- * in its row, and all others stay in theirs.
- */
-const WRAP_OFF = '\u001b[?7l';
-const WRAP_ON = '\u001b[?7h';
 /** How long to wait for the rest of a key's sequence before an Esc counts as the Esc key. */
 const ESC_MS = 20;
 
@@ -78,14 +70,7 @@ const createQuietDetector = (store: AppStore, drawn: () => Promise<void>) => {
   };
 };
 
-export const createKeyboard = ({
-  store,
-  stdin,
-  stdout,
-  drawn,
-  hasCodes = true,
-  hasScreen = false,
-}: KeyboardOptions): Keyboard => {
+export const createKeyboard = ({ store, stdin, stdout, drawn, hasCodes }: KeyboardOptions): Keyboard => {
   let stop: (() => void) | undefined;
   const listen = (): (() => void) => {
     const decoder = createDecoder();
@@ -121,7 +106,7 @@ export const createKeyboard = ({
     take: () => {
       if (stop !== undefined) return;
       stdin.setRawMode(true);
-      if (hasCodes) stdout.write(hasScreen ? `${PASTE_ON}${WRAP_OFF}` : PASTE_ON);
+      if (hasCodes) stdout.write(PASTE_ON);
       stop = listen();
       stdin.resume();
     },
@@ -129,7 +114,7 @@ export const createKeyboard = ({
       if (stop === undefined) return;
       stop();
       stop = undefined;
-      if (hasCodes) stdout.write(hasScreen ? `${PASTE_OFF}${WRAP_ON}` : PASTE_OFF);
+      if (hasCodes) stdout.write(PASTE_OFF);
       stdin.setRawMode(false);
       stdin.pause();
     },

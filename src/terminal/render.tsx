@@ -1,11 +1,14 @@
-/** Draws the console on the terminal, and takes it off for a while or for good. */
-import { render, useApp } from 'ink';
-import { useEffect } from 'react';
+/** Mounts the app on the terminal, and takes it off for a while or for good. */
+import { render, useApp, useWindowSize } from 'ink';
+import { useLayoutEffect } from 'react';
+import { useKeys } from '../hooks/use-keys.ts';
 import type { AppStore } from '../store/store.ts';
-import type { ThemeOptions } from '../views/theme.ts';
-import { type Canvas, createCanvas } from './canvas.ts';
-import { createKeyboard } from './keyboard.ts';
-import { createTerminalControl, drainStdin, releaseStdin } from './terminal-control.ts';
+import { App } from '../views/app.tsx';
+import { Providers } from '../views/providers.tsx';
+import { asciiOnly } from '../views/text.ts';
+import { createTheme, type ThemeOptions } from '../views/theme.ts';
+import { createFrameStream } from './frame-stream.ts';
+import { createTerminalControl, drainStdin, releaseStdin, type TerminalControl } from './terminal-control.ts';
 
 export type Screen = {
   /** Resolves when the screen has left the terminal; rejects with the error that crashed a view. */
@@ -26,7 +29,10 @@ export type Screen = {
   readonly retheme: (theme: ThemeOptions) => void;
 };
 
-export type DrawnScreen = Screen & Pick<Canvas, 'drawn'>;
+export type DrawnScreen = Screen & {
+  /** Resolves when the terminal has got the present state. */
+  readonly drawn: () => Promise<void>;
+};
 
 export type ScreenOptions = {
   readonly store: AppStore;
@@ -35,26 +41,32 @@ export type ScreenOptions = {
   readonly stdout: NodeJS.WriteStream;
 };
 
-const ENTER_AT_HOME = '\u001b[?1049h\u001b[H';
+type ConsoleProps = {
+  readonly control: TerminalControl;
+  /** No other program has the terminal. */
+  readonly isHeld: boolean;
+  readonly onResize: () => void;
+};
 
-/** Ink gives its functions only to components. The screen itself is drawn past Ink, which would serialise all of it. */
-const Mounted = ({ onMount }: { readonly onMount: (ink: ReturnType<typeof useApp>) => () => void }) => {
-  const ink = useApp();
-  useEffect(() => onMount(ink), [onMount, ink]);
-  return null;
+const Console = ({ control, isHeld, onResize }: ConsoleProps) => {
+  const { suspendTerminal } = useApp();
+  const size = useWindowSize();
+  useKeys({ isActive: isHeld });
+  useLayoutEffect(() => control.begin(suspendTerminal), [control, suspendTerminal]);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: each resize, also to the same size, gives a new object
+  useLayoutEffect(onResize, [size]);
+  return <App />;
 };
 
 /**
- * Redraws everything whenever the terminal's size changes: the terminal may have cut, wrapped or moved the old lines.
- * Returns the function that ends this.
+ * Makes every SIGWINCH a resize: a terminal that shrank and grew back before this process noticed has the known size,
+ * but has lost lines. Returns the function that ends this.
  */
-const redrawOnResize = (stdout: NodeJS.WriteStream, redraw: () => void): (() => void) => {
+const resizeOnSignal = (stdout: NodeJS.WriteStream): (() => void) => {
   let hasResized = false;
   const onResize = (): void => {
     hasResized = true;
-    redraw();
   };
-  // If the terminal shrank and grew back before this process noticed, its size is the known one, but lines are lost.
   const onSignal = (): void => {
     if (!hasResized) stdout.emit('resize');
     hasResized = false;
@@ -68,61 +80,60 @@ const redrawOnResize = (stdout: NodeJS.WriteStream, redraw: () => void): (() => 
 };
 
 /** Draws in the alternate screen until closed. */
-export const openScreen = ({ store, theme, stdin, stdout }: ScreenOptions): DrawnScreen => {
-  const terminalControl = createTerminalControl({
+export const openScreen = ({ store, theme: options, stdin, stdout }: ScreenOptions): DrawnScreen => {
+  let theme = createTheme(options);
+  let isHeld = true;
+  // In ASCII mode nothing else may reach the terminal, not even the mark with which Ink cuts a text.
+  const stream = createFrameStream(stdout, (frame) => (theme.ascii ? asciiOnly(frame, theme.isUtf8) : frame));
+  const tree = () => (
+    <Providers store={store} theme={theme}>
+      <Console control={control} isHeld={isHeld} onResize={stream.redraw} />
+    </Providers>
+  );
+  const hold = (now: boolean): void => {
+    isHeld = now;
+    ink.rerender(tree());
+  };
+  const control = createTerminalControl({
     stopReading: () => {
-      keyboard.release();
+      hold(false);
       return releaseStdin(stdin);
     },
     takeBack: async () => {
       const hasDropped = await drainStdin(stdin);
       // Changes of size were signalled to the program that had the terminal, not to this process.
       process.emit('SIGWINCH');
-      // Ink starts to draw at the cursor, wherever that program left it.
-      stdout.write(ENTER_AT_HOME);
       if (hasDropped) store.dispatch({ kind: 'returned', isSudden: true });
-      keyboard.take();
+      hold(true);
     },
   });
-  let crash = (_: unknown): void => {};
-  const canvas = createCanvas({
-    ...{ store, theme, stdout, isHeld: terminalControl.isHeld },
-    onCrash: (error) => crash(error),
-  });
-  const onMount = ({ suspendTerminal, exit }: ReturnType<typeof useApp>): (() => void) => {
-    crash = (error) => exit(error instanceof Error ? error : new Error(String(error)));
-    const end = terminalControl.begin(suspendTerminal);
-    canvas.redraw();
-    return end;
-  };
-  const instance = render(<Mounted onMount={onMount} />, {
+  const stopResizing = resizeOnSignal(stdout);
+  const ink = render(tree(), {
     stdin,
-    stdout,
+    stdout: stream.stdout,
     alternateScreen: true,
+    // Whole frames, at once. Ink's own way of updating sends several times as many bytes.
+    debug: true,
     // The caller has checked that both are terminals. By default Ink would look for CI in the environment.
     interactive: true,
     // Ctrl-C goes through the key table like any other key, so that the terminal is always restored in the same way.
     exitOnCtrlC: false,
     patchConsole: false,
-    // Ink draws after a resize and when it has the terminal back.
-    onRender: canvas.redraw,
+    // The console has a screen reader of its own, which only appends lines.
+    isScreenReaderEnabled: false,
   });
-  const keyboard = createKeyboard({ store, stdin, stdout, hasScreen: true, drawn: canvas.drawn });
-  keyboard.take();
-  const stopRedrawing = redrawOnResize(stdout, canvas.redraw);
   return {
-    drawn: canvas.drawn,
-    closed: instance
+    drawn: ink.waitUntilRenderFlush,
+    closed: ink
       .waitUntilExit()
       .then(() => undefined)
-      .finally(() => {
-        stopRedrawing();
-        canvas.end();
-        keyboard.release();
-      }),
-    close: () => terminalControl.end(() => instance.unmount()),
-    runInForeground: terminalControl.runInForeground,
-    suspend: terminalControl.suspend,
-    retheme: canvas.retheme,
+      .finally(stopResizing),
+    close: () => control.end(() => ink.unmount()),
+    runInForeground: control.runInForeground,
+    suspend: control.suspend,
+    retheme: (next) => {
+      theme = createTheme(next);
+      ink.rerender(tree());
+    },
   };
 };

@@ -23,8 +23,6 @@ export type TerminalControl = {
   readonly suspend: (after: () => void) => Promise<boolean>;
   /** Calls `finish` as soon as the screen has the terminal. */
   readonly end: (finish: () => void) => void;
-  /** True while the screen has the terminal, so that nothing is drawn over another program. */
-  readonly isHeld: () => boolean;
 };
 
 /** For `kill`: every process of our group. The shell also waits for a wrapper that started the console. */
@@ -168,6 +166,5 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling): Term
       if (away === undefined) finish();
       else void away.then(finish);
     },
-    isHeld: () => suspend !== undefined && away === undefined,
   };
 };

@@ -4,6 +4,9 @@ import type { Room } from '../store/state.ts';
 
 export type Size = { readonly columns: number; readonly rows: number };
 
+/** The space that a component has. `compact`: the whole terminal is small, and views leave out their headings. */
+export type Viewport = Size & { readonly compact: boolean };
+
 /** A smaller terminal shows only the verdict. */
 export const MIN_COLUMNS = 40;
 export const MIN_ROWS = 15;

@@ -1,5 +1,5 @@
 /** Defines lines as data, and turns them into coloured text. No other module does that. */
-import { clip, padTo, spaces, width } from './text.ts';
+import { asciiOnly, clip, padTo, spaces, width } from './text.ts';
 import type { Theme, Tone } from './theme.ts';
 
 export type Segment = { readonly text: string; readonly tone: Tone };
@@ -66,38 +66,11 @@ export const shownLine = (line: Line, columns: number, theme: Theme): Line => {
   return theme.ascii ? kept.map(({ text, tone }) => ({ text: asciiOnly(text, theme.isUtf8), tone })) : kept;
 };
 
-export const paintSegments = (segments: Line, theme: Theme): string =>
-  segments.map(({ text, tone }) => theme.paint(tone, text)).join('');
+export const paintSegments = (segments: Line): string => segments.map(({ text }) => text).join('');
 
 /** The line as coloured text, at most `columns` wide. */
 export const paintLine = (line: Line, columns: number, theme: Theme): string =>
-  paintSegments(shownLine(line, columns, theme), theme);
+  paintSegments(shownLine(line, columns, theme));
 
 export const paintLines = (lines: readonly Line[], columns: number, theme: Theme): readonly string[] =>
   lines.map((line) => paintLine(line, columns, theme));
-
-const PLAIN: Readonly<Record<string, string>> = {
-  '…': '~',
-  '·': '.',
-  '–': '-',
-  '→': '>',
-  '▏': '_',
-  '±': '~',
-  '─': '-',
-};
-
-/** The text for terminals without Unicode. In names and log lines, other characters stay if the terminal has them. */
-const asciiOnly = (text: string, isUtf8: boolean): string => {
-  const own = text.replace(/[…·–→▏─±]/gu, (mark) => PLAIN[mark] ?? mark);
-  if (isUtf8 || /^[\x20-\x7e]*$/u.test(own)) return own;
-  segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
-  return [...segmenter.segment(own)].map(({ segment }) => plainOf(segment)).join('');
-};
-
-let segmenter: Intl.Segmenter | undefined;
-
-/** A letter without its accent, or question marks of the same width. */
-const plainOf = (character: string): string => {
-  const letter = character.normalize('NFD').charAt(0);
-  return letter <= '~' ? letter : '?'.repeat(width(character));
-};

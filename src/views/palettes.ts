@@ -29,6 +29,16 @@ export type Palette = {
   readonly basic: Readonly<Record<Hue, Basic>>;
   /** With 16 colours or none, no text is fainter than the terminal's normal text. */
   readonly noFaint?: true;
+  /** By default `SELECTED`. */
+  readonly selected?: Selected;
+};
+
+/** The colours of the selected row. Without `hues`, those of the palette stay. */
+type Selected = {
+  readonly ground: Color;
+  readonly text: Color;
+  readonly muted: Color;
+  readonly hues?: Palette['hues'];
 };
 
 const WHITE: Color = ['#ffffff', 231];
@@ -42,6 +52,17 @@ const BRIGHT = {
   down: 'redBright',
 } as const;
 
+const ON_DARK: Palette['hues'] = {
+  ok: ['#5fffaf', 85],
+  degraded: ['#ffd700', 220],
+  starting: ['#5fafff', 75],
+  late: ['#d7d75f', 185],
+  down: ['#ff875f', 209],
+};
+
+export const SELECTED: Selected = { ground: ['#3a3a3a', 237], text: WHITE, muted: ['#c6c6c6', 251] };
+const SELECTED_LIGHT: Selected = { ground: ['#e4e4e4', 254], text: BLACK, muted: ['#585858', 240] };
+
 export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
   /** Hues near Okabe and Ito's, of medium lightness: the contrast is at least 3:1 both on white and on black. */
   default: {
@@ -53,15 +74,11 @@ export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
       down: ['#d9480f', 166],
     },
     basic: { ok: 'green', degraded: 'yellow', starting: 'cyan', late: 'yellow', down: 'red' },
+    // The terminal may be dark or light; the row is dark on both.
+    selected: { ...SELECTED, hues: ON_DARK },
   },
   dark: {
-    hues: {
-      ok: ['#5fffaf', 85],
-      degraded: ['#ffd700', 220],
-      starting: ['#5fafff', 75],
-      late: ['#d7d75f', 185],
-      down: ['#ff875f', 209],
-    },
+    hues: ON_DARK,
     muted: ['#a8a8a8', 248],
     basic: BRIGHT,
   },
@@ -75,6 +92,7 @@ export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
     },
     muted: ['#626262', 241],
     basic: { ok: 'green', degraded: 'magenta', starting: 'blue', late: 'magenta', down: 'red' },
+    selected: SELECTED_LIGHT,
   },
   'high-contrast': {
     hues: {
@@ -116,6 +134,7 @@ export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
     },
     muted: ['#626262', 241],
     basic: { ok: 'blue', degraded: 'yellow', starting: 'cyan', late: 'yellow', down: 'magenta' },
+    selected: SELECTED_LIGHT,
   },
 };
 

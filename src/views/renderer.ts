@@ -1,11 +1,10 @@
 /** Defines the types of a view's renderer: a pure function from the state to lines, for a given viewport. */
 import type { AppState } from '../store/state.ts';
-import type { Size } from './layout.ts';
+import type { Viewport } from './layout.ts';
 import type { Line } from './paint.ts';
 import type { Theme } from './theme.ts';
 
-/** Space for a view: `rows` of the body, headings included, and `columns` of the terminal. */
-export type Viewport = Size & { readonly compact: boolean };
+export type { Viewport };
 
 /** Renders a list, and keeps its own cursor visible: at most `viewport.rows` lines. */
 export type ListRenderer = (state: AppState, viewport: Viewport, theme: Theme) => readonly Line[];

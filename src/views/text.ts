@@ -1,12 +1,7 @@
 /** Measures text in terminal columns, and cuts, pads or wraps it. */
 import cliTruncate from 'cli-truncate';
 import stringWidth from 'string-width';
-
-/** Characters that take one column each. Nearly all text consists of them, and its width is then its length. */
-const NARROW = /^[\x20-\x7e●◐◌◔✖⊘·▸▾❯─│–…▏▁▂▃▄▅▆▇█░┌┐└┘├━┄→✓]*$/u;
-
-/** Every terminal shows this text in as many columns as it has characters. */
-export const isNarrow = (text: string): boolean => NARROW.test(text);
+import { isNarrow } from './narrow.ts';
 
 /** Columns that the text takes. It must not contain escape codes. */
 export const width = (text: string): number => (isNarrow(text) ? text.length : stringWidth(text));
@@ -75,4 +70,30 @@ export const wrap = (text: string, columns: number): readonly string[] => {
     line = pieces.at(-1) ?? '';
   }
   return [...lines, line];
+};
+
+const PLAIN: Readonly<Record<string, string>> = {
+  '…': '~',
+  '·': '.',
+  '–': '-',
+  '→': '>',
+  '▏': '_',
+  '±': '~',
+  '─': '-',
+};
+
+/** Text or a frame for terminals without Unicode. In names and log lines, other characters stay if the terminal has them. */
+export const asciiOnly = (text: string, isUtf8: boolean): string => {
+  const own = text.replace(/[…·–→▏─±]/gu, (mark) => PLAIN[mark] ?? mark);
+  if (isUtf8 || !/\P{ASCII}/u.test(own)) return own;
+  segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
+  return [...segmenter.segment(own)].map(({ segment }) => plainOf(segment)).join('');
+};
+
+let segmenter: Intl.Segmenter | undefined;
+
+/** A letter without its accent, or question marks of the same width. */
+const plainOf = (character: string): string => {
+  const letter = character.normalize('NFD').charAt(0);
+  return letter <= '~' ? letter : '?'.repeat(width(character));
 };

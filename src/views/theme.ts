@@ -1,8 +1,17 @@
 /** Defines glyphs and tones (text styles). A verdict always has a glyph and a word; colour only repeats them. */
-import { Chalk, type ChalkInstance } from 'chalk';
+import type { BoxProps, TextProps } from 'ink';
 import type { BannerColor, ThemeName } from '../core/model/appearance.ts';
 import type { Verdict } from '../core/model/cluster.ts';
-import { BANNERS, type Color, type Ground, type Hue, PALETTES, PAST, type Palette } from './palettes.ts';
+import {
+  BANNERS,
+  type Color,
+  type Ground,
+  type Hue,
+  PALETTES,
+  PAST,
+  type Palette,
+  SELECTED,
+} from './palettes.ts';
 
 /** `mono`: bold, dim and inverse but no colour (NO_COLOR). `none`: no attribute at all (a terminal not known to have any). */
 export type ColorMode = 'truecolor' | '256' | '16' | 'mono' | 'none';
@@ -16,6 +25,14 @@ export type ThemeOptions = {
 };
 
 type BannerTone = `banner-${BannerColor}`;
+
+/** What can fill a whole row: the cursor, or a colour that is seen from across the room. */
+export type BarTone = 'cursor' | BannerTone;
+
+export type TextStyle = Pick<
+  TextProps,
+  'color' | 'backgroundColor' | 'bold' | 'dimColor' | 'inverse' | 'underline'
+>;
 
 export type Tone =
   | Verdict
@@ -63,8 +80,14 @@ export type Theme = {
   readonly hasGrounds: boolean;
   readonly symbols: Symbols;
   readonly glyph: (verdict: Verdict) => string;
-  readonly paint: (tone: Tone, text: string) => string;
+  readonly border: NonNullable<BoxProps['borderStyle']>;
+  /** The props of Ink's `<Text>` for each tone. */
+  readonly styles: Styles;
+  /** The same theme for text that stands on a bar. Its plain style is that of the bar itself. */
+  readonly onBar: (tone: BarTone) => Theme;
 };
+
+type Styles = Readonly<Record<Tone, TextStyle>>;
 
 const GLYPHS: Readonly<Record<Verdict, readonly [string, string]>> = {
   ok: ['●', '+'],
@@ -120,8 +143,8 @@ const ASCII: Symbols = {
   rest: '=',
 };
 
-/** How a tone looks, whatever draws it: a terminal or a picture. */
-export type Look = {
+/** How a tone looks, whatever colours the terminal has. */
+type Look = {
   /** A colour of the theme's palette. */
   readonly hue?: Hue;
   /** Less important than other text. */
@@ -160,102 +183,65 @@ export const LOOKS: Readonly<Record<Tone, Look>> = {
   'banner-grey': { ground: BANNERS.grey },
 };
 
-const LEVEL: Readonly<Record<ColorMode, 0 | 1 | 2 | 3>> = {
-  truecolor: 3,
-  '256': 2,
-  '16': 1,
-  mono: 1,
-  none: 0,
+const hasOwnColors = (mode: ColorMode): boolean => mode === 'truecolor' || mode === '256';
+
+/** A colour as Ink takes it. `basic` is its name on a terminal with 16 colours. */
+const colorIn = (mode: ColorMode, [hex, index]: Color, basic?: string): string | undefined =>
+  ({ truecolor: hex, '256': `ansi256(${index})`, '16': basic, mono: undefined, none: undefined })[mode];
+
+/** With 16 colours, grounds are inverse: only the terminal knows which of its colours are readable together. */
+const onGround = (mode: ColorMode, { ground, text, basic }: Ground): TextStyle =>
+  hasOwnColors(mode)
+    ? { backgroundColor: colorIn(mode, ground), color: colorIn(mode, text), bold: true }
+    : { color: colorIn(mode, ground, basic), inverse: true, bold: true };
+
+const styleOf = (mode: ColorMode, palette: Palette, { hue, muted, ground, ...rest }: Look): TextStyle => {
+  if (mode === 'none') return {};
+  if (ground !== undefined) return onGround(mode, ground);
+  if (muted !== true) return { ...rest, color: hue && colorIn(mode, palette.hues[hue], palette.basic[hue]) };
+  return palette.muted !== undefined && hasOwnColors(mode)
+    ? { color: colorIn(mode, palette.muted) }
+    : { dimColor: palette.noFaint !== true };
 };
 
-const hueOf = (
-  chalk: ChalkInstance,
-  color: ColorMode,
-  [hex, index]: Color,
-  basic: ChalkInstance,
-): ChalkInstance => {
-  switch (color) {
-    case 'truecolor':
-      return chalk.hex(hex);
-    case '256':
-      return chalk.ansi256(index);
-    case '16':
-      return basic;
-    case 'mono':
-    case 'none':
-      return chalk;
-    default:
-      return color satisfies never;
+const stylesBy = (style: (look: Look) => TextStyle): Styles =>
+  Object.fromEntries(Object.entries(LOOKS).map(([tone, look]) => [tone, style(look)])) as Styles;
+
+/** The selected row keeps the colours of its verdicts where the terminal has enough of them. */
+const barStyles = (mode: ColorMode, palette: Palette, tone: BarTone): Styles => {
+  if (tone !== 'cursor' || !hasOwnColors(mode)) {
+    const bar = styleOf(mode, palette, LOOKS[tone]);
+    // Without colours, a bar in a bar is what stands out.
+    return stylesBy((look) => (look.inverse ? { ...bar, inverse: !bar.inverse } : bar));
   }
-};
-
-/** With 16 colours, banners are inverse: only the terminal knows which of its colours are readable together. */
-const onGround = (chalk: ChalkInstance, color: ColorMode, { ground, text, basic }: Ground): ChalkInstance => {
-  switch (color) {
-    case 'truecolor':
-      return chalk.bgHex(ground[0]).hex(text[0]).bold;
-    case '256':
-      return chalk.bgAnsi256(ground[1]).ansi256(text[1]).bold;
-    case '16':
-      return chalk[basic].inverse.bold;
-    case 'mono':
-    case 'none':
-      return chalk.inverse.bold;
-    default:
-      return color satisfies never;
-  }
-};
-
-const plain = (text: string): string => text;
-
-const mutedOf = (
-  chalk: ChalkInstance,
-  color: ColorMode,
-  { muted, noFaint }: Palette,
-): ((text: string) => string) => {
-  const faint = noFaint === true ? plain : chalk.dim;
-  if (muted === undefined || color === '16' || color === 'mono' || color === 'none') return faint;
-  return color === 'truecolor' ? chalk.hex(muted[0]) : chalk.ansi256(muted[1]);
-};
-
-const painterOf = (
-  chalk: ChalkInstance,
-  color: ColorMode,
-  palette: Palette,
-  { hue, muted, ground, bold, inverse, underline }: Look,
-): ((text: string) => string) => {
-  if (ground !== undefined) return onGround(chalk, color, ground);
-  if (muted === true) return mutedOf(chalk, color, palette);
-  let painter = hue === undefined ? chalk : hueOf(chalk, color, palette.hues[hue], chalk[palette.basic[hue]]);
-  if (inverse === true) painter = painter.inverse;
-  if (bold === true) painter = painter.bold;
-  return underline === true ? painter.underline : painter;
-};
-
-const tonesOf = (
-  chalk: ChalkInstance,
-  color: ColorMode,
-  palette: Palette,
-): Readonly<Record<Tone, (text: string) => string>> => {
-  const painters = Object.entries(LOOKS).map(([tone, look]) => [
-    tone,
-    tone === 'plain' ? plain : painterOf(chalk, color, palette, look),
-  ]);
-  return Object.fromEntries(painters) as Record<Tone, (text: string) => string>;
+  const { ground, text, hues = palette.hues, muted } = palette.selected ?? SELECTED;
+  const plain = { backgroundColor: colorIn(mode, ground), color: colorIn(mode, text) };
+  return stylesBy((look) => {
+    const own = styleOf(mode, { ...palette, hues, muted }, look);
+    return { ...plain, ...own, color: own.color ?? plain.color };
+  });
 };
 
 /** Creates the glyphs and tones of a named theme for a terminal. */
 export const createTheme = ({ ascii, isUtf8 = true, color, name = 'default' }: ThemeOptions): Theme => {
-  const tones = tonesOf(new Chalk({ level: LEVEL[color] }), color, PALETTES[name]);
-  const at = ascii ? 1 : 0;
-  return {
+  const palette = PALETTES[name];
+  // Components are drawn again when they get another theme, so each is made once.
+  const onBars = new Map<BarTone, Theme>();
+  const theme: Theme = {
     ascii,
     isUtf8,
     hasGrounds: color !== 'none',
     symbols: ascii ? ASCII : UNICODE,
-    glyph: (verdict) => GLYPHS[verdict][at],
-    paint: (tone, text) => (text === '' ? text : tones[tone](text)),
+    glyph: (verdict) => GLYPHS[verdict][ascii ? 1 : 0],
+    border: ascii ? 'classic' : 'round',
+    styles: stylesBy((look) => styleOf(color, palette, look)),
+    onBar: (tone) => {
+      const found = onBars.get(tone) ?? { ...theme, styles: barStyles(color, palette, tone) };
+      onBars.set(tone, found);
+      return found;
+    },
   };
+  return theme;
 };
 
 /**

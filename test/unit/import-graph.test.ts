@@ -23,16 +23,17 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   recording: ['core', 'lib'],
   store: ['core'],
   keys: ['store', 'core'],
-  views: ['core', 'keys', 'store'],
+  views: ['core', 'keys', 'store', 'hooks'],
+  hooks: ['core', 'keys', 'store', 'views', 'terminal'],
   demo: ['core', 'config', 'lib', 'topology'],
   commands: ['*', 'demo'],
-  terminal: ['views', 'store', 'keys', 'core', 'lib'],
+  terminal: ['views', 'hooks', 'store', 'keys', 'core', 'lib'],
   app: ['*'],
   'cli.ts': ['commands', 'lib'],
 };
 
 /** Folders that must stay free of Node. */
-const pure = ['core', 'store', 'keys', 'views'];
+const pure = ['core', 'store', 'keys', 'views', 'hooks'];
 
 type Import = { readonly file: string; readonly specifier: string };
 

@@ -10,6 +10,7 @@ import type { Config } from '../../config/types.ts';
 import { actionName } from '../../core/actions/action-name.ts';
 import { needsPerson } from '../../core/health/first-poll.ts';
 import type { NodeName } from '../../core/model/inventory.ts';
+import { plural } from '../../core/text/durations.ts';
 import { isUtf8 } from '../../core/text/locale.ts';
 import { createScreenStore } from '../../store/screen-store.ts';
 import { MAIN_VIEWS, type Mode } from '../../store/state.ts';
@@ -17,7 +18,6 @@ import type { AppStore } from '../../store/store.ts';
 import { canPlaceCursor } from '../../terminal/can-place-cursor.ts';
 import type { Screen } from '../../terminal/render.tsx';
 import { suggestName } from '../../topology/names.ts';
-import { firstFrame } from '../../views/first-frame.ts';
 import { colorModeFor, type ThemeOptions } from '../../views/theme.ts';
 import { type CommandContext, exitCode, stringFlag } from '../context.ts';
 import { isFirstRun } from './first-run.ts';
@@ -68,12 +68,14 @@ export const runConsole = async (
     if (!stdin.isTTY || !stdout.isTTY) return await asStream(app, context, follow);
     if (source === 'live') {
       // ssh may ask for a passphrase or about a host key. It must do so now, before the screen takes the terminal.
-      await app.links?.preflight({
+      const loggedIn = app.links?.preflight({
         interactive: true,
         write: (line) => stderr.write(`plasmatop: ${line}\n`),
         timeoutMs: PREFLIGHT_MS,
         signal: stopped,
       });
+      // Ink loads while ssh waits for the nodes.
+      await Promise.all([loggedIn, loadScreen()]);
     }
     if (stopped.aborted) return exitCode.ok;
     if (config.ui.screenReader || canPlaceCursor(env.TERM)) {
@@ -209,17 +211,6 @@ const onTerminal = async (
   return exitCode.ok;
 };
 
-const openDrawnScreen = async (
-  store: AppStore,
-  theme: ThemeOptions,
-  terminal: Pick<CommandContext, 'stdin' | 'stdout'>,
-): Promise<Screen> => {
-  const { openScreen } = await showWhile(loadScreen, store, theme, terminal);
-  // Ink starts to draw at the cursor.
-  terminal.stdout.write(HOME);
-  return openScreen({ store, theme, ...terminal });
-};
-
 /** ssh exits with 255 when it fails itself. */
 const isSudden = (ended: ChildEnd): boolean => ended.kind !== 'exited' || ended.code === 255;
 
@@ -300,25 +291,20 @@ const page = async (
 };
 
 const ENTER = '\u001b[?1049h\u001b[?25l\u001b[H';
-const HOME = '\u001b[H';
 const LEAVE = '\u001b[?25h\u001b[?1049l';
 
-/**
- * Shows the first frame, then loads the rest behind it; Ink then draws over it. If loading fails, the terminal is
- * restored.
- */
-const showWhile = async <Module>(
-  load: () => Promise<Module>,
+/** Shows the beginning of the title until Ink has loaded. If loading fails, the terminal is restored. */
+const openDrawnScreen = async (
   store: AppStore,
   theme: ThemeOptions,
   { stdin, stdout }: Pick<CommandContext, 'stdin' | 'stdout'>,
-): Promise<Module> => {
-  const { columns, rows } = stdout;
-  // Keys pressed meanwhile wait for Ink. In cooked mode the terminal would echo them into the frame.
+): Promise<Screen> => {
+  const { cluster, nodes } = store.getState().inventory;
+  // Keys pressed meanwhile wait for Ink. In cooked mode the terminal would echo them.
   stdin.setRawMode(true);
-  stdout.write(`${ENTER}${firstFrame(store.getState(), { columns, rows }, theme)}`);
+  stdout.write(`${ENTER} ${cluster.replace(/[^ -~]/gu, '?')}  ${plural(nodes.length, 'node')}`);
   try {
-    return await load();
+    return (await loadScreen()).openScreen({ store, theme, stdin, stdout });
   } catch (error) {
     stdin.setRawMode(false);
     stdout.write(LEAVE);

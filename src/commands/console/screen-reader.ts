@@ -5,7 +5,7 @@ import { createKeyboard } from '../../terminal/keyboard.ts';
 import type { Screen } from '../../terminal/render.tsx';
 import { createTerminalControl, drainStdin, releaseStdin } from '../../terminal/terminal-control.ts';
 import { announce, sayHeadline } from '../../views/screen-reader/announce.ts';
-import { sayView } from '../../views/screen-reader/say-view.ts';
+import { sayView } from '../../views/screen-reader/say-view.tsx';
 
 type Terminal = { readonly stdin: NodeJS.ReadStream; readonly stdout: NodeJS.WriteStream };
 

@@ -2,19 +2,19 @@
 import { BINDINGS } from '../../keys/bindings.ts';
 import type { Moment } from '../../recording/moment.ts';
 import { initialState } from '../../store/initial.ts';
+import { withRoom } from '../../store/room.ts';
 import { treeRowsOf } from '../../store/rows.ts';
 import type { AppState, KeyMap } from '../../store/state.ts';
 import { headerLines } from '../../views/header.ts';
-import { frameFor } from '../../views/layout.ts';
+import { frameFor, roomOf } from '../../views/layout.ts';
 import { type Line, shownLine } from '../../views/paint.ts';
 import type { Screen } from '../../views/report/screen.ts';
 import { ruleLine } from '../../views/rule.ts';
 import { sayHeadline } from '../../views/screen-reader/announce.ts';
-import { sayRows } from '../../views/screen-reader/say-view.ts';
+import { sayRows } from '../../views/screen-reader/say-view.tsx';
 import { createTheme } from '../../views/theme.ts';
 import { recentBlock } from '../../views/tree/below-tree.ts';
 import { treeLines } from '../../views/tree/tree-lines.ts';
-import { fitted } from '../../views/whole-screen.ts';
 
 /** Fits a page, and a phone. */
 const [WIDE, NARROW] = [100, 40];
@@ -36,7 +36,7 @@ const withoutCursor = (line: Line): Line =>
 /** The top of the screen, the services and the last changes. Next steps and keys are for who can still act. */
 const linesOf = (moment: AppState, columns: number): readonly Line[] => {
   const size = { columns, rows: ROWS_MAX };
-  const state = fitted(moment, size);
+  const state = withRoom(moment, roomOf(frameFor(size)));
   const frame = frameFor(size);
   const isNarrow = frame.kind === 'compact';
   const header = headerLines(state, isNarrow ? { ...frame, headerRows: NARROW_HEADER_ROWS } : frame, THEME);

@@ -38,7 +38,7 @@ const wordSegments = (
   strong: Tone,
   theme: Theme,
 ): readonly Segment[] => {
-  const hasBold = theme.paint('strong', 'x') !== 'x';
+  const hasBold = theme.styles.strong.bold === true;
   return runs(item.words, at).map(([text, isFound]) =>
     isFound ? span(hasBold ? text : `[${text}]`, strong) : span(text, plain),
   );

@@ -13,7 +13,7 @@ import { type AppState, topFrame } from '../../store/state.ts';
 import { configStatusText } from '../config-lines.ts';
 import { cutOffSentence } from '../cut-off-line.ts';
 import { typedText } from '../footer.ts';
-import { sayDialog, sayPalette, sayRow, sayView, sayYesKey } from './say-view.ts';
+import { sayDialog, sayPalette, sayRow, sayView, sayYesKey } from './say-view.tsx';
 import { screenReaderLine } from './theme.ts';
 
 /** More changes at once are only counted. */

@@ -1,14 +1,12 @@
 /** Provides a theme for screen readers, without marks, rules and colours, and turns rendered lines into sentences. */
 import type { Line } from '../paint.ts';
 import { paintLines } from '../paint.ts';
-import type { Theme } from '../theme.ts';
+import { createTheme, type Theme } from '../theme.ts';
 
 /** Every glyph has its verdict's word beside it, so the word alone is read out. */
 export const SCREEN_READER: Theme = {
   // Keys are written as words, too.
-  ascii: true,
-  isUtf8: true,
-  hasGrounds: false,
+  ...createTheme({ ascii: true, color: 'none' }),
   symbols: {
     folded: '',
     unfolded: '',
@@ -31,7 +29,17 @@ export const SCREEN_READER: Theme = {
     rest: '',
   },
   glyph: () => '',
-  paint: (_, text) => text,
+  border: {
+    top: ' ',
+    topLeft: ' ',
+    topRight: ' ',
+    left: ' ',
+    right: ' ',
+    bottom: ' ',
+    bottomLeft: ' ',
+    bottomRight: ' ',
+  },
+  onBar: () => SCREEN_READER,
 };
 
 /** Wider than any line, so that nothing is wrapped or cut. */

@@ -4,6 +4,7 @@ import { BANNER_COLORS, THEMES, type ThemeName } from '../../../src/core/model/a
 import { BANNERS, type Hue, PALETTES } from '../../../src/views/palettes.ts';
 import { type ColorMode, createTheme } from '../../../src/views/theme.ts';
 import { type ColourVision, contrast, distance, xtermColor } from '../../helpers/colour.ts';
+import { painted } from '../../helpers/painted.tsx';
 
 /** Black and white, and the backgrounds of Nord and Solarized, which leave the least contrast. */
 const DARK = ['#000000', '#2e3440'] as const;
@@ -75,7 +76,8 @@ describe.each(THEMES)('the theme %s', (name) => {
   });
 
   it('uses its own colours as far as the terminal supports them', () => {
-    const paint = (color: ColorMode): string => createTheme({ ascii: false, color, name }).paint('ok', 'x');
+    const paint = (color: ColorMode): string =>
+      painted(createTheme({ ascii: false, color, name }), 'ok', 'x');
     const [hex, index] = PALETTES[name].hues.ok;
     const rgb = [1, 3, 5].map((at) => Number.parseInt(hex.slice(at, at + 2), 16)).join(';');
     expect(paint('truecolor')).toBe(`\u001b[38;2;${rgb}mx\u001b[39m`);
@@ -91,12 +93,12 @@ describe('a banner', () => {
     const { ground, text } = BANNERS[name];
     expect(contrast(text[0], ground[0])).toBeGreaterThanOrEqual(4.5);
     expect(contrast(xtermColor(text[1]), xtermColor(ground[1]))).toBeGreaterThanOrEqual(4.5);
-    const painted = (color: ColorMode): string =>
-      createTheme({ ascii: false, color }).paint(`banner-${name}`, 'X');
-    expect(painted('256')).toContain(`48;5;${ground[1]}m`);
-    expect(painted('16')).toContain('\u001b[7m');
-    expect(painted('mono')).toMatch(/^(?:\u001b\[[17]m){2}X/u);
-    expect(painted('none')).toBe('X');
+    const paint = (color: ColorMode): string =>
+      painted(createTheme({ ascii: false, color }), `banner-${name}`, 'X');
+    expect(paint('256')).toContain(`48;5;${ground[1]}m`);
+    expect(paint('16')).toContain('\u001b[7m');
+    expect(paint('mono')).toMatch(/^(?:\u001b\[[17]m){2}X/u);
+    expect(paint('none')).toBe('X');
   });
 });
 
@@ -119,6 +121,6 @@ describe('the high-contrast theme', () => {
   it.each(['truecolor', '256', '16', 'mono'] as const)('has no faint text in %s mode', (color) => {
     const theme = createTheme({ ascii: false, color, name: 'high-contrast' });
     for (const tone of ['faint', 'blocked', 'unknown', 'column'] as const)
-      expect(theme.paint(tone, 'x')).not.toContain('\u001b[2m');
+      expect(painted(theme, tone, 'x')).not.toContain('\u001b[2m');
   });
 });

@@ -4,7 +4,7 @@ import { pastOf, presentOf } from '../../../src/store/past.ts';
 import { createScreenStore } from '../../../src/store/screen-store.ts';
 import { type AppStore, createStoreFrom } from '../../../src/store/store.ts';
 import { announce, sayHeadline } from '../../../src/views/screen-reader/announce.ts';
-import { sayView } from '../../../src/views/screen-reader/say-view.ts';
+import { sayView } from '../../../src/views/screen-reader/say-view.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 

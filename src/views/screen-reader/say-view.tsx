@@ -1,5 +1,6 @@
 /** Renders a view, its rows or a question as lines for a screen reader. */
 
+import type { ReactNode } from 'react';
 import { actionName, targetName } from '../../core/actions/action-name.ts';
 import { operationName } from '../../core/actions/rollout-text.ts';
 import { refOf } from '../../core/model/resource-ref.ts';
@@ -15,26 +16,28 @@ import { selectedOperation } from '../../store/operations.ts';
 import { replaceTop, withUi } from '../../store/outcome.ts';
 import { rowText } from '../../store/row-text.ts';
 import { instanceOfSubject, rowIds, selectedRow, selectedSubject } from '../../store/rows.ts';
-import { type AppState, type Dialog, shown, showsHelpCard, topFrame } from '../../store/state.ts';
+import { type AppState, type Dialog, isPage, shown, showsHelpCard, topFrame } from '../../store/state.ts';
 import { targetOf } from '../../store/subjects.ts';
 import { confirmLines } from '../confirm/confirm-lines.ts';
 import { LABEL_COLUMNS } from '../confirm/entry.ts';
-import { logLines } from '../logs/log-lines.ts';
-import { VIEWS } from '../registry.ts';
-import {
-  SCREEN_READER,
-  SCREEN_READER_COLUMNS,
-  screenReaderEntries,
-  screenReaderLine,
-  screenReaderLines,
-} from './theme.ts';
+import type { Size } from '../layout.ts';
+import { VIEWS } from '../registry.tsx';
+import { renderLines } from '../render-lines.tsx';
+import { asciiOnly } from '../text.ts';
+import { SCREEN_READER, SCREEN_READER_COLUMNS, screenReaderEntries, screenReaderLine } from './theme.ts';
 
 /** More rows than these are only counted; the operator can move through them. */
 const ROWS_MAX = 40;
 const LOG_LINES = 20;
 /** So narrow that the card of keys has one key on a line. */
-const NARROW = { columns: 30, rows: 200, compact: false } as const;
+const NARROW = { columns: 30 };
 const VIEWPORT = { columns: SCREEN_READER_COLUMNS, rows: 200, compact: false } as const;
+
+const spoken = (node: ReactNode, state: AppState, size: Partial<Size> = {}): readonly string[] =>
+  renderLines(node, { state, theme: SCREEN_READER, columns: SCREEN_READER_COLUMNS, ...size });
+
+const sayLines = (lines: readonly string[]): readonly string[] =>
+  lines.map((line) => asciiOnly(screenReaderLine(line), true)).filter((line) => line !== '');
 
 const jobText = (state: AppState, id: string | undefined): string | undefined => {
   const job = state.jobs.find((one) => `job:${one.id}` === id);
@@ -86,17 +89,10 @@ export const sayRows = (state: AppState): readonly string[] => {
 /** The whole view as lines, then the row under the cursor. */
 export const sayView = (state: AppState): readonly string[] => {
   const { view } = topFrame(state.ui);
-  const { name, ...drawn } = VIEWS[view];
-  if ('page' in drawn) {
-    const { title, lines } = drawn.page(
-      state,
-      view === 'help' && showsHelpCard(state.ui) ? NARROW : VIEWPORT,
-      SCREEN_READER,
-    );
-    return [...screenReaderLines([title]), ...screenReaderLines(lines)];
-  }
-  if (view === 'logs')
-    return screenReaderLines(logLines(state, { ...VIEWPORT, rows: LOG_LINES }, SCREEN_READER));
+  const { name, View } = VIEWS[view];
+  if (view === 'logs') return sayLines(spoken(<View />, state, { rows: LOG_LINES }));
+  if (isPage(view) || view === 'impact')
+    return sayLines(spoken(<View />, state, view === 'help' && showsHelpCard(state.ui) ? NARROW : {}));
   const ids = rowIds(state, topFrame(state.ui));
   if (ids.length === 0) return [`${name}: nothing here.`];
   return [`${name}: ${plural(ids.length, 'row')}.`, ...sayRows(state), `On: ${sayRow(state)}`];

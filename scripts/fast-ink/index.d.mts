@@ -1,0 +1,1 @@
+export const standIn: (specifier: string, importer?: string) => string | undefined;

@@ -1,0 +1,20 @@
+// ansi-tokenize, with a short cut for plain text.
+import { tokenize as published } from '@alcalzone/ansi-tokenize';
+import { isPlain, STYLE } from './plain.mjs';
+
+export * from '@alcalzone/ansi-tokenize';
+
+/** The themes have few styles, and text from the nodes has none. */
+const styles = new Map();
+
+export const tokenize = (text, endChar) => {
+  if (endChar !== undefined || !isPlain(text)) return published(text, endChar);
+  const tokens = [];
+  for (const part of text.split(STYLE)) {
+    if (part.startsWith('\u001b')) {
+      if (!styles.has(part)) styles.set(part, published(part));
+      tokens.push(...styles.get(part));
+    } else for (const value of part) tokens.push({ type: 'char', value, fullWidth: false });
+  }
+  return tokens;
+};

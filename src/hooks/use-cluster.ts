@@ -1,0 +1,7 @@
+/** Gives components the judged cluster. */
+import type { ClusterState } from '../core/model/cluster.ts';
+import { shown } from '../store/state.ts';
+import { useSelector } from './use-store.ts';
+
+/** Verdicts, causes and impact as the screen shows them: while paused, those of that moment. */
+export const useCluster = (): ClusterState => useSelector((state) => shown(state).cluster);

@@ -1,0 +1,18 @@
+/** Gives the app the size of the terminal, and what follows from it. */
+import { useWindowSize } from 'ink';
+import { useLayoutEffect, useMemo } from 'react';
+import { withRoom } from '../store/room.ts';
+import { type Frame, frameFor, roomOf } from '../views/layout.ts';
+import { useSelector, useStore } from './use-store.ts';
+
+/** Tells the store, too: paging and unfolding depend on the size. */
+export const useFrame = (): Frame => {
+  const { dispatch } = useStore();
+  const { columns, rows } = useWindowSize();
+  const frame = useMemo(() => frameFor({ columns, rows }), [columns, rows]);
+  const isKnown = useSelector((state) => withRoom(state, roomOf(frame)) === state);
+  useLayoutEffect(() => {
+    if (!isKnown) dispatch({ kind: 'resized', ...roomOf(frame) });
+  }, [dispatch, frame, isKnown]);
+  return frame;
+};

@@ -1,0 +1,11 @@
+/** Gives components the names of keys, which the operator may have changed. */
+import { keyLabel } from '../keys/bindings.ts';
+import type { Command } from '../store/events.ts';
+import { useSelector } from './use-store.ts';
+import { useTheme } from './use-theme.ts';
+
+/** "r" or "Ctrl-Y"; undefined if the configuration has left the command without a key. */
+export const useKeyLabel = (command: Command): string | undefined => {
+  const { ascii } = useTheme();
+  return useSelector((state) => keyLabel(state, command, ascii));
+};

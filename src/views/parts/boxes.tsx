@@ -1,0 +1,109 @@
+/** The boxes that views are laid out with. */
+import { Box, type BoxProps, Text } from 'ink';
+import { type ComponentProps, type ReactNode, useMemo } from 'react';
+import { ThemeContext, useTheme } from '../../hooks/use-theme.ts';
+import { useSize, useViewport, ViewportContext } from '../../hooks/use-viewport.ts';
+import type { BarTone, Theme, Tone } from '../theme.ts';
+
+type Props = ComponentProps<typeof Box>;
+
+/** One row of the screen. Its cells keep their widths, and its labels share what is left. */
+export const Row = (props: Props) => <Box height={1} flexShrink={0} {...props} />;
+
+/** Rows below each other, which keep their heights. */
+export const Stack = (props: Props) => <Box flexDirection="column" flexShrink={0} {...props} />;
+
+/** Takes the space that its neighbours leave, cuts what does not fit, and tells its size through `useViewport`. */
+export const Region = ({ children, ...box }: Props) => {
+  const { compact, rows: outerRows } = useViewport();
+  const [ref, size] = useSize();
+  const isEndless = outerRows === Infinity;
+  const [columns = 0, rows = 0] = [size?.columns, isEndless ? Infinity : size?.rows];
+  const viewport = useMemo(() => ({ columns, rows, compact }), [columns, rows, compact]);
+  return (
+    <Box
+      ref={ref}
+      flexDirection="column"
+      flexGrow={1}
+      flexBasis={isEndless ? undefined : 0}
+      overflow="hidden"
+      {...box}
+    >
+      {columns > 0 && rows > 0 && <ViewportContext value={viewport}>{children}</ViewportContext>}
+    </Box>
+  );
+};
+
+/** A row on a background from edge to edge; without a tone, a plain row. Text on it changes its colours to suit. */
+export const Bar = ({
+  tone,
+  height = 1,
+  children,
+  ...box
+}: Props & { readonly tone?: BarTone; readonly height?: number }) => {
+  const { columns } = useViewport();
+  const outer = useTheme();
+  const theme = tone === undefined ? outer : outer.onBar(tone);
+  const style = theme.styles.plain;
+  return (
+    <Row height={height} backgroundColor={style.backgroundColor} {...box}>
+      {/* A box has no inverse background. */}
+      {style.inverse && (
+        <Box position="absolute" left={0} width="100%" height={height} overflow="hidden">
+          <Text {...style} wrap="hard">
+            {' '.repeat(columns * height)}
+          </Text>
+        </Box>
+      )}
+      <ThemeContext value={theme}>{children}</ThemeContext>
+    </Row>
+  );
+};
+
+const borderOf = ({ border, styles }: Theme, tone: Tone = 'faint'): BoxProps => ({
+  borderStyle: border,
+  borderColor: styles[tone].color,
+  borderDimColor: styles[tone].dimColor,
+});
+
+const Line = (box: BoxProps) => (
+  <Box
+    {...borderOf(useTheme())}
+    borderBottom={false}
+    borderLeft={false}
+    borderRight={false}
+    flexShrink={0}
+    {...box}
+  />
+);
+
+type RuleProps = { readonly children?: ReactNode; readonly right?: ReactNode };
+
+/** A line from edge to edge, with a title near its left end, and a hint near its right end. The title is cut first. */
+export const Rule = ({ children, right }: RuleProps) => (
+  <Row>
+    <Line width={1} />
+    {children && <Box paddingX={1}>{children}</Box>}
+    <Line flexGrow={1} />
+    {right && (
+      <Box paddingX={1} flexShrink={0}>
+        {right}
+      </Box>
+    )}
+    {right && <Line width={1} />}
+  </Row>
+);
+
+type PanelProps = Props & { readonly title?: ReactNode; readonly tone?: Tone };
+
+/** A box with a border in this tone. The title stands in the top border. */
+export const Panel = ({ title, tone, children, ...box }: PanelProps) => (
+  <Stack {...borderOf(useTheme(), tone)} {...box}>
+    {title && (
+      <Row position="absolute" top={-1} left={1} right={1}>
+        {title}
+      </Row>
+    )}
+    {children}
+  </Stack>
+);

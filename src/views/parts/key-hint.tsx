@@ -1,0 +1,19 @@
+/** Names a key where it helps. */
+import { memo } from 'react';
+import { useKeyLabel } from '../../hooks/use-key-label.ts';
+import type { Command } from '../../store/events.ts';
+import type { Tone } from '../theme.ts';
+import { Label } from './text.tsx';
+
+type Props = { readonly command: Command; readonly tone?: Tone; readonly children: string };
+
+/** "r restarts it": the key of a command, and what it does. Nothing if the configuration has removed the key. */
+export const KeyHint = memo(({ command, tone = 'faint', children }: Props) => {
+  const key = useKeyLabel(command);
+  if (key === undefined) return null;
+  return (
+    <Label>
+      <Label tone="key">{key}</Label> <Label tone={tone}>{children}</Label>
+    </Label>
+  );
+});

@@ -1,0 +1,93 @@
+/** Lists with a cursor. */
+import type { PropsWithChildren, ReactNode } from 'react';
+import { useKeyLabel } from '../../hooks/use-key-label.ts';
+import { useSelection } from '../../hooks/use-selection.ts';
+import { useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { follow } from '../../store/selection.ts';
+import type { ResourceId } from '../../store/state.ts';
+import { Bar, Region, Stack } from './boxes.tsx';
+import { KeyHint } from './key-hint.tsx';
+import { Cell, Label } from './text.tsx';
+
+/** A row whose first column is for the cursor. The selected row is marked from edge to edge. */
+export const ListRow = ({
+  isSelected = false,
+  children,
+}: PropsWithChildren<{ readonly isSelected?: boolean }>) => {
+  const { cursor } = useTheme().symbols;
+  return (
+    <Bar tone={isSelected ? 'cursor' : undefined}>
+      <Cell width={1} tone="key">
+        {isSelected ? cursor : ''}
+      </Cell>
+      {children}
+    </Bar>
+  );
+};
+
+type ListProps<Item> = {
+  readonly items: readonly Item[];
+  /** The id by which the store knows the row. */
+  readonly idOf: (item: Item) => ResourceId;
+  /** A heading right above the first visible row stays visible. */
+  readonly isHeading?: (item: Item) => boolean;
+  /** The list takes no more rows than it has items, and leaves the rest to what follows. */
+  readonly isSnug?: boolean;
+  /** The cells of one row. */
+  readonly children: (item: Item, isSelected: boolean) => ReactNode;
+};
+
+const VisibleRows = <Item,>({ items, idOf, isHeading, children }: ListProps<Item>) => {
+  const { rows } = useViewport();
+  const { selected, scroll } = useSelection();
+  const index = items.findIndex((item) => idOf(item) === selected);
+  const scrolled = follow(scroll, index, rows, items.length);
+  const above = items[scrolled - 1];
+  const top =
+    above !== undefined && isHeading?.(above) && index < scrolled + rows - 1 ? scrolled - 1 : scrolled;
+  return items.slice(top, top + rows).map((item, at) => (
+    <ListRow key={idOf(item)} isSelected={top + at === index}>
+      {children(item, top + at === index)}
+    </ListRow>
+  ));
+};
+
+/** The rows of the current view, scrolled so that the cursor is visible. Only visible rows are rendered. */
+export const List = <Item,>(props: ListProps<Item>) => (
+  <Region {...(props.isSnug && { flexGrow: 0, flexBasis: props.items.length })}>
+    <VisibleRows {...props} />
+  </Region>
+);
+
+/** Stands for a list without rows. If a filter hides them, it says that instead, and which key brings them back. */
+export const EmptyList = ({ children }: { readonly children: string }) => {
+  const filter = useSelector(({ ui }) => ui.filter.text);
+  const onlyBroken = useSelector(({ ui }) => ui.onlyBroken);
+  const filterKey = useKeyLabel('filter');
+  return (
+    <Stack paddingTop={1} paddingLeft={3}>
+      {filter !== '' ? (
+        <Label>No row matches "{filter}".</Label>
+      ) : (
+        <Label tone={onlyBroken ? 'ok' : 'plain'}>{onlyBroken ? 'Nothing is broken.' : children}</Label>
+      )}
+      {filter !== '' && filterKey !== undefined && (
+        <Label>
+          <KeyHint command="filter" tone="plain">
+            then
+          </KeyHint>{' '}
+          <KeyHint command="text-drop" tone="plain">
+            clears the filter.
+          </KeyHint>
+        </Label>
+      )}
+      {onlyBroken && (
+        <KeyHint command="only-broken" tone="plain">
+          shows everything again.
+        </KeyHint>
+      )}
+    </Stack>
+  );
+};

@@ -1,0 +1,80 @@
+/** Pages that scroll, and what they are made of. */
+import { Box, Spacer } from 'ink';
+import { createContext, memo, type PropsWithChildren, type ReactNode, use } from 'react';
+import { usePageLength } from '../../hooks/use-page-length.ts';
+import { useSelection } from '../../hooks/use-selection.ts';
+import { useSize, useViewport } from '../../hooks/use-viewport.ts';
+import type { Tone } from '../theme.ts';
+import { Region, Row, Stack } from './boxes.tsx';
+import { KeyHint } from './key-hint.tsx';
+import { Cell, Label, Paragraph } from './text.tsx';
+
+const PreviewContext = createContext(false);
+
+/** A page in here stands beside a list: it does not scroll, and says how many lines it leaves out. */
+export const Preview = ({ children }: PropsWithChildren) => (
+  <Region>
+    <PreviewContext value={true}>{children}</PreviewContext>
+  </Region>
+);
+
+/** A title that stays, and lines that scroll below it. It fills its viewport. */
+export const Page = ({ title, children }: PropsWithChildren<{ readonly title: ReactNode }>) => {
+  const isPreview = use(PreviewContext);
+  const space = useViewport().rows - 1;
+  const { scroll } = useSelection();
+  const [ref, size] = useSize();
+  usePageLength(isPreview ? undefined : size?.rows);
+  const length = size?.rows ?? 0;
+  const hidden = space > 0 ? Math.max(0, length - space) : 0;
+  const top = isPreview ? 0 : Math.min(scroll, hidden);
+  return (
+    <>
+      <Row paddingLeft={1}>
+        {title}
+        <Spacer />
+        {hidden > 0 && !isPreview && (
+          <Cell tone="faint" marginX={1}>{`${top + 1}–${top + space} of ${length}`}</Cell>
+        )}
+      </Row>
+      <Box flexDirection="column" overflowY="hidden" contentOffsetY={top}>
+        <Stack ref={ref} paddingX={1}>
+          {children}
+        </Stack>
+      </Box>
+      {hidden > 0 && isPreview && (
+        <Row paddingLeft={2}>
+          <KeyHint command="open">{`shows ${hidden + 1} more lines`}</KeyHint>
+        </Row>
+      )}
+    </>
+  );
+};
+
+/** A blank line, a title, and what belongs to it. */
+export const Section = ({ title, children }: PropsWithChildren<{ readonly title: string }>) => (
+  <Stack marginTop={1}>
+    <Label tone="strong">{title}</Label>
+    {children}
+  </Stack>
+);
+
+type FieldProps = PropsWithChildren<{
+  readonly label: string;
+  readonly labelWidth?: number;
+  readonly tone?: Tone;
+}>;
+
+/** `label  value`. Text wraps below itself, and other children are stacked. Nothing at all without a value. */
+export const Field = memo(({ label, labelWidth = 12, tone, children }: FieldProps) =>
+  children ? (
+    <Box flexShrink={0} paddingLeft={1}>
+      <Cell width={labelWidth} tone="faint">
+        {label}
+      </Cell>
+      <Box flexDirection="column" flexGrow={1} flexBasis={0}>
+        {typeof children === 'string' ? <Paragraph tone={tone}>{children}</Paragraph> : children}
+      </Box>
+    </Box>
+  ) : null,
+);

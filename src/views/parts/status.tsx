@@ -1,0 +1,36 @@
+/** Shows verdicts and amounts: always by their shape, never by a colour alone. */
+import { memo } from 'react';
+import type { Verdict } from '../../core/model/cluster.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import type { Tone } from '../theme.ts';
+import { Cell } from './text.tsx';
+
+/** The mark of a verdict: `●`, `✖`. */
+export const Glyph = memo(({ verdict }: { readonly verdict: Verdict }) => (
+  <Cell tone={verdict}>{useTheme().glyph(verdict)}</Cell>
+));
+
+type StatusProps = { readonly verdict: Verdict; readonly width?: number; readonly children?: string };
+
+/** The mark and a word, by default the verdict's own: `● ok`, `✖ down`. */
+export const Status = memo(({ verdict, width, children = verdict }: StatusProps) => (
+  <Cell tone={verdict} width={width}>{`${useTheme().glyph(verdict)} ${children}`}</Cell>
+));
+
+type MeterProps = {
+  /** From 0 to 1. */ readonly share: number;
+  readonly width: number;
+  readonly tone?: Tone;
+};
+
+/** `███░░░░░` */
+export const Meter = memo(({ share, width, tone }: MeterProps) => {
+  const { passed, rest } = useTheme().symbols;
+  const filled = Math.round(Math.min(1, Math.max(0, share)) * width);
+  return (
+    <>
+      <Cell tone={tone}>{passed.repeat(filled)}</Cell>
+      <Cell tone="faint">{rest.repeat(width - filled)}</Cell>
+    </>
+  );
+});

@@ -1,0 +1,45 @@
+/** Text in the tones of the theme: on one line, in a column, or wrapped. */
+import { Box, type BoxProps, Text, type TextProps, Transform } from 'ink';
+import { memo, type ReactNode } from 'react';
+import { useTheme } from '../../hooks/use-theme.ts';
+import type { Tone } from '../theme.ts';
+
+type LabelProps = Pick<TextProps, 'wrap'> & { readonly tone?: Tone; readonly children?: ReactNode };
+
+/** One line, cut where its box ends. Within other text, it gives a part of it another tone. */
+export const Label = memo(({ tone = 'plain', wrap = 'truncate', children }: LabelProps) => (
+  <Text wrap={wrap} {...useTheme().styles[tone]}>
+    {children}
+  </Text>
+));
+
+type CellProps = LabelProps & Omit<BoxProps, 'justifyContent'> & { readonly align?: 'left' | 'right' };
+
+/** A label that keeps its width when its row is short of space. */
+export const Cell = memo(({ tone, wrap, align, children, ...box }: CellProps) => (
+  <Box flexShrink={0} justifyContent={align === 'right' ? 'flex-end' : 'flex-start'} {...box}>
+    <Label tone={tone} wrap={wrap}>
+      {children}
+    </Label>
+  </Box>
+));
+
+const NO_BREAK = '\u00a0';
+/** The blank between a number and its unit. */
+const BEFORE_UNIT = /(?<=\d) (?=(?:ms|s|m|h|d)(?![\p{L}\d]))/gu;
+/** Ink carries the blank at which it has wrapped a full line over to the next one. */
+const CARRIED = /^((?:\u001b\[[\d;]*m)*) /u;
+
+const tidied = (line: string, index: number): string =>
+  (index === 0 ? line : line.replace(CARRIED, '$1')).replaceAll(NO_BREAK, ' ');
+
+/** Text that wraps at blanks, but not between a number and its unit. It may hold labels in other tones. */
+export const Paragraph = memo(({ tone, children, ...box }: Omit<LabelProps, 'wrap'> & BoxProps) => (
+  <Box {...box}>
+    <Transform transform={tidied}>
+      <Label tone={tone}>
+        {typeof children === 'string' ? children.replace(BEFORE_UNIT, NO_BREAK) : children}
+      </Label>
+    </Transform>
+  </Box>
+));

@@ -1,0 +1,18 @@
+/** What every component needs above it. */
+import chalk from 'chalk';
+import type { PropsWithChildren } from 'react';
+import { StoreContext } from '../hooks/use-store.ts';
+import { ThemeContext } from '../hooks/use-theme.ts';
+import type { AppStore } from '../store/store.ts';
+import type { Theme } from './theme.ts';
+
+// Ink paints with chalk, which would guess the terminal's colours. The theme knows them, and asks for no others.
+chalk.level = 3;
+
+type Props = PropsWithChildren<{ readonly store: AppStore; readonly theme: Theme }>;
+
+export const Providers = ({ store, theme, children }: Props) => (
+  <StoreContext value={store}>
+    <ThemeContext value={theme}>{children}</ThemeContext>
+  </StoreContext>
+);

@@ -1,0 +1,64 @@
+/** Renders components for tests of what they say, and of keys. Colours, widths and resizing need `frame.tsx`. */
+import { Box } from 'ink';
+import { render } from 'ink-testing-library';
+import type { ReactNode } from 'react';
+import { onTestFinished } from 'vitest';
+import { useKeys } from '../../src/hooks/use-keys.ts';
+import { awaitedQuiet } from '../../src/store/quiet.ts';
+import type { AppState } from '../../src/store/state.ts';
+import type { AppStore } from '../../src/store/store.ts';
+import { App } from '../../src/views/app.tsx';
+import type { Viewport } from '../../src/views/layout.ts';
+import { Providers } from '../../src/views/providers.tsx';
+import { renderLines } from '../../src/views/render-lines.tsx';
+import { createTheme, type Theme } from '../../src/views/theme.ts';
+
+const PLAIN = createTheme({ ascii: false, color: 'none' });
+
+/** What a component shows of this state: by default in 80 columns, without colours, and with all of its rows. */
+export const textOf = (
+  node: ReactNode,
+  state: AppState,
+  options: Partial<Viewport & { theme: Theme }> = {},
+): string => renderLines(node, { state, theme: PLAIN, ...options }).join('\n');
+
+const WithKeys = () => {
+  useKeys();
+  return <App />;
+};
+
+export type Mounted = {
+  /** The frame that shows the store's present state. */
+  readonly text: () => string;
+  /** Types each key in a read of its own, and lets the pause before an answer pass. Returns the frame after it. */
+  readonly press: (...keys: readonly string[]) => string;
+};
+
+/** Mounts the whole app with ink-testing-library, until the test ends. */
+export const mount = (store: AppStore, columns = 80, rows = 24): Mounted => {
+  const { stdin, stdout, lastFrame, rerender, unmount } = render(<Box />);
+  // Its terminal has 100 columns and no rows.
+  Object.defineProperties(stdout, { columns: { value: columns }, rows: { value: rows } });
+  onTestFinished(unmount);
+  const text = (): string => {
+    // React would render a change of the store only in a later task.
+    rerender(
+      <Providers store={store} theme={PLAIN}>
+        <WithKeys />
+      </Providers>,
+    );
+    return stdout.frames.findLast((frame) => frame !== '') ?? lastFrame() ?? '';
+  };
+  text();
+  return {
+    text,
+    press: (...keys) => {
+      for (const key of keys) {
+        stdin.write(key);
+        text();
+        if (awaitedQuiet(store.getState()) !== undefined) store.dispatch({ kind: 'quiet' });
+      }
+      return text();
+    },
+  };
+};
