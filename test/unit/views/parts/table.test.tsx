@@ -1,0 +1,25 @@
+import { renderToString } from 'ink';
+import { describe, expect, it } from 'vitest';
+import { Table } from '../../../../src/views/parts/table.tsx';
+
+describe('a table', () => {
+  it('aligns its columns below their headings, also with wide characters', () => {
+    const rows = [
+      { NODE: '東京都', TOOK: '4 s', STEP: 'iam' },
+      { NODE: 'a', TOOK: '', STEP: 'join' },
+    ];
+    expect(renderToString(<Table rows={rows} />).split('\n')).toEqual([
+      'NODE    TOOK  STEP',
+      '東京都  4 s   iam',
+      'a             join',
+    ]);
+  });
+
+  it('wraps its last column, and can leave the headings out', () => {
+    const rows = [{ name: 'iam', text: 'knows who may do what' }];
+    expect(renderToString(<Table rows={rows} hasHeadings={false} />, { columns: 20 }).split('\n')).toEqual([
+      'iam  knows who may',
+      '     do what',
+    ]);
+  });
+});
