@@ -1,0 +1,24 @@
+/** Decides which views have a tab. The keys of the others still work, and their views say why they are empty. */
+import { isBootOver } from '../core/health/inactive-reason.ts';
+import { type AppState, MAIN_VIEWS, shown } from './state.ts';
+
+type MainView = (typeof MAIN_VIEWS)[number];
+
+/** A node boots, or one of its first-boot steps is not done. */
+const hasBootNews = (state: AppState): boolean => {
+  const { facts, cluster } = shown(state);
+  return (
+    facts.units.values().some((snapshot) => !isBootOver(snapshot)) ||
+    cluster.nodes.values().some(({ steps }) => steps.length > 0)
+  );
+};
+
+const hasContent = (state: AppState, view: MainView): boolean => {
+  const { capabilities, flow } = state.topology;
+  if (view === 'impact') return capabilities.length + flow.length > 0;
+  return view !== 'first-boot' || hasBootNews(state);
+};
+
+/** The views that have something to say, and the one that is open, in the order of their keys. */
+export const visibleViews = (state: AppState): readonly MainView[] =>
+  MAIN_VIEWS.filter((view) => hasContent(state, view) || state.ui.stack.some((frame) => frame.view === view));
