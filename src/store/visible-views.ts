@@ -8,8 +8,8 @@ type MainView = (typeof MAIN_VIEWS)[number];
 const hasBootNews = (state: AppState): boolean => {
   const { facts, cluster } = shown(state);
   return (
-    facts.units.values().some((snapshot) => !isBootOver(snapshot)) ||
-    cluster.nodes.values().some(({ steps }) => steps.length > 0)
+    [...facts.units.values()].some((snapshot) => !isBootOver(snapshot)) ||
+    [...cluster.nodes.values()].some(({ steps }) => steps.length > 0)
   );
 };
 
