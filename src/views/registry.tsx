@@ -5,7 +5,7 @@ import { useAppState } from '../hooks/use-store.ts';
 import { useTheme } from '../hooks/use-theme.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
 import type { ViewId } from '../store/state.ts';
-import { detailLines } from './detail/detail-lines.ts';
+import { DetailView } from './detail/subject-page.tsx';
 import { eventsLines } from './events/events-lines.ts';
 import { firstBootLines } from './first-boot/first-boot-lines.ts';
 import { helpLines } from './help/help-lines.ts';
@@ -37,7 +37,7 @@ export const VIEWS: Readonly<Record<ViewId, Entry>> = {
   jobs: { name: 'Jobs', View: listOfLines(jobsLines) },
   'first-boot': { name: 'First boot', View: listOfLines(firstBootLines) },
   impact: { name: 'Impact', View: pageOfLines(impactPage) },
-  detail: { name: 'Page', View: pageOfLines(detailLines) },
+  detail: { name: 'Page', View: DetailView },
   'what-if': { name: 'What if', View: pageOfLines(whatIfLines) },
   steps: { name: 'Next steps', View: listOfLines(stepsLines) },
   logs: { name: 'Logs', View: Logs },

@@ -18,9 +18,14 @@ export const Preview = ({ children }: PropsWithChildren) => (
   </Region>
 );
 
+export const useIsPreview = (): boolean => use(PreviewContext);
+
+/** What a page tells only when it is opened: a preview has space for live facts alone. */
+export const Background = ({ children }: PropsWithChildren) => (useIsPreview() ? null : children);
+
 /** A title that stays, and lines that scroll below it. It fills its viewport. */
 export const Page = ({ title, children }: PropsWithChildren<{ readonly title: ReactNode }>) => {
-  const isPreview = use(PreviewContext);
+  const isPreview = useIsPreview();
   const space = useViewport().rows - 1;
   const { scroll } = useSelection();
   const [ref, size] = useSize();

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/store/events.ts';
 import type { AppStore } from '../../../src/store/store.ts';
 import { confirmLines } from '../../../src/views/confirm/confirm-lines.ts';
-import { impactSection } from '../../../src/views/detail/service-sections.ts';
+import { impactSection } from '../../../src/views/old-detail/service-sections.ts';
 import type { Line } from '../../../src/views/paint.ts';
 import { createTheme, type Tone } from '../../../src/views/theme.ts';
 import { whatIfLines } from '../../../src/views/what-if/what-if-lines.ts';

@@ -1,14 +1,12 @@
-/** Summarises in one line what a stop of this unit would do. The what-if page has the details. */
-
+/** Sums up in one field what a stop of a unit would do. The what-if page has the details. */
 import type { InstanceState } from '../../core/model/cluster.ts';
 import { plural, sentenceList } from '../../core/text/durations.ts';
 import { serviceByName } from '../../core/topology/graph.ts';
 import { hasUnit } from '../../core/topology/service-units.ts';
 import type { Cascade } from '../../core/what-if/model.ts';
-import type { AppState } from '../../store/state.ts';
+import { useAppState } from '../../hooks/use-store.ts';
 import { whatIfOf } from '../../store/what-if.ts';
-import type { Line } from '../paint.ts';
-import { labelled } from './page.ts';
+import { Field } from '../parts/page.tsx';
 
 /** "flaredb, iam and 3 first-boot steps stop with it."; nearest first. */
 const alongText = ({ stops, leftDown }: Cascade): string => {
@@ -20,12 +18,12 @@ const alongText = ({ stops, leftDown }: Cascade): string => {
   return `${sentenceList(words)} ${along.length === 1 ? 'stops' : 'stop'} with it.`;
 };
 
-/** Empty for a unit that does not run. */
-export const stopLines = (state: AppState, instance: InstanceState, columns: number): readonly Line[] => {
-  const { service, node } = instance;
+/** Nothing for a unit that does not run. */
+export const StopField = ({ instance: { service, node } }: { readonly instance: InstanceState }) => {
+  const state = useAppState();
   const { sentence, cascades } = whatIfOf(state, { kind: 'instance', service, node });
   const [cascade] = cascades;
   const known = serviceByName(state.topology, service);
-  if (known === undefined || !cascade?.stops.some(({ unit }) => hasUnit(known, unit))) return [];
-  return labelled('if it stops', `${alongText(cascade)} ${sentence}`, columns);
+  if (known === undefined || !cascade?.stops.some(({ unit }) => hasUnit(known, unit))) return null;
+  return <Field label="if it stops">{`${alongText(cascade)} ${sentence}`}</Field>;
 };

@@ -6,7 +6,7 @@ import type { NodeName } from '../../core/model/inventory.ts';
 import type { LogLine } from '../../core/model/observation.ts';
 import type { UnitName } from '../../core/model/topology.ts';
 import { type AppState, shown } from '../../store/state.ts';
-import { logTail } from '../log-tail.ts';
+import { paragraph, section } from '../detail/page.ts';
 import {
   clockNotes,
   instanceLog,
@@ -18,9 +18,9 @@ import {
   logTone,
   noteLines,
 } from '../log-words.ts';
+import { logTail } from '../old-log-tail.ts';
 import { clipLine, field, type Line, spacer, span } from '../paint.ts';
 import { clip, wrap } from '../text.ts';
-import { paragraph, section } from './page.ts';
 
 const LINES_SHOWN = 8;
 const NODE_LINES_SHOWN = 12;

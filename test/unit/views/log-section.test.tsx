@@ -1,20 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import type { FeedState, LogLine, Observation } from '../../../src/core/model/observation.ts';
 import type { AppStore } from '../../../src/store/store.ts';
-import { feedSection } from '../../../src/views/detail/feed-section.ts';
-import { logSection } from '../../../src/views/detail/log-section.ts';
-import type { Line } from '../../../src/views/paint.ts';
+import { FeedFields } from '../../../src/views/detail/feed-fields.tsx';
+import { InstanceLogs } from '../../../src/views/detail/log-section.tsx';
+import { LogTail } from '../../../src/views/log-tail.tsx';
+import { Stack } from '../../../src/views/parts/boxes.tsx';
+import { openScreen } from '../../helpers/frame.tsx';
+import { textOf } from '../../helpers/mount.tsx';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const ID = 'chainfire@node01';
 const UNIT = 'chainfire.service';
-const textOf = (lines: readonly Line[]): string[] =>
-  lines.map((line) =>
-    line
-      .map(({ text }) => text)
-      .join('')
-      .trimEnd(),
-  );
+const linesOf = (text: string): readonly string[] => (text === '' ? [] : text.split('\n'));
 const tell = (store: AppStore, ...observations: Observation[]): void =>
   store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS });
 const journal = (state: FeedState): Observation => ({ kind: 'feed', node: 'node01', feed: 'journal', state });
@@ -28,30 +25,54 @@ const log = (...lines: readonly LogLine[]): Observation => ({
   lines,
   dropped: 0,
 });
-const section = (store: AppStore, columns = 80): readonly Line[] => {
+const section = (store: AppStore, columns = 80): readonly string[] => {
   const state = store.getState();
   const instance = state.cluster.instances.get(ID);
-  return instance === undefined ? [] : logSection(state, instance, columns);
+  if (instance === undefined) throw new Error('no such instance');
+  return linesOf(
+    textOf(
+      <Stack paddingX={1}>
+        <InstanceLogs instance={instance} />
+      </Stack>,
+      state,
+      { columns },
+    ),
+  );
 };
 
 describe('the log of an instance', () => {
   it('shows the last eight lines with their times, the newest at the end', () => {
     const store = sampleStore('healthy');
     tell(store, log(...Array.from({ length: 20 }, (_, index) => line(index))));
-    const shown = textOf(section(store)).slice(2);
+    const shown = section(store).slice(2);
     expect(shown).toHaveLength(8);
     expect(shown[0]).toBe('  14:02:43  line 12');
     expect(shown.at(-1)).toBe('  14:02:50  line 19');
   });
 
-  it('colours errors and warnings, and wraps a long error but no ordinary line', () => {
+  it('colours errors and warnings, and wraps a long error but no ordinary line', async () => {
     const store = sampleStore('healthy');
     const text = 'cannot open the write-ahead log at its end';
     tell(store, log(line(1, { priority: 3, text }), line(2, { priority: 4 }), line(3, { text })));
-    const tones = section(store, 40)
-      .slice(2)
-      .map((row) => row.at(-1)?.tone);
-    expect(tones).toEqual(['down', 'down', 'degraded', 'plain']);
+    expect(
+      section(store, 40)
+        .slice(2)
+        .map((row) => row.trim()),
+    ).toEqual([
+      '14:02:32  cannot open the write-ahead',
+      'log at its end',
+      '14:02:33  line 2',
+      '14:02:34  cannot open the write-ahea…',
+    ]);
+    const screen = await openScreen(store, 40, 80);
+    for (const key of ['2', 'l', '\r']) await screen.press(key);
+    const [error, rest, warning, plain] = ['cannot open', 'log at its end', 'line 2', 'ahea…'].map(
+      (words) => screen.find(words).color,
+    );
+    screen.close();
+    expect(rest).toBe(error);
+    expect(new Set([error, warning, plain]).size).toBe(3);
+    expect(plain).toBeUndefined();
   });
 
   it.each([
@@ -64,13 +85,13 @@ describe('the log of an instance', () => {
   ] as const)('says why it has no lines: %o', (state, words) => {
     const store = sampleStore('healthy');
     tell(store, journal(state));
-    expect(textOf(section(store)).slice(2)).toEqual(words.map((word) => `  ${word}`));
+    expect(section(store).slice(2)).toEqual(words.map((word) => `  ${word}`));
   });
 
   it('keeps its lines when the journal fails, and says so', () => {
     const store = sampleStore('healthy');
     tell(store, log(line(1)), journal({ state: 'failed', sinceMs: 0, detail: 'gone', remedy: '' }));
-    expect(textOf(section(store)).slice(2)).toEqual(['  14:02:32  line 1', '  The log stopped: gone']);
+    expect(section(store).slice(2)).toEqual(['  14:02:32  line 1', '  The log stopped: gone']);
   });
 
   it.each([
@@ -94,12 +115,12 @@ describe('the log of an instance', () => {
       tell(store, { kind: 'log', node: 'node01', lines: [line(1)], dropped: 0, wall });
       // A batch without clock data does not remove the note.
       tell(store, log(line(2)));
-      const shown = textOf(section(store, columns)).slice(2);
+      const shown = section(store, columns).slice(2);
       expect(shown).toEqual([...words, '  14:02:32  line 1', '  14:02:33  line 2']);
       // After a reboot, the old clock difference no longer applies.
       const rebooted = { ...snapshot, bootId: 'f'.repeat(32), atMs: snapshot.atMs + 1 };
       tell(store, { kind: 'units', node: 'node01', snapshot: rebooted });
-      expect(textOf(section(store, columns)).join()).not.toContain('its clock');
+      expect(section(store, columns).join()).not.toContain('its clock');
     },
   );
 
@@ -111,11 +132,28 @@ describe('the log of an instance', () => {
   });
 });
 
+describe('the tail of several logs', () => {
+  it('fills its viewport with the newest lines, or says why there are none', () => {
+    const store = sampleStore('healthy');
+    const tail = (): string => {
+      const state = store.getState();
+      const instances = [...state.cluster.instances.values()].filter(({ id }) => id === ID);
+      return textOf(<LogTail instances={instances} />, state, { rows: 2 }).trimEnd();
+    };
+    tell(store, journal({ state: 'live', sinceMs: 0 }));
+    expect(tail()).toBe(' No lines yet.');
+    tell(store, log(line(1), line(2), line(3)));
+    expect(tail()).toBe(` 14:02:33  ${ID}  line 2\n 14:02:34  ${ID}  line 3`);
+  });
+});
+
 describe('the section about the ssh data of a node', () => {
   const said = (store: AppStore): string[] => {
     const state = store.getState();
     const node = state.cluster.nodes.get('node01');
-    return node === undefined ? [] : textOf(feedSection(state, node, 80)).map((text) => text.trim());
+    return node === undefined
+      ? []
+      : linesOf(textOf(<FeedFields node={node} />, state, { columns: 78 })).map((text) => text.trim());
   };
 
   it('is empty when no data is missing', () => {

@@ -5,19 +5,15 @@ import type { ProbeResult, UnitFacts } from '../../../src/core/model/observation
 import type { Topology } from '../../../src/core/model/topology.ts';
 import { expectedTargets } from '../../../src/core/topology/graph.ts';
 import type { AppStore } from '../../../src/store/store.ts';
-import { subjectPage } from '../../../src/views/detail/detail-lines.ts';
-import { quorumSection } from '../../../src/views/detail/service-sections.ts';
-import { paintLine } from '../../../src/views/paint.ts';
-import { createTheme } from '../../../src/views/theme.ts';
+import { QuorumSection } from '../../../src/views/detail/service-sections.tsx';
+import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
+import { Preview } from '../../../src/views/parts/page.tsx';
+import { textOf } from '../../helpers/mount.tsx';
 import { answerOk, failed, NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 import { fail, judged, pass, rounds, worldOf } from '../core/world.ts';
 
-const THEME = createTheme({ ascii: false, color: 'none' });
-
 const page = (store: AppStore, id: InstanceId): string =>
-  subjectPage(store.getState(), `instance:${id}`, { columns: 100, rows: 60, compact: false }, THEME)
-    .lines.map((line) => paintLine(line, 100, THEME))
-    .join('\n');
+  textOf(<SubjectPage id={`instance:${id}`} />, store.getState(), { columns: 100 });
 
 const stops = (situation: Situation, id: InstanceId): string =>
   /if it stops.*/u.exec(page(sampleStore(situation), id))?.[0].replace(/\s+/gu, ' ') ?? '';
@@ -54,9 +50,7 @@ describe('the page of an instance', () => {
   it('says so where the service was found on the nodes, and some of this is a guess', () => {
     const state = sampleStore('healthy').getState();
     const pageOf = (topology: Topology): string =>
-      subjectPage({ ...state, topology }, 'service:iam', { columns: 100, rows: 60, compact: false }, THEME)
-        .lines.map((line) => paintLine(line, 100, THEME))
-        .join('\n');
+      textOf(<SubjectPage id="service:iam" />, { ...state, topology }, { columns: 100 });
     expect(pageOf({ ...state.topology, isFound: true })).toContain('found on the nodes, partly guessed');
     expect(pageOf(state.topology)).not.toContain('found on the nodes');
   });
@@ -153,6 +147,24 @@ describe('the page of an instance', () => {
   });
 });
 
+describe('a preview', () => {
+  it.each([
+    ['service:chainfire', /When Chainfire fails[\s\S]*About Chainfire/u],
+    ['instance:chainfire@node02', /if it stops[\s\S]*When Chainfire fails/u],
+  ])('of %s has the live facts, and leaves the rest to the opened page', (id, background) => {
+    const state = sampleStore('healthy').getState();
+    const preview = textOf(
+      <Preview>
+        <SubjectPage id={id} />
+      </Preview>,
+      state,
+    );
+    expect(textOf(<SubjectPage id={id} />, state)).toMatch(background);
+    expect(preview).toContain('needed by');
+    expect(preview).not.toMatch(/if it stops|When Chainfire fails|About Chainfire/u);
+  });
+});
+
 describe('the quorum on the page of a service', () => {
   const gone = (...nodes: readonly string[]): readonly string[] => {
     const world = rounds(rounds(worldOf(5), 3), 3, (target, atMs) => {
@@ -162,7 +174,9 @@ describe('the quorum on the page of a service', () => {
     });
     const service = judged(world).services.get('chainfire');
     if (service === undefined) throw new Error('no such service');
-    return quorumSection(service, 100).map((line) => paintLine(line, 100, THEME).trim());
+    return textOf(<QuorumSection service={service} />, sampleStore('healthy').getState())
+      .split('\n')
+      .map((line) => line.trim());
   };
 
   it('is disputed if it has enough votes but two leaders', () => {

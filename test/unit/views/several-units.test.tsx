@@ -2,13 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import type { LogLine, Observation } from '../../../src/core/model/observation.ts';
 import { type AppStore, createAppStore } from '../../../src/store/store.ts';
-import { subjectPage } from '../../../src/views/detail/detail-lines.ts';
-import { paintLine } from '../../../src/views/paint.ts';
-import { createTheme } from '../../../src/views/theme.ts';
+import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
+import { textOf } from '../../helpers/mount.tsx';
 import { failed, forgotten, poolTopology, poolUnits } from '../../helpers/worker-pool.ts';
 import { OPTIONS, START, worldOf } from '../core/world.ts';
-
-const THEME = createTheme({ ascii: false, color: 'none' });
 
 const line = (id: number, atMs: number, text: string): LogLine => ({
   ...{ unit: `worker@${id}.service`, atMs, text, priority: 6, from: 'unit' },
@@ -33,10 +30,7 @@ const store = (): AppStore => {
   return made;
 };
 
-const page = (id: string): string =>
-  subjectPage(store().getState(), id, { columns: 80, rows: 60, compact: false }, THEME)
-    .lines.map((one) => paintLine(one, 80, THEME).trimEnd())
-    .join('\n');
+const page = (id: string): string => textOf(<SubjectPage id={id} />, store().getState());
 
 describe('the page of an instance with several units', () => {
   it('lists them all, those that are down first, and the lines of their logs in order', () => {

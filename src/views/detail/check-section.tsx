@@ -1,0 +1,163 @@
+import { fieldsOf, kindOf } from '../../core/checks/kinds.ts';
+import { DEFAULT_SLOW_MS } from '../../core/health/check-verdict.ts';
+import type { CheckFacts, CheckState } from '../../core/model/cluster.ts';
+import type { Certificate, ProbeResult } from '../../core/model/observation.ts';
+import { reasonText } from '../../core/reason/text.ts';
+import { formatAge, formatClock, formatLatency, plural } from '../../core/text/durations.ts';
+import { useAppState } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { shown } from '../../store/state.ts';
+import { Row, Stack } from '../parts/boxes.tsx';
+import { Field, Section } from '../parts/page.tsx';
+import { Glyph } from '../parts/status.tsx';
+import { Cell, Label } from '../parts/text.tsx';
+import { sparkline } from '../sparkline.ts';
+import {
+  certificateEnd,
+  certificateTone,
+  failureText,
+  fieldText,
+  paceItems,
+  phaseItems,
+} from './check-words.ts';
+import { ItemsField, useValueColumns } from './fields.tsx';
+
+const SPARK_COLUMNS = 24;
+/** From this width on, the body is shown beside its fields. */
+const BODY_FROM_COLUMNS = 60;
+
+const CertificateFields = ({ certificate }: { readonly certificate: Certificate }) => {
+  const state = useAppState();
+  const { nowMs } = shown(state);
+  const { notAfterMs, subject, issuer, names, serial } = certificate;
+  return (
+    <>
+      <Field label="certificate" tone={certificateTone(notAfterMs, nowMs, state.options.certificateWarnMs)}>
+        {certificateEnd(notAfterMs, nowMs)}
+      </Field>
+      <Field label="">{`${subject}, issued by ${issuer}`}</Field>
+      <ItemsField label="" items={names} />
+      <Field label="">{serial && `serial ${serial}`}</Field>
+    </>
+  );
+};
+
+type Props = { readonly facts: CheckFacts };
+
+/** When and how the check began to fail. After a recovery: the first and the last failure of that period. */
+const Failures = ({ facts: { firstFailure, lastFailure, lastOk, failuresInRow } }: Props) => {
+  const state = useAppState();
+  const columns = useValueColumns();
+  if (firstFailure === undefined || lastFailure === undefined) return null;
+  const clock = ({ atMs }: ProbeResult): string => formatClock(atMs, state.utcOffsetMinutes);
+  const ago = ({ atMs }: ProbeResult): string => `${formatAge(shown(state).nowMs - atMs)} ago`;
+  const first = failureText(firstFailure, columns);
+  const last = failureText(lastFailure, columns);
+  const duration = formatAge(lastFailure.atMs - firstFailure.atMs);
+  return failuresInRow > 0 ? (
+    <>
+      <Field label="fails since">{`${clock(firstFailure)}, ${ago(firstFailure)}`}</Field>
+      <Field label="first">{first !== last && first}</Field>
+      <Field label="last good">{lastOk && `${clock(lastOk)}, ${ago(lastOk)}`}</Field>
+    </>
+  ) : (
+    <>
+      <Field label="failed">{`${clock(firstFailure)} to ${clock(lastFailure)}, for ${duration}, ${ago(lastFailure)}`}</Field>
+      <Field label="first">{first}</Field>
+      <Field label="last">{last !== first && last}</Field>
+    </>
+  );
+};
+
+/** The latency of past polls as a sparkline, and the values to compare it with. */
+const Latency = ({ facts: { history, target } }: Props) => {
+  const polls = history.slice(-SPARK_COLUMNS);
+  const worstMs = Math.max(0, ...polls.filter(({ ok }) => ok).map(({ totalMs }) => totalMs));
+  return (
+    <>
+      <Field label="latency">
+        <Label>{sparkline(polls, SPARK_COLUMNS, useTheme()).trimStart()}</Label>
+      </Field>
+      <ItemsField
+        label=""
+        items={[
+          ...(worstMs > 0 ? [`at most ${formatLatency(worstMs)} in ${plural(polls.length, 'poll')}`] : []),
+          `slow from ${formatLatency(target.spec.slowMs ?? DEFAULT_SLOW_MS)}`,
+        ]}
+      />
+    </>
+  );
+};
+
+const Results = ({ facts, last }: Props & { readonly last: ProbeResult }) => {
+  const state = useAppState();
+  const { columns } = useViewport();
+  const { spec } = facts.target;
+  const { answer, phases, certificate } = last;
+  const fields = answer === undefined ? [] : fieldsOf(spec).flatMap((field) => fieldText(field, answer));
+  // Beside the tree there is no space to show the same values twice.
+  const isBrief = columns < BODY_FROM_COLUMNS && fields.length > 0;
+  const detail = last.ok ? '' : last.failure.detail;
+  const answered = answer && kindOf(spec).answerText(answer, isBrief);
+  const seen = `${formatAge(shown(state).nowMs - last.atMs)} ago, ${formatLatency(phases.totalMs)}`;
+  return (
+    <>
+      <Field label="last check">{last.ok ? seen : `${seen}: ${detail}`}</Field>
+      <Field label="answer">{answered !== detail && answered}</Field>
+      <ItemsField label="fields" items={fields} />
+      <Failures facts={facts} />
+      <Latency facts={facts} />
+      <ItemsField label="phases" items={phaseItems(phases)} />
+      <Field label="tls" tone="down">
+        {last.insecure && 'NOT VERIFIED: the configuration says insecure'}
+      </Field>
+      {certificate && <CertificateFields certificate={certificate} />}
+      <ItemsField label="schedule" items={paceItems(state, facts)} />
+    </>
+  );
+};
+
+/** An only check omits its reason: the instance shows it already. */
+const Check = ({ check, isOnly }: { readonly check: CheckState; readonly isOnly: boolean }) => {
+  const facts = shown(useAppState()).facts.checks.get(check.id);
+  if (facts === undefined) return null;
+  const { target, last } = facts;
+  const verdict = check.verdict === 'failing' ? 'down' : check.verdict;
+  // The request may be tried by hand, on the host that made it.
+  const request = kindOf(target.spec).request(target.spec, last?.fromNode ?? target.host, target.port);
+  return (
+    <Stack>
+      <Row paddingLeft={1} gap={1}>
+        <Glyph verdict={verdict} />
+        <Cell tone="strong" marginRight={1}>
+          {target.spec.id}
+        </Cell>
+        <Label>{last?.fromNode === undefined ? request : `${request} on ${target.node}`}</Label>
+      </Row>
+      {last === undefined ? (
+        <Field label="" tone="faint">
+          not checked yet
+        </Field>
+      ) : (
+        <>
+          <Field label="says" tone={verdict}>
+            {!isOnly && reasonText(check.reason)}
+          </Field>
+          <Results facts={facts} last={last} />
+        </>
+      )}
+    </Stack>
+  );
+};
+
+export const CheckSection = ({ checks }: { readonly checks: readonly CheckState[] }) =>
+  checks.length > 0 && (
+    <Section title={checks.length === 1 ? 'Check' : 'Checks'}>
+      <Stack gap={1}>
+        {checks.map((check) => (
+          <Check key={check.id} check={check} isOnly={checks.length === 1} />
+        ))}
+      </Stack>
+    </Section>
+  );

@@ -1,0 +1,95 @@
+/** The page of a first-boot step on one node: its state, what it waits for, and what waits for it. */
+import { unitLabel } from '../../core/actions/action-name.ts';
+import type { BootEntry } from '../../core/first-boot/model.ts';
+import type { NodeName } from '../../core/model/inventory.ts';
+import type { Step } from '../../core/model/topology.ts';
+import { formatTook } from '../../core/text/durations.ts';
+import { requiredBy } from '../../core/topology/graph.ts';
+import { useAppState } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { bootMark, bootTone } from '../first-boot/boot-words.ts';
+import { logOf } from '../log-words.ts';
+import { Row } from '../parts/boxes.tsx';
+import { Background, Field, Page, Section } from '../parts/page.tsx';
+import { Cell, Label } from '../parts/text.tsx';
+import { UnitDrift } from './drift-fields.tsx';
+import { Title } from './fields.tsx';
+import { LogSection } from './log-section.tsx';
+
+const timeText = ({ elapsedMs, documentedMs }: BootEntry): string =>
+  [
+    elapsedMs === undefined ? '' : formatTook(elapsedMs),
+    documentedMs === undefined ? '' : `documented ${formatTook(documentedMs)}`,
+  ]
+    .filter((part) => part !== '')
+    .join(', ');
+
+const Neighbours = ({
+  label,
+  entries,
+}: {
+  readonly label: string;
+  readonly entries: readonly BootEntry[];
+}) => {
+  const theme = useTheme();
+  return (
+    <Field label={label}>
+      {entries.length > 0 &&
+        entries.map(({ unit, name, state, words }) => (
+          <Row key={unit} gap={1}>
+            <Cell tone={bootTone(state)}>{bootMark(state, theme).text}</Cell>
+            <Cell marginRight={1}>{name}</Cell>
+            {state !== 'done' && <Label tone={bootTone(state)}>{words || state}</Label>}
+          </Row>
+        ))}
+    </Field>
+  );
+};
+
+type Props = {
+  readonly step: Step;
+  readonly node: NodeName;
+  /** How far the step is on this node. */
+  readonly entry: BootEntry;
+  /** The whole boot of this node. */
+  readonly entries: readonly BootEntry[];
+};
+
+export const StepPage = ({ step, node, entry, entries }: Props) => {
+  const state = useAppState();
+  const theme = useTheme();
+  const tone = bootTone(entry.state);
+  const entriesFor = (units: readonly string[]): readonly BootEntry[] =>
+    units.flatMap((unit) => entries.find((other) => other.unit === unit) ?? []);
+  return (
+    <Page
+      title={
+        <Title name={`${step.name} on ${node}`}>
+          <Cell tone={tone}>{`${bootMark(entry.state, theme).text} ${entry.state}`}</Cell>
+        </Title>
+      }
+    >
+      <Field label="state" tone={entry.state === 'done' ? 'plain' : tone}>
+        {entry.words}
+      </Field>
+      <Field label="took">{timeText(entry)}</Field>
+      <Background>
+        <Field label="is">{`${step.title}, a first-boot step`}</Field>
+        <Field label="does">{step.does.join('\n')}</Field>
+      </Background>
+      <Field label="unit">{`${step.unit}, type ${step.type}`}</Field>
+      <LogSection title="Log" node={node} log={logOf(state, node, step.unit)} />
+      <Section title="Depends">
+        <Neighbours label="requires" entries={entriesFor(step.requires)} />
+        <Neighbours label="required by" entries={entriesFor(requiredBy(state.topology, step.unit))} />
+        <Field label="comes after">
+          {step.after
+            .filter((unit) => !step.requires.includes(unit))
+            .map(unitLabel)
+            .join(', ')}
+        </Field>
+        <UnitDrift unit={step.unit} node={node} />
+      </Section>
+    </Page>
+  );
+};

@@ -1,0 +1,222 @@
+/** The page of an instance, a first-boot step, a service, a level or a node. */
+
+import type { PropsWithChildren } from 'react';
+import { wayOf } from '../../core/facts/node-way.ts';
+import type { InstanceState, LevelState, NodeState, ServiceState } from '../../core/model/cluster.ts';
+import { instanceId } from '../../core/model/inventory.ts';
+import { refOf } from '../../core/model/resource-ref.ts';
+import { reasonText } from '../../core/reason/text.ts';
+import { formatAge, formatClock } from '../../core/text/durations.ts';
+import { serviceByName, stepByName } from '../../core/topology/graph.ts';
+import { useCluster } from '../../hooks/use-cluster.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { bootOf } from '../../store/boot.ts';
+import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../store/rows.ts';
+import type { ResourceId } from '../../store/state.ts';
+import { type AppState, shown } from '../../store/state.ts';
+import { HourSection } from '../host-hour.tsx';
+import { Row } from '../parts/boxes.tsx';
+import { Background, Field, Page, Section, useIsPreview } from '../parts/page.tsx';
+import { Glyph, Status } from '../parts/status.tsx';
+import { Cell, Label } from '../parts/text.tsx';
+import { CheckSection } from './check-section.tsx';
+import { DriftWarning, NodeDrift, UnitDrift } from './drift-fields.tsx';
+import { FeedFields } from './feed-fields.tsx';
+import { Note, Title } from './fields.tsx';
+import { HostSection } from './host-section.tsx';
+import { InstanceList } from './instance-list.tsx';
+import { InstanceLogs, NodeLog } from './log-section.tsx';
+import { AboutSection, DependsSection, ImpactSection, QuorumSection } from './service-sections.tsx';
+import { StepPage } from './step-page.tsx';
+import { StopField } from './stop-field.tsx';
+import { LinkTrouble, UnitSection } from './unit-section.tsx';
+import { WhySection } from './why-section.tsx';
+
+type Judged = Pick<InstanceState, 'verdict' | 'reason' | 'sinceMs'>;
+
+/** What the first polls show may have been so for days. */
+const sinceText = (state: AppState, { verdict, sinceMs }: Judged): string => {
+  const { nowMs, facts } = shown(state);
+  const clock = formatClock(sinceMs, state.utcOffsetMinutes);
+  const isFirst = verdict !== 'unknown' && sinceMs - facts.startedAtMs < state.options.firstPollMs;
+  return isFirst ? `${clock} or earlier` : `${clock}, for ${formatAge(nowMs - sinceMs)}`;
+};
+
+/** A page that begins with the verdict, its reason and its age. */
+const JudgedPage = ({
+  name,
+  subject,
+  children,
+}: PropsWithChildren<{ readonly name: string; readonly subject: Judged }>) => (
+  <Page
+    title={
+      <Title name={name}>
+        <Status verdict={subject.verdict} />
+      </Title>
+    }
+  >
+    <Field label="state" tone={subject.verdict}>
+      {reasonText(subject.reason)}
+    </Field>
+    <Field label="since">{useSelector((state) => sinceText(state, subject))}</Field>
+    {children}
+  </Page>
+);
+
+const InstancePage = ({ instance }: { readonly instance: InstanceState }) => {
+  const service = useSelector(({ topology }) => serviceByName(topology, instance.service));
+  const { node, blockedBy } = instance;
+  return (
+    <JudgedPage name={`${instance.service} on ${node}`} subject={instance}>
+      <Field label="blocked by">{[blockedBy?.service, blockedBy?.node].filter(Boolean).join(' on ')}</Field>
+      <Field label="raft">{instance.raft}</Field>
+      {service && <DriftWarning unit={service.unit} node={node} />}
+      <WhySection instance={instance} />
+      <CheckSection checks={instance.checks} />
+      <UnitSection instance={instance} />
+      <InstanceLogs instance={instance} />
+      {service && (
+        <>
+          <DependsSection service={service} />
+          <UnitDrift unit={service.unit} node={node} />
+          <Background>
+            <StopField instance={instance} />
+            <ImpactSection service={service} />
+          </Background>
+        </>
+      )}
+    </JudgedPage>
+  );
+};
+
+const ServicePage = ({ service }: { readonly service: ServiceState }) => {
+  const { instances } = useCluster();
+  const topology = useSelector((state) => state.topology);
+  const known = serviceByName(topology, service.name);
+  const level = topology.levels.find(({ number }) => number === known?.level);
+  return (
+    <JudgedPage name={known?.title ?? service.name} subject={service}>
+      {known && <DriftWarning unit={known.unit} />}
+      <Background>
+        <Field label="is">{known?.longName}</Field>
+        <Field label="level">{level && `${level.number} ${level.title}`}</Field>
+      </Background>
+      <QuorumSection service={service} />
+      <Section title="Nodes">
+        <InstanceList instances={service.instances.flatMap((id) => instances.get(id) ?? [])} namedBy="node" />
+      </Section>
+      {known && (
+        <>
+          <DependsSection service={known} />
+          <UnitDrift unit={known.unit} />
+          <Background>
+            <ImpactSection service={known} />
+            <AboutSection service={known} />
+          </Background>
+        </>
+      )}
+    </JudgedPage>
+  );
+};
+
+const LevelPage = ({ level }: { readonly level: LevelState }) => {
+  const { services } = useCluster();
+  const known = useSelector(({ topology }) => topology.levels.find(({ number }) => number === level.number));
+  return (
+    <Page
+      title={
+        <Title name={`Level ${level.number}: ${level.title}`}>
+          <Status verdict={level.verdict} />
+        </Title>
+      }
+    >
+      <Background>
+        <Note>{known?.description}</Note>
+      </Background>
+      <Section title="Services">
+        {level.services
+          .flatMap((name) => services.get(name) ?? [])
+          .map(({ name, verdict, reason }) => (
+            <Row key={name} paddingLeft={1} gap={1}>
+              <Glyph verdict={verdict} />
+              <Cell width={13}>{name}</Cell>
+              <Cell width={9} tone={verdict}>
+                {verdict}
+              </Cell>
+              <Label>{reasonText(reason)}</Label>
+            </Row>
+          ))}
+      </Section>
+    </Page>
+  );
+};
+
+const NodePage = ({ node }: { readonly node: NodeState }) => {
+  const state = useAppState();
+  const isPreview = useIsPreview();
+  const { cluster, facts, nowMs } = shown(state);
+  const { name, link } = node;
+  const {
+    address,
+    tags = [],
+    services = [],
+  } = state.inventory.nodes.find((other) => other.name === name) ?? {};
+  const instances = services.flatMap((service) => cluster.instances.get(instanceId(service, name)) ?? []);
+  const snapshot = facts.units.get(name);
+  return (
+    <JudgedPage name={`Node ${name}`} subject={node}>
+      <Field label="address">{address}</Field>
+      <Field label="tags">{tags.join(', ')}</Field>
+      <Section title="ssh">
+        {link.state === 'up' && <Note>{`Connected for ${formatAge(nowMs - link.sinceMs)}.`}</Note>}
+        {(link.state === 'connecting' || link.state === 'failed') && <LinkTrouble link={link} />}
+        <Field label="checks">{wayOf(name, facts) === 'ssh' && 'made on the node, over ssh'}</Field>
+        <Field label="systemd">
+          {[snapshot?.systemdVersion, snapshot?.systemState].filter(Boolean).join(', ')}
+        </Field>
+        <FeedFields node={node} />
+        <NodeDrift node={name} />
+      </Section>
+      <HostSection node={name} />
+      {(!isPreview || state.ui.roomy) && <HourSection node={name} />}
+      <Section title="Services">
+        <InstanceList instances={instances} namedBy="service" />
+      </Section>
+      {state.ui.roomy && <NodeLog instances={instances} />}
+    </JudgedPage>
+  );
+};
+
+/** A node that only Prometheus knows, until ssh and its checks have answered. */
+const UnwatchedPage = ({ node }: { readonly node: string }) => (
+  <Page title={<Title name={`Node ${node}`} />}>
+    <Field label="Prometheus">{fleetRowsOf(useAppState()).find((row) => row.node === node)?.words}</Field>
+    <Note>Opened, and watched directly from now on: one moment.</Note>
+  </Page>
+);
+
+/** The page of any subject, or a note if the subject no longer exists. */
+export const SubjectPage = ({ id }: { readonly id: ResourceId | undefined }) => {
+  const state = useAppState();
+  const { cluster } = shown(state);
+  const ref = refOf(id);
+  const instance = instanceOfSubject(shown(state), id);
+  if (instance) return <InstancePage instance={instance} />;
+  if (ref?.kind === 'step') {
+    const step = stepByName(state.topology, ref.step);
+    const entries = bootOf(state).nodes.find(({ node }) => node === ref.node)?.entries ?? [];
+    const entry = entries.find(({ unit }) => unit === step?.unit);
+    if (step && entry) return <StepPage step={step} node={ref.node} entry={entry} entries={entries} />;
+  }
+  const service = ref?.kind === 'service' && cluster.services.get(ref.service);
+  if (service) return <ServicePage service={service} />;
+  const level = ref?.kind === 'level' && cluster.levels.find(({ number }) => number === ref.level);
+  if (level) return <LevelPage level={level} />;
+  const node = ref?.kind === 'node' && cluster.nodes.get(ref.node);
+  if (node) return <NodePage node={node} />;
+  if (ref?.kind === 'node' && state.fleet) return <UnwatchedPage node={ref.node} />;
+  return <Page title={<Label tone="faint">Nothing is selected.</Label>} />;
+};
+
+/** The view behind `enter`. */
+export const DetailView = () => <SubjectPage id={useSelector(selectedSubject)} />;

@@ -1,0 +1,221 @@
+/** Shows what systemd reports about an instance's unit, or why that is not known. */
+
+import { Fragment } from 'react';
+import { unitLabel } from '../../core/actions/action-name.ts';
+import { lastStartNote } from '../../core/actions/start-limit.ts';
+import { isThrottled, reachedLimit } from '../../core/facts/memory-limit.ts';
+import { isMute } from '../../core/health/first-poll.ts';
+import { inService, isDownForGood } from '../../core/health/inactive-reason.ts';
+import { loadFault, unitNotes } from '../../core/health/unit-file-notes.ts';
+import { contradiction, isFailing } from '../../core/health/unit-verdict.ts';
+import type { InstanceState } from '../../core/model/cluster.ts';
+import type { LinkState, NodeUnits, UnitFacts } from '../../core/model/observation.ts';
+import { memoryItems } from '../../core/reason/memory-text.ts';
+import { reasonText } from '../../core/reason/text.ts';
+import { formatAge, plural } from '../../core/text/durations.ts';
+import { serviceByName } from '../../core/topology/graph.ts';
+import { unitsOf } from '../../core/topology/service-units.ts';
+import { useCluster } from '../../hooks/use-cluster.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { shown } from '../../store/state.ts';
+import { Field, Section } from '../parts/page.tsx';
+import { ItemsField, Note } from './fields.tsx';
+import {
+  activeText,
+  adviceFor,
+  bootText,
+  exitText,
+  forgottenText,
+  isRunning,
+  stepRepair,
+  triggerItems,
+  UNITS_SHOWN,
+  wrongText,
+} from './unit-words.ts';
+
+const useNow = (): number => useSelector((state) => shown(state).nowMs);
+const bare = (unit: string): string => unit.replace(/\.service$/u, '');
+
+/** Why ssh gives no facts, and what would help. */
+export const LinkTrouble = ({ link }: { readonly link: LinkState | undefined }) => {
+  switch (link?.state) {
+    case undefined:
+    case 'none':
+      return <Note tone="faint">No ssh to this node: no data from systemd.</Note>;
+    case 'connecting':
+      return <Note tone="starting">ssh is connecting.</Note>;
+    case 'up':
+      return <Note tone="faint">No data from systemd yet.</Note>;
+    case 'failed':
+      return (
+        <>
+          <Note tone="degraded">{`${isMute(link) ? 'ssh works, but' : 'ssh fails:'} ${link.failure.detail}`}</Note>
+          <Note>{link.failure.remedy}</Note>
+        </>
+      );
+    default:
+      return link satisfies never;
+  }
+};
+
+type Props = { readonly instance: InstanceState; readonly unit: UnitFacts; readonly snapshot: NodeUnits };
+
+/** The first-boot steps of the instance's service: without its join step, a member stays outside its cluster. */
+const BootSteps = ({ instance, snapshot }: Omit<Props, 'unit'>) => {
+  const state = useAppState();
+  const undone = useCluster().nodes.get(instance.node)?.steps ?? [];
+  return state.topology.firstBoot.steps
+    .filter(({ service }) => service === instance.service)
+    .flatMap((step) => snapshot.units.find(({ unit }) => unit === step.unit) ?? [])
+    .map((unit, index) => {
+      const wrong = undone.find((step) => step.unit === unit.unit);
+      const active =
+        unit.load === 'not-found' ? 'not on this node' : activeText(unit, snapshot, shown(state).nowMs);
+      return (
+        <Fragment key={unit.unit}>
+          <ItemsField
+            label={index === 0 ? 'first boot' : ''}
+            items={[bare(unit.unit), active, ...(wrong ? wrongText(wrong, unit) : [])]}
+            tone={wrong && (wrong.state === 'failed' ? 'down' : 'degraded')}
+          />
+          <Field label="repair" tone="strong">
+            {wrong && stepRepair(state, wrong, unit)}
+          </Field>
+        </Fragment>
+      );
+    });
+};
+
+/** What keeps the unit from running, now or after a reboot, and how to repair it. */
+const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
+  const state = useAppState();
+  const { facts, nowMs } = shown(state);
+  const { left } = instance;
+  const fault = loadFault(unit);
+  const notes = [
+    instance.verdict === 'ok' ? reasonText(contradiction(unit)) : '',
+    ...(fault === undefined ? unitNotes(unit) : []).map(({ advice }) => advice),
+    lastStartNote(facts, instance.node, unit, nowMs),
+  ];
+  return (
+    <>
+      <Field label="why" tone="down">
+        {left && `it stopped with ${bare(left.after)}, and was not started again with it`}
+      </Field>
+      <Field label="repair" tone="strong">
+        {left && `systemctl start ${state.topology.firstBoot.ready.unit}: starts everything that is down`}
+      </Field>
+      <Field label="load" tone="down">
+        {fault && `${fault.kind}: ${fault.words}`}
+      </Field>
+      <Field label="repair" tone="strong">
+        {adviceFor(unit)}
+      </Field>
+      {notes.filter(Boolean).map((note) => (
+        <Field key={note} label="note" tone="degraded">
+          {note}
+        </Field>
+      ))}
+    </>
+  );
+};
+
+const UnitFields = ({ instance, unit, snapshot }: Props) => {
+  const nowMs = useNow();
+  const { memory, restarts, mainPid, triggers = [] } = unit;
+  return (
+    <>
+      <ItemsField label="unit" items={[unit.unit, ...bootText(unit)]} />
+      <ItemsField
+        label="state"
+        items={[
+          activeText(unit, snapshot, nowMs),
+          ...(restarts === undefined ? [] : [plural(restarts, 'restart')]),
+          ...(mainPid ? [`pid ${mainPid}`] : []),
+        ]}
+      />
+      {triggers.map((trigger, index) => (
+        <ItemsField
+          key={trigger.unit}
+          label={index === 0 ? 'started by' : ''}
+          items={triggerItems(trigger, snapshot, nowMs)}
+          tone={(trigger.active ?? 'active') === 'active' ? 'plain' : 'down'}
+        />
+      ))}
+      <Faults instance={instance} unit={unit} />
+      <Field label="result" tone="down">
+        {exitText(unit)}
+      </Field>
+      {memory && (
+        <ItemsField
+          label="memory"
+          items={memoryItems(memory)}
+          tone={isThrottled(memory) || reachedLimit(memory) !== undefined ? 'degraded' : 'plain'}
+        />
+      )}
+      <Field label={isRunning(unit) ? 'says' : 'last status'}>{unit.statusText}</Field>
+      <BootSteps instance={instance} snapshot={snapshot} />
+      <Field label="updated" tone="faint">{`${formatAge(nowMs - snapshot.atMs)} ago`}</Field>
+    </>
+  );
+};
+
+const isDown = (unit: UnitFacts): boolean => isFailing(unit) || isDownForGood(unit);
+
+/** One line for each unit of an instance that has several, those that are down first. */
+const EachUnit = ({
+  all,
+  snapshot,
+}: {
+  readonly all: readonly UnitFacts[];
+  readonly snapshot: NodeUnits;
+}) => {
+  const nowMs = useNow();
+  const units = inService(all);
+  const forgotten = all.filter((unit) => !units.includes(unit)).map(({ unit }) => unitLabel(unit));
+  const down = units.filter(isDown);
+  const listed = [...down, ...units.filter((unit) => !isDown(unit))].slice(
+    0,
+    Math.max(UNITS_SHOWN, down.length),
+  );
+  return (
+    <Section title={`${units.length} units`}>
+      {listed.map((unit) => (
+        <Note key={unit.unit} tone={isDown(unit) ? 'down' : 'plain'}>
+          {[unitLabel(unit.unit), activeText(unit, snapshot, nowMs), isDown(unit) && exitText(unit)]
+            .filter(Boolean)
+            .join(' · ')}
+        </Note>
+      ))}
+      {listed.length < units.length && (
+        <Note tone="faint">{`and ${units.length - listed.length} more that run`}</Note>
+      )}
+      {forgotten.length > 0 && <Note tone="faint">{forgottenText(forgotten)}</Note>}
+    </Section>
+  );
+};
+
+/** Of several units, the one that tells how the whole instance is comes in full. */
+export const UnitSection = ({ instance }: { readonly instance: InstanceState }) => {
+  const state = useAppState();
+  const { facts } = shown(state);
+  const snapshot = facts.units.get(instance.node);
+  const { unit } = instance;
+  if (unit === undefined || snapshot === undefined) {
+    return (
+      <Section title="Unit">
+        <LinkTrouble link={facts.links.get(instance.node)} />
+      </Section>
+    );
+  }
+  const service = serviceByName(state.topology, instance.service);
+  const units = service === undefined ? [] : unitsOf(service, snapshot);
+  return (
+    <>
+      {units.length > 1 && <EachUnit all={units} snapshot={snapshot} />}
+      <Section title={units.length > 1 ? unitLabel(unit.unit) : 'Unit'}>
+        <UnitFields instance={instance} unit={unit} snapshot={snapshot} />
+      </Section>
+    </>
+  );
+};

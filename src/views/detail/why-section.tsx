@@ -1,0 +1,54 @@
+/** Explains why an instance is unhealthy, from the symptom back to the root cause. A root cause lists its symptoms. */
+
+import { Box } from 'ink';
+import { evidenceOf } from '../../core/causes/evidence.ts';
+import { explainsText, isAgeUnknown, uncertaintySeconds } from '../../core/causes/words.ts';
+import type { RootCause } from '../../core/model/cause.ts';
+import type { InstanceState } from '../../core/model/cluster.ts';
+import { reasonText } from '../../core/reason/text.ts';
+import { formatClock } from '../../core/text/durations.ts';
+import { useAppState } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { type AppState, shown } from '../../store/state.ts';
+import { Field, Section } from '../parts/page.tsx';
+import { Cell, Paragraph } from '../parts/text.tsx';
+import { Note } from './fields.tsx';
+
+const changedText = (cause: RootCause, state: AppState): string => {
+  const { changed } = cause;
+  const { utcOffsetMinutes } = state;
+  const { facts } = shown(state);
+  return isAgeUnknown(cause, facts)
+    ? `before ${formatClock(facts.startedAtMs, utcOffsetMinutes)}`
+    : `${formatClock((changed.fromMs + changed.toMs) / 2, utcOffsetMinutes)} ± ${uncertaintySeconds(changed)} s`;
+};
+
+/** Nothing for a healthy instance whose facts do not contradict each other. */
+export const WhySection = ({ instance }: { readonly instance: InstanceState }) => {
+  const state = useAppState();
+  const { because } = useTheme().symbols;
+  const { cluster, facts } = shown(state);
+  const evidence = evidenceOf({ topology: state.topology, cluster, facts }, instance.id);
+  // A root cause on its own would only repeat the instance's state.
+  const chain = evidence.length === 1 && evidence[0]?.words === reasonText(instance.reason) ? [] : evidence;
+  const own = cluster.causes.find(
+    ({ id, subjects }) => id === instance.because && subjects.includes(instance.id),
+  );
+  const contradictions = cluster.contradictions.filter(({ instances }) => instances.includes(instance.id));
+  if (chain.length + contradictions.length === 0 && own === undefined) return null;
+  return (
+    <Section title="Why">
+      {chain.map(({ subject, words, cause }, index) => (
+        <Box key={`${subject}: ${words}`} paddingLeft={1} gap={1}>
+          <Cell tone="faint" width={because.length}>
+            {index > 0 && because}
+          </Cell>
+          <Paragraph tone={cause === undefined ? 'plain' : 'down'}>{`${subject}: ${words}`}</Paragraph>
+        </Box>
+      ))}
+      <Field label="explains">{own && explainsText(own)}</Field>
+      <Field label="changed">{own && changedText(own, state)}</Field>
+      <Note tone="degraded">{contradictions.map(({ words }) => `${words}.`).join('\n')}</Note>
+    </Section>
+  );
+};
