@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { type ActionName, type CommandName, isAction } from './command-line/command-table.ts';
 import { parseCommandLine } from './command-line/parse.ts';
 import { type CommandContext, type CommandRun, exitCode } from './context.ts';
+import { loadWithInk } from './load-ink.ts';
 
 type LookingCommand = Exclude<CommandName, ActionName>;
 
@@ -21,7 +22,7 @@ const load: Readonly<Record<LookingCommand, () => Promise<CommandRun>>> = {
   completion: async () => (await import('./completion/completion.ts')).completion,
   metrics: async () => (await import('./metrics.ts')).metrics,
   'prometheus-rules': async () => (await import('./prometheus-rules.ts')).prometheusRules,
-  explain: async () => (await import('./explain/explain.ts')).explain,
+  explain: async () => (await loadWithInk(() => import('./explain/explain.ts'))).explain,
   doctor: async () => (await import('./doctor/doctor.ts')).doctor,
   discover: async () => (await import('./discover/command.ts')).discover,
   init: async () => (await import('./init/init.ts')).init,
@@ -49,7 +50,7 @@ export const runArgs = async (
     stdout.write(await completionLines(rest, { env, cwd, home }));
     return 0;
   }
-  const parsed = parseCommandLine(words);
+  const parsed = await parseCommandLine(words);
   if (!parsed.ok) {
     stderr.write(`plasmatop: ${parsed.error.message}\n  ${parsed.error.remedy}\n`);
     return exitCode.usage;

@@ -84,7 +84,7 @@ describe('doctor on a healthy cluster', () => {
     expect(await steady.audit()).toEqual([]);
   });
 
-  it('prints the nodes in the order of the configuration, within 80 columns', async () => {
+  it('prints the nodes in the order of the configuration, each finding on one line', async () => {
     const end = await runInside([
       'doctor',
       '--config',
@@ -96,9 +96,9 @@ describe('doctor on a healthy cluster', () => {
       'node01',
     ]);
     expect(end.exitCode).toBe(0);
-    expect(end.stdout.split('\n').filter((line) => line.length > 80)).toEqual([]);
+    expect(end.stdout).not.toMatch(/^ {3}/m);
     expect(end.stdout.match(/^(?:here|node\d\d)$/gm)).toEqual(['here', 'node01', 'node03']);
-    expect(end.stdout).toMatch(/^ {2}\+ signals +systemd-stdio-bridge sends them +[\d.]+ m?s$/m);
+    expect(end.stdout).toMatch(/^ {2}\+ signals +systemd-stdio-bridge sends them \([\d.]+ m?s\)$/m);
     expect(end.stdout).toMatch(/\n\d+ ok, 0 failed$/);
     expect(end.stdout).not.toMatch(/[^\x00-\x7f]/);
   });

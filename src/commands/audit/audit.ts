@@ -12,8 +12,9 @@ import { utcOffsetMinutes } from '../../lib/clock.ts';
 import { codeOf } from '../../lib/error-code.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
 import { readConfig } from '../load-config.ts';
+import { loadWithInk } from '../load-ink.ts';
 import { parseAuditArgs } from './args.ts';
-import { auditJson, auditLines } from './output.ts';
+import { auditJson, auditRows } from './output.ts';
 
 const NOTHING: AuditRead = { entries: [], bad: 0 };
 
@@ -26,6 +27,10 @@ const sourceOf = async (context: CommandContext): Promise<Source | undefined> =>
   const config = await readConfig(context);
   return config === undefined ? undefined : { file: config.audit.file, config };
 };
+
+/** Nothing wraps, also on a terminal: each action is one line. */
+const asTable = async (rows: readonly (readonly string[])[]): Promise<readonly string[]> =>
+  (await loadWithInk(() => import('../table-lines.tsx'))).tableLines(rows);
 
 export const audit: CommandRun = async (context) => {
   const { stdout, stderr, clock } = context;
@@ -71,7 +76,7 @@ export const audit: CommandRun = async (context) => {
   }
   const lines = booleanFlag(context, 'json')
     ? shown.map((entry) => auditJson(entry, found))
-    : auditLines(shown, utcOffsetMinutes, found);
+    : await asTable(auditRows(shown, utcOffsetMinutes, found));
   for (const line of lines) stdout.write(`${line}\n`);
   if (read.bad > 0) {
     complain(

@@ -1,6 +1,5 @@
-/** Formats actions of the audit as lines, for people or as JSON. Pure. */
+/** Formats actions of the audit as rows of a table, or as JSON. Pure. */
 import type { AuditEntry } from '../../core/audit/model.ts';
-import { alignColumns } from '../../core/text/columns.ts';
 import { formatDateTime, formatTook } from '../../core/text/durations.ts';
 
 const userWord = ({ user }: AuditEntry): string =>
@@ -17,21 +16,19 @@ const outcomeText = ({ id, end, reason }: AuditEntry, found: Found): string => {
   return `${end.outcome === 'succeeded' || words === end.outcome ? '' : `${end.outcome}: `}${words}${why}`;
 };
 
-/** One line per action: when, who, what, how long it took, and how it ended. */
-export const auditLines = (
+/** One row per action: when, who, what, how long it took, and how it ended. */
+export const auditRows = (
   entries: readonly AuditEntry[],
   offsetMinutes: (atMs: number) => number,
   found: Found = new Map(),
-): readonly string[] => {
-  const rows = entries.map((entry) => [
+): readonly (readonly string[])[] =>
+  entries.map((entry) => [
     formatDateTime(entry.atMs, offsetMinutes(entry.atMs)),
     userWord(entry),
     `${entry.verb} ${entry.target}`,
     entry.end?.durationMs === undefined ? '-' : formatTook(entry.end.durationMs),
     outcomeText(entry, found),
   ]);
-  return alignColumns(rows, '  ', 3);
-};
 
 /** One action as a JSON object; `outcome` is null when none was recorded. */
 export const auditJson = (entry: AuditEntry, found: Found = new Map()): string => {

@@ -1,4 +1,4 @@
-/** Parses the command line. Its errors name the nearest known word. Pure. */
+/** Checks the command line strictly, and has meow read it. The errors name the nearest known word. */
 import { parseArgs } from 'node:util';
 import { nearestName } from '../../topology/names.ts';
 import type { Command } from './command.ts';
@@ -73,8 +73,43 @@ const commandIndex = (argv: readonly string[]): number => {
   return tokens.find(({ kind }) => kind === 'positional')?.index ?? -1;
 };
 
-/** Reads the words after the program's name. Never throws. */
-export const parseCommandLine = (argv: readonly string[]): ParsedCommandLine => {
+/** meow names flags in camel case, and reads `--no-color` as `color: false`. */
+const meowName = (name: string): string =>
+  name.replace(/^no-/u, '').replace(/-(.)/gu, (_, letter: string) => letter.toUpperCase());
+
+/** The values of the `given` flags, and the other words. */
+const read = async (
+  argv: readonly string[],
+  given: ReadonlyMap<string, Flag>,
+): Promise<Omit<Invocation, 'command'>> => {
+  const { default: meow } = await import('meow');
+  // meow sets the title, which would erase the arguments that `ps` shows. Without Node's own property it cannot.
+  const { title } = process;
+  Reflect.deleteProperty(process, 'title');
+  const { flags, input } = meow({
+    importMeta: import.meta,
+    // The single executable has no package.json that meow could find.
+    pkg: {},
+    argv,
+    autoHelp: false,
+    autoVersion: false,
+    flags: Object.fromEntries(
+      [...given].map(([name, { type, many }]) => [meowName(name), { type, isMultiple: many === true }]),
+    ),
+  });
+  process.title = title;
+  const values = [...given.keys()].map((name) => {
+    const value = flags[meowName(name)] as FlagValue;
+    return [name, name.startsWith('no-') ? !value : value];
+  });
+  return { flags: Object.fromEntries(values), words: input };
+};
+
+/**
+ * Reads the words after the program's name. Never rejects. meow alone would read `--dry-run=yes` as off, and drop a flag
+ * that lacks its value: it gets only words that have passed the check.
+ */
+export const parseCommandLine = async (argv: readonly string[]): Promise<ParsedCommandLine> => {
   const at = commandIndex(argv);
   const word = argv[at];
   if (word !== undefined && !isCommand(word)) {
@@ -94,7 +129,8 @@ export const parseCommandLine = (argv: readonly string[]): ParsedCommandLine => 
   });
 
   const names = Object.keys(flags).map((name) => `--${name}`);
-  const values: Record<string, FlagValue> = {};
+  const given = new Map<string, Flag>();
+  const checked: string[] = [];
   const words: string[] = [];
   for (const token of tokens) {
     if (token.kind === 'positional') words.push(token.value);
@@ -109,7 +145,7 @@ export const parseCommandLine = (argv: readonly string[]): ParsedCommandLine => 
     }
     if (flag.type === 'boolean') {
       if (token.value !== undefined) return problem(`--${token.name} takes no value`, `See: ${help}`);
-      values[token.name] = true;
+      checked.push(`--${token.name}`);
     } else {
       // `--config --ascii` is a forgotten value, not a file called --ascii.
       const isFlag =
@@ -122,18 +158,20 @@ export const parseCommandLine = (argv: readonly string[]): ParsedCommandLine => 
           `--${token.name} ${flag.value ?? 'VALUE'}. See: ${help}`,
         );
       }
-      const before = values[token.name];
-      if (flag.many) {
-        values[token.name] = [...(Array.isArray(before) ? before : []), token.value];
-        continue;
+      if (given.has(token.name) && !flag.many) {
+        return problem(`--${token.name} is given twice`, 'Remove one of them.');
       }
-      if (before !== undefined) return problem(`--${token.name} is given twice`, 'Remove one of them.');
-      values[token.name] = token.value;
+      // meow takes a separate value with a dash for a flag, and strips the quotes from a value behind `=`.
+      if (token.value.startsWith('-')) checked.push(`--${token.name}=${token.value}`);
+      else checked.push(`--${token.name}`, token.value);
     }
+    given.set(token.name, flag);
   }
   const extra = words[spec.words];
-  if (extra !== undefined && !values.help) {
+  if (extra !== undefined && !given.has('help')) {
     return problem(`"${extra}" is one argument too many`, `Usage: ${spec.usage}. See: ${help}`);
   }
-  return { ok: true, invocation: { command, flags: values, words } };
+  // meow takes 20 ms to load.
+  if (given.size + words.length === 0) return { ok: true, invocation: { command, flags: {}, words } };
+  return { ok: true, invocation: { command, ...(await read([...checked, '--', ...words], given)) } };
 };

@@ -20,6 +20,7 @@ import type { Screen } from '../../terminal/render.tsx';
 import { suggestName } from '../../topology/names.ts';
 import { colorModeFor, type ThemeOptions } from '../../views/theme.ts';
 import { type CommandContext, exitCode, stringFlag } from '../context.ts';
+import { loadWithInk } from '../load-ink.ts';
 import { isFirstRun } from './first-run.ts';
 import { lookBackOn } from './look-back.ts';
 import { notifyOn } from './notify.ts';
@@ -312,17 +313,4 @@ const openDrawnScreen = async (
   }
 };
 
-/**
- * Loads Ink and the views, without a global `fetch` meanwhile. With it yoga-layout reads its wasm through
- * `fetch('data:…')`, which loads Node's whole HTTP client and slows the start; without it yoga-layout decodes the text
- * itself.
- */
-const loadScreen = async () => {
-  const { fetch } = globalThis;
-  Reflect.deleteProperty(globalThis, 'fetch');
-  try {
-    return await import('../../terminal/render.tsx');
-  } finally {
-    globalThis.fetch = fetch;
-  }
-};
+const loadScreen = () => loadWithInk(() => import('../../terminal/render.tsx'));

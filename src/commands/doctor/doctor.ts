@@ -11,12 +11,12 @@ import { createLinks, type Links } from '../../ssh/control.ts';
 import { suggestName } from '../../topology/names.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, listFlag } from '../context.ts';
 import { searchConfig } from '../load-config.ts';
+import { loadWithInk } from '../load-ink.ts';
 import { endpointFinding } from './endpoint.ts';
 import { type Finding, type Section, skipped, worstOf } from './finding.ts';
 import { localFindings } from './here.ts';
 import { loginFindings, nameFinding } from './login.ts';
 import { nodeFindings } from './node.ts';
-import { sectionText, summaryText, type TextOptions } from './output.ts';
 import { prometheusFindings } from './prometheus.ts';
 
 /** A bastion drops connections beyond ten at once, and each node is logged in to twice. */
@@ -104,10 +104,10 @@ export const doctor: CommandRun = async (context) => {
     stderr.write(`plasmatop: there is no node "${chosen.unknown}"\n  ${chosen.remedy}\n`);
     return exitCode.usage;
   }
-  const isJson = booleanFlag(context, 'json');
-  const text: TextOptions = { ascii: config.ui.ascii, columns: stdout.columns ?? 80 };
+  const text = booleanFlag(context, 'json') ? undefined : await loadWithInk(() => import('./output.ts'));
+  const options = { ascii: config.ui.ascii, columns: stdout.columns || undefined };
   const report = (section: Section): void => {
-    if (!isJson) stdout.write(`${sectionText(section, text)}\n`);
+    if (text !== undefined) stdout.write(`${text.sectionText(section, options)}\n`);
   };
   const links = createLinks({
     nodes: chosen.nodes.flatMap(({ name, ssh: target }) => (target === undefined ? [] : [{ name, target }])),
@@ -145,7 +145,7 @@ export const doctor: CommandRun = async (context) => {
     const verdict = worstOf(sections);
     const [here, ...nodes] = sections;
     stdout.write(
-      isJson
+      text === undefined
         ? `${JSON.stringify({
             schema: 1,
             cluster: config.cluster,
@@ -153,7 +153,7 @@ export const doctor: CommandRun = async (context) => {
             here: here?.findings ?? [],
             nodes: nodes.map(({ title, findings }) => ({ name: title, findings })),
           })}\n`
-        : summaryText(sections),
+        : text.summaryText(sections),
     );
     return EXIT[verdict];
   } finally {

@@ -5,6 +5,7 @@ import type { Topology } from '../../core/model/topology.ts';
 import { suggestName } from '../../topology/names.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
 import { loadConfigFor } from '../load-config.ts';
+import { WIDTH } from './text.ts';
 import { explainAll, explainNames, explainService } from './topology.ts';
 
 /** The number of nodes to assume when no configuration names any. */
@@ -17,7 +18,8 @@ export const explain: CommandRun = async (context) => {
   const known = await knownFor(context);
   if (!known) return exitCode.config;
   const { topology, inventory } = known;
-  const options = { ascii: booleanFlag(context, 'ascii'), inventory };
+  const columns = stdout.columns ? Math.min(WIDTH, stdout.columns) : Infinity;
+  const options = { ascii: booleanFlag(context, 'ascii'), inventory, columns };
   const name = invocation.words[0];
   const text = name === undefined ? explainAll(topology, options) : explainService(topology, name, options);
   if (text === undefined) {

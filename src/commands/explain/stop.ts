@@ -1,22 +1,16 @@
-/**
- * Describes what a stop of a service would do to an otherwise healthy cluster, as plain text of at most 80 columns.
- * Pure.
- */
+/** Describes what a stop of a service would do to an otherwise healthy cluster. Pure. */
 
 import { capabilityWord } from '../../core/impact/words.ts';
 import type { CapabilityStatus } from '../../core/model/cluster.ts';
 import type { ClusterNode, Inventory } from '../../core/model/inventory.ts';
 import type { Service, Topology } from '../../core/model/topology.ts';
-import { twoColumns } from '../../core/text/columns.ts';
 import { plural } from '../../core/text/durations.ts';
 import { listNodes } from '../../core/text/fit-line.ts';
 import { allHealthy } from '../../core/what-if/all-well.ts';
 import { laterText } from '../../core/what-if/later.ts';
 import type { QuorumChange, WhatIf, WhatIfInput } from '../../core/what-if/model.ts';
 import { whatIf } from '../../core/what-if/what-if.ts';
-import { block } from './text.ts';
-
-type Row = readonly [name: string, text: string];
+import { block, type Part, type Row, table } from './text.ts';
 
 const bare = (unit: string): string => unit.replace(/\.service$/u, '');
 
@@ -97,7 +91,7 @@ const assumed = (count: number): string => `with everything else healthy on ${pl
 /**
  * The section "If it stops": on one node with systemd's cascade, and on all nodes. Empty when no node runs the service.
  */
-export const stopLines = (topology: Topology, inventory: Inventory, service: Service): readonly string[] => {
+export const stopSection = (topology: Topology, inventory: Inventory, service: Service): readonly Part[] => {
   const here = hosts(inventory, service);
   if (here.length === 0) return [];
   const { one, all, isAlike } = stopsOf(allHealthy(topology, inventory), service);
@@ -109,7 +103,7 @@ export const stopLines = (topology: Topology, inventory: Inventory, service: Ser
         : `on ${one.stop.node}`;
   return block(
     `If it stops, ${assumed(inventory.nodes.length)}`,
-    twoColumns([
+    table([
       ...(one === undefined ? [] : rowsOf(one, where, true)),
       ...(here.length === 1 ? [] : rowsOf(all, 'everywhere', false)),
     ]),
@@ -117,7 +111,7 @@ export const stopLines = (topology: Topology, inventory: Inventory, service: Ser
 };
 
 /** For each service a sentence on what its stop does on one node, and one on its stop everywhere. */
-export const stopOverview = (topology: Topology, inventory: Inventory): readonly string[] => {
+export const stopOverview = (topology: Topology, inventory: Inventory): readonly Part[] => {
   const input = allHealthy(topology, inventory);
   const placed = topology.services.filter((service) => hosts(inventory, service).length > 0);
   const rows = placed.map((service) => ({ name: service.name, ...stopsOf(input, service) }));
@@ -125,11 +119,11 @@ export const stopOverview = (topology: Topology, inventory: Inventory): readonly
   return [
     ...block(
       `If one stops on one node, ${rest}`,
-      twoColumns(rows.flatMap(({ name, one }): Row[] => (one === undefined ? [] : [[name, one.sentence]]))),
+      table(rows.flatMap(({ name, one }): Row[] => (one === undefined ? [] : [[name, one.sentence]]))),
     ),
     ...block(
       `If one stops everywhere, ${rest}`,
-      twoColumns(rows.map(({ name, all }): Row => [name, all.sentence])),
+      table(rows.map(({ name, all }): Row => [name, all.sentence])),
     ),
   ];
 };

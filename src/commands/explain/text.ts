@@ -1,21 +1,29 @@
-/** Lays plain text out in at most 80 columns: entries with a name, blocks with a heading, two columns, unit files. */
+/** Lays out the text of `explain`: paragraphs, tables, blocks with a heading, and unit files. */
 import { wrapWords } from '../../core/text/columns.ts';
+import { tableLines } from '../table-lines.tsx';
 
-const WIDTH = 80;
-const NAME_WIDTH = 14;
+/** Longer lines are hard to read, also on a wide terminal. */
+export const WIDTH = 80;
 
-/** A text broken into lines, without indent. */
-export const paragraph = (text: string): string[] => wrapWords(text, WIDTH);
+export type Row = readonly [name: string, text: string];
 
-/** `name   text …` with the text hanging beside the name. */
-export const entry = (name: string, text: string): string[] =>
-  wrapWords(text, WIDTH - NAME_WIDTH).map(
-    (line, index) => `${(index === 0 ? name : '').padEnd(NAME_WIDTH)}${line}`,
-  );
+/** A paragraph, an indented line that stays as it is, or a table. */
+export type Part = string | { readonly rows: readonly Row[]; readonly indent: number };
 
-/** An empty line, a heading and its lines; nothing at all when there are none. */
-export const block = (heading: string, lines: readonly string[]): string[] =>
-  lines.length === 0 ? [] : ['', ...wrapWords(heading, WIDTH), ...lines];
+/** Names and their texts side by side; nothing at all without rows. */
+export const table = (rows: readonly Row[], indent = 2): Part[] =>
+  rows.length === 0 ? [] : [{ rows, indent }];
+
+/** An empty line, a heading and its parts; nothing at all when there are none. */
+export const block = (heading: string, parts: readonly Part[]): Part[] =>
+  parts.length === 0 ? [] : ['', heading, ...parts];
+
+/** The lines of the parts, wrapped to `columns`, which may be infinite. */
+export const layOut = (parts: readonly Part[], columns: number): readonly string[] =>
+  parts.flatMap((part) => {
+    if (typeof part !== 'string') return tableLines(part.rows, { columns, indent: part.indent });
+    return part.startsWith(' ') ? part : wrapWords(part, columns);
+  });
 
 /** A unit file, indented. Long lines are continued in the next one, as systemd allows. */
 export const unitFile = (text: string): string[] =>

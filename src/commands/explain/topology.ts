@@ -1,4 +1,4 @@
-/** Describes a service, a first-boot step or the whole topology, as plain text of at most 80 columns. Pure. */
+/** Describes a service, a first-boot step or the whole topology, as plain text. Pure. */
 
 import { fieldsOf, kindOf } from '../../core/checks/kinds.ts';
 import type { Inventory } from '../../core/model/inventory.ts';
@@ -11,7 +11,6 @@ import type {
   Topology,
   UnitName,
 } from '../../core/model/topology.ts';
-import { twoColumns } from '../../core/text/columns.ts';
 import { formatAge, formatSpan, plural } from '../../core/text/durations.ts';
 import {
   type Dependency,
@@ -22,14 +21,16 @@ import {
   serviceByUnit,
 } from '../../core/topology/graph.ts';
 import { hasUnit, unitNames } from '../../core/topology/service-units.ts';
-import { stopLines, stopOverview } from './stop.ts';
-import { block, entry, paragraph, toAscii, unitFile } from './text.ts';
+import { stopOverview, stopSection } from './stop.ts';
+import { block, layOut, type Part, type Row, table, toAscii, unitFile, WIDTH } from './text.ts';
 
 export type ExplainOptions = {
   /** The nodes for which to say what a stop would do; without them this is left out. */
   readonly inventory?: Inventory;
   /** No characters beyond ASCII. */
   readonly ascii?: boolean;
+  /** Where the text wraps: by default at 80 columns, and nowhere if they are infinite. */
+  readonly columns?: number;
 };
 
 const severityMark: Readonly<Record<Severity, string>> = { lost: '✗', degraded: '⚠', works: '✓' };
@@ -88,21 +89,19 @@ export const explainAll = (topology: Topology, options: ExplainOptions = {}): st
     const services = topology.services.filter((service) => service.level === level.number);
     return block(
       `Level ${level.number}: ${level.title}${level.title.includes(' ') ? '' : ' Services'} (${level.description})`,
-      twoColumns(services.map((service) => [service.name, service.purpose])),
+      table(services.map((service) => [service.name, service.purpose])),
     );
   });
   const targets = topology.bootTargets.map((target) => [target.unit, target.does.join(', ')] as const);
   const chain = firstBoot.chain.map((unit) => [unit, chainNote(topology, unit)] as const);
   return finish(
     [
-      ...paragraph(
-        `${topology.title}: ${plural(topology.services.length, 'service')}. Details: plasmatop explain SERVICE`,
-      ),
+      `${topology.title}: ${plural(topology.services.length, 'service')}. Details: plasmatop explain SERVICE`,
       ...levels,
-      ...block('Boot', twoColumns(targets)),
-      ...block('First boot, in this order', twoColumns(chain)),
-      ...block('Path of a request', flowLines(topology, topology.flow)),
-      ...block('Dependencies', twoColumns(RELATION_LEGEND)),
+      ...block('Boot', table(targets)),
+      ...block('First boot, in this order', table(chain)),
+      ...block('Path of a request', flowTable(topology, topology.flow)),
+      ...block('Dependencies', table(RELATION_LEGEND)),
       ...block(
         'When a service fails',
         (['lost', 'degraded', 'works'] as const).map(
@@ -115,8 +114,10 @@ export const explainAll = (topology: Topology, options: ExplainOptions = {}): st
   );
 };
 
-const finish = (lines: readonly string[], { ascii = false }: ExplainOptions): string => {
-  const text = lines.map((line) => line.trimEnd()).join('\n');
+const finish = (parts: readonly Part[], { ascii = false, columns = WIDTH }: ExplainOptions): string => {
+  const text = layOut(parts, columns)
+    .map((line) => line.trimEnd())
+    .join('\n');
   return ascii ? toAscii(text) : text;
 };
 
@@ -124,7 +125,10 @@ const seconds = (ms: number): string => (ms % 1000 === 0 && ms < 120_000 ? `${ms
 
 const list = (items: readonly string[]): string => (items.length === 0 ? '–' : items.join(', '));
 
-const serviceText = (topology: Topology, service: Service, { inventory }: ExplainOptions): string[] => {
+const withValues = (rows: readonly (readonly [string, string | undefined])[]): Row[] =>
+  rows.flatMap(([name, text]) => (text === undefined ? [] : [[name, text]]));
+
+const serviceText = (topology: Topology, service: Service, { inventory }: ExplainOptions): Part[] => {
   const level = topology.levels.find((candidate) => candidate.number === service.level);
   const steps = topology.firstBoot.steps.filter(
     (step) => step.service === service.name || step.requires.some((unit) => hasUnit(service, unit)),
@@ -132,34 +136,36 @@ const serviceText = (topology: Topology, service: Service, { inventory }: Explai
   const units = unitNames(service);
   const along = new Set(units.flatMap((unit) => requiredBy(topology, unit)));
   const path = topology.flow.filter((hop) => hop.from === service.name || hop.to === service.name);
-  return [
-    ...paragraph(service.longName === undefined ? service.title : `${service.title} (${service.longName})`),
-    ...paragraph(service.purpose),
-    '',
-    ...entry(
+  const { dataDir, backend, quorum } = service;
+  const facts = withValues([
+    [
       'level',
       level === undefined ? String(service.level) : `${level.number} ${level.title} (${level.description})`,
-    ),
-    ...entry('critical', criticalText(service)),
-    ...entry('unit', `${units.join(', ')}${service.type === undefined ? '' : ` (type ${service.type})`}`),
-    ...entry('start', startText(topology, service)),
-    ...relationLines(service),
-    ...entry('needs', list(dependenciesOf(topology, service.name).map(dependencyText))),
-    ...entry('needed by', list(dependentsOf(topology, service.name).map(dependencyText))),
-    ...entry('restarts too', list([...along].filter((unit) => !units.includes(unit)))),
-    ...entry('ports', list(service.ports.map(({ port, protocol, name }) => `${port}/${protocol} ${name}`))),
-    ...(service.dataDir === undefined ? [] : entry('data', service.dataDir)),
-    ...(service.backend === undefined
-      ? []
-      : entry('backend', `${titleOf(topology, service.backend.service)} (stores ${service.backend.stores})`)),
-    ...(service.quorum === undefined ? [] : entry('quorum', quorumText(service.quorum))),
+    ],
+    ['critical', criticalText(service)],
+    ['unit', `${units.join(', ')}${service.type === undefined ? '' : ` (type ${service.type})`}`],
+    ['start', startText(topology, service)],
+    ...relationRows(service),
+    ['needs', list(dependenciesOf(topology, service.name).map(dependencyText))],
+    ['needed by', list(dependentsOf(topology, service.name).map(dependencyText))],
+    ['restarts too', list([...along].filter((unit) => !units.includes(unit)))],
+    ['ports', list(service.ports.map(({ port, protocol, name }) => `${port}/${protocol} ${name}`))],
+    ['data', dataDir],
+    ['backend', backend && `${titleOf(topology, backend.service)} (stores ${backend.stores})`],
+    ['quorum', quorum && quorumText(quorum)],
+  ]);
+  return [
+    service.longName === undefined ? service.title : `${service.title} (${service.longName})`,
+    service.purpose,
+    '',
+    ...table(facts, 0),
     ...block(
       'Checks',
-      service.checks.flatMap((check) => checkLines(topology, check)),
+      service.checks.flatMap((check) => checkTables(topology, check)),
     ),
     ...block(
       'When it fails',
-      twoColumns(
+      table(
         service.impact.map(({ severity, text, capabilities, perNode }) => [
           `${severityMark[severity]} ${text}`,
           `${capabilities
@@ -172,30 +178,34 @@ const serviceText = (topology: Topology, service: Service, { inventory }: Explai
       'What reduces the effect',
       service.mitigations.map(({ text }) => `  ${text}`),
     ),
-    ...(inventory === undefined ? [] : stopLines(topology, inventory, service)),
-    ...block('Path of a request', flowLines(topology, path)),
-    ...block('First boot', twoColumns(steps.map((step) => [step.name, step.does.join(', ')]))),
+    ...(inventory === undefined ? [] : stopSection(topology, inventory, service)),
+    ...block('Path of a request', flowTable(topology, path)),
+    ...block('First boot', table(steps.map((step) => [step.name, step.does.join(', ')]))),
     ...block('Unit file', service.excerpt === undefined ? [] : unitFile(service.excerpt)),
   ];
 };
 
-const stepText = (topology: Topology, step: Step): string[] => {
+const stepText = (topology: Topology, step: Step): Part[] => {
   const { chain } = topology.firstBoot;
   const place = chain.indexOf(step.unit);
+  const facts = withValues([
+    ['unit', `${step.unit} (type ${step.type})`],
+    ['stays', step.remainAfterExit ? 'active when it is done' : 'inactive when it is done'],
+    ['service', step.service && titleOf(topology, step.service)],
+    ['start', step.startMs === undefined ? undefined : `about ${seconds(step.startMs)}`],
+    ['tries again', step.restartSec === undefined ? undefined : `after ${step.restartSec} s`],
+    ...relationRows(step),
+    ['before', list(step.before)],
+    ['restarts too', list(requiredBy(topology, step.unit))],
+    [
+      'in the chain',
+      place < 0 ? undefined : `${chain[place - 1] ?? 'first'} -> it -> ${chain[place + 1] ?? 'last'}`,
+    ],
+  ]);
   return [
-    ...paragraph(`${step.title}, a first-boot step`),
+    `${step.title}, a first-boot step`,
     '',
-    ...entry('unit', `${step.unit} (type ${step.type})`),
-    ...entry('stays', step.remainAfterExit ? 'active when it is done' : 'inactive when it is done'),
-    ...(step.service === undefined ? [] : entry('service', titleOf(topology, step.service))),
-    ...(step.startMs === undefined ? [] : entry('start', `about ${seconds(step.startMs)}`)),
-    ...(step.restartSec === undefined ? [] : entry('tries again', `after ${step.restartSec} s`)),
-    ...relationLines(step),
-    ...entry('before', list(step.before)),
-    ...entry('restarts too', list(requiredBy(topology, step.unit))),
-    ...(place < 0
-      ? []
-      : entry('in the chain', `${chain[place - 1] ?? 'first'} -> it -> ${chain[place + 1] ?? 'last'}`)),
+    ...table(facts, 0),
     ...block(
       'What it does',
       step.does.map((line) => `  ${line}`),
@@ -218,10 +228,10 @@ const startText = (topology: Topology, service: Service): string => {
   ].join(', ');
 };
 
-const relationLines = ({ after, requires, wants }: Service | Step): string[] => [
-  ...entry('After', list(after)),
-  ...entry('Requires', list(requires)),
-  ...entry('Wants', list(wants)),
+const relationRows = ({ after, requires, wants }: Service | Step): Row[] => [
+  ['After', list(after)],
+  ['Requires', list(requires)],
+  ['Wants', list(wants)],
 ];
 
 const dependencyText = ({ service, by }: Dependency): string => `${service} (${by})`;
@@ -252,11 +262,11 @@ const paceText = ({ slowMs, intervalMs, timeoutMs, fall, rise }: CheckSpec): str
     rise === undefined ? '' : `, ok after ${rise} in a row`,
   ].join('');
 
-const checkLines = (topology: Topology, check: CheckSpec): string[] => [
-  ...twoColumns([[check.id, `${kindOf(check).expectation(check)}${paceText(check)}`]]),
-  ...twoColumns(
+const checkTables = (topology: Topology, check: CheckSpec): Part[] => [
+  ...table([[check.id, `${kindOf(check).expectation(check)}${paceText(check)}`]]),
+  ...table(
     fieldsOf(check).map((field) => [
-      `  ${field.name}`,
+      field.name,
       [
         ...(field.equals === undefined ? [] : [field.equals]),
         ...(field.oneOf === undefined ? [] : [field.oneOf.join(' or ')]),
@@ -264,11 +274,12 @@ const checkLines = (topology: Topology, check: CheckSpec): string[] => [
         ...(field.example === undefined ? [] : [`for example ${field.example}`]),
       ].join(', '),
     ]),
+    4,
   ),
 ];
 
-const flowLines = (topology: Topology, flow: readonly FlowHop[]): string[] =>
-  twoColumns(
+const flowTable = (topology: Topology, flow: readonly FlowHop[]): Part[] =>
+  table(
     flow.map((hop) => {
       const arrow = hop.kind === 'call' ? '<->' : '->';
       const label = hop.port === undefined ? hop.label : `${hop.label} (${hop.port})`;

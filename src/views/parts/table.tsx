@@ -6,7 +6,8 @@ import type { Tone } from '../theme.ts';
 import { Stack } from './boxes.tsx';
 import { Cell, Paragraph } from './text.tsx';
 
-const GAP = 2;
+/** Blanks between two columns. */
+export const GAP = 2;
 
 /** The widths of all columns but the last, which takes the rest. */
 const WidthsContext = createContext<readonly number[]>([]);
@@ -20,7 +21,7 @@ const Value = ({ column = 0, tone, children }: ValueProps) => {
   return columns === undefined ? (
     <Paragraph tone={tone}>{text}</Paragraph>
   ) : (
-    <Cell tone={tone} width={columns} marginRight={columns === 0 ? 0 : GAP}>
+    <Cell tone={tone} width={columns} marginRight={GAP}>
       {text}
     </Cell>
   );

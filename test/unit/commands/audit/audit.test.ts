@@ -6,7 +6,8 @@ import { gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it } from 'vitest';
 import { readRecentAudit, readWholeAudit } from '../../../../src/actions/audit-file/read.ts';
 import { parseAuditArgs, parseSince } from '../../../../src/commands/audit/args.ts';
-import { auditJson, auditLines } from '../../../../src/commands/audit/output.ts';
+import { auditJson, auditRows } from '../../../../src/commands/audit/output.ts';
+import { tableLines } from '../../../../src/commands/table-lines.tsx';
 import { readAudit } from '../../../../src/core/audit/read.ts';
 
 const cleanups: (() => void)[] = [];
@@ -127,9 +128,9 @@ describe('the audit output', () => {
   );
 
   it('has one text line per action', () => {
-    expect(auditLines(entries, () => 60)).toEqual([
+    expect(tableLines(auditRows(entries, () => 60))).toEqual([
       '2026-11-23 10:01:00  ops            restart chainfire@node02  0:06  recovered in 6 s (reason: it leaks)',
-      '2026-11-23 10:02:00  alice as root  bring-up node02              -  no result recorded',
+      '2026-11-23 10:02:00  alice as root  bring-up node02           -     no result recorded',
       '2026-11-23 10:04:00  ops            restart chainfire@node02  1:06  failed: exit 1: no',
     ]);
   });

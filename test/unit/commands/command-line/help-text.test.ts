@@ -38,11 +38,11 @@ describe.each(names)('plasmatop %s', (name) => {
     for (const [line, why] of spec.examples) expect(text).toContain(`  ${line}\n      ${why}\n`);
   });
 
-  it.each(spec.examples)('accepts the example: %s', (line) => {
+  it.each(spec.examples)('accepts the example: %s', async (line) => {
     const ours = commandsOf(line).filter(([program]) => program === 'plasmatop');
     expect(ours).not.toEqual([]);
     for (const [, ...words] of ours) {
-      const parsed = parseCommandLine(words);
+      const parsed = await parseCommandLine(words);
       expect(parsed).toMatchObject({ ok: true, invocation: { command: name } });
     }
   });

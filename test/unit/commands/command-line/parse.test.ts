@@ -1,103 +1,163 @@
+import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseCommandLine } from '../../../../src/commands/command-line/parse.ts';
+import type { Command } from '../../../../src/commands/command-line/command.ts';
+import { commands } from '../../../../src/commands/command-line/command-table.ts';
+import { flagsOf, parseCommandLine } from '../../../../src/commands/command-line/parse.ts';
+import { cases } from '../../../helpers/cases.ts';
 
-const parsed = (...argv: string[]) => {
-  const result = parseCommandLine(argv);
+const shownByPs = () => [process.title, readFileSync('/proc/self/cmdline', 'utf8')];
+const AT_START = process.platform === 'linux' ? shownByPs() : undefined;
+
+const parsed = async (...argv: string[]) => {
+  const result = await parseCommandLine(argv);
   if (!result.ok) throw new Error(result.error.message);
   return result.invocation;
 };
-const refused = (...argv: string[]) => {
-  const result = parseCommandLine(argv);
+const refused = async (...argv: string[]) => {
+  const result = await parseCommandLine(argv);
   if (result.ok) throw new Error(`accepted: ${argv.join(' ')}`);
   return `${result.error.message}. ${result.error.remedy}`;
 };
 
 describe('the command line parser', () => {
-  it('starts the console when there is no command', () => {
-    expect(parsed()).toEqual({ command: 'watch', flags: {}, words: [] });
-    expect(parsed('--read-only').flags).toEqual({ 'read-only': true });
+  it('starts the console when there is no command', async () => {
+    expect(await parsed()).toEqual({ command: 'watch', flags: {}, words: [] });
+    expect((await parsed('--read-only')).flags).toEqual({ 'read-only': true });
   });
 
-  it('reads flags with and without =, short flags and arguments', () => {
-    expect(parsed('status', '--json', '-c', 'a.yaml')).toEqual({
+  it('reads flags with and without =, short flags and arguments', async () => {
+    expect(await parsed('status', '--json', '-c', 'a.yaml')).toEqual({
       command: 'status',
       flags: { json: true, config: 'a.yaml' },
       words: [],
     });
-    expect(parsed('demo', '--nodes=5').flags).toEqual({ nodes: '5' });
-    expect(parsed('explain', 'iam').words).toEqual(['iam']);
+    expect((await parsed('demo', '--nodes=5')).flags).toEqual({ nodes: '5' });
+    expect((await parsed('explain', 'iam')).words).toEqual(['iam']);
   });
 
-  it('finds the command behind flags and their values', () => {
-    expect(parsed('--config', '/tmp/demo.yaml', 'status').command).toBe('status');
-    expect(parsed('-c', 'status', 'status', '--json')).toEqual({
+  it('finds the command behind flags and their values', async () => {
+    expect((await parsed('--config', '/tmp/demo.yaml', 'status')).command).toBe('status');
+    expect(await parsed('-c', 'status', 'status', '--json')).toEqual({
       command: 'status',
       flags: { config: 'status', json: true },
       words: [],
     });
-    expect(parsed('--config', 'status')).toEqual({
+    expect(await parsed('--config', 'status')).toEqual({
       command: 'watch',
       flags: { config: 'status' },
       words: [],
     });
-    expect(parsed('--ascii', 'explain', 'iam').words).toEqual(['iam']);
+    expect((await parsed('--ascii', 'explain', 'iam')).words).toEqual(['iam']);
   });
 
-  it('refuses flags that a command does not have', () => {
-    expect(refused('demo', '--topology', 'x')).toContain('demo takes no --topology. Remove it');
-    expect(refused('--config', 'x', 'completion', 'bash')).toContain(
+  it('refuses flags that a command does not have', async () => {
+    expect(await refused('demo', '--topology', 'x')).toContain('demo takes no --topology. Remove it');
+    expect(await refused('--config', 'x', 'completion', 'bash')).toContain(
       'completion takes no --config. Remove it',
     );
-    expect(refused('demo', '--config', 'x')).toContain('unknown flag "--config". Did you mean --config-out?');
+    expect(await refused('demo', '--config', 'x')).toContain(
+      'unknown flag "--config". Did you mean --config-out?',
+    );
   });
 
-  it('suggests the nearest command and flag', () => {
-    expect(refused('statsu')).toContain('unknown command "statsu". Did you mean status?');
-    expect(refused('--readonly')).toContain('unknown flag "--readonly". Did you mean --read-only?');
-    expect(refused('demo', '--scenari', 'x')).toContain('Did you mean --scenario?');
-    expect(refused('xyzzy')).toContain('Choose one of: watch, demo, replay, status, wait, ');
+  it('suggests the nearest command and flag', async () => {
+    expect(await refused('statsu')).toContain('unknown command "statsu". Did you mean status?');
+    expect(await refused('--readonly')).toContain('unknown flag "--readonly". Did you mean --read-only?');
+    expect(await refused('demo', '--scenari', 'x')).toContain('Did you mean --scenario?');
+    expect(await refused('xyzzy')).toContain('Choose one of: watch, demo, replay, status, wait, ');
   });
 
-  it('refuses missing, repeated and extra values', () => {
-    expect(refused('--config')).toContain('--config needs a value');
-    expect(refused('--config', '--ascii')).toContain('--config needs a value');
-    expect(refused('--ascii=yes')).toContain('--ascii takes no value');
-    expect(refused('-c', 'a', '-c', 'b')).toContain('--config is given twice');
-    expect(refused('explain', 'iam', 'flaredb')).toContain('"flaredb" is one argument too many');
+  it('refuses missing, repeated and extra values', async () => {
+    expect(await refused('--config')).toContain('--config needs a value');
+    expect(await refused('--config', '--ascii')).toContain('--config needs a value');
+    expect(await refused('--ascii=yes')).toContain('--ascii takes no value');
+    expect(await refused('-c', 'a', '-c', 'b')).toContain('--config is given twice');
+    expect(await refused('explain', 'iam', 'flaredb')).toContain('"flaredb" is one argument too many');
   });
 
-  it('refuses a value for a switch, and a flag without its value', () => {
+  it('refuses a value for a switch, and a flag without its value', async () => {
     for (const value of ['yes', '1', 'TRUE', 'true', 'no', '']) {
-      expect(refused('restart', 'iam', `--dry-run=${value}`)).toContain('--dry-run takes no value');
+      expect(await refused('restart', 'iam', `--dry-run=${value}`)).toContain('--dry-run takes no value');
     }
-    expect(refused('restart', 'iam', '--node')).toContain('--node needs a value');
-    expect(refused('restart', 'iam', '--node', '--yes')).toContain('--node needs a value');
-    expect(refused('restart', 'iam', '--no-yes')).toContain('unknown flag "--no-yes"');
+    expect(await refused('restart', 'iam', '--node')).toContain('--node needs a value');
+    expect(await refused('restart', 'iam', '--node', '--yes')).toContain('--node needs a value');
+    expect(await refused('restart', 'iam', '--no-yes')).toContain('unknown flag "--no-yes"');
   });
 
-  it('keeps values as they are typed, and reads combined short flags', () => {
-    expect(parsed('init', '--out', '-').flags.out).toBe('-');
-    expect(parsed('restart', 'iam', '--reason="a disk"').flags.reason).toBe('"a disk"');
-    expect(parsed('logs', 'iam', '-fn50').flags).toEqual({ follow: true, lines: '50' });
+  it('keeps values as they are typed, and reads combined short flags', async () => {
+    expect((await parsed('init', '--out', '-')).flags.out).toBe('-');
+    expect((await parsed('restart', 'iam', '--reason="a disk"')).flags.reason).toBe('"a disk"');
+    expect((await parsed('logs', 'iam', '-fn50')).flags).toEqual({ follow: true, lines: '50' });
   });
 
-  it('collects the values of a repeatable flag, and any number of targets', () => {
-    const { flags, words } = parsed('restart', 'iam', '--node', 'a', 'flaredb', '--node=b', '-y');
+  it('collects the values of a repeatable flag, and any number of targets', async () => {
+    const { flags, words } = await parsed('restart', 'iam', '--node', 'a', 'flaredb', '--node=b', '-y');
     expect(flags).toEqual({ node: ['a', 'b'], yes: true });
     expect(words).toEqual(['iam', 'flaredb']);
-    expect(parsed('restart', 'iam', '--node', 'a').flags.node).toEqual(['a']);
-    expect(refused('restart', 'iam', '--node')).toContain('--node needs a value');
-    expect(refused('restart', 'iam', '--timeout', '1s', '--timeout', '2s')).toContain('is given twice');
+    expect((await parsed('restart', 'iam', '--node', 'a')).flags.node).toEqual(['a']);
+    expect(await refused('restart', 'iam', '--node')).toContain('--node needs a value');
+    expect(await refused('restart', 'iam', '--timeout', '1s', '--timeout', '2s')).toContain('is given twice');
   });
 
-  it('does not mistake names of Object.prototype for flags or commands', () => {
-    expect(refused('constructor')).toContain('unknown command');
-    expect(refused('--constructor')).toContain('unknown flag');
-    expect(refused('--__proto__=1')).toContain('unknown flag');
+  it('does not mistake names of Object.prototype for flags or commands', async () => {
+    expect(await refused('constructor')).toContain('unknown command');
+    expect(await refused('--constructor')).toContain('unknown flag');
+    expect(await refused('--__proto__=1')).toContain('unknown flag');
   });
 
-  it('never throws, whatever is typed', () => {
-    fc.assert(fc.property(fc.array(fc.string()), (argv) => typeof parseCommandLine(argv).ok === 'boolean'));
+  it('reads a switch that begins with no', async () => {
+    expect((await parsed('--no-color', '--ascii')).flags).toEqual({ 'no-color': true, ascii: true });
+  });
+
+  it('passes on any value and any argument unchanged', async () => {
+    const piece = fc.constantFrom(
+      ...`- -- --x= = " ' "a" 'a' 007 1e3 0x10 -5 . , true false __proto__`.split(' '),
+      '',
+      ' ',
+      '\n',
+    );
+    const odd = fc.oneof(
+      piece,
+      fc.array(piece, { maxLength: 4 }).map((pieces) => pieces.join('')),
+      fc.string({ unit: 'binary' }),
+    );
+    const some = fc.array(odd, { minLength: 1, maxLength: 3 });
+    await fc.assert(
+      fc.asyncProperty(odd, some, some, fc.boolean(), async (reason, node, words, isApart) => {
+        const flag = (name: string, value: string): string[] =>
+          isApart && !/^-./su.test(value) ? [`--${name}`, value] : [`--${name}=${value}`];
+        const flags = [...flag('reason', reason), ...node.flatMap((one) => flag('node', one)), '--yes'];
+        expect(await parsed('restart', ...flags, '--', ...words)).toEqual({
+          command: 'restart',
+          flags: { reason, node, yes: true },
+          words,
+        });
+      }),
+      { numRuns: cases(1000) },
+    );
+  });
+
+  it('reads every flag of every command', async () => {
+    for (const [command, spec] of Object.entries<Command>(commands)) {
+      for (const [name, { type, many }] of Object.entries(flagsOf(spec))) {
+        const { flags } = await parsed(command, type === 'boolean' ? `--${name}` : `--${name}=007`);
+        expect(flags).toEqual({ [name]: type === 'boolean' || (many ? ['007'] : '007') });
+      }
+    }
+  });
+
+  it.runIf(AT_START !== undefined)('leaves the process as `ps` shows it', async () => {
+    await parsed('--ascii');
+    expect(shownByPs()).toEqual(AT_START);
+  });
+
+  it('never rejects, whatever is typed', async () => {
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(fc.string()),
+        async (argv) => typeof (await parseCommandLine(argv)).ok === 'boolean',
+      ),
+    );
   });
 });

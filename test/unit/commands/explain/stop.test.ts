@@ -1,6 +1,7 @@
 /** Tests that explain describes a stop with the same text and figures as the console's what-if view. */
 import { describe, expect, it } from 'vitest';
-import { stopLines, stopOverview } from '../../../../src/commands/explain/stop.ts';
+import { stopOverview, stopSection } from '../../../../src/commands/explain/stop.ts';
+import { layOut } from '../../../../src/commands/explain/text.ts';
 import { explainAll, explainService } from '../../../../src/commands/explain/topology.ts';
 import type { Inventory } from '../../../../src/core/model/inventory.ts';
 import { serviceByName } from '../../../../src/core/topology/graph.ts';
@@ -15,7 +16,7 @@ const flat = (lines: readonly string[]): string => lines.join(' ').replace(/\s+/
 const explained = (name: string, inventory: Inventory = three): string => {
   const service = serviceByName(topology, name);
   if (service === undefined) throw new Error(`no ${name}`);
-  return flat(stopLines(topology, inventory, service));
+  return flat(layOut(stopSection(topology, inventory, service), 80));
 };
 
 describe('the effect of a stop', () => {
@@ -79,7 +80,7 @@ describe('the effect of a stop', () => {
       nodes: three.nodes.map((node) => ({ ...node, services: ['chainfire'] })),
     };
     expect(explained('iam', without)).toBe('');
-    expect(flat(stopOverview(topology, without))).not.toContain('IAM');
+    expect(flat(layOut(stopOverview(topology, without), 80))).not.toContain('IAM');
   });
 });
 

@@ -147,6 +147,12 @@ describe('every text of explain', () => {
     }
   });
 
+  it('keeps each row on one line for a pipe', () => {
+    expect(explainService(topology, 'flaredb', { columns: Infinity })).toContain(
+      '\nrestarts too  iam.service, flaredb-cluster-join.service, iam-initial-setup.service\n',
+    );
+  });
+
   it('uses only ASCII characters when asked', () => {
     for (const text of all(true)) {
       expect(text).toMatch(/^[\x20-\x7e\n]+$/u);

@@ -100,12 +100,12 @@ describe('the target of plasmatop logs', () => {
 });
 
 describe('the command line of plasmatop logs', () => {
-  it('accepts a negative boot number and short flags', () => {
-    expect(parseCommandLine(['logs', 'iam', '-b', '-1', '-n', '5', '-p', 'err', '-f'])).toMatchObject({
+  it('accepts a negative boot number and short flags', async () => {
+    expect(await parseCommandLine(['logs', 'iam', '-b', '-1', '-n', '5', '-p', 'err', '-f'])).toMatchObject({
       ok: true,
       invocation: { words: ['iam'], flags: { boot: '-1', lines: '5', priority: 'err', follow: true } },
     });
-    expect(parseCommandLine(['logs', 'iam', '-b', '--json'])).toMatchObject({ ok: false });
-    expect(parseCommandLine(['logs', 'iam', '-n', '-5'])).toMatchObject({ ok: false });
+    expect(await parseCommandLine(['logs', 'iam', '-b', '--json'])).toMatchObject({ ok: false });
+    expect(await parseCommandLine(['logs', 'iam', '-n', '-5'])).toMatchObject({ ok: false });
   });
 });

@@ -1,0 +1,47 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { tableLines } from '../../../src/commands/table-lines.tsx';
+import { cases } from '../../helpers/cases.ts';
+
+describe('a printed table', () => {
+  it('neither cuts nor wraps, unless it is given a width', () => {
+    const long = 'word '.repeat(200).trim();
+    expect(tableLines([['a', long]])).toEqual([`a  ${long}`]);
+    expect(tableLines([['a', long]], { columns: 30, indent: 2 }).slice(0, 2)).toEqual([
+      '  a  word word word word word',
+      '     word word word word word',
+    ]);
+  });
+
+  it('keeps its last column readable where the others fill the width', () => {
+    const name = 'n'.repeat(50);
+    expect(tableLines([[name, 'is long']], { columns: 40 })).toEqual([`${name}  is long`]);
+  });
+
+  it('has one line for each row and no control characters, whatever the cells hold', () => {
+    const cell = fc.oneof(
+      fc.string({ unit: 'grapheme' }),
+      fc.constantFrom('\u001b[31mred', 'a\nb', '\u001b]0;title\u0007', '\u009b2J', '障害', '👩‍👩‍👧', ''),
+    );
+    fc.assert(
+      fc.property(fc.array(fc.tuple(fc.constant('name'), cell, cell), { maxLength: 4 }), (rows) => {
+        const lines = tableLines(rows);
+        expect(lines).toHaveLength(rows.length);
+        expect(lines.join('')).not.toMatch(/\p{Control}/u);
+      }),
+      { numRuns: cases(100) },
+    );
+  });
+
+  it('looks the same with thousands of rows', () => {
+    const rows = [
+      ['障害', '', 'wide'],
+      ['a', '0:06', 'recovered in 6 s'],
+    ];
+    const short = tableLines(rows, { indent: 2 });
+    expect(short).toEqual(['  障害        wide', '  a     0:06  recovered in 6 s']);
+    const long = tableLines(Array.from({ length: 10_000 }, () => rows).flat(), { indent: 2 });
+    expect(long).toHaveLength(20_000);
+    expect(long.slice(-2)).toEqual(short);
+  });
+});
