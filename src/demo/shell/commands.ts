@@ -1,4 +1,5 @@
 /** The commands of a simulated node: those that the console sends, and those that an operator would type. */
+import { diskAt, loadAt, memoryAt } from '../sim/usage.ts';
 import { journalctl } from './journalctl.ts';
 import { isRoot, polkitOf } from './privilege.ts';
 import { done, failed, monotonicMs, type Reply, type Shell, systemdDate } from './reply.ts';
@@ -9,13 +10,34 @@ type Command = (shell: Shell, args: readonly string[]) => Reply;
 
 const uptimeMs = (shell: Shell): number => monotonicMs(shell.manager, shell.world.nowMs);
 
+const MEMORY_KIB = 8_048_560;
+const DISK_KIB = 41_151_808;
+
+/** Over the last 1, 5 and 15 minutes. */
+const loads = ({ node, world }: Shell): readonly string[] =>
+  [1, 5, 15].map((minutes) => {
+    const samples = Array.from({ length: minutes }, (_, ago) => loadAt(node, world.nowMs - ago * 60_000));
+    return (samples.reduce((sum, load) => sum + load) / minutes).toFixed(2);
+  });
+
+const meminfo = ({ node, world }: Shell): string => {
+  const available = Math.round(MEMORY_KIB * (1 - memoryAt(node, world.nowMs)));
+  const sizes = {
+    MemTotal: MEMORY_KIB,
+    MemFree: Math.round(available / 2),
+    MemAvailable: available,
+    SwapTotal: 0,
+    SwapFree: 0,
+  };
+  return Object.entries(sizes)
+    .map(([name, kib]) => `${`${name}:`.padEnd(16)}${String(kib).padStart(8)} kB\n`)
+    .join('');
+};
+
+const freeDiskKib = ({ node, world }: Shell): number =>
+  Math.round(DISK_KIB * (1 - diskAt(node, world.nowMs)));
+
 const PROC: Readonly<Record<string, string>> = {
-  '/proc/loadavg': '0.08 0.12 0.10 1/213 4242\n',
-  '/proc/meminfo': [
-    ...['MemTotal:        8048560 kB', 'MemFree:         3120400 kB', 'MemAvailable:    5931024 kB'],
-    ...['SwapTotal:             0 kB', 'SwapFree:              0 kB', ''],
-  ].join('\n'),
-  '/proc/pressure/cpu': 'some avg10=0.42 avg60=0.31 avg300=0.28 total=91237712\n',
   '/proc/pressure/memory': 'some avg10=0.00 avg60=0.00 avg300=0.00 total=0\n',
   '/proc/pressure/io': 'some avg10=0.05 avg60=0.02 avg300=0.01 total=7312044\n',
   '/proc/vmstat': 'oom_kill 0\n',
@@ -28,6 +50,15 @@ const file = (shell: Shell, path: string): string | undefined => {
     case '/proc/uptime': {
       const seconds = uptimeMs(shell) / 1000;
       return `${seconds.toFixed(2)} ${(seconds * 3.6).toFixed(2)}\n`;
+    }
+    case '/proc/loadavg':
+      return `${loads(shell).join(' ')} 1/213 4242\n`;
+    case '/proc/meminfo':
+      return meminfo(shell);
+    case '/proc/pressure/cpu': {
+      // Tasks wait for the CPU more often as the load grows.
+      const [now, minute, longer] = loads(shell);
+      return `some avg10=${now} avg60=${minute} avg300=${longer} total=91237712\n`;
     }
     case '/proc/sys/kernel/random/boot_id':
       return `${shell.manager.bootId}\n`;
@@ -55,7 +86,7 @@ const grep: Command = (shell, args) => {
 };
 
 /** The node has one disk, whatever folder is asked about. */
-const df: Command = (_, args) =>
+const df: Command = (shell, args) =>
   done(
     args.includes('--output=file,target')
       ? [
@@ -63,7 +94,7 @@ const df: Command = (_, args) =>
           ...args.filter((word) => word.startsWith('/')).map((path) => `${path} /`),
           '',
         ].join('\n')
-      : `Filesystem     1K-blocks    Avail  Inodes   IFree Mounted on\n/dev/vda1       41151808 28311552 2621440 2498112 /\n`,
+      : `Filesystem     1K-blocks    Avail  Inodes   IFree Mounted on\n/dev/vda1       ${DISK_KIB} ${freeDiskKib(shell)} 2621440 2498112 /\n`,
   );
 
 const cat: Command = (shell, args) => {
@@ -83,7 +114,7 @@ const uptime: Command = (shell) => {
   const hours = Math.floor((minutes % 1440) / 60);
   const clock = new Date(shell.wallMs(shell.world.nowMs)).toISOString().slice(11, 19);
   const up = `${days > 0 ? `${days} days, ` : ''}${hours}:${String(minutes % 60).padStart(2, '0')}`;
-  return done(` ${clock} up ${up},  1 user,  load average: 0.08, 0.12, 0.10\n`);
+  return done(` ${clock} up ${up},  1 user,  load average: ${loads(shell).join(', ')}\n`);
 };
 
 const date: Command = (shell, args) => {

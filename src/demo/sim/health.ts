@@ -13,6 +13,8 @@ export type InstanceView = {
     readonly term: number;
   };
   readonly linked: (service: ServiceName) => boolean;
+  /** What it reports now in a field that is documented with this number. */
+  readonly count: (field: string, example: number) => number;
 };
 
 export type HealthAnswer = { readonly status: number; readonly contentType: string; readonly body: string };
@@ -28,7 +30,7 @@ const complaint = (fields: readonly BodyField[], view: InstanceView): Complaint 
   return cut === undefined ? undefined : { status: 'degraded', error: `${cut.name} disconnected` };
 };
 
-/** The documented answer if nothing is wrong, else 503 with the same fields and the error. */
+/** The documented answer with the instance's own numbers if nothing is wrong, else 503 with the same fields and the error. */
 export const healthAnswer = (spec: CheckSpec, view: InstanceView): HealthAnswer => {
   const { raft } = view;
   const member = { raft: raft?.role ?? 'follower', size: raft?.size ?? 1 };
@@ -40,12 +42,16 @@ export const healthAnswer = (spec: CheckSpec, view: InstanceView): HealthAnswer 
   const contentType = 'application/json';
   const fields = fieldsOf(spec);
   const wrong = complaint(fields, view);
-  if (wrong === undefined) return { status, contentType, body };
+  const counts = fields.flatMap(({ name, role, example }) =>
+    role === 'info' && typeof example === 'number' ? [[name, view.count(name, example)]] : [],
+  );
+  const healthy = { ...json, ...Object.fromEntries(counts) };
+  if (wrong === undefined) return { status, contentType, body: JSON.stringify(healthy) };
   const changes = fields.flatMap(({ name, role, service }) => {
     if (role === 'status') return [[name, wrong.status]];
     return role === 'link' && service !== undefined && !view.linked(service) ? [[name, 'disconnected']] : [];
   });
   const term = raft && { term: raft.term };
-  const all = { ...json, ...Object.fromEntries(changes), error: wrong.error, ...term };
+  const all = { ...healthy, ...Object.fromEntries(changes), error: wrong.error, ...term };
   return { status: 503, contentType, body: JSON.stringify(all) };
 };

@@ -13,6 +13,7 @@ import { nextStep, type Surroundings } from './programs.ts';
 import { Raft } from './raft.ts';
 import { type CertificateState, CONTROL_NODES, type Fault, type Scenario } from './scenarios.ts';
 import { controlServices, type UnitEdit, unitDefinitions } from './units.ts';
+import { countAt } from './usage.ts';
 
 export type WorldOptions = {
   readonly topology: Topology;
@@ -237,9 +238,14 @@ export class World {
   #view(node: NodeName, service: ServiceName): InstanceView {
     const raft = this.#rafts.get(service);
     const linked = (other: ServiceName): boolean => this.#linked(node, other);
-    if (raft === undefined) return { linked };
+    const count = (field: string, example: number): number => countAt(node, field, example, this.#nowMs);
+    if (raft === undefined) return { linked, count };
     const joined = raft.isMember(node);
-    return { linked, raft: { joined, role: raft.role(node), size: raft.clusterSize(node), term: raft.term } };
+    return {
+      linked,
+      count,
+      raft: { joined, role: raft.role(node), size: raft.clusterSize(node), term: raft.term },
+    };
   }
 
   #linked(node: NodeName, service: ServiceName): boolean {

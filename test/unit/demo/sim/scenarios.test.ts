@@ -8,7 +8,12 @@ const documented = (service: string): Record<string, unknown> => {
     .find((each) => each.name === service)
     ?.checks.find((check) => check.kind === 'https' && check.body?.kind === 'json');
   if (spec?.kind !== 'https') return {};
-  return Object.fromEntries(spec.fields.map((field) => [field.name, field.equals ?? field.example]));
+  return Object.fromEntries(
+    spec.fields.map(({ name, role, equals, example }) => [
+      name,
+      role === 'info' && typeof example === 'number' ? expect.any(Number) : (equals ?? example),
+    ]),
+  );
 };
 
 test('every scenario has a description and runs with few or many nodes', () => {

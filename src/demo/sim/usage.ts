@@ -1,0 +1,53 @@
+/**
+ * The numbers of a simulated node: its load, memory and disk, and what its services count. They differ between nodes,
+ * and drift slowly. Each follows from names and the world time alone, so that asking for one changes no other.
+ */
+import type { NodeName } from '../../core/model/inventory.ts';
+
+const MINUTE_MS = 60_000;
+
+/** A number from 0 to 1 that is always the same for this text: FNV-1a, with its last bits mixed. */
+const shareFor = (text: string): number => {
+  const hash = [...text].reduce((sum, char) => Math.imul(sum ^ char.charCodeAt(0), 0x1000193), 0x811c9dc5);
+  return (Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) >>> 0) / 2 ** 32;
+};
+
+type Drift = {
+  /** The usual value of each key lies between these. */
+  readonly usual: readonly [low: number, high: number];
+  /** How far the value moves away from the usual one. */
+  readonly swing: number;
+  /** The value holds for so long. */
+  readonly holdMs: number;
+};
+
+/** Two waves of unlike length, so that no rhythm shows. Each key changes at moments of its own. */
+const drift = (key: string, nowMs: number, { usual: [low, high], swing, holdMs }: Drift): number => {
+  const phase = shareFor(`phase of ${key}`) * 100;
+  const step = Math.floor(nowMs / holdMs + phase);
+  return low + (high - low) * shareFor(key) + (swing * (Math.sin(step / 2) + Math.sin(step / 1.3))) / 2;
+};
+
+/** The load average of a node. */
+export const loadAt = (node: NodeName, nowMs: number): number =>
+  drift(`load of ${node}`, nowMs, { usual: [0.35, 1.3], swing: 0.3, holdMs: MINUTE_MS / 2 });
+
+/** The share of a node's memory that is in use. */
+export const memoryAt = (node: NodeName, nowMs: number): number =>
+  drift(`memory of ${node}`, nowMs, { usual: [0.25, 0.6], swing: 0.03, holdMs: MINUTE_MS });
+
+/** The share of a node's disk that is in use. */
+export const diskAt = (node: NodeName, nowMs: number): number =>
+  drift(`disk of ${node}`, nowMs, { usual: [0.25, 0.65], swing: 0.005, holdMs: 5 * MINUTE_MS });
+
+/** From here on, a documented number is taken for a capacity, which is the same everywhere and always. */
+const CAPACITY_FROM = 1000;
+
+/** What a service on a node reports in a field, near the documented `example`. */
+export const countAt = (node: NodeName, field: string, example: number, nowMs: number): number =>
+  example >= CAPACITY_FROM
+    ? example
+    : Math.round(
+        example *
+          drift(`${field} of ${node}`, nowMs, { usual: [0.7, 1.3], swing: 0.08, holdMs: 2 * MINUTE_MS }),
+      );
