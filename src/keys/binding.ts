@@ -19,7 +19,7 @@ export type Binding = {
   readonly chords: readonly Chord[];
   readonly command: Command;
   readonly scopes: readonly Scope[];
-  /** Label in the footer: two words. */
+  /** Label in the footer: two words. Of keys with the same title, the first screen of the help lists only the first. */
   readonly title: string;
   /** Label in the footer of a narrow terminal: one word. */
   readonly short?: string;

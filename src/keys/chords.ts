@@ -16,19 +16,14 @@ const NAMED: readonly Chord[] = [
   'enter',
   'esc',
   'tab',
+  'shift-tab',
   'backspace',
   'delete',
+  'f1',
 ];
 
 /** Keys that terminals, tmux or the line discipline use themselves; no binding may use them. */
-export const FORBIDDEN_CHORDS: readonly Chord[] = [
-  'ctrl-a',
-  'ctrl-b',
-  'ctrl-d',
-  'ctrl-k',
-  'ctrl-s',
-  'ctrl-q',
-];
+export const FORBIDDEN_CHORDS: readonly Chord[] = ['ctrl-a', 'ctrl-b', 'ctrl-k', 'ctrl-s', 'ctrl-q'];
 
 /** Keys that the console reserves everywhere; no other command may use them. */
 const RESERVED: Readonly<Record<Chord, string>> = {
@@ -66,7 +61,7 @@ type Read =
 const bad = (message: string, remedy: string): Read => ({ ok: false, message, remedy });
 
 const EXAMPLES =
-  'write one character, ctrl-x, alt-x, or one of enter, esc, tab, space, up, down, left, right, pageup, pagedown, home, end, backspace, delete';
+  'write one character, ctrl-x, alt-x, or one of enter, esc, tab, shift-tab, space, up, down, left, right, pageup, pagedown, home, end, backspace, delete, f1';
 
 /** Parses a chord from the configuration (`j`, `G`, `PgUp`, `ctrl-x`, `alt-x`), or says why it cannot be a key. */
 export const readChord = (text: string): Read => {
@@ -100,6 +95,8 @@ export const chordLabel = (chord: Chord, ascii = false): string => {
     pagedown: 'PgDn',
     home: 'Home',
     end: 'End',
+    'shift-tab': 'Shift-Tab',
+    f1: 'F1',
   };
   if (chord.startsWith('ctrl-')) return `Ctrl-${chord.slice('ctrl-'.length).toUpperCase()}`;
   if (isAlt(chord)) return `Alt-${chord.slice('alt-'.length)}`;

@@ -42,7 +42,7 @@ const BY_LETTER: Readonly<Record<string, Chord>> = {
   D: 'left',
   H: 'home',
   F: 'end',
-  Z: 'tab',
+  Z: 'shift-tab',
 };
 const BY_NUMBER: Readonly<Record<string, Chord>> = {
   1: 'home',
@@ -53,6 +53,9 @@ const BY_NUMBER: Readonly<Record<string, Chord>> = {
   7: 'home',
   8: 'end',
 };
+
+/** As xterm, kitty, rxvt and the Linux console send it. */
+const F1 = [`${ESC}OP`, `${ESC}[P`, `${ESC}[11~`, `${ESC}[[A`];
 
 /** The key that sends a control character; undefined if none does. */
 const controlChord = (char: string): Chord | undefined => {
@@ -69,6 +72,7 @@ const charChord = (char: string): Chord | undefined =>
 
 const CTRL = 4;
 const ALT = 2;
+const SHIFT = 1;
 
 /** Decodes a key in the format of kitty or xterm's modifyOtherKeys. An earlier program may have left these modes on. */
 const codedChord = (code: string, modifiers = '1', event = ''): Chord | undefined => {
@@ -78,6 +82,7 @@ const codedChord = (code: string, modifiers = '1', event = ''): Chord | undefine
   const char = number === 0 || number > 0x10_ff_ff ? '' : String.fromCodePoint(number);
   const held = Number(modifiers) - 1;
   if ((held & CTRL) !== 0) return /^[a-z]$/u.test(char) ? `ctrl-${char}` : undefined;
+  if ((held & SHIFT) !== 0 && char === '\t') return 'shift-tab';
   return (held & ALT) !== 0 && isTyped(char) ? `alt-${char}` : charChord(char);
 };
 
@@ -85,6 +90,7 @@ const sequenceChord = (sequence: string): Chord | undefined => {
   const [, letter = ''] = /^\u001b(?:\[(?:\d+(?:;\d+)*)?|O\d*)([A-DFHZ]|[a-d])$/u.exec(sequence) ?? [];
   if (letter !== '') return BY_LETTER[letter.toUpperCase()];
   if (sequence === `${ESC}OM`) return 'enter';
+  if (F1.includes(sequence)) return 'f1';
   const [, number = ''] = /^\u001b\[\[?(\d)(?:;\d+)*[~$^@]$/u.exec(sequence) ?? [];
   if (number !== '') return BY_NUMBER[number];
   const kitty = /^\u001b\[(\d+)(?::\d*)*(?:;(\d*)(:\d)?(?:;[\d:]*)?)?u$/u.exec(sequence);

@@ -37,8 +37,9 @@ export type PaletteEntry = {
 
 export type PaletteHit = Hit<PaletteEntry>;
 
-/** Commands that move a cursor, and those of the palette itself, are not listed. */
-const isMove = (command: Command): boolean => /^(?:move|page|column|change)-(?!job)|^palette/u.test(command);
+/** Commands that move a cursor or step through the views, and those of the palette itself, are not listed. */
+const isMove = (command: Command): boolean =>
+  /^(?:move|page|half-page|column|change)-(?!job)|^palette|-view$/u.test(command);
 
 /** "chainfire on node02", "node02", "level 1"; undefined for rows without a name. */
 const subjectLabel = (id: ResourceId | undefined): string | undefined => {

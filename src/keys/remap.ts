@@ -20,15 +20,21 @@ export const INPUTS: readonly Scope[] = [
  */
 export const isFixed = ({ scopes }: Binding): boolean => scopes.some((scope) => INPUTS.includes(scope));
 
+/** Default keys that the configuration may give to another command without a clash: each has another way beside it. */
+const SPARE: readonly Chord[] = ['tab', 'shift-tab', 'ctrl-d', 'ctrl-u', 'f1'];
+
 /** The table with the configured `keys`. Commands whose keys were all removed are dropped; those without any stay. */
-export const withKeys = (table: readonly Binding[], keys: KeyMap | undefined): readonly Binding[] =>
-  keys === undefined || keys.size === 0
-    ? table
-    : table.flatMap((binding) => {
-        const chords = isFixed(binding) ? undefined : keys.get(binding.command);
-        if (chords === undefined) return binding;
-        return chords.length === 0 ? [] : { ...binding, chords };
-      });
+export const withKeys = (table: readonly Binding[], keys: KeyMap | undefined): readonly Binding[] => {
+  if (keys === undefined || keys.size === 0) return table;
+  const taken = [...keys.values()].flat().filter((chord) => SPARE.includes(chord));
+  return table.flatMap((binding) => {
+    if (isFixed(binding)) return binding;
+    const chords = keys.get(binding.command);
+    if (chords !== undefined) return chords.length === 0 ? [] : { ...binding, chords };
+    const left = binding.chords.filter((chord) => !taken.includes(chord));
+    return left.length === binding.chords.length ? binding : { ...binding, chords: left };
+  });
+};
 
 /** A fault in a command's configured keys; `index` is the position in its list. */
 export type KeyFault = {

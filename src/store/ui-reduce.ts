@@ -24,7 +24,8 @@ import { rowText } from './row-text.ts';
 import { nodeToWatch, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
 import { resolveShellNode } from './shell-offer.ts';
 import { back, explainKeys, open, openWhatIf, show, toggle, toggleHelp, withHelpSearch } from './stack.ts';
-import { type AppState, MAIN_VIEWS, type SteerDialog, searchesHelp } from './state.ts';
+import { type AppState, MAIN_VIEWS, type SteerDialog, searchesHelp, type ViewId } from './state.ts';
+import { visibleViews } from './visible-views.ts';
 
 /** Longest text of a filter or a search. */
 const TEXT_MAX = 80;
@@ -34,6 +35,13 @@ export const runCommand = (state: AppState, command: Command): Outcome => {
   const view = MAIN_VIEWS.find((one) => command === `view-${one}`);
   if (view === undefined) return run(state, command as OtherCommand);
   return { state: show(state, view), effects: view === 'events' ? [{ kind: 'read-journals' }] : [] };
+};
+
+/** The visible view that follows the open one in this order, round and round. A page counts as the view beneath it. */
+const viewAfter = (state: AppState, order: readonly ViewId[]): (typeof MAIN_VIEWS)[number] => {
+  const now = state.ui.stack.map(({ view }) => order.indexOf(view)).findLast((place) => place >= 0) ?? 0;
+  const visible = visibleViews(state).toSorted((one, other) => order.indexOf(one) - order.indexOf(other));
+  return visible.find((view) => order.indexOf(view) > now) ?? visible[0] ?? 'tree';
 };
 
 type OtherCommand = Exclude<Command, `view-${string}`>;
@@ -48,6 +56,14 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       return withoutEffects(move(state, -pageStep(state)));
     case 'page-down':
       return withoutEffects(move(state, pageStep(state)));
+    case 'half-page-up':
+      return withoutEffects(move(state, -Math.ceil(pageStep(state) / 2)));
+    case 'half-page-down':
+      return withoutEffects(move(state, Math.ceil(pageStep(state) / 2)));
+    case 'next-view':
+      return runCommand(state, `view-${viewAfter(state, MAIN_VIEWS)}`);
+    case 'previous-view':
+      return runCommand(state, `view-${viewAfter(state, MAIN_VIEWS.toReversed())}`);
     case 'move-first':
       return withoutEffects(toFirst(state));
     case 'move-last':

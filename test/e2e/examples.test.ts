@@ -24,7 +24,7 @@ type Course = {
 
 const hasJq = spawnSync('jq', ['--version']).status === 0;
 
-const console_: Course = { until: /All \d|healthy|ready|node01/u, press: 'q' };
+const console_: Course = { until: /All \d|healthy|ready|node01/u, press: '1q' };
 const asks: Course = { until: /Go on\?/u, press: 'n\r', code: 77, says: /nothing was sent/u };
 
 const serves: Course = { until: /Serving http/u, press: 'ctrl-c', code: 130 };

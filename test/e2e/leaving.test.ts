@@ -83,7 +83,7 @@ describe('a console on a healthy cluster', () => {
       await session.until((text) => !text.includes('Restart k8shost on node02'));
       session.press('4');
       await session.until(/restart k8shost@node02.*(?:runs on node02|not green)/s);
-      session.press('q');
+      session.press('q', 'q');
       await session.until(/restart k8shost@node02 is still running; Ctrl-C quits/);
       session.press('ctrl-c');
       expect(await expectPromptEnd(session)).toBe(0);

@@ -38,7 +38,7 @@ describe('the pager for an action', () => {
   const pagesOf = (pid: number): string[] =>
     readdirSync(tmpdir()).filter((name) => name.startsWith(`plasmatop-page-${pid}-`));
   const quit = async (session: ProcessSession): Promise<void> => {
-    session.press('q');
+    session.press('1', 'q');
     expect((await session.exited).code).toBe(0);
   };
 

@@ -96,7 +96,7 @@ describe('an action whose console is killed', () => {
     expect(records[1]?.runs).toEqual({ 'novanet.service': await invocationOf('novanet.service') });
     // A finished action does not keep the console open.
     for (const session of both) {
-      session.press('q');
+      session.press('1', 'q');
       expect((await session.exited).code).toBe(0);
     }
   });
@@ -179,7 +179,7 @@ describe('an action of another console', () => {
       { phase: 'outcome', outcome: 'succeeded' },
     ]);
     expect(recordsIn(auditFile)[1]).not.toHaveProperty('resolved');
-    session.press('q');
+    session.press('q', 'q');
     expect((await session.exited).code).toBe(0);
   });
 });

@@ -60,7 +60,7 @@ describe('actions that must not run', () => {
       await screen.until(/^ copied: /m);
       screen.press('4');
       await screen.until(/^ +No actions yet\.$/m);
-      screen.press('q');
+      screen.press('q', 'q');
       expect((await screen.exited).code).toBe(0);
       expect(existsSync(variant.auditFile)).toBe(false);
       expect([await life('fiberlb'), await journal()]).toEqual(before);
@@ -89,7 +89,7 @@ describe('actions that must not run', () => {
     // Wait for the page: the last line of the view before it is cut off.
     const text = await screen.until(/^ +ACTION [\s\S]*nothing ran: /m);
     expect(text).toMatch(reason);
-    screen.press('q');
+    screen.press('q', 'q');
     expect((await screen.exited).code).toBe(0);
     expect(await life('fiberlb')).toBe(before);
     rmSync(variant.auditFile, { recursive: true, force: true });

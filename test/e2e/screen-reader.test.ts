@@ -57,7 +57,7 @@ describe('a console for a screen reader', () => {
     await hear(/^Nodes: 3 rows\.\r?$/m);
     session.press('down');
     await hear(/^node02 ok.*; row 2 of 3\r?$/m);
-    session.press('q');
+    session.press('q', 'q');
     expect(await session.exited).toEqual({ code: 0, signal: undefined });
     const output = session.output();
     // Only appended lines: no alternate screen, no cursor movement, no drawn symbols and no mouse.

@@ -53,7 +53,7 @@ describe('a shell on a node', () => {
     expect(session.cursorShown()).toBe(true);
   };
   const quit = async (session: ProcessSession): Promise<void> => {
-    session.press('q');
+    session.press('1', 'q');
     expect((await session.exited).code).toBe(0);
   };
   const records = ({ auditFile }: Variant): unknown[] =>
@@ -212,7 +212,7 @@ describe('a shell on a node', () => {
     expect(session.text().match(/^This is node02/gm)).toHaveLength(2);
     session.press('exit\r');
     await session.until(/shell on node02 ended \(0\)/);
-    session.press('q');
+    session.press('q', 'q');
     await session.exited;
     expect(session.text()).toMatch(/(?<!-)\bicanon\b/);
     expect(session.text()).toMatch(/(?<!-)\becho\b/);

@@ -134,6 +134,20 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     }),
   ),
   {
+    chords: ['tab'],
+    command: 'next-view',
+    scopes: ['view'],
+    title: 'switch view',
+    help: 'Open the next view that has a tab; after the last, the first.',
+  },
+  {
+    chords: ['shift-tab'],
+    command: 'previous-view',
+    scopes: ['view'],
+    title: 'switch view',
+    help: 'Open the previous view that has a tab.',
+  },
+  {
     chords: ['j', 'down'],
     command: 'move-down',
     scopes: ['view'],
@@ -170,7 +184,21 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     help: 'Move down one page.',
   },
   {
-    chords: ['?'],
+    chords: ['ctrl-u'],
+    command: 'half-page-up',
+    scopes: ['view'],
+    title: 'page up',
+    help: 'Move up half a page.',
+  },
+  {
+    chords: ['ctrl-d'],
+    command: 'half-page-down',
+    scopes: ['view'],
+    title: 'page down',
+    help: 'Move down half a page.',
+  },
+  {
+    chords: ['?', 'f1'],
     command: 'help',
     scopes: ['view'],
     title: 'help',
@@ -191,7 +219,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     command: 'quit',
     scopes: ['view'],
     title: 'quit',
-    help: 'Quit, unless an action is running.',
+    help: 'Quit from the home view, unless an action is running.',
     enabled: needsNoRunningJob,
   },
   {

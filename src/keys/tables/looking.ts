@@ -184,7 +184,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
     help: 'Close the result of an action; if there is none, remove the marks; if there are none, clear the filter; in the past, return to now.',
   },
   {
-    chords: ['esc'],
+    chords: ['esc', 'q'],
     command: 'back',
     scopes: ['nodes', 'events', 'jobs', 'first-boot', 'impact', 'steps'],
     title: 'back',

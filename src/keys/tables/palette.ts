@@ -27,7 +27,7 @@ export const PALETTE_KEYS: readonly Binding[] = [
     footer: true,
   },
   {
-    chords: ['up', 'ctrl-p'],
+    chords: ['up', 'ctrl-p', 'shift-tab'],
     command: 'palette-up',
     scopes: ['palette'],
     title: 'previous',

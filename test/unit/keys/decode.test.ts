@@ -48,6 +48,8 @@ describe('one read from the terminal', () => {
     // What kitty and xterm send if another program has left their extended key codes on.
     [`${ESC}[27u${ESC}[99;5u${ESC}[106u${ESC}[106;1:3u`, ['esc', 'ctrl-c', 'j']],
     [`${ESC}[27;5;121~`, ['ctrl-y']],
+    [`\t${ESC}[Z${ESC}[9;2u`, ['tab', 'shift-tab', 'shift-tab']],
+    [`${ESC}OP${ESC}[P${ESC}[11~${ESC}[[A`, ['f1', 'f1', 'f1', 'f1']],
     [`${ESC}[200~qqryy\r!t${ESC}[201~j`, [{ pasted: 'qqryy\r!t' }, 'j']],
   ])('turns %j into the keys %j', (chunk, keys) => expect(read([chunk])).toEqual(keys));
 
@@ -55,7 +57,7 @@ describe('one read from the terminal', () => {
     ['focus', `${ESC}[I${ESC}[O`],
     ['the mouse', `${ESC}[<0;17;6M${ESC}[<0;17;6m`],
     ['the mouse of old', `${ESC}[M ry`],
-    ['a function key', `${ESC}[15~${ESC}OP${ESC}[[A`],
+    ['a function key', `${ESC}[15~${ESC}OQ${ESC}[[B`],
     ['the place of the cursor', `${ESC}[12;40R`],
     ['a colour', `${ESC}]11;rgb:1e1e/1e1e/1e1e${ESC}\\`],
     ['what the terminal is', `${ESC}[?62;22c${ESC}P>|tmux 3.4${ESC}\\`],

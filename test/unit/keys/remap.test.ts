@@ -98,6 +98,11 @@ describe('the check of configured keys', () => {
     expect(faults({ stop: [], 'next-problem': ['x'] })).toEqual([]);
   });
 
+  it('accepts a spare key for another command, but not for two', () => {
+    expect(faults({ 'next-problem': ['tab'], pause: ['ctrl-u', 'f1'] })).toEqual([]);
+    expect(faults({ copy: ['tab'], pause: ['tab'] })).toHaveLength(1);
+  });
+
   it('refuses the key that answers yes for a command that acts', () => {
     for (const command of ['restart', 'stop', 'take-step', 'shell']) {
       expect(faults({ [command]: ['ctrl-y'] }), command).toEqual([
