@@ -4,8 +4,8 @@ import type { AppState } from '../store/state.ts';
 import { configLine } from './config-lines.ts';
 import { keyHint } from './empty.ts';
 import { footerLine } from './footer.ts';
-import { jobLines } from './job-lines.ts';
 import type { Frame } from './layout.ts';
+import { jobLines } from './old-job.ts';
 import { clipLine, type Line, lineWidth, type Segment, spacer, span } from './paint.ts';
 import type { Theme } from './theme.ts';
 

@@ -1,20 +1,12 @@
-/** Renders the open question or the palette; nothing if neither is open. */
-
-import type { AppState } from '../store/state.ts';
-import { confirmLines } from './confirm/confirm-lines.ts';
-import type { Line } from './paint.ts';
-import { paletteLines } from './palette/palette-lines.ts';
-import { listOfLines } from './parts/lines.tsx';
-import type { Viewport } from './renderer.ts';
-import type { Theme } from './theme.ts';
-
-const dialogLines = (state: AppState, viewport: Viewport, theme: Theme): readonly Line[] => {
-  const { dialog, palette } = state.ui;
-  if (dialog !== undefined) return confirmLines(state, dialog, viewport, theme);
-  return palette === undefined ? [] : paletteLines(state, palette.text, viewport, theme);
-};
+/** The open question or the palette; nothing if neither is open. */
+import { useSelector } from '../hooks/use-store.ts';
+import { Confirm } from './confirm/confirm.tsx';
+import { Palette } from './palette/palette.tsx';
 
 /** It is below the view, not over it, so that the rows that it is about stay visible if there is space. */
-export const Dialog = listOfLines((state, viewport, theme) =>
-  dialogLines(state, viewport, theme).slice(0, viewport.rows),
-);
+export const Dialog = () => {
+  const dialog = useSelector(({ ui }) => ui.dialog);
+  const palette = useSelector(({ ui }) => ui.palette);
+  if (dialog !== undefined) return <Confirm dialog={dialog} />;
+  return palette === undefined ? null : <Palette typed={palette.text} />;
+};

@@ -1,28 +1,18 @@
 /** Lists the views: how each is named and drawn. */
 import type { ComponentType } from 'react';
-import { usePageLength } from '../hooks/use-page-length.ts';
-import { useAppState } from '../hooks/use-store.ts';
-import { useTheme } from '../hooks/use-theme.ts';
-import { useViewport } from '../hooks/use-viewport.ts';
 import type { ViewId } from '../store/state.ts';
 import { DetailView } from './detail/subject-page.tsx';
-import { eventsLines } from './events/events-lines.ts';
+import { EventsView } from './events/events-view.tsx';
 import { firstBootLines } from './first-boot/first-boot-lines.ts';
 import { helpLines } from './help/help-lines.ts';
 import { impactPage } from './impact/impact-lines.ts';
-import { jobsLines } from './jobs/jobs-lines.ts';
-import { firstPageRows, logLines } from './logs/log-lines.ts';
+import { JobsView } from './jobs/jobs-view.tsx';
+import { LogsView } from './logs/logs-view.tsx';
 import { nodesLines } from './nodes/nodes-lines.ts';
 import { listOfLines, pageOfLines } from './parts/lines.tsx';
-import { stepsLines } from './steps/steps-lines.ts';
+import { StepsView } from './steps/steps-view.tsx';
 import { treeLines } from './tree/tree-lines.ts';
 import { whatIfLines } from './what-if/what-if-lines.ts';
-
-const LogLines = listOfLines(logLines);
-const Logs = () => {
-  usePageLength(firstPageRows(useAppState(), useViewport(), useTheme()));
-  return <LogLines />;
-};
 
 type Entry = {
   /** As a screen reader says it. */
@@ -33,13 +23,13 @@ type Entry = {
 export const VIEWS: Readonly<Record<ViewId, Entry>> = {
   tree: { name: 'Tree', View: listOfLines(treeLines) },
   nodes: { name: 'Nodes', View: listOfLines(nodesLines) },
-  events: { name: 'Events, newest first', View: listOfLines(eventsLines) },
-  jobs: { name: 'Jobs', View: listOfLines(jobsLines) },
+  events: { name: 'Events, newest first', View: EventsView },
+  jobs: { name: 'Jobs', View: JobsView },
   'first-boot': { name: 'First boot', View: listOfLines(firstBootLines) },
   impact: { name: 'Impact', View: pageOfLines(impactPage) },
   detail: { name: 'Page', View: DetailView },
   'what-if': { name: 'What if', View: pageOfLines(whatIfLines) },
-  steps: { name: 'Next steps', View: listOfLines(stepsLines) },
-  logs: { name: 'Logs', View: Logs },
+  steps: { name: 'Next steps', View: StepsView },
+  logs: { name: 'Logs', View: LogsView },
   help: { name: 'Help', View: pageOfLines(helpLines) },
 };

@@ -10,7 +10,7 @@ const HEALTHY = /All 9 services on 3 nodes are healthy/;
 const dialogOf = (text: string): string =>
   text
     .split('\n')
-    .filter((line) => /[│┌└]/u.test(line))
+    .filter((line) => /[│╭╰]/u.test(line))
     .join('\n');
 
 describe('the palette', () => {

@@ -62,7 +62,7 @@ describe('a console for a screen reader', () => {
     const output = session.output();
     // Only appended lines: no alternate screen, no cursor movement, no drawn symbols and no mouse.
     expect(output).not.toMatch(/\u001b\[(?!\?2004[hl])/);
-    expect(output).not.toMatch(/[─│┌└❯▸●✖⊘◐]/u);
+    expect(output).not.toMatch(/[─│╭╰└❯▸●✖⊘◐]/u);
     expect(output).not.toMatch(MOUSE);
   });
 

@@ -22,7 +22,7 @@ import type { Topology } from '../../core/model/topology.ts';
 import { nextSteps } from '../../core/next-steps/next-steps.ts';
 import { reasonText } from '../../core/reason/text.ts';
 import { alignColumns } from '../../core/text/columns.ts';
-import { formatAge, formatElapsed } from '../../core/text/durations.ts';
+import { formatAge, formatElapsed, plural } from '../../core/text/durations.ts';
 import { onNodes } from '../../core/text/fit-line.ts';
 import { exitCode } from '../context.ts';
 
@@ -105,7 +105,7 @@ const causeLines = (cluster: ClusterState, topology: Topology, facts: ClusterFac
 };
 
 /**
- * Lines like `  1  rerun chainfire on node02  0:10  fixes 7  failed, exit 3`, in the order in which the steps help.
+ * Lines like `  1  rerun chainfire on node02  0:10  fixes 7 instances  failed, exit 3`, in the order in which the steps help.
  */
 const nextLines = (
   cluster: ClusterState,
@@ -119,7 +119,7 @@ const nextLines = (
     `  ${index + 1}`,
     words,
     action === undefined ? 'by hand' : expectedMs ? formatElapsed(expectedMs) : '-',
-    clears === 0 ? '-' : `fixes ${clears}`,
+    clears === 0 ? '-' : `fixes ${plural(clears, 'instance')}`,
     lastResort ? `${why}; last resort` : why,
   ]);
   return ['', 'Next', ...alignColumns(rows)];

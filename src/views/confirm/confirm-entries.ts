@@ -178,7 +178,7 @@ export const skipEntries = (plans: readonly Plan[], isNamed = false): readonly E
 
 const turnText = (turn: Turn): string => `until ${actionName(turn)} ends`;
 
-/** The entries in reading order: a refusal comes before the commands. */
+/** The entries in reading order. Brief ones may not all fit, and come in the order of their importance. */
 export const entriesOf = (
   dialog: ActionDialog,
   state: AppState,
@@ -209,6 +209,8 @@ export const entriesOf = (
   if (!isBrief) {
     return [
       ...refused,
+      ...users,
+      ...quorum,
       ...behind,
       ...(isKept ? [now] : []),
       ...which,
@@ -219,15 +221,10 @@ export const entriesOf = (
       ...pending,
       ...recent,
       ...along,
-      ...quorum,
-      ...users,
       ...safer,
     ];
   }
   const matters = [...skips, ...behind, ...limit, ...pending, ...quorum, ...recent, ...safer];
   const [main, before] = [runs.filter(isAskedFor), runs.filter((entry) => !isAskedFor(entry))];
-  // The names of many units would push votes and users off the screen.
-  return plan.units.length > MANY
-    ? [...refused, ...which, ...matters, ...users, ...along, ...main, ...before]
-    : [...refused, ...which, ...main, ...matters, ...along, ...users, ...before];
+  return [...refused, ...which, ...main, ...matters, ...users, ...along, ...before];
 };

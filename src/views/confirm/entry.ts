@@ -48,3 +48,20 @@ export const commandEntries = ({ commandLines }: Pick<Plan, 'commandLines'>): re
 
 /** True for the command that was asked for, which a small screen shows before all others. */
 export const isAskedFor = ({ tone }: Entry): boolean => tone === 'strong';
+
+/** The labels of what is read first: a refusal, then what users lose, then the votes. */
+const READ_FIRST: readonly (readonly string[])[] = [
+  ['refused', 'possible'],
+  ['meanwhile', 'afterwards', 'users'],
+  ['quorum'],
+];
+
+/** Moves what is read first to the top. An entry without a label stays below the one before it. */
+export const inReadingOrder = (entries: readonly Entry[]): readonly Entry[] => {
+  const ranks: number[] = [];
+  for (const { label } of entries) {
+    const rank = label === '' ? ranks.at(-1) : READ_FIRST.findIndex((labels) => labels.includes(label));
+    ranks.push(rank ?? -1);
+  }
+  return [...READ_FIRST.keys(), -1].flatMap((rank) => entries.filter((_, index) => ranks[index] === rank));
+};

@@ -84,7 +84,7 @@ const alongEntry = ({ steps, verb }: OperationPlan, topology: Topology, space: n
       ];
 };
 
-/** The entries in reading order; if space is short, the most important ones come first. */
+/** The entries in reading order. Brief ones may not all fit, and come in the order of their importance. */
 export const operationEntries = (
   dialog: Pick<OperationDialog, 'plan' | 'recent' | 'wasRefused'>,
   { topology, cluster, facts }: Pick<AppState, 'topology' | 'cluster' | 'facts'>,
@@ -157,6 +157,8 @@ export const operationEntries = (
       ]
     : [
         ...refused,
+        ...users,
+        ...quorum,
         order,
         ...(detail === 'full' ? [pace] : []),
         ...runs,
@@ -165,8 +167,6 @@ export const operationEntries = (
         ...recent,
         ...out,
         ...along,
-        ...quorum,
-        ...users,
         ...safer,
         ...gate,
       ];

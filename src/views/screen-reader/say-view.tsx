@@ -18,20 +18,21 @@ import { rowText } from '../../store/row-text.ts';
 import { instanceOfSubject, rowIds, selectedRow, selectedSubject } from '../../store/rows.ts';
 import { type AppState, type Dialog, isPage, shown, showsHelpCard, topFrame } from '../../store/state.ts';
 import { targetOf } from '../../store/subjects.ts';
-import { confirmLines } from '../confirm/confirm-lines.ts';
-import { LABEL_COLUMNS } from '../confirm/entry.ts';
+import { Question, Title } from '../confirm/confirm.tsx';
+import { dialogEntries } from '../confirm/confirmation.ts';
+import { type Entry, LABEL_COLUMNS } from '../confirm/entry.ts';
+import { promptFor } from '../confirm/prompt.ts';
 import type { Size } from '../layout.ts';
 import { VIEWS } from '../registry.tsx';
 import { renderLines } from '../render-lines.tsx';
 import { asciiOnly } from '../text.ts';
-import { SCREEN_READER, SCREEN_READER_COLUMNS, screenReaderEntries, screenReaderLine } from './theme.ts';
+import { SCREEN_READER, SCREEN_READER_COLUMNS, screenReaderLine } from './theme.ts';
 
 /** More rows than these are only counted; the operator can move through them. */
 const ROWS_MAX = 40;
 const LOG_LINES = 20;
 /** So narrow that the card of keys has one key on a line. */
 const NARROW = { columns: 30 };
-const VIEWPORT = { columns: SCREEN_READER_COLUMNS, rows: 200, compact: false } as const;
 
 const spoken = (node: ReactNode, state: AppState, size: Partial<Size> = {}): readonly string[] =>
   renderLines(node, { state, theme: SCREEN_READER, columns: SCREEN_READER_COLUMNS, ...size });
@@ -112,11 +113,27 @@ export const sayYesKey = (before: AppState, after: AppState): readonly string[] 
   return now === '' || now === sayKeys(before, 'confirm') ? [] : [`${now}.`];
 };
 
-export const sayDialog = (state: AppState, dialog: Dialog): readonly string[] => [
-  'Question.',
-  ...screenReaderEntries(confirmLines(state, dialog, VIEWPORT, SCREEN_READER), LABEL_COLUMNS),
-  `Keys: ${sayKeys(state)}.`,
-];
+/** One line for each label, with the entries below it. */
+const entryLines = (entries: readonly Entry[]): readonly string[] => {
+  const lines: string[] = [];
+  for (const { label, text } of entries)
+    lines.push(label === '' ? `${lines.pop() ?? ''} ${text}` : `${label.padEnd(LABEL_COLUMNS)}${text}`);
+  return lines;
+};
+
+/** All of a question at once: it has no pages here. */
+export const sayDialog = (state: AppState, dialog: Dialog): readonly string[] => {
+  const columns = SCREEN_READER_COLUMNS;
+  return [
+    'Question.',
+    ...sayLines([
+      ...spoken(<Title dialog={dialog} columns={columns} />, state),
+      ...entryLines(dialogEntries(state, dialog, 'full', columns)),
+      ...spoken(<Question reason={dialog.why} prompt={promptFor(dialog, columns)} />, state),
+    ]),
+    `Keys: ${sayKeys(state)}.`,
+  ];
+};
 
 /** The entry under the palette's cursor, and its position in the list. */
 export const sayPalette = (state: AppState): string => {

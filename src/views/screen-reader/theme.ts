@@ -1,6 +1,4 @@
 /** Provides a theme for screen readers, without marks, rules and colours, and turns rendered lines into sentences. */
-import type { Line } from '../paint.ts';
-import { paintLines } from '../paint.ts';
 import { createTheme, type Theme } from '../theme.ts';
 
 /** Every glyph has its verdict's word beside it, so the word alone is read out. */
@@ -62,27 +60,3 @@ export const screenReaderLine = (text: string): string =>
     .replace(/(?<=[?!]) {2,}/gu, ' ')
     .replace(/[:,.]? {2,}/gu, ', ')
     .replace(/^[, ]+/u, '');
-
-/** Replaces marks by words before `paintLines` turns the remaining marks into ASCII. */
-const painted = (lines: readonly Line[]): readonly string[] =>
-  paintLines(
-    lines.map((line) => line.map(({ text, tone }) => ({ text: inWords(text), tone }))),
-    SCREEN_READER_COLUMNS,
-    SCREEN_READER,
-  );
-
-export const screenReaderLines = (lines: readonly Line[]): readonly string[] =>
-  painted(lines)
-    .map(screenReaderLine)
-    .filter((line) => line !== '');
-
-/** As `screenReaderLines`, for lines with a column of labels: wrapped text of a label becomes one sentence again. */
-export const screenReaderEntries = (lines: readonly Line[], labelColumns: number): readonly string[] => {
-  const entries: string[] = [];
-  for (const line of painted(lines)) {
-    const isBelow = line.trim() !== '' && line.search(/\S/u) >= labelColumns;
-    if (isBelow && entries.length > 0) entries.push(`${entries.pop() ?? ''} ${line.trim()}`);
-    else entries.push(line);
-  }
-  return entries.map(screenReaderLine).filter((entry) => entry !== '');
-};

@@ -8,14 +8,14 @@ import { needsRecording } from '../../keys/conditions.ts';
 import { selectedRow } from '../../store/rows.ts';
 import { type AppState, shown } from '../../store/state.ts';
 import { keyHint } from '../empty.ts';
-import { recentLines } from '../events/events-lines.ts';
 import { isLinkUp } from '../log-words.ts';
 import { missingLog } from '../old-detail/log-section.ts';
+import { recentLines } from '../old-events.ts';
 import { hourTable } from '../old-host-hour.ts';
 import { logTail } from '../old-log-tail.ts';
+import { nextLines } from '../old-steps.ts';
 import { clipLine, type Line, spacer, span, spread } from '../paint.ts';
 import type { Viewport } from '../renderer.ts';
-import { nextLines } from '../steps/steps-lines.ts';
 import type { Theme } from '../theme.ts';
 
 /** If fewer rows than this are free, recent events are left out. */

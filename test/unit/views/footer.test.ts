@@ -4,8 +4,8 @@ import { press } from '../../../src/keys/resolve.ts';
 import type { AppState } from '../../../src/store/state.ts';
 import { type AppStore, createAppStore } from '../../../src/store/store.ts';
 import { footerLine } from '../../../src/views/footer.ts';
-import { stepsLines } from '../../../src/views/steps/steps-lines.ts';
 import { createTheme } from '../../../src/views/theme.ts';
+import { mount } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { failed, poolTopology, poolUnits } from '../../helpers/worker-pool.ts';
@@ -59,7 +59,5 @@ it('names the steps that one question is about', () => {
   store.dispatch({ kind: 'observed', observations, nowMs });
   press(store, ['N']);
   expect(textOf(store.getState())).toContain('enter do both');
-  const page = stepsLines(store.getState(), { columns: 80, rows: 20, compact: false }, theme);
-  const lines = page.map((line) => line.map(({ text }) => text).join(''));
-  expect(lines.join('\n')).toContain('asks to rerun db on 2 nodes');
+  expect(mount(store).text()).toContain('asks to rerun db on 2 nodes');
 });

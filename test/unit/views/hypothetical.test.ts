@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/store/events.ts';
 import type { AppStore } from '../../../src/store/store.ts';
-import { confirmLines } from '../../../src/views/confirm/confirm-lines.ts';
 import { impactSection } from '../../../src/views/old-detail/service-sections.ts';
 import type { Line } from '../../../src/views/paint.ts';
 import { createTheme, type Tone } from '../../../src/views/theme.ts';
@@ -40,13 +39,5 @@ describe('a hypothetical failure in a healthy cluster', () => {
     expect(textOf([title])).toContain('What if chainfire stopped everywhere?  harm');
     expect(textOf(lines)).toMatch(/New VMs +works → lost/u);
     expect(inFailureTone([title, ...lines])).toEqual([]);
-  });
-
-  it('has no failure colour in a confirmation that asks for a name', () => {
-    const state = healthyAfter('view-nodes', 'stop').getState();
-    if (state.ui.dialog === undefined) throw new Error('nothing is asked');
-    const lines = confirmLines(state, state.ui.dialog, VIEWPORT, THEME);
-    expect(textOf(lines)).toContain('Type node01 to go on');
-    expect(inFailureTone(lines)).toEqual([]);
   });
 });

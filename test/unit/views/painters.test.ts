@@ -5,29 +5,23 @@ import { bootOf } from '../../../src/store/boot.ts';
 import type { Command } from '../../../src/store/events.ts';
 import { reduce } from '../../../src/store/reduce.ts';
 import { type AppState, topFrame } from '../../../src/store/state.ts';
-import { confirmLines } from '../../../src/views/confirm/confirm-lines.ts';
-import { eventsLines } from '../../../src/views/events/events-lines.ts';
 import { firstBootLines } from '../../../src/views/first-boot/first-boot-lines.ts';
 import { footerLine } from '../../../src/views/footer.ts';
 import { headerLines, tinyLines } from '../../../src/views/header.ts';
 import { helpLines } from '../../../src/views/help/help-lines.ts';
 import { impactPage } from '../../../src/views/impact/impact-lines.ts';
-import { jobsLines } from '../../../src/views/jobs/jobs-lines.ts';
 import { frameFor } from '../../../src/views/layout.ts';
-import { logLines } from '../../../src/views/logs/log-lines.ts';
 import { nodesLines } from '../../../src/views/nodes/nodes-lines.ts';
 import { detailLines } from '../../../src/views/old-detail/detail-lines.ts';
 import { type Line, paintLine } from '../../../src/views/paint.ts';
 import type { Viewport } from '../../../src/views/renderer.ts';
 import { ruleLine } from '../../../src/views/rule.ts';
-import { stepsLines } from '../../../src/views/steps/steps-lines.ts';
 import { width } from '../../../src/views/text.ts';
 import { createTheme } from '../../../src/views/theme.ts';
 import { treeLines } from '../../../src/views/tree/tree-lines.ts';
 import { whatIfLines } from '../../../src/views/what-if/what-if-lines.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { cases } from '../../helpers/cases.ts';
-import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 const THEMES = [createTheme({ ascii: false, color: 'none' }), createTheme({ ascii: true, color: 'none' })];
@@ -82,16 +76,13 @@ const viewLines = (state: AppState, viewport: Viewport, theme: (typeof THEMES)[n
       return treeLines(state, viewport, theme);
     case 'nodes':
       return nodesLines(state, viewport, theme);
-    case 'events':
-      return eventsLines(state, viewport, theme);
-    case 'jobs':
-      return jobsLines(state, viewport, theme);
     case 'first-boot':
       return firstBootLines(state, viewport, theme);
+    case 'events':
+    case 'jobs':
     case 'steps':
-      return stepsLines(state, viewport, theme);
     case 'logs':
-      return logLines(state, viewport, theme);
+      return [];
     case 'impact':
     case 'detail':
     case 'what-if':
@@ -191,42 +182,5 @@ describe('the views', () => {
       ),
       { numRuns: cases(200) },
     );
-  });
-
-  it('show the command and the question of a confirmation at any size', () => {
-    for (const situation of ['healthy', 'node-lost', 'quorum-lost'] as const) {
-      const store = sampleStore(situation);
-      withPlanner(store);
-      for (const command of ['view-nodes', 'column-right', 'restart'] as const) {
-        store.dispatch({ kind: 'command', command });
-      }
-      const { dialog: opened } = store.getState().ui;
-      if (opened?.kind !== 'confirm') throw new Error('no dialog');
-      const recent = [
-        'alice restarted chainfire@node02 3 m ago: recovered in 6 s',
-        'bob stopped node02 9 m ago',
-      ];
-      const dialog = { ...opened, recent };
-      fc.assert(
-        fc.property(fc.integer({ min: 40, max: 200 }), fc.integer({ min: 15, max: 60 }), (columns, rows) => {
-          const frame = frameFor({ columns, rows });
-          const viewport = { columns, rows: frame.bodyRows, compact: frame.kind !== 'full' };
-          for (const theme of THEMES) {
-            const lines = confirmLines(store.getState(), dialog, viewport, theme);
-            expectInside(lines, columns, frame.bodyRows, theme);
-            // The text as it is read: joined across lines, without the box.
-            const text = lines
-              .map((line) => paintLine(line, columns, theme))
-              .join(' ')
-              .replace(/[│|\s]+/gu, ' ');
-            expect(text).toContain('systemctl');
-            if (rows >= 24 && columns >= 80) expect(text).toContain('alice restarted chainfire@node02');
-            expect(text).toMatch(/chainfire\.service/u);
-            expect(text).toMatch(dialog.plan.typed === undefined ? /Go on\?|may not run/u : /to go on:/u);
-            if (dialog.plan.quorum.some((forecast) => forecast.breaks)) expect(text).toMatch(/BELOW|lost/u);
-          }
-        }),
-      );
-    }
   });
 });

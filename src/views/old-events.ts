@@ -1,16 +1,14 @@
 /** Renders the events view: every change of a verdict, and what operators did, newest first. */
 
-import { isFromJournal } from '../../core/journals/model.ts';
-import type { ClusterEvent } from '../../core/model/cluster.ts';
-import { isAct } from '../../core/report/act-events.ts';
-import { formatAge, formatClock } from '../../core/text/durations.ts';
-import { eventRowId, eventRowsOf, eventSubject, selectedRow } from '../../store/rows.ts';
-import { follow } from '../../store/selection.ts';
-import { type AppState, shown, topFrame } from '../../store/state.ts';
-import { emptyLines } from '../empty.ts';
-import { field, type Line, spacer, span } from '../paint.ts';
-import type { ListRenderer, Viewport } from '../renderer.ts';
-import type { Theme } from '../theme.ts';
+import { isFromJournal } from '../core/journals/model.ts';
+import type { ClusterEvent } from '../core/model/cluster.ts';
+import { isAct } from '../core/report/act-events.ts';
+import { formatAge, formatClock } from '../core/text/durations.ts';
+import { eventSubject } from '../store/rows.ts';
+import { type AppState, shown } from '../store/state.ts';
+import { field, type Line, spacer, span } from './paint.ts';
+import type { Viewport } from './renderer.ts';
+import type { Theme } from './theme.ts';
 
 type Columns = {
   readonly age: number;
@@ -32,16 +30,6 @@ const columnsFor = (viewport: Viewport, theme: Theme): Columns => {
     ? { age: 7, subject: 26, change: 22, inWords: true }
     : { age: 7, subject: SUBJECT_COLUMNS, change, inWords: false };
 };
-
-const heading = (columns: Columns): Line => [
-  spacer(1),
-  field('TIME', 8, 'column'),
-  field('AGE', columns.age, 'column', 'right'),
-  spacer(2),
-  field('WHAT', columns.subject, 'column'),
-  field('CHANGE', columns.change, 'column'),
-  span('WHY', 'column'),
-];
 
 /** The new verdict, and the old one if it differs. If they are equal, only the reason has changed. */
 const changePart = (event: ClusterEvent, columns: Columns, theme: Theme): Line => {
@@ -102,24 +90,4 @@ export const recentLines = (state: AppState, viewport: Viewport, theme: Theme): 
     .events.filter(isWorthALine)
     .slice(0, viewport.rows)
     .map((event) => eventLine(state, event, columns, false, theme));
-};
-
-export const eventsLines: ListRenderer = (state, viewport, theme) => {
-  const events = eventRowsOf(state);
-  const columns = columnsFor(viewport, theme);
-  const head = viewport.compact ? [] : [heading(columns)];
-  if (events.length === 0) {
-    const since = formatClock(shown(state).facts.startedAtMs, state.utcOffsetMinutes);
-    return [...head, ...emptyLines(state, theme, `No change since the start at ${since}.`)];
-  }
-  const selected = selectedRow(state);
-  const index = events.findIndex((event) => eventRowId(event) === selected);
-  const height = viewport.rows - head.length;
-  const top = follow(topFrame(state.ui).scroll, index, height, events.length);
-  return [
-    ...head,
-    ...events
-      .slice(top, top + height)
-      .map((event) => eventLine(state, event, columns, eventRowId(event) === selected, theme)),
-  ];
 };

@@ -1,11 +1,12 @@
-/** Tests the next steps below the tree. */
+/** Tests the next steps, in short and as a view. */
 import { expect, it } from 'vitest';
 import type { Observation } from '../../../src/core/model/observation.ts';
-import { openScreen } from '../../helpers/frame.tsx';
+import { NextSteps } from '../../../src/views/steps/steps-view.tsx';
+import { mount, textOf } from '../../helpers/mount.tsx';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 import { fail, pass } from '../core/world.ts';
 
-it('say in full what to do, rather than how much it fixes', async () => {
+it('say in full what to do, rather than how much it fixes', () => {
   const store = sampleStore('quorum-lost');
   const [last] = store.getState().facts.pushed.get('node02')?.logs.get('chainfire.service')?.slice(-1) ?? [];
   if (last === undefined) throw new Error('the sample has no log');
@@ -15,13 +16,11 @@ it('say in full what to do, rather than how much it fixes', async () => {
     observations: [{ kind: 'log', node: 'node02', lines: [{ ...last, from: 'unit', text }], dropped: 0 }],
     nowMs: NOW_MS,
   });
-  const screen = await openScreen(store, 80, 24);
   const words = 'make its folder writable (findmnt, unit file): chainfire@node02';
-  expect(screen.lines().map((line) => line.trimEnd())).toContain(` NEXT  1 ${words}`);
-  screen.close();
+  expect(textOf(<NextSteps rows={3} />, store.getState()).split('\n')).toContain(` NEXT  1 ${words}`);
 });
 
-it('do not ask for the last resort after the step before it has worked', async () => {
+it('do not ask for the last resort after the step before it has worked', () => {
   const store = sampleStore('node-lost');
   const targets = [...store.getState().facts.checks.values()].map(({ target }) => target);
   for (let nowMs = NOW_MS + 2000; nowMs <= NOW_MS + 10_000; nowMs += 2000) {
@@ -33,16 +32,23 @@ it('do not ask for the last resort after the step before it has worked', async (
     });
     store.dispatch({ kind: 'observed', observations, nowMs });
   }
-  const screen = await openScreen(store, 80, 24);
-  await screen.press('N');
+  const screen = mount(store);
+  screen.press('N');
   expect(screen.text()).toMatch(/ 2 steps.*\. The last resort is for when nothing else helps\./u);
-  screen.close();
 });
 
-it('lead from a step by hand to the log that it is about', async () => {
-  const screen = await openScreen(sampleStore('quorum-lost'), 80, 24);
-  await screen.press('N');
+it('lead from a step by hand to the log that it is about', () => {
+  const screen = mount(sampleStore('quorum-lost'));
+  screen.press('N');
   expect(screen.text()).toMatch(/do it +by hand; L shows the log of chainfire@node02/u);
   expect(screen.text()).toMatch(/^ L logs /mu);
-  screen.close();
+});
+
+it('say in words what a step fixes, and name the key for all steps', () => {
+  const text = textOf(<NextSteps rows={2} />, sampleStore('quorum-lost').getState(), { columns: 100 });
+  expect(text.split('\n')).toEqual([
+    expect.stringMatching(/^ NEXT {2}1 read its log: chainfire@node02 by hand +N all 4 steps$/u),
+    '       2 rerun chainfire on node02         0:30  fixes 8 instances',
+  ]);
+  expect(textOf(<NextSteps rows={2} />, sampleStore('healthy').getState())).toBe('');
 });

@@ -4,9 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { earlierActs, earlierTrouble } from '../../../../src/commands/console/earlier.ts';
-import { jobsLines } from '../../../../src/views/jobs/jobs-lines.ts';
-import { paintLines } from '../../../../src/views/paint.ts';
-import { createTheme } from '../../../../src/views/theme.ts';
+import { JobsView } from '../../../../src/views/jobs/jobs-view.tsx';
+import { textOf } from '../../../helpers/mount.tsx';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 
 let directory: string;
@@ -15,7 +14,6 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-const THEME = createTheme({ ascii: false, color: 'none' });
 const NOON = Date.UTC(2026, 10, 23, 12);
 
 /** An action on node02 at this time of day, and its end 14 s later. */
@@ -56,8 +54,11 @@ test('sees in the jobs view what was done in the last hours, by whom, and whethe
   const store = sampleStore('healthy');
   store.dispatch({ kind: 'earlier-acts', acts });
   const shown = (columns: number, rows = 10): readonly string[] => {
-    const lines = jobsLines(store.getState(), { columns, rows, compact: false }, THEME);
-    return paintLines(lines, columns, THEME).map((line) => line.trim().replace(/\s{2,}/gu, '  '));
+    const text = textOf(<JobsView />, store.getState(), { columns, rows });
+    return text
+      .trimEnd()
+      .split('\n')
+      .map((line) => line.trim().replace(/\s{2,}/gu, '  '));
   };
   expect(shown(80).slice(2)).toEqual([
     'BEFORE THIS CONSOLE',

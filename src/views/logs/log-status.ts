@@ -1,14 +1,12 @@
-/** Renders the line above a log, which describes the log, and the notes below that line. */
-
+/** Words for the state of a log: what is read, what is filtered, and what is missing. */
 import { shedOf } from '../../core/logs/buffer.ts';
 import { EVERY_PRIORITY, filterRows, priorityLabel } from '../../core/logs/filter-rows.ts';
-import type { LogRow } from '../../core/logs/model.ts';
 import { plural } from '../../core/text/durations.ts';
-import { type LogsState, logRows, newSince } from '../../store/logs/state.ts';
+import { footIndex, type LogsState, logRows, newSince } from '../../store/logs/state.ts';
 import type { AppState } from '../../store/state.ts';
-import { clockNotes, type LogNote, noteLines } from '../log-words.ts';
-import { type Line, type Segment, spacer, span, spread } from '../paint.ts';
-import { dayOf } from './log-row.ts';
+import { clockNotes, type LogNote } from '../log-words.ts';
+import type { Tone } from '../theme.ts';
+import { dayOf } from './log-page.ts';
 
 const NODES_NOTED = 3;
 
@@ -25,22 +23,24 @@ const modeText = ({ mode }: LogsState): string => {
   }
 };
 
-const statusSpan = (logs: LogsState): Segment => {
+type LogFlag = { readonly text: string; readonly tone: Tone };
+
+const followFlag = (logs: LogsState): LogFlag => {
   const states = [...logs.sources.values()].map(({ state }) => state);
   const isRead = states.every((state) => state === 'read');
   const live = states.filter((state) => state === 'live').length;
   const fresh = newSince(logs);
   if (logs.held !== undefined && !isRead) {
-    return span(fresh > 0 ? `paused, ${fresh} new` : 'paused', 'degraded');
+    return { text: fresh > 0 ? `paused, ${fresh} new` : 'paused', tone: 'degraded' };
   }
   if (logs.mode === 'previous') {
-    if (states.includes('opening')) return span('reading', 'faint');
-    return isRead ? span('read', 'faint') : span('not read', 'degraded');
+    if (states.includes('opening')) return { text: 'reading', tone: 'faint' };
+    return isRead ? { text: 'read', tone: 'faint' } : { text: 'not read', tone: 'degraded' };
   }
-  if (live === 0) return span(states.includes('opening') ? 'opening' : 'not followed', 'degraded');
+  if (live === 0) return { text: states.includes('opening') ? 'opening' : 'not followed', tone: 'degraded' };
   return live === states.length
-    ? span('following', 'ok')
-    : span(`following ${live} of ${states.length}`, 'degraded');
+    ? { text: 'following', tone: 'ok' }
+    : { text: `following ${live} of ${states.length}`, tone: 'degraded' };
 };
 
 const searchText = ({ search, held, buffer, priority, onlyFound }: LogsState): string => {
@@ -49,43 +49,26 @@ const searchText = ({ search, held, buffer, priority, onlyFound }: LogsState): s
   return `${onlyFound ? 'only ' : ''}/${search.text} ${filterRows(rows, { priority, only: search.text }).length}`;
 };
 
-/** Describes the log; `last` is the last visible row. */
-export const headLine = (
-  state: AppState,
-  logs: LogsState,
-  last: LogRow | undefined,
-  columns: number,
-): Line => {
-  const { subject, sources, priority } = logs;
+/** What the head of a log says about it. The day of the last visible row is named unless it is today. */
+export const logFlags = ({ nowMs, utcOffsetMinutes }: AppState, logs: LogsState): readonly LogFlag[] => {
+  const { priority } = logs;
   const shed = shedOf(logs.buffer);
-  const day = last?.kind === 'line' ? dayOf(last.line.atMs, state.utcOffsetMinutes) : undefined;
-  const today = dayOf(state.nowMs, state.utcOffsetMinutes);
-  const parts: readonly Segment[] = [
-    span(day === undefined || day === today ? '' : day, 'strong'),
-    span(modeText(logs), 'strong'),
-    span(
-      priority >= EVERY_PRIORITY ? '' : `${priorityLabel(priority)}${priority === 0 ? '' : '+'}`,
-      'strong',
-    ),
-    span(searchText(logs), 'strong'),
-    span(shed === 0 ? '' : `${shed} dropped`, 'degraded'),
-    statusSpan(logs),
+  const last = logRows(logs)[footIndex(logs) - 1];
+  const day = last?.kind === 'line' ? dayOf(last.line.atMs, utcOffsetMinutes) : '';
+  const level = priority >= EVERY_PRIORITY ? '' : `${priorityLabel(priority)}${priority === 0 ? '' : '+'}`;
+  const flags: readonly LogFlag[] = [
+    { text: day === dayOf(nowMs, utcOffsetMinutes) ? '' : day, tone: 'strong' },
+    { text: modeText(logs), tone: 'strong' },
+    { text: level, tone: 'strong' },
+    { text: searchText(logs), tone: 'strong' },
+    { text: shed === 0 ? '' : `${shed} dropped`, tone: 'degraded' },
+    followFlag(logs),
   ];
-  const right = parts
-    .filter(({ text }) => text !== '')
-    .flatMap((part, index) => (index === 0 ? [part] : [span(' · ', 'faint'), part]));
-  const nodes = sources.size > 1 ? `  ${plural(sources.size, 'node')}` : '';
-  const left: Line = [
-    spacer(1),
-    span('LOG', 'column'),
-    spacer(1),
-    span(subject.title, 'strong'),
-    span(nodes, 'faint'),
-  ];
-  return spread(left, [spacer(1), ...right, spacer(1)], columns);
+  return flags.filter(({ text }) => text !== '');
 };
 
-const notes = ({ subject, sources, buffer, saved }: LogsState): readonly LogNote[] => {
+/** Notes on nodes whose log is missing or whose clock is off, and on the last save. */
+export const logNotes = ({ subject, sources, buffer, saved }: LogsState): readonly LogNote[] => {
   const failed = [...sources].flatMap(([about, source]): LogNote[] => {
     if (source.state !== 'failed') return [];
     const remedy = source.remedy === '' ? '' : `; ${source.remedy}`;
@@ -101,10 +84,6 @@ const notes = ({ subject, sources, buffer, saved }: LogsState): readonly LogNote
     ...(saved === undefined ? [] : [{ about: 'save', words: saved, tone: 'faint' as const }]),
   ];
 };
-
-/** Notes on nodes whose log is missing or whose clock is off, and on the last save. */
-export const notesLines = (logs: LogsState, columns: number): readonly Line[] =>
-  notes(logs).flatMap((note) => noteLines(note, columns, 1));
 
 /** The text in place of a log without lines. */
 export const emptyText = (logs: LogsState): string => {

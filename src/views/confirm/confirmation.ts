@@ -1,0 +1,137 @@
+/** Decides what a confirmation shows at a given size: its entries, their page, and what it asks for. */
+import { actionTitle } from '../../core/actions/action-name.ts';
+import { operationTitle } from '../../core/actions/rollout-text.ts';
+import { isPlain } from '../../store/dialog.ts';
+import type { AppState, Dialog, SteerDialog, Why } from '../../store/state.ts';
+import type { Size } from '../layout.ts';
+import { wrap } from '../text.ts';
+import { entriesOf } from './confirm-entries.ts';
+import { cutTo, type EntryPage } from './cut.ts';
+import { type Detail, type Entry, isAskedFor, LABEL_COLUMNS, NARROW } from './entry.ts';
+import { operationEntries } from './operation-entries.ts';
+import { type Prompt, promptFor, promptHeight } from './prompt.ts';
+
+/** Longer lines are hard to read. */
+const MAX_COLUMNS = 104;
+const PANEL_FROM_ROWS = 12;
+/** What the title and the margins take, with and without a panel. */
+const AROUND = { panel: { columns: 6, rows: 5 }, bare: { columns: 2, rows: 1 } } as const;
+
+/** A narrow dialog has no column of labels. Commands, votes and units need none; these entries start with theirs. */
+const NARROW_LABELS: readonly string[] = [
+  'refused',
+  'recent',
+  'meanwhile',
+  'safer',
+  'leaves',
+  'starts',
+  'also starts',
+  'also stops',
+  'to undo',
+  'afterwards',
+  'pending',
+  'first',
+  'limit',
+  'condition',
+  'not',
+  'if it fails',
+  'also restarts',
+];
+
+/** What is asked about a running action, and what a yes does. */
+const STEERS: Readonly<
+  Record<SteerDialog['how'], { readonly title: string; readonly label: string; readonly text: string }>
+> = {
+  resume: { title: 'Resume', label: 'runs', text: 'the next step, then the others' },
+  abort: {
+    title: 'End',
+    label: 'skips',
+    text: 'the steps that have not started; the current step continues',
+  },
+  'take-back': { title: 'Cancel', label: 'sends', text: 'nothing: the action is still waiting' },
+  unwatch: {
+    title: 'Stop watching',
+    label: 'continues',
+    text: 'what systemd has started; its end is not shown here',
+  },
+};
+
+export const dialogTitle = (dialog: Dialog): string => {
+  switch (dialog.kind) {
+    case 'confirm':
+      return actionTitle(dialog.plan);
+    case 'operation':
+      return operationTitle(dialog.plan);
+    case 'shell':
+      return `Shell on ${dialog.node}`;
+    case 'steer':
+      return `${STEERS[dialog.how].title} ${dialog.name}`;
+    default:
+      return dialog satisfies never;
+  }
+};
+
+export const dialogEntries = (
+  state: AppState,
+  dialog: Dialog,
+  detail: Detail,
+  columns: number,
+): readonly Entry[] => {
+  switch (dialog.kind) {
+    case 'confirm':
+      return entriesOf(dialog, state, detail, columns);
+    case 'operation':
+      return operationEntries(dialog, state, detail, columns);
+    case 'shell':
+      return [{ label: 'opens', text: `a login on ${dialog.node}; exit or Ctrl-D returns`, tone: 'plain' }];
+    case 'steer':
+      return [{ ...STEERS[dialog.how], tone: 'plain' }];
+    default:
+      return dialog satisfies never;
+  }
+};
+
+/** The entry as entries of one row each. */
+const wrapEntry = ({ label, text, tone }: Entry, columns: number): readonly Entry[] => {
+  const texts =
+    columns < NARROW
+      ? wrap(NARROW_LABELS.includes(label) ? `${label}: ${text}` : text, columns)
+      : wrap(text, columns - LABEL_COLUMNS);
+  return texts.map((part, index) => ({ label: index === 0 ? label : '', text: part, tone }));
+};
+
+type Confirmation = EntryPage & {
+  readonly hasPanel: boolean;
+  /** Of the text, without margins and border. */
+  readonly columns: number;
+  /** Rows of the entries, with `more`. All pages have the same. */
+  readonly height: number;
+  /** The operator's reason, if it is shown. */
+  readonly reason: Why | undefined;
+  readonly prompt: Prompt;
+};
+
+/** If rows are short, the panel is dropped first, then the details. `moreKey` turns to the next page. */
+export const confirmationFor = (
+  state: AppState,
+  dialog: Dialog,
+  size: Size,
+  moreKey: string,
+): Confirmation => {
+  const hasPanel = size.rows >= PANEL_FROM_ROWS;
+  const around = hasPanel ? AROUND.panel : AROUND.bare;
+  const columns = Math.min(size.columns, MAX_COLUMNS) - around.columns;
+  const prompt = promptFor(dialog, columns);
+  const spaceBeside = (reason: Why | undefined): number =>
+    Math.max(1, size.rows - around.rows - promptHeight(prompt) - (reason === undefined ? 0 : 1));
+  const rowsAt = (detail: Detail): readonly Entry[] =>
+    dialogEntries(state, dialog, detail, columns).flatMap((entry) => wrapEntry(entry, columns));
+  const brief = rowsAt('brief');
+  // The operator knows the given reason but not the command, so the reason is dropped first.
+  const isCrowded = brief.filter(isAskedFor).length > spaceBeside(dialog.why);
+  const reason = isCrowded && dialog.why?.given === true ? undefined : dialog.why;
+  const space = spaceBeside(reason);
+  const rows = [rowsAt('full'), rowsAt('short')].find(({ length }) => length <= space) ?? brief;
+  const page = cutTo(rows, space, isPlain(dialog) ? 0 : (dialog.page ?? 0), moreKey);
+  return { ...page, hasPanel, columns, height: Math.min(rows.length, space), reason, prompt };
+};

@@ -1,0 +1,66 @@
+/** Lists what the jobs view shows, with the rows that each item takes, and chooses the visible items. */
+import type { Job } from '../../core/model/action.ts';
+import type { Operation } from '../../core/model/rollout.ts';
+import { jobEntries } from '../../store/jobs.ts';
+import { type QueueRow, queueRowsOf } from '../../store/queue.ts';
+import { entryRowId, selectedRow } from '../../store/rows.ts';
+import type { AppState, Entry, ResourceId } from '../../store/state.ts';
+
+export type JobItem = { readonly id: ResourceId; readonly height: number } & (
+  | { readonly kind: 'entry'; readonly entry: Entry; readonly unfolded: Operation | undefined }
+  | { readonly kind: 'queued'; readonly queued: QueueRow; readonly hasHeading: boolean }
+);
+
+/** A blank row and a title. */
+export const HEADING_ROWS = 2;
+
+/** Below this width, an outcome has a row of its own. */
+const ONE_ROW_FROM_COLUMNS = 110;
+
+export const rowsPerAction = (columns: number): 1 | 2 => (columns >= ONE_ROW_FROM_COLUMNS ? 1 : 2);
+
+/** A rollout shows its steps while it runs or is selected. */
+const unfoldedRollout = (state: AppState, entry: Entry): Operation | undefined =>
+  entry.kind !== 'job' &&
+  (entry.operation.endedAtMs === undefined || entryRowId(entry) === selectedRow(state))
+    ? entry.operation
+    : undefined;
+
+/** The actions and rollouts of this console, then the jobs that systemd has queued on the nodes. */
+export const jobItems = (state: AppState, columns: number): readonly JobItem[] => [
+  ...jobEntries(state).map((entry): JobItem => {
+    const unfolded = unfoldedRollout(state, entry);
+    const height = rowsPerAction(columns) + (unfolded?.steps.length ?? 0);
+    return { kind: 'entry', id: entryRowId(entry), entry, unfolded, height };
+  }),
+  ...queueRowsOf(state).map((queued, index): JobItem => {
+    const hasHeading = index === 0;
+    return { kind: 'queued', id: queued.id, queued, hasHeading, height: hasHeading ? HEADING_ROWS + 1 : 1 };
+  }),
+];
+
+export const totalHeight = (items: readonly JobItem[]): number =>
+  items.reduce((sum, { height }) => sum + height, 0);
+
+/** The items that fill `rows`, from as near the top as leaves the selected one whole. The last one may not fit. */
+export const visibleItems = (
+  items: readonly JobItem[],
+  selected: ResourceId | undefined,
+  rows: number,
+): readonly JobItem[] => {
+  let end =
+    Math.max(
+      0,
+      items.findIndex(({ id }) => id === selected),
+    ) + 1;
+  let start = end - 1;
+  while (start > 0 && totalHeight(items.slice(start - 1, end)) <= rows) start -= 1;
+  while (end < items.length && totalHeight(items.slice(start, end)) < rows) end += 1;
+  return items.slice(start, end);
+};
+
+/** The brief text is enough for a step of a rollout; the full one may also report a change of leader. */
+export const stepSummary = (job: Job | undefined): string => {
+  if (job === undefined) return 'begins';
+  return job.phase === 'running' ? 'command running' : (job.brief ?? job.words);
+};

@@ -1,0 +1,60 @@
+/** Sums up an action or a rollout, so that both are shown alike. */
+import { actionName } from '../../core/actions/action-name.ts';
+import { operationName, operationText, progressText } from '../../core/actions/rollout-text.ts';
+import type { Job } from '../../core/model/action.ts';
+import type { Verdict } from '../../core/model/cluster.ts';
+import type { Operation } from '../../core/model/rollout.ts';
+import { formatElapsed } from '../../core/text/durations.ts';
+import { openEntries } from '../../store/jobs.ts';
+import { type AppState, type Entry, topFrame } from '../../store/state.ts';
+import type { Tone } from '../theme.ts';
+import { jobTone, jobVerdict, operationTone, operationVerdict } from '../verdict-words.ts';
+
+export type JobSummary = {
+  readonly verdict: Verdict;
+  readonly name: string;
+  /** "0:24 of about 0:30", or the count of a rollout's steps. Empty while an action waits, and after its end. */
+  readonly progress: string;
+  /** What it does now, or how it ended. */
+  readonly words: string;
+  /** Of the words. */
+  readonly tone: Tone;
+  readonly startedAtMs: number;
+  readonly endedAtMs: number | undefined;
+  readonly isEnded: boolean;
+};
+
+const jobProgress = ({ outcome, phase, startedAtMs, plan }: Job, nowMs: number): string => {
+  if (outcome !== undefined || phase === 'waiting') return '';
+  const about = plan.expectedMs === 0 ? '' : ` of about ${formatElapsed(plan.expectedMs)}`;
+  return `${formatElapsed(nowMs - startedAtMs)}${about}`;
+};
+
+const summarizeJob = (job: Job, nowMs: number): JobSummary => ({
+  verdict: jobVerdict(job),
+  name: actionName(job.plan),
+  progress: jobProgress(job, nowMs),
+  words: job.words,
+  tone: jobTone(job),
+  startedAtMs: job.startedAtMs,
+  endedAtMs: job.endedAtMs,
+  isEnded: job.outcome !== undefined,
+});
+
+const summarizeRollout = (operation: Operation): JobSummary => ({
+  verdict: operationVerdict(operation),
+  name: operationName(operation.plan),
+  progress: progressText(operation),
+  words: operationText(operation),
+  tone: operationTone(operation),
+  startedAtMs: operation.startedAtMs,
+  endedAtMs: operation.endedAtMs,
+  isEnded: operation.endedAtMs !== undefined,
+});
+
+export const summarize = (entry: Entry, nowMs: number): JobSummary =>
+  entry.kind === 'job' ? summarizeJob(entry.job, nowMs) : summarizeRollout(entry.operation);
+
+/** False if no action runs and every outcome is acknowledged, and in the jobs view, which has all of it. */
+export const hasJobStatus = (state: AppState): boolean =>
+  openEntries(state).length > 0 && topFrame(state.ui).view !== 'jobs';

@@ -1,0 +1,115 @@
+/** Chooses the rows of a log that fill the view. A page is built from the bottom up, from the newest line. */
+import { unitLabel } from '../../core/actions/action-name.ts';
+import { evictedOf } from '../../core/logs/buffer.ts';
+import { priorityLabel } from '../../core/logs/filter-rows.ts';
+import type { LogRow } from '../../core/logs/model.ts';
+import type { LogLine } from '../../core/model/observation.ts';
+import { footIndex, type LogsState, logRows } from '../../store/logs/state.ts';
+import { clip, width, wrap } from '../text.ts';
+
+export const WARNING = 4;
+const NODE_MAX_COLUMNS = 12;
+const UNIT_MAX_COLUMNS = 22;
+const TEXT_MIN_COLUMNS = 8;
+/** From this width on, times have milliseconds. */
+const MILLIS_FROM_COLUMNS = 100;
+/** Below this width, the unit's name is left out to make space for the text. */
+const UNIT_FROM_COLUMNS = 60;
+
+const MINUTE_MS = 60_000;
+const WEEKDAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'] as const;
+
+/** `Mon 2026-11-23`, in the operator's time zone. */
+export const dayOf = (atMs: number, utcOffsetMinutes: number): string => {
+  const date = new Date(atMs + utcOffsetMinutes * MINUTE_MS);
+  return `${WEEKDAYS[date.getUTCDay()] ?? ''} ${date.toISOString().slice(0, 10)}`;
+};
+
+/** How the rows of a log are shown. It is the same for all of them, and has no objects, so that rows can be memoised. */
+export type LogFormat = {
+  readonly utcOffsetMinutes: number;
+  readonly hasMillis: boolean;
+  /** 0 if there is only one node. */
+  readonly nodeWidth: number;
+  /** 0 if there is only one unit. */
+  readonly unitWidth: number;
+  readonly textWidth: number;
+  readonly isWrapped: boolean;
+};
+
+const columnWidth = (names: readonly string[], max: number): number =>
+  names.length < 2 ? 0 : Math.min(max, Math.max(...names.map(width)));
+
+export const logFormat = (logs: LogsState, columns: number, utcOffsetMinutes: number): LogFormat => {
+  const units = [...new Set(logs.subject.parts.flatMap((part) => part.units))].map(unitLabel);
+  const hasMillis = columns >= MILLIS_FROM_COLUMNS;
+  const nodeWidth = columnWidth([...logs.sources.keys()], NODE_MAX_COLUMNS);
+  const unitWidth = columns < UNIT_FROM_COLUMNS ? 0 : columnWidth(units, UNIT_MAX_COLUMNS);
+  // The cursor, then each column with the gap after it.
+  const taken = [hasMillis ? 12 : 8, nodeWidth, unitWidth].reduce((sum, one) => sum + (one && one + 1), 1);
+  const textWidth = Math.max(TEXT_MIN_COLUMNS, columns - taken);
+  return { utcOffsetMinutes, hasMillis, nodeWidth, unitWidth, textWidth, isWrapped: logs.wrap };
+};
+
+/** "error ", so that a priority is not told by colour alone; empty below warnings. */
+export const priorityPrefix = ({ priority }: LogLine): string =>
+  priority <= WARNING ? `${priorityLabel(priority)} ` : '';
+
+/** A line's text, cut or wrapped. Ink could do that, but paging must know the heights of rows that are not drawn. */
+export const fittedText = (line: LogLine, { textWidth, isWrapped }: LogFormat): readonly string[] => {
+  const text = `${priorityPrefix(line)}${line.text}`;
+  return isWrapped ? wrap(text, textWidth) : [clip(text, textWidth)];
+};
+
+type PageRow = {
+  readonly row: LogRow;
+  /** What stands above the row: the new day, or how many older lines are gone. */
+  readonly heading: string | undefined;
+};
+
+const headingAt = (logs: LogsState, index: number, { utcOffsetMinutes }: LogFormat): string | undefined => {
+  if (index === 0) {
+    const evicted = evictedOf(logs.held ?? logs.buffer);
+    return evicted > 0 ? `${evicted} older lines are no longer kept` : undefined;
+  }
+  const [before, row] = logRows(logs).slice(index - 1, index + 1);
+  if (before?.kind !== 'line' || row?.kind !== 'line') return undefined;
+  const day = dayOf(row.line.atMs, utcOffsetMinutes);
+  return day === dayOf(before.line.atMs, utcOffsetMinutes) ? undefined : day;
+};
+
+/** The rows from `index` on, upwards or downwards, until they fill `space`. The last one may not fit. */
+const fill = (logs: LogsState, format: LogFormat, index: number, by: 1 | -1, space: number) => {
+  const all = logRows(logs);
+  const rows: PageRow[] = [];
+  let free = space;
+  for (let at = index, row = all[at]; row !== undefined && free > 0; at += by, row = all[at]) {
+    const heading = headingAt(logs, at, format);
+    const own = row.kind === 'line' && format.isWrapped ? fittedText(row.line, format).length : 1;
+    rows.push({ row, heading });
+    free -= heading === undefined ? own : own + 1;
+  }
+  return { rows, free };
+};
+
+type LogPage = {
+  readonly rows: readonly PageRow[];
+  /** How much of the first row's height lies above the view. */
+  readonly overhang: number;
+};
+
+/** The rows up to the last visible one. At the start of the log, the rows after it fill the rest. */
+export const logPage = (logs: LogsState, format: LogFormat, height: number): LogPage => {
+  const foot = footIndex(logs);
+  const above = fill(logs, format, foot - 1, -1, height);
+  const below = fill(logs, format, foot, 1, above.free);
+  return { rows: [...above.rows.toReversed(), ...below.rows], overhang: Math.max(0, -above.free) };
+};
+
+/** The number of whole rows on the first page: scrolling up stops there. */
+export const firstPageLength = (logs: LogsState, format: LogFormat, height: number): number => {
+  const { rows, free } = fill(logs, format, 0, 1, height);
+  // If the log is shorter than a page, the exact number does not matter.
+  if (free > 0) return height;
+  return free === 0 ? rows.length : Math.max(1, rows.length - 1);
+};

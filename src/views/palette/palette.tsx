@@ -1,0 +1,99 @@
+/** The palette: the typed text, and the matching entries, best first, with the key that does the same. */
+import { Box } from 'ink';
+import { useAppState } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { chordLabel } from '../../keys/chords.ts';
+import { type PaletteHit, paletteHits, paletteIndex } from '../../keys/palette.ts';
+import type { Viewport } from '../layout.ts';
+import { Rule, Stack } from '../parts/boxes.tsx';
+import { Highlight } from '../parts/highlight.tsx';
+import { ListRow } from '../parts/list.tsx';
+import { Cell, Label } from '../parts/text.tsx';
+import { TextInput } from '../parts/text-input.tsx';
+
+/** A longer list is not needed: another letter narrows it, and the view behind the palette stays visible. */
+const LISTED_MAX = 12;
+const SHARE = 0.6;
+
+/** The rows do not depend on the number of matches, so that nothing moves while the operator types. */
+const listRows = ({ rows, compact }: Viewport): number =>
+  compact ? rows - 1 : Math.min(LISTED_MAX, Math.floor(rows * SHARE));
+
+/** Joins neighbouring positions: 1, 2, 5 become [1, 3) and [5, 6). */
+const rangesOf = (positions: readonly number[]): readonly (readonly [number, number])[] => {
+  const ranges: [number, number][] = [];
+  for (const at of [...new Set(positions)].toSorted((one, other) => one - other)) {
+    const last = ranges.at(-1);
+    if (last?.[1] === at) last[1] += 1;
+    else ranges.push([at, at + 1]);
+  }
+  return ranges;
+};
+
+const Hit = ({
+  hit: { item, at },
+  isSelected,
+}: {
+  readonly hit: PaletteHit;
+  readonly isSelected: boolean;
+}) => {
+  const { ascii, styles } = useTheme();
+  const available = item.available();
+  const isOn = available === true;
+  const matchTone = isOn ? 'key' : 'strong';
+  return (
+    <ListRow isSelected={isSelected}>
+      <Box flexGrow={1} flexBasis={0} marginRight={1}>
+        <Label tone={isOn ? 'plain' : 'faint'}>
+          <Highlight
+            ranges={rangesOf(at)}
+            tone={isSelected ? 'cursor-match' : matchTone}
+            hasBrackets={styles.strong.bold !== true}
+          >
+            {item.words}
+          </Highlight>
+          {!isOn && `  off: ${available}`}
+        </Label>
+      </Box>
+      {item.kind !== '' && (
+        <Cell tone="faint" marginRight={1}>
+          {item.kind}
+        </Cell>
+      )}
+      {item.chord !== undefined && (
+        <Cell tone={isOn ? 'key' : 'faint'} marginRight={1}>
+          {chordLabel(item.chord, ascii)}
+        </Cell>
+      )}
+    </ListRow>
+  );
+};
+
+export const Palette = ({ typed }: { readonly typed: string }) => {
+  const state = useAppState();
+  const rows = listRows(useViewport());
+  const hits = paletteHits(state);
+  const index = paletteIndex(state);
+  const top = Math.max(0, Math.min(index - Math.floor(rows / 2), hits.length - rows));
+  return (
+    <Stack height={1 + rows}>
+      <Rule
+        right={<Label tone="faint">{hits.length === 0 ? 'none' : `${index + 1} of ${hits.length}`}</Label>}
+      >
+        <Cell tone="key" marginRight={1}>
+          :
+        </Cell>
+        <TextInput>{typed}</TextInput>
+      </Rule>
+      {hits.length === 0 && (
+        <Cell tone="faint" marginLeft={1}>
+          No match.
+        </Cell>
+      )}
+      {hits.slice(top, top + rows).map((hit) => (
+        <Hit key={hit.item.id} hit={hit} isSelected={hit === hits[index]} />
+      ))}
+    </Stack>
+  );
+};

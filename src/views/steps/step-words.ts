@@ -1,0 +1,67 @@
+/** Words for the steps that would repair what is broken. */
+import { targetName } from '../../core/actions/action-name.ts';
+import { operationName } from '../../core/actions/rollout-text.ts';
+import type { NextStep } from '../../core/next-steps/model.ts';
+import { formatElapsed, plural } from '../../core/text/durations.ts';
+import { keyLabel } from '../../keys/bindings.ts';
+import { driftOf } from '../../store/drift.ts';
+import { nextStepsOf } from '../../store/next-steps.ts';
+import { stepsLike } from '../../store/operations.ts';
+import { type AppState, shown } from '../../store/state.ts';
+
+/** The steps that are sure to help. A last resort is left to the view of all steps, which marks it as such. */
+export const sureSteps = (state: AppState): readonly NextStep[] =>
+  nextStepsOf(state).filter(({ lastResort }) => !lastResort);
+
+/** "0:30" or "by hand"; empty if the time is not known. */
+export const timeText = ({ action, expectedMs }: NextStep): string => {
+  if (action === undefined) return 'by hand';
+  return expectedMs === undefined || expectedMs === 0 ? '' : formatElapsed(expectedMs);
+};
+
+/** "7 instances"; empty if the step itself repairs none. */
+export const fixedText = ({ clears }: NextStep): string => (clears === 0 ? '' : plural(clears, 'instance'));
+
+export const whyText = ({ why, regains, lastResort }: NextStep): string =>
+  [
+    ...(regains.length === 0 ? [] : [`quorum of ${regains.join(', ')}`]),
+    ...(lastResort ? ['last resort'] : []),
+    why,
+  ].join(' · ');
+
+/** How the step is done, if that is more than the one action that it names. */
+export const howText = (state: AppState, step: NextStep): string => {
+  if (step.action !== undefined) {
+    const together = stepsLike(state, step);
+    return together === undefined ? '' : `asks to ${operationName(together)}: the same helps there`;
+  }
+  const key = keyLabel(state, 'logs');
+  return step.about === undefined || key === undefined
+    ? 'by hand'
+    : `by hand; ${key} shows the log of ${targetName(step.about)}`;
+};
+
+/** "4 steps, 1 by hand. Do each one after the one before it has worked." */
+export const summaryText = (steps: readonly NextStep[]): string => {
+  const hands = steps.filter(({ action }) => action === undefined).length;
+  if (steps.length === 1) return hands === 0 ? '1 step' : '1 step, by hand';
+  const order =
+    steps.filter(({ lastResort }) => !lastResort).length > 1
+      ? 'Do each one after the one before it has worked.'
+      : 'The last resort is for when nothing else helps.';
+  return `${steps.length} steps${hands === 0 ? '' : `, ${hands} by hand`}. ${order}`;
+};
+
+/** What the view of all steps adds to the first `listed` ones. */
+export const moreText = (listed: number, all: number): string => {
+  if (listed === all) return 'details';
+  return all === 2 ? 'both steps' : `all ${all} steps`;
+};
+
+/** Why there is no step. */
+export const noStepsText = (state: AppState): string => {
+  const { causes, verdict } = shown(state).cluster;
+  if (causes.length > 0) return 'Nothing to do: wait.';
+  if (verdict === 'starting') return 'Still starting: wait. What takes too long will be listed here.';
+  return driftOf(state).length > 0 ? 'Nothing is broken.' : 'Nothing is broken: there is nothing to do.';
+};

@@ -1,0 +1,168 @@
+/** The steps that would repair what is broken: as a view of their own and, in short, beside another view. */
+import { Box, Spacer } from 'ink';
+import { DRIFT_REMEDY, driftLine } from '../../core/drift/words.ts';
+import type { NextStep } from '../../core/next-steps/model.ts';
+import { useCluster } from '../../hooks/use-cluster.ts';
+import { useSelection } from '../../hooks/use-selection.ts';
+import { useAppState } from '../../hooks/use-store.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { driftOf } from '../../store/drift.ts';
+import { nextStepId, nextStepsOf } from '../../store/next-steps.ts';
+import { Region, Row, Stack } from '../parts/boxes.tsx';
+import { KeyHint } from '../parts/key-hint.tsx';
+import { List } from '../parts/list.tsx';
+import { Field, Section } from '../parts/page.tsx';
+import { RowDetails } from '../parts/row-details.tsx';
+import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { width } from '../text.ts';
+import {
+  fixedText,
+  howText,
+  moreText,
+  noStepsText,
+  summaryText,
+  sureSteps,
+  timeText,
+  whyText,
+} from './step-words.ts';
+
+const WORDS_MAX_COLUMNS = 44;
+const TIME_COLUMNS = 7;
+/** The widths from which the table has these columns. */
+const FIXES_FROM_COLUMNS = 56;
+const WHY_FROM_COLUMNS = 72;
+/** The columns that must be left beside the words of a short list: what to do comes before all of these. */
+const SPARE_FOR = { time: 18, hint: 34, fixes: 54 } as const;
+
+type StepProps = { readonly step: NextStep };
+
+const widest = (texts: readonly string[]): number => Math.max(...texts.map(width));
+
+const Time = ({ step }: StepProps) => (
+  <Cell tone={step.action === undefined ? 'faint' : 'plain'} width={TIME_COLUMNS} align="right">
+    {timeText(step)}
+  </Cell>
+);
+
+/** The first steps, in at most `rows` rows; nothing if no step is sure to help. */
+export const NextSteps = ({ rows }: { readonly rows: number }) => {
+  const state = useAppState();
+  const steps = sureSteps(state).slice(0, Math.max(0, rows));
+  const wordsWidth = widest(steps.map(({ words }) => words));
+  const spare = useViewport().columns - wordsWidth;
+  return steps.map((step, index) => (
+    <Row key={step.id} paddingX={1} gap={1}>
+      <Cell tone="column" width={5}>
+        {index === 0 && 'NEXT'}
+      </Cell>
+      <Cell tone="faint">{index + 1}</Cell>
+      <Cell width={wordsWidth} flexShrink={1}>
+        {step.words}
+      </Cell>
+      {spare >= SPARE_FOR.time && <Time step={step} />}
+      {spare >= SPARE_FOR.fixes && step.clears > 0 && <Cell marginLeft={1}>fixes {fixedText(step)}</Cell>}
+      {spare >= SPARE_FOR.hint && index === 0 && (
+        <>
+          <Spacer />
+          <KeyHint command="next-steps">{moreText(steps.length, nextStepsOf(state).length)}</KeyHint>
+        </>
+      )}
+    </Row>
+  ));
+};
+
+const StepTable = ({ steps }: { readonly steps: readonly NextStep[] }) => {
+  const { columns, compact } = useViewport();
+  const number = String(steps.length).length;
+  const fixes = columns >= FIXES_FROM_COLUMNS ? widest(['FIXES', ...steps.map(fixedText)]) : 0;
+  const words = Math.min(WORDS_MAX_COLUMNS, columns - fixes - 15, widest(steps.map((step) => step.words)));
+  const hasWhy = columns >= WHY_FROM_COLUMNS;
+  return (
+    <>
+      {!compact && (
+        <Row paddingLeft={number + 2} gap={1}>
+          <Cell tone="column" width={words}>
+            STEP
+          </Cell>
+          <Cell tone="column" width={TIME_COLUMNS} align="right">
+            TIME
+          </Cell>
+          {fixes > 0 && (
+            <Cell tone="column" width={fixes} marginX={1}>
+              FIXES
+            </Cell>
+          )}
+          {hasWhy && <Label tone="column">WHY</Label>}
+        </Row>
+      )}
+      <List items={steps} idOf={nextStepId} isSnug>
+        {(step) => (
+          <Box gap={1}>
+            <Cell tone="faint" width={number} align="right">
+              {steps.indexOf(step) + 1}
+            </Cell>
+            <Cell width={words}>{step.words}</Cell>
+            <Time step={step} />
+            {fixes > 0 && (
+              <Cell width={fixes} marginX={1}>
+                {fixedText(step)}
+              </Cell>
+            )}
+            {hasWhy && <Label tone="faint">{whyText(step)}</Label>}
+          </Box>
+        )}
+      </List>
+    </>
+  );
+};
+
+const StepDetails = ({ step }: StepProps) => (
+  <Section title={step.words}>
+    <Field label="why">{step.why}</Field>
+    <Field label="helps">{step.lastResort && 'maybe: it is the last resort'}</Field>
+    <Field label="regains">{step.regains.map((name) => `the quorum of ${name}`).join(', ')}</Field>
+    <Field label="fixes">{fixedText(step)}</Field>
+    <Field label="do it">{howText(useAppState(), step)}</Field>
+  </Section>
+);
+
+/** Lists all drift, as the header has space for the first difference only. None does harm until a unit stops. */
+const NoSteps = () => {
+  const state = useAppState();
+  const drifts = useCluster().causes.length > 0 ? [] : driftOf(state);
+  return (
+    <Stack padding={1} gap={1}>
+      <Paragraph marginLeft={2}>{noStepsText(state)}</Paragraph>
+      {drifts.length > 0 && (
+        <Stack>
+          <Field label="drift">{drifts.map(driftLine).join('\n')}</Field>
+          <Field label="fix">{DRIFT_REMEDY}</Field>
+        </Stack>
+      )}
+    </Stack>
+  );
+};
+
+export const StepsView = () => {
+  const steps = nextStepsOf(useAppState());
+  const { compact } = useViewport();
+  const { selected } = useSelection();
+  if (steps.length === 0) return <NoSteps />;
+  const step = steps.find((one) => nextStepId(one) === selected);
+  return (
+    <>
+      {!compact && (
+        <Row paddingLeft={1} gap={2} marginBottom={1}>
+          <Cell tone="column">NEXT</Cell>
+          <Label tone="faint">{summaryText(steps)}</Label>
+        </Row>
+      )}
+      <Region>
+        <StepTable steps={steps} />
+        <RowDetails listRows={steps.length + (compact ? 0 : 1)}>
+          {step && <StepDetails step={step} />}
+        </RowDetails>
+      </Region>
+    </>
+  );
+};
