@@ -121,7 +121,9 @@ export const judge = (input: JudgeInput): ClusterState => {
     const before = previous?.nodes.get(name);
     const found = judgeNode(here, nodeContext);
     const sinceMs = before?.verdict === found.verdict ? before.sinceMs : nowMs;
-    return { name, ...found, sinceMs, link: facts.links.get(name) ?? { state: 'none' } };
+    const { wokeMs } = nodeContext;
+    const link = facts.links.get(name) ?? { state: 'none' };
+    return { name, ...found, ...(wokeMs !== undefined && { wokeMs }), sinceMs, link };
   });
   const nodes = shareMap(previous?.nodes, new Map(nodeStates.map((state) => [state.name, state])));
   const judgedServices = shareMap(previous?.services, services);

@@ -36,7 +36,7 @@ type Options = {
 
 const SNAPSHOT_MS = 1000;
 
-const probed = (world: World, target: CheckTarget, atMs: number): ProbeResult => {
+export const probed = (world: World, target: CheckTarget, atMs: number): ProbeResult => {
   const { service, node, host, port } = target;
   const endpoint = world.endpoint(node, service);
   if (endpoint.kind === 'silent') return failed(atMs, 'timeout', `no answer from ${host}:${port}`, 1500);

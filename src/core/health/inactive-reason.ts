@@ -26,7 +26,7 @@ const OVER_STATES: ReadonlySet<string> = new Set(['running', 'degraded', 'mainte
 /** systemd has started all that it will start. If it does not report its state: no job is queued any more. */
 export const isBootOver = (snapshot: NodeUnits): boolean =>
   snapshot.systemState === undefined
-    ? snapshot.units.every((unit) => !hasJob(unit))
+    ? snapshot.units.every((unit) => !hasJob(unit) || isRecurring(unit))
     : OVER_STATES.has(snapshot.systemState);
 
 /**

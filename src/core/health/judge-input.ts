@@ -39,8 +39,10 @@ export type NodeContext = {
   readonly answers: boolean;
   /** The node is reachable, and each of its checks times out. */
   readonly allTimedOut: boolean;
-  /** The node has no systemd snapshot yet, and the first is on its way. */
+  /** The node has no systemd snapshot yet, or none since it was away, and the first is on its way. */
   readonly awaitsFirstPoll: boolean;
+  /** As in `NodeState`. */
+  readonly wokeMs: number | undefined;
   /** Set while the node refuses every connection because it shuts down or boots. */
   readonly power: Power | undefined;
   /** The node is silent, and it is not known yet whether the cause is the node or the network. */

@@ -89,7 +89,7 @@ const judgeTogether = (
     const against = unit && contradiction(unit);
     return plain('ok', against ?? readings.find(({ state }) => state.reason !== undefined)?.state.reason);
   }
-  const excused = unit === undefined ? awaitingFirstPoll(input, readings) : comingUp(input, unit, readings);
+  const excused = awaitingFirstPoll(input, readings) ?? (unit && comingUp(input, unit, readings));
   if (excused !== undefined) return excused;
 
   const answers = bad.length > silent.length;

@@ -9,7 +9,7 @@ import { awaitsFirstPoll } from './first-poll.ts';
 import { clockFaultsOf, commonClockMs, diskFaultsOf, hangFaultsOf, memoryFaultsOf } from './host-faults.ts';
 import { freshPoll } from './inactive-reason.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
-import { powerOf } from './power.ts';
+import { isAnswering, isSnapshotDue, powerOf } from './power.ts';
 import { answering, isReachable, isSshSilent } from './reachability.ts';
 import { hasSilence, isUndecided, type Responses, responsesOf } from './silence.ts';
 
@@ -18,6 +18,7 @@ export const NO_CONTEXT: NodeContext = {
   answers: true,
   allTimedOut: false,
   awaitsFirstPoll: false,
+  wokeMs: undefined,
   power: undefined,
   isUndecided: false,
   hostFaults: [],
@@ -50,7 +51,7 @@ export const contextJudge = (
     const before = previous?.nodes.get(name);
     const probed = answering(checks, options);
     const link = facts.links.get(name);
-    const power = powerOf(checks, snapshot, link, options, nowMs);
+    const power = powerOf(checks, snapshot, link, options, nowMs, before?.power);
     // Before any service is known, a silence is more likely that of this host's own network.
     const isGone = checks.length === 0 && topology.services.length > 0 && isSshSilent(link);
     const isThere = !isGone && isReachable(probed, snapshot, options, nowMs);
@@ -64,11 +65,21 @@ export const contextJudge = (
     // An unreachable node stays unreachable until it answers. While its silence is undecided, its votes do not count as
     // missing.
     const reachable = power === undefined && (isThere || (isOpen && before?.reachable !== false));
+    // A host that comes up responds before systemd can be asked. It gets the time that all nodes get at the start.
+    const wakes = before?.reachable === false && (before.power !== 'booting' || checks.some(isAnswering));
+    const wokeMs = wakes ? nowMs : before?.wokeMs;
+    const isWaking =
+      reachable &&
+      isSupposed !== true &&
+      wokeMs !== undefined &&
+      nowMs - wokeMs < options.firstPollMs &&
+      isSnapshotDue(link, snapshot);
     return {
       reachable,
       answers: probed.answers,
       allTimedOut: reachable && !isOpen && !probed.answers && probed.allTimedOut,
-      awaitsFirstPoll: awaitsFirstPoll(name, checks, facts, options, nowMs),
+      awaitsFirstPoll: isWaking || awaitsFirstPoll(name, checks, facts, options, nowMs),
+      wokeMs: isWaking ? wokeMs : undefined,
       power,
       isUndecided: isOpen,
       hostFaults: [

@@ -2,7 +2,7 @@
 
 import type { CheckFacts, CheckSchedule } from '../model/cluster.ts';
 import type { LinkState, NodeUnits, SshFailureKind } from '../model/observation.ts';
-import type { Power } from '../model/reason.ts';
+import type { Power, Reason } from '../model/reason.ts';
 import { scheduleOf } from '../topology/check-schedule.ts';
 import { isAnswer } from './answer.ts';
 import { sshFailureOf } from './first-poll.ts';
@@ -69,27 +69,40 @@ const isStopping = (snapshot: NodeUnits | undefined, nowMs: number): boolean =>
   snapshot?.systemState === 'stopping' && nowMs - snapshot.atMs <= STOPPING_FRESH_MS;
 
 /** Its last poll brought an answer, good or bad: a service that still answers may still vote. */
-const isAnswering = ({ last }: CheckFacts): boolean =>
+export const isAnswering = ({ last }: CheckFacts): boolean =>
   last !== undefined && (last.ok || isAnswer(last.failure.kind));
 
-/** Undefined when the host neither shuts down nor boots, as far as can be seen. */
+/** The instance is on a host that seems to boot. */
+export const isBooting = ({ reason }: { readonly reason: Reason | undefined }): boolean =>
+  reason?.kind === 'node-unreachable' && reason.power === 'booting';
+
+/** ssh has not reported since the host was last away, and nothing says that it will not. */
+export const isSnapshotDue = (link: LinkState | undefined, snapshot: NodeUnits | undefined): boolean => {
+  const gone = absent(link, snapshot);
+  if (gone === undefined) return link?.state === 'up' && snapshot === undefined;
+  return gone.kind === undefined || BOOTING.has(gone.kind);
+};
+
+/** Undefined when the host neither shuts down nor boots, as far as can be seen. `before`: the previous result. */
 export const powerOf = (
   checks: Iterable<CheckFacts>,
   snapshot: NodeUnits | undefined,
   link: LinkState | undefined,
   common: CheckSchedule,
   nowMs: number,
+  before: Power | undefined,
 ): Power | undefined => {
   // A failure at the jump host says nothing about the node behind it.
   if (link !== undefined && sshFailureOf(link)?.atJump === true) return undefined;
-  const gone = absent(link, snapshot);
+  const isStillBooting = before === 'booting' && isSnapshotDue(link, snapshot);
+  const gone = absent(link, snapshot) ?? (isStillBooting ? {} : undefined);
   if (gone === undefined) {
     const isOver = link?.state === 'up' && isStopping(snapshot, nowMs) && ![...checks].some(isAnswering);
     return isOver ? 'stopping' : undefined;
   }
   if (gone.kind !== undefined && !BOOTING.has(gone.kind)) return undefined;
-  // ssh has never worked: the host can only be booting if it refuses ssh, too.
-  if (gone.sinceMs === undefined && gone.kind !== 'refused') return undefined;
+  // ssh has never worked: the host can only be booting if it has refused ssh, too.
+  if (gone.sinceMs === undefined && gone.kind !== 'refused' && !isStillBooting) return undefined;
   let refusedMs: number | undefined;
   for (const facts of checks) {
     const { fall } = scheduleOf(facts.target.spec, common);

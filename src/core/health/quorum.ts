@@ -4,6 +4,7 @@ import type { QuorumFault, QuorumState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { Service } from '../model/topology.ts';
 import type { InstanceReading } from './judge-instance.ts';
+import { isBooting } from './power.ts';
 import { isLed, isVoter, isVoting, votesAmong } from './votes.ts';
 
 /** What the vote count uses of a member. */
@@ -29,9 +30,6 @@ export const votesNeeded = (expected: number): number => Math.floor(expected / 2
 /** Never polled, or not for a while: it may be voting. A member on an unreachable node does not count. */
 const mayVote = (member: Member): boolean =>
   !isVoting(member) && member.verdict === 'unknown' && !member.unreachable;
-
-const isBooting = ({ reason }: Member): boolean =>
-  reason?.kind === 'node-unreachable' && reason.power === 'booting';
 
 /** On its way up, and without a leader: its node boots, it starts, or it is still electing within its start time. */
 const isComing = (member: Member, service: Service, watchedMs: number): boolean =>
@@ -239,8 +237,14 @@ const standingOf = (
   const wasLost = previous?.standing === 'lost';
   const coming = members.filter(
     (member) => isComing(member, service, watchedMs) && !(wasLost && (member.unit?.restarts ?? 0) > 0),
-  ).length;
-  return previous?.everHeld !== true && led + unseen + coming >= needed ? 'forming' : 'lost';
+  );
+  if (previous?.everHeld === true) return 'lost';
+  if (led + unseen + coming.length >= needed) return 'forming';
+  // Hosts are powered on one after the other: the first ones have lost nothing while they start.
+  const responding = members.filter((member) => !member.unreachable || isBooting(member));
+  if (responding.length === 0 || !responding.every((member) => coming.includes(member) || mayVote(member)))
+    return 'lost';
+  return coming.length > 0 ? 'forming' : 'unknown';
 };
 
 /** Where no answer tells the roles, such a member has a vote. */

@@ -5,6 +5,7 @@ import { distinctSizes } from '../reason/group-text.ts';
 import { withoutDetail } from '../reason/short.ts';
 import { reasonText } from '../reason/text.ts';
 import type { InstanceReading } from './judge-instance.ts';
+import { isBooting } from './power.ts';
 import { isOutOfWork, isRefusing } from './refusing.ts';
 import { concurrentLeadersOf } from './split.ts';
 
@@ -140,7 +141,7 @@ const addUp = (members: readonly Member[]): ServiceVerdict => {
   if (down.length + blocked.length + withoutContact.length === total) {
     if (down.length > 0) return { verdict: 'down', reason: commonReason(down, countOf(0, total, 'up')) };
     if (blocked.length > 0) return blockedService(members);
-    return { verdict: 'down', reason: { kind: 'unreachable' } };
+    if (!members.some(isBooting)) return { verdict: 'down', reason: { kind: 'unreachable' } };
   }
   const refusing = degraded.filter(isRefusing);
   if (refusing.length > 0 && members.every(isOutOfWork)) {
@@ -160,7 +161,7 @@ const addUp = (members: readonly Member[]): ServiceVerdict => {
   }
   if (isPartlyBlocked(members)) return partlyBlocked(members, ready, total);
   if (blocked.length > 0) return blockedService(members);
-  const [starting] = only(members, 'starting');
+  const starting = members.find((member) => member.verdict === 'starting' || isBooting(member));
   if (starting !== undefined) {
     return { verdict: 'starting', reason: total === 1 ? starting.reason : countOf(ready, total, 'ready') };
   }

@@ -8,6 +8,7 @@ import { isVoter } from '../health/votes.ts';
 import type {
   ClusterState,
   InstanceState,
+  NodeState,
   QuorumState,
   Risk,
   ServiceState,
@@ -60,6 +61,10 @@ const isPartlyBlocked = ({ verdict, checks }: InstanceState): boolean =>
 
 const isOut = (member: Member): boolean =>
   member.verdict === 'down' || member.verdict === 'blocked' || member.unreachable;
+
+/** It boots, and was never seen up: nothing that ran there is known to be lost. */
+const isNew = (node: NodeState | undefined): boolean =>
+  node?.power === 'booting' && node.link.state !== 'none' && node.link.goneMs === undefined;
 
 const isUnseen = (member: Member): boolean => member.verdict === 'unknown' && !member.unreachable;
 
@@ -243,7 +248,11 @@ export const serviceImpactOf = (
     service: service.name,
     ...(hasNoData ? { kind: 'unseen', ...wording('no node answers') } : found(topology, state, members)),
     slow: isAllSlow && !members.some((member) => member.verdict === 'ok'),
-    out: hasNoData ? [] : members.filter(isOut).map((member) => member.node),
+    out: hasNoData
+      ? []
+      : members
+          .filter((member) => isOut(member) && !isNew(all.nodes.get(member.node)))
+          .map(({ node }) => node),
     working: members.filter((member) => member.verdict === 'ok' || doesAnswer(member)).length,
     total: members.length,
   };

@@ -271,6 +271,8 @@ export type NodeState = {
   readonly reachable: boolean;
   /** What the node seems to do; set only while it refuses all connections, ssh included. */
   readonly power?: Power;
+  /** When it became reachable; set only while its first systemd snapshot after that is awaited. */
+  readonly wokeMs?: number;
   readonly reason: Reason | undefined;
   /** First-boot steps that should be done and are not; usually empty. */
   readonly steps: readonly StepState[];

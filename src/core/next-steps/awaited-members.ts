@@ -1,5 +1,6 @@
 /** Steps for a group without a quorum whose members are on their way: wait for them, and look at those that do not come. */
 
+import { isBooting } from '../health/power.ts';
 import type { InstanceState, QuorumState } from '../model/cluster.ts';
 import { formatElapsed, plural } from '../text/durations.ts';
 import { listNodes } from '../text/fit-line.ts';
@@ -9,8 +10,7 @@ import type { Candidate, NextStepsInput } from './candidate.ts';
 /** The step comes after the start of members that are stopped: without them, the others may wait in vain. */
 const AFTER_STARTS = 0.005;
 
-const isComing = ({ verdict, reason }: InstanceState): boolean =>
-  verdict === 'starting' || (reason?.kind === 'node-unreachable' && reason.power === 'booting');
+const isComing = (instance: InstanceState): boolean => instance.verdict === 'starting' || isBooting(instance);
 
 /** "read its log: etcd@node02 and 1 other". */
 export const readLog = ([first, ...others]: readonly string[]): string =>
