@@ -98,10 +98,11 @@ export const needsOwnStep = (state: AppState): true | string => {
 export const needsRow = (state: AppState): true | string =>
   selectedSubject(state) === undefined ? 'nothing is selected' : true;
 
-/** A small terminal shows one line per node, and a boot long past one line per step: neither can unfold. */
+/** A small terminal shows one line per node, and a boot long past one line per step: neither line can unfold. */
 export const needsTimeline = (state: AppState): true | string => {
   if (bootOf(state).past) return 'this boot ended long ago: only its durations are kept';
-  return state.ui.compact ? 'a larger terminal shows the steps of a node' : true;
+  const isNode = refOf(selectedRow(state))?.kind === 'node';
+  return state.ui.compact && isNode ? 'a larger terminal shows the steps of a node' : true;
 };
 
 /** Only services and nodes can be marked, not the rows below them. */

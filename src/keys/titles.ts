@@ -1,6 +1,5 @@
 /** Names a key's command as the footer and the palette show it in the current state. */
-import { refOf } from '../core/model/resource-ref.ts';
-import { bootNodeId, isBootUnfolded } from '../store/boot.ts';
+import { isUnfolded, matrixRows } from '../store/boot.ts';
 import { planOf } from '../store/dialog.ts';
 import { selectedJob } from '../store/job-page.ts';
 import { selectedOperation, stepsLike } from '../store/operations.ts';
@@ -12,10 +11,13 @@ import type { Binding } from './binding.ts';
 export const isRefused = ({ ui: { dialog } }: AppState): boolean =>
   dialog !== undefined && (planOf(dialog)?.refusals.length ?? 0) > 0;
 
-const isUnfoldedHere = (state: AppState): boolean =>
-  state.inventory.nodes.some(
-    ({ name }) => bootNodeId(name) === selectedRow(state) && isBootUnfolded(state, name),
-  );
+/** A row of the first-boot view's matrix unfolds; its other rows open a page. */
+const toggleTitle = (state: AppState, { title }: Binding): string => {
+  const id = selectedRow(state);
+  const row = matrixRows(state).find((one) => one.id === id);
+  if (row === undefined) return 'open';
+  return isUnfolded(state, row) ? 'fold' : title;
+};
 
 /** One question is about all steps that are alike. */
 const stepTitle = (state: AppState, { title }: Binding): string => {
@@ -38,10 +40,8 @@ export const titleOf = (state: AppState, binding: Binding): string => {
   if (binding.command === 'logs-only' && state.logs?.onlyFound === true) return 'all lines';
   if (binding.command === 'logs-wrap' && state.logs?.wrap === true) return 'cut';
   if (binding.command === 'only-broken' && state.ui.onlyBroken) return 'show all';
-  const row = selectedRow(state);
   if (binding.command === 'take-step') return stepTitle(state, binding);
-  if (binding.command === 'toggle' && row !== undefined && refOf(row)?.kind !== 'node') return 'open';
-  if (binding.command === 'toggle' && isUnfoldedHere(state)) return 'fold';
+  if (binding.command === 'toggle') return toggleTitle(state, binding);
   if (binding.command === 'tree-mode' && state.ui.treeMode === 'dependencies') return 'by level';
   if (binding.command === 'by-tag' && state.ui.byTag) return 'one list';
   return binding.title;

@@ -1,12 +1,13 @@
-/** Provides the rows of the first-boot view, and which nodes are unfolded in it. */
+/** Provides the rows of the first-boot view, and which node is unfolded in it. */
 
-import type { BootEntry, BootProgress, DriftRow, NodeBoot } from '../core/first-boot/model.ts';
+import type { BootEntry, BootProgress, BootState, DriftRow, NodeBoot } from '../core/first-boot/model.ts';
 import { bootProgress } from '../core/first-boot/progress.ts';
 import type { ClusterState } from '../core/model/cluster.ts';
 import type { NodeName } from '../core/model/inventory.ts';
 import { formatTook } from '../core/text/durations.ts';
+import { nodeRanges } from '../core/text/node-ranges.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
-import { unitSubject } from './subjects.ts';
+import { targetOf, unitSubject } from './subjects.ts';
 
 /** Cached per cluster state, because the view, its cursor and the keys all need it. */
 const cache = new WeakMap<ClusterState, BootProgress>();
@@ -27,52 +28,114 @@ export const driftId = (row: DriftRow): ResourceId => `drift:${row.unit}`;
 
 /** With at least this many rows, services outside the boot chain get a line each, too. */
 const ALL_FROM_ROWS = 30;
+/** So do those of a node with so few in all, and those that hold it up or have a fault. */
+const FEW_LINES = 8;
+/** Worst first. */
+const FAULTS: readonly BootState[] = ['failed', 'left-behind', 'late'];
 
-/** The entries of a node's boot that have a line of their own. */
-export const bootLines = ({ ui }: AppState, { entries }: NodeBoot): readonly BootEntry[] =>
-  ui.bodyRows >= ALL_FROM_ROWS ? entries : entries.filter((entry) => entry.inChain);
+/** A service or step with a row of its own. */
+export type BootLine = { readonly id: ResourceId; readonly entry: BootEntry };
 
-/** Row id of an entry: its instance or step. The systemd targets at both ends have none. */
-export const entryId = (state: AppState, node: NodeName, entry: BootEntry): ResourceId | undefined =>
-  unitSubject(state, entry.unit, node);
+/** The rows of a node's chart. A small terminal has none, and neither have the targets at both ends of the chain. */
+export const bootLines = (state: AppState, { node, entries, at }: NodeBoot): readonly BootLine[] => {
+  if (state.ui.compact) return [];
+  const all = entries.flatMap((entry) => {
+    const id = unitSubject(state, entry.unit, node);
+    return id === undefined ? [] : [{ id, entry }];
+  });
+  if (state.ui.bodyRows >= ALL_FROM_ROWS || all.length <= FEW_LINES) return all;
+  const hasChain = all.some(({ entry }) => entry.inChain);
+  return all.filter(
+    ({ entry }) => !hasChain || entry.inChain || entry === at || FAULTS.includes(entry.state),
+  );
+};
 
-const unfoldedIds = (state: AppState, boot: NodeBoot): readonly ResourceId[] =>
-  state.ui.compact || !isBootUnfolded(state, boot.node)
-    ? []
-    : bootLines(state, boot).flatMap((entry) => entryId(state, boot.node, entry) ?? []);
+const CHOSEN = 'boot:';
+/** The operator has folded the chart. No node has an empty name. */
+const NO_NODE = '';
 
-/** Each node, followed by its services and steps if it is unfolded; or one row per step when the boot is long past. */
+const chosenNode = ({ ui }: AppState): NodeName | undefined =>
+  [...ui.unfolded].find((id) => id.startsWith(CHOSEN))?.slice(CHOSEN.length);
+
+/** The node whose chart is shown: the operator's choice, else the one under the cursor's step, else the holder. */
+export const unfoldedBoot = (state: AppState): NodeBoot | undefined => {
+  const { nodes, heldBy } = bootOf(state);
+  const target = targetOf(state.ui.stack.find(({ view }) => view === 'first-boot')?.anchor?.id);
+  const name = chosenNode(state) ?? (target?.kind === 'node' ? undefined : target?.node) ?? heldBy?.node;
+  return nodes.find(({ node }) => node === name);
+};
+
+/** The set of unfolded rows with the chart of this node, and of no other. */
+export const unfoldBoot = ({ ui }: AppState, node: NodeName): ReadonlySet<ResourceId> =>
+  new Set([...[...ui.unfolded].filter((id) => !id.startsWith(CHOSEN)), `${CHOSEN}${node}`]);
+
+/** A row of the matrix: one node, or several that are folded into it. */
+export type MatrixRow = {
+  readonly id: ResourceId;
+  readonly nodes: readonly [NodeBoot, ...NodeBoot[]];
+  /** `alike`: nodes with the same problem. `rest`: the nodes without one. */
+  readonly kind: 'node' | 'alike' | 'rest';
+};
+
+const REST = 'boot-group:rest';
+/** So many nodes always get a row each. More do if they take at most a third of the rows. */
+const FEW_NODES = 5;
+
+const nodeRow = (boot: NodeBoot): MatrixRow => ({ id: bootNodeId(boot.node), nodes: [boot], kind: 'node' });
+
+/** The id of the row that the node is folded into, which sorts by the gravity of its problem. */
+const groupId = ({ entries, seen }: NodeBoot): ResourceId => {
+  for (const [rank, problem] of [...FAULTS, 'unknown'].entries()) {
+    const entry = entries.find(({ state }) => state === problem);
+    if (entry !== undefined) return `boot-group:${rank}:${seen ? entry.name : ''}`;
+  }
+  return REST;
+};
+
+/** Few nodes keep their order. Of many, the holder and the unfolded one come first, then problems, then the rest. */
+export const matrixRows = (state: AppState): readonly MatrixRow[] => {
+  const { nodes, heldBy } = bootOf(state);
+  if (nodes.length <= Math.max(FEW_NODES, state.ui.bodyRows / 3)) return nodes.map(nodeRow);
+  const unfolded = unfoldedBoot(state);
+  const isApart = (boot: NodeBoot): boolean => boot === unfolded || boot.node === heldBy?.node;
+  const groups = [
+    ...Map.groupBy(
+      nodes.filter((boot) => !isApart(boot)),
+      groupId,
+    ),
+  ]
+    .toSorted(([one], [other]) => (one < other ? -1 : 1))
+    .flatMap(([id, members]): readonly MatrixRow[] => {
+      const [first, ...others] = members;
+      if (first === undefined || others.length === 0) return members.map(nodeRow);
+      const row: MatrixRow = { id, nodes: [first, ...others], kind: id === REST ? 'rest' : 'alike' };
+      return [row, ...(state.ui.unfolded.has(id) ? members.map(nodeRow) : [])];
+    });
+  return [...nodes.filter(isApart).map(nodeRow), ...groups];
+};
+
+/** The matrix, then the steps of the unfolded node; or one row per step when the boot is long past. */
 export const bootRowIds = (state: AppState): readonly ResourceId[] => {
-  const { past, drift, nodes } = bootOf(state);
+  const { past, drift } = bootOf(state);
   if (past) return drift.map(driftId);
-  return nodes.flatMap((boot) => [bootNodeId(boot.node), ...unfoldedIds(state, boot)]);
+  const boot = unfoldedBoot(state);
+  return [...matrixRows(state), ...(boot === undefined ? [] : bootLines(state, boot))].map(({ id }) => id);
 };
 
-const openId = (node: NodeName): string => `boot:${node}`;
-const shutId = (node: NodeName): string => `boot-shut:${node}`;
+/** The node's chart is shown, or the group's nodes are listed. */
+export const isUnfolded = (state: AppState, { id, kind, nodes }: MatrixRow): boolean =>
+  kind === 'node' ? nodes[0] === unfoldedBoot(state) : state.ui.unfolded.has(id);
 
-/** Follows the operator's choice. Without one, only the first node is unfolded, whatever happens on the others. */
-export const isBootUnfolded = (state: AppState, node: NodeName): boolean => {
-  const { unfolded } = state.ui;
-  if (unfolded.has(openId(node)) || unfolded.has(shutId(node))) return unfolded.has(openId(node));
-  return state.inventory.nodes[0]?.name === node;
+/** The set of unfolded rows after this row of the matrix is toggled; undefined for other rows. */
+export const toggledBoot = (
+  state: AppState,
+  id: ResourceId | undefined,
+): ReadonlySet<ResourceId> | undefined => {
+  const row = matrixRows(state).find((one) => one.id === id);
+  if (row === undefined) return undefined;
+  if (row.kind !== 'node') return state.ui.unfolded.symmetricDifference(new Set([row.id]));
+  return unfoldBoot(state, isUnfolded(state, row) ? NO_NODE : row.nodes[0].node);
 };
-
-/** The set of unfolded rows after the node's timeline is toggled. */
-export const toggledBoot = (state: AppState, id: ResourceId | undefined): ReadonlySet<ResourceId> => {
-  const { nodes, past } = bootOf(state);
-  const node = past ? undefined : nodes.find((one) => bootNodeId(one.node) === id)?.node;
-  if (node === undefined) return state.ui.unfolded;
-  const unfolded = new Set(state.ui.unfolded);
-  const isOpen = isBootUnfolded(state, node);
-  unfolded.delete(isOpen ? openId(node) : shutId(node));
-  unfolded.add(isOpen ? shutId(node) : openId(node));
-  return unfolded;
-};
-
-/** The set of unfolded rows with the node's timeline open. */
-export const unfoldBoot = (state: AppState, node: NodeName): ReadonlySet<ResourceId> =>
-  isBootUnfolded(state, node) ? state.ui.unfolded : toggledBoot(state, bootNodeId(node));
 
 const nodeText = ({ node, done, entries, at }: NodeBoot): string =>
   `${node} boot: ${done} of ${entries.length} steps done${at === undefined ? '' : `, ${at.name} ${at.words}`}`;
@@ -91,10 +154,14 @@ export const bootText = (state: AppState, id: ResourceId | undefined): string | 
   const { nodes, drift } = bootOf(state);
   const node = nodes.find((one) => bootNodeId(one.node) === id);
   if (node !== undefined) return nodeText(node);
-  for (const boot of nodes) {
-    const entry = boot.entries.find((one) => entryId(state, boot.node, one) === id);
-    if (entry !== undefined) return `${entry.name} on ${boot.node}: ${entry.words || entry.state}`;
+  const group = matrixRows(state).find((one) => one.id === id)?.nodes;
+  if (group !== undefined) {
+    const ready = group.filter(({ done, entries }) => done === entries.length);
+    return `${nodeRanges(group.map((one) => one.node))} boot: ${ready.length} of ${group.length} ready`;
   }
+  const boot = unfoldedBoot(state);
+  const entry = boot && bootLines(state, boot).find((line) => line.id === id)?.entry;
+  if (entry !== undefined) return `${entry.name} on ${boot?.node}: ${entry.words || entry.state}`;
   const row = drift.find((one) => driftId(one) === id);
   return row === undefined ? undefined : stepText(row);
 };

@@ -59,6 +59,7 @@ export const initialState = (init: AppInit): AppState => {
       onlyBroken: false,
       marks: new Set(),
       treeMode: 'levels',
+      autoBoot: 'due',
       byTag: false,
       dialog: undefined,
       palette: undefined,

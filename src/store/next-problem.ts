@@ -3,7 +3,7 @@ import type { BootEntry, BootState } from '../core/first-boot/model.ts';
 import { worst } from '../core/health/rollup.ts';
 import type { Verdict } from '../core/model/cluster.ts';
 import { nextPlace, nextProblem, type Position } from '../core/tree/rows.ts';
-import { bootLines, bootNodeId, bootOf, driftId, entryId, unfoldBoot } from './boot.ts';
+import { bootLines, bootNodeId, bootOf, driftId, unfoldBoot } from './boot.ts';
 import { move, selectId } from './move.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { nodeRowsOf, selectedRow, treeRowsOf } from './rows.ts';
@@ -39,12 +39,7 @@ const atBootProblem = (state: AppState, from: string | undefined): AppState | un
     return id === undefined ? undefined : selectId(state, id);
   }
   const places = nodes.flatMap((boot) => {
-    const lines = state.ui.compact
-      ? []
-      : bootLines(state, boot).flatMap((entry) => {
-          const id = entryId(state, boot.node, entry);
-          return id === undefined ? [] : [{ entry, id }];
-        });
+    const lines = bootLines(state, boot);
     // An entry without a line of its own counts towards its node's line.
     const rest = boot.entries.filter((entry) => !lines.some((line) => line.entry === entry));
     const own = [placeOf(bootNodeId(boot.node), rest), ...lines.map(({ entry, id }) => placeOf(id, [entry]))];
@@ -53,7 +48,7 @@ const atBootProblem = (state: AppState, from: string | undefined): AppState | un
   const id = nextPlace(places, from);
   const node = places.find((place) => place.id === id)?.node;
   if (id === undefined || node === undefined) return undefined;
-  return selectId(id === bootNodeId(node) ? state : withUi(state, { unfolded: unfoldBoot(state, node) }), id);
+  return selectId(withUi(state, { unfolded: unfoldBoot(state, node) }), id);
 };
 
 const at = (state: AppState, id: string | undefined): AppState | undefined =>

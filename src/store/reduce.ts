@@ -3,6 +3,7 @@ import { targetName } from '../core/actions/action-name.ts';
 import { observe } from '../core/facts/fold-facts.ts';
 import { lagOf } from '../core/facts/own-lag.ts';
 import type { Job } from '../core/model/action.ts';
+import { followBoot, keepView } from './auto-boot.ts';
 import { configured } from './configured.ts';
 import { isPlain, replanned, requestName, whyOf } from './dialog.ts';
 import { evaluate } from './evaluate.ts';
@@ -29,9 +30,13 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => {
   switch (event.kind) {
     case 'observed':
       return withoutEffects(
-        steady(
-          state,
-          expireNotice(evaluate({ ...asOf(state, event), facts: observe(state.facts, event.observations) })),
+        followBoot(
+          steady(
+            state,
+            expireNotice(
+              evaluate({ ...asOf(state, event), facts: observe(state.facts, event.observations) }),
+            ),
+          ),
         ),
       );
     case 'tick':
@@ -169,7 +174,7 @@ const atMoment = (
 
 /** Any key removes the notice, because it covers the line that lists the keys. */
 const pressed = (state: AppState, run: (state: AppState) => Outcome): Outcome => {
-  const outcome = closeLogs(run(withUi(state, { notice: undefined, ignored: undefined })));
+  const outcome = closeLogs(run(withUi(keepView(state), { notice: undefined, ignored: undefined })));
   return outcome.notice === undefined
     ? outcome
     : { ...outcome, state: withNotice(outcome.state, outcome.notice, 'info') };

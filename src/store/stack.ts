@@ -24,12 +24,10 @@ export const openWhatIf = (state: AppState): AppState => {
   return stopOf(state, subject) === undefined ? state : push(state, frameOf('what-if', subject));
 };
 
-/** In the first-boot view a node unfolds in place; its services and steps open as a page. */
+/** In the first-boot view nodes unfold; services and steps open as a page. */
 export const toggle = (state: AppState): AppState => {
-  const id = selectedRow(state);
-  return id === undefined || refOf(id)?.kind === 'node'
-    ? withUi(state, { unfolded: toggledBoot(state, id) })
-    : open(state);
+  const unfolded = toggledBoot(state, selectedRow(state));
+  return unfolded === undefined ? open(state) : withUi(state, { unfolded });
 };
 
 /** Opens or closes the help, and clears its search. */

@@ -130,6 +130,8 @@ export type Ui = {
   /** Targets of the next action, instead of the selected row. */
   readonly marks: ReadonlySet<InstanceId>;
   readonly treeMode: TreeMode;
+  /** The first-boot view opens by itself at most once. `open`: it has, and no key was pressed since. */
+  readonly autoBoot: 'due' | 'open' | 'over';
   /** The nodes view groups the nodes by their first tag. */
   readonly byTag: boolean;
   readonly dialog: Dialog | undefined;

@@ -1,12 +1,11 @@
 /** Decides which views have a tab. The keys of the others still work, and their views say why they are empty. */
 import { isBootOver } from '../core/health/inactive-reason.ts';
-import { type AppState, MAIN_VIEWS, shown } from './state.ts';
+import { type AppState, MAIN_VIEWS, type Shown, shown } from './state.ts';
 
 type MainView = (typeof MAIN_VIEWS)[number];
 
 /** A node boots, or one of its first-boot steps is not done. */
-const hasBootNews = (state: AppState): boolean => {
-  const { facts, cluster } = shown(state);
+export const hasBootNews = ({ facts, cluster }: Shown): boolean => {
   return (
     [...facts.units.values()].some((snapshot) => !isBootOver(snapshot)) ||
     [...cluster.nodes.values()].some(({ steps }) => steps.length > 0)
@@ -16,7 +15,8 @@ const hasBootNews = (state: AppState): boolean => {
 const hasContent = (state: AppState, view: MainView): boolean => {
   const { capabilities, flow } = state.topology;
   if (view === 'impact') return capabilities.length + flow.length > 0;
-  return view !== 'first-boot' || hasBootNews(state);
+  // The summary of a boot that was watched stays.
+  return view !== 'first-boot' || state.ui.autoBoot !== 'due' || hasBootNews(shown(state));
 };
 
 /** The views that have something to say, and the one that is open, in the order of their keys. */

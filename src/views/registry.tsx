@@ -3,7 +3,7 @@ import type { ComponentType } from 'react';
 import type { ViewId } from '../store/state.ts';
 import { DetailView } from './detail/subject-page.tsx';
 import { EventsView } from './events/events-view.tsx';
-import { firstBootLines } from './first-boot/first-boot-lines.ts';
+import { FirstBootView } from './first-boot/first-boot-view.tsx';
 import { helpLines } from './help/help-lines.ts';
 import { impactPage } from './impact/impact-lines.ts';
 import { JobsView } from './jobs/jobs-view.tsx';
@@ -25,7 +25,7 @@ export const VIEWS: Readonly<Record<ViewId, Entry>> = {
   nodes: { name: 'Nodes', View: listOfLines(nodesLines) },
   events: { name: 'Events, newest first', View: EventsView },
   jobs: { name: 'Jobs', View: JobsView },
-  'first-boot': { name: 'First boot', View: listOfLines(firstBootLines) },
+  'first-boot': { name: 'First boot', View: FirstBootView },
   impact: { name: 'Impact', View: pageOfLines(impactPage) },
   detail: { name: 'Page', View: DetailView },
   'what-if': { name: 'What if', View: pageOfLines(whatIfLines) },

@@ -26,21 +26,6 @@ it('the page of an instance shows the log line about the crash of its unit', asy
   }
 });
 
-it('the first-boot view shows the log line that explains why a join step fails', async () => {
-  const cluster = await startDemoCluster('--scenario', 'join-failure', '--speed', '10');
-  const session = openConsole({ args: ['--config', cluster.configFile], columns: 80, rows: 24 });
-  try {
-    session.press('5');
-    await session.until(
-      /waiting for flaredb-cluster-join on node03.*\n +log +\d\d:\d\d:\d\d {2}ERROR join refused by leader/,
-      40_000,
-    );
-  } finally {
-    session.dispose();
-    await cluster.stop();
-  }
-});
-
 it('the console follows no journal when the configuration says so, and the node page shows that', async () => {
   const cluster = await startDemoCluster('--scenario', 'steady');
   const variant = variantOf(cluster, {

@@ -26,14 +26,12 @@ describe('a first-boot step that fails', () => {
   });
 
   it('is shown in the first-boot view of its node', async () => {
-    await session.until(/SERVICE/);
+    await session.until(/3 nodes/);
     session.press('5');
     // Wait until systemd has given up: between its retries, a rerun could meet a step that runs.
     await session.until(/waiting for flaredb-cluster-join on node03: failed, exit 1/);
-    session.press('G', 'enter');
-    await session.until(/▾ node03/);
-    session.press('j', 'j', 'j', 'j');
-    await session.until(/❯ ✖ flaredb-cluster-join/);
+    session.press('n');
+    await session.until(/❯✖ flaredb-cluster-join/);
     expect(await shown(cluster, 'node03', STEP, 'Result')).toBe('exit-code');
   });
 

@@ -56,27 +56,6 @@ describe('the demo scenario', () => {
       expect(end.stdout).not.toContain('lost its quorum');
     }));
 
-  it('first-boot shows a cluster that is starting, and never a failure', () =>
-    inScenario(
-      ['--scenario', 'first-boot', '--speed', '4'],
-      async (cluster) => {
-        const session = openConsole({ args: ['--config', cluster.configFile], columns: 80, rows: 24 });
-        try {
-          await session.until(/Cluster is starting: \d+ of 27 instances ready\./);
-          await session.until(/has no quorum yet: \d of 3/);
-          await session.until(/All 9 services on 3 nodes are healthy/, 60_000);
-          // Check everything that was written, not only the last screen.
-          for (const alarm of ['✖', '⊘', 'lost its quorum', 'is down', 'are down', ' fail.', ' fails']) {
-            expect(session.output()).not.toContain(alarm);
-          }
-        } finally {
-          session.dispose();
-        }
-      },
-      // On a busy machine, checks could exceed the timeout of the quick cluster, which would look like a failure.
-      startDemoCluster,
-    ));
-
   it('slow shows a service that answers too slowly', () =>
     inScenario(
       ['--scenario', 'slow'],

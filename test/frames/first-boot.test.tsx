@@ -76,26 +76,46 @@ const failed = (step = 'flaredb-cluster-join'): AppStore => {
   return store;
 };
 
-/** Moves the cursor from the node's row to flaredb-cluster-join. */
-const TO_JOIN = ['j', 'j', 'j', 'j'];
+/** In a large cluster, four nodes have the same failure, and nothing is known of two. */
+const many = (nodes: number): AppStore => {
+  const state = bootAt(6000, { nodes }).getState();
+  const names = state.inventory.nodes.map(({ name }) => name);
+  const units = new Map(state.facts.units);
+  for (const name of names.slice(-2)) units.delete(name);
+  const store = createStoreFrom({ ...state, facts: { ...state.facts, units } });
+  const fail = (unit: UnitFacts): UnitFacts =>
+    unit.unit === 'flashdns.service'
+      ? { ...unit, active: 'failed', sub: 'failed', result: 'timeout', job: 0 }
+      : unit;
+  const observations = [...units]
+    .filter(([node]) => names.slice(11, 15).includes(node))
+    .map(
+      ([node, snapshot]): Observation => ({
+        kind: 'units',
+        node,
+        snapshot: { ...snapshot, units: snapshot.units.map(fail) },
+      }),
+    );
+  store.dispatch({ kind: 'observed', nowMs: state.nowMs, observations });
+  return store;
+};
 
 const SHOTS: readonly Shot[] = [
   { name: 'first-boot-begins', store: () => bootAt(7000) },
   { name: 'first-boot-middle', store: () => bootAt(26_000) },
-  { name: 'first-boot-middle-last', store: () => bootAt(26_000), keys: [ENTER, 'G', ENTER] },
+  { name: 'first-boot-middle-last', store: () => bootAt(26_000), keys: [ENTER, 'G'] },
   { name: 'first-boot-middle-ascii', store: () => bootAt(26_000), theme: ASCII },
   { name: 'first-boot-end', store: () => bootAt(64_000) },
   {
     name: 'first-boot-join-fails',
     store: () => bootAt(64_000, { scenario: 'join-failure' }),
-    keys: [ENTER, 'G', ENTER],
   },
-  { name: 'step-rerun', store: () => failed(), keys: [ENTER, 'G', ENTER, ...TO_JOIN, 'R'] },
-  { name: 'step-page', store: () => failed(), keys: [ENTER, 'G', ENTER, ...TO_JOIN, ENTER] },
-  { name: 'node-bring-up', store: () => failed('chainfire-cluster-join'), keys: ['G', 'u'] },
+  { name: 'step-rerun', store: () => failed(), keys: ['n', 'R'] },
+  { name: 'step-page', store: () => failed(), keys: ['n', ENTER] },
+  { name: 'node-bring-up', store: () => failed('chainfire-cluster-join'), keys: ['j', 'j', 'u'] },
   { name: 'first-boot-node', store: () => bootAt(26_000), keys: ['2', ENTER] },
   { name: 'first-boot-past', store: () => bootAt(4000, { scenario: 'steady' }), keys: ['j'] },
-  { name: 'first-boot-many', store: () => bootAt(40_000, { nodes: 12 }), keys: ['G'] },
+  { name: 'first-boot-many', store: () => many(50) },
   { name: 'first-boot-unseen', store: () => sampleStore('unseen') },
 ];
 

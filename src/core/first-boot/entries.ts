@@ -1,6 +1,6 @@
 /** Reads the state of every unit in one node's boot from systemd, with times since that boot began. */
 
-import { isBootOver } from '../health/inactive-reason.ts';
+import { isBootOver, isOnCall, isRecurring } from '../health/inactive-reason.ts';
 import { isStartDone, skippedBy } from '../health/skipped-start.ts';
 import { loadFault } from '../health/unit-file-notes.ts';
 import { elapsedOnNode, failureOf, isFailing } from '../health/unit-verdict.ts';
@@ -101,7 +101,7 @@ const isToStart = (unit: UnitFacts, snapshot: NodeUnits): boolean => {
 
 const downState = (unit: UnitFacts, of: Service | Step, over: boolean, snapshot: NodeUnits): BootState => {
   if (isToStart(unit, snapshot)) return 'waiting';
-  if (isStep(of) && isStartDone(unit)) return 'done';
+  if (isOnCall(unit) || (isStep(of) && isStartDone(unit))) return 'done';
   return over || skippedBy(unit) !== undefined ? 'left-behind' : 'waiting';
 };
 
@@ -281,8 +281,8 @@ const readReady = (boot: BootUnit, readings: readonly Reading[], over: boolean):
 };
 
 /**
- * Reads one node's snapshot. Steps that do not exist on the node are left out; the state of targets is derived from the
- * units around them. Without a snapshot everything is unknown.
+ * Reads one node's snapshot. Timers' jobs, and steps that do not exist on the node, are left out; the state of targets
+ * is derived from the units around them. Without a snapshot everything is unknown.
  */
 export const readNode = (
   topology: Topology,
@@ -322,6 +322,8 @@ export const readNode = (
     if (unit === undefined) return [unseen(boot)];
     // A node may have removed or masked the steps that it no longer needs.
     if (isStep(boot.of) && (unit.load === 'not-found' || unit.load === 'masked')) return [];
+    // A timer's job runs when its time has come, and no boot waits for it.
+    if (!isStep(boot.of) && isRecurring(unit)) return [];
     return [readUnit(boot, boot.of, unit, context)];
   });
   const last = boots.find((boot) => boot.unit === ready.unit);

@@ -1,9 +1,8 @@
 /**
  * Types of a cluster's boot: every entry of every node, the progress of the cluster, and the time that the boot took.
  */
-import type { QuorumState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import type { ServiceName, UnitName } from '../model/topology.ts';
+import type { UnitName } from '../model/topology.ts';
 
 /**
  * `waiting`: its turn has not come. `failed`: it failed, perhaps repeatedly. `left-behind`: the boot is over, the unit
@@ -54,10 +53,6 @@ export type NodeBoot = {
   readonly readyAtMs?: number;
   /** It booted long before the newest boot and is no part of that. */
   readonly earlier: boolean;
-  /** How far it is behind the first node of the same boot; negative when ahead. */
-  readonly behindMs?: number;
-  /** Every entry has the same state as on that first node. */
-  readonly same: boolean;
   /** The cluster's readiness waits for this node: it is clearly the last. */
   readonly last: boolean;
   /** Age of the snapshot that these values come from. */
@@ -86,11 +81,6 @@ export type DriftRow = {
   readonly undone?: { readonly node: NodeName; readonly state: BootState; readonly words: string };
 };
 
-export type BootQuorum = Pick<
-  QuorumState,
-  'service' | 'votes' | 'expected' | 'needed' | 'standing' | 'leader'
-> & { readonly service: ServiceName };
-
 /** `unfinished`: systemd has finished on every node with a snapshot, but some entries are not done. */
 export type BootPhase = 'unseen' | 'booting' | 'unfinished' | 'ready';
 
@@ -99,7 +89,6 @@ export type BootProgress = {
   readonly nodes: readonly NodeBoot[];
   readonly done: number;
   readonly total: number;
-  readonly quorums: readonly BootQuorum[];
   /** Time until the cluster is ready; absent when it is ready, and when something must be fixed first. */
   readonly etaMs?: number;
   readonly heldBy?: Holder;

@@ -9,7 +9,7 @@ import { topologyOn } from '../topology/same-unit.ts';
 import { driftOf } from './drift.ts';
 import { readNode } from './entries.ts';
 import { forecastOf } from './forecast.ts';
-import type { BootEntry, BootPhase, BootProgress, BootQuorum, DriftRow, Holder, NodeBoot } from './model.ts';
+import type { BootEntry, BootPhase, BootProgress, DriftRow, Holder, NodeBoot } from './model.ts';
 import { buildEntries } from './waits.ts';
 
 /** Nodes that are ready within this time of each other count as equally fast. */
@@ -26,7 +26,7 @@ export type BootInput = {
   readonly nowMs: number;
 };
 
-type Draft = Omit<NodeBoot, 'earlier' | 'same' | 'last' | 'behindMs'>;
+type Draft = Omit<NodeBoot, 'earlier' | 'last'>;
 
 const nodeDraft = (node: ClusterNode, input: BootInput): Draft => {
   const { facts, cluster, nowMs } = input;
@@ -68,11 +68,7 @@ const nodeDraft = (node: ClusterNode, input: BootInput): Draft => {
   };
 };
 
-/** A text that is equal for two nodes when all their entries have the same states. */
-const standing = ({ entries }: Draft): string =>
-  entries.map((entry) => `${entry.unit} ${entry.state}`).join('\n');
-
-/** Compares the nodes: which belong to the newest boot, which have the same states, and which is the last. */
+/** Compares the nodes: which belong to the newest boot, and which is the last. */
 const compared = (drafts: readonly Draft[]): NodeBoot[] => {
   const newest = Math.max(...drafts.map((draft) => draft.begunAtMs ?? -Infinity));
   const isEarlier = ({ begunAtMs }: Draft): boolean =>
@@ -85,42 +81,8 @@ const compared = (drafts: readonly Draft[]): NodeBoot[] => {
     (draft) => !draft.seen || isEarlier(draft) || draft.readyAtMs !== undefined,
   );
   const last = isAllKnown && lead >= SAME_MS ? ordered[0] : undefined;
-  const [first] = here;
-  return drafts.map((draft): NodeBoot => {
-    const behindMs =
-      first?.readyAtMs === undefined || draft.readyAtMs === undefined || isEarlier(draft)
-        ? undefined
-        : draft.readyAtMs - first.readyAtMs;
-    return {
-      ...draft,
-      earlier: isEarlier(draft),
-      last: draft === last,
-      same:
-        behindMs !== undefined &&
-        draft !== first &&
-        first !== undefined &&
-        standing(draft) === standing(first),
-      ...(behindMs === undefined ? {} : { behindMs }),
-    };
-  });
+  return drafts.map((draft) => ({ ...draft, earlier: isEarlier(draft), last: draft === last }));
 };
-
-const quorumsOf = ({ topology, cluster }: BootInput): BootQuorum[] =>
-  topology.services.flatMap((service) => {
-    const quorum = cluster.services.get(service.name)?.quorum;
-    if (quorum === undefined) return [];
-    const { votes, expected, needed, standing: held, leader } = quorum;
-    return [
-      {
-        service: service.name,
-        votes,
-        expected,
-        needed,
-        standing: held,
-        leader,
-      },
-    ];
-  });
 
 /** A node without a snapshot will still get one, unless ssh does not reach it. */
 const isExpected = (node: ClusterNode, facts: ClusterFacts): boolean => {
@@ -226,7 +188,6 @@ export const bootProgress = (input: BootInput): BootProgress => {
     nodes,
     done,
     total: nodes.reduce((sum, node) => sum + node.entries.length, 0),
-    quorums: quorumsOf(input),
     past: phase !== 'booting' && phase !== 'unseen' && isPast(nodes, input),
     etaMs,
     heldBy: holder,

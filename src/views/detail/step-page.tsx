@@ -6,8 +6,8 @@ import type { Step } from '../../core/model/topology.ts';
 import { formatTook } from '../../core/text/durations.ts';
 import { requiredBy } from '../../core/topology/graph.ts';
 import { useAppState } from '../../hooks/use-store.ts';
-import { useTheme } from '../../hooks/use-theme.ts';
-import { bootMark, bootTone } from '../first-boot/boot-words.ts';
+import { BootMark } from '../first-boot/boot-mark.tsx';
+import { bootTone } from '../first-boot/boot-words.ts';
 import { logOf } from '../log-words.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Background, Field, Page, Section } from '../parts/page.tsx';
@@ -31,13 +31,14 @@ const Neighbours = ({
   readonly label: string;
   readonly entries: readonly BootEntry[];
 }) => {
-  const theme = useTheme();
   return (
     <Field label={label}>
       {entries.length > 0 &&
         entries.map(({ unit, name, state, words }) => (
           <Row key={unit} gap={1}>
-            <Cell tone={bootTone(state)}>{bootMark(state, theme).text}</Cell>
+            <Cell>
+              <BootMark state={state} />
+            </Cell>
             <Cell marginRight={1}>{name}</Cell>
             {state !== 'done' && <Label tone={bootTone(state)}>{words || state}</Label>}
           </Row>
@@ -57,7 +58,6 @@ type Props = {
 
 export const StepPage = ({ step, node, entry, entries }: Props) => {
   const state = useAppState();
-  const theme = useTheme();
   const tone = bootTone(entry.state);
   const entriesFor = (units: readonly string[]): readonly BootEntry[] =>
     units.flatMap((unit) => entries.find((other) => other.unit === unit) ?? []);
@@ -65,7 +65,9 @@ export const StepPage = ({ step, node, entry, entries }: Props) => {
     <Page
       title={
         <Title name={`${step.name} on ${node}`}>
-          <Cell tone={tone}>{`${bootMark(entry.state, theme).text} ${entry.state}`}</Cell>
+          <Cell tone={tone}>
+            <BootMark state={entry.state} /> {entry.state}
+          </Cell>
         </Title>
       }
     >

@@ -7,7 +7,7 @@ import { requiredBy, stepByName } from '../../core/topology/graph.ts';
 import { bootOf } from '../../store/boot.ts';
 import type { AppState } from '../../store/state.ts';
 import { labelled, labelledLine, section } from '../detail/page.ts';
-import { bootMark, bootTone } from '../first-boot/boot-words.ts';
+import { bootTone, bootVerdict } from '../first-boot/boot-words.ts';
 import { type Line, spacer, span } from '../paint.ts';
 import type { Viewport } from '../renderer.ts';
 import type { Theme } from '../theme.ts';
@@ -15,6 +15,11 @@ import { unitDriftLines } from './drift-section.ts';
 import { unitLog } from './log-section.ts';
 
 type Page = { readonly title: Line; readonly lines: readonly Line[] };
+
+const bootMark = (state: BootEntry['state'], theme: Theme) => {
+  const verdict = bootVerdict(state);
+  return span(verdict === undefined ? theme.symbols.dot : theme.glyph(verdict), bootTone(state));
+};
 
 const timeText = ({ elapsedMs, documentedMs }: BootEntry): string =>
   [

@@ -10,7 +10,7 @@ describe.skipIf(inject('whyNoLab') !== '')('a first boot', () => {
     const at = desk();
     const session = await at.open();
     await session.until(/Cluster is starting: \d+ of 27 instances ready/);
-    session.press('5');
+    // The view opens by itself.
     await session.until(/● Ready after \d:\d\d/, 90_000);
     await session.until(healthy, 30_000);
     expect(await statusSays(at, healthy)).toMatchObject({ verdict: 'ok', counts: { ok: 27, down: 0 } });
@@ -31,22 +31,17 @@ describe.skipIf(inject('whyNoLab') !== '')('a first boot', () => {
       await lab('fault', 'node03', 'fail', step, 'no leader');
       const at = desk();
       const session = await at.open();
-      await session.until(/SERVICE/);
+      await session.until(/3 nodes/);
       session.press('5');
       await session.until(/cause +flaredb-cluster-join on node03 · fails?, exit 1/, 60_000);
-      await session.until(/log .*flaredb-cluster-join: ERROR refused: no leader/);
+      await session.until(/\d\d:\d\d:\d\d flaredb-cluster-join: ERROR refused: no leader/);
       expect(await shown('node03', step, 'Result')).toBe('exit-code');
       expect((await statusSays(at, /flaredb-cluster-join on node03 fails/)).verdict).not.toBe('ok');
 
       await lab('clear', 'node03', 'fail', step);
       const before = await shown('node03', step, 'InvocationID');
-      session.press('G', 'enter');
-      await session.until(/▾ node03/);
-      for (let row = 0; row < 6 && underCursor(session.text()) !== step; row += 1) {
-        const before = underCursor(session.text());
-        session.press('j');
-        await session.until((text) => underCursor(text) !== before);
-      }
+      session.press('n');
+      await session.until((text) => underCursor(text) === step);
       await asked(session, 'R', `Rerun ${step} on node03`);
       await sayYes(session);
       await session.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/, 40_000);

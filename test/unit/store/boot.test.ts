@@ -1,7 +1,7 @@
 /** The first-boot view's cursor, folds and rows. */
 import { describe, expect, it } from 'vitest';
 import { press } from '../../../src/keys/resolve.ts';
-import { bootOf, isBootUnfolded } from '../../../src/store/boot.ts';
+import { bootOf, unfoldedBoot } from '../../../src/store/boot.ts';
 import type { Effect } from '../../../src/store/events.ts';
 import { resolveTarget } from '../../../src/store/resolve-target.ts';
 import { rowIds, selectedRow } from '../../../src/store/rows.ts';
@@ -18,32 +18,49 @@ const booting = (toMs: number, options: Parameters<typeof watchBoot>[0] = {}) =>
 };
 
 const rows = (store: AppStore) => rowIds(store.getState(), topFrame(store.getState().ui));
-const openNodes = (store: AppStore) =>
-  store.getState().inventory.nodes.filter(({ name }) => isBootUnfolded(store.getState(), name));
+const openNode = (store: AppStore) => unfoldedBoot(store.getState())?.node;
 
 describe('the rows of the first-boot view', () => {
-  it('are the nodes, with the first one unfolded until the operator changes that', () => {
-    const { store, watch } = booting(20_000);
+  it('are the nodes, then the steps of the one that holds things up', () => {
+    const { store } = booting(26_000);
     expect(rows(store)).toEqual([
       'node:node01',
-      'instance:chainfire@node01',
-      'step:chainfire-cluster-join@node01',
-      'instance:flaredb@node01',
-      'step:flaredb-cluster-join@node01',
-      'instance:iam@node01',
-      'step:iam-initial-setup@node01',
-      'step:cluster-health-check@node01',
       'node:node02',
       'node:node03',
+      'instance:chainfire@node03',
+      'step:chainfire-cluster-join@node03',
+      'instance:flaredb@node03',
+      'step:flaredb-cluster-join@node03',
+      'instance:iam@node03',
+      'step:iam-initial-setup@node03',
+      'step:cluster-health-check@node03',
     ]);
-    expect(openNodes(store).map(({ name }) => name)).toEqual(['node01']);
-    press(store, ['enter', 'j', 'j', 'enter']);
-    expect(openNodes(store).map(({ name }) => name)).toEqual(['node03']);
-    watch(60_000);
-    expect(openNodes(store).map(({ name }) => name)).toEqual(['node03']);
+  });
+
+  it('keep the steps of the node that the operator has unfolded', () => {
+    const { store, watch } = booting(26_000);
+    press(store, ['j', 'enter']);
+    watch(64_000);
+    expect(openNode(store)).toBe('node02');
     press(store, ['enter']);
-    expect(openNodes(store)).toEqual([]);
-    expect(selectedRow(store.getState())).toBe('node:node03');
+    expect(openNode(store)).toBeUndefined();
+  });
+
+  it('keep the step under the cursor when its node is ready', () => {
+    const { store, watch } = booting(26_000);
+    press(store, ['G']);
+    watch(64_000);
+    expect(bootOf(store.getState()).phase).toBe('ready');
+    expect(selectedRow(store.getState())).toBe('step:cluster-health-check@node03');
+  });
+
+  it('fold many nodes into one row, which unfolds', () => {
+    const { store } = booting(6000, { nodes: 12 });
+    const nodeRows = () => rows(store).filter((id) => id.startsWith('node:'));
+    expect(rows(store).slice(0, 2)).toEqual([`node:${openNode(store)}`, 'boot-group:rest']);
+    expect(nodeRows()).toHaveLength(1);
+    press(store, ['j', 'enter']);
+    expect(nodeRows()).toHaveLength(12);
   });
 
   it('are one row per step once the boot is long past, and do not unfold', () => {
@@ -68,7 +85,7 @@ describe('the rows of the first-boot view', () => {
     const { store } = booting(22_000);
     const copied: Effect[] = [];
     store.onEffect((effect) => copied.push(effect));
-    press(store, ['G', 'y']);
+    press(store, ['j', 'j', 'y']);
     expect(copied).toEqual([
       {
         kind: 'copy',

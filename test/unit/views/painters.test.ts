@@ -1,11 +1,9 @@
 /** Checks that a view never draws outside its viewport, whatever the situation, the size and the keys. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { bootOf } from '../../../src/store/boot.ts';
 import type { Command } from '../../../src/store/events.ts';
 import { reduce } from '../../../src/store/reduce.ts';
 import { type AppState, topFrame } from '../../../src/store/state.ts';
-import { firstBootLines } from '../../../src/views/first-boot/first-boot-lines.ts';
 import { footerLine } from '../../../src/views/footer.ts';
 import { headerLines, tinyLines } from '../../../src/views/header.ts';
 import { helpLines } from '../../../src/views/help/help-lines.ts';
@@ -20,7 +18,6 @@ import { width } from '../../../src/views/text.ts';
 import { createTheme } from '../../../src/views/theme.ts';
 import { treeLines } from '../../../src/views/tree/tree-lines.ts';
 import { whatIfLines } from '../../../src/views/what-if/what-if-lines.ts';
-import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { cases } from '../../helpers/cases.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -39,9 +36,7 @@ const KEYS: readonly Command[] = [
   'view-nodes',
   'view-events',
   'view-jobs',
-  'view-first-boot',
   'view-impact',
-  'toggle',
   'help',
   'help-search',
   'only-broken',
@@ -55,20 +50,6 @@ const STATES: readonly AppState[] = (
   ['unseen', 'healthy', 'quorum-lost', 'node-lost', 'starting', 'wide-glyphs', 'two-hundred-nodes'] as const
 ).map((situation) => sampleStore(situation).getState());
 
-const bootAt = (toMs: number, options: Parameters<typeof watchBoot>[0]): AppState => {
-  const boot = watchBoot({ ...options, endMs: toMs });
-  boot.watch(toMs);
-  return boot.store.getState();
-};
-
-/** States with the first-boot view open. */
-const BOOTS: readonly AppState[] = [
-  bootAt(26_000, { nodes: 3 }),
-  bootAt(60_000, { scenario: 'join-failure' }),
-  bootAt(40_000, { nodes: 30 }),
-  bootAt(2000, { scenario: 'steady' }),
-].map((state) => reduce(state, { kind: 'command', command: 'view-first-boot' }).state);
-
 const viewLines = (state: AppState, viewport: Viewport, theme: (typeof THEMES)[number]): readonly Line[] => {
   const { view } = topFrame(state.ui);
   switch (view) {
@@ -77,7 +58,6 @@ const viewLines = (state: AppState, viewport: Viewport, theme: (typeof THEMES)[n
     case 'nodes':
       return nodesLines(state, viewport, theme);
     case 'first-boot':
-      return firstBootLines(state, viewport, theme);
     case 'events':
     case 'jobs':
     case 'steps':
@@ -116,7 +96,7 @@ describe('the views', () => {
   it('stay inside their viewport', () => {
     fc.assert(
       fc.property(
-        fc.constantFrom(...STATES, ...BOOTS),
+        fc.constantFrom(...STATES),
         fc.array(fc.constantFrom(...KEYS), { maxLength: 12 }),
         fc.integer({ min: 40, max: 230 }),
         fc.integer({ min: 15, max: 70 }),
@@ -158,7 +138,7 @@ describe('the views', () => {
   it('show the selected row in every list', () => {
     fc.assert(
       fc.property(
-        fc.constantFrom(...STATES, ...BOOTS),
+        fc.constantFrom(...STATES),
         fc.array(fc.constantFrom(...KEYS), { maxLength: 12 }),
         fc.integer({ min: 40, max: 230 }),
         fc.integer({ min: 15, max: 70 }),
@@ -168,9 +148,7 @@ describe('the views', () => {
           let state = reduce(start, { kind: 'resized', bodyRows: frame.listRows, compact }).state;
           for (const command of keys) state = reduce(state, { kind: 'command', command }).state;
           const { view } = topFrame(state.ui);
-          fc.pre(
-            ['tree', 'nodes'].includes(view) || (view === 'first-boot' && bootOf(state).phase !== 'unseen'),
-          );
+          fc.pre(['tree', 'nodes'].includes(view));
           const [theme] = THEMES;
           if (theme === undefined) throw new Error('no theme');
           const lines = viewLines(state, { columns, rows: frame.bodyRows, compact }, theme);

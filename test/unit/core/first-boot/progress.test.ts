@@ -95,13 +95,11 @@ describe('a first boot', () => {
     expect(progressOf({ ...snapshot, monotonicMs: 1_360_000 }).etaMs).toBe(41_000);
   });
 
-  test('compares nodes with the same progress, and marks the node that is last', () => {
+  test('marks the node that is last', () => {
     const snapshot = firstBoot(2);
     const ahead = { ...snapshot, monotonicMs: (snapshot.monotonicMs ?? 0) + 1000 };
-    const [first, second, third] = progressOf(ahead, snapshot, firstBoot(1)).nodes;
-    expect(first).toMatchObject({ last: false, same: false, behindMs: 0 });
-    expect(second).toMatchObject({ same: true, behindMs: 1000 });
-    expect(third?.last).toBe(true);
+    const { nodes } = progressOf(ahead, snapshot, firstBoot(1));
+    expect(nodes.map(({ last }) => last)).toEqual([false, false, true]);
   });
 });
 
@@ -302,8 +300,26 @@ describe('a finished boot', () => {
     const [first, second] = progressOf(old, firstBoot(6)).nodes;
     expect(first?.earlier).toBe(true);
     expect(second?.earlier).toBe(false);
-    expect(first).toMatchObject({ same: false });
-    expect(first?.behindMs).toBeUndefined();
+  });
+});
+
+describe('a unit that something else starts', () => {
+  const units = firstBoot(12).units.map((one) => ({ ...one, active: 'active', sub: 'running', job: 0 }));
+  const over = { monotonicMs: 1_400_000, systemState: 'running', units };
+  const idle = { active: 'inactive', sub: 'dead' };
+
+  test.each([idle, { active: 'activating', sub: 'start', job: 7 }])(
+    'is no step as the job of a timer: %j',
+    (now) => {
+      const job = { ...now, type: 'oneshot', triggers: [{ unit: 'novanet.timer' }] };
+      expect(progressOf(changed(over, 'novanet.service', job))).toMatchObject({ phase: 'ready', total: 14 });
+    },
+  );
+
+  test('is done while its socket listens, and left behind without one', () => {
+    const onCall = { ...idle, triggers: [{ unit: 'novanet.socket' }] };
+    expect(progressOf(changed(over, 'novanet.service', onCall)).phase).toBe('ready');
+    expect(progressOf(changed(over, 'novanet.service', idle)).phase).toBe('unfinished');
   });
 });
 

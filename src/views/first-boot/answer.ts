@@ -1,12 +1,9 @@
-/** Renders the first lines of the first-boot view: the progress, when it is ready, what holds it, and the quorums. */
-import type { BootProgress, BootQuorum } from '../../core/first-boot/model.ts';
+/** Words the answer at the top of the first-boot view: the progress, when it is ready, and what holds it up. */
+import type { BootProgress } from '../../core/first-boot/model.ts';
 import type { Verdict } from '../../core/model/cluster.ts';
 import { formatAge, formatClock, formatElapsed, formatTook, plural } from '../../core/text/durations.ts';
+import { bootOf } from '../../store/boot.ts';
 import { type AppState, shown } from '../../store/state.ts';
-import { type Line, spacer, span } from '../paint.ts';
-import type { Viewport } from '../renderer.ts';
-import { wrap } from '../text.ts';
-import type { Theme } from '../theme.ts';
 
 type Answer = {
   readonly verdict: Verdict;
@@ -89,7 +86,9 @@ const readyAnswer = (progress: BootProgress, nowMs: number): Answer => {
   };
 };
 
-const answerOf = (state: AppState, progress: BootProgress): Answer => {
+/** `second` is empty if there is nothing to add. */
+export const bootAnswer = (state: AppState): Answer => {
+  const progress = bootOf(state);
   switch (progress.phase) {
     case 'unseen':
       return {
@@ -109,36 +108,4 @@ const answerOf = (state: AppState, progress: BootProgress): Answer => {
     default:
       return progress.phase satisfies never;
   }
-};
-
-const quorumSummary = ({ service, votes, expected, standing, leader }: BootQuorum): string => {
-  const word = standing === 'held' ? (leader === undefined ? '' : `, leader ${leader}`) : ` ${standing}`;
-  return `${service} ${votes}/${expected}${word}`;
-};
-
-/** The summary sentence, and what holds the boot. */
-export const summaryLines = (
-  state: AppState,
-  progress: BootProgress,
-  { columns, compact }: Viewport,
-  theme: Theme,
-): readonly Line[] => {
-  const { verdict, sentence, short, second } = answerOf(state, progress);
-  const lead: Line = [spacer(1), span(theme.glyph(verdict), verdict), spacer(1)];
-  if (compact) {
-    const rest = second === '' ? [] : wrap(second, columns - 4).slice(0, 2);
-    return [[...lead, span(short, 'strong')], ...rest.map((text): Line => [spacer(3), span(text)])];
-  }
-  return [
-    [...lead, span(sentence, 'strong')],
-    [spacer(3), span(second)],
-  ];
-};
-
-/** The state of the quorums; a narrow terminal has no space for it. */
-export const quorumLine = ({ quorums, phase }: BootProgress, { compact }: Viewport): readonly Line[] => {
-  if (compact || quorums.length === 0 || phase === 'unseen') return [];
-  const isLost = quorums.some(({ standing }) => standing === 'lost');
-  const words = quorums.map(quorumSummary).join(' · ');
-  return [[spacer(3), span('quorum', 'faint'), spacer(2), span(words, isLost ? 'down' : 'plain')]];
 };

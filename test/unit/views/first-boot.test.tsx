@@ -1,0 +1,62 @@
+/** Checks what the first-boot view says after a boot, and about a node's clock. */
+import { describe, expect, it } from 'vitest';
+import type { ScenarioName } from '../../../src/demo/sim/scenarios.ts';
+import { bootOf } from '../../../src/store/boot.ts';
+import { FirstBootView } from '../../../src/views/first-boot/first-boot-view.tsx';
+import { watchBoot } from '../../helpers/boot-cluster.ts';
+import { textOf } from '../../helpers/mount.tsx';
+import { NOW_MS } from '../../helpers/sample-cluster.ts';
+import { run } from '../demo/shells.ts';
+
+const afterRestart = (scenario: ScenarioName, node: string, afterMs: number): string => {
+  const { world, store, watch } = watchBoot({ scenario });
+  watch(5000);
+  run(world, node, 'systemctl restart --no-block chainfire');
+  watch(world.nowMs + afterMs);
+  return textOf(<FirstBootView />, store.getState(), { rows: 20 });
+};
+
+describe('the summary after a boot', () => {
+  it('shows restarted units as starting again, not as failed', () => {
+    expect(afterRestart('steady', 'node02', 4000)).toMatch(
+      /^ ◌ The boot has ended; 7 of 45 steps are starting again\.\n +chainfire on node02: starting 0:0\d/u,
+    );
+  });
+
+  it('shows a unit that systemd retries in vain as not done, not as given up', () => {
+    expect(afterRestart('stuck-restart', 'node03', 15_000)).toMatch(
+      /^ ✖ The boot has ended, but 7 of 45 steps are not done\.\n +chainfire on node03: exit 3/u,
+    );
+  });
+});
+
+const BOOT = '0123abcd'.repeat(4);
+
+/** The view while the clock of the node that holds up the boot is `offMs` ahead. */
+const withClockOff = (offMs: number, columns: number): string => {
+  const { store, watch } = watchBoot({ endMs: 20_000 });
+  watch(20_000);
+  const node = bootOf(store.getState()).heldBy?.node ?? '';
+  const known = store.getState().facts.units.get(node);
+  if (known?.monotonicMs === undefined) throw new Error('no snapshot');
+  const wall = { atUs: (known.atMs + offMs) * 1000, monotonicUs: known.monotonicMs * 1000, boot: BOOT };
+  store.dispatch({
+    kind: 'observed',
+    observations: [
+      { kind: 'units', node, snapshot: { ...known, bootId: BOOT } },
+      { kind: 'log', node, lines: [], dropped: 0, wall },
+    ],
+    nowMs: NOW_MS,
+  });
+  return textOf(<FirstBootView />, store.getState(), { columns, rows: 20, compact: columns < 60 });
+};
+
+describe('the log of a boot', () => {
+  it.each([
+    [7_200_000, 80, /^ log {2}\d\d:\d\d:\d\d, its clock is 2 h ahead \S/mu],
+    [-95_000, 40, /^ \d\d:\d\d:\d\d, 2 m behind \S/mu],
+    [1_900, 80, /^ log {2}\d\d:\d\d:\d\d \S/mu],
+  ])('says when the node clock is clearly off: %i ms off, %i columns', (offMs, columns, words) => {
+    expect(withClockOff(offMs, columns)).toMatch(words);
+  });
+});
