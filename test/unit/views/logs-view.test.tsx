@@ -1,0 +1,33 @@
+/** Checks that a burst of log lines costs no more rendering than the rows that are seen. */
+import { expect, it } from 'vitest';
+import type { LogEntry } from '../../../src/core/logs/model.ts';
+import { hearLogs, logEntry } from '../../helpers/log-news.ts';
+import { mount } from '../../helpers/mount.tsx';
+import { sampleStore } from '../../helpers/sample-cluster.ts';
+
+it('renders only the visible lines, and each of them once', () => {
+  const rendered: number[] = [];
+  const watched = (number: number): LogEntry => {
+    const entry = logEntry(number - 5000, `line ${number}.`);
+    // Only a row asks who wrote its line, to choose its tone.
+    const get = () => {
+      rendered.push(number);
+      return 'unit';
+    };
+    return { ...entry, line: Object.defineProperty({ ...entry.line }, 'from', { get }) };
+  };
+  const store = sampleStore('healthy');
+  const screen = mount(store);
+  screen.press('L');
+  const hear = (entries: readonly LogEntry[]): string => {
+    rendered.length = 0;
+    hearLogs(store, [{ node: 'node01', entries, shed: 0 }], { node01: { state: 'live' } });
+    return screen.text();
+  };
+
+  const text = hear(Array.from({ length: 3000 }, (_, number) => watched(number)));
+  expect(text).toContain('line 2999.');
+  expect(rendered).toHaveLength(text.match(/line \d+\./gu)?.length ?? 0);
+  expect(hear([watched(3000)])).toContain('line 3000.');
+  expect(rendered).toEqual([3000]);
+});
