@@ -19,7 +19,7 @@ import { canMark } from '../store/marks.ts';
 import type { ResolvedTarget } from '../store/offer-kinds.ts';
 import { hasEnded, markedFor, restOfCutOff, selectedOperation, severalOf } from '../store/operations.ts';
 import { resolveTarget } from '../store/resolve-target.ts';
-import { selectedQueued, selectedRow, selectedStep, selectedSubject } from '../store/rows.ts';
+import { selectedGroup, selectedQueued, selectedRow, selectedStep, selectedSubject } from '../store/rows.ts';
 import { resolveShellNode } from '../store/shell-offer.ts';
 import { type AppState, showsHelpCard, topFrame } from '../store/state.ts';
 import { stopOf } from '../store/what-if.ts';
@@ -43,6 +43,7 @@ const whyNoTarget = (
   verb: Verb,
   resolved: Extract<ResolvedTarget, { kind: 'several' | 'none' }>,
 ): string => {
+  if (selectedGroup(state) !== undefined) return 'choose one node: {open} shows those of this row';
   const subject = selectedSubject(state);
   const several = resolved.kind === 'several' ? `${resolved.words}; choose one` : undefined;
   if (verb !== 'restart') {
@@ -96,7 +97,7 @@ export const needsOwnStep = (state: AppState): true | string => {
 };
 
 export const needsRow = (state: AppState): true | string =>
-  selectedSubject(state) === undefined ? 'nothing is selected' : true;
+  (selectedSubject(state) ?? selectedGroup(state)) === undefined ? 'nothing is selected' : true;
 
 /** A small terminal shows one line per node, and a boot long past one line per step: neither line can unfold. */
 export const needsTimeline = (state: AppState): true | string => {

@@ -3,7 +3,7 @@ import { isUnfolded, matrixRows } from '../store/boot.ts';
 import { planOf } from '../store/dialog.ts';
 import { selectedJob } from '../store/job-page.ts';
 import { selectedOperation, stepsLike } from '../store/operations.ts';
-import { selectedRow, selectedStep } from '../store/rows.ts';
+import { selectedGroup, selectedRow, selectedStep } from '../store/rows.ts';
 import type { AppState } from '../store/state.ts';
 import type { Binding } from './binding.ts';
 
@@ -40,6 +40,10 @@ export const titleOf = (state: AppState, binding: Binding): string => {
   if (binding.command === 'logs-only' && state.logs?.onlyFound === true) return 'all lines';
   if (binding.command === 'logs-wrap' && state.logs?.wrap === true) return 'cut';
   if (binding.command === 'only-broken' && state.ui.onlyBroken) return 'show all';
+  const group = selectedGroup(state);
+  if (group && binding.command === 'open') return group.isFolded ? 'unfold' : 'fold';
+  if (group && binding.command === 'column-right') return 'unfold';
+  if (group && binding.command === 'column-left') return 'fold';
   if (binding.command === 'take-step') return stepTitle(state, binding);
   if (binding.command === 'toggle') return toggleTitle(state, binding);
   if (binding.command === 'tree-mode' && state.ui.treeMode === 'dependencies') return 'by level';

@@ -28,11 +28,10 @@ const place = (state: AppState, id: ResourceId): AppState | undefined => {
   const target = targetOf(id);
   switch (target?.kind) {
     case 'node': {
-      const there = at(state, 'nodes', id);
-      // Selects the node itself, not one of its services.
-      return (
-        there && withUi(there, { stack: replaceTop(there.ui, { ...topFrame(there.ui), column: undefined }) })
-      );
+      const there = show(state, 'nodes');
+      // The anchor brings the node out of a folded group. It selects the node itself, not one of its services.
+      const frame = { ...topFrame(there.ui), anchor: { id, index: 0 }, column: undefined };
+      return at(withUi(there, { stack: replaceTop(there.ui, frame) }), 'nodes', id);
     }
     case 'step':
       return at(withUi(state, { unfolded: unfoldBoot(state, target.node) }), 'first-boot', id);

@@ -1,7 +1,7 @@
 /** Moves the cursor, scrolls pages, and folds or unfolds rows. */
 import { firstOfLogs, scrollLogs } from './logs/reduce.ts';
 import { replaceTop, withUi } from './outcome.ts';
-import { rowIds, selectedRow, treeRowsOf } from './rows.ts';
+import { rowIds, selectedGroup, selectedRow, treeRowsOf } from './rows.ts';
 import { follow, locate, offHeading, parentOf } from './selection.ts';
 import { type AppState, isPage, topFrame, type Ui, type ViewState } from './state.ts';
 import { withFold } from './unfolded.ts';
@@ -76,8 +76,13 @@ export const unfold = (state: AppState): AppState => {
   return below !== undefined && below.depth > row.depth ? selectId(state, below.id) : state;
 };
 
-/** Moves the cell cursor of the nodes view: first comes the node itself, then its services in the topology's order. */
+/**
+ * Moves the cell cursor of the nodes view: first comes the node itself, then its services in the topology's order. A
+ * group has no cells: it unfolds and folds, as in the tree.
+ */
 export const moveColumn = (state: AppState, by: number): AppState => {
+  const group = selectedGroup(state);
+  if (group !== undefined) return withFolded(state, group.id, by > 0);
   const frame = topFrame(state.ui);
   const columns = [undefined, ...state.topology.services.map((service) => service.name)];
   const at = Math.min(Math.max(columns.indexOf(frame.column) + by, 0), columns.length - 1);

@@ -60,9 +60,11 @@ const atBrokenNode = (state: AppState, from: string | undefined): AppState | und
     nextPlace(
       nodeRowsOf(state).flatMap((row) => {
         if (row.kind === 'tag') return [];
-        const { name, verdict } = row.node;
-        const isCause = shown(state).cluster.causes.some(({ nodes }) => nodes.includes(name));
-        return { id: row.id, verdict, isCause };
+        const here = row.kind === 'group' ? row.nodes : [row.node];
+        const isCause = shown(state).cluster.causes.some(({ nodes }) =>
+          here.some(({ name }) => nodes.includes(name)),
+        );
+        return { id: row.id, verdict: here[0]?.verdict, isCause };
       }),
       from,
     ),

@@ -18,6 +18,7 @@ import {
   eventSubject,
   fleetRowsOf,
   jobRowId,
+  selectedGroup,
   selectedQueued,
   selectedRow,
   selectedStep,
@@ -56,6 +57,12 @@ export const rowText = (state: AppState): string | undefined => {
       if (queued !== undefined) return `${pendingText(queued.job)} on ${queued.node}`;
       const operation = selectedOperation(state);
       return operation && joined(operationName(operation.plan), '#', operation.words);
+    }
+    case 'nodes': {
+      const group = selectedGroup(state);
+      return group
+        ? joined(group.name, group.verdict, group.words)
+        : subjectText(state, selectedSubject(state));
     }
     case 'first-boot':
       return bootText(state, id);

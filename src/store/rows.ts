@@ -18,6 +18,7 @@ import { actEventsOf } from './acts.ts';
 import { bootRowIds } from './boot.ts';
 import { jobEntries } from './jobs.ts';
 import { nextStepId, nextStepsOf } from './next-steps.ts';
+import { groupNodes, type NodeGroup } from './node-groups.ts';
 import { type QueueRow, queueRowsOf } from './queue.ts';
 import { locate } from './selection.ts';
 import {
@@ -88,14 +89,39 @@ export type TagRow = {
   readonly counts: Readonly<Record<Verdict, number>>;
 };
 
-export type NodeRow = TagRow | { readonly kind: 'node'; readonly id: ResourceId; readonly node: NodeState };
+type GroupRow = NodeGroup & { readonly kind: 'group'; readonly isFolded: boolean };
+
+export type NodeRow =
+  | TagRow
+  | GroupRow
+  | { readonly kind: 'node'; readonly id: ResourceId; readonly node: NodeState };
 
 const nodeRow = (node: NodeState): NodeRow => ({ kind: 'node', id: nodeRowId(node.name), node });
 
-/** Rows of the nodes view in the inventory's order; grouped by tag on request. */
+/** Up to this many nodes, each has a row of its own. */
+const UNGROUPED_MAX = 20;
+
+/**
+ * The node under the cursor keeps its row even in a folded group. Otherwise a recovery would move the cursor, and the
+ * next action would apply to another node.
+ */
+const groupedRows = (state: AppState, nodes: readonly NodeState[]): readonly NodeRow[] => {
+  const held = state.ui.stack.find(({ view }) => view === 'nodes')?.anchor?.id;
+  return groupNodes(nodes, shown(state).cluster).flatMap((group): readonly NodeRow[] => {
+    const rows = group.nodes.map(nodeRow);
+    if (rows.length === 1) return rows;
+    const isFolded = !state.ui.unfolded.has(group.id);
+    return [{ ...group, kind: 'group', isFolded }, ...rows.filter(({ id }) => !isFolded || id === held)];
+  });
+};
+
+/** Rows of the nodes view: few nodes in the inventory's order, many by their trouble; by tag on request. */
 export const nodeRowsOf = oncePerState((state): readonly NodeRow[] => {
   const { inventory, ui } = state;
-  if (!ui.byTag || !isTagged(inventory)) return nodesShown(state, inventory.nodes).map(nodeRow);
+  if (!ui.byTag || !isTagged(inventory)) {
+    const nodes = nodesShown(state, inventory.nodes);
+    return nodes.length > UNGROUPED_MAX ? groupedRows(state, nodes) : nodes.map(nodeRow);
+  }
   const { cluster } = shown(state);
   return nodesByTag(inventory.nodes).flatMap(({ tag, nodes }): readonly NodeRow[] => {
     const rows = nodesShown(state, nodes).map(nodeRow);
@@ -186,6 +212,13 @@ export const selectedRow = (state: AppState): ResourceId | undefined => {
   return ids[locate(ids, frame.anchor)];
 };
 
+/** The group under the cursor of the nodes view. */
+export const selectedGroup = (state: AppState): GroupRow | undefined => {
+  if (topFrame(state.ui).view !== 'nodes') return undefined;
+  const id = selectedRow(state);
+  return nodeRowsOf(state).find((row): row is GroupRow => row.kind === 'group' && row.id === id);
+};
+
 /** The change under the cursor of the events view. */
 export const selectedEvent = (state: AppState): ClusterEvent | undefined => {
   if (topFrame(state.ui).view !== 'events') return undefined;
@@ -221,6 +254,7 @@ export const selectedSubject = (state: AppState): ResourceId | undefined => {
   if (id === undefined) return undefined;
   switch (frame.view) {
     case 'nodes':
+      if (refOf(id)?.kind !== 'node') return undefined;
       return frame.column === undefined ? id : `instance:${frame.column}@${id.slice('node:'.length)}`;
     case 'events':
       return eventTarget(state, selectedEvent(state));

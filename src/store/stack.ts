@@ -3,8 +3,9 @@ import { refOf } from '../core/model/resource-ref.ts';
 import { toggledBoot } from './boot.ts';
 import { noteEnds } from './jobs.ts';
 import { dropMarks } from './marks.ts';
+import { moveColumn } from './move.ts';
 import { replaceTop, withUi } from './outcome.ts';
-import { selectedRow, selectedSubject } from './rows.ts';
+import { selectedGroup, selectedRow, selectedSubject } from './rows.ts';
 import { type AppState, frameOf, isPage, topFrame, type Ui, type ViewId, type ViewState } from './state.ts';
 import { stopOf } from './what-if.ts';
 
@@ -14,6 +15,8 @@ export const push = (state: AppState, frame: ViewState): AppState => {
 };
 
 export const open = (state: AppState): AppState => {
+  const group = selectedGroup(state);
+  if (group !== undefined) return moveColumn(state, group.isFolded ? 1 : -1);
   const subject = selectedSubject(state);
   if (refOf(subject)?.kind === 'summary') return withUi(state, { onlyBroken: false });
   return subject === undefined ? state : push(state, frameOf('detail', subject));

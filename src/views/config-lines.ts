@@ -2,11 +2,10 @@
 
 import { problemLine } from '../core/model/problem.ts';
 import { plural } from '../core/text/durations.ts';
-import { sanitiseLine } from '../core/text/sanitise.ts';
 import { keyLabel } from '../keys/bindings.ts';
 import type { AppState, ConfigStatus, Notice, Reloaded } from '../store/state.ts';
 import { type Line, spacer, span } from './paint.ts';
-import { clip, width, wrap } from './text.ts';
+import { clip, width } from './text.ts';
 import type { Theme } from './theme.ts';
 
 /** Why the changed configuration is not used: its first problem. */
@@ -55,19 +54,4 @@ export const configLine = (state: AppState, columns: number, theme: Theme): read
   const help = keyLabel(state, 'help', theme.ascii);
   const more = help === undefined ? '' : `  ${help} all`;
   return [[spacer(1), span(clip(keptText(config), columns - 2 - width(more)), 'down'), span(more, 'faint')]];
-};
-
-/** Every problem with its remedy. */
-export const configSection = ({ config }: AppState, columns: number): readonly Line[] => {
-  if (config?.kind !== 'bad') return [];
-  const text = (words: string, indent: number, tone: 'plain' | 'faint'): readonly Line[] =>
-    wrap(words, columns - indent - 1).map((line) => [spacer(indent), span(line, tone)]);
-  return [
-    [spacer(1), span('The new configuration is not used', 'strong')],
-    ...config.problems.flatMap((problem) => [
-      ...text(problemLine(problem), 3, 'plain'),
-      ...text(`remedy: ${sanitiseLine(problem.remedy)}`, 5, 'faint'),
-    ]),
-    [],
-  ];
 };

@@ -10,8 +10,6 @@ import { formatAge, formatClock } from '../core/text/durations.ts';
 import { serviceByName } from '../core/topology/graph.ts';
 import { hasSeveral, unitsOf } from '../core/topology/service-units.ts';
 import { type AppState, shown } from '../store/state.ts';
-import { type Line, spacer, span } from './paint.ts';
-import { wrap } from './text.ts';
 import type { Tone } from './theme.ts';
 
 const ERROR = 3;
@@ -63,23 +61,6 @@ export const clockNotes = (about: NodeName, skewMs: number): readonly LogNote[] 
   const words = `its clock is ${skewText(skewMs)}; its lines are in the right order`;
   return [{ about, words, tone: 'faint' }];
 };
-
-const NOTE_ROWS = 3;
-
-/** A note in at most NOTE_ROWS rows. */
-export const noteLines = (
-  { about, words, tone }: LogNote,
-  columns: number,
-  margin: number,
-): readonly Line[] =>
-  wrap(words, columns - margin - about.length - 3)
-    .slice(0, NOTE_ROWS)
-    .map((text, row) => [
-      spacer(margin),
-      row === 0 ? span(about, 'strong') : spacer(about.length),
-      spacer(2),
-      span(text, tone),
-    ]);
 
 /** How far the clock of the node's journal is ahead of ours, ms. */
 export const logSkewMs = (state: AppState, node: NodeName): number => {

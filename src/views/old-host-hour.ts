@@ -3,7 +3,7 @@ import { minuteOf, sampleOf } from '../core/facts/host-samples.ts';
 import type { HostReadings, HostSample } from '../core/model/host.ts';
 import type { NodeName } from '../core/model/inventory.ts';
 import { type AppState, shown } from '../store/state.ts';
-import { labelledLine, section, valueColumns } from './detail/page.ts';
+import { labelledLine, section, valueColumns } from './old-detail/page.ts';
 import { field, type Line, spacer, span } from './paint.ts';
 import { hourColumns, hourCurve } from './sparkline.ts';
 import { width } from './text.ts';

@@ -4,15 +4,15 @@ import type { ViewId } from '../store/state.ts';
 import { DetailView } from './detail/subject-page.tsx';
 import { EventsView } from './events/events-view.tsx';
 import { FirstBootView } from './first-boot/first-boot-view.tsx';
-import { helpLines } from './help/help-lines.ts';
-import { impactPage } from './impact/impact-lines.ts';
+import { HelpView } from './help/help-view.tsx';
+import { ImpactView } from './impact/impact-view.tsx';
 import { JobsView } from './jobs/jobs-view.tsx';
 import { LogsView } from './logs/logs-view.tsx';
-import { nodesLines } from './nodes/nodes-lines.ts';
-import { listOfLines, pageOfLines } from './parts/lines.tsx';
+import { NodesView } from './nodes/nodes-view.tsx';
+import { listOfLines } from './parts/lines.tsx';
 import { StepsView } from './steps/steps-view.tsx';
 import { treeLines } from './tree/tree-lines.ts';
-import { whatIfLines } from './what-if/what-if-lines.ts';
+import { WhatIfView } from './what-if/what-if-view.tsx';
 
 type Entry = {
   /** As a screen reader says it. */
@@ -22,14 +22,14 @@ type Entry = {
 
 export const VIEWS: Readonly<Record<ViewId, Entry>> = {
   tree: { name: 'Tree', View: listOfLines(treeLines) },
-  nodes: { name: 'Nodes', View: listOfLines(nodesLines) },
+  nodes: { name: 'Nodes', View: NodesView },
   events: { name: 'Events, newest first', View: EventsView },
   jobs: { name: 'Jobs', View: JobsView },
   'first-boot': { name: 'First boot', View: FirstBootView },
-  impact: { name: 'Impact', View: pageOfLines(impactPage) },
+  impact: { name: 'Impact', View: ImpactView },
   detail: { name: 'Page', View: DetailView },
-  'what-if': { name: 'What if', View: pageOfLines(whatIfLines) },
+  'what-if': { name: 'What if', View: WhatIfView },
   steps: { name: 'Next steps', View: StepsView },
   logs: { name: 'Logs', View: LogsView },
-  help: { name: 'Help', View: pageOfLines(helpLines) },
+  help: { name: 'Help', View: HelpView },
 };

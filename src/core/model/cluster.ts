@@ -167,7 +167,7 @@ export type InstanceState = {
   readonly service: ServiceName;
   readonly node: NodeName;
   readonly verdict: Verdict;
-  /** Text for a cell, at most 9 characters: "4 ms", "failed", "dns", "candid.". */
+  /** Text for a cell, at most 9 characters: "4 ms", "failed", "dns", "alone". */
   readonly word: string;
   /** Usually undefined while it is healthy, except for warnings. */
   readonly reason: Reason | undefined;

@@ -22,7 +22,7 @@ const flawCell = (flaw: AnswerFlaw): string => {
     case 'no-role':
       return 'no raft';
     case 'no-leader':
-      return 'candid.';
+      return 'alone';
     default:
       return flaw satisfies never;
   }

@@ -15,11 +15,11 @@ import {
 } from '../../core/text/durations.ts';
 import { scheduleOf } from '../../core/topology/check-schedule.ts';
 import { type AppState, shown } from '../../store/state.ts';
-import { labelled, labelledItems, labelledLine, valueColumns } from '../detail/page.ts';
 import { type Line, spacer, span } from '../paint.ts';
 import { sparkline } from '../sparkline.ts';
 import { clip } from '../text.ts';
 import type { Theme, Tone } from '../theme.ts';
+import { labelled, labelledItems, labelledLine, valueColumns } from './page.ts';
 
 const DAY_MS = 86_400_000;
 const SPARK_COLUMNS = 24;

@@ -15,7 +15,6 @@ import { formatAge, formatClock, formatLatency } from '../../core/text/durations
 import { serviceByName } from '../../core/topology/graph.ts';
 import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../store/rows.ts';
 import { type AppState, shown, topFrame } from '../../store/state.ts';
-import { labelled, paragraph, section } from '../detail/page.ts';
 import { hourSection } from '../old-host-hour.ts';
 import { field, type Line, spacer, span } from '../paint.ts';
 import type { PageRenderer, Viewport } from '../renderer.ts';
@@ -27,6 +26,7 @@ import { driftNote, nodeDriftLines, unitDriftLines } from './drift-section.ts';
 import { feedSection } from './feed-section.ts';
 import { hostSection } from './host-section.ts';
 import { logSection, nodeLog } from './log-section.ts';
+import { labelled, paragraph, section } from './page.ts';
 import { impactSection, quorumSection, relationSection, topologySection } from './service-sections.ts';
 import { stepPage } from './step-page.ts';
 import { stopLines } from './stop-section.ts';

@@ -5,8 +5,8 @@ import type { UnitName } from '../../core/model/topology.ts';
 import { plural } from '../../core/text/durations.ts';
 import { driftOf } from '../../store/drift.ts';
 import type { AppState } from '../../store/state.ts';
-import { labelled } from '../detail/page.ts';
 import type { Line } from '../paint.ts';
+import { labelled } from './page.ts';
 
 /** The differences of one unit, on one node or on all. */
 export const unitDriftLines = (

@@ -5,8 +5,8 @@ import type { NodeState } from '../../core/model/cluster.ts';
 import type { FeedName, FeedState, QueuedJob } from '../../core/model/observation.ts';
 import { plural } from '../../core/text/durations.ts';
 import { type AppState, shown } from '../../store/state.ts';
-import { labelled, paragraph } from '../detail/page.ts';
 import type { Line } from '../paint.ts';
+import { labelled, paragraph } from './page.ts';
 
 const FEEDS: readonly FeedName[] = ['bus', 'journal'];
 const TITLES: Readonly<Record<FeedName, string>> = { bus: 'signals', journal: 'journal' };

@@ -5,9 +5,9 @@ import type { NodeName } from '../../core/model/inventory.ts';
 import { clockHereText, HANG_REMEDY, hostFaultText, SILENT } from '../../core/reason/host-text.ts';
 import { formatAge, plural } from '../../core/text/durations.ts';
 import { type AppState, shown } from '../../store/state.ts';
-import { labelled, labelledItems, section } from '../detail/page.ts';
 import { FRESH_MS } from '../old-host-hour.ts';
 import type { Line } from '../paint.ts';
+import { labelled, labelledItems, section } from './page.ts';
 
 const KIB_PER_GIB = 1024 ** 2;
 /** Below this share of time, waiting is normal. */

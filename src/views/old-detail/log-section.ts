@@ -6,21 +6,21 @@ import type { NodeName } from '../../core/model/inventory.ts';
 import type { LogLine } from '../../core/model/observation.ts';
 import type { UnitName } from '../../core/model/topology.ts';
 import { type AppState, shown } from '../../store/state.ts';
-import { paragraph, section } from '../detail/page.ts';
 import {
   clockNotes,
   instanceLog,
   isLinkUp,
   journalOf,
+  type LogNote,
   logOf,
   logSkewMs,
   logTime,
   logTone,
-  noteLines,
 } from '../log-words.ts';
 import { logTail } from '../old-log-tail.ts';
 import { clipLine, field, type Line, spacer, span } from '../paint.ts';
 import { clip, wrap } from '../text.ts';
+import { paragraph, section } from './page.ts';
 
 const LINES_SHOWN = 8;
 const NODE_LINES_SHOWN = 12;
@@ -118,3 +118,15 @@ export const logSection = (state: AppState, instance: InstanceState, columns: nu
     ...failing.flatMap((step) => unitLog(state, node, step.unit, columns, `Log of ${step.name}`)),
   ];
 };
+const NOTE_ROWS = 3;
+
+/** A note in at most NOTE_ROWS rows. */
+const noteLines = ({ about, words, tone }: LogNote, columns: number, margin: number): readonly Line[] =>
+  wrap(words, columns - margin - about.length - 3)
+    .slice(0, NOTE_ROWS)
+    .map((text, row) => [
+      spacer(margin),
+      row === 0 ? span(about, 'strong') : spacer(about.length),
+      spacer(2),
+      span(text, tone),
+    ]);

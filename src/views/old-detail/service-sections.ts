@@ -10,9 +10,9 @@ import { sentenceList } from '../../core/text/durations.ts';
 import { type Dependency, dependenciesOf, dependentsOf } from '../../core/topology/graph.ts';
 import { unitNames } from '../../core/topology/service-units.ts';
 import { type AppState, shown } from '../../store/state.ts';
-import { labelled, labelledItems, labelledLine, paragraph, section } from '../detail/page.ts';
 import { field, type Line, spacer, span } from '../paint.ts';
 import type { Theme } from '../theme.ts';
+import { labelled, labelledItems, labelledLine, paragraph, section } from './page.ts';
 
 /** From this width on, the reason of an unhealthy neighbour is shown beside it. */
 const REASONS_FROM_COLUMNS = 60;

@@ -6,13 +6,13 @@ import { formatTook } from '../../core/text/durations.ts';
 import { requiredBy, stepByName } from '../../core/topology/graph.ts';
 import { bootOf } from '../../store/boot.ts';
 import type { AppState } from '../../store/state.ts';
-import { labelled, labelledLine, section } from '../detail/page.ts';
 import { bootTone, bootVerdict } from '../first-boot/boot-words.ts';
 import { type Line, spacer, span } from '../paint.ts';
 import type { Viewport } from '../renderer.ts';
 import type { Theme } from '../theme.ts';
 import { unitDriftLines } from './drift-section.ts';
 import { unitLog } from './log-section.ts';
+import { labelled, labelledLine, section } from './page.ts';
 
 type Page = { readonly title: Line; readonly lines: readonly Line[] };
 

@@ -7,8 +7,8 @@ import { hasUnit } from '../../core/topology/service-units.ts';
 import type { Cascade } from '../../core/what-if/model.ts';
 import type { AppState } from '../../store/state.ts';
 import { whatIfOf } from '../../store/what-if.ts';
-import { labelled } from '../detail/page.ts';
 import type { Line } from '../paint.ts';
+import { labelled } from './page.ts';
 
 /** "flaredb, iam and 3 first-boot steps stop with it."; nearest first. */
 const alongText = ({ stops, leftDown }: Cascade): string => {

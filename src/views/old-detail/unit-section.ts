@@ -18,8 +18,8 @@ import { serviceByName } from '../../core/topology/graph.ts';
 import { unitsOf } from '../../core/topology/service-units.ts';
 import { isUserUnit, systemctlText, userUnit } from '../../core/topology/user-units.ts';
 import { type AppState, shown } from '../../store/state.ts';
-import { labelled, labelledItems, paragraph, section } from '../detail/page.ts';
 import type { Line } from '../paint.ts';
+import { labelled, labelledItems, paragraph, section } from './page.ts';
 
 /** How long the unit has been in its state, by the node's monotonic clock: its wall clock may be wrong. */
 const sinceText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string => {

@@ -6,10 +6,10 @@ import type { InstanceState } from '../../core/model/cluster.ts';
 import { reasonText } from '../../core/reason/text.ts';
 import { formatClock } from '../../core/text/durations.ts';
 import { type AppState, shown } from '../../store/state.ts';
-import { labelled, paragraph, section } from '../detail/page.ts';
 import { type Line, spacer, span } from '../paint.ts';
 import { wrap } from '../text.ts';
 import type { Theme } from '../theme.ts';
+import { labelled, paragraph, section } from './page.ts';
 
 const changedText = (cause: RootCause, state: AppState): string => {
   const { changed } = cause;

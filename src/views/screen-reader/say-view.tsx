@@ -53,7 +53,8 @@ const selectedText = (state: AppState): string => {
   if (refOf(id)?.kind === 'summary') return 'the rest is ok';
   const own = view === 'jobs' ? jobText(state, id) : undefined;
   // In the nodes view, the cursor may be on one of the row's services.
-  const cell = view === 'nodes' && column !== undefined ? cellText(state) : undefined;
+  const cell =
+    view === 'nodes' && column !== undefined && refOf(id)?.kind === 'node' ? cellText(state) : undefined;
   const subject = selectedSubject(state);
   const isMarked = [...state.ui.marks].some((one) => `instance:${one}` === subject);
   return screenReaderLine(`${isMarked ? 'marked, ' : ''}${cell ?? own ?? rowText(state) ?? ''}`);

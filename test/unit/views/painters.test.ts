@@ -6,18 +6,13 @@ import { reduce } from '../../../src/store/reduce.ts';
 import { type AppState, topFrame } from '../../../src/store/state.ts';
 import { footerLine } from '../../../src/views/footer.ts';
 import { headerLines, tinyLines } from '../../../src/views/header.ts';
-import { helpLines } from '../../../src/views/help/help-lines.ts';
-import { impactPage } from '../../../src/views/impact/impact-lines.ts';
 import { frameFor } from '../../../src/views/layout.ts';
-import { nodesLines } from '../../../src/views/nodes/nodes-lines.ts';
-import { detailLines } from '../../../src/views/old-detail/detail-lines.ts';
 import { type Line, paintLine } from '../../../src/views/paint.ts';
 import type { Viewport } from '../../../src/views/renderer.ts';
 import { ruleLine } from '../../../src/views/rule.ts';
 import { width } from '../../../src/views/text.ts';
 import { createTheme } from '../../../src/views/theme.ts';
 import { treeLines } from '../../../src/views/tree/tree-lines.ts';
-import { whatIfLines } from '../../../src/views/what-if/what-if-lines.ts';
 import { cases } from '../../helpers/cases.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -55,26 +50,8 @@ const viewLines = (state: AppState, viewport: Viewport, theme: (typeof THEMES)[n
   switch (view) {
     case 'tree':
       return treeLines(state, viewport, theme);
-    case 'nodes':
-      return nodesLines(state, viewport, theme);
-    case 'first-boot':
-    case 'events':
-    case 'jobs':
-    case 'steps':
-    case 'logs':
-      return [];
-    case 'impact':
-    case 'detail':
-    case 'what-if':
-    case 'help': {
-      const paint = { impact: impactPage, detail: detailLines, 'what-if': whatIfLines, help: helpLines }[
-        view
-      ];
-      const page = paint(state, viewport, theme);
-      return [page.title, ...page.lines.slice(0, viewport.rows - 1)];
-    }
     default:
-      return view satisfies never;
+      return [];
   }
 };
 
@@ -148,7 +125,7 @@ describe('the views', () => {
           let state = reduce(start, { kind: 'resized', bodyRows: frame.listRows, compact }).state;
           for (const command of keys) state = reduce(state, { kind: 'command', command }).state;
           const { view } = topFrame(state.ui);
-          fc.pre(['tree', 'nodes'].includes(view));
+          fc.pre(view === 'tree');
           const [theme] = THEMES;
           if (theme === undefined) throw new Error('no theme');
           const lines = viewLines(state, { columns, rows: frame.bodyRows, compact }, theme);

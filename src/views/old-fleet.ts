@@ -1,16 +1,16 @@
 /** Renders the home view if only Prometheus knows the nodes: each service with a mark for each group, and the unhealthy nodes. */
-import type { Fleet, FleetService, Tally } from '../../core/fleet/model.ts';
-import type { FleetRow } from '../../core/fleet/rows.ts';
-import { worst } from '../../core/health/rollup.ts';
-import type { Verdict } from '../../core/model/cluster.ts';
-import { fleetRowsOf, nodeRowId, selectedRow } from '../../store/rows.ts';
-import { follow } from '../../store/selection.ts';
-import { type AppState, shown, topFrame } from '../../store/state.ts';
-import { emptyLines, keyHint } from '../empty.ts';
-import { clipLine, field, type Line, spacer, span } from '../paint.ts';
-import type { ListRenderer, Viewport } from '../renderer.ts';
-import { width } from '../text.ts';
-import type { Theme } from '../theme.ts';
+import type { Fleet, FleetService, Tally } from '../core/fleet/model.ts';
+import type { FleetRow } from '../core/fleet/rows.ts';
+import { worst } from '../core/health/rollup.ts';
+import type { Verdict } from '../core/model/cluster.ts';
+import { fleetRowsOf, nodeRowId, selectedRow } from '../store/rows.ts';
+import { follow } from '../store/selection.ts';
+import { type AppState, shown, topFrame } from '../store/state.ts';
+import { emptyLines, keyHint } from './empty.ts';
+import { clipLine, field, type Line, spacer, span } from './paint.ts';
+import type { ListRenderer, Viewport } from './renderer.ts';
+import { width } from './text.ts';
+import type { Theme } from './theme.ts';
 
 const NAME_MAX = 16;
 const STATE_COLUMNS = 24;

@@ -5,21 +5,22 @@ import { paste, press } from '../../../src/keys/resolve.ts';
 import { type Mode, topFrame } from '../../../src/store/state.ts';
 import type { AppStore } from '../../../src/store/store.ts';
 import { footerLine } from '../../../src/views/footer.ts';
-import { helpLines } from '../../../src/views/help/help-lines.ts';
-import { type Line, lineWidth, paintLine } from '../../../src/views/paint.ts';
+import { HelpView } from '../../../src/views/help/help-view.tsx';
+import { paintLine } from '../../../src/views/paint.ts';
 import { createTheme } from '../../../src/views/theme.ts';
+import { textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 const THEME = createTheme({ ascii: false, color: 'none' });
 // Wide enough for one line per key.
 const COLUMNS = 400;
 
-const textOf = (line: Line): string => paintLine(line, COLUMNS, THEME).trim();
-const page = (store: AppStore): readonly string[] => {
-  const { title, lines } = helpLines(store.getState(), { columns: COLUMNS, rows: 40, compact: false }, THEME);
-  return [title, ...lines].map(textOf);
-};
-const footer = (store: AppStore): string => textOf(footerLine(store.getState(), 80, THEME));
+const page = (store: AppStore, columns = COLUMNS): readonly string[] =>
+  textOf(<HelpView />, store.getState(), { columns })
+    .split('\n')
+    .map((line) => line.trim());
+const footer = (store: AppStore): string =>
+  paintLine(footerLine(store.getState(), 80, THEME), 80, THEME).trim();
 
 /** Opens the help over the tree and searches it for `text`. */
 const searched = (text: string, mode: Partial<Mode> = {}): AppStore => {
@@ -39,9 +40,9 @@ describe('the card of keys', () => {
     const lines = page(store);
     expect(lines[0]).toBe('HELP  enter explains keys');
     expect(lines.join(' ')).toMatch(/In this view .*\br restart .*Everywhere .*: palette/u);
-    const { lines: narrow } = helpLines(store.getState(), { columns: 80, rows: 18, compact: false }, THEME);
-    expect(narrow.length).toBeLessThanOrEqual(17);
-    for (const line of narrow) expect(lineWidth(line)).toBeLessThanOrEqual(80);
+    const narrow = page(store, 80);
+    expect(narrow.length).toBeLessThanOrEqual(18);
+    expect(narrow.join('')).not.toContain('…');
   });
 
   it('is replaced by a sentence for each key, until the help is opened again', () => {

@@ -1,0 +1,199 @@
+/** The home view if only Prometheus knows the nodes: each service with a mark for each group, and the unhealthy nodes. */
+import type { FleetService, Fleet as FleetState, Tally } from '../../core/fleet/model.ts';
+import { worst } from '../../core/health/rollup.ts';
+import type { Verdict } from '../../core/model/cluster.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { fleetRowsOf, nodeRowId } from '../../store/rows.ts';
+import { shown } from '../../store/state.ts';
+import { Row, Stack } from '../parts/boxes.tsx';
+import { KeyHint } from '../parts/key-hint.tsx';
+import { EmptyList, List } from '../parts/list.tsx';
+import { Glyph } from '../parts/status.tsx';
+import { Cell, Label } from '../parts/text.tsx';
+import { width } from '../text.ts';
+
+const NAME_MAX = 16;
+const STATE_COLUMNS = 24;
+const NODE_MAX = 24;
+const GROUP_MAX = 12;
+/** So many rows stay for the nodes, however many services there are. */
+const NODE_ROWS_LEAST = 5;
+
+const tallyVerdict = ({ total, down, starting, unknown }: Tally): Verdict => {
+  if (down > 0) return down + unknown >= total ? 'down' : 'degraded';
+  if (starting > 0) return 'starting';
+  return unknown > 0 ? 'unknown' : 'ok';
+};
+
+/** "9960 of 10000 work" */
+const stateText = ({ total, down, starting, unknown }: FleetService): string => {
+  const works = total - down - starting - unknown;
+  return works === total ? `all ${total} work` : `${works} of ${total} work`;
+};
+
+const widest = (texts: readonly string[], least: number, most: number): number =>
+  Math.min(
+    most,
+    texts.reduce((columns, text) => Math.max(columns, width(text)), least),
+  );
+
+/** Groups that share a mark. */
+type Bundle = readonly string[];
+
+/** One bundle for each group or, if there are more groups than columns, for several. */
+const bundled = (groups: readonly string[], columns: number): readonly Bundle[] => {
+  if (groups.length < 2 || columns <= 0) return [];
+  const each = Math.ceil(groups.length / columns);
+  return [...Map.groupBy(groups, (_, index) => Math.floor(index / each)).values()];
+};
+
+/** The worst state in each bundle; a gap where the service does not run. */
+const GroupMarks = ({
+  service,
+  bundles,
+}: {
+  readonly service: FleetService;
+  readonly bundles: readonly Bundle[];
+}) => {
+  const { glyph } = useTheme();
+  return (
+    <Label>
+      {bundles.map((groups) => {
+        const verdicts = groups.flatMap((group) => service.byGroup.get(group) ?? []).map(tallyVerdict);
+        if (verdicts.length === 0) return ' ';
+        const verdict = worst(verdicts);
+        return (
+          <Label key={groups[0]} tone={verdict === 'ok' ? 'faint' : verdict}>
+            {glyph(verdict)}
+          </Label>
+        );
+      })}
+    </Label>
+  );
+};
+
+/** All services if they fit, otherwise those that do not work everywhere. */
+const Services = ({ services, groups }: Pick<FleetState, 'services' | 'groups'>) => {
+  const { columns, rows, compact } = useViewport();
+  const space = Math.max(0, rows - NODE_ROWS_LEAST - 2);
+  const listed =
+    services.length <= space ? services : services.filter(({ verdict }) => verdict !== 'ok').slice(0, space);
+  const nameColumns = widest(
+    listed.map(({ name }) => name),
+    'SERVICE'.length,
+    NAME_MAX,
+  );
+  const bundles = bundled(groups, compact ? 0 : columns - nameColumns - STATE_COLUMNS - 5);
+  const each = bundles[0]?.length ?? 0;
+  return (
+    <Stack paddingLeft={1} marginBottom={1}>
+      <Row paddingLeft={2} gap={1}>
+        <Cell tone="column" width={nameColumns}>
+          SERVICE
+        </Cell>
+        <Cell tone="column" width={STATE_COLUMNS}>
+          STATE
+        </Cell>
+        {each > 0 && (
+          <Label tone="column">
+            {groups.length} GROUPS{each > 1 && `, worst of ${each} each`}
+          </Label>
+        )}
+      </Row>
+      {listed.map((service) => (
+        <Row key={service.name} gap={1}>
+          <Glyph verdict={service.verdict} />
+          <Cell width={nameColumns}>{service.name}</Cell>
+          <Cell width={STATE_COLUMNS} tone={service.verdict === 'ok' ? 'plain' : service.verdict}>
+            {stateText(service)}
+          </Cell>
+          <GroupMarks service={service} bundles={bundles} />
+        </Row>
+      ))}
+      {listed.length < services.length && (
+        <Cell tone="faint" marginLeft={2}>
+          {services.length - listed.length} more
+        </Cell>
+      )}
+    </Stack>
+  );
+};
+
+const UnhealthyNodes = () => {
+  const state = useAppState();
+  const rows = fleetRowsOf(state);
+  if (rows.length === 0 && state.ui.filter.text !== '') return <EmptyList>No nodes.</EmptyList>;
+  if (rows.length === 0) {
+    return (
+      <Row marginTop={1} paddingLeft={3}>
+        <Label>
+          No node is known to be unhealthy.{' '}
+          <KeyHint command="filter" tone="plain">
+            and the name of a node opens it.
+          </KeyHint>
+        </Label>
+      </Row>
+    );
+  }
+  const nodeColumns = widest(
+    rows.map(({ node }) => node),
+    'NODE'.length,
+    NODE_MAX,
+  );
+  const groupColumns = widest(
+    rows.map(({ group }) => group),
+    'GROUP'.length,
+    GROUP_MAX,
+  );
+  const hasGroups = rows.some(({ group }) => group !== '');
+  return (
+    <>
+      <Row paddingLeft={3} gap={1}>
+        <Cell tone="column" width={nodeColumns}>
+          NODE
+        </Cell>
+        {hasGroups && (
+          <Cell tone="column" width={groupColumns}>
+            GROUP
+          </Cell>
+        )}
+        <Label tone="column">NOT HEALTHY: {rows.length}</Label>
+      </Row>
+      <List items={rows} idOf={({ node }) => nodeRowId(node)}>
+        {({ node, group, verdict, words }) => (
+          <>
+            <Glyph verdict={verdict} />
+            <Cell width={nodeColumns} marginX={1}>
+              {node}
+            </Cell>
+            {hasGroups && (
+              <Cell tone="faint" width={groupColumns} marginRight={1}>
+                {group}
+              </Cell>
+            )}
+            <Label tone={verdict}>{words}</Label>
+            {state.cluster.nodes.has(node) && (
+              <Cell tone="faint" marginLeft={2}>
+                watched directly
+              </Cell>
+            )}
+          </>
+        )}
+      </List>
+    </>
+  );
+};
+
+/** Nothing until Prometheus has answered. */
+export const Fleet = () => {
+  const fleet = useSelector((state) => shown(state).fleet?.fleet);
+  if (fleet === undefined) return null;
+  return (
+    <>
+      <Services services={fleet.services} groups={fleet.groups} />
+      <UnhealthyNodes />
+    </>
+  );
+};

@@ -1,0 +1,111 @@
+/** The help: what each key does, why some are off now, and what the marks mean. */
+import { Box } from 'ink';
+import { filterOf } from '../../core/tree/filter.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { showsHelpCard } from '../../store/state.ts';
+import { Stack } from '../parts/boxes.tsx';
+import { KeyHint } from '../parts/key-hint.tsx';
+import { Page } from '../parts/page.tsx';
+import { Status } from '../parts/status.tsx';
+import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { ConfigProblems } from './config-problems.tsx';
+import { allSections, type KeyHelp, MEANINGS } from './help-words.ts';
+import { KeyCard } from './key-card.tsx';
+
+/** A narrower terminal shows only the first key of a command. */
+const ALL_KEYS_FROM_COLUMNS = 60;
+const KEYS_COLUMNS = 17;
+
+const HEADING = (
+  <Cell tone="column" marginRight={2}>
+    HELP
+  </Cell>
+);
+
+const ExplainedKey = ({ labels, sentences, isOn, isWide }: KeyHelp & { readonly isWide: boolean }) => (
+  <Box paddingLeft={2}>
+    <Cell width={isWide ? KEYS_COLUMNS : 10} tone={isOn ? 'key' : 'faint'}>
+      {isWide ? labels.join(' ') : labels[0]}
+    </Cell>
+    <Paragraph tone={isOn ? 'plain' : 'faint'}>{sentences}</Paragraph>
+  </Box>
+);
+
+const NothingFound = () => {
+  const { text, editing } = useSelector(({ ui }) => ui.helpSearch);
+  return (
+    <Stack paddingTop={1} paddingLeft={2}>
+      <Paragraph>{`No help text contains "${text.trim()}".`}</Paragraph>
+      <KeyHint command={editing ? 'text-drop' : 'back'} tone="plain">
+        clears the search.
+      </KeyHint>
+    </Stack>
+  );
+};
+
+/** A sentence for each key and mark that the search finds. */
+const FullHelp = () => {
+  const state = useAppState();
+  const { ascii } = useTheme();
+  const isWide = useViewport().columns >= ALL_KEYS_FROM_COLUMNS;
+  const search = state.ui.helpSearch.text.trim();
+  const matches = filterOf(search) ?? (() => true);
+  const sections = allSections(state, ascii)
+    .map(({ title, keys }) => ({ title, keys: keys.filter(({ searched }) => matches(searched)) }))
+    .filter(({ keys }) => keys.length > 0);
+  const marks = MEANINGS.filter((meaning) => matches(meaning.join(' ')));
+  const found = sections.flatMap(({ keys }) => keys).length + marks.length;
+  return (
+    <Page
+      title={
+        <>
+          {HEADING}
+          {search !== '' && <Label tone="strong">{`/${search} ${found}`}</Label>}
+        </>
+      }
+    >
+      {search === '' && <ConfigProblems />}
+      {found === 0 && <NothingFound />}
+      <Stack gap={1}>
+        {sections.map(({ title, keys }) => (
+          <Stack key={title}>
+            <Label tone="strong">{title}</Label>
+            {keys.map((key) => (
+              <ExplainedKey key={key.id} {...key} isWide={isWide} />
+            ))}
+          </Stack>
+        ))}
+        {marks.length > 0 && (
+          <Stack>
+            <Label tone="strong">Marks</Label>
+            {marks.map(([verdict, meaning]) => (
+              <Box key={verdict} paddingLeft={2}>
+                <Status verdict={verdict} width={isWide ? KEYS_COLUMNS : 12} />
+                <Paragraph>{meaning}</Paragraph>
+              </Box>
+            ))}
+          </Stack>
+        )}
+      </Stack>
+    </Page>
+  );
+};
+
+export const HelpView = () =>
+  useSelector(({ ui }) => showsHelpCard(ui)) ? (
+    <Page
+      title={
+        <>
+          {HEADING}
+          <KeyHint command="help-in-full">explains keys</KeyHint>
+        </>
+      }
+    >
+      <ConfigProblems />
+      <KeyCard />
+    </Page>
+  ) : (
+    <FullHelp />
+  );

@@ -1,0 +1,114 @@
+/** The impact view: the state of each capability and its cause, and how far a request gets. */
+import { Box } from 'ink';
+import type { RequestPath } from '../../core/impact/request-path.ts';
+import { useCluster } from '../../hooks/use-cluster.ts';
+import { useAppState } from '../../hooks/use-store.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { requestPathOf } from '../../store/impact.ts';
+import { Row, Stack } from '../parts/boxes.tsx';
+import { Page } from '../parts/page.tsx';
+import { Glyph } from '../parts/status.tsx';
+import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { wrap } from '../text.ts';
+import {
+  AROUND_FOLDED,
+  CapabilityHeading,
+  CapabilityRow,
+  CapabilitySummary,
+  FoldedRow,
+  ShortList,
+} from './capabilities.tsx';
+import { foldCapabilities } from './capability-words.ts';
+import { firstFitting } from './fit.ts';
+import { impactLayout } from './impact-layout.ts';
+import { PathDiagram } from './path-diagram.tsx';
+import { pathStages } from './path-stages.ts';
+import { useServiceTitle } from './use-service-title.ts';
+
+/** The label of a note, and the margins. */
+const AROUND_NOTE = 16;
+
+const Undescribed = () =>
+  useCluster().capabilities.length === 0 && (
+    <Paragraph>
+      Name in the topology file what users do: under "capabilities", and in the "impact" of each service that
+      it needs. See docs/topology.md.
+    </Paragraph>
+  );
+
+const Answer = ({ path: { verdict, sentence } }: { readonly path: RequestPath }) =>
+  sentence !== '' && (
+    <Box gap={1}>
+      <Glyph verdict={verdict} />
+      <Paragraph tone="strong">{sentence}</Paragraph>
+    </Box>
+  );
+
+/** What still works on both sides of the point where a request fails: labels and their texts. */
+const useNotes = (path: RequestPath): readonly (readonly [string, string])[] => {
+  const titleOf = useServiceTitle();
+  const { columns } = useViewport();
+  if (path.sentence === '') return [];
+  const meanwhile = path.meanwhile.map(({ service, text }) => `${titleOf(service)}: ${text}`);
+  const versions = [meanwhile, meanwhile.slice(0, 2), meanwhile.slice(0, 1)].map((some) => some.join(' · '));
+  const behind = path.behind.length === 0 ? 'nothing' : `${path.behind.map(titleOf).join(', ')} would work`;
+  return [
+    ...(meanwhile.length === 0
+      ? []
+      : [['meanwhile', firstFitting(versions, columns - AROUND_NOTE)] as const]),
+    ...(path.diesAt === undefined ? [] : [['behind it', behind] as const]),
+  ];
+};
+
+const FullImpact = ({ path }: { readonly path: RequestPath }) => {
+  const { capabilities } = useCluster();
+  const { columns, rows } = useViewport();
+  const notes = useNotes(path);
+  const stages = pathStages(path);
+  const { affected, folded } = foldCapabilities(capabilities);
+  const layout = impactLayout(rows - 1, {
+    table: capabilities.length,
+    folded: affected.length + folded.flatMap(({ titles }) => wrap(titles, columns - AROUND_FOLDED)).length,
+    notes: notes.length,
+    path:
+      (path.sentence === '' ? 0 : 1) + stages.reduce((sum, { calls }) => sum + Math.max(1, calls.length), 0),
+    stages: stages.length,
+  });
+  const hasColumns = layout.isFolded
+    ? affected.length > 0
+    : capabilities.some(({ causes, mitigation }) => causes.length > 0 || mitigation !== undefined);
+  return (
+    <Page title={hasColumns ? <CapabilityHeading /> : <CapabilitySummary />}>
+      <Undescribed />
+      {(layout.isFolded ? affected : capabilities).map((one) => (
+        <CapabilityRow key={one.title} capability={one} />
+      ))}
+      {layout.isFolded && folded.map((group) => <FoldedRow key={group.status} {...group} />)}
+      <Stack marginTop={layout.gap} marginBottom={layout.isSpacious ? 1 : 0}>
+        <Answer path={path} />
+        {notes.slice(0, layout.notes).map(([label, text]) => (
+          <Row key={label} paddingLeft={2}>
+            <Cell tone="faint" width={12}>
+              {label}
+            </Cell>
+            <Label>{text}</Label>
+          </Row>
+        ))}
+      </Stack>
+      <PathDiagram path={path} isSpacious={layout.isSpacious} />
+    </Page>
+  );
+};
+
+export const ImpactView = () => {
+  const path = requestPathOf(useAppState());
+  return useViewport().compact ? (
+    <Page title={<CapabilitySummary />}>
+      <Answer path={path} />
+      <ShortList />
+      <Undescribed />
+    </Page>
+  ) : (
+    <FullImpact path={path} />
+  );
+};

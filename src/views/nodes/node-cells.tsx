@@ -1,0 +1,106 @@
+import { Fragment } from 'react';
+import type { InstanceState, NodeState, Verdict } from '../../core/model/cluster.ts';
+import { instanceId } from '../../core/model/inventory.ts';
+import { hostFaultText } from '../../core/reason/host-text.ts';
+import { useCluster } from '../../hooks/use-cluster.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { shown, topFrame } from '../../store/state.ts';
+import { hostNow } from '../host-measures.ts';
+import { Cell, Label } from '../parts/text.tsx';
+import type { Tone } from '../theme.ts';
+import { linkLabel } from '../verdict-words.ts';
+import { type Columns, WORDS_FROM } from './node-columns.ts';
+
+/** Only trouble has a colour. */
+export const calmTone = (verdict: Verdict | 'plain'): Tone =>
+  verdict === 'ok' || verdict === 'plain' ? 'faint' : verdict;
+
+/** A healthy cell is still: its latency is on its page. */
+const cellWord = ({ verdict, word, raft }: InstanceState): string => {
+  if (verdict === 'ok') return raft === 'leader' ? raft : '';
+  return verdict === 'blocked' ? '' : word;
+};
+
+type ServiceProps = {
+  readonly instance: InstanceState | undefined;
+  readonly width: number;
+  readonly isDead: boolean;
+  readonly isCursor: boolean;
+};
+
+const ServiceCell = ({ instance, width, isDead, isCursor }: ServiceProps) => {
+  const { glyph, symbols } = useTheme();
+  const isMarked = useSelector(({ ui }) => instance !== undefined && ui.marks.has(instance.id));
+  const verdict = instance && (isDead ? 'down' : instance.verdict);
+  const word = instance && width >= WORDS_FROM && !isDead ? cellWord(instance) : '';
+  const mark = verdict === undefined ? symbols.dot : glyph(verdict);
+  return (
+    <Cell
+      width={width}
+      paddingRight={isMarked ? 0 : 1}
+      tone={isCursor ? 'cursor' : calmTone(verdict ?? 'plain')}
+    >
+      {mark}
+      {isMarked && symbols.mark}
+      {word !== '' && ` ${word}`}
+    </Cell>
+  );
+};
+
+/** What the host lacks, or else what it uses. */
+const HostUse = ({ node: { name, hostFaults } }: { readonly node: NodeState }) => {
+  const { none } = useTheme().symbols;
+  const now = hostNow(useAppState(), name);
+  const [fault] = hostFaults;
+  if (fault !== undefined) return <Label tone="down">{hostFaultText(fault)}</Label>;
+  return (['disk', 'memory', 'load'] as const).map((measure) => (
+    <Fragment key={measure}>
+      <Cell tone="faint">{measure}</Cell>
+      <Cell tone="faint" width={6} marginRight={2} align="right">
+        {now[measure] ?? none}
+      </Cell>
+    </Fragment>
+  ));
+};
+
+const SILENCE = { booting: 'boots?', stopping: 'stops', none: 'no reply' } as const;
+
+type Props = { readonly node: NodeState; readonly columns: Columns; readonly isSelected: boolean };
+
+export const NodeCells = ({ node, columns, isSelected }: Props) => {
+  const state = useAppState();
+  const { glyph } = useTheme();
+  const { nodes, instances } = useCluster();
+  const { name, verdict, reachable } = node;
+  const { pushed, rights } = shown(state).facts;
+  const [link, linkTone] = linkLabel(node.link, pushed.get(name), rights.get(name));
+  // If no node answers, this host's own network is the likelier fault, and nothing is known of the services.
+  const isDead = !reachable && verdict === 'down' && [...nodes.values()].some((other) => other.reachable);
+  return (
+    <>
+      <Cell width={columns.name} marginRight={1}>
+        {name}
+      </Cell>
+      <Cell width={columns.state} tone={calmTone(verdict)}>
+        {glyph(verdict)}
+        {columns.state > 2 && ` ${reachable ? verdict : SILENCE[node.power ?? 'none']}`}
+      </Cell>
+      {columns.link > 0 && (
+        <Cell width={columns.link} tone={calmTone(linkTone)}>
+          {link}
+        </Cell>
+      )}
+      {state.topology.services.map((service) => (
+        <ServiceCell
+          key={service.name}
+          instance={instances.get(instanceId(service.name, name))}
+          width={columns.cell}
+          isDead={isDead}
+          isCursor={isSelected && topFrame(state.ui).column === service.name}
+        />
+      ))}
+      {columns.host > 0 && <HostUse node={node} />}
+    </>
+  );
+};

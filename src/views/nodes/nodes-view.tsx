@@ -1,0 +1,133 @@
+/** The nodes view: every service on every node, and the ssh link to each. Of many nodes, the exceptions come first. */
+import type { Verdict } from '../../core/model/cluster.ts';
+import { partsOf } from '../../core/model/resource-ref.ts';
+import { plural } from '../../core/text/durations.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import type { NodeGroup } from '../../store/node-groups.ts';
+import { nodeRowId, nodeRowsOf, selectedGroup, selectedSubject, type TagRow } from '../../store/rows.ts';
+import { topFrame } from '../../store/state.ts';
+import { SubjectPage } from '../detail/subject-page.tsx';
+import { Region, Row } from '../parts/boxes.tsx';
+import { EmptyList, List } from '../parts/list.tsx';
+import { Preview } from '../parts/page.tsx';
+import { Status } from '../parts/status.tsx';
+import { Cell, Label } from '../parts/text.tsx';
+import { calmTone, NodeCells } from './node-cells.tsx';
+import { type Columns, nodeColumns, shortTitles } from './node-columns.ts';
+import { NodeMap } from './node-map.tsx';
+
+/** In fewer rows, a page says too little. */
+const PAGE_FROM_ROWS = 5;
+const WORST_FIRST: readonly Verdict[] = ['down', 'late', 'degraded', 'blocked', 'starting', 'unknown', 'ok'];
+
+const Heading = ({ columns }: { readonly columns: Columns }) => {
+  const services = useSelector(({ topology }) => topology.services);
+  const selected = useSelector(({ ui }) => topFrame(ui).column);
+  const titles = shortTitles(
+    services.map(({ title }) => title),
+    columns.cell - 1,
+  );
+  return (
+    <Row paddingLeft={1}>
+      <Cell tone="column" width={columns.name} marginRight={1}>
+        NODE
+      </Cell>
+      <Cell tone="column" width={columns.state}>
+        {columns.state > 2 && 'STATE'}
+      </Cell>
+      {columns.link > 0 && (
+        <Cell tone="column" width={columns.link}>
+          SSH
+        </Cell>
+      )}
+      {services.map(({ name }, index) => (
+        <Cell key={name} tone={name === selected ? 'key' : 'column'} width={columns.cell}>
+          {titles[index]}
+        </Cell>
+      ))}
+      {columns.host > 0 && <Label tone="column">HOST USES</Label>}
+    </Row>
+  );
+};
+
+/** A tag with the number of its nodes per verdict. */
+const TagCells = ({ words, nodes, counts }: TagRow) => (
+  <Row gap={2} flexShrink={1}>
+    <Label tone="strong">{words}</Label>
+    <Cell tone="faint">{plural(nodes, 'node')}</Cell>
+    {WORST_FIRST.filter((verdict) => counts[verdict] > 0).map((verdict) => (
+      <Status key={verdict} verdict={verdict}>
+        {String(counts[verdict])}
+      </Status>
+    ))}
+  </Row>
+);
+
+/** Nodes that share a row. It shows if marks are set among them, since the next action applies to those. */
+const GroupCells = ({
+  group: { name, verdict, words, nodes, isFolded },
+}: {
+  readonly group: NodeGroup & { readonly isFolded: boolean };
+}) => {
+  const { glyph, symbols } = useTheme();
+  const { columns } = useViewport();
+  const marks = useSelector(({ ui }) => ui.marks);
+  const marked = new Set([...marks].map((id) => partsOf(id).node));
+  return (
+    <Row gap={1} flexGrow={1} flexBasis={0}>
+      <Cell tone="faint">{isFolded ? symbols.folded : symbols.unfolded}</Cell>
+      <Cell tone={calmTone(verdict)}>
+        {glyph(verdict)}
+        {nodes.some((node) => marked.has(node.name)) && symbols.mark}
+      </Cell>
+      <Cell maxWidth={Math.floor(columns / 2)} marginRight={1}>
+        {name}
+      </Cell>
+      <Label tone={calmTone(verdict)}>{words}</Label>
+    </Row>
+  );
+};
+
+const PageIfRoom = ({ id }: { readonly id: string | undefined }) =>
+  useViewport().rows >= PAGE_FROM_ROWS && <SubjectPage id={id} />;
+
+/** The page of the selected row. A group has the map of all nodes, and the page of its first node if that has trouble. */
+const BelowList = () => {
+  const state = useAppState();
+  const group = selectedGroup(state);
+  const first = group?.isRest === false ? group.nodes[0] : undefined;
+  const id = first ? nodeRowId(first.name) : selectedSubject(state);
+  return (
+    <Region>
+      <Row />
+      {group && <NodeMap />}
+      {id !== undefined && (
+        <Preview>
+          <PageIfRoom id={id} />
+        </Preview>
+      )}
+    </Region>
+  );
+};
+
+export const NodesView = () => {
+  const state = useAppState();
+  const rows = nodeRowsOf(state);
+  const columns = nodeColumns(state, useViewport());
+  return (
+    <>
+      <Heading columns={columns} />
+      {rows.length === 0 && <EmptyList>No nodes.</EmptyList>}
+      <List items={rows} idOf={({ id }) => id} isHeading={({ kind }) => kind === 'tag'} isSnug>
+        {(row, isSelected) => {
+          if (row.kind === 'tag') return <TagCells {...row} />;
+          if (row.kind === 'group') return <GroupCells group={row} />;
+          return <NodeCells node={row.node} columns={columns} isSelected={isSelected} />;
+        }}
+      </List>
+      <BelowList />
+    </>
+  );
+};

@@ -1,0 +1,159 @@
+/** The what-if page: what a stop would do, according to current data. */
+import { capabilityWord } from '../../core/impact/words.ts';
+import { onNodes } from '../../core/text/fit-line.ts';
+import { serviceByName } from '../../core/topology/graph.ts';
+import type { Loss, QuorumChange, Stop, Weight, WhatIf } from '../../core/what-if/model.ts';
+import { newEffects, noImpactText, votersText } from '../../core/what-if/sentence.ts';
+import { useCluster } from '../../hooks/use-cluster.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { selectedSubject } from '../../store/rows.ts';
+import { stopOf, whatIfOf } from '../../store/what-if.ts';
+import { Note, Title } from '../detail/fields.tsx';
+import { Row, Stack } from '../parts/boxes.tsx';
+import { Field, Page, Section } from '../parts/page.tsx';
+import { Cell, Label } from '../parts/text.tsx';
+import { width } from '../text.ts';
+import type { Tone } from '../theme.ts';
+import { CascadeSections } from './cascade-sections.tsx';
+
+/** From this width on, a capability's line names the services that cause the change. */
+const BECAUSE_FROM_COLUMNS = 60;
+
+/** Possible effects are written in plain text on this page: marks and colours show the current state. */
+const WEIGHT: Readonly<Record<Weight, string>> = {
+  nothing: 'no change',
+  unseen: 'not known',
+  safe: 'safe',
+  risk: 'at risk',
+  harm: 'harm',
+};
+
+const questionText = (stop: Stop): string => {
+  switch (stop.kind) {
+    case 'instance':
+      return `What if ${stop.service} on ${stop.node} stopped?`;
+    case 'service':
+      return `What if ${stop.service} stopped everywhere?`;
+    case 'node':
+      return `What if ${stop.node} stopped?`;
+    default:
+      return stop satisfies never;
+  }
+};
+
+const standingAfter = (change: QuorumChange): readonly [string, Tone] => {
+  const { was, becomes } = change;
+  if (becomes === 'held') return ['holds', 'plain'];
+  if (becomes === 'lost') return was === 'lost' ? ['already lost', 'down'] : ['LOST', 'strong'];
+  return [becomes === 'unknown' ? `holds only if ${votersText(change)}` : becomes, 'strong'];
+};
+
+const QuorumFields = ({ change }: { readonly change: QuorumChange }) => {
+  const { service, before, during, expected, needed, becomes, leader } = change;
+  const [standing, tone] = standingAfter(change);
+  return (
+    <>
+      <Field
+        label={service}
+        tone={tone}
+      >{`now ${before} of ${expected}, then ${during}; ${needed} needed: ${standing}`}</Field>
+      <Field label="">
+        {leader && becomes !== 'lost' && `${leader} leads now: the others elect a new leader`}
+      </Field>
+    </>
+  );
+};
+
+/** One field for each service and reason. */
+const LossSection = ({ losses }: { readonly losses: readonly Loss[] }) => {
+  const { services } = useCluster();
+  const groups = Map.groupBy(losses, ({ service, without }) => `${service} ${without}`);
+  return (
+    <Section title="Still running, but without effect">
+      {[...groups].map(([key, group]) => {
+        const { service = '', without } = group[0] ?? {};
+        const where = onNodes(
+          group.map(({ node }) => node),
+          services.get(service)?.instances.length ?? 0,
+        );
+        return (
+          <Field
+            key={key}
+            label={service}
+          >{`${where}: ${service === without ? 'no quorum' : `without ${without}`}`}</Field>
+        );
+      })}
+    </Section>
+  );
+};
+
+const UserSection = ({ found }: { readonly found: WhatIf }) => {
+  const topology = useSelector((state) => state.topology);
+  const { arrow } = useTheme().symbols;
+  const { columns } = useViewport();
+  const { capabilities } = found;
+  const effects = newEffects(found);
+  const titleColumns = Math.max(0, ...capabilities.map(({ title }) => width(title)));
+  return (
+    <Section title="Users">
+      <Note>
+        {capabilities.length + effects.length === 0 ? noImpactText(topology, found) : effects.join('\n')}
+      </Note>
+      {capabilities.map(({ title, before, during, because }) => (
+        <Row key={title} paddingLeft={1}>
+          <Cell width={titleColumns} maxWidth={Math.floor(columns / 2) - 2} marginRight={2}>
+            {title}
+          </Cell>
+          <Cell
+            width={20}
+            tone={during === 'lost' ? 'strong' : 'plain'}
+          >{`${capabilityWord(before)} ${arrow} ${capabilityWord(during)}`}</Cell>
+          {columns >= BECAUSE_FROM_COLUMNS && (
+            <Label tone="faint">
+              {because.map((name) => serviceByName(topology, name)?.title ?? name).join(', ')}
+            </Label>
+          )}
+        </Row>
+      ))}
+    </Section>
+  );
+};
+
+export const WhatIfView = () => {
+  const state = useAppState();
+  const stop = stopOf(state, selectedSubject(state));
+  if (stop === undefined) return <Page title={<Label tone="faint">It no longer exists.</Label>} />;
+  const found = whatIfOf(state, stop);
+  const { weight, sentence, cascades, quorums, losses, unreachable } = found;
+  return (
+    <Page
+      title={
+        <Title name={questionText(stop)}>
+          <Cell tone="strong">{WEIGHT[weight]}</Cell>
+        </Title>
+      }
+    >
+      <Note tone={weight === 'harm' ? 'strong' : 'plain'}>{sentence}</Note>
+      <CascadeSections stop={found.stop} cascades={cascades} />
+      {quorums.length > 0 && (
+        <Section title="Quorum">
+          {quorums.map((change) => (
+            <QuorumFields key={change.service} change={change} />
+          ))}
+        </Section>
+      )}
+      {losses.length > 0 && <LossSection losses={losses} />}
+      {cascades.length > 0 && <UserSection found={found} />}
+      {unreachable.length > 0 && (
+        <Section title="No data">
+          <Note tone="degraded">{`${onNodes(unreachable, state.inventory.nodes.length)}: unreachable, not counted.`}</Note>
+        </Section>
+      )}
+      <Stack marginTop={1}>
+        <Note tone="faint">No node was contacted.</Note>
+      </Stack>
+    </Page>
+  );
+};
