@@ -16,6 +16,7 @@ const computing = { maxWorkers: availableParallelism(), sequence: { groupOrder: 
 const waiting = { maxWorkers: availableParallelism() + 1, sequence: { groupOrder: 1 } };
 
 const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration => ({
+  oxc: { jsx: { development: false } },
   test: {
     // A process for each file costs as much as all that the files do.
     isolate: false,
@@ -24,7 +25,8 @@ const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineCo
     hookTimeout: TEST_MS,
     expect: { poll: { timeout: PATIENCE_MS } },
     ...test,
-    env: { FORCE_COLOR: '1', TZ: 'UTC', LC_ALL: 'C.UTF-8', ...test?.env },
+    // React as the built program has it: for development, it takes a stack trace for each element.
+    env: { NODE_ENV: 'production', FORCE_COLOR: '1', TZ: 'UTC', LC_ALL: 'C.UTF-8', ...test?.env },
   },
 });
 

@@ -9,7 +9,7 @@ import { median, percentile, type Row } from './statistics.ts';
 const RUNS = 15;
 
 /** Runs a command in a 120×40 pty until `done` is true or it exits, and returns the ms since its spawn. */
-const time = (args: readonly string[], done: (output: string) => boolean): Promise<number> =>
+export const timeUntil = (args: readonly string[], done: (output: string) => boolean): Promise<number> =>
   new Promise((resolve) => {
     const begun = performance.now();
     const pty = spawn(process.execPath, [...args], {
@@ -35,9 +35,9 @@ export const measureStartUp = async (configFile: string): Promise<readonly Row[]
   const frames: number[] = [];
   const ratios: number[] = [];
   for (let run = -1; run < RUNS; run++) {
-    const floor = await time(['-e', '0'], () => false);
+    const floor = await timeUntil(['-e', '0'], () => false);
     // The column title SERVICE is drawn with the first frame and never before.
-    const frame = await time([program, '--config', configFile], (output) => output.includes('SERVICE'));
+    const frame = await timeUntil([program, '--config', configFile], (output) => output.includes('SERVICE'));
     // The first pair fills the compile cache and the page cache.
     if (run < 0) continue;
     floors.push(floor);

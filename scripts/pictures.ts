@@ -43,7 +43,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
       session.press('g', 'right');
       await session.until(/▾ chainfire/);
       session.press('down', 'down');
-      await session.until(/❯ +node02 .* [2-9] restarts/);
+      await session.until(/❯\W+node02 .* [2-9] restarts/);
     },
   },
   'quorum-loss-small': {

@@ -2,6 +2,7 @@
  * Creates the tasks that poll the cluster: every check, every node's systemd, its units' dependencies, the conditions of
  * skipped units, its disks and memory, and the account's rights.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/types.ts';
 import { type Reading, readAnswer } from '../core/health/answer.ts';
 import { DEFAULT_SLOW_MS } from '../core/health/check-verdict.ts';
@@ -122,6 +123,15 @@ const firstPolls = ({ spec }: CheckTarget, poll: Config['poll']) => {
       return inRow.polls > needed;
     },
   };
+};
+
+/** Nothing has changed but the time and the use of memory, which can wait for the next tick of the clock. */
+const isAsBefore = (now: NodeUnits, before: NodeUnits | undefined): boolean => {
+  const gist = ({ systemState, units }: NodeUnits) => [
+    systemState,
+    units.map(({ memory: _, ...rest }) => rest),
+  ];
+  return before !== undefined && isDeepStrictEqual(gist(now), gist(before));
 };
 
 export const pollTasks = ({
@@ -267,7 +277,9 @@ export const pollTasks = ({
       run: unitPoll(node, link, units, {
         clock,
         observe: (observation) => {
-          observe(observation);
+          const isRoutine =
+            observation.kind === 'units' && isAsBefore(observation.snapshot, snapshots.get(node.name));
+          observe(observation, isRoutine && !isAwaited());
           if (observation.kind !== 'units') return;
           noteSkipped(node.name, observation.snapshot);
           noteUnits(watched, observation.snapshot);

@@ -17,7 +17,7 @@ const load: Readonly<Record<LookingCommand, () => Promise<CommandRun>>> = {
   status: async () => (await import('./status/status.ts')).status,
   wait: async () => (await import('./wait/wait.ts')).wait,
   audit: async () => (await import('./audit/audit.ts')).audit,
-  report: async () => (await import('./report/report.ts')).report,
+  report: async () => (await loadWithInk(() => import('./report/report.ts'))).report,
   logs: async () => (await import('./logs/logs.ts')).logs,
   completion: async () => (await import('./completion/completion.ts')).completion,
   metrics: async () => (await import('./metrics.ts')).metrics,

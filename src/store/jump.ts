@@ -1,5 +1,7 @@
 /** Goes to the row of a service, a node, an instance or a step, in the view that it belongs to. */
 import { refOf } from '../core/model/resource-ref.ts';
+import type { ServiceName } from '../core/model/topology.ts';
+import { serviceByName } from '../core/topology/graph.ts';
 import { unfoldBoot } from './boot.ts';
 import { selectId } from './move.ts';
 import { replaceTop, withUi } from './outcome.ts';
@@ -8,6 +10,7 @@ import { parentOf } from './selection.ts';
 import { push, show } from './stack.ts';
 import { type AppState, frameOf, type ResourceId, topFrame, type ViewId } from './state.ts';
 import { targetOf } from './subjects.ts';
+import { withFold } from './unfolded.ts';
 
 /** Puts the cursor on the row; undefined if the view has no such row. */
 const onRow = (state: AppState, id: ResourceId): AppState | undefined =>
@@ -21,8 +24,11 @@ const at = (state: AppState, view: ViewId, id: ResourceId): AppState | undefined
   );
 };
 
-const unfolded = (state: AppState, id: ResourceId | undefined): AppState =>
-  id === undefined ? state : withUi(state, { unfolded: new Set([...state.ui.unfolded, id]) });
+/** Unfolds what hides the row of an instance or a service. */
+const revealed = (state: AppState, id: ResourceId, service: ServiceName): AppState => {
+  const above = [`level:${serviceByName(state.topology, service)?.level}`, parentOf(id) ?? []].flat();
+  return withUi(state, { unfolded: above.reduce((now, one) => withFold(now, one, true), state.ui.unfolded) });
+};
 
 const place = (state: AppState, id: ResourceId): AppState | undefined => {
   const target = targetOf(id);
@@ -36,9 +42,11 @@ const place = (state: AppState, id: ResourceId): AppState | undefined => {
     case 'step':
       return at(withUi(state, { unfolded: unfoldBoot(state, target.node) }), 'first-boot', id);
     case 'instance':
-      return at(unfolded(state, parentOf(id)), 'tree', id);
-    case undefined:
-      return refOf(id)?.kind === 'service' ? at(state, 'tree', id) : undefined;
+      return at(revealed(state, id, target.service), 'tree', id);
+    case undefined: {
+      const ref = refOf(id);
+      return ref?.kind === 'service' ? at(revealed(state, id, ref.service), 'tree', id) : undefined;
+    }
     default:
       return target satisfies never;
   }

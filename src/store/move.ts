@@ -17,15 +17,19 @@ export const move = (state: AppState, by: number): AppState => {
     return withUi(state, { stack: replaceTop(state.ui, { ...frame, scroll }) });
   }
   const ids = rowIds(state, frame);
-  const index = Math.min(Math.max(locate(ids, frame.anchor) + by, 0), ids.length - 1);
+  const index = Math.min(Math.max(ids.indexOf(selectedRow(state) ?? '') + by, 0), ids.length - 1);
   return select(state, ids, offHeading(ids, index, by));
 };
 
 /** Removes the anchor: the cursor stays on the first row, even when another row takes that place. */
-export const toFirst = (state: AppState): AppState =>
-  topFrame(state.ui).view === 'logs'
-    ? firstOfLogs(state)
-    : withUi(state, { stack: replaceTop(state.ui, { ...topFrame(state.ui), anchor: undefined, scroll: 0 }) });
+export const toFirst = (state: AppState): AppState => {
+  const frame = topFrame(state.ui);
+  if (frame.view === 'logs') return firstOfLogs(state);
+  const ids = rowIds(state, frame);
+  const top = withUi(state, { stack: replaceTop(state.ui, { ...frame, anchor: undefined, scroll: 0 }) });
+  // Without an anchor, the cursor of the tree would go to the cause.
+  return frame.view === 'tree' ? select(top, ids, locate(ids, undefined)) : top;
+};
 
 /** A service that unfolded by itself stays so once the cursor is in it: its rows must not vanish under the cursor. */
 const heldOpen = ({ ui }: AppState, { view }: ViewState, id: string): Ui['unfolded'] => {
@@ -53,8 +57,9 @@ export const selectId = (state: AppState, id: string | undefined): AppState => {
   return id === undefined ? state : select(state, ids, ids.indexOf(id));
 };
 
+/** The cursor stays on the row, also if it was following the cause. */
 const withFolded = (state: AppState, id: string, isOpen: boolean): AppState =>
-  withUi(state, { unfolded: withFold(state.ui.unfolded, id, isOpen) });
+  withUi(selectId(state, id), { unfolded: withFold(state.ui.unfolded, id, isOpen) });
 
 export const fold = (state: AppState): AppState => {
   const rows = treeRowsOf(state);

@@ -13,7 +13,7 @@ import { inOrderOfTime, isAct } from '../core/report/act-events.ts';
 import { serviceByName, stepByName } from '../core/topology/graph.ts';
 import { isTagged, nodesByTag } from '../core/topology/tags.ts';
 import { filterOf } from '../core/tree/filter.ts';
-import { type TreeRow, treeRows } from '../core/tree/rows.ts';
+import { causeRow, type TreeRow, treeRows } from '../core/tree/rows.ts';
 import { actEventsOf } from './acts.ts';
 import { bootRowIds } from './boot.ts';
 import { jobEntries } from './jobs.ts';
@@ -31,7 +31,7 @@ import {
   type ViewState,
 } from './state.ts';
 import { subjectOf } from './subjects.ts';
-import { unfoldedOf } from './unfolded.ts';
+import { foldedLevelsOf, unfoldedOf } from './unfolded.ts';
 
 /** Computes a value once for each state: a single frame needs the same rows many times. */
 const oncePerState = <Value extends object>(compute: (state: AppState) => Value) => {
@@ -52,6 +52,7 @@ export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
     cluster: shown(state).cluster,
     mode: state.ui.treeMode,
     unfolded: unfoldedOf(state),
+    foldedLevels: foldedLevelsOf(state),
     filter: state.ui.filter.text,
     onlyBroken: state.ui.onlyBroken,
   });
@@ -205,11 +206,13 @@ export const rowIds = (state: AppState, frame: ViewState): readonly ResourceId[]
   }
 };
 
-/** The id of the row under the cursor. */
+/** The id of the row under the cursor. In the tree it follows the cause, until the operator moves it or filters. */
 export const selectedRow = (state: AppState): ResourceId | undefined => {
   const frame = topFrame(state.ui);
   const ids = rowIds(state, frame);
-  return ids[locate(ids, frame.anchor)];
+  const isFollowing = frame.view === 'tree' && frame.anchor === undefined && state.ui.filter.text === '';
+  const cause = isFollowing ? causeRow(treeRowsOf(state), shown(state).cluster) : undefined;
+  return cause?.id ?? ids[locate(ids, frame.anchor)];
 };
 
 /** The group under the cursor of the nodes view. */

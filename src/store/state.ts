@@ -37,7 +37,7 @@ export type Anchor = { readonly id: ResourceId; readonly index: number };
 /** One view on the stack, with its own cursor and scroll position. */
 export type ViewState = {
   readonly view: ViewId;
-  /** Undefined: the first row, whichever it is. */
+  /** Undefined: the first row, whichever it is; in the tree, the row of the cause. */
   readonly anchor: Anchor | undefined;
   /** The first visible line. Renderers clamp it, because only they know the number of lines. */
   readonly scroll: number;

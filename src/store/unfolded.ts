@@ -1,4 +1,4 @@
-/** Decides which services of the tree are unfolded. */
+/** Decides which levels and services of the tree are unfolded. */
 import type { Verdict } from '../core/model/cluster.ts';
 import { partsOf } from '../core/model/resource-ref.ts';
 import type { ServiceName } from '../core/model/topology.ts';
@@ -19,6 +19,14 @@ export const withFold = (
   next.add(isOpen ? id : shutId(id));
   return next;
 };
+
+/** The levels that the operator has folded. A small terminal has no rows for levels, so none is folded there. */
+export const foldedLevelsOf = ({ topology, ui }: AppState): ReadonlySet<number> =>
+  new Set(
+    topology.levels.flatMap(({ number }) =>
+      !ui.compact && ui.unfolded.has(shutId(`level:${number}`)) ? [number] : [],
+    ),
+  );
 
 /** On a large screen, half of the services have space for this many instances each. */
 const instancesWithSpace = ({ topology, ui }: AppState): number => {

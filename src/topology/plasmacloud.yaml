@@ -221,7 +221,7 @@ services:
         path: /health
         fields:
           - { name: status, role: status, equals: healthy }
-          - { name: vms_running, role: info, example: 42 }
+          - { name: vms_running, role: info, unit: VMs, example: 42 }
     impact:
       - { severity: lost, text: Cannot create/delete VMs, capabilities: [create-vms] }
       - { severity: works, text: Existing VMs unaffected, capabilities: [running-vms] }
@@ -251,7 +251,7 @@ services:
         path: /health
         fields:
           - { name: status, role: status, equals: healthy }
-          - { name: networks, role: info, example: 5 }
+          - { name: networks, role: info, unit: networks, example: 5 }
     impact:
       - { severity: lost, text: Cannot create new networks, capabilities: [networks] }
       - { severity: works, text: Existing networks work, capabilities: [network-traffic] }
@@ -318,7 +318,7 @@ services:
         path: /health
         fields:
           - { name: status, role: status, equals: healthy }
-          - { name: backends, role: info, example: 3 }
+          - { name: backends, role: info, unit: backends, example: 3 }
     impact:
       - { severity: degraded, text: Load balancing stops, capabilities: [load-balancing] }
       - { severity: works, text: Direct API access works, capabilities: [control-plane] }
@@ -351,7 +351,7 @@ services:
         path: /health
         fields:
           - { name: status, role: status, equals: healthy }
-          - { name: volumes, role: info, example: 15 }
+          - { name: volumes, role: info, unit: volumes, example: 15 }
           - { name: total_gb, role: info, example: 5000 }
     impact:
       - { severity: degraded, text: Storage I/O may degrade, capabilities: [storage-io] }

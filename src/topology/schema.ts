@@ -76,6 +76,7 @@ const fieldSchema = strict({
   otherwise: lineSchema.exactOptional(),
   roles: z.record(z.string(), lineSchema).exactOptional(),
   service: shortNameSchema.exactOptional(),
+  unit: lineSchema.exactOptional(),
   example: z.union([lineSchema, z.number()]).exactOptional(),
 });
 

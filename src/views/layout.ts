@@ -24,17 +24,21 @@ export type Frame = Size & {
   readonly listRows: number;
 };
 
+/** The title, the sentence, the effect on users, and rows for the causes and the next steps. */
+const outageRows = (rows: number): number => (rows >= 32 ? 8 : rows >= TALL_ROWS ? 7 : 6);
+
 /**
- * The frame for a terminal. The header's height depends on the terminal's size alone, so that nothing moves when texts
- * become longer or shorter. A full frame has a rule above and below the body, a compact one only above.
+ * The frame for a terminal. The header has one height for an outage and one for all other times, so that nothing moves
+ * when texts become longer or shorter. A full frame has a rule above and below the body, a compact one only above.
  */
-export const frameFor = ({ columns, rows }: Size): Frame => {
+export const frameFor = ({ columns, rows }: Size, showsCauses = false): Frame => {
   if (columns < MIN_COLUMNS || rows < MIN_ROWS) {
     return { kind: 'tiny', columns, rows, headerRows: rows, bodyRows: 0, listRows: 0 };
   }
   const kind = columns < 60 || rows < 20 ? 'compact' : 'full';
   // A narrow terminal has to wrap the sentences; with enough rows, none is cut.
-  const headerRows = columns < 60 && rows >= TALL_ROWS ? 6 : 4;
+  const usual = columns < 60 && rows >= TALL_ROWS ? 6 : 4;
+  const headerRows = kind === 'full' && showsCauses ? outageRows(rows) : usual;
   const bodyRows = rows - headerRows - (kind === 'compact' ? 2 : 3);
   return {
     kind,

@@ -72,6 +72,13 @@ export const wrap = (text: string, columns: number): readonly string[] => {
   return [...lines, line];
 };
 
+/** As `wrap`, in at most `rows` lines: the last one is cut. */
+export const wrapTo = (text: string, columns: number, rows: number): readonly string[] => {
+  const lines = wrap(text, columns);
+  if (lines.length <= rows) return lines;
+  return rows <= 0 ? [] : [...lines.slice(0, rows - 1), clip(lines.slice(rows - 1).join(' '), columns)];
+};
+
 const PLAIN: Readonly<Record<string, string>> = {
   '…': '~',
   '·': '.',

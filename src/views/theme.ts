@@ -156,7 +156,7 @@ type Look = {
   readonly underline?: true;
 };
 
-export const LOOKS: Readonly<Record<Tone, Look>> = {
+const LOOKS: Readonly<Record<Tone, Look>> = {
   plain: {},
   strong: { bold: true },
   faint: { muted: true },

@@ -3,27 +3,21 @@
 import { isPowerless } from '../core/actions/permissions.ts';
 import { isMute } from '../core/health/first-poll.ts';
 import type { Job, JobOutcome } from '../core/model/action.ts';
-import type { CapabilityStatus, PushedEvents, Verdict } from '../core/model/cluster.ts';
+import type { CapabilityStatus, ClusterState, PushedEvents, Verdict } from '../core/model/cluster.ts';
+import type { NodeName } from '../core/model/inventory.ts';
 import type { LinkState, NodeRights } from '../core/model/observation.ts';
 import type { Operation } from '../core/model/rollout.ts';
-import { type Line, spacer, span } from './paint.ts';
-import type { Theme, Tone } from './theme.ts';
+import type { Tone } from './theme.ts';
 
-/** `● ok`, `✖ down`. */
-export const verdictPart = (verdict: Verdict, theme: Theme): Line => [
-  span(theme.glyph(verdict), verdict),
-  spacer(1),
-  span(verdict, verdict),
-];
-
-const COUNTED: readonly Verdict[] = ['down', 'late', 'degraded', 'blocked', 'starting', 'unknown', 'ok'];
-
-/** The number of each verdict, worst first; zeros are left out. */
-export const countsLine = (counts: Readonly<Record<Verdict, number>>, theme: Theme): Line =>
-  COUNTED.filter((verdict) => counts[verdict] > 0).flatMap((verdict) => [
-    span(`${theme.glyph(verdict)} ${counts[verdict]}`, verdict),
-    spacer(2),
-  ]);
+/** A node that does not answer while others do. Its services are unknown, but are shown as down: users do not get them. */
+export const isDead = ({ nodes }: ClusterState, name: NodeName): boolean => {
+  const node = nodes.get(name);
+  return (
+    node?.reachable === false &&
+    node.verdict === 'down' &&
+    [...nodes.values()].some((other) => other.reachable)
+  );
+};
 
 /** A capability at risk still works, so it is no failure, but it needs attention. */
 export const capabilityVerdict = (state: CapabilityStatus): Verdict => {

@@ -43,10 +43,10 @@ test.each(['quorum-loss', 'node-loss', 'split-brain', 'slow'] as const)('%s happ
   expect(made?.leftOut).toEqual([]);
   if (name === 'split-brain') expect(made?.scenario.timeline).toHaveLength(1);
   const again = play(made?.scenario);
-  const { sentence, users, causeParts } = store.getState().cluster.headline;
+  const { sentence, users, causes } = store.getState().cluster.headline;
   expect(again.store.getState().cluster.headline).toMatchObject({
     ...{ sentence, users },
-    causeParts: { where: causeParts?.where, why: expect.any(String) as unknown },
+    causes: causes?.map(({ where }) => ({ where })),
   });
 });
 

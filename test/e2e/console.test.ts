@@ -18,7 +18,7 @@ const SERVICES = [
 
 /** The row of a service in the tree. */
 const row = (text: string, service: string): string =>
-  text.split('\n').find((line) => new RegExp(`^.[▸▾] ${service} `).test(line)) ?? '';
+  text.split('\n').find((line) => new RegExp(`^...[▸▾] ${service} `).test(line)) ?? '';
 
 const healthy = (text: string): boolean => /All 9 services on 3 nodes are healthy/.test(text);
 
@@ -42,7 +42,7 @@ describe('the console in an incident', () => {
     );
     for (const node of ['node01', 'node02', 'node03']) expect(text).toContain(node);
     // The first frame was drawn before Ink was loaded. Nothing of it may remain.
-    expect(text.split('\n')[0]).toMatch(/^ demo {2}3 nodes {2}● 27 +\d\d:\d\d:\d\d {2}live \d+ s$/);
+    expect(text.split('\n')[0]).toMatch(/^ demo {2}3 nodes {2}● 27 +\d\d:\d\d:\d\d {2}live$/);
     expect(session.alternate()).toBe(true);
     expect(session.cursorShown()).toBe(false);
   });

@@ -35,7 +35,7 @@ const open = async (configFile: string): Promise<ProcessSession> => {
 const downTo = async (session: ProcessSession, name: string, from: number): Promise<void> => {
   for (const next of names.slice(from, names.indexOf(name) + 1)) {
     session.press('down');
-    await session.until(new RegExp(`❯ *${next} `));
+    await session.until(new RegExp(`❯\\W*${next} `));
   }
 };
 
@@ -49,9 +49,9 @@ const onNode = async (session: ProcessSession, name: string): Promise<void> => {
 
 const onInstance = async (session: ProcessSession, name: string): Promise<void> => {
   session.press('1', '/', '\u0015', 'x-unit', 'enter', 'g');
-  const text = await session.until(/❯[▸▾] x-unit[\s\S]* enter open/);
-  if (text.includes('❯▸ x-unit')) session.press('right');
-  await session.until(/❯▾ x-unit/);
+  const text = await session.until(/❯..[▸▾] x-unit[\s\S]* enter open/);
+  if (text.includes('─▸ x-unit')) session.press('right');
+  await session.until(/❯..▾ x-unit/);
   await downTo(session, name, 0);
 };
 

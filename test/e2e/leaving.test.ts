@@ -76,7 +76,7 @@ describe('a console on a healthy cluster', () => {
       session.press('/', 'k8shost', 'enter');
       await session.until(/filter k8shost/);
       session.press('g', 'right', 'down', 'down');
-      await session.until(/❯ +node02/);
+      await session.until(/❯\W+node02/);
       session.press('r');
       await session.until(/Restart k8shost on node02/);
       await sayYes(session);

@@ -31,7 +31,7 @@ it('L on an instance shows its log and new lines, and no journal process remains
   await session.until(/All 9 services on 3 nodes are healthy/);
   const before = await journals(session);
   session.press('l', 'j', 'j');
-  await session.until(/❯ +node02/);
+  await session.until(/❯\W+node02/);
   session.press('L');
   await session.until(/LOG chainfire on node02 .*following[\s\S]*listening on :2379/);
   await cluster.ssh('node02', 'systemctl kill -s SEGV chainfire');
@@ -55,7 +55,7 @@ it('L on an instance shows its log and new lines, and no journal process remains
   await session.until((text) => /only \/listening/.test(text) && !text.includes('Failed with result'));
 
   session.press('q');
-  await session.until(/❯ +node02/);
+  await session.until(/❯\W+node02/);
   await expect.poll(() => journals(session)).toBe(before);
   expect(session.text()).toMatch(/ SERVICE +STATE/);
 });

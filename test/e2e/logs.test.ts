@@ -13,7 +13,7 @@ it('the page of an instance shows the log line about the crash of its unit', asy
     session.press('/', 'fiberlb', 'enter');
     await session.until(/filter fiberlb/);
     session.press('g', 'right', 'down', 'down');
-    await session.until(/❯ +node02/);
+    await session.until(/❯\W+node02/);
     session.press('enter');
     await session.until(/fiberlb on node02.*Log\n.*listening on :9092/s);
     await cluster.ssh('node02', 'systemctl kill -s SEGV fiberlb');

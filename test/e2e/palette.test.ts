@@ -57,10 +57,10 @@ describe('the palette', () => {
     await open();
     await look('fiberlb', /❯fiberlb +service$/mu);
     session.press('enter');
-    await session.until(/❯. fiberlb/u);
+    await session.until(/❯... fiberlb/u);
     await look('fiberlb n3', /❯fiberlb on node03/u);
     session.press('enter');
-    await session.until(/❯ *node03 +● ok/u);
+    await session.until(/❯\W+node03 +● ok/u);
     await look('2 flare join', /❯flaredb-cluster-join on node02 +step$/mu);
     session.press('enter');
     await session.until(/flaredb-cluster-join on node02/u);

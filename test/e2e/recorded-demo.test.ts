@@ -24,7 +24,7 @@ it('lets an operator end by keys what had happened', async () => {
   };
   const then = await open('--scenario', 'quorum-loss', '--speed', '4');
   // What lasts for a moment only is no part of an incident.
-  await then.session.until(/cause .* (?:[6-9]|\d\d) s ago/u);
+  await then.session.until(/cause [\s\S]* (?:[6-9]|\d\d) s ago/u);
   then.session.press('q');
   await then.session.exited;
   await then.cluster.stop();

@@ -33,11 +33,11 @@ describe('a changed configuration', () => {
   it('adds a node, and keeps the cursor and the data of the other nodes', async () => {
     await open();
     session.press('down', 'down', 'down');
-    await session.until(/❯▸ iam/);
+    await session.until(/❯..▸ iam/);
     change((text) => text.replace('poll:', '  - { name: node04, address: 127.0.0.9, ssh: false }\npoll:'));
     const text = await session.until(/demo {2}4 nodes/);
     // The other nodes keep their data: only the new one awaits its first poll.
-    expect(text).toMatch(/❯▸ iam/);
+    expect(text).toMatch(/❯..▸ iam/);
     expect(text).not.toMatch(/no data yet/);
     await session.until(/node04/);
     change((now) => now.replace(/ {2}- \{ name: node04.*\n/, ''));

@@ -113,7 +113,7 @@ describe('a console that was killed', () => {
     await cluster.ssh('node02', 'sudo -n systemctl start iam');
     await session.until((text) => ![undefined, before].includes(present(text)));
     session.press('0');
-    await session.until((text) => !/PAST/u.test(text) && /live \d/u.test(text));
+    await session.until((text) => !/PAST/u.test(text) && / live$/mu.test(text));
     expect(session.text()).not.toMatch(/iam .*stopped/u);
     session.press('q');
     expect(await session.exited).toEqual({ code: 0, signal: undefined });

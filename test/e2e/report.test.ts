@@ -30,7 +30,7 @@ it('is made of what a console saw and of what was done', async () => {
   const session = openConsole({ args: ['--config', cluster.configFile], env: { XDG_STATE_HOME: home } });
   try {
     // What lasts for a moment only is no part of a report.
-    await session.until(/Chainfire has lost its quorum[\s\S]*cause .* (?:[6-9]|\d\d) s ago/u);
+    await session.until(/Chainfire has lost its quorum[\s\S]*cause [\s\S]* (?:[6-9]|\d\d) s ago/u);
     for (const node of ['node02', 'node03']) {
       const restarted = await cluster.run('restart', `chainfire@${node}`, '--yes', '--reason', REASON);
       expect(restarted.stdout).toMatch(/succeeded|recovered/u);
@@ -70,7 +70,7 @@ it('names who stopped and started a service by hand, from the sudo log of its no
     await session.until(/All 9 services on 3 nodes are healthy/u);
     await byHand('stop');
     // What lasts for a moment only is no part of a report.
-    await session.until(/cause .*iam on node02.* (?:[6-9]|\d\d) s ago/u);
+    await session.until(/cause .*iam on node02[\s\S]* (?:[6-9]|\d\d) s ago/u);
     await byHand('start');
     await session.until(/iam-initial-setup on node02 was not restarted/u);
     session.press('q');

@@ -199,7 +199,7 @@ describe('the demo scenario', () => {
       const session = openConsole({ args: ['--config', cluster.configFile], columns: 80, rows: 24 });
       try {
         const screen = await session.until(/drift {2}flaredb requires chainfire: missing on node02/);
-        expect(screen.split('\n').findIndex((line) => line.includes('drift'))).toBe(3);
+        expect(screen.split('\n').findIndex((line) => line.includes('drift'))).toBe(2);
         expect(screen).toContain('· +1 more');
         await session.until(/All 9 services on 3 nodes are healthy/);
       } finally {

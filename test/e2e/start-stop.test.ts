@@ -44,7 +44,7 @@ describe('a service that is stopped', () => {
   it('is stopped only after its name is typed, and the dialog shows what else stops and how to undo it', async () => {
     await session.until(healthy);
     session.press('l', 'j', 'j');
-    await session.until(/❯ +node02/);
+    await session.until(/❯\W+node02/);
     const dialog = plain(await asked(session, 'x', 'Stop chainfire on node02'));
     expect(dialog).toMatch(/runs ssh -F \S+ node02 -- sudo -n systemctl stop -- chainfire\.service/);
     expect(dialog).toContain('also stops flaredb, iam and 3 first-boot steps');

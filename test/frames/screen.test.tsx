@@ -8,7 +8,6 @@ import { withPlanner } from '../helpers/planner.ts';
 import { NOW_MS, sampleStore } from '../helpers/sample-cluster.ts';
 
 const VERMILLION = 0xd9480f;
-const GREEN = 0x009e73;
 const ORANGE = 0xc77d00;
 
 describe('keys', () => {
@@ -19,7 +18,7 @@ describe('keys', () => {
     expect(selectedRow(store.getState())).toBe('level:2');
     await screen.press('\u001b[A');
     expect(selectedRow(store.getState())).toBe('service:flaredb');
-    expect(screen.text()).toContain('❯▸ flaredb');
+    expect(screen.text()).toContain('❯└─▸ flaredb');
     screen.close();
   });
 
@@ -85,7 +84,7 @@ describe("the operator's own keys", () => {
     expect(footer()).toContain('Z restart');
     if (columns >= 60) expect(footer()).toContain('tab next problem');
     expect(footer()).not.toMatch(/ [rn!] /u);
-    if (columns >= 60) expect(screen.text()).toContain('1 tree  Alt-n nodes  3 events  4 jobs  5 first boot');
+    if (columns >= 60) expect(screen.text()).toContain('1 tree  Alt-n nodes  3 events  4 jobs  N next steps');
     expect(screen.text()).not.toContain('6 impact');
     await screen.press('\u0018');
     if (columns >= 60) expect(screen.text()).toContain('Ctrl-X shows');
@@ -101,7 +100,7 @@ describe("the operator's own keys", () => {
 
 describe('the impact on users', () => {
   it.each([
-    [15, 'Down: new VMs, API logins, metrics …'],
+    [15, 'Down: new VMs, API logins, metrics'],
     [24, 'New VMs, API logins and metrics fail.'],
   ])('fits into 40 columns at %i rows', async (rows, words) => {
     const screen = await openScreen(sampleStore('quorum-lost'), 40, rows);
@@ -119,10 +118,16 @@ describe('the theme', () => {
   ] as const)('%s colours the verdicts on the screen', async (name, ok, down) => {
     const store = sampleStore('quorum-lost');
     const screen = await openScreen(store, 80, 24, { ascii: false, color: 'truecolor', name });
-    expect(screen.find('●').color).toBe(ok);
     expect(screen.find('✖').color).toBe(down);
     expect(screen.find('SERVICE').dim).toBe(false);
     screen.close();
+    const healthy = await openScreen(sampleStore('healthy'), 80, 24, {
+      ascii: false,
+      color: 'truecolor',
+      name,
+    });
+    expect(healthy.find('● All 9').color).toBe(ok);
+    healthy.close();
   });
 });
 
@@ -260,10 +265,19 @@ describe('colour', () => {
     const store = sampleStore('quorum-lost');
     withPlanner(store);
     const screen = await openScreen(store, 120, 40);
+    // The outage is a bar from edge to edge, and so is the selected row. What is healthy is grey.
+    expect([0, 119].map((column) => screen.cell(1, column).ground)).toEqual([0xaf0000, 0xaf0000]);
+    const selected = screen.lines().findIndex((line) => line.startsWith('❯'));
+    expect([0, 75, 77].map((column) => screen.cell(selected, column).ground)).toEqual([
+      0x3a3a3a,
+      0x3a3a3a,
+      undefined,
+    ]);
+    expect(screen.find('● ok')).toMatchObject({ color: undefined, dim: true });
+    expect(screen.find('⊘ blocked').dim).toBe(false);
+    await screen.press('j');
     expect(screen.find('✖ no quorum').color).toBe(VERMILLION);
-    expect(screen.find('● 5 ms').color).toBe(GREEN);
-    expect(screen.find('⊘').dim).toBe(true);
-    expect(screen.find('chainfire      ').inverse).toBe(true);
+    await screen.press('k');
     await screen.press('2');
     expect(screen.find('◐ dns').color).toBe(ORANGE);
     await screen.press('3');
@@ -288,6 +302,7 @@ describe('colour', () => {
     expect(screen.find('flaredb').inverse).toBe(color === 'mono');
     expect(screen.lines().filter((line) => line.startsWith('*'))).toHaveLength(1);
     expect(screen.find('X no quorum').color).toBeUndefined();
+    expect(screen.cell(1, 79).inverse).toBe(color === 'mono');
     screen.close();
   });
 });

@@ -84,8 +84,8 @@ describe('what is known of the hosts', () => {
     withHour(store);
     const screen = await openScreen(store, ...LARGE);
     const titles = (): readonly number[] =>
-      ['SERVICE', 'LAST HOUR', 'LAST LOG LINES', 'RECENT CHANGES'].map((title) =>
-        screen.lines().findIndex((line) => line.startsWith(` ${title}`)),
+      ['SERVICE', 'LAST HOUR', 'last log lines'].map((title) =>
+        screen.lines().findIndex((line) => line.includes(` ${title} `)),
       );
     const before = titles();
     expect(Math.min(...before)).toBeGreaterThan(0);

@@ -14,6 +14,8 @@ export type Cell = {
   readonly inverse: boolean;
   /** The colour's number as xterm keeps it; undefined for the default colour. */
   readonly color: number | undefined;
+  /** The same for the background. */
+  readonly ground: number | undefined;
 };
 
 export type Screen = {
@@ -120,12 +122,13 @@ export const openScreen = async (
       dim: found.isDim() !== 0,
       inverse: found.isInverse() !== 0,
       color: found.isFgDefault() ? undefined : found.getFgColor(),
+      ground: found.isBgDefault() ? undefined : found.getBgColor(),
     };
   };
   /** True if the screen has a rule from edge to edge and a footer, or the message that the terminal is too small. */
   const isDrawnFor = (width: number, height: number): boolean => {
     const now = lines();
-    const hasRule = now.some((text) => text.length === width && /^[─-]{2}.*[─-]{2}$/u.test(text));
+    const hasRule = now.some((text) => text.length === width && /^[─-].*[─-]{2}$/u.test(text));
     return (hasRule && now[height - 1] !== '') || now.some((text) => text.includes(`${width}x${height}`));
   };
   await settle();

@@ -32,6 +32,8 @@ export type Mounted = {
   readonly text: () => string;
   /** Types each key in a read of its own, and lets the pause before an answer pass. Returns the frame after it. */
   readonly press: (...keys: readonly string[]) => string;
+  /** For a test that mounts many. */
+  readonly unmount: () => void;
 };
 
 /** Mounts the whole app with ink-testing-library, until the test ends. */
@@ -52,6 +54,7 @@ export const mount = (store: AppStore, columns = 80, rows = 24): Mounted => {
   text();
   return {
     text,
+    unmount,
     press: (...keys) => {
       for (const key of keys) {
         stdin.write(key);

@@ -2,7 +2,7 @@
 import type { App } from '../../app/app.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
 import type { ConfigStatus } from '../../store/state.ts';
-import { keptText } from '../../views/config-lines.ts';
+import { keptText } from '../../views/config-words.ts';
 import { type CommandContext, exitCode } from '../context.ts';
 import { configurationLine, eventLine, headlineLine } from './plain.ts';
 import type { Follow } from './watch-files.ts';

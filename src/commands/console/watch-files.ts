@@ -3,7 +3,7 @@ import type { App } from '../../app/app.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { watchFiles } from '../../lib/file-watch.ts';
 import type { Reloaded } from '../../store/state.ts';
-import { reloadedNotice } from '../../views/config-lines.ts';
+import { reloadedNotice } from '../../views/config-words.ts';
 
 /** How often the files are checked. A changed configuration takes effect after two checks. */
 const WATCH_MS = 500;

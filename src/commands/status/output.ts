@@ -215,10 +215,10 @@ const pathJson = (cluster: ClusterState, topology: Topology): object => {
 
 /** Leaves out the parts of the cause, which only serve to shorten it on a screen, and what only reports need. */
 const withoutParts = ({
-  causeParts: _parts,
+  causes: _causes,
   about: _about,
   ...headline
-}: Headline): Omit<Headline, 'causeParts' | 'about'> => headline;
+}: Headline): Omit<Headline, 'causes' | 'about'> => headline;
 
 const capabilityJson = ({ causes, mitigation, ...capability }: CapabilityState): object => ({
   ...capability,

@@ -52,7 +52,7 @@ export const isAgeUnknown = (
 ): boolean => isOlder === undefined && changed.fromMs <= startedAtMs;
 
 /** Which of several unrelated causes came first; undefined if there is only one, or if the polls cannot tell. */
-const orderSummary = (cause: RootCause, others: readonly RootCause[]): string | undefined => {
+export const orderSummary = (cause: RootCause, others: readonly RootCause[]): string | undefined => {
   if (others.length === 0) return undefined;
   const lead = leastLead(cause, others);
   if (lead !== undefined) return laterText(lead, others.length);
@@ -63,38 +63,23 @@ const orderSummary = (cause: RootCause, others: readonly RootCause[]): string | 
   return first && `${first.where} failed first${rest}`;
 };
 
-export type CauseInWords = Pick<CauseParts, 'where' | 'why' | 'log'> & Pick<RootCause, 'sinceMs' | 'isOlder'>;
-
-/** `cause`: the cause that the text is about, if it is a single one. */
-export const causeParts = (
-  { sinceMs, isOlder, ...text }: CauseInWords,
-  cause: RootCause | undefined,
-  others: readonly RootCause[],
-  nowMs: number,
-): CauseParts => ({
-  ...text,
-  age: formatAge(nowMs - sinceMs),
-  ...(isOlder && { isOlder }),
-  order: cause && orderSummary(cause, others),
-  others: others.length,
-});
-
 /** In fewer characters a reason is unreadable. */
 const LEAST_WHY_CHARS = 4;
 
 /** "exit 3: cannot open raft log" */
-export const wholeReason = ({ why, log }: Pick<CauseParts, 'why' | 'log'>): string =>
+const wholeReason = ({ why, log }: Pick<CauseParts, 'why' | 'log'>): string =>
   [why, log].filter(Boolean).join(': ');
 
 /**
  * `chainfire on node02 · exit 3: cannot open raft log · first seen 42 s ago · +1 more`. If the line is too long, it
  * loses first the order of the causes, then the words "first seen", then what systemd says about a unit that logged an
  * error itself, because the rows show that, and then the end of the reason. Only before a path, which names nothing once
- * it is cut, the number of other causes and the age go first.
+ * it is cut, the number of other causes and the age go first. `order`: see `orderSummary`.
  */
 export const causeLine = (
-  { where, why, log, age, isOlder, order, others }: CauseParts,
-  columns = LINE_CHARS,
+  { where, why, log, age, isOlder }: CauseParts,
+  others = 0,
+  order?: string,
 ): string => {
   const inBrief = log ?? why;
   const more = others === 0 ? '' : `+${others} more`;
@@ -106,9 +91,9 @@ export const causeLine = (
     join(where, reason, `${age} ago`, more),
     ...(inBrief.startsWith('/') ? [join(where, inBrief, `${age} ago`), join(where, inBrief)] : []),
   ];
-  const fits = lines.find((line) => line.length <= columns);
+  const fits = lines.find((line) => line.length <= LINE_CHARS);
   if (fits !== undefined) return fits;
-  const maxChars = columns - join(where, ' ', `${age} ago`, more).length + 1;
+  const maxChars = LINE_CHARS - join(where, ' ', `${age} ago`, more).length + 1;
   return join(where, maxChars < LEAST_WHY_CHARS ? '' : fitLine(inBrief, maxChars), `${age} ago`, more);
 };
 

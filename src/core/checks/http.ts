@@ -24,6 +24,8 @@ export type BodyField = {
   readonly roles?: Readonly<Record<string, string>>;
   /** For `link`: the service that it connects to. */
   readonly service?: string;
+  /** For `info`: what its number counts, such as "VMs". The tree then shows it. */
+  readonly unit?: string;
   /** For `info` and `cluster-size`: the documented example value. */
   readonly example?: string | number;
 };

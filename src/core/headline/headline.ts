@@ -4,14 +4,7 @@ import { allCandidates } from '../causes/all-candidates.ts';
 import type { Found } from '../causes/find-causes.ts';
 import type { HeadlineCandidate } from '../causes/headline-candidate.ts';
 import type { Judged } from '../causes/judgement.ts';
-import {
-  type CauseInWords,
-  causeLine,
-  causeParts,
-  causeText,
-  certificateSoonest,
-  hostNote,
-} from '../causes/words.ts';
+import { causeLine, causeText, certificateSoonest, hostNote, orderSummary } from '../causes/words.ts';
 import { lagText } from '../facts/own-lag.ts';
 import type { RootCause } from '../model/cause.ts';
 import type { CauseParts, Headline, InstanceState } from '../model/cluster.ts';
@@ -112,41 +105,47 @@ const healthy = (topology: Topology, inventory: Inventory, state: Judged): Headl
 const logOf = (cause: RootCause | undefined): string | undefined =>
   cause?.reason?.kind === 'host' ? undefined : cause?.log;
 
-/** Describes one cause, or several that only together have this effect; the one that changed first comes first. */
-const lineOf = (causes: readonly RootCause[]): CauseInWords => {
+/** Describes causes in one line; it is as old as the oldest of them. */
+const partsOf = (causes: readonly RootCause[], nowMs: number): CauseParts => {
   const [first] = causes;
   const oldest = causes.toSorted((one, other) => one.sinceMs - other.sinceMs)[0];
-  const since = { sinceMs: oldest?.sinceMs ?? 0, ...(oldest?.isOlder && { isOlder: oldest.isOlder }) };
-  const why = first === undefined ? '' : causeText(first);
-  if (causes.every((cause) => causeText(cause) === why)) {
-    const log = causes.every((cause) => logOf(cause) === logOf(first)) ? logOf(first) : undefined;
-    return { where: causes.map(({ where }) => where).join(', '), why, log, ...since };
-  }
-  return {
-    where: causes.map((cause) => `${cause.where}: ${causeText(cause)}`).join('; '),
-    why: '',
-    ...since,
+  const common = {
+    ids: causes.map(({ id }) => id),
+    age: formatAge(nowMs - (oldest?.sinceMs ?? nowMs)),
+    ...(oldest?.isOlder && { isOlder: oldest.isOlder }),
   };
+  const why = first === undefined ? '' : causeText(first);
+  if (!causes.every((cause) => causeText(cause) === why))
+    return {
+      ...common,
+      where: causes.map((cause) => `${cause.where}: ${causeText(cause)}`).join('; '),
+      why: '',
+    };
+  const log = causes.every((cause) => logOf(cause) === logOf(first)) ? logOf(first) : undefined;
+  return { ...common, where: causes.map(({ where }) => where).join(', '), why, log };
 };
 
-const causeOf = (
-  candidate: HeadlineCandidate,
-  causes: readonly RootCause[],
-  nowMs: number,
-): CauseParts | undefined => {
-  const [first] = candidate.causes;
-  if (first === undefined) return undefined;
-  const others = causes.filter(
-    (cause) => !candidate.causes.includes(cause) && cause.verdict === first.verdict,
+/** What only starts is no fault beside another one. */
+const faultsOf = (ranked: readonly HeadlineCandidate[], { causes }: Found): readonly RootCause[] =>
+  [...new Set([...ranked.flatMap((candidate) => candidate.causes), ...causes])].filter(
+    (cause) => cause.verdict !== 'starting' || ranked[0]?.causes.includes(cause),
   );
-  const all = causeParts(
-    lineOf(candidate.causes),
-    candidate.causes.length === 1 ? first : undefined,
-    others,
-    nowMs,
-  );
-  if (causeLine(all).length <= LINE_CHARS) return all;
-  return causeParts(lineOf([first]), first, [...candidate.causes.slice(1), ...others], nowMs);
+
+/** A line for each cause. Those of the same services that say the same share one. */
+const causeList = (faults: readonly RootCause[], nowMs: number): readonly CauseParts[] =>
+  [
+    ...Map.groupBy(faults, (cause) => [cause.services, causeText(cause), logOf(cause)].join('\n')).values(),
+  ].map((alike) => partsOf(alike, nowMs));
+
+/** One line: the causes that only together have the effect if they fit, or else the first; all others are counted. */
+const causeSummary = (behind: readonly RootCause[], faults: readonly RootCause[], nowMs: number): string => {
+  const lineOf = (named: readonly RootCause[]): string => {
+    const others = faults.filter((cause) => !named.includes(cause));
+    const order = named.length === 1 && named[0] !== undefined ? orderSummary(named[0], others) : undefined;
+    return causeLine(partsOf(named, nowMs), others.length, order);
+  };
+  const together = lineOf(behind);
+  return together.length <= LINE_CHARS ? together : lineOf(behind.slice(0, 1));
 };
 
 /**
@@ -182,11 +181,12 @@ const otherCluster = (topology: Topology, inventory: Inventory, state: Judged): 
 const clusterLines = (topology: Topology, inventory: Inventory, state: Judged, found: Found): Headline => {
   const other = otherCluster(topology, inventory, state);
   if (other !== undefined) return other;
-  const [top] = allCandidates(topology, inventory, state, found);
+  const ranked = allCandidates(topology, inventory, state, found);
+  const [top] = ranked;
   if (top !== undefined) {
     const impact = top.withoutData === true ? undefined : usersText(topology, state, top.causes);
     const users = impact ?? top.users;
-    const cause = causeOf(top, found.causes, state.atMs);
+    const faults = faultsOf(ranked, found);
     const recovering = recoveringLine(topology, top);
     const ofCauses = [...new Set(top.causes.flatMap(({ services }) => services))];
     return {
@@ -194,7 +194,8 @@ const clusterLines = (topology: Topology, inventory: Inventory, state: Judged, f
       sentence: recovering ?? fitLine(top.sentence),
       about: recovering === undefined && top.service !== undefined ? [top.service] : ofCauses,
       ...(users === undefined ? {} : { users: fitLine(users) }),
-      ...(cause === undefined ? {} : { cause: causeLine(cause), causeParts: cause }),
+      ...(top.causes.length > 0 && { cause: causeSummary(top.causes, faults, state.atMs) }),
+      ...(faults.length > 0 && { causes: causeList(faults, state.atMs) }),
     };
   }
   switch (state.verdict) {

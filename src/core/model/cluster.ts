@@ -167,7 +167,7 @@ export type InstanceState = {
   readonly service: ServiceName;
   readonly node: NodeName;
   readonly verdict: Verdict;
-  /** Text for a cell, at most 9 characters: "4 ms", "failed", "dns", "alone". */
+  /** Text for a cell, at most 9 characters: "4 ms", "failed", "dns", "no leader". */
   readonly word: string;
   /** Usually undefined while it is healthy, except for warnings. */
   readonly reason: Reason | undefined;
@@ -333,6 +333,8 @@ export type CapabilityState = {
 
 /** The line about a cause in parts, so that it can be fitted to the width of the screen. */
 export type CauseParts = {
+  /** The causes that the line is about: several if they say the same. */
+  readonly ids: readonly CauseId[];
   /** "chainfire on node02, node03". */
   readonly where: string;
   /** "failed, exit 3"; empty if `where` says it. */
@@ -343,10 +345,6 @@ export type CauseParts = {
   readonly age: string;
   /** It began before anybody watched, so it was not "first seen" then. */
   readonly isOlder?: true;
-  /** Which cause came first: "6 ± 2 s before 1 more"; absent if the polls cannot tell. */
-  readonly order?: string;
-  /** The number of other causes. */
-  readonly others: number;
 };
 
 /** The lines at the top: what is wrong, what it means for users, and why. Plain text without markup. */
@@ -362,8 +360,8 @@ export type Headline = {
   readonly cause?: string;
   /** What to do; only where nothing is known of the services, so that no next step can say it. */
   readonly remedy?: string;
-  /** The parts of `cause`, for a shorter line. */
-  readonly causeParts?: CauseParts;
+  /** Every cause, the milder ones too: those behind the sentence first, then by what they cost users. */
+  readonly causes?: readonly CauseParts[];
 };
 
 export type ClusterState = {

@@ -22,7 +22,7 @@ const flawCell = (flaw: AnswerFlaw): string => {
     case 'no-role':
       return 'no raft';
     case 'no-leader':
-      return 'alone';
+      return 'no leader';
     default:
       return flaw satisfies never;
   }
@@ -106,7 +106,7 @@ const textOf = (reason: Reason): string => {
     case 'units':
       return `${reason.total - reason.down}/${reason.total} up`;
     case 'node-unreachable':
-      return reason.power === undefined ? 'no node' : reason.power === 'booting' ? 'boots?' : 'stops';
+      return reason.power === undefined ? 'no answer' : reason.power === 'booting' ? 'boots?' : 'stops';
     case 'asked-again':
       return 'no answer';
     case 'systemd-not-asked':

@@ -11,13 +11,13 @@ import { troubleIn } from './trouble.ts';
 
 /** The cause that the first lines of the screen name. */
 export const blamedIn = ({ causes, headline }: ClusterState): RootCause | undefined =>
-  causes.find(({ where }) => where === headline.causeParts?.where) ?? causes[0];
+  causes.find(({ id }) => id === headline.causes?.[0]?.ids[0]) ?? causes[0];
 
 /** "9 instances unknown" is for those who operate them. */
 export const sentenceOf = (cluster: ClusterState): string => {
   const { kind, nodes = [], where } = blamedIn(cluster) ?? {};
-  const { sentence, causeParts } = cluster.headline;
-  if (kind !== 'unreachable' || where !== causeParts?.where) return sentence;
+  const { sentence, cause } = cluster.headline;
+  if (kind !== 'unreachable' || cause?.startsWith(`${where} · `) !== true) return sentence;
   return `${onNodes(nodes, cluster.nodes.size)} ${nodes.length === 1 ? 'is' : 'are'} unreachable.`;
 };
 

@@ -2,6 +2,7 @@
 
 import type { NodeName } from '../model/inventory.ts';
 import { plural, sentenceList } from './durations.ts';
+import { nodeRanges } from './node-ranges.ts';
 
 /** "both nodes", "all 3 nodes" */
 export const allNodes = (total: number): string =>
@@ -13,9 +14,14 @@ export const onNodes = (nodes: readonly NodeName[], total: number): string => {
   return nodes.length <= 3 ? sentenceList(nodes) : `${nodes.length} nodes`;
 };
 
-/** "node02, node03", from five on "node01, node02, node03 +14". */
-export const listNodes = (nodes: readonly NodeName[]): string =>
-  nodes.length <= 4 ? nodes.join(', ') : `${nodes.slice(0, 3).join(', ')} +${nodes.length - 3}`;
+/** "node02, node03"; from four on "node[062-065]" or, where that is longer, "ash, birch, cedar +14". */
+export const listNodes = (nodes: readonly NodeName[]): string => {
+  if (nodes.length <= 3) return nodes.join(', ');
+  const listed =
+    nodes.length === 4 ? nodes.join(', ') : `${nodes.slice(0, 3).join(', ')} +${nodes.length - 3}`;
+  const ranges = nodeRanges(nodes);
+  return ranges.length <= listed.length ? ranges : listed;
+};
 
 export const LINE_CHARS = 76;
 

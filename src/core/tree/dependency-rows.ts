@@ -42,7 +42,7 @@ const draw = (
       ...(isRoot || !tied || node.edge === undefined ? {} : { edge: node.edge }),
     };
     return [
-      ...serviceRows(candidate, unfolded, depth, own, below, tie),
+      ...serviceRows(candidate, unfolded, depth, own, () => below, tie),
       ...draw(children, unfolded, depth + 1, onward),
     ];
   });

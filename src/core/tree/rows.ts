@@ -1,4 +1,4 @@
-/** Builds the rows of the home view: what is shown, in which order, how deep. The order never depends on verdicts. */
+/** Builds the rows of the home view: what is shown, in which order, how deep. Services keep their order whatever happens. */
 
 import type { RootCause } from '../model/cause.ts';
 import type { ClusterState, InstanceState, ServiceState, Verdict } from '../model/cluster.ts';
@@ -7,7 +7,7 @@ import type { Service, Topology } from '../model/topology.ts';
 import { reasonText } from '../reason/text.ts';
 import { dependencyRows } from './dependency-rows.ts';
 import { type Filter, filterOf } from './filter.ts';
-import { type Candidate, serviceRows, type TreeRow } from './tree-row.ts';
+import { type Candidate, type Guide, serviceRows, type TreeRow } from './tree-row.ts';
 
 export type { Guide, ServiceRow, TreeRow } from './tree-row.ts';
 
@@ -18,6 +18,8 @@ export type TreeInput = {
   readonly mode: 'levels' | 'dependencies';
   /** Ids of unfolded rows; services start folded. */
   readonly unfolded: ReadonlySet<string>;
+  /** Numbers of folded levels; levels start unfolded. */
+  readonly foldedLevels?: ReadonlySet<number>;
   /** Filter text, parsed by filter.ts; empty shows all. */
   readonly filter: string;
   readonly onlyBroken: boolean;
@@ -39,6 +41,9 @@ const instanceText = (service: Service, instance: InstanceState): string =>
 const isNamed = ({ id }: InstanceState, typed: string): boolean =>
   id.toLowerCase().startsWith(typed.trim().toLowerCase());
 
+/** Among more instances than these, one would have to search for the exceptions. */
+const IN_ORDER_MAX = 12;
+
 const consider = (
   service: Service,
   input: TreeInput,
@@ -57,7 +62,10 @@ const consider = (
           isNamed(instance, input.filter),
       );
   if (!isHit && hits.length === 0) return undefined;
-  const shown = input.onlyBroken ? hits.filter((instance) => instance.verdict !== 'ok') : hits;
+  const { healthy = [], other = [] } = Object.groupBy(hits, ({ verdict }) =>
+    verdict === 'ok' ? 'healthy' : 'other',
+  );
+  const shown = input.onlyBroken ? other : hits.length > IN_ORDER_MAX ? [...other, ...healthy] : hits;
   return { service, state, instances, shown, opened: !isHit };
 };
 
@@ -80,27 +88,50 @@ const levelRows = (input: TreeInput, candidates: readonly Candidate[]): TreeRow[
   input.cluster.levels.flatMap((level): TreeRow[] => {
     const here = candidates.filter((candidate) => candidate.service.level === level.number);
     if (here.length === 0) return [];
+    // What the filter has found is never hidden.
+    const foldable = input.filter === '';
+    const folded = foldable && input.foldedLevels?.has(level.number) === true;
+    const branches = here.flatMap((candidate, index) => {
+      const isLast = index === here.length - 1;
+      const below = (isEnd: boolean): readonly Guide[] => [
+        isLast ? 'blank' : 'line',
+        isEnd ? 'corner' : 'tee',
+      ];
+      return serviceRows(candidate, input.unfolded, 1, [isLast ? 'corner' : 'tee'], below, { also: [] });
+    });
     return [
-      {
-        kind: 'level',
-        id: `level:${level.number}`,
-        depth: 0,
-        foldable: false,
-        folded: false,
-        prefix: [],
-        level,
-      },
-      ...here.flatMap((candidate) => serviceRows(candidate, input.unfolded, 1, [], [], { also: [] })),
+      { kind: 'level', id: `level:${level.number}`, depth: 0, foldable, folded, prefix: [], level },
+      ...(folded ? [] : branches),
     ];
   });
+
+const NODE_ROWS_MAX = 3;
+
+/** Where a node is at fault, no row of a service has its page. Many such nodes are for the nodes view. */
+const nodeRows = ({ cluster, filter }: TreeInput): TreeRow[] => {
+  const atFault = [...cluster.nodes.values()].filter(({ name }) =>
+    cluster.causes.some(({ subjects }) => subjects.includes(name)),
+  );
+  if (filter !== '' || atFault.length > NODE_ROWS_MAX) return [];
+  return atFault.map((node) => ({
+    kind: 'node',
+    id: `node:${node.name}`,
+    depth: 0,
+    foldable: false,
+    folded: false,
+    prefix: [],
+    node,
+  }));
+};
 
 /** All rows of the home view, top to bottom. Row ids are unique and do not depend on verdicts. */
 export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   const { candidates, hidden } = select(input);
-  const rows =
+  const services =
     input.mode === 'levels'
       ? levelRows(input, candidates)
       : dependencyRows(input.topology, input.unfolded, candidates);
+  const rows = services.length === 0 ? [] : [...services, ...nodeRows(input)];
   if (hidden === 0) return rows;
   return [
     ...rows,
@@ -123,7 +154,10 @@ const rowVerdict = (row: TreeRow): Verdict | undefined => {
       return row.state.verdict;
     case 'instance':
       return row.instance.verdict;
+    case 'node':
+      return row.node.verdict;
     case 'level':
+      return row.folded ? row.level.verdict : undefined;
     case 'summary':
       return undefined;
     default: {
@@ -160,7 +194,13 @@ const isCauseRow = (row: TreeRow, causes: readonly RootCause[]): boolean => {
       return causes.some(({ services }) => services.includes(row.state.name));
     case 'instance':
       return causes.some(({ subjects }) => subjects.includes(row.instance.id));
+    case 'node':
+      return causes.some(({ subjects }) => subjects.includes(row.node.name));
     case 'level':
+      return (
+        row.folded &&
+        causes.some(({ services }) => services.some((name) => row.level.services.includes(name)))
+      );
     case 'summary':
       return false;
     default: {
@@ -180,3 +220,13 @@ export const nextProblem = (
     rows.map((row) => ({ id: row.id, verdict: rowVerdict(row), isCause: isCauseRow(row, causes) })),
     fromId,
   );
+
+/** The row of the cause that the headline names first: its node, or else its service. Undefined if there is none. */
+export const causeRow = (
+  rows: readonly TreeRow[],
+  { causes, headline }: ClusterState,
+): TreeRow | undefined => {
+  const first = causes.filter(({ id }) => id === headline.causes?.[0]?.ids[0]);
+  const found = rows.filter((row) => isCauseRow(row, first));
+  return found.find(({ kind }) => kind === 'node') ?? found[0];
+};

@@ -1,6 +1,6 @@
 /** Defines the rows of the home view, and builds the rows of one service for both modes. */
 
-import type { InstanceState, LevelState, ServiceState } from '../model/cluster.ts';
+import type { InstanceState, LevelState, NodeState, ServiceState } from '../model/cluster.ts';
 import type { Service } from '../model/topology.ts';
 import type { Dependency } from '../topology/graph.ts';
 
@@ -17,7 +17,7 @@ type RowCommon = {
   readonly foldable: boolean;
   /** Also false when there is nothing to fold. */
   readonly folded: boolean;
-  /** Guide lines to the left of the row; empty in level mode and at roots. */
+  /** Guide lines to the left of the row; empty at roots. */
   readonly prefix: readonly Guide[];
 };
 
@@ -39,6 +39,8 @@ export type TreeRow =
       readonly service: Service;
       readonly instance: InstanceState;
     })
+  /** A node that is itself a cause. */
+  | (RowCommon & { readonly kind: 'node'; readonly node: NodeState })
   | (RowCommon & {
       readonly kind: 'summary';
       /** How many healthy services are hidden. */
@@ -65,7 +67,7 @@ export const serviceRows = (
   unfolded: ReadonlySet<string>,
   depth: number,
   prefix: readonly Guide[],
-  below: readonly Guide[],
+  below: (isLast: boolean) => readonly Guide[],
   tie: Pick<ServiceRow, 'edge' | 'also'>,
 ): TreeRow[] => {
   const { service, state, instances, shown, opened } = candidate;
@@ -88,13 +90,13 @@ export const serviceRows = (
   return [
     row,
     ...shown.map(
-      (instance): TreeRow => ({
+      (instance, index): TreeRow => ({
         kind: 'instance',
         id: `instance:${instance.id}`,
         depth: depth + 1,
         foldable: false,
         folded: false,
-        prefix: below,
+        prefix: below(index === shown.length - 1),
         service,
         instance,
       }),

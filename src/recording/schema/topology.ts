@@ -40,6 +40,7 @@ const fields = z.array(
     otherwise: say.value.optional(),
     roles: z.record(say.value, say.value).optional(),
     service: say.service.optional(),
+    unit: say.value.optional(),
     example: z.union([say.value, number]).optional(),
   }),
 );

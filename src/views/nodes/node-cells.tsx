@@ -9,7 +9,7 @@ import { shown, topFrame } from '../../store/state.ts';
 import { hostNow } from '../host-measures.ts';
 import { Cell, Label } from '../parts/text.tsx';
 import type { Tone } from '../theme.ts';
-import { linkLabel } from '../verdict-words.ts';
+import { isDead, linkLabel } from '../verdict-words.ts';
 import { type Columns, WORDS_FROM } from './node-columns.ts';
 
 /** Only trouble has a colour. */
@@ -71,12 +71,10 @@ type Props = { readonly node: NodeState; readonly columns: Columns; readonly isS
 export const NodeCells = ({ node, columns, isSelected }: Props) => {
   const state = useAppState();
   const { glyph } = useTheme();
-  const { nodes, instances } = useCluster();
+  const cluster = useCluster();
   const { name, verdict, reachable } = node;
   const { pushed, rights } = shown(state).facts;
   const [link, linkTone] = linkLabel(node.link, pushed.get(name), rights.get(name));
-  // If no node answers, this host's own network is the likelier fault, and nothing is known of the services.
-  const isDead = !reachable && verdict === 'down' && [...nodes.values()].some((other) => other.reachable);
   return (
     <>
       <Cell width={columns.name} marginRight={1}>
@@ -94,9 +92,9 @@ export const NodeCells = ({ node, columns, isSelected }: Props) => {
       {state.topology.services.map((service) => (
         <ServiceCell
           key={service.name}
-          instance={instances.get(instanceId(service.name, name))}
+          instance={cluster.instances.get(instanceId(service.name, name))}
           width={columns.cell}
-          isDead={isDead}
+          isDead={isDead(cluster, name)}
           isCursor={isSelected && topFrame(state.ui).column === service.name}
         />
       ))}

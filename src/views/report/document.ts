@@ -1,5 +1,4 @@
 /** A document as data: it can be written as Markdown or as HTML. All of its texts are plain. */
-import type { Line } from '../paint.ts';
 import { escapeMarkup } from '../svg.ts';
 import { PAPER_STYLE, type Screen, screenHtml } from './screen.ts';
 
@@ -15,7 +14,7 @@ export type Block =
   | { readonly kind: 'screen'; readonly title: string; readonly screen: Screen };
 
 /** A block of code that ends only where the indent does, whatever the screen shows. */
-const indented = (lines: readonly Line[]): string =>
+const indented = (lines: Screen['lines']): string =>
   lines
     .map((line) => `    ${line.map(({ text }) => text).join('')}`.trimEnd())
     .join('\n')

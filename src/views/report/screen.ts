@@ -1,33 +1,24 @@
 /** Draws in a report what the console showed. Pure. */
-import { type Line, lineWidth } from '../paint.ts';
 import { PALETTES } from '../palettes.ts';
 import { BACKGROUND, escapeMarkup, FOREGROUND, type Run, toSvg } from '../svg.ts';
-import { width } from '../text.ts';
-import { LOOKS } from '../theme.ts';
+
+type Lines = readonly (readonly Run[])[];
 
 export type Screen = {
-  readonly lines: readonly Line[];
+  readonly lines: Lines;
   /** The same for a phone. */
-  readonly narrow: readonly Line[];
+  readonly narrow: Lines;
   /** The same in sentences, for who cannot see it. */
   readonly spoken: readonly string[];
 };
 
 const { dark, light } = PALETTES;
 
-const runOf = ({ text, tone }: Line[number]): Run => {
-  const { hue, muted, ground, bold = false, inverse } = LOOKS[tone];
-  const color = muted ? dark.muted : hue && dark.hues[hue];
-  const front = ground?.text[0] ?? color?.[0] ?? FOREGROUND;
-  const back = inverse ? front : ground?.ground[0];
-  return {
-    ...{ text, columns: width(text), fill: inverse ? BACKGROUND : front },
-    ...{ ...(back && { back }), isBold: bold || ground !== undefined },
-  };
-};
-
-const drawing = (lines: readonly Line[]): string =>
-  toSvg({ columns: Math.max(...lines.map(lineWidth)), lines: lines.map((line) => line.map(runOf)) });
+const drawing = (lines: Lines): string =>
+  toSvg({
+    columns: Math.max(...lines.map((line) => line.reduce((sum, run) => sum + run.columns, 0))),
+    lines,
+  });
 
 /** With a pause after each line. */
 const sentences = (lines: readonly string[]): string =>

@@ -10,9 +10,8 @@ import { isPlain, planOf, questionOf } from '../../store/dialog.ts';
 import { logRows } from '../../store/logs/state.ts';
 import { eventSubject, rowIds, selectedRow } from '../../store/rows.ts';
 import { type AppState, topFrame } from '../../store/state.ts';
-import { configStatusText } from '../config-lines.ts';
-import { cutOffSentence } from '../cut-off-line.ts';
-import { typedText } from '../footer.ts';
+import { configStatusText } from '../config-words.ts';
+import { cutOffSentence, typedText } from '../frame/footer-words.ts';
 import { sayDialog, sayPalette, sayRow, sayView, sayYesKey } from './say-view.tsx';
 import { screenReaderLine } from './theme.ts';
 

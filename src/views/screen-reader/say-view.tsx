@@ -23,7 +23,7 @@ import { dialogEntries } from '../confirm/confirmation.ts';
 import { type Entry, LABEL_COLUMNS } from '../confirm/entry.ts';
 import { promptFor } from '../confirm/prompt.ts';
 import type { Size } from '../layout.ts';
-import { VIEWS } from '../registry.tsx';
+import { VIEWS } from '../registry.ts';
 import { renderLines } from '../render-lines.tsx';
 import { asciiOnly } from '../text.ts';
 import { SCREEN_READER, SCREEN_READER_COLUMNS, screenReaderLine } from './theme.ts';

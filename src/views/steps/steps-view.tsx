@@ -51,8 +51,8 @@ export const NextSteps = ({ rows }: { readonly rows: number }) => {
   const wordsWidth = widest(steps.map(({ words }) => words));
   const spare = useViewport().columns - wordsWidth;
   return steps.map((step, index) => (
-    <Row key={step.id} paddingX={1} gap={1}>
-      <Cell tone="column" width={5}>
+    <Row key={step.id} paddingRight={1} gap={1}>
+      <Cell tone="column" width={6}>
         {index === 0 && 'NEXT'}
       </Cell>
       <Cell tone="faint">{index + 1}</Cell>

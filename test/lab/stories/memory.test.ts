@@ -60,7 +60,7 @@ audit: { file: ${join(directory, 'audit.jsonl')} }
       const screen = await session.until(/Cache is down on node04: failed, killed .*\d MiB/, 60_000);
       // systemd 252 does not tell how much it has used.
       expect(screen).toMatch(/killed (?:at its memory limit of|for lack of memory, limit) 32 MiB/);
-      await session.until(/NEXT {2}1 raise MemoryMax=/, 30_000);
+      await session.until(/NEXT +1 raise MemoryMax=/, 30_000);
     },
     BOOT_MS + 90_000,
   );

@@ -80,7 +80,7 @@ describe('a service that has just started', () => {
     expect(chainUp(world, activeFor(2000, 10_000))).toMatchObject({
       verdict: 'starting',
       reason: saying('503 no leader, term 1'),
-      word: 'alone',
+      word: 'no leader',
       raft: 'candidate',
     });
     // The documented start time is 10 s. After twice that, the wrong answer counts.

@@ -4,9 +4,8 @@ import { liveBindings } from '../../../src/keys/bindings.ts';
 import { paste, press } from '../../../src/keys/resolve.ts';
 import { type Mode, topFrame } from '../../../src/store/state.ts';
 import type { AppStore } from '../../../src/store/store.ts';
-import { footerLine } from '../../../src/views/footer.ts';
+import { Footer } from '../../../src/views/frame/footer.tsx';
 import { HelpView } from '../../../src/views/help/help-view.tsx';
-import { paintLine } from '../../../src/views/paint.ts';
 import { createTheme } from '../../../src/views/theme.ts';
 import { textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
@@ -19,8 +18,7 @@ const page = (store: AppStore, columns = COLUMNS): readonly string[] =>
   textOf(<HelpView />, store.getState(), { columns })
     .split('\n')
     .map((line) => line.trim());
-const footer = (store: AppStore): string =>
-  paintLine(footerLine(store.getState(), 80, THEME), 80, THEME).trim();
+const footer = (store: AppStore): string => textOf(<Footer />, store.getState(), { theme: THEME }).trim();
 
 /** Opens the help over the tree and searches it for `text`. */
 const searched = (text: string, mode: Partial<Mode> = {}): AppStore => {

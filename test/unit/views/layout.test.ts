@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../../src/core/model/inventory.ts';
 import { frameFor, MIN_COLUMNS, MIN_ROWS, paneColumns } from '../../../src/views/layout.ts';
-import { cellsWidth, markCells, nameColumnsOf, treeColumns } from '../../../src/views/tree/columns.ts';
+import { nameColumnsOf, treeColumns } from '../../../src/views/tree/columns.ts';
 import { cases } from '../../helpers/cases.ts';
 import { sampleInventory } from '../../helpers/sample-cluster.ts';
 
@@ -11,8 +11,8 @@ const columns = fc.integer({ min: MIN_COLUMNS, max: 400 });
 describe('frameFor', () => {
   it('assigns every row exactly once', () => {
     fc.assert(
-      fc.property(columns, fc.integer({ min: MIN_ROWS, max: 200 }), (width, rows) => {
-        const frame = frameFor({ columns: width, rows });
+      fc.property(columns, fc.integer({ min: MIN_ROWS, max: 200 }), fc.boolean(), (width, rows, isOutage) => {
+        const frame = frameFor({ columns: width, rows }, isOutage);
         const rules = frame.kind === 'full' ? 2 : 1;
         expect(frame.headerRows + frame.bodyRows + rules + 1).toBe(rows);
         expect(frame.listRows).toBeGreaterThan(0);
@@ -29,6 +29,7 @@ describe('frameFor', () => {
 
   it('fits three levels, nine services and three unfolded instances into 80x24', () => {
     expect(frameFor({ columns: 80, rows: 24 }).listRows).toBeGreaterThanOrEqual(3 + 9 + 3);
+    expect(frameFor({ columns: 80, rows: 24 }, true).listRows).toBeGreaterThanOrEqual(3 + 9);
   });
 
   it('has a side pane from 120 columns on, and leaves the tree at least 72', () => {
@@ -50,7 +51,9 @@ describe('treeColumns', () => {
       fc.property(fc.integer({ min: 60, max: 300 }), fc.integer({ min: 1, max: 240 }), (width, count) => {
         const { nodes } = sampleInventory(count);
         const { name, state, cells } = treeColumns(nodes, nameColumnsOf(names, nodes), width);
-        expect(1 + name + 1 + state + 1 + cellsWidth(cells)).toBeLessThanOrEqual(width);
+        expect(
+          1 + name + 1 + state + 1 + (cells === undefined ? 0 : count * (cells.width + 1) - 1),
+        ).toBeLessThanOrEqual(width);
       }),
       { numRuns: cases(300) },
     );
@@ -59,7 +62,7 @@ describe('treeColumns', () => {
   it('labels the nodes if they are few, with only the differing part if names do not fit', () => {
     const labelsOf = (nodes: readonly ClusterNode[]): readonly string[] => {
       const { cells } = treeColumns(nodes, nameColumnsOf(names, nodes), 80);
-      return cells.kind === 'cells' ? cells.labels : [];
+      return cells?.labels ?? [];
     };
     expect(labelsOf(sampleInventory(5).nodes)).toEqual(['node01', 'node02', 'node03', 'node04', 'node05']);
     expect(labelsOf(sampleInventory(9).nodes).slice(0, 2)).toEqual(['01', '02']);
@@ -71,22 +74,8 @@ describe('treeColumns', () => {
     expect(labelsOf(named as readonly ClusterNode[])).toEqual(['ash', 'birch', 'cedar', 'elm', 'fir']);
   });
 
-  it('has text cells for three nodes in 80 columns, and a mark for each node at any size', () => {
+  it('has text cells for three nodes in 80 columns', () => {
     const three = sampleInventory(3).nodes;
-    expect(treeColumns(three, nameColumnsOf(names, three), 80).cells).toMatchObject({
-      kind: 'cells',
-      cell: 11,
-      labels: ['node01', 'node02', 'node03'],
-    });
-    fc.assert(
-      fc.property(fc.integer({ min: 1, max: 240 }), fc.integer({ min: 1, max: 120 }), (count, viewport) => {
-        const { nodes } = sampleInventory(count);
-        const cells = markCells(nodes, viewport);
-        if (cells.kind !== 'marks') throw new Error('marks expected');
-        expect(cellsWidth(cells)).toBeLessThanOrEqual(viewport);
-        const seen = cells.groups.flatMap((group) => group.marks.flatMap((mark) => mark.nodes));
-        expect(seen.map((node) => node.name)).toEqual(nodes.map((node) => node.name));
-      }),
-    );
+    expect(treeColumns(three, nameColumnsOf(names, three), 80).cells?.width).toBe(11);
   });
 });

@@ -29,7 +29,7 @@ const isReadOnly = (node: string): Promise<string> =>
 
 /** The level under whose heading the tree shows the service. */
 const levelOf = (text: string, service: string): number =>
-  Number(new RegExp(`[\\s\\S]*^ (\\d) [\\s\\S]*?▸ (?:${service})`, 'm').exec(text)?.[1]);
+  Number(new RegExp(`[\\s\\S]*Level (\\d) [\\s\\S]*?▸ (?:${service})`, 'm').exec(text)?.[1]);
 
 const isTree = (text: string): boolean => {
   const [etcd, postgresql, nginx, haproxy] = ['etcd', 'postgresql|patroni', 'nginx', 'haproxy'].map((name) =>

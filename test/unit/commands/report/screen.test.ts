@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { screenOf } from '../../../../src/commands/report/screen.ts';
 import type { ClusterEvent } from '../../../../src/core/model/cluster.ts';
-import { type Line, lineWidth } from '../../../../src/views/paint.ts';
 import { judged, rounds, silentOn, worldOf } from '../../core/world.ts';
 
 const world = rounds(worldOf(), 5, silentOn('chainfire@node02', 'chainfire@node03'));
@@ -10,12 +9,14 @@ const event: ClusterEvent = {
   reason: 'a reason '.repeat(20),
 };
 const screen = screenOf({ ...world, utcOffsetMinutes: 0, cluster: judged(world), events: [event] });
-const textOf = (lines: readonly Line[]): string =>
+const lineWidth = (line: (typeof screen.lines)[number]): number =>
+  line.reduce((sum, run) => sum + run.columns, 0);
+const textOf = (lines: typeof screen.lines): string =>
   lines.map((line) => line.map((part) => part.text).join('')).join('\n');
 
 it('is a picture without keys and next steps, in which a long text ends at the edge', () => {
   const text = textOf(screen.lines);
-  expect(text).toContain('RECENT CHANGES');
+  expect(text).toContain('recent changes');
   expect(Math.max(...screen.lines.map(lineWidth))).toBe(100);
   expect(text).not.toMatch(/NEXT|❯|▸|how it began|all events|details|palette|1 tree/u);
 });

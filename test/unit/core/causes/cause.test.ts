@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { evidenceOf } from '../../../../src/core/causes/evidence.ts';
-import { causeLine, explainsText, isAgeUnknown } from '../../../../src/core/causes/words.ts';
+import { explainsText, isAgeUnknown } from '../../../../src/core/causes/words.ts';
 import type { Certificate, LogLine, ProbeResult } from '../../../../src/core/model/observation.ts';
 import { deepTest } from '../../../helpers/cases.ts';
 import { startIncident } from '../situations/incident.ts';
@@ -334,10 +334,10 @@ describe('the error that a failed unit logged', () => {
   });
 
   test('replaces what systemd says where the line is too short for both', () => {
+    const line = (text: string) => judged(logged(failed, 'node02', text)).headline.cause;
     const text = 'cannot open /var/lib/iam/wal-000042: bad magic';
-    const { causeParts } = judged(logged(failed, 'node02', text)).headline;
-    expect(causeParts && causeLine(causeParts, 72)).toBe(`iam on node02 · ${text} · 2 s ago`);
-    expect(causeParts && causeLine(causeParts, 44)).toBe('iam on node02 · cannot open /var/… · 2 s ago');
+    expect(line(text)).toBe(`iam on node02 · ${text} · 2 s ago`);
+    expect(line(`${text} at offset 4096`)).toBe(`iam on node02 · ${text} at… · 2 s ago`);
   });
 
   test('is left out if several units of the cause logged different errors', () => {

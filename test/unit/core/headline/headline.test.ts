@@ -13,7 +13,7 @@ type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 const healthy = (nodes = 3): World => rounds(worldOf(nodes), 3);
 /** The lines of the headline, without the parts of the cause. */
 const headline = (world: World) => {
-  const { causeParts: _parts, about: _about, ...lines } = judged(world).headline;
+  const { causes: _causes, about: _about, ...lines } = judged(world).headline;
   return lines;
 };
 const darkOn =
@@ -91,7 +91,7 @@ describe('a lost quorum', () => {
     expect(at.levels.map((level) => level.verdict)).toEqual(['down', 'blocked', 'degraded']);
     const cells = ['node01', 'node02', 'node03'].map((node) => at.instances.get(`chainfire@${node}`));
     expect(cells.map((cell) => [cell?.word, reasonText(cell?.reason)])).toEqual([
-      ['alone', '503 no leader, term 5'],
+      ['no leader', '503 no leader, term 5'],
       ['failed', 'failed, exit 3, 5 restarts'],
       ['exit 3', 'exit 3, 2 restarts'],
     ]);

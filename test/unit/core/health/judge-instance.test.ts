@@ -173,7 +173,7 @@ describe('a degraded instance', () => {
     expect(state).toMatchObject({
       verdict: 'degraded',
       reason: saying('503 no leader, term 5'),
-      word: 'alone',
+      word: 'no leader',
       raft: 'candidate',
     });
   });

@@ -7,7 +7,6 @@ import type { Observation } from '../../../../src/core/model/observation.ts';
 import { actsOf } from '../../../../src/core/report/acts.ts';
 import { createIncident } from '../../../../src/core/report/incident.ts';
 import { troubledTimes } from '../../../../src/core/report/troubled-times.ts';
-import type { Line } from '../../../../src/views/paint.ts';
 import { PALETTES } from '../../../../src/views/palettes.ts';
 import { type Block, toHtml, toMarkdown } from '../../../../src/views/report/document.ts';
 import { reportBlocks } from '../../../../src/views/report/report.ts';
@@ -346,7 +345,7 @@ describe('an incident report', () => {
   });
 
   it('has the screen as a drawing in its colours, with a text for who cannot see it', () => {
-    const lines: readonly Line[] = [[{ text: '✖ <down>', tone: 'down' }], []];
+    const lines = [[{ text: '✖ <down>', columns: 8, fill: PALETTES.dark.hues.down[0] }], []];
     const screen: Block = {
       kind: 'screen',
       title: '03:10:00',

@@ -1,0 +1,69 @@
+/** The last row: an open input, a notice, or the keys that work here. */
+import { Box } from 'ink';
+import { memo } from 'react';
+import { useAppState } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import type { NoticeTone } from '../../store/state.ts';
+import { Row } from '../parts/boxes.tsx';
+import { Cell, Label } from '../parts/text.tsx';
+import { TextInput } from '../parts/text-input.tsx';
+import type { Tone } from '../theme.ts';
+import { type FooterKey, footerKeys, KEY_GAP, typedText } from './footer-words.ts';
+import { Greeting, useGreeting } from './status-lines.tsx';
+
+const NOTICE_TONES: Readonly<Record<NoticeTone, Tone>> = {
+  info: 'plain',
+  refused: 'degraded',
+  good: 'ok',
+  bad: 'down',
+};
+
+const Key = memo(({ label, words, isOn }: FooterKey) => (
+  <Cell>
+    <Label tone={isOn ? 'key' : 'faint'}>{label}</Label>{' '}
+    <Label tone={isOn ? 'plain' : 'faint'}>{words}</Label>
+  </Cell>
+));
+
+const Keys = ({ columns }: { readonly columns: number }) =>
+  footerKeys(useAppState(), columns, useTheme().ascii).map((key) => <Key key={key.label} {...key} />);
+
+/** The text keeps so many columns before the keys get any. */
+const INPUT_MIN_COLUMNS = 20;
+
+/** A text that is too long loses its beginning, so that the caret stays visible. */
+const Input = ({ text }: { readonly text: string }) => (
+  <>
+    <Box columnGap={1} minWidth={Math.min(INPUT_MIN_COLUMNS, text.length) + 3}>
+      <Cell tone="key">/</Cell>
+      <TextInput>{text}</TextInput>
+    </Box>
+    <Keys columns={useViewport().columns - 4} />
+  </>
+);
+
+const Content = () => {
+  const state = useAppState();
+  const { columns, compact } = useViewport();
+  const greeting = useGreeting();
+  const { notice, dialog, ignored } = state.ui;
+  const typed = typedText(state);
+  // A small terminal has no rule for it.
+  if (compact && notice === undefined && greeting.length > 0) return <Greeting keys={greeting} />;
+  if (typed !== undefined && dialog === undefined) return <Input text={typed} />;
+  const isIgnoring = ignored === 'all' || ignored === 'text';
+  if (notice === undefined && !isIgnoring) return <Keys columns={columns - 1} />;
+  return (
+    <>
+      {isIgnoring && <Cell tone="faint">typing is ignored until you pause</Cell>}
+      {notice !== undefined && <Label tone={NOTICE_TONES[notice.tone]}>{notice.text}</Label>}
+    </>
+  );
+};
+
+export const Footer = () => (
+  <Row paddingLeft={1} columnGap={KEY_GAP}>
+    <Content />
+  </Row>
+);

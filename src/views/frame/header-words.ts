@@ -1,0 +1,199 @@
+/** Chooses the words at the top of the screen, and which of them stay when space is short. Pure. */
+import { driftSummary } from '../../core/drift/words.ts';
+import type { FleetReport } from '../../core/fleet/headline.ts';
+import { usersBrief } from '../../core/headline/user-impact.ts';
+import type { CauseParts } from '../../core/model/cluster.ts';
+import { formatAge, formatClock, formatDateTime } from '../../core/text/durations.ts';
+import { fitLine } from '../../core/text/fit-line.ts';
+import { anySignalEveryMs } from '../../core/topology/check-schedule.ts';
+import { keyLabel } from '../../keys/bindings.ts';
+import { driftOf } from '../../store/drift.ts';
+import { type AppState, shown } from '../../store/state.ts';
+import { clip, width, wrap, wrapTo } from '../text.ts';
+import type { Tone } from '../theme.ts';
+
+type Words = readonly [text: string, tone: Tone];
+
+/**
+ * A problem at this end, in the title in brief: "This host is too busy". Undefined while the rows below have space for
+ * the whole sentence beside the problem of the cluster, its effect on users and the cause.
+ */
+export const hereInBrief = (state: AppState): string | undefined => {
+  const { here, users, cause } = shown(state).cluster.headline;
+  return users === undefined || cause === undefined ? undefined : here?.split(/[:,]/u)[0];
+};
+
+/** Flags that change what a key or a number means. */
+export const flagsOf = (state: AppState, isNarrow: boolean): readonly Words[] => {
+  const flags: Words[] = [];
+  const isPast = state.mode.source === 'past';
+  if (state.held !== undefined)
+    flags.push(
+      isPast ? ['PAUSED', 'flag'] : [`PAUSED ${formatAge(state.nowMs - state.held.nowMs)}`, 'alarm'],
+    );
+  if (shown(state).cluster.insecure) flags.push([isNarrow ? 'INSECURE' : 'INSECURE TLS', 'alarm']);
+  if (state.mode.readOnly && !isPast) flags.push(['READ-ONLY', 'flag']);
+  if (state.mode.source === 'demo') flags.push(['DEMO', 'flag']);
+  return flags;
+};
+
+/** Data older than this many intervals is not called live. */
+const LIVE_INTERVALS = 3;
+
+const fleetAge = ({ dataMs, trouble }: FleetReport, nowMs: number): Words =>
+  dataMs === undefined
+    ? ['no data yet', 'faint']
+    : [`Prometheus ${formatAge(nowMs - dataMs)} ago`, trouble === undefined ? 'plain' : 'down'];
+
+/** The newest data is called "live" only while it is young enough to support every verdict. */
+const ageOf = (state: AppState): Words => {
+  if (state.fleet !== undefined) return fleetAge(state.fleet, state.nowMs);
+  const { dataAgeMs } = state.cluster;
+  if (dataAgeMs === undefined) return ['no data yet', 'faint'];
+  const isSshWatched = state.inventory.nodes.some(({ ssh }) => ssh !== undefined);
+  const everyMs = anySignalEveryMs(state.topology, state.options, isSshWatched);
+  return dataAgeMs <= LIVE_INTERVALS * everyMs + (state.options.lag?.slackMs ?? 0)
+    ? ['live', 'faint']
+    : [`stale ${formatAge(dataAgeMs)}`, 'down'];
+};
+
+/** The time, and how old the data are. A recording shows which moment it is. */
+export const timeOf = (state: AppState, isNarrow: boolean): readonly Words[] => {
+  const { nowMs, utcOffsetMinutes } = state;
+  const clock = formatClock(nowMs, utcOffsetMinutes);
+  if (state.mode.source === 'past')
+    return [[` PAST ${isNarrow ? clock : formatDateTime(nowMs, utcOffsetMinutes)} `, 'past']];
+  return isNarrow ? [ageOf(state)] : [[clock, 'faint'], ageOf(state)];
+};
+
+/** In fewer characters, the beginning of a sentence says nothing. */
+const LEAST_SENTENCE = 20;
+
+/** Most operators come when it is over: what it was, how long it took, and the key that shows it. */
+const earlierText = (state: AppState, columns: number): string => {
+  const { earlier, utcOffsetMinutes } = state;
+  if (earlier === undefined) return '';
+  const { fromMs, toMs, sentence } = earlier;
+  const clock = formatClock(fromMs, utcOffsetMinutes);
+  const lasted = formatAge(toMs - fromMs);
+  const when = `${clock} for ${lasted}: `;
+  const key = keyLabel(state, 'beginning');
+  const way = key === undefined ? '' : ` ${key} shows it.`;
+  const space = columns - when.length - way.length;
+  if (space < LEAST_SENTENCE) return `trouble ${clock.slice(0, 5)} for ${lasted}.${way}`;
+  return `${when}${fitLine(sentence, space)}${way}`;
+};
+
+/** A labelled text, wrapped. */
+export type Note = { readonly label: string; readonly lines: readonly string[] };
+
+/** Where no cause is listed: a note, where systemd differs from the topology, or what was wrong before. */
+const remarkOf = (state: AppState, columns: number): readonly [label: string, text: string] | undefined => {
+  const { verdict, headline } = shown(state).cluster;
+  if (headline.cause !== undefined) return [verdict === 'ok' ? 'note' : 'cause', headline.cause];
+  if (verdict !== 'ok') return undefined;
+  const drift = driftSummary(driftOf(state));
+  if (drift !== '') return ['drift', drift];
+  const earlier = earlierText(state, columns);
+  return earlier === '' ? undefined : ['past', earlier];
+};
+
+/** An empty tree has space for the whole remedy, and shows it. */
+const remedyOf = (state: AppState): string | undefined =>
+  state.topology.services.length === 0 ? undefined : shown(state).cluster.headline.remedy;
+
+const CAUSES_MAX = 3;
+
+/** Wraps so that the age stays in one piece. */
+const wrapCause = (text: string, columns: number): readonly string[] =>
+  wrap(
+    text.replace(/· \d[\d a-z]* ago/u, (age) => age.replaceAll(' ', '\u00a0')),
+    columns,
+  ).map((line) => line.replaceAll('\u00a0', ' '));
+
+const dotted = (...parts: readonly (string | undefined)[]): string => parts.filter(Boolean).join(' · ');
+
+/**
+ * A cause in at most `rows` lines. The program's own error is the last to be cut: before it go the words of systemd,
+ * which the rows below show, and the age. `more`, the number of causes without a line, always stays.
+ */
+const causeIn = (
+  { where, why, log, age }: CauseParts,
+  more: string,
+  columns: number,
+  rows: number,
+): readonly string[] => {
+  const ago = `${age} ago`;
+  const least = dotted(where, log ?? why);
+  const texts = [dotted(where, [why, log].filter(Boolean).join(': '), ago), dotted(least, ago), least];
+  const fitting = texts
+    .map((text) => wrapCause(dotted(text, more), columns))
+    .find((lines) => lines.length <= rows);
+  if (fitting !== undefined) return fitting;
+  const lines = wrapTo(least, columns, rows);
+  const end = more === '' ? '' : ` · ${more}`;
+  return [...lines.slice(0, -1), `${clip(lines.at(-1) ?? '', columns - width(end))}${end}`];
+};
+
+/** Up to three causes. Each gets a row, and further rows go to those that need them, the first one first. */
+const causeNotes = (causes: readonly CauseParts[], columns: number, rows: number): readonly Note[] => {
+  const named = causes.slice(0, Math.min(CAUSES_MAX, rows));
+  const others = causes.length - named.length;
+  const moreAt = (index: number): string =>
+    others > 0 && index === named.length - 1 ? `+${others} more` : '';
+  let spare = rows - named.length;
+  const shares = named.map(() => 1);
+  // First for what nothing else on the screen says, then for the rest.
+  for (const textOf of [
+    ({ where, why, log }: CauseParts) => dotted(where, log ?? why),
+    ({ where, why, log, age }: CauseParts) => dotted(where, log ?? why, `${age} ago`),
+  ]) {
+    for (const [index, cause] of named.entries()) {
+      const share = shares[index] ?? 1;
+      const extra = Math.min(spare, wrapCause(dotted(textOf(cause), moreAt(index)), columns).length - share);
+      shares[index] = share + extra;
+      spare -= extra;
+    }
+  }
+  return named.map((cause, index) => ({
+    label: 'cause',
+    lines: causeIn(cause, moreAt(index), columns, shares[index] ?? 1),
+  }));
+};
+
+/** What stands below the sentence and the effect on users, in at most `rows` rows of `columns` beside the labels. */
+export const notesOf = (state: AppState, columns: number, rows: number): readonly Note[] => {
+  const { causes } = shown(state).cluster.headline;
+  if (causes !== undefined) return causeNotes(causes, columns, rows);
+  const [remark, remedy] = [remarkOf(state, columns), remedyOf(state)];
+  const next = remedy === undefined ? [] : [{ label: 'next', lines: [clip(remedy, columns)] }];
+  const lines = remark === undefined ? [] : wrapTo(remark[1], columns, Math.max(1, rows - next.length));
+  return remark === undefined ? next : [{ label: remark[0], lines }, ...next];
+};
+
+type Compact = { readonly sentence: readonly string[]; readonly rest: readonly Words[] };
+
+/** For a small terminal: the sentence, then the effect on users and the cause without labels, as far as the rows go. */
+export const compactWords = (state: AppState, columns: number, rows: number): Compact => {
+  const { headline, capabilities } = shown(state).cluster;
+  const { here, users, causes } = headline;
+  const sentence = wrapTo(headline.sentence, columns, rows);
+  const left = rows - sentence.length;
+  const isLong = users !== undefined && wrap(users, columns).length > Math.max(1, left);
+  const texts: readonly (readonly [string | undefined, Tone])[] = [
+    [(isLong ? usersBrief(state.topology, capabilities) : undefined) ?? users, 'plain'],
+    [here, 'alarm'],
+    ...(causes === undefined
+      ? [[remarkOf(state, columns)?.[1], 'plain'] as const]
+      : causeNotes(causes, Infinity, CAUSES_MAX).map(({ lines }) => [lines[0], 'plain'] as const)),
+    [remedyOf(state), 'plain'],
+  ];
+  const rest: Words[] = [];
+  let free = left;
+  for (const [text, tone] of texts) {
+    const lines = text === undefined ? [] : wrapTo(text, columns, free);
+    if (lines.length > 0) rest.push([lines.join('\n'), tone]);
+    free -= lines.length;
+  }
+  return { sentence, rest };
+};

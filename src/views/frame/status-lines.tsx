@@ -1,0 +1,97 @@
+/** What stands around the view for a while: a rollout that was cut off, the configuration, actions, the present. */
+import { Box } from 'ink';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { keyLabel } from '../../keys/bindings.ts';
+import type { Command } from '../../store/events.ts';
+import type { ConfigStatus, Present } from '../../store/state.ts';
+import { configStatusText } from '../config-words.ts';
+import { hasJobStatus, JobStatus } from '../job-status.tsx';
+import { Row, Rule } from '../parts/boxes.tsx';
+import { KeyHint } from '../parts/key-hint.tsx';
+import { Glyph } from '../parts/status.tsx';
+import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { cutOffSentence } from './footer-words.ts';
+
+/** Not while a question is open, which needs the rows. */
+export const CutOffRollout = () => {
+  const sentence = useSelector((state) =>
+    state.ui.dialog === undefined ? cutOffSentence(state) : undefined,
+  );
+  if (sentence === undefined) return null;
+  return (
+    <Paragraph tone="flag" paddingX={1} maxHeight={3} flexShrink={0} overflow="hidden">
+      {sentence}
+    </Paragraph>
+  );
+};
+
+type Hint = { readonly command: Command; readonly long: string; readonly short: string };
+
+const HINTS: readonly Hint[] = [
+  { command: 'help', long: 'shows all keys', short: 'help' },
+  { command: 'palette', long: 'finds anything by name', short: 'palette' },
+  { command: 'open', long: 'opens a row', short: 'opens a row' },
+];
+const LONG_FROM_COLUMNS = 76;
+
+/** The keys that a new user needs, until the first key is pressed. */
+export const useGreeting = (): readonly Hint[] => {
+  const state = useAppState();
+  return state.ui.hint ? HINTS.filter(({ command }) => keyLabel(state, command) !== undefined) : [];
+};
+
+export const Greeting = ({ keys }: { readonly keys: readonly Hint[] }) => {
+  const { columns, compact } = useViewport();
+  const isLong = !compact && columns >= LONG_FROM_COLUMNS;
+  return (
+    <Box columnGap={isLong ? 1 : 2}>
+      {isLong && <Cell tone="strong">To begin:</Cell>}
+      {keys.map(({ command, long, short }, index) => (
+        <KeyHint key={command} command={command} tone="plain">
+          {isLong ? `${long}${index < keys.length - 1 ? ',' : ''}` : short}
+        </KeyHint>
+      ))}
+    </Box>
+  );
+};
+
+/** A changed configuration that is not in use. The help lists all of its problems. */
+const ConfigLine = ({ status }: { readonly status: ConfigStatus }) => (
+  <Row paddingX={1} columnGap={2}>
+    <Label tone={status.kind === 'bad' ? 'down' : 'flag'}>{configStatusText(status)}</Label>
+    {status.kind === 'bad' && (
+      <Cell>
+        <KeyHint command="help">all</KeyHint>
+      </Cell>
+    )}
+  </Row>
+);
+
+/** While the past is shown: how it is now, and the key that leads there. */
+const PresentLine = ({ verdict, sentence }: Present) => (
+  <Rule right={<KeyHint command="now">returns</KeyHint>}>
+    <Box columnGap={1}>
+      <Cell tone="faint">now</Cell>
+      <Glyph verdict={verdict} />
+      <Label tone={verdict === 'ok' ? 'plain' : 'strong'}>{sentence}</Label>
+    </Box>
+  </Rule>
+);
+
+/** Below the view. With nothing to report, it is a rule; a small terminal has none. */
+export const StatusLines = () => {
+  const state = useAppState();
+  const { compact } = useViewport();
+  const greeting = useGreeting();
+  const { config, now } = state;
+  if (config === undefined && now === undefined && !hasJobStatus(state))
+    return !compact && <Rule>{greeting.length > 0 && <Greeting keys={greeting} />}</Rule>;
+  return (
+    <>
+      {config !== undefined && <ConfigLine status={config} />}
+      <JobStatus />
+      {now !== undefined && <PresentLine {...now} />}
+    </>
+  );
+};

@@ -1,0 +1,34 @@
+/** Lists the views: how each is named and drawn. */
+import type { ComponentType } from 'react';
+import type { ViewId } from '../store/state.ts';
+import { DetailView } from './detail/subject-page.tsx';
+import { EventsView } from './events/events-view.tsx';
+import { FirstBootView } from './first-boot/first-boot-view.tsx';
+import { HelpView } from './help/help-view.tsx';
+import { ImpactView } from './impact/impact-view.tsx';
+import { JobsView } from './jobs/jobs-view.tsx';
+import { LogsView } from './logs/logs-view.tsx';
+import { NodesView } from './nodes/nodes-view.tsx';
+import { StepsView } from './steps/steps-view.tsx';
+import { HomeView } from './tree/home-view.tsx';
+import { WhatIfView } from './what-if/what-if-view.tsx';
+
+type Entry = {
+  /** As a screen reader says it. */
+  readonly name: string;
+  readonly View: ComponentType;
+};
+
+export const VIEWS: Readonly<Record<ViewId, Entry>> = {
+  tree: { name: 'Tree', View: HomeView },
+  nodes: { name: 'Nodes', View: NodesView },
+  events: { name: 'Events, newest first', View: EventsView },
+  jobs: { name: 'Jobs', View: JobsView },
+  'first-boot': { name: 'First boot', View: FirstBootView },
+  impact: { name: 'Impact', View: ImpactView },
+  detail: { name: 'Page', View: DetailView },
+  'what-if': { name: 'What if', View: WhatIfView },
+  steps: { name: 'Next steps', View: StepsView },
+  logs: { name: 'Logs', View: LogsView },
+  help: { name: 'Help', View: HelpView },
+};

@@ -1,0 +1,64 @@
+/** Draws what the console showed at a moment, for people who have no console. */
+import { styledCharsFromTokens, tokenize } from '@alcalzone/ansi-tokenize';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { withRoom } from '../../store/room.ts';
+import type { AppState } from '../../store/state.ts';
+import { Header } from '../frame/header.tsx';
+import { Rule } from '../parts/boxes.tsx';
+import { renderLines } from '../render-lines.tsx';
+import { FOREGROUND, type Run } from '../svg.ts';
+import { width } from '../text.ts';
+import { createTheme, type Theme } from '../theme.ts';
+import { RecentChanges } from '../tree/below-tree.tsx';
+import { Tree } from '../tree/tree.tsx';
+
+const dark = createTheme({ ascii: false, color: 'truecolor', name: 'dark' });
+/** Nothing is selected in a picture, and nothing unfolds. */
+const THEME: Theme = {
+  ...dark,
+  symbols: { ...dark.symbols, cursor: ' ', folded: dark.symbols.rule },
+  onBar: (tone) => (tone === 'cursor' ? THEME : dark.onBar(tone)),
+};
+
+/** Next steps and keys are for who can still act. */
+const Picture = () => (
+  <>
+    <Header />
+    <Rule />
+    <Tree />
+    {!useViewport().compact && <RecentChanges />}
+  </>
+);
+
+/** The colour that these codes give to the text (38) or to its background (48), as `#rrggbb`. */
+const colorIn = (codes: string, layer: 38 | 48): string | undefined =>
+  new RegExp(`\\[${layer};2;(\\d+);(\\d+);(\\d+)m`, 'u')
+    .exec(codes)
+    ?.slice(1)
+    .reduce((hex, part) => `${hex}${Number(part).toString(16).padStart(2, '0')}`, '#');
+
+const runsOf = (line: string): readonly Run[] => {
+  const runs: { codes: string; text: string }[] = [];
+  for (const { value, styles } of styledCharsFromTokens(tokenize(line))) {
+    const codes = styles.map(({ code }) => code).join('');
+    const last = runs.at(-1);
+    if (last?.codes === codes) last.text += value;
+    else runs.push({ codes, text: value });
+  }
+  return runs.map(({ codes, text }) => ({
+    text,
+    columns: width(text),
+    fill: colorIn(codes, 38) ?? FOREGROUND,
+    back: colorIn(codes, 48),
+    isBold: codes.includes('[1m'),
+  }));
+};
+
+const COMPACT_BELOW_COLUMNS = 60;
+
+/** The top of the screen, the services and the last changes, in as many rows as they need. */
+export const pictureOf = (moment: AppState, columns: number): readonly (readonly Run[])[] => {
+  const compact = columns < COMPACT_BELOW_COLUMNS;
+  const state = withRoom(moment, { bodyRows: moment.ui.bodyRows, compact });
+  return renderLines(<Picture />, { state, theme: THEME, columns, compact }).map(runsOf);
+};

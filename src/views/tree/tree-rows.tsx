@@ -1,0 +1,228 @@
+/** The rows of the tree: a level, a service with its nodes, an instance, a node at fault. */
+import { Box } from 'ink';
+import { memo } from 'react';
+import type { InstanceState, LevelState, NodeState, Verdict } from '../../core/model/cluster.ts';
+import { shortText } from '../../core/reason/short.ts';
+import { reasonText } from '../../core/reason/text.ts';
+import { formatLatency, plural } from '../../core/text/durations.ts';
+import type { ServiceRow, TreeRow } from '../../core/tree/rows.ts';
+import { useCluster } from '../../hooks/use-cluster.ts';
+import { useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { shown } from '../../store/state.ts';
+import { KeyHint } from '../parts/key-hint.tsx';
+import { Cell, Label } from '../parts/text.tsx';
+import { sparkline } from '../sparkline.ts';
+import { width } from '../text.ts';
+import type { NodeCells, TreeColumns } from './columns.ts';
+import {
+  asideText,
+  branchText,
+  cellWord,
+  historyOf,
+  nodeGroups,
+  shownVerdict,
+  stateText,
+  toneOf,
+} from './tree-words.ts';
+
+type MarkProps = { readonly verdict: Verdict; readonly words?: string; readonly width?: number };
+
+/** A verdict's glyph, and words in its tone. With a width it keeps that; without, it is cut where space ends. */
+const Mark = memo(({ verdict, words = '', width: columns }: MarkProps) => (
+  <Cell tone={toneOf(verdict)} width={columns} flexShrink={columns === undefined ? 1 : 0}>
+    {`${useTheme().glyph(verdict)} ${words}`.trimEnd()}
+  </Cell>
+));
+
+type NameProps = {
+  readonly branch: string;
+  readonly name: string;
+  readonly isCalm: boolean;
+  readonly width: number;
+};
+
+const Name = memo(({ branch, name, isCalm, width: columns }: NameProps) => (
+  <Box width={columns} flexShrink={0} columnGap={1}>
+    <Cell tone="faint">{branch}</Cell>
+    <Label tone={isCalm ? 'plain' : 'strong'}>{name}</Label>
+  </Box>
+));
+
+const Level = ({ level, isFolded }: { readonly level: LevelState; readonly isFolded: boolean }) => {
+  const { number, title, verdict, services } = level;
+  const { folded } = useTheme().symbols;
+  return (
+    <>
+      <Mark verdict={verdict} words={`Level ${number} · ${title}`} />
+      {isFolded && <Cell tone="faint">{`${folded} ${verdict}, ${plural(services.length, 'service')}`}</Cell>}
+    </>
+  );
+};
+
+type InstancesProps = { readonly instances: readonly InstanceState[] };
+
+const Cells = ({ instances, cells }: InstancesProps & { readonly cells: NodeCells }) => {
+  const cluster = useCluster();
+  return [...cluster.nodes.keys()].map((name) => {
+    const instance = instances.find(({ node }) => node === name);
+    if (instance === undefined) return <Box key={name} width={cells.width} flexShrink={0} />;
+    const words = cellWord(instance, cells.width - 2);
+    return <Mark key={name} verdict={shownVerdict(instance, cluster)} words={words} width={cells.width} />;
+  });
+};
+
+const Exceptions = ({ instances }: InstancesProps) => {
+  const cluster = useCluster();
+  const { glyph } = useTheme();
+  return (
+    <Label>
+      {nodeGroups(instances, cluster).map(({ verdict, words }, index) => (
+        <Label
+          key={verdict}
+          tone={toneOf(verdict)}
+        >{`${index === 0 ? '' : '  '}${glyph(verdict)} ${words}`}</Label>
+      ))}
+    </Label>
+  );
+};
+
+type RowProps<Row> = { readonly row: Row; readonly columns: TreeColumns };
+
+const Service = ({ row, columns: { name, state, cells } }: RowProps<ServiceRow>) => {
+  const facts = useSelector((now) => shown(now).facts);
+  const { verdict } = row.state;
+  const words = stateText(row.state, state - 2);
+  const aside = asideText(row, facts, state - width(words) - 4);
+  return (
+    <>
+      <Name
+        branch={branchText(row, false, useTheme())}
+        name={row.service.name}
+        isCalm={verdict === 'ok'}
+        width={name}
+      />
+      <Box width={state} flexShrink={0} columnGap={2}>
+        <Mark verdict={verdict} words={words} width={Math.min(state, width(words) + 2)} />
+        {aside !== '' && <Label tone="faint">{aside}</Label>}
+      </Box>
+      {cells === undefined ? (
+        <Exceptions instances={row.instances} />
+      ) : (
+        <Cells instances={row.instances} cells={cells} />
+      )}
+    </>
+  );
+};
+
+const VERDICT_COLUMNS = 10;
+
+const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance' }>>) => {
+  const { instance } = row;
+  const { verdict, raft, reason, latencyMs } = instance;
+  const theme = useTheme();
+  const facts = useSelector((state) => shown(state).facts);
+  const isMarked = useSelector(({ ui }) => ui.marks.has(instance.id));
+  const polls = useViewport().columns >= 110 ? 20 : 8;
+  return (
+    <>
+      <Name
+        branch={branchText(row, isMarked, theme)}
+        name={instance.node}
+        isCalm={!isMarked}
+        width={columns.name}
+      />
+      <Mark verdict={verdict} words={verdict} width={VERDICT_COLUMNS} />
+      <Box flexGrow={1}>
+        <Label>{[raft, reasonText(reason)].filter(Boolean).join(', ')}</Label>
+      </Box>
+      {latencyMs !== undefined && <Cell tone="faint">{formatLatency(latencyMs)}</Cell>}
+      <Cell tone="faint" marginX={1}>
+        {sparkline(historyOf(instance, facts), polls, theme)}
+      </Cell>
+    </>
+  );
+};
+
+const NodeAtFault = ({ node: { name, verdict, reason } }: { readonly node: NodeState }) => (
+  <Mark verdict={verdict} words={[`Node ${name}`, reasonText(reason)].filter(Boolean).join(' · ')} />
+);
+
+const COMPACT_NAME_COLUMNS = 13;
+/** Up to this many nodes, a narrow row has a mark for each. */
+const COMPACT_NODES_MAX = 5;
+const COMPACT_CELLS = { width: 1, labels: [] };
+
+/** In a narrow terminal: the mark, the name, a mark per node, and as much of the reason as fits. */
+const CompactService = ({ row }: { readonly row: ServiceRow }) => {
+  const { verdict, reason } = row.state;
+  const theme = useTheme();
+  const isGuided = useSelector(({ ui }) => ui.treeMode === 'dependencies');
+  const hasCells = useSelector(({ inventory }) => inventory.nodes.length <= COMPACT_NODES_MAX);
+  return (
+    <>
+      <Mark verdict={verdict} width={1} />
+      <Cell width={COMPACT_NAME_COLUMNS + (isGuided ? 2 : 0)}>
+        {isGuided && <Label tone="faint">{branchText(row, false, theme).slice(0, -1)}</Label>}
+        {row.service.name}
+      </Cell>
+      {hasCells && <Cells instances={row.instances} cells={COMPACT_CELLS} />}
+      <Box marginLeft={1}>
+        <Label tone={toneOf(verdict)}>{shortText(reason) || verdict}</Label>
+      </Box>
+    </>
+  );
+};
+
+const CompactInstance = ({
+  instance: { id, node, verdict, reason },
+}: {
+  readonly instance: InstanceState;
+}) => {
+  const { mark } = useTheme().symbols;
+  return (
+    <>
+      <Cell width={1} tone="key">
+        {useSelector(({ ui }) => ui.marks.has(id)) ? mark : ''}
+      </Cell>
+      <Mark verdict={verdict} width={1} />
+      <Cell width={COMPACT_NAME_COLUMNS - 3}>{node}</Cell>
+      <Label tone={toneOf(verdict)}>{reasonText(reason) || verdict}</Label>
+    </>
+  );
+};
+
+const Content = ({ row, columns }: RowProps<TreeRow>) => {
+  const { compact } = useViewport();
+  switch (row.kind) {
+    case 'level':
+      return <Level level={row.level} isFolded={row.folded} />;
+    case 'service':
+      return compact ? <CompactService row={row} /> : <Service row={row} columns={columns} />;
+    case 'instance':
+      return compact ? <CompactInstance instance={row.instance} /> : <Instance row={row} columns={columns} />;
+    case 'node':
+      return <NodeAtFault node={row.node} />;
+    case 'summary':
+      return (
+        <>
+          <Mark verdict="ok" words={row.text} />
+          {!compact && (
+            <Cell marginLeft={1}>
+              <KeyHint command="only-broken">shows them</KeyHint>
+            </Cell>
+          )}
+        </>
+      );
+    default:
+      return row satisfies never;
+  }
+};
+
+/** The cells of any row, for a `<List>`. */
+export const TreeCells = (props: RowProps<TreeRow>) => (
+  <Box flexGrow={1} columnGap={1}>
+    <Content {...props} />
+  </Box>
+);

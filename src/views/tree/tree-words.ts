@@ -1,0 +1,110 @@
+/** Chooses the words and marks of the tree's rows. Pure. */
+import { fieldsOf, valuesOf } from '../../core/checks/kinds.ts';
+import type {
+  ClusterFacts,
+  ClusterState,
+  InstanceState,
+  Sample,
+  ServiceState,
+  Verdict,
+} from '../../core/model/cluster.ts';
+import { shortText } from '../../core/reason/short.ts';
+import { reasonText } from '../../core/reason/text.ts';
+import { nodeRanges } from '../../core/text/node-ranges.ts';
+import type { ServiceRow, TreeRow } from '../../core/tree/rows.ts';
+import { width } from '../text.ts';
+import type { Theme, Tone } from '../theme.ts';
+import { isDead } from '../verdict-words.ts';
+
+/** Loudness follows importance: what is healthy is grey, and nothing else is. */
+export const toneOf = (verdict: Verdict): Tone =>
+  verdict === 'ok' ? 'faint' : verdict === 'blocked' || verdict === 'unknown' ? 'plain' : verdict;
+
+export const shownVerdict = ({ verdict, node }: InstanceState, cluster: ClusterState): Verdict =>
+  isDead(cluster, node) ? 'down' : verdict;
+
+/** Verdicts are padded to this width, so that the reasons are aligned. */
+const WORD_COLUMNS = 8;
+
+/** "no quorum 1/3" is enough on its own; "blocked   by chainfire" needs both parts. Details are dropped first. */
+export const stateText = ({ verdict, reason }: ServiceState, columns: number): string => {
+  if (reason === undefined) return verdict;
+  const full = reasonText(reason);
+  if (verdict === 'ok' || reason.kind === 'no-quorum') return full;
+  const short = shortText(reason);
+  const isCounted = reason.kind === 'partly-blocked' || reason.kind === 'partly-unseen';
+  const count = isCounted ? [`${reason.count}/${reason.total}`] : [];
+  const tries = [full, short, ...count].flatMap((words) => [
+    `${verdict.padEnd(WORD_COLUMNS)} ${words}`,
+    `${verdict} ${words}`,
+  ]);
+  return tries.find((words) => width(words) <= columns) ?? `${verdict} ${short}`;
+};
+
+/**
+ * What the healthy instances report: "42 VMs", or "38–44 VMs" if they differ. There is no sum, as nothing says whether
+ * a node counts its own or those of the cluster.
+ */
+const reportedText = ({ service, instances }: ServiceRow, facts: ClusterFacts): string =>
+  service.checks
+    .flatMap((check) => fieldsOf(check).map((field) => ({ ...field, check: check.id })))
+    .flatMap(({ name, unit, check }) => {
+      if (unit === undefined) return [];
+      const numbers = instances
+        .flatMap(({ verdict, checks }) =>
+          verdict === 'ok' ? checks.filter((one) => one.name === check) : [],
+        )
+        .map(({ id }) => valuesOf(facts.checks.get(id)?.lastOk?.answer)?.[name])
+        .filter((value) => typeof value === 'number');
+      const range = new Set([Math.min(...numbers), Math.max(...numbers)]);
+      return numbers.length === 0 ? [] : [`${[...range].join('–')} ${unit}`];
+    })
+    .join(', ');
+
+/** What follows the state if it fits: what else the service needs beside the one above it, or what it reports. */
+export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number): string => {
+  const names = row.also.map(({ service }) => service).join(', ');
+  if (names !== '') return width(`also needs ${names}`) <= columns ? `also needs ${names}` : `needs ${names}`;
+  const reported = row.state.verdict === 'ok' ? reportedText(row, facts) : '';
+  return width(reported) <= columns ? reported : '';
+};
+
+/** A healthy cell is still, and the row says what blocks an instance: neither needs a word. Half a word is none. */
+export const cellWord = ({ verdict, word }: InstanceState, columns: number): string =>
+  verdict === 'ok' || verdict === 'blocked' || width(word) > columns ? '' : word;
+
+type Group = { readonly verdict: Verdict; readonly words: string };
+
+const WORST_FIRST: readonly Verdict[] = ['down', 'late', 'degraded', 'unknown', 'blocked', 'starting'];
+
+/** For many nodes: the exceptions in ranges, worst first, then the number of the healthy ones. */
+export const nodeGroups = (instances: readonly InstanceState[], cluster: ClusterState): readonly Group[] => {
+  const groups = Map.groupBy(instances, (instance) => shownVerdict(instance, cluster));
+  const exceptions = WORST_FIRST.flatMap((verdict): Group[] => {
+    const nodes = groups.get(verdict)?.map(({ node }) => node);
+    if (nodes === undefined) return [];
+    const isAll = nodes.length === instances.length && nodes.length > 1;
+    return [{ verdict, words: isAll ? `all ${nodes.length}` : nodeRanges(nodes) }];
+  });
+  const healthy = groups.get('ok')?.length;
+  if (healthy === undefined) return exceptions;
+  const words = exceptions.length === 0 ? `all ${healthy}` : `${healthy} more`;
+  return [...exceptions, { verdict: 'ok', words }];
+};
+
+/** The branches that lead to a row, and its fold mark. By dependency, a branch tells how strong the tie is. */
+export const branchText = (row: TreeRow, isMarked: boolean, { symbols }: Theme): string => {
+  const { tee, end, down, hard, soft } = symbols.branch;
+  const edge = row.kind === 'service' ? row.edge : undefined;
+  const tie = edge === undefined ? symbols.rule : edge === 'wants' ? soft : hard;
+  const guides = { tee: `${tee}${tie}`, corner: `${end}${tie}`, line: `${down} `, blank: '  ' };
+  const isOnBranch = row.prefix.at(-1) === 'tee' || row.prefix.at(-1) === 'corner';
+  const fold = row.foldable ? symbols[row.folded ? 'folded' : 'unfolded'] : isOnBranch ? tie : ' ';
+  return `${row.prefix.map((guide) => guides[guide]).join('')}${isMarked ? symbols.mark : fold}`;
+};
+
+/** Past polls of the instance's first unhealthy check, or else of its first check. */
+export const historyOf = (instance: InstanceState, facts: ClusterFacts): readonly Sample[] => {
+  const worst = instance.checks.find((check) => check.verdict !== 'ok') ?? instance.checks[0];
+  return worst === undefined ? [] : (facts.checks.get(worst.id)?.history ?? []);
+};

@@ -1,0 +1,77 @@
+/** The tree of services, by level or by dependency. */
+import { dependencyForest } from '../../core/topology/graph.ts';
+import { useCluster } from '../../hooks/use-cluster.ts';
+import { useAppState } from '../../hooks/use-store.ts';
+import { useViewport } from '../../hooks/use-viewport.ts';
+import { treeRowsOf } from '../../store/rows.ts';
+import { Row, Stack } from '../parts/boxes.tsx';
+import { EmptyList, List } from '../parts/list.tsx';
+import { Cell, Paragraph } from '../parts/text.tsx';
+import { isDead } from '../verdict-words.ts';
+import { nameColumnsOf, placedByDependency, type TreeColumns, treeColumns } from './columns.ts';
+import { TreeCells } from './tree-rows.tsx';
+
+const Heading = ({ name, state, cells }: TreeColumns) => {
+  const cluster = useCluster();
+  const areDead = [...cluster.nodes.keys()].map((node) => isDead(cluster, node));
+  return (
+    <Row paddingLeft={1} columnGap={1}>
+      <Cell width={name} tone="column">
+        SERVICE
+      </Cell>
+      <Cell width={state} tone="column">
+        STATE
+      </Cell>
+      {cells === undefined ? (
+        <Cell tone="column">NODES</Cell>
+      ) : (
+        cells.labels.map((label, index) => (
+          <Cell key={label} width={cells.width} tone={areDead[index] ? 'down' : 'column'}>
+            {label}
+          </Cell>
+        ))
+      )}
+    </Row>
+  );
+};
+
+/** While no service is known, the tree has space for the whole remedy. */
+const Remedy = ({ children }: { readonly children: string }) => {
+  const { cause = '' } = useCluster().headline;
+  // The header may cut a long cause, whose end may be a link or the name of the right user.
+  const isLong = cause.length > useViewport().columns - 11;
+  return (
+    <Stack paddingLeft={3} paddingRight={1} paddingTop={1} rowGap={1}>
+      {isLong && <Paragraph>{cause}</Paragraph>}
+      <Paragraph>{children}</Paragraph>
+    </Stack>
+  );
+};
+
+/** Takes no more rows than it needs. */
+export const Tree = () => {
+  const state = useAppState();
+  const { remedy } = useCluster().headline;
+  const viewport = useViewport();
+  const { topology, inventory, ui } = state;
+  if (topology.services.length === 0 && remedy !== undefined) return <Remedy>{remedy}</Remedy>;
+  const rows = treeRowsOf(state);
+  const placed =
+    ui.treeMode === 'dependencies'
+      ? placedByDependency(dependencyForest(topology))
+      : topology.services.map(({ name }) => ({ name, depth: 1 }));
+  const columns = treeColumns(inventory.nodes, nameColumnsOf(placed, inventory.nodes), viewport.columns);
+  return (
+    <>
+      {/* With a dialog open, there may be space for little more than the row that it is about. */}
+      {!viewport.compact && viewport.rows >= 3 && <Heading {...columns} />}
+      {rows.length === 0 ? (
+        <EmptyList>No services are known yet.</EmptyList>
+      ) : (
+        <List items={rows} idOf={({ id }) => id} isHeading={({ kind }) => kind === 'level'} isSnug>
+          {(row) => <TreeCells row={row} columns={columns} />}
+        </List>
+      )}
+    </>
+  );
+};

@@ -1,0 +1,101 @@
+/** Checks what holds for every view, whatever the situation, the size and the keys. */
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import type { Command } from '../../../src/store/events.ts';
+import { reduce } from '../../../src/store/reduce.ts';
+import { selectedRow } from '../../../src/store/rows.ts';
+import { type AppState, topFrame } from '../../../src/store/state.ts';
+import { createStoreFrom } from '../../../src/store/store.ts';
+import { width } from '../../../src/views/text.ts';
+import { watchBoot } from '../../helpers/boot-cluster.ts';
+import { cases } from '../../helpers/cases.ts';
+import { mount } from '../../helpers/mount.tsx';
+import { sampleStore } from '../../helpers/sample-cluster.ts';
+
+const COMMANDS: readonly Command[] = [
+  ...([
+    'move-down',
+    'move-last',
+    'page-down',
+    'unfold',
+    'fold',
+    'toggle',
+    'column-right',
+    'next-problem',
+  ] as const),
+  ...([
+    'view-tree',
+    'view-nodes',
+    'view-events',
+    'view-jobs',
+    'view-first-boot',
+    'view-impact',
+    'next-steps',
+  ] as const),
+  ...(['open', 'back', 'what-if', 'help', 'help-search', 'only-broken', 'tree-mode', 'pause'] as const),
+];
+
+const bootAt = (toMs: number, options: Parameters<typeof watchBoot>[0]): AppState => {
+  const boot = watchBoot({ ...options, endMs: toMs });
+  boot.watch(toMs);
+  return reduce(boot.store.getState(), { kind: 'command', command: 'view-first-boot' }).state;
+};
+
+/** Built once, because judging two hundred nodes in every run would be slow. */
+const STATES: readonly AppState[] = [
+  ...(
+    ['unseen', 'healthy', 'quorum-lost', 'node-lost', 'starting', 'wide-glyphs', 'two-hundred-nodes'] as const
+  ).map((situation) => sampleStore(situation).getState()),
+  bootAt(26_000, { nodes: 3 }),
+  bootAt(60_000, { scenario: 'join-failure' }),
+  bootAt(40_000, { nodes: 30 }),
+  bootAt(2000, { scenario: 'steady' }),
+];
+
+/** The rows of the screen after these commands, which fill it and reach no further. */
+const rowsAfter = (state: AppState, commands: readonly Command[], columns: number, rows: number) => {
+  const store = createStoreFrom(state);
+  const screen = mount(store, columns, rows);
+  for (const command of commands) store.dispatch({ kind: 'command', command });
+  const lines = screen.text().split('\n');
+  screen.unmount();
+  expect(lines).toHaveLength(rows);
+  expect(Math.max(...lines.map(width))).toBeLessThanOrEqual(columns);
+  expect(lines.join('')).not.toMatch(/\p{Control}/u);
+  return { lines, state: store.getState() };
+};
+
+it('has the title, the footer and the selected row on the screen', () => {
+  fc.assert(
+    fc.property(
+      fc.constantFrom(...STATES),
+      fc.array(fc.constantFrom(...COMMANDS), { maxLength: 12 }),
+      fc.integer({ min: 40, max: 230 }),
+      fc.integer({ min: 15, max: 70 }),
+      (start, commands, columns, rows) => {
+        const { lines, state } = rowsAfter(start, commands, columns, rows);
+        const screen = lines.join('\n');
+        expect(lines[0], screen).toMatch(/live|no data|stale/u);
+        expect(lines.at(-1), screen).toMatch(/^ \S/u);
+        const cursors = lines.filter((line) => line.startsWith('❯'));
+        expect(cursors, `${topFrame(state.ui).view}\n${screen}`).toHaveLength(
+          selectedRow(state) === undefined ? 0 : 1,
+        );
+      },
+    ),
+    { numRuns: cases(200) },
+  );
+});
+
+it('stays inside a terminal that is too small', () => {
+  fc.assert(
+    fc.property(
+      fc.constantFrom(...STATES),
+      fc.integer({ min: 1, max: 50 }),
+      fc.integer({ min: 2, max: 14 }),
+      (state, columns, rows) => {
+        rowsAfter(state, [], columns, rows);
+      },
+    ),
+  );
+});

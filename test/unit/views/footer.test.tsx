@@ -1,0 +1,58 @@
+import { expect, it } from 'vitest';
+import type { Observation } from '../../../src/core/model/observation.ts';
+import { press } from '../../../src/keys/resolve.ts';
+import type { AppState } from '../../../src/store/state.ts';
+import { type AppStore, createAppStore } from '../../../src/store/store.ts';
+import { Footer } from '../../../src/views/frame/footer.tsx';
+import { mount, textOf } from '../../helpers/mount.tsx';
+import { withPlanner } from '../../helpers/planner.ts';
+import { sampleStore } from '../../helpers/sample-cluster.ts';
+import { failed, poolTopology, poolUnits } from '../../helpers/worker-pool.ts';
+import { worldOf } from '../core/world.ts';
+
+const footerOf = (state: AppState, columns = 120): string => textOf(<Footer />, state, { columns });
+
+const storeOf = (source: 'live' | 'past', topology = worldOf().topology): AppStore => {
+  const { inventory, options, nowMs } = worldOf(2, undefined, topology);
+  const mode = { readOnly: source === 'past', source };
+  return createAppStore({ topology, inventory, options, nowMs, mode, utcOffsetMinutes: 0 });
+};
+
+it('offers the keys that travel first in the past, and none that would act', () => {
+  const past = footerOf(storeOf('past').getState());
+  expect(past).toMatch(/^ < change before {2}> change after/u);
+  expect(past).not.toContain('restart');
+  const live = footerOf(storeOf('live').getState());
+  expect(live).toMatch(/^ r restart/u);
+  expect(live).not.toContain('change before');
+});
+
+it('says where 0 leads: to the end of a replay, or to now', () => {
+  const replay = storeOf('past').getState();
+  expect(footerOf(replay)).toContain('0 end');
+  expect(footerOf({ ...replay, now: { verdict: 'ok', sentence: '', running: [] } })).toContain('0 now');
+});
+
+it('shows the key for yes from the start, although it does not work at once', () => {
+  const store = sampleStore('healthy');
+  withPlanner(store);
+  for (const key of ['l', 'j', 'r']) press(store, [key]);
+  for (const columns of [40, 80]) expect(footerOf(store.getState(), columns)).toMatch(/Ctrl-Y is yes/u);
+  store.dispatch({ kind: 'quiet' });
+  for (const columns of [40, 80]) expect(footerOf(store.getState(), columns)).toMatch(/Ctrl-Y yes/u);
+});
+
+it('names the steps that one question is about', () => {
+  const store = storeOf('live', poolTopology());
+  const { nowMs } = store.getState();
+  const units = poolUnits({ db: failed });
+  const observations = ['node01', 'node02'].map(
+    (node): Observation => ({
+      ...{ kind: 'units', node, snapshot: { atMs: nowMs, monotonicMs: 1_000_000, units } },
+    }),
+  );
+  store.dispatch({ kind: 'observed', observations, nowMs });
+  press(store, ['N']);
+  expect(footerOf(store.getState())).toContain('enter do both');
+  expect(mount(store).text()).toContain('asks to rerun db on 2 nodes');
+});

@@ -1,0 +1,56 @@
+/** Tests what surrounds the views: the tabs, and the hint for new users. */
+import { describe, expect, it } from 'vitest';
+import type { Mode } from '../../../src/store/state.ts';
+import { mount } from '../../helpers/mount.tsx';
+import { sampleStore } from '../../helpers/sample-cluster.ts';
+
+describe('the tabs', () => {
+  const tabsIn = (frame: string): string => frame.split('\n').find((line) => line.startsWith('─')) ?? '';
+
+  it('name the next steps only while there are any', () => {
+    expect(tabsIn(mount(sampleStore('quorum-lost')).text())).toMatch(
+      /^─ 1 tree {2}2 nodes .* N next steps ─+$/u,
+    );
+    expect(tabsIn(mount(sampleStore('healthy')).text())).not.toContain('next steps');
+  });
+
+  it('make way for the filter, first the next steps, then all', () => {
+    const screen = mount(sampleStore('quorum-lost'), 74);
+    expect(tabsIn(screen.press('!'))).toMatch(/6 impact ─+ only broken ─$/u);
+    expect(tabsIn(screen.press('/', ...'chainfire on node02'))).toMatch(
+      /^─+ filter chainfire on node02 · only broken ─$/u,
+    );
+  });
+
+  it('are the path to the view in a narrow terminal', () => {
+    expect(tabsIn(mount(sampleStore('quorum-lost'), 40, 15).press('N'))).toMatch(/^─ steps ─+$/u);
+  });
+});
+
+describe('the hint for new users', () => {
+  const bottom = (columns: number, rows: number, mode: Partial<Mode> = {}): readonly string[] => {
+    const store = sampleStore('healthy', mode);
+    store.dispatch({ kind: 'hint', isShown: true });
+    return mount(store, columns, rows).text().split('\n').slice(-2);
+  };
+
+  it('is in the bottom rule, shorter if space is short, or replaces the keys in a compact frame', () => {
+    expect(bottom(80, 24)).toEqual([
+      '─ To begin: ? shows all keys, : finds anything by name, enter opens a row ──────',
+      expect.stringMatching(/^ r restart .* \? help$/u),
+    ]);
+    expect(bottom(64, 24)[0]).toMatch(/^─ \? help {2}: palette {2}enter opens a row ─+$/u);
+    expect(bottom(40, 15)[1]).toBe(' ? help  : palette  enter opens a row');
+  });
+
+  it('names the configured keys and leaves out commands without a key', () => {
+    const keys = new Map([
+      ['help', ['Z']],
+      ['palette', []],
+    ]);
+    expect(bottom(80, 24, { keys })[0]).toMatch(/^─ To begin: Z shows all keys, enter opens a row ─+$/u);
+    const none = new Map(['help', 'palette', 'open'].map((command) => [command, []]));
+    expect(bottom(80, 24, { keys: none })[0]).toBe('─'.repeat(80));
+    expect(bottom(40, 15, { keys: none })[1]).toMatch(/^ r restart {2}L logs/u);
+  });
+});

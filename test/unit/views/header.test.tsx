@@ -1,0 +1,74 @@
+/** Tests the top of the screen: every cause has a line, and the program's own error is whole. */
+import { expect, it } from 'vitest';
+import type { CauseParts } from '../../../src/core/model/cluster.ts';
+import type { AppState } from '../../../src/store/state.ts';
+import { Header } from '../../../src/views/frame/header.tsx';
+import { mount, textOf } from '../../helpers/mount.tsx';
+import { sampleStore } from '../../helpers/sample-cluster.ts';
+
+const healthy = sampleStore('healthy').getState();
+const ERROR = 'cannot open raft log /var/lib/chainfire/wal-000042: bad magic at offset 4096';
+
+const cause = (node: number, log?: string): CauseParts => ({
+  ids: [`failed:iam@node0${node}`],
+  where: `iam on node0${node}`,
+  why: 'failed, exit 3',
+  age: '42 s',
+  log,
+});
+
+/** The rows below the title, the sentence and the effect on users. */
+const causeRows = (causes: readonly CauseParts[], rows: number): readonly string[] => {
+  const headline = { verdict: 'down', sentence: 'IAM is down.', users: 'Logins fail.', causes } as const;
+  const state = { ...healthy, cluster: { ...healthy.cluster, headline } };
+  return textOf(<Header rows={rows} />, state, { rows })
+    .split('\n')
+    .slice(3)
+    .filter(Boolean);
+};
+
+it('wraps the error of a program, and cuts nothing while there are rows', () => {
+  expect(causeRows([cause(2, ERROR), cause(3)], 7)).toEqual([
+    '   cause  iam on node02 · failed, exit 3: cannot open raft log',
+    '          /var/lib/chainfire/wal-000042: bad magic at offset 4096 · 42 s ago',
+    '   cause  iam on node03 · failed, exit 3 · 42 s ago',
+  ]);
+});
+
+it('names three causes, and counts the others', () => {
+  const rows = causeRows(
+    [1, 2, 3, 4, 5].map((node) => cause(node)),
+    7,
+  );
+  expect(rows).toHaveLength(3);
+  expect(rows[2]).toBe('   cause  iam on node03 · failed, exit 3 · 42 s ago · +2 more');
+});
+
+it("drops the words of systemd and the age before the program's own, and never the count of others", () => {
+  expect(causeRows([cause(2, '/srv/volumes/plasmacloud/plasmavmc/images is full')], 4)).toEqual([
+    '   cause  iam on node02 · /srv/volumes/plasmacloud/plasmavmc/images is full',
+  ]);
+  expect(causeRows([cause(2, ERROR), cause(3)], 4)).toEqual([
+    expect.stringMatching(/cannot open .*… · \+1 more$/u),
+  ]);
+});
+
+it('lists a milder cause beside the one that broke the quorum, and counts it for scripts', () => {
+  const store = sampleStore('quorum-lost');
+  expect(mount(store).text()).toMatch(
+    /cause {2}chainfire on node02, node03[\s\S]*cause {2}flashdns on node02/u,
+  );
+  expect(store.getState().cluster.headline.cause).toMatch(/\+1 more$/u);
+});
+
+it('tells an operator who comes late what was wrong, and how to see it', () => {
+  const text = (earlier: AppState['earlier'], columns: number): string =>
+    textOf(<Header />, { ...healthy, earlier }, { columns, compact: columns < 60 });
+  const fromMs = Date.UTC(2026, 10, 23, 3);
+  const sentence = 'Chainfire has lost its quorum: 1 of 3 votes, 2 needed.';
+  const earlier = { fromMs, toMs: fromMs + 180_000, sentence };
+  expect(text(earlier, 120)).toContain(`past   03:00:00 for 3 m: ${sentence} b shows it.`);
+  expect(text(earlier, 80)).toMatch(/^ {3}past {3}03:00:00 for 3 m: Chainfire .*… b shows it\.$/mu);
+  expect(text(earlier, 40)).toContain('   trouble 03:00 for 3 m. b shows it.');
+  expect(text(undefined, 80)).not.toContain('past');
+});

@@ -1,0 +1,98 @@
+/** Tests the home view with keys: the tree, its levels, and the cursor that follows the cause. */
+import { describe, expect, it } from 'vitest';
+import type { Observation } from '../../../src/core/model/observation.ts';
+import { expectedTargets } from '../../../src/core/topology/graph.ts';
+import type { AppStore } from '../../../src/store/store.ts';
+import { mount } from '../../helpers/mount.tsx';
+import { answerOk, failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
+
+const cursorRow = (frame: string): string => frame.split('\n').find((line) => line.startsWith('❯')) ?? '';
+const belowTitle = (frame: string): string => frame.slice(frame.indexOf('\n'));
+
+/** Three polls of a healthy cluster, in which the service is refused on node02, and answers take `latencyMs`. */
+const poll = (store: AppStore, broken?: string, latencyMs = 5): void => {
+  const { topology, inventory } = store.getState();
+  for (let round = 0; round < 3; round++) {
+    const nowMs = Math.max(NOW_MS, store.getState().nowMs) + 500;
+    const observations = expectedTargets(topology, inventory).map(
+      (target): Observation => ({
+        kind: 'probe',
+        check: target.id,
+        result:
+          target.service === broken && target.node === 'node02'
+            ? failed(nowMs, 'refused', 'refused')
+            : answerOk(target, nowMs, latencyMs),
+      }),
+    );
+    store.dispatch({ kind: 'observed', observations, nowMs });
+  }
+};
+
+describe('the cursor', () => {
+  it('goes to the cause, with its page beside it, and on to the next one', () => {
+    const store = sampleStore('healthy');
+    const screen = mount(store, 120, 40);
+    expect(cursorRow(screen.text())).toContain('chainfire');
+    poll(store, 'fiberlb');
+    expect(cursorRow(screen.text())).toContain('fiberlb');
+    expect(screen.text()).toMatch(/│ FiberLB +◐/u);
+    poll(store, 'novanet');
+    expect(cursorRow(screen.text())).toContain('novanet');
+  });
+
+  it('moves on from the cause, and then stays where the operator has put it', () => {
+    const store = sampleStore('healthy');
+    const screen = mount(store);
+    poll(store, 'fiberlb');
+    expect(cursorRow(screen.press('j'))).toContain('lightningstor');
+    poll(store, 'novanet');
+    expect(cursorRow(screen.text())).toContain('lightningstor');
+    expect(cursorRow(screen.press('g'))).toContain('chainfire');
+  });
+
+  it('goes to a node that is dead, which is a cross in every row', () => {
+    const screen = mount(sampleStore('node-lost'));
+    expect(cursorRow(screen.text())).toMatch(/^❯✖ Node node02/u);
+    expect(screen.text()).toMatch(/ iam .* ● +✖ no answer +●$/mu);
+    expect(screen.press('\r')).toContain(' Node node02 ');
+  });
+});
+
+describe('a level', () => {
+  it('folds, keeps its verdict, and opens for whoever looks for a service in it', () => {
+    const screen = mount(sampleStore('quorum-lost'));
+    const folded = screen.press('h', 'h');
+    expect(cursorRow(folded)).toBe('❯✖ Level 1 · Foundation ▸ down, 2 services');
+    expect(folded).not.toContain('▸ flaredb');
+    expect(screen.press('/', 'f', 'l', 'a', 'r')).toContain('▸ flaredb');
+    expect(cursorRow(screen.press('\u0015', '\r', ':', ...'flaredb', '\r'))).toContain('flaredb');
+  });
+});
+
+describe('a healthy cluster', () => {
+  it('shows what its services report', () => {
+    expect(mount(sampleStore('healthy')).text()).toMatch(
+      /plasmavmc +● ok {2}42 VMs[\s\S]*● ok {2}15 volumes/u,
+    );
+  });
+
+  it.each([
+    [80, 24],
+    [120, 40],
+  ])('is still at %i×%i while latencies change', (columns, rows) => {
+    const store = sampleStore('healthy');
+    const screen = mount(store, columns, rows);
+    poll(store, undefined, 3);
+    const before = belowTitle(screen.text());
+    poll(store, undefined, 17);
+    expect(belowTitle(screen.text())).toBe(before);
+  });
+});
+
+describe('two hundred nodes', () => {
+  it('show the exceptions in ranges, and first when unfolded', () => {
+    const screen = mount(sampleStore('two-hundred-nodes'));
+    expect(cursorRow(screen.text())).toMatch(/flashdns .* ◐ node\[062-065\] {2}● 196 more$/u);
+    expect(cursorRow(screen.press('l', 'j'))).toContain('node062');
+  });
+});
