@@ -1,6 +1,7 @@
 /** Gives components the store, and the parts of its state that they show. */
 import { createContext, use, useSyncExternalStore } from 'react';
 import type { AppState } from '../store/state.ts';
+import { isStill } from '../store/still.ts';
 import type { AppStore } from '../store/store.ts';
 
 export const StoreContext = createContext<AppStore | undefined>(undefined);
@@ -12,11 +13,27 @@ export const useStore = (): AppStore => {
   return store;
 };
 
+const drawn = new WeakMap<AppStore, AppState>();
+
+/** The newest state that is worth a frame. Without this, a calm screen would be rendered anew after each poll. */
+const worthAFrame = (store: AppStore): AppState => {
+  const [before, now] = [drawn.get(store), store.getState()];
+  if (before === now || (before !== undefined && isStill(before, now))) return before;
+  drawn.set(store, now);
+  return now;
+};
+
 /** Renders again when the selected value is another one. `select` must not build a new object at each call. */
 export const useSelector = <Value>(select: (state: AppState) => Value): Value => {
   const store = useStore();
-  return useSyncExternalStore(store.subscribe, () => select(store.getState()));
+  return useSyncExternalStore(store.subscribe, () => select(worthAFrame(store)));
 };
 
 /** The whole state, for the pure functions that choose the words. Renders again at every change. */
 export const useAppState = (): AppState => useSelector((state) => state);
+
+/** As `useAppState`, but also while the screen is still. It is for the clock, which shows that the console lives. */
+export const useLiveState = (): AppState => {
+  const store = useStore();
+  return useSyncExternalStore(store.subscribe, store.getState);
+};

@@ -3,7 +3,7 @@ import { Box } from 'ink';
 import type { Verdict } from '../../core/model/cluster.ts';
 import { plural } from '../../core/text/durations.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
-import { useAppState } from '../../hooks/use-store.ts';
+import { useAppState, useLiveState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { Banner } from '../parts/banner.tsx';
@@ -24,6 +24,13 @@ const Counts = () => {
     >{`${glyph(verdict)} ${counts[verdict]}`}</Cell>
   ));
 };
+
+const Time = ({ isNarrow }: { readonly isNarrow: boolean }) =>
+  timeOf(useLiveState(), isNarrow).map(([text, tone]) => (
+    <Cell key={text.replace(/\d/gu, '')} tone={tone}>
+      {text}
+    </Cell>
+  ));
 
 const NARROW_BELOW_COLUMNS = 60;
 
@@ -58,11 +65,7 @@ export const Title = () => {
         <Counts />
       </Box>
       <Box flexGrow={1} flexShrink={0} justifyContent="flex-end" columnGap={gap}>
-        {time.map(([text, tone]) => (
-          <Cell key={text} tone={tone}>
-            {text}
-          </Cell>
-        ))}
+        <Time isNarrow={isNarrow} />
       </Box>
     </Row>
   );

@@ -13,7 +13,7 @@ const belowTitle = (frame: string): string => frame.slice(frame.indexOf('\n'));
 const poll = (store: AppStore, broken?: string, latencyMs = 5): void => {
   const { topology, inventory } = store.getState();
   for (let round = 0; round < 3; round++) {
-    const nowMs = Math.max(NOW_MS, store.getState().nowMs) + 500;
+    const nowMs = Math.max(NOW_MS, store.getState().nowMs) + 2000;
     const observations = expectedTargets(topology, inventory).map(
       (target): Observation => ({
         kind: 'probe',
