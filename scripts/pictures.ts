@@ -3,15 +3,15 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sayYes } from '../test/e2e/answer.ts';
 import { launch, repository, type Session } from '../test/e2e/driver.ts';
-import { screenToSvg } from './svg.ts';
+import { animate, type Still, screenToSvg } from './svg.ts';
 
 type Picture = {
   readonly title: string;
   readonly args: readonly string[];
   readonly columns: number;
   readonly rows: number;
-  /** Presses keys until the screen shows what the picture is about. */
-  readonly play: (session: Session) => Promise<unknown>;
+  /** Presses keys until the screen shows what the picture is about. Screens that it holds make an animation. */
+  readonly play: (session: Session, hold: (ms: number) => void) => Promise<unknown>;
 };
 
 const scenario = (name: string, speed = '2'): readonly string[] => [
@@ -23,7 +23,7 @@ const scenario = (name: string, speed = '2'): readonly string[] => [
 ];
 /** Until all that the loss takes along is gone, so that no picture shows a moment in between. */
 const lost = (session: Session): Promise<string> =>
-  session.until(/API logins and metrics fail[\s\S]*chainfire on node02, node03 · failed/, 90_000);
+  session.until(/API logins and metrics fail[\s\S]*chainfire on node02, node03 · .*cannot open/, 90_000);
 /** Says yes to whatever the dialog asks for. */
 const goOn = async (session: Session): Promise<void> => {
   const asked = await session.until(/Type chainfire to go on|Go on\?/);
@@ -32,6 +32,27 @@ const goOn = async (session: Session): Promise<void> => {
 };
 
 const PICTURES: Readonly<Record<string, Picture>> = {
+  incident: {
+    title: 'An outage, its cause, one key, and the recovery',
+    args: scenario('quorum-loss', '1'),
+    columns: 100,
+    rows: 26,
+    play: async (session, hold) => {
+      await lost(session);
+      await session.until(/iam +⊘ blocked/);
+      hold(5000);
+      session.press('r');
+      await session.until(/Ctrl-Y yes/);
+      hold(5000);
+      await goOn(session);
+      for (const shown of [/0 of 2/, /1 of 2/]) {
+        await session.until(shown, 120_000);
+        hold(2000);
+      }
+      await session.until(/are healthy[\s\S]*2 of 2/, 120_000);
+      hold(4000);
+    },
+  },
   'quorum-loss': {
     title: 'The console during a lost quorum',
     args: scenario('quorum-loss'),
@@ -117,7 +138,6 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     columns: 100,
     rows: 30,
     play: async (session) => {
-      session.press('5');
       await session.until(/flaredb +█+/, 60_000);
     },
   },
@@ -127,7 +147,6 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     columns: 100,
     rows: 30,
     play: async (session) => {
-      session.press('5');
       await session.until(/cause +flaredb-cluster-join on node03/, 120_000);
     },
   },
@@ -137,10 +156,14 @@ const take = async (name: string, { args, columns, rows, play, title }: Picture)
   const session = launch({ args, columns, rows });
   try {
     await session.until(/SERVICE|✖|●|◌/, 60_000);
-    await play(session);
+    const stills: Still[] = [];
+    await play(session, (ms) => stills.push({ svg: screenToSvg(session.terminal, title), ms }));
     const directory = join(repository, 'docs', 'pictures');
     mkdirSync(directory, { recursive: true });
-    writeFileSync(join(directory, `${name}.svg`), screenToSvg(session.terminal, title));
+    writeFileSync(
+      join(directory, `${name}.svg`),
+      stills.length > 0 ? animate(stills) : screenToSvg(session.terminal, title),
+    );
     process.stdout.write(`── ${name}\n${session.text()}\n`);
   } finally {
     session.press('ctrl-c');

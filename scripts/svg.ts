@@ -70,3 +70,27 @@ export const screenToSvg = (terminal: Terminal, title: string): string => {
   });
   return toSvg({ columns: terminal.cols, lines, title });
 };
+
+/** A screen as `screenToSvg` draws it, and for how long it is shown. */
+export type Still = { readonly svg: string; readonly ms: number };
+
+/** Shows screens of one size in turn, for ever. A row that stays the same is in the file only once. */
+export const animate = (stills: readonly Still[]): string => {
+  const totalMs = stills.reduce((sum, { ms }) => sum + ms, 0);
+  // Each row of the screen is a line of the document, between four that begin it and three that end it.
+  const [head, tail] = [4, -3];
+  const rowsOf = ({ svg }: Still): readonly string[] => svg.split('\n').slice(head, tail);
+  let atMs = 0;
+  const times = stills.map(({ ms }) => {
+    atMs += ms;
+    return ((atMs - ms) / totalMs).toFixed(4);
+  });
+  const rows = [...new Set(stills.flatMap(rowsOf))].map((row) => {
+    const states = stills.map((still) => (rowsOf(still).includes(row) ? 'visible' : 'hidden'));
+    const changes = [...states.keys()].filter((index) => states[index] !== states[index - 1]);
+    const at = (all: readonly string[]): string => changes.map((index) => all[index]).join(';');
+    return `<g visibility="${states[0]}">${row}<animate attributeName="visibility" calcMode="discrete" values="${at(states)}" keyTimes="${at(times)}" dur="${totalMs}ms" repeatCount="indefinite"/></g>`;
+  });
+  const lines = stills[0]?.svg.split('\n') ?? [];
+  return [...lines.slice(0, head), ...rows, ...lines.slice(tail)].join('\n');
+};

@@ -13,11 +13,11 @@ import type { Operation, OperationPlan, OperationRequest } from '../core/model/r
 import type { Topology } from '../core/model/topology.ts';
 import type { Act } from '../core/report/acts.ts';
 import type { OverTrouble } from '../core/report/troubled-times.ts';
+import type { MainView } from './main-views.ts';
 import type {
   AppState,
   ConfigStatus,
   Ignored,
-  MAIN_VIEWS,
   Mode,
   Notice,
   NoticeTone,
@@ -81,7 +81,7 @@ export type Command =
   | 'unfold'
   | 'column-left'
   | 'column-right'
-  | `view-${(typeof MAIN_VIEWS)[number]}`
+  | `view-${MainView}`
   | 'toggle'
   | 'help'
   | 'help-in-full'

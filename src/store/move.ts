@@ -3,7 +3,7 @@ import { firstOfLogs, scrollLogs } from './logs/reduce.ts';
 import { replaceTop, withUi } from './outcome.ts';
 import { rowIds, selectedGroup, selectedRow, treeRowsOf } from './rows.ts';
 import { follow, locate, offHeading, parentOf } from './selection.ts';
-import { type AppState, isPage, topFrame, type Ui, type ViewState } from './state.ts';
+import { type AppState, scrolls, topFrame, type Ui, type ViewState } from './state.ts';
 import { withFold } from './unfolded.ts';
 
 export const pageStep = (state: AppState): number => Math.max(1, state.ui.bodyRows - 2);
@@ -11,7 +11,7 @@ export const pageStep = (state: AppState): number => Math.max(1, state.ui.bodyRo
 export const move = (state: AppState, by: number): AppState => {
   const frame = topFrame(state.ui);
   if (frame.view === 'logs') return scrollLogs(state, by);
-  if (frame.view === 'impact' || isPage(frame.view)) {
+  if (scrolls(frame.view)) {
     const last = Math.max(0, state.ui.pageLines - state.ui.bodyRows);
     const scroll = Math.min(Math.max(frame.scroll + by, 0), last);
     return withUi(state, { stack: replaceTop(state.ui, { ...frame, scroll }) });

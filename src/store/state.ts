@@ -19,11 +19,9 @@ import type { ServiceName, Topology } from '../core/model/topology.ts';
 import type { Act } from '../core/report/acts.ts';
 import type { OverTrouble } from '../core/report/troubled-times.ts';
 import type { LogsState } from './logs/state.ts';
+import { MAIN_VIEW_SPECS, MAIN_VIEWS, type MainView } from './main-views.ts';
 
-/** Views with a key of their own: command `view-tree`, `view-nodes` and so on. */
-export const MAIN_VIEWS = ['tree', 'nodes', 'events', 'jobs', 'first-boot', 'impact'] as const;
-
-export type ViewId = (typeof MAIN_VIEWS)[number] | 'detail' | 'what-if' | 'steps' | 'logs' | 'help';
+export type ViewId = MainView | 'detail' | 'what-if' | 'steps' | 'logs' | 'help';
 
 /**
  * Names what a row or a detail page is about: `level:1`, `service:chainfire`, `instance:chainfire@node02`,
@@ -263,6 +261,10 @@ export const frameOf = (view: ViewId, subject?: ResourceId): ViewState => ({
 /** True for pages that open on top of another view: they scroll, and have no rows. */
 export const isPage = (view: ViewId): boolean =>
   view === 'detail' || view === 'what-if' || view === 'logs' || view === 'help';
+
+/** True for views without rows, whose keys scroll. */
+export const scrolls = (view: ViewId): boolean =>
+  isPage(view) || MAIN_VIEWS.some((one) => one === view && MAIN_VIEW_SPECS[one].scrolls);
 
 /** The view on screen. */
 export const topFrame = (ui: Ui): ViewState => ui.stack.at(-1) ?? ui.stack[0];

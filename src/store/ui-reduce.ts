@@ -1,4 +1,5 @@
 /** Applies the commands of keys to the state; whatever reaches beyond the state is returned as an effect. */
+
 import { actionName } from '../core/actions/action-name.ts';
 import { operationName } from '../core/actions/rollout-text.ts';
 import { isVerb, type Verb } from '../core/actions/verbs.ts';
@@ -6,6 +7,7 @@ import { confirm, editDialog, giveReason, turnDialog, UNSEEN, whyOf } from './di
 import type { Command, Destination } from './events.ts';
 import { jobPage, selectedJob } from './job-page.ts';
 import { editSearch, runLogsCommand } from './logs/reduce.ts';
+import { MAIN_VIEWS, type MainView } from './main-views.ts';
 import { toggleMarks } from './marks.ts';
 import { fold, move, moveColumn, pageStep, toFirst, unfold } from './move.ts';
 import { goToNextProblem } from './next-problem.ts';
@@ -24,7 +26,7 @@ import { rowText } from './row-text.ts';
 import { nodeToWatch, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
 import { resolveShellNode } from './shell-offer.ts';
 import { back, explainKeys, open, openWhatIf, show, toggle, toggleHelp, withHelpSearch } from './stack.ts';
-import { type AppState, MAIN_VIEWS, type SteerDialog, searchesHelp, type ViewId } from './state.ts';
+import { type AppState, type SteerDialog, searchesHelp, type ViewId } from './state.ts';
 import { visibleViews } from './visible-views.ts';
 
 /** Longest text of a filter or a search. */
@@ -38,7 +40,7 @@ export const runCommand = (state: AppState, command: Command): Outcome => {
 };
 
 /** The visible view that follows the open one in this order, round and round. A page counts as the view beneath it. */
-const viewAfter = (state: AppState, order: readonly ViewId[]): (typeof MAIN_VIEWS)[number] => {
+const viewAfter = (state: AppState, order: readonly ViewId[]): MainView => {
   const now = state.ui.stack.map(({ view }) => order.indexOf(view)).findLast((place) => place >= 0) ?? 0;
   const visible = visibleViews(state).toSorted((one, other) => order.indexOf(one) - order.indexOf(other));
   return visible.find((view) => order.indexOf(view) > now) ?? visible[0] ?? 'tree';

@@ -1,8 +1,8 @@
 /** Decides which views have a tab. The keys of the others still work, and their views say why they are empty. */
-import { isBootOver } from '../core/health/inactive-reason.ts';
-import { type AppState, MAIN_VIEWS, type Shown, shown } from './state.ts';
 
-type MainView = (typeof MAIN_VIEWS)[number];
+import { isBootOver } from '../core/health/inactive-reason.ts';
+import { MAIN_VIEWS, type MainView } from './main-views.ts';
+import { type AppState, type Shown, shown } from './state.ts';
 
 /** A node boots, or one of its first-boot steps is not done. */
 export const hasBootNews = ({ facts, cluster }: Shown): boolean => {

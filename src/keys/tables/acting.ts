@@ -1,4 +1,5 @@
 /** Keys that change the cluster, after a confirmation. */
+import { MAIN_VIEWS } from '../../store/main-views.ts';
 import { type Binding, LISTS } from '../binding.ts';
 import { needsCutOff, needsOwnStep, needsShell, needsTarget } from '../conditions.ts';
 
@@ -101,7 +102,7 @@ export const SELDOM_KEYS: readonly Binding[] = [
   {
     chords: ['C'],
     command: 'continue-rollout',
-    scopes: [...LISTS, 'first-boot', 'steps', 'impact'],
+    scopes: [...MAIN_VIEWS, 'steps'],
     title: 'continue',
     help: 'Go on with a rolling action whose console ended before it did. Asks first.',
     risk: true,

@@ -1,6 +1,6 @@
 /** Keys that work in every view. */
-import type { Command } from '../../store/events.ts';
-import { type Binding, LISTS } from '../binding.ts';
+import { MAIN_VIEW_SPECS, MAIN_VIEWS } from '../../store/main-views.ts';
+import type { Binding } from '../binding.ts';
 import {
   hasRefusedLogin,
   needsConfigFile,
@@ -8,25 +8,6 @@ import {
   needsPast,
   needsRecording,
 } from '../conditions.ts';
-
-const NUMBERED: readonly (readonly [string, Command, string, string])[] = [
-  ['1', 'view-tree', 'tree', 'Open the home view: levels, services and what is wrong with them.'],
-  ['2', 'view-nodes', 'nodes', 'Open the nodes: every service on every node, and the ssh connections.'],
-  ['3', 'view-events', 'events', 'Open the events: every change of a status and every action, newest first.'],
-  ['4', 'view-jobs', 'jobs', 'Open the jobs: the actions sent from this console, and how they ended.'],
-  [
-    '5',
-    'view-first-boot',
-    'first boot',
-    'Open the first boot: the progress of each node, what it waits for, and when it will be ready.',
-  ],
-  [
-    '6',
-    'view-impact',
-    'impact',
-    'Open the impact: which functions users have, why others fail, and where a request stops.',
-  ],
-];
 
 const EVERY_SCOPE = [
   'view',
@@ -40,7 +21,7 @@ const EVERY_SCOPE = [
 ] as const;
 
 /** The views that show the cluster, now or in the past. */
-const CLUSTER_VIEWS = [...LISTS, 'first-boot', 'impact', 'steps', 'detail', 'what-if'] as const;
+const CLUSTER_VIEWS = [...MAIN_VIEWS, 'steps', 'detail', 'what-if'] as const;
 
 /** While it exists, it comes first in the footer: nothing can be done on a node without a login. */
 export const LOG_IN_KEY: Binding = {
@@ -124,15 +105,10 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     title: 'next steps',
     help: 'Open the next steps: the actions that would fix the cluster, in the best order.',
   },
-  ...NUMBERED.map(
-    ([chord, command, title, help]): Binding => ({
-      chords: [chord],
-      command,
-      scopes: ['view'],
-      title,
-      help,
-    }),
-  ),
+  ...MAIN_VIEWS.map((view, index): Binding => {
+    const { title, help } = MAIN_VIEW_SPECS[view];
+    return { chords: [String(index + 1)], command: `view-${view}`, scopes: ['view'], title, help };
+  }),
   {
     chords: ['tab'],
     command: 'next-view',

@@ -1,4 +1,5 @@
 /** Keys that open, filter and arrange rows. */
+import { MAIN_VIEWS } from '../../store/main-views.ts';
 import { type Binding, LISTS } from '../binding.ts';
 import {
   needsHelpCard,
@@ -186,7 +187,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
   {
     chords: ['esc', 'q'],
     command: 'back',
-    scopes: ['nodes', 'events', 'jobs', 'first-boot', 'impact', 'steps'],
+    scopes: [...MAIN_VIEWS.filter((view) => view !== 'tree'), 'steps'],
     title: 'back',
     help: 'Return to the home view.',
     footer: true,

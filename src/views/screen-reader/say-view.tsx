@@ -16,7 +16,7 @@ import { selectedOperation } from '../../store/operations.ts';
 import { replaceTop, withUi } from '../../store/outcome.ts';
 import { rowText } from '../../store/row-text.ts';
 import { instanceOfSubject, rowIds, selectedRow, selectedSubject } from '../../store/rows.ts';
-import { type AppState, type Dialog, isPage, shown, showsHelpCard, topFrame } from '../../store/state.ts';
+import { type AppState, type Dialog, scrolls, shown, showsHelpCard, topFrame } from '../../store/state.ts';
 import { targetOf } from '../../store/subjects.ts';
 import { Question, Title } from '../confirm/confirm.tsx';
 import { dialogEntries } from '../confirm/confirmation.ts';
@@ -93,7 +93,7 @@ export const sayView = (state: AppState): readonly string[] => {
   const { view } = topFrame(state.ui);
   const { name, View } = VIEWS[view];
   if (view === 'logs') return sayLines(spoken(<View />, state, { rows: LOG_LINES }));
-  if (isPage(view) || view === 'impact')
+  if (scrolls(view))
     return sayLines(spoken(<View />, state, view === 'help' && showsHelpCard(state.ui) ? NARROW : {}));
   const ids = rowIds(state, topFrame(state.ui));
   if (ids.length === 0) return [`${name}: nothing here.`];

@@ -555,7 +555,7 @@ describe('tree rows', () => {
         const world = last(history);
         const rows = rowsOf(world, { ...ask, unfolded: opened(world, open) });
         expect(new Set(rows.map((row) => row.id)).size).toBe(rows.length);
-        for (const row of rows) expect(row.prefix.length).toBe(ask.mode === 'levels' ? 0 : row.depth);
+        for (const row of rows) expect(row.prefix.length).toBe(row.depth);
       }),
       { numRuns: cases(100) },
     );
@@ -566,9 +566,9 @@ describe('tree rows', () => {
       fc.property(histories, asked, (history, { open, mode }) => {
         const worlds = reported(history, judged);
         const orders = worlds.map((world) =>
-          rowsOf(world, { mode, filter: '', onlyBroken: false, unfolded: opened(world, open) }).map(
-            (row) => row.id,
-          ),
+          rowsOf(world, { mode, filter: '', onlyBroken: false, unfolded: opened(world, open) })
+            .filter((row) => row.kind !== 'node')
+            .map((row) => row.id),
         );
         for (const order of orders) expect(order).toEqual(orders[0]);
       }),
@@ -612,7 +612,13 @@ describe('tree rows', () => {
         const order = rows.map((row) => row.id);
         expect(visited).toEqual(order.filter((id) => visited.includes(id)));
         const verdictOf = (row: (typeof rows)[number]) =>
-          row.kind === 'instance' ? row.instance.verdict : row.kind === 'service' ? row.state.verdict : 'ok';
+          'instance' in row
+            ? row.instance.verdict
+            : 'state' in row
+              ? row.state.verdict
+              : 'node' in row
+                ? row.node.verdict
+                : 'ok';
         const having = (...verdicts: readonly Verdict[]): string[] =>
           rows.filter((row) => verdicts.includes(verdictOf(row))).map((row) => row.id);
         const real = having('down', 'late', 'degraded');

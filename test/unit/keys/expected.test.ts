@@ -1,8 +1,10 @@
 /** The keys that people know from other programs, typed into the mounted app. */
+
 import { describe, expect, it } from 'vitest';
+import { MAIN_VIEWS } from '../../../src/store/main-views.ts';
 import { pageStep } from '../../../src/store/move.ts';
 import { rowIds, selectedRow } from '../../../src/store/rows.ts';
-import { MAIN_VIEWS, topFrame } from '../../../src/store/state.ts';
+import { topFrame } from '../../../src/store/state.ts';
 import { visibleViews } from '../../../src/store/visible-views.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';

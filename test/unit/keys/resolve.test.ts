@@ -73,7 +73,7 @@ describe('the confirmation', () => {
   const asked = (situation: 'healthy' | 'node-lost') => {
     const store = sampleStore(situation);
     const effects = withPlanner(store);
-    press(store, ['l', 'l']);
+    press(store, ['g', 'l', 'l']);
     press(store, ['r']);
     expect(askedPlan(store).target).toEqual({
       kind: 'instance',
@@ -206,7 +206,7 @@ describe('a second no', () => {
   const declined = (chord: string) => {
     const store = sampleStore('degraded-dns');
     withPlanner(store);
-    press(store, ['l', 'l']);
+    press(store, ['g', 'l', 'l']);
     press(store, ['r']);
     const row = selectedRow(store.getState());
     press(store, [chord]);

@@ -57,7 +57,7 @@ describe('a dialog that requires a reason', () => {
   });
 
   it('asks for the name after the reason', () => {
-    const { store, sent } = opened('node-lost', 'l', 'j', 'r');
+    const { store, sent } = opened('node-lost', 'g', 'l', 'j', 'r');
     type(store, 'chainfire');
     press(store, ['enter']);
     press(store, ['enter']);
@@ -99,7 +99,7 @@ describe('a dialog that requires a reason', () => {
   });
 
   it('does not ask when the action is refused anyway', () => {
-    const { store } = opened('node-lost', 'l', 'j', 'j', 'r');
+    const { store } = opened('node-lost', 'g', 'l', 'j', 'j', 'r');
     expect(store.getState().ui.dialog).toBeDefined();
     expect(whyIn(store)).toBeUndefined();
   });
@@ -153,7 +153,7 @@ describe('a refused dialog', () => {
 
 describe('the pages of a dialog', () => {
   it('can be turned while text is typed, and the text stays', () => {
-    const { store } = opened('node-lost', 'l', 'j', 'r');
+    const { store } = opened('node-lost', 'g', 'l', 'j', 'r');
     type(store, 'disk');
     press(store, ['down']);
     expect(store.getState().ui.dialog).toMatchObject({ page: 1, why: { text: 'disk' } });

@@ -164,7 +164,7 @@ describe('the comparison of the topology with the document', () => {
     /\.impact\.\d+\.(?:capabilities\.\d+|perNode)$/u,
     /\.mitigations\.\d+\.(?:when|capabilities\.\d+)$/u,
     /\.checks\.\d+\.(?:id|kind|body\.kind)$/u,
-    /\.checks\.\d+\.fields\.\d+\.(?:role|service|oneOf\.\d+)$/u,
+    /\.checks\.\d+\.fields\.\d+\.(?:role|service|unit|oneOf\.\d+)$/u,
     /\.quorum\.check$/u,
     /\.ports\.\d+\.protocol$/u,
     /^services\.\d+\.unit$/u,

@@ -226,7 +226,7 @@ describe('a member with a different group size', () => {
       'node02 says 5 members, others say 4',
       'node03 says 4 members, others say 5',
       'node04 says 4 members, others say 5',
-      'chainfire on node01, node02, node03, node04: say 5 and 4 members',
+      'chainfire on node[01-04]: say 5 and 4 members',
     ]);
     expect(reported(5, 5, 6, 7, 8).at(-1)).toBe(
       'chainfire on node03, node04, node05: say 8, 7 and 6 members, others say 5',
