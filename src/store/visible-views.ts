@@ -4,11 +4,11 @@ import { isBootOver } from '../core/health/inactive-reason.ts';
 import { MAIN_VIEWS, type MainView } from './main-views.ts';
 import { type AppState, type Shown, shown } from './state.ts';
 
-/** A node boots, or one of its first-boot steps is not done. */
+/** A node boots, or one of its first-boot steps is not done. A step that an outage has taken along is no news. */
 export const hasBootNews = ({ facts, cluster }: Shown): boolean => {
   return (
     [...facts.units.values()].some((snapshot) => !isBootOver(snapshot)) ||
-    [...cluster.nodes.values()].some(({ steps }) => steps.length > 0)
+    [...cluster.nodes.values()].some(({ steps }) => steps.some(({ state }) => state !== 'held'))
   );
 };
 
