@@ -1,6 +1,7 @@
 // Ink cuts every text into graphemes and measures it anew in each frame, which is most of the console's work at rest.
 // The build and the tests put these modules in the place of the three that do it. Each gives what the published one
-// gives (test/unit/scripts/fast-ink.test.ts), and calls it for all that is not plain text.
+// gives (test/unit/scripts/fast-ink.test.ts), and calls it for all that is not plain text. All importers so share
+// our version of string-width, and agree on the width of every character.
 import { join } from 'node:path';
 
 const here = import.meta.dirname;

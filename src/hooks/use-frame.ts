@@ -6,17 +6,23 @@ import { type AppState, isPage, shown, topFrame } from '../store/state.ts';
 import { type Frame, frameFor, roomOf } from '../views/layout.ts';
 import { useSelector, useStore } from './use-store.ts';
 
-/** A page or a question needs the rows more. */
-const showsCauses = (state: AppState): boolean =>
-  shown(state).cluster.headline.causes !== undefined &&
-  state.ui.dialog === undefined &&
-  !isPage(topFrame(state.ui).view);
+/** For so long after a recovery the header keeps its height, so that a service that flaps does not move the rows. */
+const CALM_MS = 30_000;
+
+const isOutageShown = (state: AppState): boolean => {
+  // A page or a question needs the rows more.
+  if (state.ui.dialog !== undefined || isPage(topFrame(state.ui).view)) return false;
+  const { cluster, events, nowMs } = shown(state);
+  const last = events.find(({ subject }) => subject.kind === 'cluster');
+  const hasJustEnded = (last?.from === 'down' || last?.from === 'degraded') && nowMs - last.atMs < CALM_MS;
+  return cluster.headline.causes !== undefined || hasJustEnded;
+};
 
 /** Tells the store, too: paging and unfolding depend on the size. */
 export const useFrame = (): Frame => {
   const { dispatch } = useStore();
   const { columns, rows } = useWindowSize();
-  const isOutage = useSelector(showsCauses);
+  const isOutage = useSelector(isOutageShown);
   const frame = useMemo(() => frameFor({ columns, rows }, isOutage), [columns, rows, isOutage]);
   const isKnown = useSelector((state) => withRoom(state, roomOf(frame)) === state);
   useLayoutEffect(() => {

@@ -1,9 +1,9 @@
 /** Moves the cursor, scrolls pages, and folds or unfolds rows. */
 import { firstOfLogs, scrollLogs } from './logs/reduce.ts';
-import { replaceTop, withUi } from './outcome.ts';
+import { type Outcome, replaceTop, withUi } from './outcome.ts';
 import { rowIds, selectedGroup, selectedRow, treeRowsOf } from './rows.ts';
 import { follow, locate, offHeading, parentOf } from './selection.ts';
-import { type AppState, scrolls, topFrame, type Ui, type ViewState } from './state.ts';
+import { type AppState, isPage, scrolls, topFrame, type Ui, type ViewState } from './state.ts';
 import { withFold } from './unfolded.ts';
 
 export const pageStep = (state: AppState): number => Math.max(1, state.ui.bodyRows - 2);
@@ -21,7 +21,7 @@ export const move = (state: AppState, by: number): AppState => {
   return select(state, ids, offHeading(ids, index, by));
 };
 
-/** Removes the anchor: the cursor stays on the first row, even when another row takes that place. */
+/** Outside the tree, the cursor then stays on the first row, even when another row takes that place. */
 export const toFirst = (state: AppState): AppState => {
   const frame = topFrame(state.ui);
   if (frame.view === 'logs') return firstOfLogs(state);
@@ -58,6 +58,22 @@ export const selectId = (state: AppState, id: string | undefined): AppState => {
 };
 
 /** The cursor stays on the row, also if it was following the cause. */
+/**
+ * Stops the cursor of the tree from following the cause once the operator has done something with its row. Else it
+ * would leave that row when it recovers, and the next key would mean another service.
+ */
+export const pinned = (before: AppState, { state, effects }: Outcome): AppState => {
+  const [home, ...above] = state.ui.stack;
+  if (topFrame(before.ui).view !== 'tree' || home.anchor !== undefined || before.cluster.causes.length === 0)
+    return state;
+  const { dialog, palette, marks } = state.ui;
+  const isOpened = above.some(({ view }) => isPage(view) && view !== 'help');
+  if (effects.length === 0 && !isOpened && (dialog ?? palette) === undefined && marks === before.ui.marks)
+    return state;
+  const { anchor } = topFrame(selectId(before, selectedRow(before)).ui);
+  return withUi(state, { stack: [{ ...home, anchor }, ...above] });
+};
+
 const withFolded = (state: AppState, id: string, isOpen: boolean): AppState =>
   withUi(selectId(state, id), { unfolded: withFold(state.ui.unfolded, id, isOpen) });
 

@@ -9,6 +9,7 @@ import { isPlain, replanned, requestName, whyOf } from './dialog.ts';
 import { evaluate } from './evaluate.ts';
 import type { AppEvent } from './events.ts';
 import { closeLogs, takeBatches, takeSaved } from './logs/reduce.ts';
+import { pinned } from './move.ts';
 import { withOperation } from './operations.ts';
 import { type Outcome, replaceTop, withoutEffects, withUi } from './outcome.ts';
 import { runChoice } from './palette.ts';
@@ -175,9 +176,11 @@ const atMoment = (
 /** Any key removes the notice, because it covers the line that lists the keys. */
 const pressed = (state: AppState, run: (state: AppState) => Outcome): Outcome => {
   const outcome = closeLogs(run(withUi(keepView(state), { notice: undefined, ignored: undefined })));
-  return outcome.notice === undefined
-    ? outcome
-    : { ...outcome, state: withNotice(outcome.state, outcome.notice, 'info') };
+  const next = pinned(state, outcome);
+  return {
+    ...outcome,
+    state: outcome.notice === undefined ? next : withNotice(next, outcome.notice, 'info'),
+  };
 };
 
 const dialogOf = (

@@ -46,12 +46,14 @@ const oncePerState = <Value extends object>(compute: (state: AppState) => Value)
 /** Rows of the tree view. */
 export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
   if (state.fleet !== undefined) return [];
+  const anchored = refOf(state.ui.stack[0].anchor?.id);
   const rows = treeRows({
     topology: state.topology,
     inventory: state.inventory,
     cluster: shown(state).cluster,
     mode: state.ui.treeMode,
     unfolded: unfoldedOf(state),
+    keptNode: anchored?.kind === 'node' ? anchored.node : undefined,
     foldedLevels: foldedLevelsOf(state),
     filter: state.ui.filter.text,
     onlyBroken: state.ui.onlyBroken,

@@ -59,7 +59,8 @@ export const withHelpSearch = (state: AppState, text: string, editing: boolean):
 
 /**
  * Goes one step back. In the help, clears the search first. Otherwise closes the top view. On the home view,
- * acknowledges ended actions, or else clears the marks, the filter, or the switch that hides healthy rows.
+ * acknowledges ended actions, or else clears the marks, the filter, or the switch that hides healthy rows. At last,
+ * it lets the cursor follow the cause again.
  */
 export const back = (before: AppState): AppState => {
   const [first, ...rest] = before.ui.stack;
@@ -76,7 +77,10 @@ export const back = (before: AppState): AppState => {
   if (state !== before) return state;
   if (state.ui.marks.size > 0) return dropMarks(state);
   if (state.ui.filter.text !== '') return withUi(state, { filter: { text: '', editing: false } });
-  return state.ui.onlyBroken ? withUi(state, { onlyBroken: false }) : state;
+  if (state.ui.onlyBroken) return withUi(state, { onlyBroken: false });
+  // In the past, the key returns to now instead.
+  if (first.anchor === undefined || state.mode.source === 'past') return state;
+  return withUi(state, { stack: [{ ...first, anchor: undefined }] });
 };
 
 const rememberedRows = (ui: Ui): Ui['remembered'] => {

@@ -55,7 +55,7 @@ const Console = ({ control, isHeld, onResize }: ConsoleProps) => {
   useLayoutEffect(() => control.begin(suspendTerminal), [control, suspendTerminal]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: each resize, also to the same size, gives a new object
   useLayoutEffect(onResize, [size]);
-  return <App />;
+  return isHeld && <App />;
 };
 
 /**
@@ -83,6 +83,7 @@ const resizeOnSignal = (stdout: NodeJS.WriteStream): (() => void) => {
 export const openScreen = ({ store, theme: options, stdin, stdout }: ScreenOptions): DrawnScreen => {
   let theme = createTheme(options);
   let isHeld = true;
+  let isClosed = false;
   // In ASCII mode nothing else may reach the terminal, not even the mark with which Ink cuts a text.
   const stream = createFrameStream(stdout, (frame) => (theme.ascii ? asciiOnly(frame, theme.isUtf8) : frame));
   const tree = () => (
@@ -90,9 +91,13 @@ export const openScreen = ({ store, theme: options, stdin, stdout }: ScreenOptio
       <Console control={control} isHeld={isHeld} onResize={stream.redraw} />
     </Providers>
   );
+  // After its end, Ink would mount the app anew, which takes the keyboard.
+  const update = (): void => {
+    if (!isClosed) ink.rerender(tree());
+  };
   const hold = (now: boolean): void => {
     isHeld = now;
-    ink.rerender(tree());
+    update();
   };
   const control = createTerminalControl({
     stopReading: () => {
@@ -127,13 +132,20 @@ export const openScreen = ({ store, theme: options, stdin, stdout }: ScreenOptio
     closed: ink
       .waitUntilExit()
       .then(() => undefined)
-      .finally(stopResizing),
-    close: () => control.end(() => ink.unmount()),
+      .finally(() => {
+        isClosed = true;
+        stopResizing();
+      }),
+    close: () =>
+      control.end(() => {
+        isClosed = true;
+        ink.unmount();
+      }),
     runInForeground: control.runInForeground,
     suspend: control.suspend,
     retheme: (next) => {
       theme = createTheme(next);
-      ink.rerender(tree());
+      update();
     },
   };
 };

@@ -84,7 +84,7 @@ describe('a shell on a node', () => {
     expect(session.alternate()).toBe(true);
     expect(session.cursorShown()).toBe(false);
     expect(text).not.toMatch(/kimono|plasmatop: shell/);
-    expect(session.screen()[0]).toMatch(/^ demo +3 nodes .* live +\d+ s$/);
+    expect(session.screen()[0]).toMatch(/^ demo +3 nodes .* live$/);
     expect(rows(await session.until(isHealthy))).toEqual(before);
     expect(await sshMastersOf(session.pid)).toEqual(masters);
     session.press('?');

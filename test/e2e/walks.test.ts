@@ -68,7 +68,7 @@ it('docs/incident.md: from the outage to the report', async () => {
   await press('1', TREE);
   await press('h', /❯├─▾ chainfire/u);
   await press('L', /node02 [\s\S]*node03 /u);
-  await press('l', /warnings/u);
+  await press('l', /info\+/u);
   await press('6', /New VMs +lost[\s\S]*Running VMs +works/u);
   await press('N', /❯1 /u);
   await press('1', TREE);

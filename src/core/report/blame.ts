@@ -16,8 +16,8 @@ export const blamedIn = ({ causes, headline }: ClusterState): RootCause | undefi
 /** "9 instances unknown" is for those who operate them. */
 export const sentenceOf = (cluster: ClusterState): string => {
   const { kind, nodes = [], where } = blamedIn(cluster) ?? {};
-  const { sentence, causes } = cluster.headline;
-  if (kind !== 'unreachable' || where !== causes?.[0]?.where) return sentence;
+  const { sentence, cause, causes } = cluster.headline;
+  if (kind !== 'unreachable' || cause === undefined || where !== causes?.[0]?.where) return sentence;
   return `${onNodes(nodes, cluster.nodes.size)} ${nodes.length === 1 ? 'is' : 'are'} unreachable.`;
 };
 

@@ -20,6 +20,8 @@ export type TreeInput = {
   readonly unfolded: ReadonlySet<string>;
   /** Numbers of folded levels; levels start unfolded. */
   readonly foldedLevels?: ReadonlySet<number>;
+  /** The node under the cursor. Its row stays when it recovers, or keys would act on a neighbour. */
+  readonly keptNode?: NodeName;
   /** Filter text, parsed by filter.ts; empty shows all. */
   readonly filter: string;
   readonly onlyBroken: boolean;
@@ -107,13 +109,15 @@ const levelRows = (input: TreeInput, candidates: readonly Candidate[]): TreeRow[
 
 const NODE_ROWS_MAX = 3;
 
-/** Where a node is at fault, no row of a service has its page. Many such nodes are for the nodes view. */
-const nodeRows = ({ cluster, filter }: TreeInput): TreeRow[] => {
-  const atFault = [...cluster.nodes.values()].filter(({ name }) =>
-    cluster.causes.some(({ subjects }) => subjects.includes(name)),
-  );
-  if (filter !== '' || atFault.length > NODE_ROWS_MAX) return [];
-  return atFault.map((node) => ({
+/** Where a node is at fault, no row of a service has its page. The first few get a row; all are in the nodes view. */
+const nodeRows = ({ cluster, filter, keptNode }: TreeInput): TreeRow[] => {
+  if (filter !== '') return [];
+  const { causes, headline, nodes } = cluster;
+  const ids = headline.causes?.flatMap((line) => line.ids) ?? [];
+  const subjects = ids.flatMap((id) => causes.find((cause) => cause.id === id)?.subjects ?? []);
+  const first = [...new Set(subjects.filter((name) => nodes.has(name)))].slice(0, NODE_ROWS_MAX);
+  const listed = [...nodes.values()].filter(({ name }) => first.includes(name) || name === keptNode);
+  return listed.map((node) => ({
     kind: 'node',
     id: `node:${node.name}`,
     depth: 0,
@@ -226,6 +230,8 @@ export const causeRow = (
   rows: readonly TreeRow[],
   { causes, headline }: ClusterState,
 ): TreeRow | undefined => {
+  // A sentence without a known cause has nothing to do with the other faults.
+  if (headline.cause === undefined) return undefined;
   const first = causes.filter(({ id }) => id === headline.causes?.[0]?.ids[0]);
   const found = rows.filter((row) => isCauseRow(row, first));
   return found.find(({ kind }) => kind === 'node') ?? found[0];

@@ -182,7 +182,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
     command: 'back',
     scopes: ['tree'],
     title: 'back',
-    help: 'Close the result of an action; if there is none, remove the marks; if there are none, clear the filter; in the past, return to now.',
+    help: 'Close the result of an action; if there is none, remove the marks; if there are none, clear the filter; at last, let the cursor follow the cause again, or return from the past.',
   },
   {
     chords: ['esc', 'q'],

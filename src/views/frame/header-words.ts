@@ -107,7 +107,7 @@ const CAUSES_MAX = 3;
 /** Wraps so that the age stays in one piece. */
 const wrapCause = (text: string, columns: number): readonly string[] =>
   wrap(
-    text.replace(/· \d[\d a-z]* ago/u, (age) => age.replaceAll(' ', '\u00a0')),
+    text.replace(/· (?:first seen )?\d[\d a-z]* ago/u, (age) => age.replaceAll(' ', '\u00a0')),
     columns,
   ).map((line) => line.replaceAll('\u00a0', ' '));
 
@@ -118,14 +118,20 @@ const dotted = (...parts: readonly (string | undefined)[]): string => parts.filt
  * which the rows below show, and the age. `more`, the number of causes without a line, always stays.
  */
 const causeIn = (
-  { where, why, log, age }: CauseParts,
+  { where, why, log, age, isOlder }: CauseParts,
   more: string,
   columns: number,
   rows: number,
 ): readonly string[] => {
   const ago = `${age} ago`;
   const least = dotted(where, log ?? why);
-  const texts = [dotted(where, [why, log].filter(Boolean).join(': '), ago), dotted(least, ago), least];
+  const whole = dotted(where, [why, log].filter(Boolean).join(': '));
+  const texts = [
+    dotted(whole, isOlder ? ago : `first seen ${ago}`),
+    dotted(whole, ago),
+    dotted(least, ago),
+    least,
+  ];
   const fitting = texts
     .map((text) => wrapCause(dotted(text, more), columns))
     .find((lines) => lines.length <= rows);
@@ -143,14 +149,15 @@ const causeNotes = (causes: readonly CauseParts[], columns: number, rows: number
     others > 0 && index === named.length - 1 ? `+${others} more` : '';
   let spare = rows - named.length;
   const shares = named.map(() => 1);
-  // First for what nothing else on the screen says, then for the rest.
-  for (const textOf of [
-    ({ where, why, log }: CauseParts) => dotted(where, log ?? why),
-    ({ where, why, log, age }: CauseParts) => dotted(where, log ?? why, `${age} ago`),
-  ]) {
+  // First for the error, which nothing else on the screen says. The age leaves a row for the next step.
+  for (const [textOf, kept] of [
+    [({ where, why, log }: CauseParts) => dotted(where, log ?? why), 0],
+    [({ where, why, log, age }: CauseParts) => dotted(where, log ?? why, `${age} ago`), 1],
+  ] as const) {
     for (const [index, cause] of named.entries()) {
       const share = shares[index] ?? 1;
-      const extra = Math.min(spare, wrapCause(dotted(textOf(cause), moreAt(index)), columns).length - share);
+      const wanted = wrapCause(dotted(textOf(cause), moreAt(index)), columns).length - share;
+      const extra = Math.max(0, Math.min(spare - kept, wanted));
       shares[index] = share + extra;
       spare -= extra;
     }
@@ -180,20 +187,17 @@ export const compactWords = (state: AppState, columns: number, rows: number): Co
   const sentence = wrapTo(headline.sentence, columns, rows);
   const left = rows - sentence.length;
   const isLong = users !== undefined && wrap(users, columns).length > Math.max(1, left);
-  const texts: readonly (readonly [string | undefined, Tone])[] = [
-    [(isLong ? usersBrief(state.topology, capabilities) : undefined) ?? users, 'plain'],
-    [here, 'alarm'],
-    ...(causes === undefined
-      ? [[remarkOf(state, columns)?.[1], 'plain'] as const]
-      : causeNotes(causes, Infinity, CAUSES_MAX).map(({ lines }) => [lines[0], 'plain'] as const)),
-    [remedyOf(state), 'plain'],
-  ];
   const rest: Words[] = [];
   let free = left;
-  for (const [text, tone] of texts) {
-    const lines = text === undefined ? [] : wrapTo(text, columns, free);
+  const add = (text: string | undefined, tone: Tone = 'plain'): void => {
+    const lines = text === undefined ? [] : text.split('\n').flatMap((line) => wrapTo(line, columns, free));
     if (lines.length > 0) rest.push([lines.join('\n'), tone]);
     free -= lines.length;
-  }
+  };
+  add((isLong ? usersBrief(state.topology, capabilities) : undefined) ?? users);
+  add(here, 'alarm');
+  if (causes === undefined) add(remarkOf(state, columns)?.[1]);
+  else for (const { lines } of causeNotes(causes, columns, free)) add(lines.join('\n'));
+  add(remedyOf(state));
   return { sentence, rest };
 };

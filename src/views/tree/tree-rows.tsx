@@ -133,7 +133,7 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
         isCalm={!isMarked}
         width={columns.name}
       />
-      <Mark verdict={verdict} words={verdict} width={VERDICT_COLUMNS} />
+      <Mark verdict={shownVerdict(instance, useCluster())} words={verdict} width={VERDICT_COLUMNS} />
       <Box flexGrow={1}>
         <Label>{[raft, reasonText(reason)].filter(Boolean).join(', ')}</Label>
       </Box>
@@ -175,11 +175,9 @@ const CompactService = ({ row }: { readonly row: ServiceRow }) => {
   );
 };
 
-const CompactInstance = ({
-  instance: { id, node, verdict, reason },
-}: {
-  readonly instance: InstanceState;
-}) => {
+const CompactInstance = ({ instance }: { readonly instance: InstanceState }) => {
+  const { id, node, reason } = instance;
+  const verdict = shownVerdict(instance, useCluster());
   const { mark } = useTheme().symbols;
   return (
     <>

@@ -88,7 +88,7 @@ export const nodeGroups = (instances: readonly InstanceState[], cluster: Cluster
   });
   const healthy = groups.get('ok')?.length;
   if (healthy === undefined) return exceptions;
-  const words = exceptions.length === 0 ? `all ${healthy}` : `${healthy} more`;
+  const words = exceptions.length === 0 ? `all ${healthy}` : `${healthy} ok`;
   return [...exceptions, { verdict: 'ok', words }];
 };
 

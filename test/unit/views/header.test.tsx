@@ -14,6 +14,7 @@ const cause = (node: number, log?: string): CauseParts => ({
   where: `iam on node0${node}`,
   why: 'failed, exit 3',
   age: '42 s',
+  isOlder: true,
   log,
 });
 
@@ -51,6 +52,12 @@ it("drops the words of systemd and the age before the program's own, and never t
   expect(causeRows([cause(2, ERROR), cause(3)], 4)).toEqual([
     expect.stringMatching(/cannot open .*… · \+1 more$/u),
   ]);
+});
+
+it('counts the causes that a small terminal has no rows for', () => {
+  expect(mount(sampleStore('quorum-lost'), 80, 19).text()).toMatch(
+    /chainfire on node02, node03 .* \+1 more$/mu,
+  );
 });
 
 it('lists a milder cause beside the one that broke the quorum, and counts it for scripts', () => {

@@ -48,6 +48,27 @@ describe('the cursor', () => {
     poll(store, 'novanet');
     expect(cursorRow(screen.text())).toContain('lightningstor');
     expect(cursorRow(screen.press('g'))).toContain('chainfire');
+    // Nothing follows Esc within the read, so the keyboard would wait for the rest of a key.
+    store.dispatch({ kind: 'command', command: 'back' });
+    expect(cursorRow(screen.text())).toContain('novanet');
+  });
+
+  it('stays on a cause that the operator has opened, when it recovers', () => {
+    const store = sampleStore('healthy');
+    const screen = mount(store);
+    poll(store, 'fiberlb');
+    screen.press('\r', 'q');
+    poll(store);
+    expect(cursorRow(screen.text())).toMatch(/fiberlb +● ok/u);
+  });
+
+  it('stays on a node that comes back', () => {
+    const store = sampleStore('node-lost');
+    const screen = mount(store);
+    screen.press('G');
+    poll(store);
+    expect(screen.text()).not.toContain('unreachable.');
+    expect(cursorRow(screen.text())).toContain('Node node02');
   });
 
   it('goes to a node that is dead, which is a cross in every row', () => {
@@ -92,7 +113,7 @@ describe('a healthy cluster', () => {
 describe('two hundred nodes', () => {
   it('show the exceptions in ranges, and first when unfolded', () => {
     const screen = mount(sampleStore('two-hundred-nodes'));
-    expect(cursorRow(screen.text())).toMatch(/flashdns .* ◐ node\[062-065\] {2}● 196 more$/u);
+    expect(cursorRow(screen.text())).toMatch(/flashdns .* ◐ node\[062-065\] {2}● 196 ok$/u);
     expect(cursorRow(screen.press('l', 'j'))).toContain('node062');
   });
 });
