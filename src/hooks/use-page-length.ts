@@ -1,8 +1,8 @@
-/** Tells the store how long the open page is, so that its keys scroll no further. */
+/** Tells the store how far the keys may scroll the open view. */
 import { useLayoutEffect } from 'react';
 import { useSelector, useStore } from './use-store.ts';
 
-/** `lines`: undefined while the length is not known. */
+/** `lines`: see `Ui.pageLines`; undefined while it is not known. */
 export const usePageLength = (lines: number | undefined): void => {
   const { dispatch } = useStore();
   const known = useSelector(({ ui }) => ui.pageLines);

@@ -12,8 +12,7 @@ export const move = (state: AppState, by: number): AppState => {
   const frame = topFrame(state.ui);
   if (frame.view === 'logs') return scrollLogs(state, by);
   if (scrolls(frame.view)) {
-    const last = Math.max(0, state.ui.pageLines - state.ui.bodyRows);
-    const scroll = Math.min(Math.max(frame.scroll + by, 0), last);
+    const scroll = Math.min(Math.max(frame.scroll + by, 0), state.ui.pageLines);
     return withUi(state, { stack: replaceTop(state.ui, { ...frame, scroll }) });
   }
   const ids = rowIds(state, frame);

@@ -232,6 +232,6 @@ const withJob = (state: AppState, job: Job): AppState => {
 
 const measured = (state: AppState, lines: number): AppState => {
   const frame = topFrame(state.ui);
-  const scroll = Math.min(frame.scroll, Math.max(0, lines - state.ui.bodyRows));
+  const scroll = Math.min(frame.scroll, lines);
   return withUi(state, { pageLines: lines, stack: replaceTop(state.ui, { ...frame, scroll }) });
 };

@@ -149,7 +149,7 @@ export type Ui = {
   readonly compact: boolean;
   /** The terminal is large: broken services unfold by themselves. */
   readonly roomy: boolean;
-  /** Lines of the open page, as its renderer measured them. */
+  /** As the open view has measured: by how many lines a page can scroll, or how many lines of a log fill the screen. */
   readonly pageLines: number;
 };
 

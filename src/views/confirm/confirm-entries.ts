@@ -224,7 +224,7 @@ export const entriesOf = (
       ...safer,
     ];
   }
-  const matters = [...skips, ...behind, ...limit, ...pending, ...quorum, ...recent, ...safer];
+  const matters = [...skips, ...behind, ...limit, ...pending, ...quorum, ...users, ...recent, ...safer];
   const [main, before] = [runs.filter(isAskedFor), runs.filter((entry) => !isAskedFor(entry))];
-  return [...refused, ...which, ...main, ...matters, ...users, ...along, ...before];
+  return [...refused, ...which, ...main, ...matters, ...along, ...before];
 };

@@ -23,9 +23,10 @@ const firstPage = (ordered: readonly Entry[], size: number): readonly Entry[] =>
  */
 export const cutTo = (rows: readonly Entry[], space: number, page: number, key: string): EntryPage => {
   if (rows.length <= space) return { rows: inReadingOrder(rows), more: '', unsaid: 0 };
-  const commands = rows.filter(isAskedFor);
+  // Why it is refused matters more than a command that cannot run.
+  const commands = rows[0]?.label === 'refused' ? [] : rows.filter(isAskedFor);
   const usual = Math.max(1, space - 1);
-  const isWhole = rows.slice(0, usual).filter(isAskedFor).length === commands.length;
+  const isWhole = rows.slice(0, usual).filter(isAskedFor).length >= commands.length;
   const ordered = isWhole ? rows : [...commands, ...rows.filter((row) => !isAskedFor(row))];
   // No row announces further pages if the commands alone fill the first page, or if there is only one row.
   const first = commands.length === space ? space : usual;

@@ -149,9 +149,9 @@ export const operationEntries = (
         ...skips,
         ...limit,
         ...quorum,
+        ...users,
         ...recent,
         ...safer,
-        ...users,
         ...gate,
         ...out,
       ]

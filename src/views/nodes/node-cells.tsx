@@ -33,7 +33,9 @@ const ServiceCell = ({ instance, width, isDead, isCursor }: ServiceProps) => {
   const { glyph, symbols } = useTheme();
   const isMarked = useSelector(({ ui }) => instance !== undefined && ui.marks.has(instance.id));
   const verdict = instance && (isDead ? 'down' : instance.verdict);
-  const word = instance && width >= WORDS_FROM && !isDead ? cellWord(instance) : '';
+  const whole = instance && width >= WORDS_FROM && !isDead ? cellWord(instance) : '';
+  // Half a word is none.
+  const word = whole.length + 3 <= width ? whole : '';
   const mark = verdict === undefined ? symbols.dot : glyph(verdict);
   return (
     <Cell

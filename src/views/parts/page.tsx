@@ -29,9 +29,9 @@ export const Page = ({ title, children }: PropsWithChildren<{ readonly title: Re
   const space = useViewport().rows - 1;
   const { scroll } = useSelection();
   const [ref, size] = useSize();
-  usePageLength(isPreview ? undefined : size?.rows);
   const length = size?.rows ?? 0;
   const hidden = space > 0 ? Math.max(0, length - space) : 0;
+  usePageLength(isPreview || size === undefined ? undefined : hidden);
   const top = isPreview ? 0 : Math.min(scroll, hidden);
   return (
     <>
