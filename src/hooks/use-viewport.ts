@@ -9,20 +9,28 @@ export const ViewportContext = createContext<Viewport>({ columns: 80, rows: Infi
 /** The size of the nearest `<Region>`. Its rows are infinite where nothing scrolls: in a report, or read aloud. */
 export const useViewport = (): Viewport => use(ViewportContext);
 
+/** React ends the program after 50 renders in a row. */
+const CORRECTIONS_MAX = 10;
+
 /**
  * The size of the box that gets the ref; undefined until it has been laid out. Unlike Ink's `useBoxMetrics`, it is
  * known before the frame is shown, and in `renderToString`. The size must not depend on what is done with it.
  */
 export const useSize = (): readonly [RefObject<DOMElement | null>, Size | undefined] => {
   // Only these two change the layout, of the box or of its neighbours.
-  useAppState();
+  const state = useAppState();
   useViewport();
   const ref = useRef<DOMElement>(null);
   const [size, setSize] = useState<Size>();
+  // Should a size depend on itself after all, a pane that is a row off is better than no console.
+  const corrections = useRef({ state, count: 0 });
   useLayoutEffect(() => {
-    if (ref.current === null) return;
+    if (corrections.current.state !== state) corrections.current = { state, count: 0 };
+    if (ref.current === null || corrections.current.count >= CORRECTIONS_MAX) return;
     const { width: columns, height: rows } = measureElement(ref.current);
-    if (columns !== size?.columns || rows !== size.rows) setSize({ columns, rows });
+    const isSettled = columns === size?.columns && rows === size.rows;
+    corrections.current.count = isSettled ? 0 : corrections.current.count + 1;
+    if (!isSettled) setSize({ columns, rows });
   });
   return [ref, size];
 };

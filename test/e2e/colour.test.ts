@@ -51,9 +51,9 @@ describe('terminals', () => {
   const ASCII = ['X', '#'] as const;
 
   it.each<[string, Record<string, string>, RegExp]>([
-    ['of all colours', { COLORTERM: 'truecolor' }, /^38;2;/],
-    ['of 256', { COLORTERM: '', TERM: 'xterm-256color' }, /^38;5;/],
-    ['of 256 in tmux and screen', { COLORTERM: '', TERM: 'screen-256color' }, /^38;5;/],
+    ['of all colours', { COLORTERM: 'truecolor' }, /^[34]8;2;/],
+    ['of 256', { COLORTERM: '', TERM: 'xterm-256color' }, /^[34]8;5;/],
+    ['of 256 in tmux and screen', { COLORTERM: '', TERM: 'screen-256color' }, /^[34]8;5;/],
     ['of 16, as TERM=linux', { COLORTERM: '', TERM: 'linux' }, /^(?:3|9)\d$/],
     ['of 16, as TERM=xterm', { COLORTERM: '', TERM: 'xterm' }, /^(?:3|9)\d$/],
   ])('%s get the colours that they can show', async (_what, env, kind) => {

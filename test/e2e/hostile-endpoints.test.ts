@@ -60,7 +60,7 @@ describe('hostile answers', () => {
       // The pages of the instances show the last answer, the certificate and the texts from systemd.
       for (const name of names) {
         screen.press('/', '\u0015', name, 'enter', 'g', 'right', 'down', 'enter');
-        await screen.until(new RegExp(`${name} on node01`));
+        await screen.until(new RegExp(`${name} on node01|─ ${name}@node01 `));
         screen.press('G');
         await screen.until(/About |of \d+|Depends|if it stops|asked again by itself/);
         screen.press('1');

@@ -92,7 +92,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that only ssh reaches'
     expect(stdout).toMatch(/set AllowTcpForwarding local/u);
     const doctor = await runInside(['doctor', '--config', file]);
     expect(doctor.stdout.replace(/\s+/gu, ' ')).toMatch(
-      /✗ store port, port .* set .* AllowTcpForwarding local/u,
+      /✗ store port, port .* set AllowTcpForwarding local/u,
     );
   });
 });

@@ -42,8 +42,9 @@ export const Page = ({ title, children }: PropsWithChildren<{ readonly title: Re
           <Cell tone="faint" marginX={1}>{`${top + 1}–${top + space} of ${length}`}</Cell>
         )}
       </Row>
-      <Box flexDirection="column" overflowY="hidden" contentOffsetY={top}>
-        <Stack ref={ref} paddingX={1}>
+      <Box flexDirection="column" flexGrow={1} overflowY="hidden" contentOffsetY={top}>
+        {/* Out of the flow, its height is that of its lines, however few rows there are. */}
+        <Stack ref={ref} position={space === Infinity ? 'relative' : 'absolute'} width="100%" paddingX={1}>
           {children}
         </Stack>
       </Box>

@@ -10,6 +10,7 @@ import { width } from '../../../src/views/text.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { cases } from '../../helpers/cases.ts';
 import { mount } from '../../helpers/mount.tsx';
+import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 const COMMANDS: readonly Command[] = [
@@ -55,6 +56,7 @@ const STATES: readonly AppState[] = [
 /** The rows of the screen after these commands, which fill it and reach no further. */
 const rowsAfter = (state: AppState, commands: readonly Command[], columns: number, rows: number) => {
   const store = createStoreFrom(state);
+  withPlanner(store);
   const screen = mount(store, columns, rows);
   for (const command of commands) store.dispatch({ kind: 'command', command });
   const lines = screen.text().split('\n');
@@ -84,6 +86,17 @@ it('has the title, the footer and the selected row on the screen', () => {
       },
     ),
     { numRuns: cases(200) },
+  );
+});
+
+it('shows a question, however few rows that leaves to the view and the page beside it', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 120, max: 200 }), fc.integer({ min: 20, max: 32 }), (columns, rows) => {
+      const healthy = sampleStore('healthy').getState();
+      const { lines } = rowsAfter(healthy, ['move-last', 'unfold', 'move-down', 'restart'], columns, rows);
+      expect(lines.join('\n')).toContain('Restart k8shost on node01');
+    }),
+    { numRuns: cases(100), examples: [20, 21, 22].map((rows) => [160, rows]) },
   );
 });
 
