@@ -121,9 +121,16 @@ export const judge = (input: JudgeInput): ClusterState => {
     const before = previous?.nodes.get(name);
     const found = judgeNode(here, nodeContext);
     const sinceMs = before?.verdict === found.verdict ? before.sinceMs : nowMs;
-    const { wokeMs } = nodeContext;
+    const { wokeMs, refusingSinceMs } = nodeContext;
     const link = facts.links.get(name) ?? { state: 'none' };
-    return { name, ...found, ...(wokeMs !== undefined && { wokeMs }), sinceMs, link };
+    return {
+      name,
+      ...found,
+      ...(wokeMs !== undefined && { wokeMs }),
+      ...(refusingSinceMs !== undefined && { refusingSinceMs }),
+      sinceMs,
+      link,
+    };
   });
   const nodes = shareMap(previous?.nodes, new Map(nodeStates.map((state) => [state.name, state])));
   const judgedServices = shareMap(previous?.services, services);

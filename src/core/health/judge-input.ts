@@ -43,6 +43,8 @@ export type NodeContext = {
   readonly awaitsFirstPoll: boolean;
   /** As in `NodeState`. */
   readonly wokeMs: number | undefined;
+  /** As in `NodeState`. */
+  readonly refusingSinceMs: number | undefined;
   /** Set while the node refuses every connection because it shuts down or boots. */
   readonly power: Power | undefined;
   /** The node is silent, and it is not known yet whether the cause is the node or the network. */

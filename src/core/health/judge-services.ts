@@ -10,6 +10,7 @@ import { blockerOf, ignoredDependency, isServing, type Judged, lackOf } from './
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { InstanceReading } from './judge-instance.ts';
 import { judgingOrder, lastWorked } from './judging-order.ts';
+import { hasBootGrace } from './power.ts';
 import { judgeQuorum } from './quorum.ts';
 import { recoveryOf } from './recovery.ts';
 import { isOutOfWork } from './refusing.ts';
@@ -48,7 +49,7 @@ const explained = (
 
 /** Judges one service. `judgedSoFar` contains all services that it depends on. */
 const judgeOne = (
-  { facts, nowMs, previous }: JudgeInput,
+  { facts, options, nowMs, previous }: JudgeInput,
   dependencyOrder: DependencyOrder,
   places: Placements,
   readings: readonly InstanceReading[],
@@ -58,10 +59,11 @@ const judgeOne = (
   const here = placementsIn(places, service.name);
   const own = here.places.flatMap(({ index }) => readings[index] ?? []);
   const before = previous?.services.get(service.name);
+  const hasGrace = hasBootGrace(options);
   const quorum =
     service.quorum === undefined || own.length === 0
       ? undefined
-      : judgeQuorum(service, own, before?.quorum, nowMs - facts.startedAtMs);
+      : judgeQuorum(service, own, before?.quorum, nowMs - facts.startedAtMs, hasGrace);
   const isAnyDown = requires.some((name) =>
     judgedSoFar.get(name)?.members.some((member) => member.verdict === 'down'),
   );
@@ -77,7 +79,7 @@ const judgeOne = (
   });
 
   const lacks = lackOf(dependencyOrder, (name) => judgedSoFar.get(name)?.state);
-  const { verdict, reason, blockedBy, partlyBlockedBy } = judgeService(members, quorum);
+  const { verdict, reason, blockedBy, partlyBlockedBy } = judgeService(members, quorum, hasGrace);
   const recovers = recoveryOf(service, { lacks, blockedBy }, { previous, nowMs }, (name) =>
     isServing(judgedSoFar.get(name)?.state),
   );

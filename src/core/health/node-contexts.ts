@@ -19,6 +19,7 @@ export const NO_CONTEXT: NodeContext = {
   allTimedOut: false,
   awaitsFirstPoll: false,
   wokeMs: undefined,
+  refusingSinceMs: undefined,
   power: undefined,
   isUndecided: false,
   hostFaults: [],
@@ -51,7 +52,7 @@ export const contextJudge = (
     const before = previous?.nodes.get(name);
     const probed = answering(checks, options);
     const link = facts.links.get(name);
-    const power = powerOf(checks, snapshot, link, options, nowMs, before?.power);
+    const { power, refusingSinceMs } = powerOf(checks, snapshot, link, options, nowMs, before);
     // Before any service is known, a silence is more likely that of this host's own network.
     const isGone = checks.length === 0 && topology.services.length > 0 && isSshSilent(link);
     const isThere = !isGone && isReachable(probed, snapshot, options, nowMs);
@@ -80,6 +81,7 @@ export const contextJudge = (
       allTimedOut: reachable && !isOpen && !probed.answers && probed.allTimedOut,
       awaitsFirstPoll: isWaking || awaitsFirstPoll(name, checks, facts, options, nowMs),
       wokeMs: isWaking ? wokeMs : undefined,
+      refusingSinceMs,
       power,
       isUndecided: isOpen,
       hostFaults: [

@@ -1,6 +1,6 @@
 /** Detects a host that shuts down or boots: it refuses every connection, and its systemd cannot be asked. */
 
-import type { CheckFacts, CheckSchedule } from '../model/cluster.ts';
+import type { CheckFacts, JudgeOptions, NodeState } from '../model/cluster.ts';
 import type { LinkState, NodeUnits, SshFailureKind } from '../model/observation.ts';
 import type { Power, Reason } from '../model/reason.ts';
 import { scheduleOf } from '../topology/check-schedule.ts';
@@ -9,7 +9,7 @@ import { sshFailureOf } from './first-poll.ts';
 import { isUnreachable } from './reachability.ts';
 
 /** The longest time from the first refusal until sshd accepts logins. A host that refuses for longer is not booting. */
-const BOOT_MS = 60_000;
+export const BOOT_MS = 60_000;
 /** How long services may still answer after ssh is gone, while the host shuts down. */
 const STOPPING_MS = 3000;
 /** How long a snapshot that reports a shutdown is valid; after that the host may have booted again. */
@@ -83,21 +83,24 @@ export const isSnapshotDue = (link: LinkState | undefined, snapshot: NodeUnits |
   return gone.kind === undefined || BOOTING.has(gone.kind);
 };
 
-/** Undefined when the host neither shuts down nor boots, as far as can be seen. `before`: the previous result. */
-export const powerOf = (
-  checks: Iterable<CheckFacts>,
+/** Waiting for a boot needs a judge that goes on watching. One that polls once would wait anew in every run. */
+export const hasBootGrace = ({ firstPollMs }: JudgeOptions): boolean => firstPollMs > 0;
+
+/** `stopping`, or the time since which the host refuses as one that boots; undefined if it does neither. */
+const signOf = (
+  checks: readonly CheckFacts[],
   snapshot: NodeUnits | undefined,
   link: LinkState | undefined,
-  common: CheckSchedule,
+  common: JudgeOptions,
   nowMs: number,
   before: Power | undefined,
-): Power | undefined => {
+): 'stopping' | number | undefined => {
   // A failure at the jump host says nothing about the node behind it.
   if (link !== undefined && sshFailureOf(link)?.atJump === true) return undefined;
-  const isStillBooting = before === 'booting' && isSnapshotDue(link, snapshot);
+  const isStillBooting = hasBootGrace(common) && before === 'booting' && isSnapshotDue(link, snapshot);
   const gone = absent(link, snapshot) ?? (isStillBooting ? {} : undefined);
   if (gone === undefined) {
-    const isOver = link?.state === 'up' && isStopping(snapshot, nowMs) && ![...checks].some(isAnswering);
+    const isOver = link?.state === 'up' && isStopping(snapshot, nowMs) && !checks.some(isAnswering);
     return isOver ? 'stopping' : undefined;
   }
   if (gone.kind !== undefined && !BOOTING.has(gone.kind)) return undefined;
@@ -111,5 +114,36 @@ export const powerOf = (
     if (last.refusedMs === undefined || facts.failuresInRow < fall) continue;
     refusedMs = Math.max(refusedMs ?? 0, last.refusedMs);
   }
-  return refusedMs === undefined || nowMs - refusedMs >= BOOT_MS ? undefined : 'booting';
+  return refusedMs;
+};
+
+/** A host that has been silent for longer was without power, and its next refusal is another boot. */
+const hasRefusedLately = ({ history, last }: CheckFacts): boolean =>
+  history.some(({ failure, atMs }) => failure === 'refused' && (last?.atMs ?? atMs) - atMs < BOOT_MS);
+
+/**
+ * `power` is undefined when the host neither shuts down nor boots, as far as can be seen. The start of a boot is taken
+ * over from `before`, because the history of a check may be shorter than a boot.
+ */
+export const powerOf = (
+  checks: readonly CheckFacts[],
+  snapshot: NodeUnits | undefined,
+  link: LinkState | undefined,
+  options: JudgeOptions,
+  nowMs: number,
+  before: NodeState | undefined,
+): Pick<NodeState, 'power' | 'refusingSinceMs'> => {
+  const sign = signOf(checks, snapshot, link, options, nowMs, before?.power);
+  if (sign === 'stopping') return { power: sign };
+  const keptMs = before?.refusingSinceMs;
+  if (sign === undefined) {
+    if (keptMs === undefined) return {};
+    const isBack = checks.some(isAnswering) || (link?.state === 'up' && !isSnapshotDue(link, snapshot));
+    return isBack || !checks.some(hasRefusedLately) ? {} : { refusingSinceMs: keptMs };
+  }
+  const sinceMs = Math.min(sign, keptMs ?? sign);
+  return {
+    ...(nowMs - sinceMs < BOOT_MS && { power: 'booting' }),
+    ...(hasBootGrace(options) && { refusingSinceMs: sinceMs }),
+  };
 };

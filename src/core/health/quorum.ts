@@ -4,7 +4,7 @@ import type { QuorumFault, QuorumState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { Service } from '../model/topology.ts';
 import type { InstanceReading } from './judge-instance.ts';
-import { isBooting } from './power.ts';
+import { BOOT_MS, isBooting } from './power.ts';
 import { isLed, isVoter, isVoting, votesAmong } from './votes.ts';
 
 /** What the vote count uses of a member. */
@@ -213,6 +213,19 @@ const faultsOf = (
   return faults;
 };
 
+/** A quorum that crashes have cost does not form again with each automatic restart: the verdict would flicker. */
+const comingOf = (
+  service: Service,
+  members: readonly Member[],
+  previous: QuorumState | undefined,
+  watchedMs: number,
+): readonly Member[] =>
+  members.filter(
+    (member) =>
+      isComing(member, service, watchedMs) &&
+      !(previous?.standing === 'lost' && (member.unit?.restarts ?? 0) > 0),
+  );
+
 const standingOf = (
   service: Service,
   members: readonly Member[],
@@ -233,18 +246,32 @@ const standingOf = (
   if (voters.length >= needed && previous?.standing === 'held' && !isSettled(voters)) return 'held';
   const unseen = members.filter(mayVote).length + outside;
   if (led + unseen >= needed) return 'unknown';
-  // A quorum that crashes have cost does not form again with each automatic restart: the verdict would flicker.
-  const wasLost = previous?.standing === 'lost';
-  const coming = members.filter(
-    (member) => isComing(member, service, watchedMs) && !(wasLost && (member.unit?.restarts ?? 0) > 0),
-  );
-  if (previous?.everHeld === true) return 'lost';
-  if (led + unseen + coming.length >= needed) return 'forming';
-  // Hosts are powered on one after the other: the first ones have lost nothing while they start.
+  const coming = comingOf(service, members, previous, watchedMs).length;
+  return previous?.everHeld !== true && led + unseen + coming >= needed ? 'forming' : 'lost';
+};
+
+/**
+ * Hosts are powered on one after the other: the first ones have lost nothing while they start on time. This excuses a
+ * quorum that is `lost` by the count, for as long as one boot takes. The time starts anew once all hosts are dark.
+ */
+const whilePoweringOn = (
+  standing: QuorumState['standing'],
+  members: readonly Member[],
+  coming: readonly Member[],
+  previous: QuorumState | undefined,
+  watchedMs: number,
+): Pick<QuorumState, 'standing' | 'begunAfterMs'> => {
   const responding = members.filter((member) => !member.unreachable || isBooting(member));
-  if (responding.length === 0 || !responding.every((member) => coming.includes(member) || mayVote(member)))
-    return 'lost';
-  return coming.length > 0 ? 'forming' : 'unknown';
+  if (standing === 'held' || previous?.everHeld === true || responding.length === 0) return { standing };
+  const isExcused =
+    standing === 'lost' &&
+    responding.every((member) => mayVote(member) || (coming.includes(member) && member.verdict !== 'late'));
+  const keptMs = previous?.begunAfterMs;
+  if (!isExcused) return { standing, ...(keptMs !== undefined && { begunAfterMs: keptMs }) };
+  // The clock may have been set back.
+  const begunAfterMs = Math.min(keptMs ?? watchedMs, watchedMs);
+  if (watchedMs - begunAfterMs >= BOOT_MS) return { standing, begunAfterMs };
+  return { standing: coming.length > 0 ? 'forming' : 'unknown', begunAfterMs };
 };
 
 /** Where no answer tells the roles, such a member has a vote. */
@@ -264,13 +291,14 @@ export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft'>>
  * Counts the votes of a service. The quorum is held when enough members
  * lead or follow; `sizeOf` determines how many that is, whether they are up or not. `watchedMs`: how long this
  * process has been polling. `forming` is only for a quorum that was never seen held; after that, too few votes mean
- * `lost`.
+ * `lost`. `hasGrace`: see `hasBootGrace`.
  */
 export const judgeQuorum = (
   service: Service,
   readings: readonly Member[],
   previous: QuorumState | undefined,
   watchedMs: number,
+  hasGrace: boolean,
 ): QuorumState => {
   const instances = withRoles(service, readings);
   const members = instances.filter(isVoter);
@@ -279,7 +307,17 @@ export const judgeQuorum = (
   const { expected, needed } = size;
   const voters = members.filter(isVoting);
   const unledSinceMs = unledSince(service, members, size, previous);
-  const counted = standingOf(service, members, size, previous, watchedMs, unledSinceMs);
+  const byCount = standingOf(service, members, size, previous, watchedMs, unledSinceMs);
+  const { standing: counted, begunAfterMs } =
+    hasGrace && unledSinceMs === undefined
+      ? whilePoweringOn(
+          byCount,
+          members,
+          comingOf(service, members, previous, watchedMs),
+          previous,
+          watchedMs,
+        )
+      : { standing: byCount };
   const elsewhere = isLedFromElsewhere(service, members, previous);
   const standing = counted === 'lost' && elsewhere ? 'unknown' : counted;
   const leaderless = isLeaderless(service, members, size, standing);
@@ -295,6 +333,7 @@ export const judgeQuorum = (
     ...(standing === 'held' || previous?.everHeld === true ? { everHeld: true } : {}),
     ...(leader === undefined ? {} : { leader: leader.node }),
     ...(unledSinceMs === undefined ? {} : { unledSinceMs }),
+    ...(begunAfterMs === undefined ? {} : { begunAfterMs }),
     faults: faultsOf(members, size, { leaderless, elsewhere }),
   };
 };

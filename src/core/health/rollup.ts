@@ -126,7 +126,7 @@ const unseenService = (members: readonly Member[], unknown: readonly Member[]): 
 };
 
 /** Combines the instances without regard to votes: each counts the same. */
-const addUp = (members: readonly Member[]): ServiceVerdict => {
+const addUp = (members: readonly Member[], hasGrace: boolean): ServiceVerdict => {
   const total = members.length;
   if (total === 0) return { verdict: 'unknown', reason: { kind: 'nowhere' } };
   if (members.every((member) => member.verdict === 'ok')) return { verdict: 'ok', reason: undefined };
@@ -137,11 +137,12 @@ const addUp = (members: readonly Member[]): ServiceVerdict => {
   const withoutContact = unknown.filter((member) => member.unreachable);
   const ready = only(members, 'ok').length;
   const up = ready + degraded.length;
+  const isAwaited = (member: Member): boolean => hasGrace && isBooting(member);
 
   if (down.length + blocked.length + withoutContact.length === total) {
     if (down.length > 0) return { verdict: 'down', reason: commonReason(down, countOf(0, total, 'up')) };
     if (blocked.length > 0) return blockedService(members);
-    if (!members.some(isBooting)) return { verdict: 'down', reason: { kind: 'unreachable' } };
+    if (!members.some(isAwaited)) return { verdict: 'down', reason: { kind: 'unreachable' } };
   }
   const refusing = degraded.filter(isRefusing);
   if (refusing.length > 0 && members.every(isOutOfWork)) {
@@ -161,7 +162,7 @@ const addUp = (members: readonly Member[]): ServiceVerdict => {
   }
   if (isPartlyBlocked(members)) return partlyBlocked(members, ready, total);
   if (blocked.length > 0) return blockedService(members);
-  const starting = members.find((member) => member.verdict === 'starting' || isBooting(member));
+  const starting = members.find((member) => member.verdict === 'starting' || isAwaited(member));
   if (starting !== undefined) {
     return { verdict: 'starting', reason: total === 1 ? starting.reason : countOf(ready, total, 'ready') };
   }
@@ -208,8 +209,7 @@ const withFaults = (sum: ServiceVerdict, quorum: QuorumState): ServiceVerdict =>
   }
 };
 
-const withQuorum = (members: readonly Member[], quorum: QuorumState): ServiceVerdict => {
-  const sum = addUp(members);
+const withQuorum = (members: readonly Member[], quorum: QuorumState, sum: ServiceVerdict): ServiceVerdict => {
   const concurrentLeaders = concurrentLeadersOf({ quorum });
   // Two leaders are a fault, whatever the other members answer. Without a quorum neither of them can do any work.
   if (concurrentLeaders.length > 0 && quorum.standing !== 'lost') {
@@ -264,9 +264,15 @@ const withQuorum = (members: readonly Member[], quorum: QuorumState): ServiceVer
   }
 };
 
-/** The service as a whole; a Raft service is never better than its quorum. */
-export const judgeService = (members: readonly Member[], quorum: QuorumState | undefined): ServiceVerdict =>
-  quorum === undefined ? addUp(members) : withQuorum(members, quorum);
+/** The service as a whole; a Raft service is never better than its quorum. `hasGrace`: see `hasBootGrace`. */
+export const judgeService = (
+  members: readonly Member[],
+  quorum: QuorumState | undefined,
+  hasGrace = false,
+): ServiceVerdict => {
+  const sum = addUp(members, hasGrace);
+  return quorum === undefined ? sum : withQuorum(members, quorum, sum);
+};
 
 /** No instance does the service's work any more, or the quorum is lost. */
 export const isFunctionLost = (

@@ -62,9 +62,12 @@ const isPartlyBlocked = ({ verdict, checks }: InstanceState): boolean =>
 const isOut = (member: Member): boolean =>
   member.verdict === 'down' || member.verdict === 'blocked' || member.unreachable;
 
-/** It boots, and was never seen up: nothing that ran there is known to be lost. */
+/** It boots, and was never seen up: nothing that ran there is known to be lost. A single poll cannot tell. */
 const isNew = (node: NodeState | undefined): boolean =>
-  node?.power === 'booting' && node.link.state !== 'none' && node.link.goneMs === undefined;
+  node?.power === 'booting' &&
+  node.refusingSinceMs !== undefined &&
+  node.link.state !== 'none' &&
+  node.link.goneMs === undefined;
 
 const isUnseen = (member: Member): boolean => member.verdict === 'unknown' && !member.unreachable;
 

@@ -234,6 +234,8 @@ export type QuorumState = {
   readonly leader?: NodeName;
   /** Where something else chooses who leads: when it was first seen that nobody does. */
   readonly unledSinceMs?: number;
+  /** When its first members were seen to start while the other hosts were dark, in ms since our start. */
+  readonly begunAfterMs?: number;
   readonly faults: readonly QuorumFault[];
 };
 
@@ -273,6 +275,8 @@ export type NodeState = {
   readonly power?: Power;
   /** When it became reachable; set only while its first systemd snapshot after that is awaited. */
   readonly wokeMs?: number;
+  /** When it began to refuse as if it booted; kept until it is back or long silent. Never set by a single poll. */
+  readonly refusingSinceMs?: number;
   readonly reason: Reason | undefined;
   /** First-boot steps that should be done and are not; usually empty. */
   readonly steps: readonly StepState[];
