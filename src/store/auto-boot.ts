@@ -32,13 +32,15 @@ const hidesOutage = (state: AppState): boolean =>
 /** Changes the view if the newest facts call for it. An operator who is busy when the boot begins is left alone. */
 export const followBoot = (state: AppState): AppState => {
   const { autoBoot } = state.ui;
-  if (autoBoot === 'open' && hidesOutage(state)) return withUi(show(state, 'tree'), { autoBoot: 'over' });
+  // A key on its way was meant for the view that goes: there `q` leads back, and in the tree it quits.
+  if (autoBoot === 'open' && hidesOutage(state))
+    return withUi(show(state, 'tree'), { autoBoot: 'over', ignored: state.ui.ignored ?? 'text' });
   if (autoBoot !== 'due' || state.fleet !== undefined || !isClusterBooting(state)) return state;
   return isIdle(state)
     ? withUi(show(state, 'first-boot'), { autoBoot: 'open' })
     : withUi(state, { autoBoot: 'over' });
 };
 
-/** After a key, the view is the operator's own. */
+/** After a key, even a refused one, the view is the operator's own. */
 export const keepView = (state: AppState): AppState =>
   state.ui.autoBoot === 'open' ? withUi(state, { autoBoot: 'over' }) : state;

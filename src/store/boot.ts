@@ -57,10 +57,19 @@ const NO_NODE = '';
 const chosenNode = ({ ui }: AppState): NodeName | undefined =>
   [...ui.unfolded].find((id) => id.startsWith(CHOSEN))?.slice(CHOSEN.length);
 
+const anchoredRow = ({ ui }: AppState): ResourceId | undefined =>
+  ui.stack.find(({ view }) => view === 'first-boot')?.anchor?.id;
+
+/** The row of the node that holds things up; undefined if none does, or the boot is long past. */
+export const holderRow = (state: AppState): ResourceId | undefined => {
+  const { past, heldBy } = bootOf(state);
+  return past || heldBy === undefined ? undefined : bootNodeId(heldBy.node);
+};
+
 /** The node whose chart is shown: the operator's choice, else the one under the cursor's step, else the holder. */
 export const unfoldedBoot = (state: AppState): NodeBoot | undefined => {
   const { nodes, heldBy } = bootOf(state);
-  const target = targetOf(state.ui.stack.find(({ view }) => view === 'first-boot')?.anchor?.id);
+  const target = targetOf(anchoredRow(state));
   const name = chosenNode(state) ?? (target?.kind === 'node' ? undefined : target?.node) ?? heldBy?.node;
   return nodes.find(({ node }) => node === name);
 };
@@ -83,13 +92,18 @@ const FEW_NODES = 5;
 
 const nodeRow = (boot: NodeBoot): MatrixRow => ({ id: bootNodeId(boot.node), nodes: [boot], kind: 'node' });
 
+const PROBLEMS: readonly BootState[] = [...FAULTS, 'unknown'];
+
+/** The node's first entry with the gravest problem. */
+export const problemOf = ({ entries }: NodeBoot): BootEntry | undefined =>
+  PROBLEMS.flatMap((problem) => entries.find(({ state }) => state === problem) ?? [])[0];
+
 /** The id of the row that the node is folded into, which sorts by the gravity of its problem. */
-const groupId = ({ entries, seen }: NodeBoot): ResourceId => {
-  for (const [rank, problem] of [...FAULTS, 'unknown'].entries()) {
-    const entry = entries.find(({ state }) => state === problem);
-    if (entry !== undefined) return `boot-group:${rank}:${seen ? entry.name : ''}`;
-  }
-  return REST;
+const groupId = (boot: NodeBoot): ResourceId => {
+  const entry = problemOf(boot);
+  return entry === undefined
+    ? REST
+    : `boot-group:${PROBLEMS.indexOf(entry.state)}:${boot.seen ? entry.name : ''}`;
 };
 
 /** Few nodes keep their order. Of many, the holder and the unfolded one come first, then problems, then the rest. */
@@ -109,7 +123,10 @@ export const matrixRows = (state: AppState): readonly MatrixRow[] => {
       const [first, ...others] = members;
       if (first === undefined || others.length === 0) return members.map(nodeRow);
       const row: MatrixRow = { id, nodes: [first, ...others], kind: id === REST ? 'rest' : 'alike' };
-      return [row, ...(state.ui.unfolded.has(id) ? members.map(nodeRow) : [])];
+      // The node under the cursor keeps its row, or the next action would apply to another node.
+      const isListed = (one: MatrixRow): boolean =>
+        state.ui.unfolded.has(id) || one.id === anchoredRow(state);
+      return [row, ...members.map(nodeRow).filter(isListed)];
     });
   return [...nodes.filter(isApart).map(nodeRow), ...groups];
 };

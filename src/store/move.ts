@@ -1,4 +1,6 @@
 /** Moves the cursor, scrolls pages, and folds or unfolds rows. */
+
+import { holderRow } from './boot.ts';
 import { firstOfLogs, scrollLogs } from './logs/reduce.ts';
 import { type Outcome, replaceTop, withUi } from './outcome.ts';
 import { rowIds, selectedGroup, selectedRow, treeRowsOf } from './rows.ts';
@@ -20,14 +22,16 @@ export const move = (state: AppState, by: number): AppState => {
   return select(state, ids, offHeading(ids, index, by));
 };
 
-/** Outside the tree, the cursor then stays on the first row, even when another row takes that place. */
+/** Outside the tree and a boot, the cursor then stays on the first row, even when another row takes that place. */
 export const toFirst = (state: AppState): AppState => {
   const frame = topFrame(state.ui);
   if (frame.view === 'logs') return firstOfLogs(state);
   const ids = rowIds(state, frame);
   const top = withUi(state, { stack: replaceTop(state.ui, { ...frame, anchor: undefined, scroll: 0 }) });
-  // Without an anchor, the cursor of the tree would go to the cause.
-  return frame.view === 'tree' ? select(top, ids, locate(ids, undefined)) : top;
+  // Without an anchor, the cursor of the tree would go to the cause, and that of a boot to the holder.
+  return frame.view === 'tree' || frame.view === 'first-boot'
+    ? select(top, ids, locate(ids, undefined))
+    : top;
 };
 
 /** A service that unfolded by itself stays so once the cursor is in it: its rows must not vanish under the cursor. */
@@ -56,21 +60,24 @@ export const selectId = (state: AppState, id: string | undefined): AppState => {
   return id === undefined ? state : select(state, ids, ids.indexOf(id));
 };
 
-/** The cursor stays on the row, also if it was following the cause. */
 /**
- * Stops the cursor of the tree from following the cause once the operator has done something with its row. Else it
- * would leave that row when it recovers, and the next key would mean another service.
+ * Stops the cursor from following the cause, or the holder of a boot, once the operator has done something with its
+ * row. Else it would leave that row when it recovers, and the next key would mean another service or node.
  */
 export const pinned = (before: AppState, { state, effects }: Outcome): AppState => {
-  const [home, ...above] = state.ui.stack;
-  if (topFrame(before.ui).view !== 'tree' || home.anchor !== undefined || before.cluster.causes.length === 0)
-    return state;
-  const { dialog, palette, marks } = state.ui;
-  const isOpened = above.some(({ view }) => isPage(view) && view !== 'help');
-  if (effects.length === 0 && !isOpened && (dialog ?? palette) === undefined && marks === before.ui.marks)
-    return state;
+  const { view } = topFrame(before.ui);
+  const isBoot = view === 'first-boot' && holderRow(before) !== undefined;
+  if (!isBoot && (view !== 'tree' || before.cluster.causes.length === 0)) return state;
+  const { stack, dialog, palette, marks, unfolded } = state.ui;
+  const frame = stack.find((one) => one.view === view);
+  if (frame === undefined || frame.anchor !== undefined) return state;
+  const isOpened = stack.some((one) => isPage(one.view) && one.view !== 'help');
+  const isChanged = marks !== before.ui.marks || (isBoot && unfolded !== before.ui.unfolded);
+  if (effects.length === 0 && !isOpened && (dialog ?? palette) === undefined && !isChanged) return state;
   const { anchor } = topFrame(selectId(before, selectedRow(before)).ui);
-  return withUi(state, { stack: [{ ...home, anchor }, ...above] });
+  const pin = (one: ViewState): ViewState => (one === frame ? { ...one, anchor } : one);
+  const [home, ...above] = stack;
+  return withUi(state, { stack: [pin(home), ...above.map(pin)] });
 };
 
 const withFolded = (state: AppState, id: string, isOpen: boolean): AppState =>

@@ -122,7 +122,7 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => {
       return withoutEffects(event.notice === undefined ? closed : withNotice(closed, event.notice, 'info'));
     }
     case 'refused':
-      return withoutEffects(withNotice(state, event.reason, 'refused'));
+      return withoutEffects(withNotice(keepView(state), event.reason, 'refused'));
     case 'resized':
       return withoutEffects(withRoom(state, event));
     case 'measured':

@@ -15,7 +15,7 @@ import { isTagged, nodesByTag } from '../core/topology/tags.ts';
 import { filterOf } from '../core/tree/filter.ts';
 import { causeRow, type TreeRow, treeRows } from '../core/tree/rows.ts';
 import { actEventsOf } from './acts.ts';
-import { bootRowIds } from './boot.ts';
+import { bootRowIds, holderRow } from './boot.ts';
 import { jobEntries } from './jobs.ts';
 import { nextStepId, nextStepsOf } from './next-steps.ts';
 import { groupNodes, type NodeGroup } from './node-groups.ts';
@@ -208,13 +208,17 @@ export const rowIds = (state: AppState, frame: ViewState): readonly ResourceId[]
   }
 };
 
-/** The id of the row under the cursor. In the tree it follows the cause, until the operator moves it or filters. */
+/**
+ * The id of the row under the cursor. Until the operator moves it, it follows the cause in the unfiltered tree, and the
+ * node that holds things up in a boot.
+ */
 export const selectedRow = (state: AppState): ResourceId | undefined => {
   const frame = topFrame(state.ui);
   const ids = rowIds(state, frame);
   const isFollowing = frame.view === 'tree' && frame.anchor === undefined && state.ui.filter.text === '';
   const cause = isFollowing ? causeRow(treeRowsOf(state), shown(state).cluster) : undefined;
-  return cause?.id ?? ids[locate(ids, frame.anchor)];
+  const holder = frame.view === 'first-boot' && frame.anchor === undefined ? holderRow(state) : undefined;
+  return cause?.id ?? holder ?? ids[locate(ids, frame.anchor)];
 };
 
 /** The group under the cursor of the nodes view. */

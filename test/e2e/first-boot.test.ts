@@ -19,7 +19,7 @@ describe('the walk through a first boot', () => {
     await session.until(/chainfire ●●● 3 of 3/);
     await session.until(/▾ node0\d .* holds things up/);
     await session.until(/Ready after \d:\d\d[\s\S]*DOCUMENTED +FASTEST +SLOWEST/, 60_000);
-    session.press('j', 'enter');
+    session.press('g', 'j', 'enter');
     await session.until(/▾ node02[\s\S]*● chainfire +█+/);
     session.press('1');
     await session.until((text) => HEALTHY.test(text) && !text.includes('Ready after'));

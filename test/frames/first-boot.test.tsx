@@ -103,7 +103,7 @@ const many = (nodes: number): AppStore => {
 const SHOTS: readonly Shot[] = [
   { name: 'first-boot-begins', store: () => bootAt(7000) },
   { name: 'first-boot-middle', store: () => bootAt(26_000) },
-  { name: 'first-boot-middle-last', store: () => bootAt(26_000), keys: [ENTER, 'G'] },
+  { name: 'first-boot-middle-last', store: () => bootAt(26_000), keys: ['g', ENTER, 'G'] },
   { name: 'first-boot-middle-ascii', store: () => bootAt(26_000), theme: ASCII },
   { name: 'first-boot-end', store: () => bootAt(64_000) },
   {
@@ -112,7 +112,7 @@ const SHOTS: readonly Shot[] = [
   },
   { name: 'step-rerun', store: () => failed(), keys: ['n', 'R'] },
   { name: 'step-page', store: () => failed(), keys: ['n', ENTER] },
-  { name: 'node-bring-up', store: () => failed('chainfire-cluster-join'), keys: ['j', 'j', 'u'] },
+  { name: 'node-bring-up', store: () => failed('chainfire-cluster-join'), keys: ['g', 'j', 'j', 'u'] },
   { name: 'first-boot-node', store: () => bootAt(26_000), keys: ['2', ENTER] },
   { name: 'first-boot-past', store: () => bootAt(4000, { scenario: 'steady' }), keys: ['j'] },
   { name: 'first-boot-many', store: () => many(50) },

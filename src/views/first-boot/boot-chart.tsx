@@ -4,7 +4,7 @@ import { formatElapsed } from '../../core/text/durations.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { bootLines } from '../../store/boot.ts';
+import { bootLines, problemOf } from '../../store/boot.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { List } from '../parts/list.tsx';
 import { Cell, Label } from '../parts/text.tsx';
@@ -47,7 +47,7 @@ const StepBar = ({ entry, nowMs, axis }: StepBarProps) => {
   );
 };
 
-/** It takes at most half of the rows, and scrolls if it has more steps. */
+/** It takes at most half of the rows, and yields to the matrix. It scrolls to the step that fails or runs. */
 export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
   const lines = bootLines(useAppState(), boot);
   const { columns, rows } = useViewport();
@@ -55,15 +55,16 @@ export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
   const longest = Math.max(width(boot.node), ...entries.map(({ name }) => width(name)));
   const nameWidth = Math.min(longest + 1, Math.floor(columns / 3));
   const axis = axisFor(entries, columns - INDENT - nameWidth - WORDS_COLUMNS);
+  const kept = problemOf(boot) ?? boot.at;
   return (
-    <Stack height={1 + Math.min(lines.length, Math.floor(rows / 2))}>
+    <Stack height={1 + Math.min(lines.length, Math.floor(rows / 2))} flexShrink={1} overflow="hidden">
       <Row paddingLeft={1}>
         <Cell width={INDENT - 1 + nameWidth} tone="strong">
           {boot.node}
         </Cell>
         <Ticks axis={axis} />
       </Row>
-      <List items={lines} idOf={({ id }) => id}>
+      <List items={lines} idOf={({ id }) => id} isKept={({ entry }) => entry === kept}>
         {({ entry }) => (
           <>
             <Cell width={2}>

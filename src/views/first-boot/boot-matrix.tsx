@@ -14,7 +14,14 @@ import { type MatrixColumn, matrixColumns, NAME_COLUMNS, rowName, rowNote, state
 /** Left beside the marks for the cursor, the fold mark and the beginning of the note. */
 const SPARE_COLUMNS = 14;
 
-const headedWidth = ({ heading, names }: MatrixColumn): number => Math.max(width(heading), names.length) + 1;
+/** With so many columns more, a usual note is whole. */
+const NOTE_COLUMNS = 6;
+/** The chart does not take these from the matrix. */
+const KEPT_ROWS = 5;
+/** For the progress, the headings and a line of the log. */
+const OTHER_ROWS = 5;
+
+const headedWidth = ({ heading, names }: MatrixColumn): number => Math.max(width(heading), names.length);
 
 const Marks = ({ row, names }: { readonly row: MatrixRow; readonly names: readonly string[] }) => (
   <Label>
@@ -33,20 +40,31 @@ export const BootMatrix = () => {
   const rows = matrixRows(state);
   const columns = matrixColumns(state);
   const nameWidth = Math.min(NAME_COLUMNS, Math.max(0, ...rows.map((row) => width(rowName(row))))) + 1;
-  const neededColumns = columns.reduce((sum, column) => sum + headedWidth(column), nameWidth + SPARE_COLUMNS);
+  const neededColumns = columns.reduce(
+    (sum, column) => sum + headedWidth(column) + 1,
+    nameWidth + SPARE_COLUMNS,
+  );
   const hasHeadings = neededColumns <= viewport.columns;
+  const gap = neededColumns + columns.length + NOTE_COLUMNS <= viewport.columns ? 2 : 1;
+  const minRows = Math.min(rows.length, KEPT_ROWS, Math.max(1, viewport.rows - OTHER_ROWS));
   return (
     <>
       {hasHeadings && (
         <Row paddingLeft={3 + nameWidth}>
           {columns.map((column) => (
-            <Cell key={column.names[0]} width={headedWidth(column)} tone="column">
+            <Cell key={column.names[0]} width={headedWidth(column) + gap} tone="column">
               {column.heading}
             </Cell>
           ))}
         </Row>
       )}
-      <List items={rows} idOf={({ id }) => id} isSnug>
+      <List
+        items={rows}
+        idOf={({ id }) => id}
+        isSnug
+        minRows={minRows}
+        isKept={(row) => row.kind === 'node' && isUnfolded(state, row)}
+      >
         {(row) => (
           <>
             <Cell width={2} tone="faint">
@@ -59,8 +77,8 @@ export const BootMatrix = () => {
               columns.map((column) => (
                 <Row
                   key={column.names[0]}
-                  width={headedWidth(column)}
-                  paddingRight={1}
+                  width={headedWidth(column) + gap}
+                  paddingRight={gap}
                   justifyContent="center"
                 >
                   <Marks row={row} names={column.names} />

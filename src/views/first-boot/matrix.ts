@@ -2,7 +2,7 @@
 import type { BootEntry, BootState, NodeBoot } from '../../core/first-boot/model.ts';
 import { formatAge, formatTook } from '../../core/text/durations.ts';
 import { nodeRanges } from '../../core/text/node-ranges.ts';
-import { bootOf, type MatrixRow } from '../../store/boot.ts';
+import { bootOf, type MatrixRow, problemOf } from '../../store/boot.ts';
 import type { AppState } from '../../store/state.ts';
 import { width } from '../text.ts';
 
@@ -65,17 +65,29 @@ const STALE_INTERVALS = 3;
 
 const isReady = ({ done, entries }: NodeBoot): boolean => done === entries.length;
 
-/** The one thing to know about a row: "holds up the rest", "ready after 0:50", "120 ready". */
+const PROBLEM_WORDS: Readonly<Partial<Record<BootState, string>>> = {
+  failed: 'failed',
+  'left-behind': 'not started',
+  late: 'late',
+};
+
+const problemText = (boot: NodeBoot): string | undefined => {
+  const entry = problemOf(boot);
+  return entry && `${entry.name} ${PROBLEM_WORDS[entry.state] ?? 'unknown'}`;
+};
+
+/** The one thing to know about a row: "holds things up", "flashdns failed", "ready after 0:50", "120 ready". */
 export const rowNote = (state: AppState, { kind, nodes }: MatrixRow): string => {
   const [boot] = nodes;
   const { node, seen, earlier, entries, elapsedMs, snapshotAgeMs = 0 } = boot;
   if (!seen) return 'no data yet';
-  if (kind !== 'node')
-    return kind === 'rest' ? `${nodes.filter(isReady).length} ready` : `${nodes.length} nodes`;
+  const problem = problemText(boot);
+  if (kind !== 'node') return problem ?? `${nodes.filter(isReady).length} ready`;
   const { intervalMs, lag } = state.options;
   if (snapshotAgeMs > STALE_INTERVALS * intervalMs + (lag?.slackMs ?? 0))
     return `seen ${formatAge(snapshotAgeMs)} ago`;
   if (bootOf(state).heldBy?.node === node) return 'holds things up';
+  if (problem !== undefined) return problem;
   if (earlier && elapsedMs !== undefined) return `booted ${formatAge(elapsedMs)} ago`;
   if (!isReady(boot)) return `${boot.done} of ${entries.length}`;
   const endMs = entries.find(({ name }) => name === 'ready')?.endMs;

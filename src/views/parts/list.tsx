@@ -35,15 +35,19 @@ type ListProps<Item> = {
   readonly isHeading?: (item: Item) => boolean;
   /** The list takes no more rows than it has items, and leaves the rest to what follows. */
   readonly isSnug?: boolean;
+  /** It keeps so many rows when space is short. */
+  readonly minRows?: number;
+  /** This item stays visible while the cursor is in another list. */
+  readonly isKept?: (item: Item) => boolean;
   /** The cells of one row. */
   readonly children: (item: Item, isSelected: boolean) => ReactNode;
 };
 
-const VisibleRows = <Item,>({ items, idOf, isHeading, children }: ListProps<Item>) => {
+const VisibleRows = <Item,>({ items, idOf, isHeading, isKept, children }: ListProps<Item>) => {
   const { rows } = useViewport();
   const { selected, scroll } = useSelection();
   const index = items.findIndex((item) => idOf(item) === selected);
-  const scrolled = follow(scroll, index, rows, items.length);
+  const scrolled = follow(scroll, index < 0 && isKept ? items.findIndex(isKept) : index, rows, items.length);
   const above = items[scrolled - 1];
   const top =
     above !== undefined && isHeading?.(above) && index < scrolled + rows - 1 ? scrolled - 1 : scrolled;
@@ -56,7 +60,7 @@ const VisibleRows = <Item,>({ items, idOf, isHeading, children }: ListProps<Item
 
 /** The rows of the current view, scrolled so that the cursor is visible. Only visible rows are rendered. */
 export const List = <Item,>(props: ListProps<Item>) => (
-  <Region {...(props.isSnug && { flexGrow: 0, flexBasis: props.items.length })}>
+  <Region minHeight={props.minRows} {...(props.isSnug && { flexGrow: 0, flexBasis: props.items.length })}>
     <VisibleRows {...props} />
   </Region>
 );

@@ -1,6 +1,6 @@
 /** When the first-boot view opens by itself, and which views have a tab. */
 import { describe, expect, it } from 'vitest';
-import { press } from '../../../src/keys/resolve.ts';
+import { press, resolve } from '../../../src/keys/resolve.ts';
 import { topFrame } from '../../../src/store/state.ts';
 import { visibleViews } from '../../../src/store/visible-views.ts';
 import { type WatchedBoot, watchBoot } from '../../helpers/boot-cluster.ts';
@@ -75,6 +75,7 @@ describe('the first-boot view', () => {
   it.each([
     [[], 'tree'],
     [['j'], 'first-boot'],
+    [['R'], 'first-boot'],
   ])('after the keys %j, an outage after the boot finds the view %s', (keys, view) => {
     const boot = watched(64_000);
     expect(viewOf(boot)).toBe('first-boot');
@@ -82,6 +83,7 @@ describe('the first-boot view', () => {
     run(boot.world, 'node02', 'systemctl stop --no-block fiberlb');
     boot.watch(70_000);
     expect(viewOf(boot)).toBe(view);
+    expect(resolve(boot.store.getState(), 'q').kind).toBe(view === 'tree' ? 'none' : 'command');
   });
 });
 

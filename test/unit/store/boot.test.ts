@@ -39,7 +39,7 @@ describe('the rows of the first-boot view', () => {
 
   it('keep the steps of the node that the operator has unfolded', () => {
     const { store, watch } = booting(26_000);
-    press(store, ['j', 'enter']);
+    press(store, ['g', 'j', 'enter']);
     watch(64_000);
     expect(openNode(store)).toBe('node02');
     press(store, ['enter']);
@@ -85,13 +85,37 @@ describe('the rows of the first-boot view', () => {
     const { store } = booting(22_000);
     const copied: Effect[] = [];
     store.onEffect((effect) => copied.push(effect));
-    press(store, ['j', 'j', 'y']);
+    press(store, ['g', 'j', 'j', 'y']);
     expect(copied).toEqual([
       {
         kind: 'copy',
         text: expect.stringMatching(/^node03 boot: 4 of 15 steps done, flaredb starting 0:0\d of 0:15$/u),
       },
     ]);
+  });
+});
+
+describe('the cursor of the first-boot view', () => {
+  const holder = (store: AppStore) => `node:${bootOf(store.getState()).heldBy?.node}`;
+
+  it('follows the node that holds things up', () => {
+    const { store, watch } = booting(6000, { nodes: 12 });
+    const seen = new Set<string>();
+    for (let toMs = 8000; toMs <= 40_000 && seen.size < 2; toMs += 2000) {
+      watch(toMs);
+      expect(selectedRow(store.getState())).toBe(holder(store));
+      seen.add(holder(store));
+    }
+    expect(seen.size).toBeGreaterThan(1);
+  });
+
+  it.each(['y', 'enter'])('stays on a node after %s, also when that is folded into a group', (key) => {
+    const { store, watch } = booting(6000, { nodes: 12 });
+    const first = holder(store);
+    press(store, [key]);
+    for (let toMs = 8000; toMs <= 40_000 && holder(store) === first; toMs += 2000) watch(toMs);
+    expect(holder(store)).not.toBe(first);
+    expect(selectedRow(store.getState())).toBe(first);
   });
 });
 

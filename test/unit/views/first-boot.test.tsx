@@ -30,6 +30,13 @@ describe('the summary after a boot', () => {
   });
 });
 
+it.each([10, 14])('a boot in %i rows shows every node, and the step that fails', (rows) => {
+  const { store, watch } = watchBoot({ scenario: 'join-failure' });
+  watch(64_000);
+  const text = textOf(<FirstBootView />, store.getState(), { columns: 80, rows });
+  expect(text).toMatch(/▸ node01 .*\n.▸ node02 .*\n❯▾ node03 [\s\S]*✖ flaredb-cluster-join[\s\S]*\n log /u);
+});
+
 const BOOT = '0123abcd'.repeat(4);
 
 /** The view while the clock of the node that holds up the boot is `offMs` ahead. */
