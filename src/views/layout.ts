@@ -24,8 +24,9 @@ export type Frame = Size & {
   readonly listRows: number;
 };
 
-/** The title, the sentence, the effect on users, and rows for the causes and the next steps. */
-const outageRows = (rows: number): number => (rows >= 32 ? 8 : rows >= TALL_ROWS ? 7 : 6);
+/** The title, the sentence, the effect on users, and rows for the causes, which wrap in few columns, and the next steps. */
+const outageRows = ({ columns, rows }: Size): number =>
+  rows < TALL_ROWS ? 6 : rows >= 32 && columns < PANE_FROM_COLUMNS ? 8 : 7;
 
 /**
  * The frame for a terminal. The header has one height for an outage and one for all other times, so that nothing moves
@@ -38,7 +39,7 @@ export const frameFor = ({ columns, rows }: Size, showsCauses = false): Frame =>
   const kind = columns < 60 || rows < 20 ? 'compact' : 'full';
   // A narrow terminal has to wrap the sentences; with enough rows, none is cut.
   const usual = columns < 60 && rows >= TALL_ROWS ? 6 : 4;
-  const headerRows = kind === 'full' && showsCauses ? outageRows(rows) : usual;
+  const headerRows = kind === 'full' && showsCauses ? outageRows({ columns, rows }) : usual;
   const bodyRows = rows - headerRows - (kind === 'compact' ? 2 : 3);
   return {
     kind,

@@ -46,6 +46,8 @@ const runSvg = ({ text, columns, fill, back, isBold, isFaint }: Run, column: num
     ...(fill === FOREGROUND ? [] : [` fill="${fill}"`]),
     ...(isBold === true ? [' font-weight="700"'] : []),
     ...(isFaint === true ? [' opacity="0.6"'] : []),
+    // Browsers do not pass this down from a group.
+    ...(shown.includes('  ') ? [' xml:space="preserve"'] : []),
   ].join('');
   return `${ground}<text x="${at(column + before)}" y="${y + 13}" textLength="${long(columns - blanks)}"${style}>${escapeMarkup(shown)}</text>`;
 };
@@ -71,7 +73,7 @@ export const toSvg = ({ columns, lines, title }: Picture): string => {
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" ${name === undefined ? 'aria-hidden="true"' : `role="img" aria-label="${name}"`}>`,
     ...(name === undefined ? [] : [`<title>${name}</title>`]),
     `<rect width="100%" height="100%" rx="8" fill="${BACKGROUND}"/>`,
-    `<g font-family="ui-monospace, 'DejaVu Sans Mono', Menlo, Consolas, monospace" font-size="${CELL.font}" fill="${FOREGROUND}" xml:space="preserve">`,
+    `<g font-family="ui-monospace, 'DejaVu Sans Mono', Menlo, Consolas, monospace" font-size="${CELL.font}" fill="${FOREGROUND}">`,
     ...rows,
     '</g>',
     '</svg>',

@@ -10,6 +10,7 @@ import { presentOf } from '../../src/store/past.ts';
 import type { Mode } from '../../src/store/state.ts';
 import type { AppStore } from '../../src/store/store.ts';
 import type { ThemeOptions } from '../../src/views/theme.ts';
+import { isQuick } from '../helpers/cases.ts';
 import { openScreen, type Screen } from '../helpers/frame.tsx';
 import { planRestart } from '../helpers/plan-restart.ts';
 import { askedPlan, withPlanner } from '../helpers/planner.ts';
@@ -502,12 +503,13 @@ const open = async (shot: Shot, columns: number, rows: number): Promise<Screen> 
   return screen;
 };
 
-const cases = SHOTS.flatMap((shot) =>
+/** The large frames take most of the time. `npm test` has those of the home view, and `npm run test:deep` all. */
+const frames = SHOTS.flatMap((shot) =>
   (shot.sizes ?? SIZES).map(([columns, rows]) => ({ shot, columns, rows })),
-);
+).filter(({ shot, columns }) => !isQuick || columns <= 80 || shot.name.startsWith('tree'));
 
 describe('the screen', () => {
-  it.each(cases)('matches $shot.name at $columns x $rows', async ({ shot, columns, rows }) => {
+  it.each(frames)('matches $shot.name at $columns x $rows', async ({ shot, columns, rows }) => {
     const screen = await open(shot, columns, rows);
     expect(screen.overflowed()).toBe(false);
     const lines = screen.lines();

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { test } from 'vitest';
 
 const QUICK_CASES = 20;
-const isQuick = process.env.TEST_CASES === 'few';
+export const isQuick = process.env.TEST_CASES === 'few';
 
 /** The number of cases to try: `all` in `npm run test:deep`, the first few of them in `npm test`. */
 export const cases = (all: number, few = QUICK_CASES): number => (isQuick ? Math.min(all, few) : all);

@@ -7,7 +7,13 @@ import { isAnswer, readAnswer } from '../../core/health/answer.ts';
 import { membersIn } from '../../core/health/members.ts';
 import { votesAmong } from '../../core/health/votes.ts';
 import type { ActionTarget } from '../../core/model/action.ts';
-import type { CheckFacts, ClusterFacts, ClusterState, QuorumState } from '../../core/model/cluster.ts';
+import type {
+  CheckFacts,
+  ClusterFacts,
+  ClusterState,
+  InstanceState,
+  QuorumState,
+} from '../../core/model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../core/model/inventory.ts';
 import type { ServiceName } from '../../core/model/topology.ts';
 import { reasonText } from '../../core/reason/text.ts';
@@ -122,6 +128,20 @@ const quorumWait = (
 };
 
 /**
+ * A member may have lost its vote only after the rollout began, to a fault that was there before. If that fault is on a
+ * `next` node, the vote cannot come back before the next batch has run.
+ */
+const waitsForNext = (
+  member: InstanceState | undefined,
+  { trouble }: Baseline,
+  next: readonly NodeName[],
+): boolean => {
+  const { service, node } = member?.blockedBy ?? {};
+  if (service === undefined || node === undefined) return false;
+  return node === member?.node && next.includes(node) && trouble.has(instanceId(service, node));
+};
+
+/**
  * Judges only by polls since `sinceMs`. Requires that every group has its votes back, that instances on the `touched`
  * nodes are healthy if they were before, that no new cause has appeared, and that ssh to the `next` nodes is up.
  */
@@ -136,7 +156,10 @@ export const gateStatus = (
   for (const { name, quorum } of cluster.services.values()) {
     const wanted = baseline.quorums.get(name);
     if (quorum === undefined || wanted === undefined) continue;
-    const words = quorumWait(quorum, wanted, facts, cluster, sinceMs);
+    const voters = [...wanted.voters].filter(
+      (node) => !waitsForNext(cluster.instances.get(instanceId(name, node)), baseline, next),
+    );
+    const words = quorumWait(quorum, { ...wanted, voters: new Set(voters) }, facts, cluster, sinceMs);
     if (words !== undefined) return { open: false, words };
   }
   const unhealthy = [...cluster.instances.values()].find(

@@ -95,7 +95,7 @@ export const BelowTree = () => {
   const hasBoth = rows >= 2 * PANE_MIN_ROWS;
   if (!hasBoth && cluster.causes.length === 0) return <RecentChanges />;
   const hostRows = nodes.length + 2;
-  const hasHosts = rows >= hostRows + 2.5 * PANE_MIN_ROWS;
+  const hasHosts = nodes.some((node) => facts.hosts.has(node)) && rows >= hostRows + 2.5 * PANE_MIN_ROWS;
   const changeRows = Math.min(RECENT_MAX_ROWS, Math.floor((rows - (hasHosts ? hostRows : 0)) / 2));
   // A level has no log of its own to open.
   const canOpen = refOf(selectedRow(state))?.kind !== 'level';

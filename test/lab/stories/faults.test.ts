@@ -128,7 +128,8 @@ describe.skipIf(inject('whyNoLab') !== '')('a service', () => {
     session.press('2', 'j', 'j');
     const page = await session.until(/❯node03[\s\S]* Node node03/);
     expect(page).toMatch(/❯node03 ◐ degraded ssh up/);
-    expect(page).toMatch(/slow (\d{3} ms|1\.\d s)/);
+    session.press('enter', 'G');
+    await session.until(/slow (\d{3} ms|1\.\d s)/);
     session.press('1');
     await session.until(/▸ chainfire/);
     const told = await at.status();

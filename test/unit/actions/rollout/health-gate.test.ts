@@ -52,6 +52,17 @@ describe('the gate between two batches', () => {
     expect(sight(world, mended)).toMatchObject({ words: 'waiting for quorum 3/3: chainfire has 2' });
   });
 
+  it('does not wait for a vote that only the next batch can bring back', () => {
+    const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
+    const baseline = baselineOf(world.cluster());
+    for (const afterMs of [2000, 4000]) world.poll(NOW + afterMs, ['chainfire@node03', 'flaredb@node03']);
+    expect(world.cluster().instances.get('flaredb@node03')?.verdict).toBe('blocked');
+    expect(sight(world, baseline, NOW, ['node01'])).toMatchObject({
+      words: 'waiting for quorum 3/3: flaredb has 2',
+    });
+    expect(sight(world, baseline, NOW, ['node03'])).toEqual({ open: true });
+  });
+
   it('does not wait for the vote of a learner', () => {
     const world = healthyWorld(inventoryOf(4), NOW, [], 3);
     world.learn('node04');

@@ -1,4 +1,5 @@
 /** Watches boots from before power-on. Answers arrive one by one and in any order, and every state is judged. */
+
 import { describe, expect, it } from 'vitest';
 import type { ClusterState } from '../../../../src/core/model/cluster.ts';
 import type { ClusterNode } from '../../../../src/core/model/inventory.ts';
@@ -6,6 +7,7 @@ import type { LinkState, Observation, SshFailureKind } from '../../../../src/cor
 import { expectedTargets, watchedUnits } from '../../../../src/core/topology/graph.ts';
 import { parseSnapshot, snapshotCommand } from '../../../../src/systemd/systemd.ts';
 import { probed, watchBoot } from '../../../helpers/boot-cluster.ts';
+import { cases } from '../../../helpers/cases.ts';
 import { failed, NOW_MS } from '../../../helpers/sample-cluster.ts';
 import { run } from '../../demo/shells.ts';
 import { seededRandom } from '../../demo/worlds.ts';
@@ -116,14 +118,12 @@ const COURSES: readonly Omit<Course, 'seed'>[] = [
 ];
 
 describe('a boot that is watched from before power-on', () => {
-  it.each(COURSES.flatMap((course) => [1, 2].map((seed) => ({ ...course, seed }))))(
-    'shows no fault in any state: %j',
-    (course) => {
-      const states = statesOf(course);
-      expect([...new Set(states.flatMap(falseAlarms))]).toEqual([]);
-      expect(states.at(-1)?.verdict).toBe('starting');
-    },
-  );
+  const runs = [1, 2].flatMap((seed) => COURSES.map((course) => ({ ...course, seed })));
+  it.each(runs.slice(0, cases(runs.length, 2)))('shows no fault in any state: %j', (course) => {
+    const states = statesOf(course);
+    expect([...new Set(states.flatMap(falseAlarms))]).toEqual([]);
+    expect(states.at(-1)?.verdict).toBe('starting');
+  });
 
   it.each([
     ['timeout', 10_000],
