@@ -23,7 +23,10 @@ const scenario = (name: string, speed = '2'): readonly string[] => [
 ];
 /** Until all that the loss takes along is gone, so that no picture shows a moment in between. */
 const lost = (session: Session): Promise<string> =>
-  session.until(/API logins and metrics fail[\s\S]*chainfire on node02, node03 · .*cannot open/, 90_000);
+  session.until(
+    /API logins and metrics fail[\s\S]*chainfire on node02, node03 · .*cannot open[\s\S]*✖ failed +✖ failed/,
+    90_000,
+  );
 /** Says yes to whatever the dialog asks for. */
 const goOn = async (session: Session): Promise<void> => {
   const asked = await session.until(/Type chainfire to go on|Go on\?/);
@@ -33,23 +36,28 @@ const goOn = async (session: Session): Promise<void> => {
 
 const PICTURES: Readonly<Record<string, Picture>> = {
   incident: {
-    title: 'An outage, its cause, one key, and the recovery',
-    args: scenario('quorum-loss', '1'),
+    title: 'An outage, its cause, the keys that mend it, and the recovery',
+    args: scenario('quorum-loss'),
     columns: 100,
     rows: 26,
     play: async (session, hold) => {
       await lost(session);
-      await session.until(/iam +⊘ blocked/);
       hold(5000);
       session.press('r');
       await session.until(/Ctrl-Y yes/);
-      hold(5000);
+      hold(4000);
       await goOn(session);
-      for (const shown of [/0 of 2/, /1 of 2/]) {
-        await session.until(shown, 120_000);
-        hold(2000);
-      }
-      await session.until(/are healthy[\s\S]*2 of 2/, 120_000);
+      await session.until(/0 of 2/);
+      hold(1500);
+      await session.until(/2 bring up node03[\s\S]*2 of 2 done/, 120_000);
+      hold(4000);
+      session.press('N', 'enter');
+      await session.until(/Ctrl-Y yes/);
+      hold(3000);
+      await goOn(session);
+      await session.until(/bring up 2 nodes/);
+      session.press('1');
+      await session.until(/are healthy[\s\S]*SERVICE[\s\S]*bring up 2 nodes .* done/, 120_000);
       hold(4000);
     },
   },
@@ -86,7 +94,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     },
   },
   jobs: {
-    title: 'The jobs view during a rolling restart',
+    title: 'The jobs view after the restart of two nodes',
     args: scenario('quorum-loss'),
     columns: 100,
     rows: 24,
@@ -96,7 +104,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
       await goOn(session);
       await session.until(/0 of 2/);
       session.press('4');
-      await session.until(/1 of 2[\s\S]*recovered in/, 120_000);
+      await session.until(/[12] of 2[\s\S]*recovered in/, 120_000);
     },
   },
   impact: {

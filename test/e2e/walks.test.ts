@@ -19,6 +19,8 @@ const walker = (page: string, session: Session) => {
 
 const LOST =
   /^ ✖ Chainfire has lost its quorum: 1 of 3 votes, 2 needed\.\n {3}New VMs, API logins and metrics fail\. Running VMs are not affected\.\n {3}cause {2}chainfire on node02, node03 · .*cannot open raft log/mu;
+/** systemd has stopped trying, so that the screen no longer changes by itself. */
+const GIVEN_UP = /✖ failed +✖ failed[\s\S]* iam +⊘ blocked/u;
 const TREE = /SERVICE +STATE/u;
 
 it('README: the first screen and the five keys', async () => {
@@ -54,6 +56,7 @@ it('docs/incident.md: from the outage to the report', async () => {
   const press = walker('docs/incident.md', session);
 
   await session.until(LOST, 60_000);
+  await session.until(GIVEN_UP, 60_000);
   await session.until(
     /NEXT +1 [\s\S]*│ Chainfire {2}✖ down[\s\S]*❯├─▸ chainfire[\s\S]*LAST HOUR[\s\S]*last log lines/u,
   );
@@ -76,15 +79,18 @@ it('docs/incident.md: from the outage to the report', async () => {
   await press('1', TREE);
 
   await press('r', /chainfire on 2 nodes[\s\S]*users[\s\S]*systemctl[\s\S]*Ctrl-Y yes/u);
-  await press('y', /Nothing runs/u);
+  await press('y', /Ctrl-Y is yes: this key may be part of a text/u);
   expect(await cluster.audit()).toEqual([]);
-  await press('r', /Ctrl-Y/u);
   await sayYes(session);
-  await session.until(/0 of 2/u);
-  await press('4', /recovered in/u);
-  await session.until(/All 9 services on 3 nodes are healthy/u, 90_000);
+  await session.until(/\d of 2 .*4 jobs/u);
+  await press('4', /2 of 2 done[\s\S]*recovered in/u);
+  await session.until(/cause {2}flaredb .*on node02, node03 · not restarted: bring up/u);
+  await press('N', /❯1 bring up node02[\s\S]*enter do both/u);
+  await press('enter', /Bring up 2 nodes/u);
+  await sayYes(session);
+  await session.until(/All 9 services on 3 nodes are healthy[\s\S]*bring up 2 nodes .* done/u, 90_000);
 
-  await press('3', /chainfire@node02 +› restart/u);
+  await press('3', /› bring up +done, by this console/u);
   await press('b', /PAST/u);
   await press('0', / live$/mu);
   const report = await cluster.run('report', '--since', '3h');
