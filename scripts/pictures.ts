@@ -155,7 +155,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     columns: 100,
     rows: 30,
     play: async (session) => {
-      await session.until(/cause +flaredb-cluster-join on node03/, 120_000);
+      await session.until(/cause +flaredb-cluster-join on node03[\s\S]*join refused[\s\S]*42 of 45/, 120_000);
     },
   },
 };

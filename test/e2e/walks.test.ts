@@ -1,9 +1,9 @@
 /** Walks through README.md and docs/incident.md, key by key. docs/first-boot.md has a file of its own. */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { sayYes, untilHeard } from './answer.ts';
-import { startDemoCluster } from './demo-cluster.ts';
+import { runProgram, startDemoCluster } from './demo-cluster.ts';
 import { launch, openConsole, repository, type Session } from './driver.ts';
 
 /** Returns a function that presses a key, which the page must name, and waits for what the page says of it. */
@@ -51,7 +51,9 @@ it('README: the first screen and the five keys', async () => {
 it('docs/incident.md: from the outage to the report', async () => {
   const cluster = await startDemoCluster('--scenario', 'quorum-loss', '--speed', '4');
   onTestFinished(cluster.stop);
-  const session = openConsole({ args: ['--config', cluster.configFile], columns: 120, rows: 40 });
+  // The recordings of other tests would be part of the report.
+  const env = { XDG_STATE_HOME: dirname(cluster.configFile) };
+  const session = openConsole({ args: ['--config', cluster.configFile], columns: 120, rows: 40, env });
   onTestFinished(session.dispose);
   const press = walker('docs/incident.md', session);
 
@@ -93,7 +95,7 @@ it('docs/incident.md: from the outage to the report', async () => {
   await press('3', /› bring up +done, by this console/u);
   await press('b', /PAST/u);
   await press('0', / live$/mu);
-  const report = await cluster.run('report', '--since', '3h');
+  const report = await runProgram(['report', '--since', '3h', '--config', cluster.configFile], { env });
   expect(report.stdout).toMatch(/lost its quorum[\s\S]*restart/u);
   expect((await cluster.run('audit', '--since', '2h')).stdout).toContain('chainfire@node03');
 });
