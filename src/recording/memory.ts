@@ -14,8 +14,8 @@ const ofService = ({ name, verdict, sinceMs, quorum, lacks, blockedBy, recovers 
   ...{ lacks, blockedBy, recovers },
 });
 
-const ofNode = ({ name, verdict, sinceMs, reachable, steps }: NodeState) => ({
-  ...{ name, verdict, sinceMs, reachable },
+const ofNode = ({ name, verdict, sinceMs, reachable, power, wokeMs, refusingSinceMs, steps }: NodeState) => ({
+  ...{ name, verdict, sinceMs, reachable, power, wokeMs, refusingSinceMs },
   steps: steps.map((step) => ({
     ...{ name: step.name, unit: step.unit, state: step.state, sinceMs: step.sinceMs },
   })),

@@ -212,7 +212,7 @@ const barStyles = (mode: ColorMode, palette: Palette, tone: BarTone): Styles => 
   if (tone !== 'cursor' || !hasOwnColors(mode)) {
     const bar = styleOf(mode, palette, LOOKS[tone]);
     // Without colours, a bar in a bar is what stands out.
-    return stylesBy((look) => (look.inverse ? { ...bar, inverse: !bar.inverse } : bar));
+    return stylesBy((look) => (look.inverse && mode !== 'none' ? { ...bar, inverse: !bar.inverse } : bar));
   }
   const { ground, text, hues = palette.hues, muted } = palette.selected ?? SELECTED;
   const plain = { backgroundColor: colorIn(mode, ground), color: colorIn(mode, text) };

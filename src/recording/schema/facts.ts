@@ -90,6 +90,7 @@ const quorumSchema = z.object({
   everHeld: z.boolean().optional(),
   leader: say.node.optional(),
   unledSinceMs: maybe,
+  begunAfterMs: maybe,
   faults: z.array(
     z.discriminatedUnion('kind', [
       z.object({ kind: z.literal('no-leader') }),
@@ -133,6 +134,9 @@ export const memorySchema = z.object({
       ...judged,
       name: say.node,
       reachable: z.boolean(),
+      power: z.enum(['stopping', 'booting']).optional(),
+      wokeMs: maybe,
+      refusingSinceMs: maybe,
       steps: z.array(
         z.object({
           name: say.name('step'),

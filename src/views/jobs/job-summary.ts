@@ -44,7 +44,8 @@ const summarizeJob = (job: Job, nowMs: number): JobSummary => ({
 const summarizeRollout = (operation: Operation): JobSummary => ({
   verdict: operationVerdict(operation),
   name: operationName(operation.plan),
-  progress: progressText(operation),
+  // The words of one that is done say how many.
+  progress: operation.state === 'done' ? '' : progressText(operation),
   words: operationText(operation),
   tone: operationTone(operation),
   startedAtMs: operation.startedAtMs,

@@ -28,6 +28,7 @@ import {
 
 const WORDS_MAX_COLUMNS = 44;
 const TIME_COLUMNS = 7;
+const HEADED_FROM_ROWS = 6;
 /** The widths from which the table has these columns. */
 const FIXES_FROM_COLUMNS = 56;
 const WHY_FROM_COLUMNS = 72;
@@ -145,7 +146,9 @@ const NoSteps = () => {
 
 export const StepsView = () => {
   const steps = nextStepsOf(useAppState());
-  const { compact } = useViewport();
+  const viewport = useViewport();
+  // Above a question, the few rows are for the steps that it is about.
+  const compact = viewport.compact || viewport.rows < HEADED_FROM_ROWS;
   const { selected } = useSelection();
   if (steps.length === 0) return <NoSteps />;
   const step = steps.find((one) => nextStepId(one) === selected);
