@@ -117,7 +117,7 @@ export const createApp = (options: AppOptions): App => {
     utcOffsetMinutes: utcOffsetMinutes(clock.now()),
   });
 
-  // The state must not change before start(): the first frame is rendered twice, and both must be equal.
+  // The state does not change before start(), so that whoever subscribes until then misses nothing.
   const load = createLoadMeter(clock, () => session.behindMs());
   const judgeNow = (all: readonly Observation[]): readonly Observation[] => {
     const before = store.getState();
