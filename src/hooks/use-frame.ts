@@ -15,7 +15,8 @@ const isOutageShown = (state: AppState): boolean => {
   const { cluster, events, nowMs } = shown(state);
   const last = events.find(({ subject }) => subject.kind === 'cluster');
   const hasJustEnded = (last?.from === 'down' || last?.from === 'degraded') && nowMs - last.atMs < CALM_MS;
-  return cluster.headline.causes !== undefined || hasJustEnded;
+  // Hosts that were off a moment ago do not flap, and their boot needs the rows.
+  return cluster.headline.causes !== undefined || (hasJustEnded && topFrame(state.ui).view !== 'first-boot');
 };
 
 /** Tells the store, too: paging and unfolding depend on the size. */
