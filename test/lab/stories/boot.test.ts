@@ -35,13 +35,18 @@ describe.skipIf(inject('whyNoLab') !== '')('a first boot', () => {
       session.press('5');
       await session.until(/cause +flaredb-cluster-join on node03 · fails?, exit 1/, 60_000);
       await session.until(/\d\d:\d\d:\d\d flaredb-cluster-join: ERROR refused: no leader/);
-      expect(await shown('node03', step, 'Result')).toBe('exit-code');
+      await expect.poll(() => shown('node03', step, 'Result')).toBe('exit-code');
       expect((await statusSays(at, /flaredb-cluster-join on node03 fails/)).verdict).not.toBe('ok');
 
-      await lab('clear', 'node03', 'fail', step);
-      const before = await shown('node03', step, 'InvocationID');
       session.press('n');
       await session.until((text) => underCursor(text) === step);
+      // systemd tries again every ten seconds. Right after a try, the operator has the most time to be first.
+      await session.until(/next in [1-7] s/);
+      await session.until(/next in (?:8|9|10) s/);
+      const [before] = await Promise.all([
+        shown('node03', step, 'InvocationID'),
+        lab('clear', 'node03', 'fail', step),
+      ]);
       await asked(session, 'R', `Rerun ${step} on node03`);
       await sayYes(session);
       await session.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/, 40_000);
