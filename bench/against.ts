@@ -3,9 +3,9 @@
  * ssh. They run side by side or take turns, so that other load affects both. Linux only.
  */
 import { join, resolve } from 'node:path';
+import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { startDemo } from '../src/demo/start.ts';
 import { systemClock } from '../src/lib/clock.ts';
-import { builtinTopology } from '../src/topology/builtin.ts';
 import { program } from '../test/e2e/driver.ts';
 import { measureKeys } from './keys.ts';
 import { timeUntil } from './start-up.ts';

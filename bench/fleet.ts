@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { USUAL_NAMES } from '../src/config/prometheus.ts';
-import { judgeFleet } from '../src/core/fleet/judge.ts';
-import { createPrometheusClient } from '../src/prometheus/client.ts';
-import { recordingRules } from '../src/prometheus/questions.ts';
-import { builtinTopology } from '../src/topology/builtin.ts';
+import { builtinTopology } from '../src/config/topology/builtin.ts';
+import { judgeFleet } from '../src/diagnose/fleet/judge.ts';
+import { createPrometheusClient } from '../src/observe/prometheus/client.ts';
+import { recordingRules } from '../src/observe/prometheus/questions.ts';
 import { median, table } from './statistics.ts';
 
 const NODES = Number(process.argv[2] ?? 10_000);

@@ -3,13 +3,13 @@
  * in real use: a poll round brings new latencies for one check in a hundred, or for all of them.
  */
 import { Writable } from 'node:stream';
-import { kindOf } from '../src/core/checks/kinds.ts';
-import type { ClusterNode, Inventory } from '../src/core/model/inventory.ts';
-import type { Observation } from '../src/core/model/observation.ts';
-import { expectedTargets } from '../src/core/topology/graph.ts';
-import { createAppStore } from '../src/store/store.ts';
-import { openScreen } from '../src/terminal/render.tsx';
-import { builtinTopology } from '../src/topology/builtin.ts';
+import { openScreen } from '../src/app/terminal/render.tsx';
+import { builtinTopology } from '../src/config/topology/builtin.ts';
+import { kindOf } from '../src/model/checks/kinds.ts';
+import type { ClusterNode, Inventory } from '../src/model/inventory.ts';
+import type { Observation } from '../src/model/observation.ts';
+import { expectedTargets } from '../src/model/topology/graph.ts';
+import { createAppStore } from '../src/state/store.ts';
 import { median, type Row } from './statistics.ts';
 
 const FRAMES = 60;

@@ -11,9 +11,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { spawn } from '@lydell/node-pty';
 import { build } from 'rolldown';
+import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { startDemo } from '../src/demo/start.ts';
 import { systemClock } from '../src/lib/clock.ts';
-import { builtinTopology } from '../src/topology/builtin.ts';
 import { usageOf } from './watched.ts';
 
 const [seconds, rounds] = [Number(process.argv[2] ?? 120), Number(process.argv[3] ?? 3)];
@@ -76,7 +76,7 @@ const programs = [
   await built('often', 'app/polling.ts', (source) =>
     source.replace('HOST_MS = 12_000', `HOST_MS = ${12_000 / TIMES}`),
   ),
-  await built('never', 'systemd/host.ts', () => 'export const askHost = async () => undefined;'),
+  await built('never', 'observe/systemd/host.ts', () => 'export const askHost = async () => undefined;'),
 ];
 const demo = await startDemo({
   ...{ nodes: 3, scenario: 'steady', speed: 1, clock: systemClock, random: Math.random },

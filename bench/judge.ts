@@ -2,15 +2,16 @@
  * Measures how long it takes to judge a large cluster once, as at each tick, when few facts are new. The result is a
  * multiple of a plain pass over the same facts, which is the least that any judgement needs.
  */
-import { kindOf } from '../src/core/checks/kinds.ts';
-import { emptyFacts, observe } from '../src/core/facts/fold-facts.ts';
-import { judge } from '../src/core/judge.ts';
-import type { ClusterFacts, ClusterState } from '../src/core/model/cluster.ts';
-import type { CheckTarget, Inventory } from '../src/core/model/inventory.ts';
-import type { Observation } from '../src/core/model/observation.ts';
-import { nextSteps } from '../src/core/next-steps/next-steps.ts';
-import { expectedTargets, watchedUnits } from '../src/core/topology/graph.ts';
-import { builtinTopology } from '../src/topology/builtin.ts';
+
+import { builtinTopology } from '../src/config/topology/builtin.ts';
+import { emptyFacts, observe } from '../src/diagnose/facts/fold-facts.ts';
+import { judge } from '../src/diagnose/judge.ts';
+import { nextSteps } from '../src/diagnose/next-steps/next-steps.ts';
+import { kindOf } from '../src/model/checks/kinds.ts';
+import type { ClusterFacts, ClusterState } from '../src/model/cluster.ts';
+import type { CheckTarget, Inventory } from '../src/model/inventory.ts';
+import type { Observation } from '../src/model/observation.ts';
+import { expectedTargets, watchedUnits } from '../src/model/topology/graph.ts';
 import { median, type Row } from './statistics.ts';
 
 const NODES = 1000;

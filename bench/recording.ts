@@ -7,14 +7,14 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { Observation } from '../src/core/model/observation.ts';
-import { watchedUnits } from '../src/core/topology/graph.ts';
-import { fileName, readFileName } from '../src/recording/format.ts';
-import { openRecording } from '../src/recording/reader.ts';
-import { createRecorder } from '../src/recording/writer.ts';
-import { reduce } from '../src/store/reduce.ts';
-import { createAppStore } from '../src/store/store.ts';
-import { pass, START, unit, worldOf } from '../test/unit/core/world.ts';
+import { fileName, readFileName } from '../src/history/recording/format.ts';
+import { openRecording } from '../src/history/recording/reader.ts';
+import { createRecorder } from '../src/history/recording/writer.ts';
+import type { Observation } from '../src/model/observation.ts';
+import { watchedUnits } from '../src/model/topology/graph.ts';
+import { reduce } from '../src/state/reduce.ts';
+import { createAppStore } from '../src/state/store.ts';
+import { pass, START, unit, worldOf } from '../test/unit/diagnose/world.ts';
 import { median, table } from './statistics.ts';
 
 const NODES = Number(process.argv[2] ?? 50);

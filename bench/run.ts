@@ -5,9 +5,9 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { startDemo } from '../src/demo/start.ts';
 import { systemClock } from '../src/lib/clock.ts';
-import { builtinTopology } from '../src/topology/builtin.ts';
 import { HOSTILE_NODES, QUIET_NODES, startHostileNodes } from '../test/e2e/hostile-nodes.ts';
 import { measureFrames } from './frames.ts';
 import { measureJudging } from './judge.ts';

@@ -10,10 +10,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Answer, AUTHORITATIVE_ANSWER, decode, encode } from 'dns-packet';
-import { kindOf } from '../src/core/checks/kinds.ts';
-import type { CheckSpec, Topology } from '../src/core/model/topology.ts';
+import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { createPki } from '../src/demo/servers/pki.ts';
-import { builtinTopology } from '../src/topology/builtin.ts';
+import { kindOf } from '../src/model/checks/kinds.ts';
+import type { CheckSpec, Topology } from '../src/model/topology.ts';
 
 const NODES = 1000;
 const NAME = 'node.bench';

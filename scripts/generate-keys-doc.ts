@@ -1,9 +1,9 @@
 /** Writes docs/keys.md from the key table; `--check` fails when the file is stale. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { Binding, Scope } from '../src/keys/binding.ts';
-import { BINDINGS, withKeyLabels } from '../src/keys/bindings.ts';
-import { chordLabel } from '../src/keys/chords.ts';
-import { isFixed } from '../src/keys/remap.ts';
+import type { Binding, Scope } from '../src/state/keys/binding.ts';
+import { BINDINGS, withKeyLabels } from '../src/state/keys/bindings.ts';
+import { chordLabel } from '../src/state/keys/chords.ts';
+import { isFixed } from '../src/state/keys/remap.ts';
 
 const FILE = new URL('../docs/keys.md', import.meta.url);
 
@@ -49,7 +49,7 @@ export const keysDocument = (): string => {
   const head = [
     '# Keys',
     '',
-    'Generated from `src/keys/bindings.ts` by `scripts/generate-keys-doc.ts`; change the table, not this file.',
+    'Generated from `src/state/keys/bindings.ts` by `scripts/generate-keys-doc.ts`; change the table, not this file.',
     'A key of a view replaces the same key of "Everywhere". While an input or dialog is open, only its own keys work.',
     'The setting `keys` in `plasmatop.yaml` assigns other keys to a command: see [configuration.md](configuration.md#keys). Keys without a command name here cannot be changed.',
   ].join('\n');

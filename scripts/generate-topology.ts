@@ -1,17 +1,17 @@
 /**
- * Writes src/topology/plasmacloud.generated.json from plasmacloud.yaml; with --check it only says whether that is due.
+ * Writes src/config/topology/plasmacloud.generated.json from plasmacloud.yaml; with --check it only says whether that is due.
  * Run: npm run generate
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
-import { formatProblems } from '../src/core/model/problem.ts';
-import { loadTopology } from '../src/topology/load.ts';
+import { loadTopology } from '../src/config/topology/load.ts';
+import { formatProblems } from '../src/model/problem.ts';
 
 const pathOf = (relative: string): string => fileURLToPath(new URL(`../${relative}`, import.meta.url));
-const YAML = 'src/topology/plasmacloud.yaml';
-const JSON_FILE = 'src/topology/plasmacloud.generated.json';
+const YAML = 'src/config/topology/plasmacloud.yaml';
+const JSON_FILE = 'src/config/topology/plasmacloud.generated.json';
 
 const loaded = loadTopology({ path: YAML, text: readFileSync(pathOf(YAML), 'utf8') });
 if (!loaded.ok) {

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs';
 import type { Example, Row } from '../src/commands/command-line/command.ts';
 import { exitCodes } from '../src/commands/command-line/help-text.ts';
-import { wrapWords } from '../src/core/text/columns.ts';
-import type { Binding } from '../src/keys/binding.ts';
-import { BINDINGS, withKeyLabels } from '../src/keys/bindings.ts';
-import { chordLabel } from '../src/keys/chords.ts';
+import { wrapWords } from '../src/model/text/columns.ts';
+import type { Binding } from '../src/state/keys/binding.ts';
+import { BINDINGS, withKeyLabels } from '../src/state/keys/bindings.ts';
+import { chordLabel } from '../src/state/keys/chords.ts';
 import {
   type CommandReference,
   commandReferences,

@@ -3,16 +3,16 @@
  * opens that view, and while it is open, whenever something changes on the node.
  */
 import PQueue from 'p-queue';
-import { readRecentAudit } from '../actions/audit-file/read.ts';
-import { actsByHand } from '../core/audit/recent-sudo.ts';
-import type { SudoAct } from '../core/audit/sudo-acts.ts';
-import type { ClusterEvent } from '../core/model/cluster.ts';
-import type { NodeName } from '../core/model/inventory.ts';
-import { partsOf } from '../core/model/resource-ref.ts';
-import { asActs } from '../core/report/acts-by-hand.ts';
-import { topologyAt } from '../core/topology/same-unit.ts';
-import { type AppState, topFrame } from '../store/state.ts';
-import { askSudoActs } from '../systemd/sudo-acts.ts';
+import { actsByHand } from '../act/audit/recent-sudo.ts';
+import { readRecentAudit } from '../act/audit-file/read.ts';
+import type { SudoAct } from '../diagnose/logs/sudo-acts.ts';
+import { asActs } from '../history/incident/acts-by-hand.ts';
+import type { ClusterEvent } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { partsOf } from '../model/resource-ref.ts';
+import { topologyAt } from '../model/topology/same-unit.ts';
+import { askSudoActs } from '../observe/systemd/sudo-acts.ts';
+import { type AppState, topFrame } from '../state/state.ts';
 import type { App } from './app.ts';
 import { timeOf } from './recent.ts';
 

@@ -1,12 +1,12 @@
 /** Asks one node what its journal tells of its units. */
-import type { JournalEvent } from '../core/journals/model.ts';
-import { unitEvents } from '../core/journals/unit-events.ts';
-import type { ClusterNode } from '../core/model/inventory.ts';
-import type { NodeUnits } from '../core/model/observation.ts';
-import type { Topology } from '../core/model/topology.ts';
-import { watchedUnits } from '../core/topology/graph.ts';
-import type { Link } from '../ssh/types.ts';
-import { askChanges, type ChangesAsk } from '../systemd/unit-changes.ts';
+import type { JournalEvent } from '../diagnose/logs/unit-records.ts';
+import { unitEvents } from '../history/journals/unit-events.ts';
+import type { ClusterNode } from '../model/inventory.ts';
+import type { NodeUnits } from '../model/observation.ts';
+import { watchedUnits } from '../model/topology/graph.ts';
+import type { Topology } from '../model/topology.ts';
+import type { Link } from '../observe/ssh/types.ts';
+import { askChanges, type ChangesAsk } from '../observe/systemd/unit-changes.ts';
 
 export type JournalOf = Omit<ChangesAsk, 'units'> & {
   readonly topology: Topology;

@@ -1,6 +1,7 @@
 /** Tells a debug log which checks have failed, and how. */
-import type { Observation } from '../core/model/observation.ts';
+
 import { debugNote } from '../lib/debug-channel.ts';
+import type { Observation } from '../model/observation.ts';
 
 /** Without the detail of a failure, which may quote what the service said. */
 export const noteFailedChecks = (observations: readonly Observation[]): void => {

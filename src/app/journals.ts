@@ -3,9 +3,9 @@
  * operator wants to know.
  */
 import PQueue from 'p-queue';
-import type { JournalEvent } from '../core/journals/model.ts';
-import type { NodeName } from '../core/model/inventory.ts';
-import { sentenceList } from '../core/text/durations.ts';
+import type { JournalEvent } from '../diagnose/logs/unit-records.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { sentenceList } from '../model/text/durations.ts';
 import type { App } from './app.ts';
 import { askJournal } from './ask-journal.ts';
 

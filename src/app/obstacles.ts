@@ -1,13 +1,13 @@
 /** Asks the nodes what would keep the units of a plan from starting, and adds it to the facts. */
-import { startLimits } from '../core/actions/start-limit.ts';
-import { verbs } from '../core/actions/verbs.ts';
-import type { Plan } from '../core/model/action.ts';
-import type { ClusterFacts } from '../core/model/cluster.ts';
-import type { NodeName } from '../core/model/inventory.ts';
-import type { Inbox } from '../poll/inbox.ts';
-import type { Link } from '../ssh/types.ts';
-import { askConditions } from '../systemd/conditions.ts';
-import { askStarts } from '../systemd/unit-starts.ts';
+import { startLimits } from '../diagnose/next-steps/start-limit.ts';
+import type { Plan } from '../model/action.ts';
+import { verbs } from '../model/actions/verbs.ts';
+import type { ClusterFacts } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
+import type { Inbox } from '../observe/poll/inbox.ts';
+import type { Link } from '../observe/ssh/types.ts';
+import { askConditions } from '../observe/systemd/conditions.ts';
+import { askStarts } from '../observe/systemd/unit-starts.ts';
 
 type AskOptions = {
   readonly link: (node: NodeName) => Link | undefined;

@@ -2,14 +2,14 @@
  * Spares the ports of plain TCP checks. Many programs log an error for each connection that ends without a word. Once a
  * port has accepted one, the node's own list of listening sockets stands in for the next ones.
  */
-import { DEFAULT_SLOW_MS } from '../core/health/check-verdict.ts';
-import type { CheckId, CheckTarget, NodeName } from '../core/model/inventory.ts';
-import type { ProbeResult } from '../core/model/observation.ts';
+import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
 import type { Clock } from '../lib/clock.ts';
-import type { Prober } from '../probes/prober.ts';
-import type { Link } from '../ssh/types.ts';
-import { waitAtMost } from '../ssh/wait.ts';
-import { askListeners, type Listeners } from '../systemd/listeners.ts';
+import type { CheckId, CheckTarget, NodeName } from '../model/inventory.ts';
+import type { ProbeResult } from '../model/observation.ts';
+import type { Prober } from '../observe/checks/prober.ts';
+import type { Link } from '../observe/ssh/types.ts';
+import { waitAtMost } from '../observe/ssh/wait.ts';
+import { askListeners, type Listeners } from '../observe/systemd/listeners.ts';
 
 /** The node does not see a firewall, so a real connection is still made this often. */
 export const CONNECT_EVERY_MS = 300_000;

@@ -2,17 +2,18 @@
  * Lists what others did recently to the targets of a plan: first from the audit file, then from the nodes as they
  * answer.
  */
-import { currentOperator } from '../actions/audit-file/audit.ts';
-import type { AuditEntry, Writer } from '../core/audit/model.ts';
-import { recentActsOfAll } from '../core/audit/recent-all.ts';
-import { recentSudoActs } from '../core/audit/recent-sudo.ts';
-import type { NodeTime, SudoAct } from '../core/audit/sudo-acts.ts';
-import type { Plan } from '../core/model/action.ts';
-import type { NodeName } from '../core/model/inventory.ts';
+
+import type { AuditEntry, Writer } from '../act/audit/model.ts';
+import { recentActsOfAll } from '../act/audit/recent-all.ts';
+import { recentSudoActs } from '../act/audit/recent-sudo.ts';
+import { currentOperator } from '../act/audit-file/audit.ts';
+import type { NodeTime, SudoAct } from '../diagnose/logs/sudo-acts.ts';
 import type { Clock } from '../lib/clock.ts';
-import type { Link } from '../ssh/types.ts';
-import type { AppState } from '../store/state.ts';
-import { askSudoActs } from '../systemd/sudo-acts.ts';
+import type { Plan } from '../model/action.ts';
+import type { NodeName } from '../model/inventory.ts';
+import type { Link } from '../observe/ssh/types.ts';
+import { askSudoActs } from '../observe/systemd/sudo-acts.ts';
+import type { AppState } from '../state/state.ts';
 
 /** How many nodes of a rollout are asked; only two entries are shown anyway. */
 const MAX_NODES = 16;

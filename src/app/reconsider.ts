@@ -3,11 +3,11 @@
  * out not to be met.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { ActionRequest, Plan } from '../core/model/action.ts';
-import type { OperationPlan, OperationRequest } from '../core/model/rollout.ts';
-import { planOf } from '../store/dialog.ts';
-import type { AppState } from '../store/state.ts';
-import type { AppStore } from '../store/store.ts';
+import type { ActionRequest, Plan } from '../model/action.ts';
+import type { OperationPlan, OperationRequest } from '../model/rollout.ts';
+import { planOf } from '../state/dialog.ts';
+import type { AppState } from '../state/state.ts';
+import type { AppStore } from '../state/store.ts';
 
 type Planners = {
   readonly plan: (request: ActionRequest) => Plan;

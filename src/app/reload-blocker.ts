@@ -1,7 +1,8 @@
 /** Determines what a changed configuration has to wait for. */
-import { actionName } from '../core/actions/action-name.ts';
-import { operationName } from '../core/actions/rollout-text.ts';
-import type { AppState } from '../store/state.ts';
+
+import { operationName } from '../act/plan/rollout-text.ts';
+import { actionName } from '../model/actions/action-name.ts';
+import type { AppState } from '../state/state.ts';
 import type { ClusterSession } from './session.ts';
 
 /** Text that continues "when …"; undefined when nothing blocks the change. */

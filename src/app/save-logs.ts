@@ -1,8 +1,8 @@
 /** Saves log lines to a new file. */
 import { mkdir, open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LogRow } from '../core/logs/model.ts';
-import { rowLine } from '../core/logs/text.ts';
+import type { LogRow } from '../diagnose/logs/model.ts';
+import { rowLine } from '../diagnose/logs/text.ts';
 import { codeOf } from '../lib/error-code.ts';
 
 /** How many file names are tried for logs saved within the same second. */

@@ -1,16 +1,17 @@
 /** Polls a node's systemd regularly. */
-import type { ClusterNode } from '../core/model/inventory.ts';
-import type { LinkState, Observation, UnitFacts } from '../core/model/observation.ts';
-import type { UnitName } from '../core/model/topology.ts';
-import { isUserUnit } from '../core/topology/user-units.ts';
+
 import type { Clock } from '../lib/clock.ts';
-import type { PollTask } from '../poll/poller.ts';
-import type { Link } from '../ssh/types.ts';
-import { createCommandQuestion } from '../systemd/failed-command.ts';
-import { instancesIn } from '../systemd/instances.ts';
-import { createMemoryQuestion } from '../systemd/memory.ts';
-import { takeSnapshot } from '../systemd/systemd.ts';
-import { triggerNames } from '../systemd/triggers.ts';
+import type { ClusterNode } from '../model/inventory.ts';
+import type { LinkState, Observation, UnitFacts } from '../model/observation.ts';
+import { isUserUnit } from '../model/topology/user-units.ts';
+import type { UnitName } from '../model/topology.ts';
+import type { PollTask } from '../observe/poll/poller.ts';
+import type { Link } from '../observe/ssh/types.ts';
+import { createCommandQuestion } from '../observe/systemd/failed-command.ts';
+import { instancesIn } from '../observe/systemd/instances.ts';
+import { createMemoryQuestion } from '../observe/systemd/memory.ts';
+import { takeSnapshot } from '../observe/systemd/systemd.ts';
+import { triggerNames } from '../observe/systemd/triggers.ts';
 
 export type UnitSnapshot = {
   readonly clock: Clock;

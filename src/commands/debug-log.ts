@@ -10,9 +10,9 @@ import {
   writeSync,
 } from 'node:fs';
 import { arch, platform } from 'node:os';
-import { sanitiseLine } from '../core/text/sanitise.ts';
 import { type DebugNote, debugChannel } from '../lib/debug-channel.ts';
 import { codeOf } from '../lib/error-code.ts';
+import { sanitiseLine } from '../model/text/sanitise.ts';
 import { type CommandContext, exitCode } from './context.ts';
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants;

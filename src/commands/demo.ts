@@ -1,10 +1,10 @@
 /** `plasmatop demo`: starts a simulated cluster behind real servers on loopback, and the console on it. */
 import { copyFile, readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { builtinTopology } from '../config/topology/builtin.ts';
+import { suggestName } from '../config/topology/names.ts';
 import { scenarios } from '../demo/sim/scenarios.ts';
 import { type DemoOptions, MAX_NODES, startDemo } from '../demo/start.ts';
-import { builtinTopology } from '../topology/builtin.ts';
-import { suggestName } from '../topology/names.ts';
 import type { HelpSection } from './command-line/help-text.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from './context.ts';
 import { readConfig } from './load-config.ts';

@@ -1,9 +1,9 @@
 /** Loads the configuration that the flags select, or prints its problems. */
 import type { LoadedConfig, LoadOptions } from '../config/load.ts';
 import type { Config } from '../config/types.ts';
-import { sshFailureOf } from '../core/health/first-poll.ts';
-import { formatProblems } from '../core/model/problem.ts';
-import type { Links } from '../ssh/control.ts';
+import { sshFailureOf } from '../diagnose/health/first-poll.ts';
+import { formatProblems } from '../model/problem.ts';
+import type { Links } from '../observe/ssh/control.ts';
 import type { CommandName } from './command-line/command-table.ts';
 import { booleanFlag, type CommandContext, stringFlag } from './context.ts';
 import { openLinks } from './open-links.ts';

@@ -1,10 +1,10 @@
 /** Finds the service or first-boot step that a word of the command line names. Pure. */
 import type { Config } from '../config/types.ts';
-import type { NodeName } from '../core/model/inventory.ts';
-import type { Service, Step, Topology, UnitName } from '../core/model/topology.ts';
-import { sentenceList } from '../core/text/durations.ts';
-import { serviceByName, stepByName } from '../core/topology/graph.ts';
-import { topologyAt } from '../core/topology/same-unit.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { sentenceList } from '../model/text/durations.ts';
+import { serviceByName, stepByName } from '../model/topology/graph.ts';
+import { topologyAt } from '../model/topology/same-unit.ts';
+import type { Service, Step, Topology, UnitName } from '../model/topology.ts';
 
 /** Services and steps by short name or unit name. Of several services with this unit, the one on `node`. */
 export const unitNamed = (

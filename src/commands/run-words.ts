@@ -20,7 +20,7 @@ const load: Readonly<Record<LookingCommand, () => Promise<CommandRun>>> = {
   report: async () => (await loadWithInk(() => import('./report/report.ts'))).report,
   logs: async () => (await import('./logs/logs.ts')).logs,
   completion: async () => (await import('./completion/completion.ts')).completion,
-  metrics: async () => (await import('./metrics.ts')).metrics,
+  metrics: async () => (await import('./metrics/metrics.ts')).metrics,
   'prometheus-rules': async () => (await import('./prometheus-rules.ts')).prometheusRules,
   explain: async () => (await loadWithInk(() => import('./explain/explain.ts'))).explain,
   doctor: async () => (await import('./doctor/doctor.ts')).doctor,

@@ -1,8 +1,8 @@
 /** `plasmatop schema [topology]`: prints the JSON Schema of the configuration or of a topology file, for editors. */
 import { configJsonSchema } from '../config/reference.ts';
-import { type JsonSchema, jsonSchemaOf } from '../topology/json-schema.ts';
-import { suggestName } from '../topology/names.ts';
-import { topologySchema } from '../topology/schema.ts';
+import { type JsonSchema, jsonSchemaOf } from '../config/topology/json-schema.ts';
+import { suggestName } from '../config/topology/names.ts';
+import { topologySchema } from '../config/topology/schema.ts';
 import type { HelpSection } from './command-line/help-text.ts';
 import { type CommandRun, exitCode } from './context.ts';
 

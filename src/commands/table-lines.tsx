@@ -1,6 +1,6 @@
 /** Prints a table for a command without a screen. It imports Ink: load it through `loadWithInk`. */
 import { Box, renderToString } from 'ink';
-import { sanitiseLine } from '../core/text/sanitise.ts';
+import { sanitiseLine } from '../model/text/sanitise.ts';
 import { GAP, Table } from '../views/parts/table.tsx';
 import { padTo, spaces, width } from '../views/text.ts';
 

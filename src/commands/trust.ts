@@ -3,8 +3,8 @@ import { basename } from 'node:path';
 import { CONFIG_FILE, candidateFiles, type Surroundings } from '../config/discover.ts';
 import { loadConfig } from '../config/load.ts';
 import { recordTrust } from '../config/trust.ts';
-import { formatProblems } from '../core/model/problem.ts';
-import { sanitiseLine } from '../core/text/sanitise.ts';
+import { formatProblems } from '../model/problem.ts';
+import { sanitiseLine } from '../model/text/sanitise.ts';
 import { type CommandRun, exitCode } from './context.ts';
 
 /**

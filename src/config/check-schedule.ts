@@ -2,9 +2,9 @@
  * Reads the check schedule (interval, timeout, `fall`, `rise`): from `poll` for all checks, and from the settings of a
  * service or check that override it.
  */
-import type { OwnSchedule } from '../core/model/topology.ts';
-import type { Report } from '../topology/source.ts';
+import type { OwnSchedule } from '../model/topology.ts';
 import type { ConfigFile } from './schema.ts';
+import type { Report } from './topology/source.ts';
 import type { Config } from './types.ts';
 
 const DEFAULT_INTERVAL_MS = 2000;

@@ -1,5 +1,5 @@
 /** Reads what the health checks of single services present: HTTP headers, and TLS files beside those of `tls`. */
-import type { ServiceName } from '../core/model/topology.ts';
+import type { ServiceName } from '../model/topology.ts';
 import type { NamedFiles } from './named-files.ts';
 import type { ConfigFile } from './schema.ts';
 import { readPemFiles } from './tls.ts';

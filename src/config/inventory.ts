@@ -1,14 +1,14 @@
 /** Builds the inventory from the nodes of the configuration or of `--nodes`. */
 import { isIP } from 'node:net';
-import type { ClusterNode, Inventory, NodeName } from '../core/model/inventory.ts';
-import type { Problem } from '../core/model/problem.ts';
-import type { ServiceName, Topology } from '../core/model/topology.ts';
-import { servicesAlike, unitInBoth } from '../core/topology/same-unit.ts';
-import { nodesTagged, tagInWord, tagText } from '../core/topology/tags.ts';
-import { systemdName } from '../core/topology/user-units.ts';
-import { isAddress, suggestName } from '../topology/names.ts';
-import type { Report } from '../topology/source.ts';
+import type { ClusterNode, Inventory, NodeName } from '../model/inventory.ts';
+import type { Problem } from '../model/problem.ts';
+import { servicesAlike, unitInBoth } from '../model/topology/same-unit.ts';
+import { nodesTagged, tagInWord, tagText } from '../model/topology/tags.ts';
+import { systemdName } from '../model/topology/user-units.ts';
+import type { ServiceName, Topology } from '../model/topology.ts';
 import type { ConfigFile, NodeEntry } from './schema.ts';
+import { isAddress, suggestName } from './topology/names.ts';
+import type { Report } from './topology/source.ts';
 import { isNodeName } from './words.ts';
 
 type Common = {

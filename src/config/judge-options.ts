@@ -1,6 +1,6 @@
 /** Derives the options for judging the cluster from the configuration. */
 
-import type { JudgeOptions } from '../core/model/cluster.ts';
+import type { JudgeOptions } from '../model/cluster.ts';
 import type { Config } from './types.ts';
 
 /**

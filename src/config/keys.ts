@@ -1,10 +1,10 @@
 /** Reads the `keys` block, which assigns keys to commands, and checks it against the key table. */
-import { BINDINGS } from '../keys/bindings.ts';
-import { readChord } from '../keys/chords.ts';
-import { keyFaults, remappable } from '../keys/remap.ts';
-import { suggestName } from '../topology/names.ts';
-import type { Report } from '../topology/source.ts';
+import { BINDINGS } from '../state/keys/bindings.ts';
+import { readChord } from '../state/keys/chords.ts';
+import { keyFaults, remappable } from '../state/keys/remap.ts';
 import type { ConfigFile } from './schema.ts';
+import { suggestName } from './topology/names.ts';
+import type { Report } from './topology/source.ts';
 import type { Config } from './types.ts';
 
 const COMMANDS = remappable(BINDINGS);

@@ -1,12 +1,9 @@
 /** Finds, reads and checks the configuration, and combines file, flags and defaults. Never throws. */
 import { dirname, join, resolve } from 'node:path';
-import type { Inventory } from '../core/model/inventory.ts';
-import type { Problem } from '../core/model/problem.ts';
-import type { Topology } from '../core/model/topology.ts';
-import { isUtf8 } from '../core/text/locale.ts';
-import { builtinTopology } from '../topology/builtin.ts';
-import { loadTopology } from '../topology/load.ts';
-import { type Parsed, type ProblemAt, parseYaml, sortProblems } from '../topology/source.ts';
+import type { Inventory } from '../model/inventory.ts';
+import type { Problem } from '../model/problem.ts';
+import { isUtf8 } from '../model/text/locale.ts';
+import type { Topology } from '../model/topology.ts';
 import { readPoll } from './check-schedule.ts';
 import { readCredentials } from './credentials.ts';
 import {
@@ -26,6 +23,9 @@ import { NO_OTHERS, readSafeText, type SafeText } from './safe-file.ts';
 import { type ConfigFile, configSchema, type NodeEntry } from './schema.ts';
 import { withThresholds } from './thresholds.ts';
 import { readTls } from './tls.ts';
+import { builtinTopology } from './topology/builtin.ts';
+import { loadTopology } from './topology/load.ts';
+import { type Parsed, type ProblemAt, parseYaml, sortProblems } from './topology/source.ts';
 import { programDigest, type Trust, trustNeeded, trustState } from './trust.ts';
 import type { Config } from './types.ts';
 

@@ -1,6 +1,7 @@
 /** Reads the files that a configuration names. All must be as safe from other accounts as the configuration itself. */
-import type { Report } from '../topology/source.ts';
+
 import { checkPath, type Owners, readSafeText, type Unsafe } from './safe-file.ts';
+import type { Report } from './topology/source.ts';
 
 type Wanted = {
   /** The remedy if it cannot be read. */

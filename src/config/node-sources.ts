@@ -1,7 +1,7 @@
 /** Reads the nodes for `init`, from arguments or from a file that lists hosts. Pure. */
 import { isIP } from 'node:net';
-import type { Problem } from '../core/model/problem.ts';
-import { isAddress } from '../topology/names.ts';
+import type { Problem } from '../model/problem.ts';
+import { isAddress } from './topology/names.ts';
 import { isNodeName } from './words.ts';
 
 export type NamedNode = {

@@ -1,9 +1,9 @@
 /** Defines the `prometheus` block: where an existing Prometheus is, and how it names nodes. */
 import * as z from 'zod';
-import { durationSchema, lineSchema } from '../topology/fields.ts';
-import { strict, withRemedy } from '../topology/source.ts';
 import { key } from './key.ts';
 import { fileSchema } from './scalars.ts';
+import { durationSchema, lineSchema } from './topology/fields.ts';
+import { strict, withRemedy } from './topology/source.ts';
 
 const isHttpUrl = (text: string): boolean => {
   const url = URL.parse(text);

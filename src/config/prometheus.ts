@@ -1,10 +1,10 @@
 /** Reads the `prometheus` block and its files. */
 import type * as z from 'zod';
+import type { PrometheusConfig, SeriesNames } from '../observe/prometheus/questions.ts';
 import { readHeaders } from './credentials.ts';
 import type { NamedFiles } from './named-files.ts';
 import type { prometheusSchema } from './prometheus-schema.ts';
 import { readPemFiles } from './tls.ts';
-import type { PrometheusConfig, SeriesNames } from './types.ts';
 
 /** The names that most Prometheus servers use. */
 export const USUAL_NAMES: SeriesNames = { select: '', job: 'node', node: 'instance', scrapeMs: 60_000 };

@@ -3,8 +3,8 @@
  * writes.
  */
 import { stringify } from 'yaml';
-import { type JsonSchema, jsonSchemaOf } from '../topology/json-schema.ts';
 import { configSchema } from './schema.ts';
+import { type JsonSchema, jsonSchemaOf } from './topology/json-schema.ts';
 
 export type ConfigKey = {
   /** The name without its block: `interval`. */

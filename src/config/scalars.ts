@@ -1,10 +1,10 @@
 /** Schemas for the single values of plasmatop.yaml, each with its own error message and remedy. */
 import * as z from 'zod';
-import { BINDINGS } from '../keys/bindings.ts';
-import { remappable } from '../keys/remap.ts';
-import { lineSchema, portSchema, shortNameSchema } from '../topology/fields.ts';
-import { isAddress } from '../topology/names.ts';
-import { withRemedy } from '../topology/source.ts';
+import { BINDINGS } from '../state/keys/bindings.ts';
+import { remappable } from '../state/keys/remap.ts';
+import { lineSchema, portSchema, shortNameSchema } from './topology/fields.ts';
+import { isAddress } from './topology/names.ts';
+import { withRemedy } from './topology/source.ts';
 import {
   isNodeName,
   isServerName,
@@ -147,7 +147,7 @@ const notKeys = withRemedy(
   'write a key, a list of keys, or none; in quotes what YAML reads as something else',
 );
 
-/** Checks only the form. keys.ts compares the commands and keys with the key table in src/keys. */
+/** Checks only the form. keys.ts compares the commands and keys with the key table in src/state/keys. */
 export const keysSchema = z
   .record(
     z.string().meta({ enum: remappable(BINDINGS) }),

@@ -4,16 +4,7 @@
  * that depend on each other.
  */
 import * as z from 'zod';
-import { BANNER_COLORS, THEMES } from '../core/model/appearance.ts';
-import {
-  durationSchema,
-  lineSchema,
-  listenSchema,
-  orWord,
-  shortNameSchema,
-  sizeSchema,
-} from '../topology/fields.ts';
-import { strict, withRemedy } from '../topology/source.ts';
+import { BANNER_COLORS, THEMES } from '../model/appearance.ts';
 import { key } from './key.ts';
 import { prometheusSchema } from './prometheus-schema.ts';
 import {
@@ -31,6 +22,15 @@ import {
   times,
   userSchema,
 } from './scalars.ts';
+import {
+  durationSchema,
+  lineSchema,
+  listenSchema,
+  orWord,
+  shortNameSchema,
+  sizeSchema,
+} from './topology/fields.ts';
+import { strict, withRemedy } from './topology/source.ts';
 
 const viaSchema = z.enum(['direct', 'ssh']);
 

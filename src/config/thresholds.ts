@@ -1,9 +1,9 @@
 /** Applies the `services` block, which changes the address, schedule and thresholds of a service or of one of its checks. */
-import type { CheckSpec, Service, Topology } from '../core/model/topology.ts';
-import { suggestName } from '../topology/names.ts';
-import type { Report } from '../topology/source.ts';
+import type { CheckSpec, Service, Topology } from '../model/topology.ts';
 import { checkInterval, ownSchedule, type ScheduleLevel } from './check-schedule.ts';
 import type { ConfigFile } from './schema.ts';
+import { suggestName } from './topology/names.ts';
+import type { Report } from './topology/source.ts';
 import type { Config } from './types.ts';
 
 type Written = NonNullable<ConfigFile['services']>[string];

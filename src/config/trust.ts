@@ -5,11 +5,11 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Topology } from '../core/model/topology.ts';
-import { KNOWN } from '../topology/known/index.ts';
+import type { Topology } from '../model/topology.ts';
 import { type Surroundings, trustDirectory } from './discover.ts';
 import { NO_OTHERS, readSafeText } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
+import { KNOWN } from './topology/known/index.ts';
 
 /** A setting that needs trust. `at`: its place in the configuration. `does`: "runs page-me on this host". */
 export type Power = { readonly at: readonly string[]; readonly does: string };

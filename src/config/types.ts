@@ -1,7 +1,9 @@
 /** The configuration that the program runs with: file, flags and defaults combined. Times are in ms. */
-import type { Banner, ThemeName } from '../core/model/appearance.ts';
-import type { Inventory } from '../core/model/inventory.ts';
-import type { ServiceName, Topology } from '../core/model/topology.ts';
+
+import type { Banner, ThemeName } from '../model/appearance.ts';
+import type { Inventory } from '../model/inventory.ts';
+import type { ServiceName, Topology } from '../model/topology.ts';
+import type { PrometheusConfig } from '../observe/prometheus/questions.ts';
 
 export type PollConfig = {
   /** How often each check is made. */
@@ -38,27 +40,6 @@ export type Credentials = {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
-};
-
-/** How a Prometheus names the series of the nodes. */
-export type SeriesNames = {
-  /** PromQL matchers for every question: `cluster="prod"`; may be empty. */
-  readonly select: string;
-  readonly job: string;
-  /** The labels that name a node and its group. */
-  readonly node: string;
-  readonly group?: string;
-  readonly scrapeMs: number;
-};
-
-/** An existing Prometheus that watches the nodes. */
-export type PrometheusConfig = SeriesNames & {
-  /** Without a slash at the end. */
-  readonly url: string;
-  /** HTTP headers, by their names in lower case. Not shown or written anywhere. */
-  readonly headers: Readonly<Record<string, string>>;
-  /** The authority of its certificate, as PEM text. */
-  readonly ca?: string;
 };
 
 export type SshConfig = {

@@ -1,5 +1,5 @@
 /** Checks which values of a configuration are safe on ssh's command line, in a URL or in a TLS handshake. */
-import { isAddress } from '../topology/names.ts';
+import { isAddress } from './topology/names.ts';
 
 /** Exported for the JSON Schema, whose patterns editors check. */
 export const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9_.:-]{0,252}$/u;

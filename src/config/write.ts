@@ -3,7 +3,7 @@
  * description. Pure.
  */
 
-import { wrapWords } from '../core/text/columns.ts';
+import { wrapWords } from '../model/text/columns.ts';
 import type { NamedNode } from './node-sources.ts';
 import { type ConfigBlock, type ConfigKey, configBlocks, inlineYaml } from './reference.ts';
 

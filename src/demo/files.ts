@@ -3,8 +3,8 @@
  * known_hosts. Pure.
  */
 import { join } from 'node:path';
-import type { NodeName } from '../core/model/inventory.ts';
-import type { ServiceName, Topology } from '../core/model/topology.ts';
+import type { NodeName } from '../model/inventory.ts';
+import type { ServiceName, Topology } from '../model/topology.ts';
 
 export type NodeFiles = {
   readonly name: NodeName;

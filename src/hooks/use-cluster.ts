@@ -1,6 +1,6 @@
 /** Gives components the judged cluster. */
-import type { ClusterState } from '../core/model/cluster.ts';
-import { shown } from '../store/state.ts';
+import type { ClusterState } from '../model/cluster.ts';
+import { shown } from '../state/state.ts';
 import { useSelector } from './use-store.ts';
 
 /** Verdicts, causes and impact as the screen shows them: while paused, those of that moment. */

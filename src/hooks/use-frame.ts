@@ -1,9 +1,9 @@
 /** Gives the app the size of the terminal, and what follows from it. */
 import { useWindowSize } from 'ink';
 import { useLayoutEffect, useMemo } from 'react';
-import { withRoom } from '../store/room.ts';
-import { type AppState, isPage, shown, topFrame } from '../store/state.ts';
-import { type Frame, frameFor, roomOf } from '../views/layout.ts';
+import { withRoom } from '../state/room.ts';
+import { type AppState, isPage, shown, topFrame } from '../state/state.ts';
+import { type Frame, frameFor, roomOf } from './screen/layout.ts';
 import { useSelector, useStore } from './use-store.ts';
 
 /** For so long after a recovery the header keeps its height, so that a service that flaps does not move the rows. */

@@ -1,6 +1,7 @@
 /** Gives components the names of keys, which the operator may have changed. */
-import { keyLabel } from '../keys/bindings.ts';
-import type { Command } from '../store/events.ts';
+
+import type { Command } from '../state/events.ts';
+import { keyLabel } from '../state/keys/bindings.ts';
 import { useSelector } from './use-store.ts';
 import { useTheme } from './use-theme.ts';
 

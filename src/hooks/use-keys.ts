@@ -1,7 +1,7 @@
 /** Connects components with the keyboard and the key table. */
 import { useApp, useStdin, useStdout } from 'ink';
 import { useLayoutEffect } from 'react';
-import { createKeyboard } from '../terminal/keyboard.ts';
+import { createKeyboard } from './keyboard.ts';
 import { useStore } from './use-store.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** Gives components the place of the cursor. */
-import { selectedRow } from '../store/rows.ts';
-import { type ResourceId, topFrame } from '../store/state.ts';
+import { selectedRow } from '../state/rows.ts';
+import { type ResourceId, topFrame } from '../state/state.ts';
 import { useSelector } from './use-store.ts';
 
 type Selection = {

@@ -1,8 +1,8 @@
 /** Gives components the store, and the parts of its state that they show. */
 import { createContext, use, useSyncExternalStore } from 'react';
-import type { AppState } from '../store/state.ts';
-import { isStill } from '../store/still.ts';
-import type { AppStore } from '../store/store.ts';
+import type { AppState } from '../state/state.ts';
+import { isStill } from '../state/still.ts';
+import type { AppStore } from '../state/store.ts';
 
 export const StoreContext = createContext<AppStore | undefined>(undefined);
 

@@ -1,7 +1,7 @@
 /** Tells components how much space they have, so that they can choose what to show. Flexbox places it. */
 import { type DOMElement, measureElement } from 'ink';
 import { createContext, type RefObject, use, useLayoutEffect, useRef, useState } from 'react';
-import type { Size, Viewport } from '../views/layout.ts';
+import type { Size, Viewport } from './screen/layout.ts';
 import { useAppState } from './use-store.ts';
 
 export const ViewportContext = createContext<Viewport>({ columns: 80, rows: Infinity, compact: false });

@@ -4,7 +4,7 @@ import { useMemo } from 'react';
 import { useFrame } from '../hooks/use-frame.ts';
 import { useSelector } from '../hooks/use-store.ts';
 import { ViewportContext } from '../hooks/use-viewport.ts';
-import { topFrame } from '../store/state.ts';
+import { topFrame } from '../state/state.ts';
 import { Dialog } from './dialog.tsx';
 import { Footer } from './frame/footer.tsx';
 import { Header, TinyScreen } from './frame/header.tsx';

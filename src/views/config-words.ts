@@ -1,8 +1,8 @@
 /** Reports on a changed configuration: one line while it is invalid or waits, and all of its problems in the help. */
 
-import { problemLine } from '../core/model/problem.ts';
-import { plural } from '../core/text/durations.ts';
-import type { AppState, ConfigStatus, Notice, Reloaded } from '../store/state.ts';
+import { problemLine } from '../model/problem.ts';
+import { plural } from '../model/text/durations.ts';
+import type { AppState, ConfigStatus, Notice, Reloaded } from '../state/state.ts';
 
 /** Why the changed configuration is not used: its first problem. */
 export const keptText = ({ problems: [first] }: Extract<ConfigStatus, { readonly kind: 'bad' }>): string =>

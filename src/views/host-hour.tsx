@@ -1,10 +1,10 @@
 /** Shows how hosts did in the last hour: a curve, the present value and the highest one of each thing that is measured. */
 import { Box } from 'ink';
-import type { NodeName } from '../core/model/inventory.ts';
 import { useAppState } from '../hooks/use-store.ts';
 import { useTheme } from '../hooks/use-theme.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
-import { shown } from '../store/state.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { shown } from '../state/state.ts';
 import { useValueColumns } from './detail/fields.tsx';
 import { drawHour, hostNow, MEASURES } from './host-measures.ts';
 import { Row, Stack } from './parts/boxes.tsx';

@@ -1,10 +1,10 @@
 /** Names what is measured of a host, and gives its present value and its curve as text. */
-import { minuteOf, sampleOf } from '../core/facts/host-samples.ts';
-import type { HostReadings, HostSample } from '../core/model/host.ts';
-import type { NodeName } from '../core/model/inventory.ts';
-import { type AppState, shown } from '../store/state.ts';
+import { minuteOf, sampleOf } from '../diagnose/facts/host-samples.ts';
+import type { Theme } from '../hooks/screen/theme.ts';
+import type { HostReadings, HostSample } from '../model/host.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { type AppState, shown } from '../state/state.ts';
 import { hourCurve } from './sparkline.ts';
-import type { Theme } from './theme.ts';
 
 /** An older answer says nothing about the present. */
 export const FRESH_MS = 60_000;

@@ -3,7 +3,7 @@ import { Box } from 'ink';
 import { useKeyLabel } from '../hooks/use-key-label.ts';
 import { useAppState } from '../hooks/use-store.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
-import { openEntries } from '../store/jobs.ts';
+import { openEntries } from '../state/jobs.ts';
 import { hasJobStatus, summarize } from './jobs/job-summary.ts';
 import { Row, Rule, Stack } from './parts/boxes.tsx';
 import { KeyHint } from './parts/key-hint.tsx';

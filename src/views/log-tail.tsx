@@ -1,10 +1,11 @@
 /** Shows the last log lines of several instances in the order of their times. */
-import type { InstanceState } from '../core/model/cluster.ts';
-import type { NodeName } from '../core/model/inventory.ts';
-import { formatClock } from '../core/text/durations.ts';
+
 import { useAppState, useSelector } from '../hooks/use-store.ts';
 import { useViewport } from '../hooks/use-viewport.ts';
-import type { AppState } from '../store/state.ts';
+import type { InstanceState } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { formatClock } from '../model/text/durations.ts';
+import type { AppState } from '../state/state.ts';
 import { instanceLog, journalOf, logSkewMs, logTone } from './log-words.ts';
 import { Row, Stack } from './parts/boxes.tsx';
 import { Cell, Label, Paragraph } from './parts/text.tsx';

@@ -1,16 +1,16 @@
 /** Gives all views the log lines of a unit, the status of its journal, and notes on the node's clock. */
 
-import { unitLabel } from '../core/actions/action-name.ts';
-import { skewMsOf } from '../core/logs/align-clocks.ts';
-import type { InstanceState } from '../core/model/cluster.ts';
-import type { NodeName } from '../core/model/inventory.ts';
-import type { FeedState, LogLine } from '../core/model/observation.ts';
-import type { UnitName } from '../core/model/topology.ts';
-import { formatAge, formatClock } from '../core/text/durations.ts';
-import { serviceByName } from '../core/topology/graph.ts';
-import { hasSeveral, unitsOf } from '../core/topology/service-units.ts';
-import { type AppState, shown } from '../store/state.ts';
-import type { Tone } from './theme.ts';
+import { skewMsOf } from '../diagnose/logs/align-clocks.ts';
+import type { Tone } from '../hooks/screen/theme.ts';
+import { unitLabel } from '../model/actions/action-name.ts';
+import type { InstanceState } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
+import type { FeedState, LogLine } from '../model/observation.ts';
+import { formatAge, formatClock } from '../model/text/durations.ts';
+import { serviceByName } from '../model/topology/graph.ts';
+import { hasSeveral, unitsOf } from '../model/topology/service-units.ts';
+import type { UnitName } from '../model/topology.ts';
+import { type AppState, shown } from '../state/state.ts';
 
 const ERROR = 3;
 const WARNING = 4;

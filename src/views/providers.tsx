@@ -1,10 +1,10 @@
 /** What every component needs above it. */
 import chalk from 'chalk';
 import type { PropsWithChildren } from 'react';
+import type { Theme } from '../hooks/screen/theme.ts';
 import { StoreContext } from '../hooks/use-store.ts';
 import { ThemeContext } from '../hooks/use-theme.ts';
-import type { AppStore } from '../store/store.ts';
-import type { Theme } from './theme.ts';
+import type { AppStore } from '../state/store.ts';
 
 // Ink paints with chalk, which would guess the terminal's colours. The theme knows them, and asks for no others.
 chalk.level = 3;

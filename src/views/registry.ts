@@ -1,6 +1,6 @@
 /** Lists the views: how each is named and drawn. */
 import type { ComponentType } from 'react';
-import type { ViewId } from '../store/state.ts';
+import type { ViewId } from '../state/state.ts';
 import { DetailView } from './detail/subject-page.tsx';
 import { EventsView } from './events/events-view.tsx';
 import { FirstBootView } from './first-boot/first-boot-view.tsx';

@@ -1,12 +1,12 @@
 /** Renders components without a terminal: for a screen reader, a report or a test. */
 import { Box, renderToString } from 'ink';
 import type { ReactNode } from 'react';
+import type { Viewport } from '../hooks/screen/layout.ts';
+import type { Theme } from '../hooks/screen/theme.ts';
 import { ViewportContext } from '../hooks/use-viewport.ts';
-import type { AppState } from '../store/state.ts';
-import { createStoreFrom } from '../store/store.ts';
-import type { Viewport } from './layout.ts';
+import type { AppState } from '../state/state.ts';
+import { createStoreFrom } from '../state/store.ts';
 import { Providers } from './providers.tsx';
-import type { Theme } from './theme.ts';
 
 type Options = Partial<Viewport> & { readonly state: AppState; readonly theme: Theme };
 

@@ -1,8 +1,8 @@
 /** Draws past values as a strip of marks: higher is more, and a failed poll has a mark of its own. */
-import { MINUTES_KEPT } from '../core/facts/host-samples.ts';
-import type { Sample } from '../core/model/cluster.ts';
-import type { HostSample } from '../core/model/host.ts';
-import type { Theme } from './theme.ts';
+import { MINUTES_KEPT } from '../diagnose/facts/host-samples.ts';
+import type { Theme } from '../hooks/screen/theme.ts';
+import type { Sample } from '../model/cluster.ts';
+import type { HostSample } from '../model/host.ts';
 
 /** The scale never ends below this: differences between such short latencies are irrelevant. */
 const FLOOR_MS = 20;

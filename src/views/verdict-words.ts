@@ -1,13 +1,13 @@
 /** Maps verdicts and other states to texts and colours, for all views. */
 
-import { isPowerless } from '../core/actions/permissions.ts';
-import { isMute } from '../core/health/first-poll.ts';
-import type { Job, JobOutcome } from '../core/model/action.ts';
-import type { CapabilityStatus, ClusterState, PushedEvents, Verdict } from '../core/model/cluster.ts';
-import type { NodeName } from '../core/model/inventory.ts';
-import type { LinkState, NodeRights } from '../core/model/observation.ts';
-import type { Operation } from '../core/model/rollout.ts';
-import type { Tone } from './theme.ts';
+import { isMute } from '../diagnose/health/first-poll.ts';
+import type { Tone } from '../hooks/screen/theme.ts';
+import type { Job, JobOutcome } from '../model/action.ts';
+import { isPowerless } from '../model/actions/permissions.ts';
+import type { CapabilityStatus, ClusterState, PushedEvents, Verdict } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
+import type { LinkState, NodeRights } from '../model/observation.ts';
+import type { Operation } from '../model/rollout.ts';
 
 /** A node that does not answer while others do. Its services are unknown, but are shown as down: users do not get them. */
 export const isDead = ({ nodes }: ClusterState, name: NodeName): boolean => {

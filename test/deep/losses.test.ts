@@ -5,7 +5,7 @@
  * ✗ fails, ⚠ is degraded, ✓ is not affected.
  */
 import { describe, expect, test } from 'vitest';
-import { type Incident, startIncident } from '../unit/core/situations/incident.ts';
+import { type Incident, startIncident } from '../unit/diagnose/situations/incident.ts';
 
 const ALL = ['node01', 'node02', 'node03'];
 

@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest';
 import { createRecordedScenario } from '../../src/demo/sim/recorded-scenario.ts';
 import { buildScenario, type Scenario, type ScenarioName } from '../../src/demo/sim/scenarios.ts';
-import { beginFile } from '../../src/recording/encode.ts';
-import { momentsOf } from '../../src/recording/play.ts';
+import { beginFile } from '../../src/history/recording/encode.ts';
+import { momentsOf } from '../../src/history/recording/play.ts';
 import { watchBoot } from '../helpers/boot-cluster.ts';
 import { nodeNames, stateOf, topology } from '../unit/demo/worlds.ts';
-import { linesOf } from '../unit/recording/replayed.ts';
+import { linesOf } from '../unit/history/recording/replayed.ts';
 
 const QUIET_MS = 15_000;
 

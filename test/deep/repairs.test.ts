@@ -1,14 +1,14 @@
 /** Runs the proposed next steps in order and checks that the cluster is healthy afterwards. */
 import { describe, expect, test } from 'vitest';
-import { planAction } from '../../src/actions/plan.ts';
-import { loneLeader, saferThan } from '../../src/core/actions/alternatives.ts';
-import { concurrentLeadersOf } from '../../src/core/health/split.ts';
-import type { Plan } from '../../src/core/model/action.ts';
-import type { CauseKind } from '../../src/core/model/cause.ts';
-import type { NextStep } from '../../src/core/next-steps/model.ts';
-import { nextSteps } from '../../src/core/next-steps/next-steps.ts';
-import { type Incident, startIncident } from '../unit/core/situations/incident.ts';
-import { SITUATIONS, type Situation } from '../unit/core/situations/table.ts';
+import { planAction } from '../../src/act/plan/plan.ts';
+import { concurrentLeadersOf } from '../../src/diagnose/health/split.ts';
+import { loneLeader, saferThan } from '../../src/diagnose/next-steps/alternatives.ts';
+import type { NextStep } from '../../src/diagnose/next-steps/model.ts';
+import { nextSteps } from '../../src/diagnose/next-steps/next-steps.ts';
+import type { Plan } from '../../src/model/action.ts';
+import type { CauseKind } from '../../src/model/cause.ts';
+import { type Incident, startIncident } from '../unit/diagnose/situations/incident.ts';
+import { SITUATIONS, type Situation } from '../unit/diagnose/situations/table.ts';
 
 const stepsOf = (incident: Incident): readonly NextStep[] => nextSteps(incident.known());
 

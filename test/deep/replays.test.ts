@@ -1,11 +1,11 @@
 /** Every incident of the demo, recorded and judged again, says what the console said: all along, and after a jump. */
 import { describe, expect, test } from 'vitest';
 import { type ScenarioName, scenarios } from '../../src/demo/sim/scenarios.ts';
-import { beginFile } from '../../src/recording/encode.ts';
-import { momentsOf } from '../../src/recording/play.ts';
-import type { AppState } from '../../src/store/state.ts';
+import { beginFile } from '../../src/history/recording/encode.ts';
+import { momentsOf } from '../../src/history/recording/play.ts';
+import type { AppState } from '../../src/state/state.ts';
 import { watchBoot } from '../helpers/boot-cluster.ts';
-import { judgementOf, linesOf } from '../unit/recording/replayed.ts';
+import { judgementOf, linesOf } from '../unit/history/recording/replayed.ts';
 
 const SECONDS = 60;
 /** The second file begins in the middle of the incident. */

@@ -1,13 +1,13 @@
 /** Compares the forecast of a stop with what the simulated systemd and its programs then do. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { ClusterState } from '../../src/core/model/cluster.ts';
-import type { NodeName } from '../../src/core/model/inventory.ts';
-import type { UnitName } from '../../src/core/model/topology.ts';
-import { serviceByUnit } from '../../src/core/topology/graph.ts';
-import type { Stop, WhatIf } from '../../src/core/what-if/model.ts';
-import { whatIf } from '../../src/core/what-if/what-if.ts';
 import type { World } from '../../src/demo/sim/world.ts';
+import type { Stop, WhatIf } from '../../src/diagnose/what-if/model.ts';
+import { whatIf } from '../../src/diagnose/what-if/what-if.ts';
+import type { ClusterState } from '../../src/model/cluster.ts';
+import type { NodeName } from '../../src/model/inventory.ts';
+import { serviceByUnit } from '../../src/model/topology/graph.ts';
+import type { UnitName } from '../../src/model/topology.ts';
 import { type WatchedBoot, watchBoot } from '../helpers/boot-cluster.ts';
 import { nodeNames, topology } from '../unit/demo/worlds.ts';
 

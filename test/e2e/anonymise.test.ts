@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Moment } from '../../src/recording/moment.ts';
-import { openRecording } from '../../src/recording/reader.ts';
+import type { Moment } from '../../src/history/recording/moment.ts';
+import { openRecording } from '../../src/history/recording/reader.ts';
 import { waitFor } from '../helpers/wait-for.ts';
-import { withoutNames } from '../unit/recording/replayed.ts';
+import { withoutNames } from '../unit/history/recording/replayed.ts';
 import { type DemoCluster, startQuickCluster } from './demo-cluster.ts';
 import { launch } from './driver.ts';
 

@@ -50,7 +50,7 @@ beforeAll(() => {
   const at = (name: string): string => join(directory, name);
   writeFileSync(at('plasmatop'), `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`);
   chmodSync(at('plasmatop'), 0o755);
-  const topology = readFileSync(join(repository, 'src/topology/plasmacloud.yaml'), 'utf8');
+  const topology = readFileSync(join(repository, 'src/config/topology/plasmacloud.yaml'), 'utf8');
   writeFileSync(at('odd-topology.yaml'), topology.replaceAll('k8shost.service', 'we\\x2dird.service'));
   writeFileSync(
     at('plasmatop.yaml'),

@@ -5,8 +5,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { verbs } from '../../src/core/actions/verbs.ts';
-import type { Verb } from '../../src/core/model/action.ts';
+import type { Verb } from '../../src/model/action.ts';
+import { verbs } from '../../src/model/actions/verbs.ts';
 import { waitFor } from '../helpers/wait-for.ts';
 import { type DemoCluster, type ProgramEnd, runProgram, startQuickCluster } from './demo-cluster.ts';
 import { repository } from './driver.ts';
@@ -85,7 +85,7 @@ describe('every verb', () => {
   const swapped = (text: string): string =>
     text.replace(/^node0(\d) /gmu, (_, number: string) => `node0${(Number(number) % 3) + 1} `);
   const elsewhere = (text: string, directory: string): string => {
-    const known = readFileSync(join(repository, 'src/topology/plasmacloud.yaml'), 'utf8');
+    const known = readFileSync(join(repository, 'src/config/topology/plasmacloud.yaml'), 'utf8');
     const gone = known.replace(
       /\b(?:fiberlb|novanet|chainfire|k8shost|cluster-health-check)\.service\b/gu,
       'gone-$&',

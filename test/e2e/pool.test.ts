@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { loadTopology } from '../../src/config/topology/load.ts';
 import { systemClock } from '../../src/lib/clock.ts';
-import { loadTopology } from '../../src/topology/load.ts';
 import { ssh, startTestDemo } from '../io/demo/demos.ts';
 import { sayYes } from './answer.ts';
 import { clusterAt } from './demo-cluster.ts';

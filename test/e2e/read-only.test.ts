@@ -6,32 +6,32 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { listCommand } from '../../src/actions/lease.ts';
+import { listCommand } from '../../src/act/run/lease.ts';
 import { type App, createApp } from '../../src/app/app.ts';
 import { type CommandName, commands } from '../../src/commands/command-line/command-table.ts';
 import { everywhere, type Flag } from '../../src/commands/command-line/flags.ts';
-import { loadConfig } from '../../src/config/load.ts';
-import type { Config } from '../../src/config/types.ts';
-import { isVerb, verbs } from '../../src/core/actions/verbs.ts';
-import type { ActionTarget, Verb } from '../../src/core/model/action.ts';
-import { remoteCommand } from '../../src/core/text/shell-quote.ts';
-import { loopBodies } from '../../src/demo/shell/loop.ts';
-import { type Demo, startDemo } from '../../src/demo/start.ts';
 import {
   connectionsQuestion,
   runningQuestion,
   socketsQuestion,
   unitsQuestion,
   userUnitsQuestion,
-} from '../../src/discovery/node-answers.ts';
-import type { Binding, Scope } from '../../src/keys/binding.ts';
-import { BINDINGS, liveScopes } from '../../src/keys/bindings.ts';
-import { press } from '../../src/keys/resolve.ts';
+} from '../../src/config/discovery/node-answers.ts';
+import { loadConfig } from '../../src/config/load.ts';
+import { builtinTopology } from '../../src/config/topology/builtin.ts';
+import type { Config } from '../../src/config/types.ts';
+import { loopBodies } from '../../src/demo/shell/loop.ts';
+import { type Demo, startDemo } from '../../src/demo/start.ts';
 import { systemClock } from '../../src/lib/clock.ts';
-import { planOf } from '../../src/store/dialog.ts';
-import type { Command } from '../../src/store/events.ts';
-import { conditionsCommand } from '../../src/systemd/conditions.ts';
-import { builtinTopology } from '../../src/topology/builtin.ts';
+import type { ActionTarget, Verb } from '../../src/model/action.ts';
+import { isVerb, verbs } from '../../src/model/actions/verbs.ts';
+import { remoteCommand } from '../../src/model/text/shell-quote.ts';
+import { conditionsCommand } from '../../src/observe/systemd/conditions.ts';
+import { planOf } from '../../src/state/dialog.ts';
+import type { Command } from '../../src/state/events.ts';
+import type { Binding, Scope } from '../../src/state/keys/binding.ts';
+import { BINDINGS, liveScopes } from '../../src/state/keys/bindings.ts';
+import { press } from '../../src/state/keys/resolve.ts';
 import { sayYes } from '../helpers/say-yes.ts';
 import { waitFor } from '../helpers/wait-for.ts';
 import { startDemoCluster } from './demo-cluster.ts';

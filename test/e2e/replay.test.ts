@@ -4,7 +4,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openRecording } from '../../src/recording/reader.ts';
+import { openRecording } from '../../src/history/recording/reader.ts';
 import { waitFor } from '../helpers/wait-for.ts';
 import { type DemoCluster, startQuickCluster } from './demo-cluster.ts';
 import { launch } from './driver.ts';

@@ -1,11 +1,11 @@
 /** Compares the first-boot view of a simulated cluster at three sizes with the files in __snapshots__. */
 
 import { describe, expect, it } from 'vitest';
-import { factsIn } from '../../src/actions/outcome/unit-run.ts';
-import type { Observation, UnitFacts } from '../../src/core/model/observation.ts';
-import type { AppState } from '../../src/store/state.ts';
-import { type AppStore, createStoreFrom } from '../../src/store/store.ts';
-import type { ThemeOptions } from '../../src/views/theme.ts';
+import { factsIn } from '../../src/act/outcome/unit-run.ts';
+import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
+import type { Observation, UnitFacts } from '../../src/model/observation.ts';
+import type { AppState } from '../../src/state/state.ts';
+import { type AppStore, createStoreFrom } from '../../src/state/store.ts';
 import { watchBoot } from '../helpers/boot-cluster.ts';
 import { openScreen } from '../helpers/frame.tsx';
 import { withPlanner } from '../helpers/planner.ts';

@@ -1,6 +1,6 @@
 /** Compares the impact view at three sizes with the files in __snapshots__. */
 import { describe, expect, it } from 'vitest';
-import type { ThemeOptions } from '../../src/views/theme.ts';
+import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
 import { openScreen } from '../helpers/frame.tsx';
 import { type Situation, sampleStore } from '../helpers/sample-cluster.ts';
 

@@ -1,7 +1,7 @@
 /** Compares the logs view at three sizes, in a terminal emulator, with the files in __snapshots__. */
 import { describe, expect, it } from 'vitest';
-import type { AppStore } from '../../src/store/store.ts';
-import type { ThemeOptions } from '../../src/views/theme.ts';
+import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
+import type { AppStore } from '../../src/state/store.ts';
 import { openScreen } from '../helpers/frame.tsx';
 import { hearLogs, logEntry, manyLines } from '../helpers/log-news.ts';
 import { sampleStore } from '../helpers/sample-cluster.ts';

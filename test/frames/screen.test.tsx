@@ -1,8 +1,8 @@
 /** Tests the running screen: keys, paste, resize, colour, and that only visible changes are drawn. */
 import { describe, expect, it } from 'vitest';
-import type { Effect } from '../../src/store/events.ts';
-import { selectedRow } from '../../src/store/rows.ts';
-import type { ColorMode } from '../../src/views/theme.ts';
+import type { ColorMode } from '../../src/hooks/screen/theme.ts';
+import type { Effect } from '../../src/state/events.ts';
+import { selectedRow } from '../../src/state/rows.ts';
 import { openScreen } from '../helpers/frame.tsx';
 import { withPlanner } from '../helpers/planner.ts';
 import { NOW_MS, sampleStore } from '../helpers/sample-cluster.ts';

@@ -1,15 +1,15 @@
 /** Compares the views at three sizes, in a terminal emulator, with the files in __snapshots__. */
 import { describe, expect, it } from 'vitest';
-import { planOperation } from '../../src/actions/rollout/plan.ts';
-import type { JsonScalar } from '../../src/core/checks/http.ts';
-import type { Job } from '../../src/core/model/action.ts';
-import type { FeedName, Observation } from '../../src/core/model/observation.ts';
-import type { OperationStep } from '../../src/core/model/rollout.ts';
-import { expectedTargets } from '../../src/core/topology/graph.ts';
-import { presentOf } from '../../src/store/past.ts';
-import type { Mode } from '../../src/store/state.ts';
-import type { AppStore } from '../../src/store/store.ts';
-import type { ThemeOptions } from '../../src/views/theme.ts';
+import { planOperation } from '../../src/act/rollout/plan.ts';
+import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
+import type { Job } from '../../src/model/action.ts';
+import type { JsonScalar } from '../../src/model/checks/http.ts';
+import type { FeedName, Observation } from '../../src/model/observation.ts';
+import type { OperationStep } from '../../src/model/rollout.ts';
+import { expectedTargets } from '../../src/model/topology/graph.ts';
+import { presentOf } from '../../src/state/past.ts';
+import type { Mode } from '../../src/state/state.ts';
+import type { AppStore } from '../../src/state/store.ts';
 import { isQuick } from '../helpers/cases.ts';
 import { openScreen, type Screen } from '../helpers/frame.tsx';
 import { planRestart } from '../helpers/plan-restart.ts';

@@ -1,8 +1,8 @@
 /** Compares what a large terminal shows beside the tree, and the curves of the last hour, with the files in __snapshots__. */
 import { describe, expect, it } from 'vitest';
-import type { Observation } from '../../src/core/model/observation.ts';
-import type { AppStore } from '../../src/store/store.ts';
-import type { ThemeOptions } from '../../src/views/theme.ts';
+import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
+import type { Observation } from '../../src/model/observation.ts';
+import type { AppStore } from '../../src/state/store.ts';
 import { openScreen } from '../helpers/frame.tsx';
 import { NOW_MS, type Situation, sampleStore } from '../helpers/sample-cluster.ts';
 

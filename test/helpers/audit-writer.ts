@@ -2,7 +2,7 @@
  * Writes audit records, for tests that start several such processes at once or kill them.
  * Arguments: FILE NAME COUNT MAXSIZE KEEP.
  */
-import { openAudit } from '../../src/actions/audit-file/audit.ts';
+import { openAudit } from '../../src/act/audit-file/audit.ts';
 
 const [file = '', name = '', count = '0', maxSize = '0', keep = '0'] = process.argv.slice(2);
 const audit = await openAudit(file, { name }, { maxSize: Number(maxSize), keep: Number(keep) });

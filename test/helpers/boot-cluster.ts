@@ -1,17 +1,17 @@
 /** Creates a store that watches a simulated cluster without sockets: the real parser reads its `systemctl show`. */
 
-import type { JsonScalar } from '../../src/core/checks/http.ts';
-import type { CheckTarget } from '../../src/core/model/inventory.ts';
-import type { Observation, ProbeResult } from '../../src/core/model/observation.ts';
-import { remoteCommand } from '../../src/core/text/shell-quote.ts';
-import { expectedTargets, watchedUnits } from '../../src/core/topology/graph.ts';
 import type { Scenario, ScenarioName } from '../../src/demo/sim/scenarios.ts';
 import type { World } from '../../src/demo/sim/world.ts';
-import type { AppState } from '../../src/store/state.ts';
-import { type AppStore, createAppStore } from '../../src/store/store.ts';
-import { journalCommand } from '../../src/systemd/journal.ts';
-import { createJournalIntake } from '../../src/systemd/journal-intake.ts';
-import { parseSnapshot, snapshotCommand } from '../../src/systemd/systemd.ts';
+import type { JsonScalar } from '../../src/model/checks/http.ts';
+import type { CheckTarget } from '../../src/model/inventory.ts';
+import type { Observation, ProbeResult } from '../../src/model/observation.ts';
+import { remoteCommand } from '../../src/model/text/shell-quote.ts';
+import { expectedTargets, watchedUnits } from '../../src/model/topology/graph.ts';
+import { journalCommand } from '../../src/observe/systemd/journal.ts';
+import { createJournalIntake } from '../../src/observe/systemd/journal-intake.ts';
+import { parseSnapshot, snapshotCommand } from '../../src/observe/systemd/systemd.ts';
+import type { AppState } from '../../src/state/state.ts';
+import { type AppStore, createAppStore } from '../../src/state/store.ts';
 import { begin, run } from '../unit/demo/shells.ts';
 import { worldOf } from '../unit/demo/worlds.ts';
 import { answerOk, failed, NOW_MS, sampleInventory } from './sample-cluster.ts';

@@ -1,10 +1,10 @@
 /** Runs the real screen in a terminal emulator: it writes into xterm, and tests read the cells. */
 import { EventEmitter } from 'node:events';
 import xterm from '@xterm/headless';
-import { awaitedQuiet } from '../../src/store/quiet.ts';
-import type { AppStore } from '../../src/store/store.ts';
-import { openScreen as open } from '../../src/terminal/render.tsx';
-import type { ThemeOptions } from '../../src/views/theme.ts';
+import { openScreen as open } from '../../src/app/terminal/render.tsx';
+import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
+import { awaitedQuiet } from '../../src/state/quiet.ts';
+import type { AppStore } from '../../src/state/store.ts';
 import { waitFor } from './wait-for.ts';
 
 export type Cell = {

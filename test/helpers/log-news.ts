@@ -1,7 +1,7 @@
 /** Creates lines for the logs view, as nodes send them. */
-import type { LogBatch, LogEntry, LogSource } from '../../src/core/logs/model.ts';
-import type { LogLine } from '../../src/core/model/observation.ts';
-import type { AppStore } from '../../src/store/store.ts';
+import type { LogBatch, LogEntry, LogSource } from '../../src/diagnose/logs/model.ts';
+import type { LogLine } from '../../src/model/observation.ts';
+import type { AppStore } from '../../src/state/store.ts';
 import { NOW_MS } from './sample-cluster.ts';
 
 /** One entry, `afterMs` after NOW_MS. */

@@ -3,15 +3,15 @@ import { Box } from 'ink';
 import { render } from 'ink-testing-library';
 import type { ReactNode } from 'react';
 import { onTestFinished } from 'vitest';
+import type { Viewport } from '../../src/hooks/screen/layout.ts';
+import { createTheme, type Theme } from '../../src/hooks/screen/theme.ts';
 import { useKeys } from '../../src/hooks/use-keys.ts';
-import { awaitedQuiet } from '../../src/store/quiet.ts';
-import type { AppState } from '../../src/store/state.ts';
-import type { AppStore } from '../../src/store/store.ts';
+import { awaitedQuiet } from '../../src/state/quiet.ts';
+import type { AppState } from '../../src/state/state.ts';
+import type { AppStore } from '../../src/state/store.ts';
 import { App } from '../../src/views/app.tsx';
-import type { Viewport } from '../../src/views/layout.ts';
 import { Providers } from '../../src/views/providers.tsx';
 import { renderLines } from '../../src/views/render-lines.tsx';
-import { createTheme, type Theme } from '../../src/views/theme.ts';
 
 const PLAIN = createTheme({ ascii: false, color: 'none' });
 

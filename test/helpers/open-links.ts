@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { systemClock } from '../../src/lib/clock.ts';
-import { createLinks, type Links } from '../../src/ssh/control.ts';
-import type { Link } from '../../src/ssh/types.ts';
+import { createLinks, type Links } from '../../src/observe/ssh/control.ts';
+import type { Link } from '../../src/observe/ssh/types.ts';
 
 /** All of these nodes are the host `node01` of the ssh_config. `link` is that of the first. */
 export const linksTo = (

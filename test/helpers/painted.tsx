@@ -1,8 +1,8 @@
 /** Shows what a tone of a theme sends to the terminal. */
 import { renderToString } from 'ink';
+import type { Theme, Tone } from '../../src/hooks/screen/theme.ts';
 import { Label } from '../../src/views/parts/text.tsx';
 import { Providers } from '../../src/views/providers.tsx';
-import type { Theme, Tone } from '../../src/views/theme.ts';
 import { sampleStore } from './sample-cluster.ts';
 
 const store = sampleStore('unseen');

@@ -1,10 +1,10 @@
 /** Answers a store's requests for plans as the composition root does. */
 
-import { planAction } from '../../src/actions/plan.ts';
-import { planOperation } from '../../src/actions/rollout/plan.ts';
-import type { Plan } from '../../src/core/model/action.ts';
-import type { Effect } from '../../src/store/events.ts';
-import type { AppStore } from '../../src/store/store.ts';
+import { planAction } from '../../src/act/plan/plan.ts';
+import { planOperation } from '../../src/act/rollout/plan.ts';
+import type { Plan } from '../../src/model/action.ts';
+import type { Effect } from '../../src/state/events.ts';
+import type { AppStore } from '../../src/state/store.ts';
 
 /** Returns the effects in an array that grows. `recent` holds the recent actions of others on the targets. */
 export const withPlanner = (store: AppStore, recent: readonly string[] = []): readonly Effect[] => {

@@ -1,8 +1,9 @@
 /** Creates stores in named situations, from hand-written probe results that go through the real reducer and judge. */
 
-import type { JsonScalar } from '../../src/core/checks/http.ts';
-import { kindOf } from '../../src/core/checks/kinds.ts';
-import type { CheckTarget, ClusterNode, Inventory } from '../../src/core/model/inventory.ts';
+import { builtinTopology } from '../../src/config/topology/builtin.ts';
+import type { JsonScalar } from '../../src/model/checks/http.ts';
+import { kindOf } from '../../src/model/checks/kinds.ts';
+import type { CheckTarget, ClusterNode, Inventory } from '../../src/model/inventory.ts';
 import type {
   Certificate,
   LogLine,
@@ -10,11 +11,10 @@ import type {
   ProbeFailureKind,
   ProbeResult,
   UnitFacts,
-} from '../../src/core/model/observation.ts';
-import { expectedTargets } from '../../src/core/topology/graph.ts';
-import type { AppState, Mode } from '../../src/store/state.ts';
-import { type AppStore, createAppStore, createStoreFrom } from '../../src/store/store.ts';
-import { builtinTopology } from '../../src/topology/builtin.ts';
+} from '../../src/model/observation.ts';
+import { expectedTargets } from '../../src/model/topology/graph.ts';
+import type { AppState, Mode } from '../../src/state/state.ts';
+import { type AppStore, createAppStore, createStoreFrom } from '../../src/state/store.ts';
 
 /** 2026-11-23 14:02:31 UTC: the current time on every sample screen. */
 export const NOW_MS = Date.UTC(2026, 10, 23, 14, 2, 31);

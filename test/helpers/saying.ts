@@ -1,7 +1,7 @@
 /** Matches a reason by its text: `toMatchObject({ reason: saying('slow 812 ms') })`. */
 import { expect } from 'vitest';
-import type { Reason } from '../../src/core/model/reason.ts';
-import { reasonText } from '../../src/core/reason/text.ts';
+import { reasonText } from '../../src/diagnose/reasons/text.ts';
+import type { Reason } from '../../src/model/reason.ts';
 
 expect.extend({
   saying(reason: Reason | undefined, words: string | RegExp) {

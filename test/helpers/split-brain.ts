@@ -1,8 +1,8 @@
 /** Gives Chainfire two leaders: node01, which sees two members, and node03, which sees only itself. */
 
-import { countVerdicts } from '../../src/core/health/rollup.ts';
-import { withSplit } from '../../src/core/health/split.ts';
-import type { ClusterState, ServiceState } from '../../src/core/model/cluster.ts';
+import { countVerdicts } from '../../src/diagnose/health/rollup.ts';
+import { withSplit } from '../../src/diagnose/health/split.ts';
+import type { ClusterState, ServiceState } from '../../src/model/cluster.ts';
 
 export const splitBrain = (cluster: ClusterState): ClusterState => {
   const instances = new Map(cluster.instances);

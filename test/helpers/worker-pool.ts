@@ -1,8 +1,9 @@
 /** A cluster of one node with a pool of workers, a database that they need, and a web server with its socket. */
-import type { UnitFacts } from '../../src/core/model/observation.ts';
-import type { Topology } from '../../src/core/model/topology.ts';
-import { loadTopology } from '../../src/topology/load.ts';
-import { looked, round, unit, type World, worldOf } from '../unit/core/world.ts';
+
+import { loadTopology } from '../../src/config/topology/load.ts';
+import type { UnitFacts } from '../../src/model/observation.ts';
+import type { Topology } from '../../src/model/topology.ts';
+import { looked, round, unit, type World, worldOf } from '../unit/diagnose/world.ts';
 
 const TEXT = `
 name: shop

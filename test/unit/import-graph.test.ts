@@ -6,34 +6,27 @@ import { describe, expect, it } from 'vitest';
 
 const src = fileURLToPath(new URL('../../src/', import.meta.url));
 
-/** Folder (or top-level file) → what it may import besides itself. '*' is everything but demo. */
-const allowed: Readonly<Record<string, readonly string[]>> = {
-  lib: [],
-  core: [],
-  config: ['core', 'lib', 'topology', 'keys'],
-  topology: ['core'],
-  ssh: ['core', 'lib'],
-  systemd: ['core', 'lib', 'ssh'],
-  probes: ['core', 'lib', 'ssh'],
-  discovery: ['core', 'lib', 'config', 'topology', 'ssh', 'systemd', 'probes'],
-  prometheus: ['core', 'config', 'probes'],
-  poll: ['core', 'lib'],
-  actions: ['core', 'lib', 'ssh'],
-  metrics: ['core', 'lib'],
-  recording: ['core', 'lib'],
-  store: ['core'],
-  keys: ['store', 'core'],
-  views: ['core', 'keys', 'store', 'hooks'],
-  hooks: ['core', 'keys', 'store', 'views', 'terminal'],
-  demo: ['core', 'config', 'lib', 'topology'],
-  commands: ['*', 'demo'],
-  terminal: ['views', 'hooks', 'store', 'keys', 'core', 'lib'],
-  app: ['*'],
-  'cli.ts': ['commands', 'lib'],
-};
+/** A folder imports only those before it. */
+const FOLDERS = [
+  'lib',
+  'model',
+  'diagnose',
+  'observe',
+  'act',
+  'history',
+  'state',
+  'config',
+  'hooks',
+  'views',
+  'app',
+  'demo',
+  'commands',
+  'cli.ts',
+];
 
-/** Folders that must stay free of Node. */
-const pure = ['core', 'store', 'keys', 'views', 'hooks'];
+/** These do no I/O, so they import neither Node nor a file that is not pure. */
+const PURE =
+  /^(?:model|diagnose|act\/(?:plan|audit)|history\/(?:incident|journals)|state|hooks(?!\/keyboard)|views)\//;
 
 type Import = { readonly file: string; readonly specifier: string };
 
@@ -51,40 +44,25 @@ const imports = files.flatMap(importsOf);
 const targetOf = ({ file, specifier }: Import): string | undefined =>
   specifier.startsWith('.') ? normalize(join(dirname(file), specifier)) : undefined;
 
-const violations = (): string[] =>
-  imports.flatMap((entry) => {
-    const from = folderOf(entry.file);
-    const target = targetOf(entry);
-    if (target === undefined) return [];
-    const to = folderOf(target);
-    const may = allowed[from];
-    if (!may) return [`${from} has no rule`];
-    if (from === to || may.includes(to) || (may.includes('*') && to !== 'demo' && to !== '..')) return [];
-    return [`${entry.file} may not import ${target}`];
-  });
-
 describe('import graph', () => {
   it('covers the source files', () => {
     expect(files.length).toBeGreaterThan(20);
     expect(imports.length).toBeGreaterThan(files.length);
   });
 
-  it('has only the imports that each folder is allowed', () => {
-    expect(violations()).toEqual([]);
+  it('has each folder import only those before it', () => {
+    expect(new Set(files.map(folderOf))).toEqual(new Set(FOLDERS));
+    const rank = (file: string): number => FOLDERS.indexOf(folderOf(file));
+    expect(imports.filter((entry) => rank(targetOf(entry) ?? entry.file) > rank(entry.file))).toEqual([]);
   });
 
-  it('keeps plans and guards of actions free of ssh', () => {
-    const bad = imports.filter(
-      (entry) => /^actions\/(plan|guard)/.test(entry.file) && targetOf(entry)?.startsWith('ssh/'),
-    );
-    expect(bad).toEqual([]);
-  });
-
-  it('keeps the pure folders free of node: modules', () => {
-    const bad = imports.filter(
-      ({ file, specifier }) => pure.includes(folderOf(file)) && specifier.startsWith('node:'),
-    );
-    expect(bad).toEqual([]);
+  it('keeps I/O out of the pure folders', () => {
+    const isImpure = (entry: Import): boolean => {
+      const target = targetOf(entry);
+      return target === undefined ? entry.specifier.startsWith('node:') : !PURE.test(target);
+    };
+    const keyboard = { file: 'hooks/use-keys.ts', specifier: './keyboard.ts' };
+    expect(imports.filter((entry) => PURE.test(entry.file) && isImpure(entry))).toEqual([keyboard]);
   });
 
   it('has the system time and random numbers only in lib/clock.ts and cli.ts', () => {

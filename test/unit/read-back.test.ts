@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 const src = fileURLToPath(new URL('../../src/', import.meta.url));
 
 /** Folders whose texts come from other programs, from files or from the simulated cluster. */
-const ELSEWHERE = /^(?:config|demo|lib|probes|ssh|topology)\//u;
+const ELSEWHERE = /^(?:config(?!\/discovery)|demo|lib|observe\/(?:checks|ssh|systemd\/dbus))\//u;
 
 const CUT = String.raw`\.(?:startsWith|endsWith|split|replace|replaceAll|match|search)\(`;
 const READ_BACK = new RegExp(

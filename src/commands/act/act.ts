@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { type App, createApp } from '../../app/app.ts';
 import { asksRights } from '../../app/polling.ts';
 import type { Config } from '../../config/types.ts';
-import { isVerb } from '../../core/actions/verbs.ts';
-import type { Job, Verb } from '../../core/model/action.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
-import type { AppState } from '../../store/state.ts';
+import type { Job, Verb } from '../../model/action.ts';
+import { isVerb } from '../../model/actions/verbs.ts';
+import type { AppState } from '../../state/state.ts';
 import {
   booleanFlag,
   type CommandContext,

@@ -1,17 +1,17 @@
 /** Parses the targets of an action command, and decides whether its flags already confirm the action. Pure. */
 
+import { suggestName } from '../../config/topology/names.ts';
 import type { Config } from '../../config/types.ts';
-import { targetName, targetWord } from '../../core/actions/action-name.ts';
-import { verbs } from '../../core/actions/verbs.ts';
-import type { ActionTarget, Verb } from '../../core/model/action.ts';
-import type { Inventory, NodeName } from '../../core/model/inventory.ts';
-import type { Service, Step } from '../../core/model/topology.ts';
-import { plural, sentenceList } from '../../core/text/durations.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
-import { serviceByUnit } from '../../core/topology/graph.ts';
-import { hasSeveral } from '../../core/topology/service-units.ts';
-import { nodesTagged, tagInWord, tagText } from '../../core/topology/tags.ts';
-import { suggestName } from '../../topology/names.ts';
+import type { ActionTarget, Verb } from '../../model/action.ts';
+import { targetName, targetWord } from '../../model/actions/action-name.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { Inventory, NodeName } from '../../model/inventory.ts';
+import { plural, sentenceList } from '../../model/text/durations.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import { hasSeveral } from '../../model/topology/service-units.ts';
+import { nodesTagged, tagInWord, tagText } from '../../model/topology/tags.ts';
+import type { Service, Step } from '../../model/topology.ts';
 import { severalWithUnit, unitNamed } from '../named-unit.ts';
 
 export type Refusal = { readonly message: string; readonly remedy: string };

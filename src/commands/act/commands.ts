@@ -1,5 +1,5 @@
 /** The commands that change the cluster: one for each verb. */
-import type { Verb } from '../../core/model/action.ts';
+import type { Verb } from '../../model/action.ts';
 import type { Command, Row } from '../command-line/command.ts';
 import { acting } from '../command-line/flags.ts';
 

@@ -1,6 +1,7 @@
 /** Decides how an action on several targets runs: one after the other, some at a time, or all at once. Pure. */
-import { verbs } from '../../core/actions/verbs.ts';
-import type { Verb } from '../../core/model/action.ts';
+
+import type { Verb } from '../../model/action.ts';
+import { verbs } from '../../model/actions/verbs.ts';
 import type { Refusal } from './args.ts';
 
 export type Group = {

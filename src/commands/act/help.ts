@@ -1,6 +1,7 @@
 /** The section about targets in the help of `plasmatop restart` and the other verbs. Pure. */
-import { verbs } from '../../core/actions/verbs.ts';
-import type { ActionTarget, Verb } from '../../core/model/action.ts';
+
+import type { ActionTarget, Verb } from '../../model/action.ts';
+import { verbs } from '../../model/actions/verbs.ts';
 import type { Row } from '../command-line/command.ts';
 import type { HelpSection } from '../command-line/help-text.ts';
 

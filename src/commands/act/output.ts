@@ -2,10 +2,11 @@
  * Formats the output of an action command: the plan, a line per change and the end, as text or as one JSON object per
  * line. Pure.
  */
-import { targetName } from '../../core/actions/action-name.ts';
-import type { ActionTarget, Job, JobOutcome, JobPhase, Verb } from '../../core/model/action.ts';
-import { formatClock, formatElapsed } from '../../core/text/durations.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
+
+import type { ActionTarget, Job, JobOutcome, JobPhase, Verb } from '../../model/action.ts';
+import { targetName } from '../../model/actions/action-name.ts';
+import { formatClock, formatElapsed } from '../../model/text/durations.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
 
 /**
  * How the command ended: the action's outcome, or why no action ran. `incomplete`: only some of several targets are

@@ -1,12 +1,13 @@
 /** Prepares one action, or one verb over several targets, in a common shape that can be shown and run. */
-import type { Runner } from '../../actions/run.ts';
+
+import { besideSentence } from '../../act/plan/concurrent-action.ts';
+import { riskSentence } from '../../act/plan/risk-text.ts';
+import { operationTitle } from '../../act/plan/rollout-text.ts';
+import type { Runner } from '../../act/run/run.ts';
 import type { App } from '../../app/app.ts';
-import { actionTitle, targetName } from '../../core/actions/action-name.ts';
-import { besideSentence } from '../../core/actions/concurrent-action.ts';
-import { riskSentence } from '../../core/actions/risk-text.ts';
-import { operationTitle } from '../../core/actions/rollout-text.ts';
-import type { ActionTarget, Job, JobOutcome, Plan, Verb } from '../../core/model/action.ts';
-import type { Operation, OperationPlan, OperationRequest } from '../../core/model/rollout.ts';
+import type { ActionTarget, Job, JobOutcome, Plan, Verb } from '../../model/action.ts';
+import { actionTitle, targetName } from '../../model/actions/action-name.ts';
+import type { Operation, OperationPlan, OperationRequest } from '../../model/rollout.ts';
 import { entriesOf } from '../../views/confirm/confirm-entries.ts';
 import { operationEntries } from '../../views/confirm/operation-entries.ts';
 import { exitCode } from '../context.ts';

@@ -1,13 +1,13 @@
 /** Waits until there is enough data about the cluster to plan an action. */
 
-import { sshFailureOf } from '../../core/health/first-poll.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import { plural, sentenceList } from '../../core/text/durations.ts';
-import { isSure } from '../../core/topology/check-schedule.ts';
-import { isLookedAt } from '../../core/wait/state.ts';
+import { sshFailureOf } from '../../diagnose/health/first-poll.ts';
+import { isLookedAt } from '../../diagnose/wait/state.ts';
 import { afterServed } from '../../lib/served.ts';
-import type { AppState } from '../../store/state.ts';
-import type { AppStore } from '../../store/store.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { plural, sentenceList } from '../../model/text/durations.ts';
+import { isSure } from '../../model/topology/check-schedule.ts';
+import type { AppState } from '../../state/state.ts';
+import type { AppStore } from '../../state/store.ts';
 
 /**
  * Time for the first data of eight nodes, connecting included. No more than eight log in at once, so more nodes take

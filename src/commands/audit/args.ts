@@ -1,6 +1,6 @@
 /** Parses the flags of `plasmatop audit`: which actions to show. Pure. */
-import type { AuditFilter } from '../../core/audit/select.ts';
-import { nearestName } from '../../topology/names.ts';
+import type { AuditFilter } from '../../act/audit/select.ts';
+import { nearestName } from '../../config/topology/names.ts';
 import type { HelpSection } from '../command-line/help-text.ts';
 
 export const auditHelp: readonly HelpSection[] = [

@@ -1,15 +1,15 @@
 /** `plasmatop audit`: prints the actions that were run from here, who ran them, and how they ended. */
 import { resolve } from 'node:path';
-import { readWholeAudit } from '../../actions/audit-file/read.ts';
-import { isUnresolved } from '../../actions/outcome/unresolved.ts';
+import type { AuditRead } from '../../act/audit/read.ts';
+import { isWanted } from '../../act/audit/select.ts';
+import { readWholeAudit } from '../../act/audit-file/read.ts';
+import { isUnresolved } from '../../act/outcome/unresolved.ts';
 import type { Config } from '../../config/types.ts';
-import { VERBS } from '../../core/actions/verbs.ts';
-import type { AuditRead } from '../../core/audit/read.ts';
-import { isWanted } from '../../core/audit/select.ts';
-import { plural } from '../../core/text/durations.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
 import { codeOf } from '../../lib/error-code.ts';
+import { VERBS } from '../../model/actions/verbs.ts';
+import { plural } from '../../model/text/durations.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
 import { readConfig } from '../load-config.ts';
 import { loadWithInk } from '../load-ink.ts';

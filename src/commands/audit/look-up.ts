@@ -1,10 +1,10 @@
 /** `plasmatop audit --open`: asks the nodes for the outcome of actions whose end was never recorded. */
 import { tmpdir } from 'node:os';
+import type { AuditEntry } from '../../act/audit/model.ts';
 import { createApp } from '../../app/app.ts';
 import type { Config } from '../../config/types.ts';
-import type { AuditEntry } from '../../core/audit/model.ts';
-import type { Job } from '../../core/model/action.ts';
 import { afterServed } from '../../lib/served.ts';
+import type { Job } from '../../model/action.ts';
 import { snapshotMs } from '../act/wait-for-data.ts';
 import type { CommandContext } from '../context.ts';
 

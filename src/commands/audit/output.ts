@@ -1,6 +1,6 @@
 /** Formats actions of the audit as rows of a table, or as JSON. Pure. */
-import type { AuditEntry } from '../../core/audit/model.ts';
-import { formatDateTime, formatTook } from '../../core/text/durations.ts';
+import type { AuditEntry } from '../../act/audit/model.ts';
+import { formatDateTime, formatTook } from '../../model/text/durations.ts';
 
 const userWord = ({ user }: AuditEntry): string =>
   user.sudoUser === undefined ? user.name : `${user.sudoUser} as ${user.name}`;

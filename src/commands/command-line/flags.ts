@@ -1,5 +1,5 @@
 /** Defines what a flag is, and the flags that several commands share. */
-import { MAIN_VIEWS } from '../../store/main-views.ts';
+import { MAIN_VIEWS } from '../../state/main-views.ts';
 
 /** What the shell completes for an argument or a flag's value. */
 export type Offered =

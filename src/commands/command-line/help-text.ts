@@ -1,6 +1,6 @@
 /** The text of `--help`. Pure. */
 
-import { twoColumns, wrapWords } from '../../core/text/columns.ts';
+import { twoColumns, wrapWords } from '../../model/text/columns.ts';
 import type { Command, Example, Row } from './command.ts';
 import { type CommandName, commands } from './command-table.ts';
 import { everywhere, type Flag } from './flags.ts';

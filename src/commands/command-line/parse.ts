@@ -1,6 +1,6 @@
 /** Checks the command line strictly, and has meow read it. The errors name the nearest known word. */
 import { parseArgs } from 'node:util';
-import { nearestName } from '../../topology/names.ts';
+import { nearestName } from '../../config/topology/names.ts';
 import type { Command } from './command.ts';
 import { type CommandName, commands } from './command-table.ts';
 import { everywhere, type Flag } from './flags.ts';

@@ -5,8 +5,8 @@
  */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import type { Inventory } from '../../core/model/inventory.ts';
-import { nodesTagged, tagText } from '../../core/topology/tags.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import { nodesTagged, tagText } from '../../model/topology/tags.ts';
 import type { CommandContext } from '../context.ts';
 import {
   type Candidate,
@@ -46,7 +46,7 @@ const namesFrom = async (
 ): Promise<Named> => {
   const [{ loadConfig }, { builtinTopology }] = await Promise.all([
     import('../../config/load.ts'),
-    import('../../topology/builtin.ts'),
+    import('../../config/topology/builtin.ts'),
   ]);
   const { config, topology: topologyFile, nodes } = flags;
   const loaded = loadConfig({
@@ -74,7 +74,7 @@ const namesFrom = async (
 
 const sourcesFrom = (surroundings: Surroundings): Sources => ({
   named: (flags) => namesFrom(surroundings, flags),
-  targets: async (verb) => (await import('../../core/actions/verbs.ts')).verbs[verb].targets,
+  targets: async (verb) => (await import('../../model/actions/verbs.ts')).verbs[verb].targets,
   words: async (of) => {
     switch (of) {
       case 'scenario': {
@@ -82,7 +82,7 @@ const sourcesFrom = (surroundings: Surroundings): Sources => ({
         return scenarios.map(({ name, description }): Candidate => ({ word: name, about: description }));
       }
       case 'verb':
-        return (await import('../../core/actions/verbs.ts')).VERBS.map((word) => ({ word }));
+        return (await import('../../model/actions/verbs.ts')).VERBS.map((word) => ({ word }));
       case 'outcome':
         return (await import('../audit/args.ts')).OUTCOMES.map((word) => ({ word }));
       case 'priority':

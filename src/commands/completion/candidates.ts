@@ -1,5 +1,5 @@
 /** Finds the words that fit at the cursor of a command line. The shell asks for them at every tab. */
-import type { ActionTarget } from '../../core/model/action.ts';
+import type { ActionTarget } from '../../model/action.ts';
 import type { Command } from '../command-line/command.ts';
 import { type ActionName, type CommandName, commands, isAction } from '../command-line/command-table.ts';
 import { everywhere, type Flag, type Offered } from '../command-line/flags.ts';

@@ -2,7 +2,7 @@
  * `plasmatop completion SHELL`: prints the shell's completion script. The script asks the program for words at every
  * tab.
  */
-import { suggestName } from '../../topology/names.ts';
+import { suggestName } from '../../config/topology/names.ts';
 import type { HelpSection } from '../command-line/help-text.ts';
 import { type CommandRun, exitCode } from '../context.ts';
 

@@ -1,25 +1,25 @@
 /** Runs an app until it ends: as the console on a terminal, elsewhere as a stream of lines. */
 
 import { tmpdir } from 'node:os';
-import type { ChildEnd } from '../../actions/shell.ts';
-import type { AskPassword } from '../../actions/sudo-password.ts';
+import type { ChildEnd } from '../../act/run/shell.ts';
+import type { AskPassword } from '../../act/run/sudo-password.ts';
 import { createActsByHand } from '../../app/acts-by-hand.ts';
 import { type App, createApp } from '../../app/app.ts';
 import { createJournals } from '../../app/journals.ts';
+import { canPlaceCursor } from '../../app/terminal/can-place-cursor.ts';
+import type { Screen } from '../../app/terminal/render.tsx';
+import { suggestName } from '../../config/topology/names.ts';
 import type { Config } from '../../config/types.ts';
-import { actionName } from '../../core/actions/action-name.ts';
-import { needsPerson } from '../../core/health/first-poll.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import { plural } from '../../core/text/durations.ts';
-import { isUtf8 } from '../../core/text/locale.ts';
-import { MAIN_VIEWS } from '../../store/main-views.ts';
-import { createScreenStore } from '../../store/screen-store.ts';
-import type { Mode } from '../../store/state.ts';
-import type { AppStore } from '../../store/store.ts';
-import { canPlaceCursor } from '../../terminal/can-place-cursor.ts';
-import type { Screen } from '../../terminal/render.tsx';
-import { suggestName } from '../../topology/names.ts';
-import { colorModeFor, type ThemeOptions } from '../../views/theme.ts';
+import { needsPerson } from '../../diagnose/health/first-poll.ts';
+import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
+import { actionName } from '../../model/actions/action-name.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { plural } from '../../model/text/durations.ts';
+import { isUtf8 } from '../../model/text/locale.ts';
+import { MAIN_VIEWS } from '../../state/main-views.ts';
+import { createScreenStore } from '../../state/screen-store.ts';
+import type { Mode } from '../../state/state.ts';
+import type { AppStore } from '../../state/store.ts';
 import { type CommandContext, exitCode, stringFlag } from '../context.ts';
 import { loadWithInk } from '../load-ink.ts';
 import { isFirstRun } from './first-run.ts';
@@ -314,4 +314,4 @@ const openDrawnScreen = async (
   }
 };
 
-const loadScreen = () => loadWithInk(() => import('../../terminal/render.tsx'));
+const loadScreen = () => loadWithInk(() => import('../../app/terminal/render.tsx'));

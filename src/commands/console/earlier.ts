@@ -1,10 +1,10 @@
 /** Finds out for an operator who comes late what was wrong in the last hours, and what was done. */
-import { readRecentAudit } from '../../actions/audit-file/read.ts';
-import { type Act, actsOf } from '../../core/report/acts.ts';
-import type { OverTrouble } from '../../core/report/troubled-times.ts';
-import { openRecording } from '../../recording/reader.ts';
-import type { Endings } from '../../recording/spans.ts';
-import { lastTroubleIn, RECENT_MS } from '../../recording/troubles.ts';
+import { readRecentAudit } from '../../act/audit-file/read.ts';
+import { type Act, actsOf } from '../../history/incident/acts.ts';
+import type { OverTrouble } from '../../history/incident/troubled-times.ts';
+import { openRecording } from '../../history/recording/reader.ts';
+import type { Endings } from '../../history/recording/spans.ts';
+import { lastTroubleIn, RECENT_MS } from '../../history/recording/troubles.ts';
 
 /** The actions on this cluster before `untilMs`, newest first; empty without an audit. */
 export const earlierActs = async (

@@ -2,15 +2,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
+import type { Discovered } from '../../config/discovery/describe.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { NodeEntry } from '../../config/schema.ts';
-import type { PrometheusConfig } from '../../config/types.ts';
-import { judgeFleet } from '../../core/fleet/judge.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import { sentenceList } from '../../core/text/durations.ts';
-import type { Discovered } from '../../discovery/describe.ts';
-import { createPrometheusClient, type PrometheusClient } from '../../prometheus/client.ts';
-import { openedNodes } from '../../prometheus/opened-node.ts';
+import { judgeFleet } from '../../diagnose/fleet/judge.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { createPrometheusClient, type PrometheusClient } from '../../observe/prometheus/client.ts';
+import { openedNodes } from '../../observe/prometheus/opened-node.ts';
+import type { PrometheusConfig } from '../../observe/prometheus/questions.ts';
 import type { CommandContext } from '../context.ts';
 import { type Follow, followFiles } from './watch-files.ts';
 

@@ -2,28 +2,29 @@
  * Lets the operator of a live console look at the past, which open consoles have recorded. Polling, recording, alerts
  * and running actions go on behind it: they know only the store of now.
  */
+
+import { operationName, operationText } from '../../act/plan/rollout-text.ts';
 import type { App } from '../../app/app.ts';
 import type { Journals } from '../../app/journals.ts';
-import { actionName } from '../../core/actions/action-name.ts';
-import { operationName, operationText } from '../../core/actions/rollout-text.ts';
-import { share } from '../../core/health/share.ts';
-import { beginningIn, beginningText } from '../../core/journals/beginning.ts';
-import { formatClock } from '../../core/text/durations.ts';
+import { share } from '../../diagnose/health/share.ts';
+import { beginningIn, beginningText } from '../../history/journals/beginning.ts';
+import type { Endings } from '../../history/recording/spans.ts';
 import type { Clock } from '../../lib/clock.ts';
-import type { Endings } from '../../recording/spans.ts';
-import type { Destination } from '../../store/events.ts';
-import { endedEntries } from '../../store/jobs.ts';
-import { pastOf, presentOf } from '../../store/past.ts';
-import type { ScreenStore } from '../../store/screen-store.ts';
-import type { Entry } from '../../store/state.ts';
-import { type AppStore, createStoreFrom } from '../../store/store.ts';
+import { actionName } from '../../model/actions/action-name.ts';
+import { formatClock } from '../../model/text/durations.ts';
+import type { Destination } from '../../state/events.ts';
+import { endedEntries } from '../../state/jobs.ts';
+import { pastOf, presentOf } from '../../state/past.ts';
+import type { ScreenStore } from '../../state/screen-store.ts';
+import type { Entry } from '../../state/state.ts';
+import { type AppStore, createStoreFrom } from '../../state/store.ts';
 
 /** After this time the operator is told that something happens: a day of many nodes takes seconds. */
 const SLOW_MS = 500;
 
 /** Loading takes as long as the first jump itself: it is done soon after the start, while nobody waits. */
 const LOAD_AFTER_MS = 5000;
-const load = () => Promise.all([import('../../recording/reader.ts'), import('../replay/player.ts')]);
+const load = () => Promise.all([import('../../history/recording/reader.ts'), import('../replay/player.ts')]);
 
 const endText = (entry: Entry): string =>
   entry.kind === 'job'

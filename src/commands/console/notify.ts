@@ -1,10 +1,10 @@
 /** Tells an operator who is not looking: by the terminal's bell, its notifications, and a command of their own. */
 import { dirname } from 'node:path';
 import type { App } from '../../app/app.ts';
+import { canPlaceCursor } from '../../app/terminal/can-place-cursor.ts';
 import type { NotifyConfig } from '../../config/types.ts';
-import { type Alert, NOTHING_TOLD, nextAlert } from '../../core/headline/alert.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
-import { canPlaceCursor } from '../../terminal/can-place-cursor.ts';
+import { type Alert, NOTHING_TOLD, nextAlert } from '../../diagnose/headline/alert.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { CommandContext } from '../context.ts';
 
 const COMMAND_MS = 10_000;

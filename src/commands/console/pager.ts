@@ -1,9 +1,9 @@
 /** Shows a text in the operator's pager, from a private file that is removed afterwards. */
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ChildEnd } from '../../actions/shell.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
+import type { ChildEnd } from '../../act/run/shell.ts';
 import { abandonedDirectories, makeProcessDirectory } from '../../lib/process-directory.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { ForegroundRunner, Words } from './run-in-foreground.ts';
 
 const PREFIX = 'plasmatop-page';

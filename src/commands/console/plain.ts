@@ -1,7 +1,7 @@
 /** Formats changes as plain lines without escape codes, for a console without a terminal. */
-import type { ClusterEvent, ClusterState } from '../../core/model/cluster.ts';
-import { formatDateTime } from '../../core/text/durations.ts';
-import { eventSubject } from '../../store/rows.ts';
+import type { ClusterEvent, ClusterState } from '../../model/cluster.ts';
+import { formatDateTime } from '../../model/text/durations.ts';
+import { eventSubject } from '../../state/rows.ts';
 
 /** `2026-11-23 14:02:31  chainfire@node02  ok → down  refused` */
 export const eventLine = (event: ClusterEvent, utcOffsetMinutes: number): string =>

@@ -1,7 +1,7 @@
 /** Records what an open console observes, as far as the configuration wants it. */
 import type { App, AppOptions } from '../../app/app.ts';
+import type { Recorder } from '../../history/recording/writer.ts';
 import type { Clock } from '../../lib/clock.ts';
-import type { Recorder } from '../../recording/writer.ts';
 
 export type ConsoleRecording = {
   readonly onMoment: NonNullable<AppOptions['onMoment']>;
@@ -23,7 +23,7 @@ export const recordConsole = (
   let place: string | undefined;
   /** The first frame does not wait for it. Each file begins with all that is known, so nothing is lost. */
   const open = async (directory: string): Promise<void> => {
-    const { createRecorder } = await import('../../recording/writer.ts');
+    const { createRecorder } = await import('../../history/recording/writer.ts');
     if (directory !== place) return;
     const limits = () => app().config().record;
     recorder = createRecorder({ clock, directory, limits, pid: process.pid, onStopped, onNews });

@@ -1,8 +1,8 @@
 /** Runs a program in the foreground of the console's terminal, and restores the terminal's modes afterwards. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
-import type { ChildEnd } from '../../actions/shell.ts';
-import type { Screen } from '../../terminal/render.tsx';
+import type { ChildEnd } from '../../act/run/shell.ts';
+import type { Screen } from '../../app/terminal/render.tsx';
 import type { CommandContext } from '../context.ts';
 import { readHidden } from '../read-hidden.ts';
 

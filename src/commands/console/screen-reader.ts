@@ -1,9 +1,9 @@
 /** The console for a screen reader: it only appends lines, on the main screen, and takes the same keys. */
 
-import type { AppStore } from '../../store/store.ts';
-import { createKeyboard } from '../../terminal/keyboard.ts';
-import type { Screen } from '../../terminal/render.tsx';
-import { createTerminalControl, drainStdin, releaseStdin } from '../../terminal/terminal-control.ts';
+import type { Screen } from '../../app/terminal/render.tsx';
+import { createTerminalControl, drainStdin, releaseStdin } from '../../app/terminal/terminal-control.ts';
+import { createKeyboard } from '../../hooks/keyboard.ts';
+import type { AppStore } from '../../state/store.ts';
 import { announce, sayHeadline } from '../../views/screen-reader/announce.ts';
 import { sayView } from '../../views/screen-reader/say-view.tsx';
 

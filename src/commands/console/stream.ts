@@ -1,7 +1,7 @@
 /** Runs one app as a stream of lines, where there is no terminal to draw on. */
 import type { App } from '../../app/app.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
-import type { ConfigStatus } from '../../store/state.ts';
+import type { ConfigStatus } from '../../state/state.ts';
 import { keptText } from '../../views/config-words.ts';
 import { type CommandContext, exitCode } from '../context.ts';
 import { configurationLine, eventLine, headlineLine } from './plain.ts';

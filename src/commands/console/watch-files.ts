@@ -2,7 +2,7 @@
 import type { App } from '../../app/app.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { watchFiles } from '../../lib/file-watch.ts';
-import type { Reloaded } from '../../store/state.ts';
+import type { Reloaded } from '../../state/state.ts';
 import { reloadedNotice } from '../../views/config-words.ts';
 
 /** How often the files are checked. A changed configuration takes effect after two checks. */

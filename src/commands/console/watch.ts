@@ -1,5 +1,5 @@
 /** `plasmatop [watch]`: the console on the configured cluster. */
-import { formatProblems } from '../../core/model/problem.ts';
+import { formatProblems } from '../../model/problem.ts';
 import { type CommandRun, exitCode } from '../context.ts';
 import { configLoader } from '../load-config.ts';
 import { followFiles } from './watch-files.ts';

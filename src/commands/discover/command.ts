@@ -1,8 +1,8 @@
 /** `plasmatop discover`: reads what runs on the nodes, and writes it as a topology and a configuration. */
 import { join, resolve } from 'node:path';
-import { formatProblems, type Problem } from '../../core/model/problem.ts';
-import { UNNAMED } from '../../discovery/describe.ts';
-import { configurationText, gapsIn, topologyText } from '../../discovery/write-files.ts';
+import { UNNAMED } from '../../config/discovery/describe.ts';
+import { configurationText, gapsIn, topologyText } from '../../config/discovery/write-files.ts';
+import { formatProblems, type Problem } from '../../model/problem.ts';
 import { booleanFlag, type CommandRun, exitCode, stringFlag } from '../context.ts';
 import { keepFile, problemOfPlace, TOPOLOGY_FILE } from '../init/save.ts';
 import { configLoader } from '../load-config.ts';

@@ -1,12 +1,13 @@
 /** Compares what was found on the nodes with the topology in use. Pure. */
+
+import type { DraftService } from '../../config/discovery/draft.ts';
+import type { Found } from '../../config/discovery/write-files.ts';
 import type { Config } from '../../config/types.ts';
-import type { Service } from '../../core/model/topology.ts';
-import { sentenceList } from '../../core/text/durations.ts';
-import { dependenciesOf } from '../../core/topology/graph.ts';
-import { topologyOn } from '../../core/topology/same-unit.ts';
-import { fits, hasUnit, unitNames } from '../../core/topology/service-units.ts';
-import type { DraftService } from '../../discovery/draft.ts';
-import type { Found } from '../../discovery/write-files.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { dependenciesOf } from '../../model/topology/graph.ts';
+import { topologyOn } from '../../model/topology/same-unit.ts';
+import { fits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
+import type { Service } from '../../model/topology.ts';
 
 const portsOf = ({ checks, ports }: Service): readonly number[] => [
   ...new Set(

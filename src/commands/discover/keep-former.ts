@@ -1,8 +1,8 @@
 /** Copies the files that discovery replaces: somebody may have corrected them, or written more than it can find. */
 import { constants, copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { configSchema } from '../../config/schema.ts';
-import type { Problem } from '../../core/model/problem.ts';
-import { parseYaml } from '../../topology/source.ts';
+import { parseYaml } from '../../config/topology/source.ts';
+import type { Problem } from '../../model/problem.ts';
 
 const WRITTEN: readonly string[] = ['topology', 'nodes'];
 const WRITTEN_OF_NODES: readonly string[] = ['name', 'address', 'services', 'ports'];

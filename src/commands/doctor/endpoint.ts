@@ -1,8 +1,8 @@
 /** Judges the poll of an endpoint: connection, TLS, answer, and how long its certificate is valid. */
-import { failureReason, readAnswer } from '../../core/health/answer.ts';
-import type { CheckTarget } from '../../core/model/inventory.ts';
-import type { ProbeFailureKind, ProbeResult } from '../../core/model/observation.ts';
-import { reasonText } from '../../core/reason/text.ts';
+import { failureReason, readAnswer } from '../../diagnose/health/answer.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
+import type { CheckTarget } from '../../model/inventory.ts';
+import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import { bad, type Finding, ok } from './finding.ts';
 
 const DAY_MS = 86_400_000;

@@ -2,10 +2,10 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Config } from '../../config/types.ts';
-import { isUtf8, localeOf } from '../../core/text/locale.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
-import { effectiveSsh } from '../../ssh/effective.ts';
-import { runProcess } from '../../ssh/run.ts';
+import { isUtf8, localeOf } from '../../model/text/locale.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { effectiveSsh } from '../../observe/ssh/effective.ts';
+import { runProcess } from '../../observe/ssh/run.ts';
 import type { CommandContext } from '../context.ts';
 import { bad, type Finding, ok } from './finding.ts';
 

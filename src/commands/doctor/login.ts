@@ -2,14 +2,14 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Config } from '../../config/types.ts';
-import type { ClusterNode } from '../../core/model/inventory.ts';
-import type { SshFailure } from '../../core/model/observation.ts';
-import { hostPort } from '../../core/text/host-port.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
-import type { Links } from '../../ssh/control.ts';
-import { type EffectiveSsh, effectiveSsh } from '../../ssh/effective.ts';
-import type { LoginResult } from '../../ssh/login-test.ts';
-import { waitAtMost } from '../../ssh/wait.ts';
+import type { ClusterNode } from '../../model/inventory.ts';
+import type { SshFailure } from '../../model/observation.ts';
+import { hostPort } from '../../model/text/host-port.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { Links } from '../../observe/ssh/control.ts';
+import { type EffectiveSsh, effectiveSsh } from '../../observe/ssh/effective.ts';
+import type { LoginResult } from '../../observe/ssh/login-test.ts';
+import { waitAtMost } from '../../observe/ssh/wait.ts';
 import type { CommandContext } from '../context.ts';
 import { bad, type Finding, ok, skipped } from './finding.ts';
 

@@ -1,5 +1,5 @@
 /** The doctor's findings as text. Pure. */
-import { formatLatency } from '../../core/text/durations.ts';
+import { formatLatency } from '../../model/text/durations.ts';
 import { tableLines } from '../table-lines.tsx';
 import { countOf, type Finding, type FindingState, type Section } from './finding.ts';
 

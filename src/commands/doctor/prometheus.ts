@@ -1,9 +1,9 @@
 /** Checks an existing Prometheus: whether it answers, and which of its series belong to the topology. */
 import type { Config } from '../../config/types.ts';
-import { judgeFleet } from '../../core/fleet/judge.ts';
-import { plural } from '../../core/text/durations.ts';
-import { createPrometheusClient } from '../../prometheus/client.ts';
-import { namelessQuestion, scrapeQuestion, strangersQuestion } from '../../prometheus/questions.ts';
+import { judgeFleet } from '../../diagnose/fleet/judge.ts';
+import { plural } from '../../model/text/durations.ts';
+import { createPrometheusClient } from '../../observe/prometheus/client.ts';
+import { namelessQuestion, scrapeQuestion, strangersQuestion } from '../../observe/prometheus/questions.ts';
 import type { CommandContext } from '../context.ts';
 import { bad, type Finding, ok } from './finding.ts';
 

@@ -1,10 +1,10 @@
 /** Checks whether a node has the units of the topology, and will start them at boot. Pure. */
 
-import { isUnanswered } from '../../core/health/unit-file-notes.ts';
-import type { ClusterNode } from '../../core/model/inventory.ts';
-import type { UnitFacts } from '../../core/model/observation.ts';
-import type { UnitName } from '../../core/model/topology.ts';
-import { isUserUnit, systemdName } from '../../core/topology/user-units.ts';
+import { isUnanswered } from '../../diagnose/health/unit-file-notes.ts';
+import type { ClusterNode } from '../../model/inventory.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
+import type { UnitName } from '../../model/topology.ts';
 import { bad, type Finding, ok } from './finding.ts';
 
 type Trouble = {

@@ -1,8 +1,9 @@
 /** `plasmatop explain [SERVICE]`: prints what the topology knows, and what a stop would do, without any connection. */
-import type { Inventory } from '../../core/model/inventory.ts';
-import { formatProblems } from '../../core/model/problem.ts';
-import type { Topology } from '../../core/model/topology.ts';
-import { suggestName } from '../../topology/names.ts';
+
+import { suggestName } from '../../config/topology/names.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import { formatProblems } from '../../model/problem.ts';
+import type { Topology } from '../../model/topology.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
 import { loadConfigFor } from '../load-config.ts';
 import { WIDTH } from './text.ts';
@@ -40,10 +41,10 @@ const knownFor = async (context: CommandContext): Promise<Known | undefined> => 
   if (file === undefined && (await hasConfig(context))) return loadConfigFor(context);
   const topology =
     file === undefined || file === 'plasmacloud'
-      ? (await import('../../topology/builtin.ts')).builtinTopology()
+      ? (await import('../../config/topology/builtin.ts')).builtinTopology()
       : await readTopology(context, file);
   if (topology === undefined) return undefined;
-  const { plainInventory } = await import('../../core/what-if/all-well.ts');
+  const { plainInventory } = await import('../../diagnose/what-if/all-well.ts');
   return { topology, inventory: plainInventory(topology, NODES) };
 };
 
@@ -60,7 +61,7 @@ const hasConfig = async (context: CommandContext): Promise<boolean> => {
 
 const readTopology = async ({ stderr }: CommandContext, file: string): Promise<Topology | undefined> => {
   const [{ loadTopology }, { readText }] = await Promise.all([
-    import('../../topology/load.ts'),
+    import('../../config/topology/load.ts'),
     import('../../config/read-text.ts'),
   ]);
   const read = readText(file);

@@ -1,15 +1,15 @@
 /** Describes what a stop of a service would do to an otherwise healthy cluster. Pure. */
 
-import { capabilityWord } from '../../core/impact/words.ts';
-import type { CapabilityStatus } from '../../core/model/cluster.ts';
-import type { ClusterNode, Inventory } from '../../core/model/inventory.ts';
-import type { Service, Topology } from '../../core/model/topology.ts';
-import { plural } from '../../core/text/durations.ts';
-import { listNodes } from '../../core/text/fit-line.ts';
-import { allHealthy } from '../../core/what-if/all-well.ts';
-import { laterText } from '../../core/what-if/later.ts';
-import type { QuorumChange, WhatIf, WhatIfInput } from '../../core/what-if/model.ts';
-import { whatIf } from '../../core/what-if/what-if.ts';
+import { capabilityWord } from '../../diagnose/impact/words.ts';
+import { allHealthy } from '../../diagnose/what-if/all-well.ts';
+import { laterText } from '../../diagnose/what-if/later.ts';
+import type { QuorumChange, WhatIf, WhatIfInput } from '../../diagnose/what-if/model.ts';
+import { whatIf } from '../../diagnose/what-if/what-if.ts';
+import type { CapabilityStatus } from '../../model/cluster.ts';
+import type { ClusterNode, Inventory } from '../../model/inventory.ts';
+import { plural } from '../../model/text/durations.ts';
+import { listNodes } from '../../model/text/fit-line.ts';
+import type { Service, Topology } from '../../model/topology.ts';
 import { block, type Part, type Row, table } from './text.ts';
 
 const bare = (unit: string): string => unit.replace(/\.service$/u, '');

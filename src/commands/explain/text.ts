@@ -1,5 +1,5 @@
 /** Lays out the text of `explain`: paragraphs, tables, blocks with a heading, and unit files. */
-import { wrapWords } from '../../core/text/columns.ts';
+import { wrapWords } from '../../model/text/columns.ts';
 import { tableLines } from '../table-lines.tsx';
 
 /** Longer lines are hard to read, also on a wide terminal. */

@@ -1,7 +1,17 @@
 /** Describes a service, a first-boot step or the whole topology, as plain text. Pure. */
 
-import { fieldsOf, kindOf } from '../../core/checks/kinds.ts';
-import type { Inventory } from '../../core/model/inventory.ts';
+import { fieldsOf, kindOf } from '../../model/checks/kinds.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import { formatAge, formatSpan, plural } from '../../model/text/durations.ts';
+import {
+  type Dependency,
+  dependenciesOf,
+  dependentsOf,
+  requiredBy,
+  serviceByName,
+  serviceByUnit,
+} from '../../model/topology/graph.ts';
+import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type {
   CheckSpec,
   FlowHop,
@@ -10,17 +20,7 @@ import type {
   Step,
   Topology,
   UnitName,
-} from '../../core/model/topology.ts';
-import { formatAge, formatSpan, plural } from '../../core/text/durations.ts';
-import {
-  type Dependency,
-  dependenciesOf,
-  dependentsOf,
-  requiredBy,
-  serviceByName,
-  serviceByUnit,
-} from '../../core/topology/graph.ts';
-import { hasUnit, unitNames } from '../../core/topology/service-units.ts';
+} from '../../model/topology.ts';
 import { stopOverview, stopSection } from './stop.ts';
 import { block, layOut, type Part, type Row, table, toAscii, unitFile, WIDTH } from './text.ts';
 

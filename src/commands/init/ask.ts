@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { type NamedNode, nodeOfWord, nodeProblems } from '../../config/node-sources.ts';
 import { isUserName } from '../../config/words.ts';
-import { formatProblems } from '../../core/model/problem.ts';
+import { formatProblems } from '../../model/problem.ts';
 import { readLine } from '../act/ask.ts';
 import type { CommandContext } from '../context.ts';
 

@@ -6,7 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import { candidateFiles } from '../../config/discover.ts';
 import type { NamedNode } from '../../config/node-sources.ts';
 import { configText } from '../../config/write.ts';
-import { formatProblems, type Problem } from '../../core/model/problem.ts';
+import { formatProblems, type Problem } from '../../model/problem.ts';
 import { canAsk } from '../act/ask.ts';
 import type { HelpSection } from '../command-line/help-text.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';

@@ -5,9 +5,9 @@ import PQueue from 'p-queue';
 import { type NamedNode, nodeOfWord, nodeProblems, nodesOfList } from '../../config/node-sources.ts';
 import { readText } from '../../config/read-text.ts';
 import { isMeant, sshAliases } from '../../config/ssh-aliases.ts';
-import type { Problem } from '../../core/model/problem.ts';
-import { effectiveSsh } from '../../ssh/effective.ts';
-import { isAddress } from '../../topology/names.ts';
+import { isAddress } from '../../config/topology/names.ts';
+import type { Problem } from '../../model/problem.ts';
+import { effectiveSsh } from '../../observe/ssh/effective.ts';
 import { type CommandContext, listFlag, stringFlag } from '../context.ts';
 
 /** Each runs a process of its own. */

@@ -15,8 +15,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { candidateFiles } from '../../config/discover.ts';
 import { type LoadedConfig, loadConfig } from '../../config/load.ts';
-import type { Problem } from '../../core/model/problem.ts';
 import { codeOf } from '../../lib/error-code.ts';
+import type { Problem } from '../../model/problem.ts';
 import type { CommandContext } from '../context.ts';
 
 export type Kept =

@@ -1,8 +1,9 @@
 /** Looks on the nodes for the services that a new configuration shall describe. */
+
+import { UNNAMED } from '../../config/discovery/describe.ts';
+import { gapsIn, nodeEntries, topologyText } from '../../config/discovery/write-files.ts';
 import type { NamedNode } from '../../config/node-sources.ts';
 import type { Config } from '../../config/types.ts';
-import { UNNAMED } from '../../discovery/describe.ts';
-import { gapsIn, nodeEntries, topologyText } from '../../discovery/write-files.ts';
 import type { CommandContext } from '../context.ts';
 import { findAll, isBuiltin } from '../discover/find-services.ts';
 

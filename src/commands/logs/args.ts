@@ -1,13 +1,13 @@
 /** Parses the arguments of `plasmatop logs`: what to read, from which nodes, and since when. Pure. */
 import type { Config } from '../../config/types.ts';
-import type { LogPart } from '../../core/logs/model.ts';
-import type { ActionTarget } from '../../core/model/action.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { UnitName } from '../../core/model/topology.ts';
-import { sentenceList } from '../../core/text/durations.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
-import { serviceByName, stepByName, watchedUnits } from '../../core/topology/graph.ts';
-import { unitNames } from '../../core/topology/service-units.ts';
+import type { LogPart } from '../../diagnose/logs/model.ts';
+import type { ActionTarget } from '../../model/action.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { serviceByName, stepByName, watchedUnits } from '../../model/topology/graph.ts';
+import { unitNames } from '../../model/topology/service-units.ts';
+import type { UnitName } from '../../model/topology.ts';
 import { parseTargets, type Refusal } from '../act/args.ts';
 import type { HelpSection } from '../command-line/help-text.ts';
 

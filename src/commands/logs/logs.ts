@@ -1,16 +1,16 @@
 /** `plasmatop logs`: merges the journals of services, steps and nodes, and prints them once or follows them. */
 import { tmpdir } from 'node:os';
 import type { Config } from '../../config/types.ts';
-import type { LogBatch, LogPart, LogRow, LogSource } from '../../core/logs/model.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { NodeUnits } from '../../core/model/observation.ts';
-import { unitSet } from '../../core/topology/service-units.ts';
-import { createLinks, type Links } from '../../ssh/control.ts';
-import type { JournalAsk } from '../../systemd/journal.ts';
-import { createJournalIntake } from '../../systemd/journal-intake.ts';
-import { readJournal } from '../../systemd/journal-read.ts';
-import { createLogSessions, type LogSessions } from '../../systemd/log-sessions.ts';
-import { takeSnapshot } from '../../systemd/systemd.ts';
+import type { LogBatch, LogPart, LogRow, LogSource } from '../../diagnose/logs/model.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { NodeUnits } from '../../model/observation.ts';
+import { unitSet } from '../../model/topology/service-units.ts';
+import { createLinks, type Links } from '../../observe/ssh/control.ts';
+import type { JournalAsk } from '../../observe/systemd/journal.ts';
+import { createJournalIntake } from '../../observe/systemd/journal-intake.ts';
+import { readJournal } from '../../observe/systemd/journal-read.ts';
+import { createLogSessions, type LogSessions } from '../../observe/systemd/log-sessions.ts';
+import { takeSnapshot } from '../../observe/systemd/systemd.ts';
 import {
   booleanFlag,
   type CommandContext,

@@ -1,8 +1,8 @@
 /** Formats the output of `plasmatop logs`: a line of text or a JSON object per row. Pure. */
-import { appendBatches, EMPTY_LOG } from '../../core/logs/buffer.ts';
-import type { LogBatch, LogBuffer, LogRow, NodeClock } from '../../core/logs/model.ts';
-import { rowLine } from '../../core/logs/text.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
+import { appendBatches, EMPTY_LOG } from '../../diagnose/logs/buffer.ts';
+import type { LogBatch, LogBuffer, LogRow, NodeClock } from '../../diagnose/logs/model.ts';
+import { rowLine } from '../../diagnose/logs/text.ts';
+import type { NodeName } from '../../model/inventory.ts';
 
 /** The version of the JSON lines; counts breaking changes. */
 const SCHEMA = 1;

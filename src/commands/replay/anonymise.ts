@@ -3,14 +3,14 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { plural } from '../../core/text/durations.ts';
-import { createAnonymiser } from '../../recording/anonymise/anonymise.ts';
-import { createNames, type NamesOptions } from '../../recording/anonymise/names.ts';
-import { headerOf, timesIn } from '../../recording/decode.ts';
-import { readFileName } from '../../recording/format.ts';
-import { filesIn, linesOf, someLinesOf } from '../../recording/lines.ts';
-import { Unreadable } from '../../recording/parse.ts';
-import { publicNames } from '../../topology/public-names.ts';
+import { publicNames } from '../../config/topology/public-names.ts';
+import { createAnonymiser } from '../../history/recording/anonymise/anonymise.ts';
+import { createNames, type NamesOptions } from '../../history/recording/anonymise/names.ts';
+import { headerOf, timesIn } from '../../history/recording/decode.ts';
+import { readFileName } from '../../history/recording/format.ts';
+import { filesIn, linesOf, someLinesOf } from '../../history/recording/lines.ts';
+import { Unreadable } from '../../history/recording/parse.ts';
+import { plural } from '../../model/text/durations.ts';
 
 export type CopyEnd = {
   /** Files that were written. */

@@ -1,6 +1,6 @@
 /** Removes notices from a moment of the past that stands still: they cover the line that lists the keys. */
-import { NOTICE_MS } from '../../store/reduce.ts';
-import type { AppStore } from '../../store/store.ts';
+import { NOTICE_MS } from '../../state/reduce.ts';
+import type { AppStore } from '../../state/store.ts';
 
 /** Returns the function that ends it. */
 export const endNotices = (store: AppStore): (() => void) => {

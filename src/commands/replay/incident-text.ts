@@ -1,6 +1,7 @@
 /** Says which incident a demo simulates, and what is missing in it. */
-import type { NodeName } from '../../core/model/inventory.ts';
+
 import type { RecordedScenario } from '../../demo/sim/recorded-scenario.ts';
+import type { NodeName } from '../../model/inventory.ts';
 
 export type RecordedIncident = RecordedScenario & {
   readonly nodes: readonly NodeName[];

@@ -1,13 +1,13 @@
 /** Reads an incident of a recording, so that `plasmatop demo --recording` can simulate it. */
 import { isIP } from 'node:net';
-import type { Topology } from '../../core/model/topology.ts';
-import { formatDateTime } from '../../core/text/durations.ts';
+import { isHostName } from '../../config/topology/names.ts';
 import { createRecordedScenario } from '../../demo/sim/recorded-scenario.ts';
 import { MAX_NODES } from '../../demo/start.ts';
+import { openRecording, type Recording } from '../../history/recording/reader.ts';
+import { troublesIn } from '../../history/recording/troubles.ts';
 import { reasonIn } from '../../lib/error-code.ts';
-import { openRecording, type Recording } from '../../recording/reader.ts';
-import { troublesIn } from '../../recording/troubles.ts';
-import { isHostName } from '../../topology/names.ts';
+import { formatDateTime } from '../../model/text/durations.ts';
+import type { Topology } from '../../model/topology.ts';
 import type { RecordedIncident } from './incident-text.ts';
 import { startOf, type TimeOfDay, type Wrong } from './start-time.ts';
 

@@ -1,18 +1,18 @@
 /** Plays a recording in a store: at the speed of time, step by step, or from another time on. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterEvent } from '../../core/model/cluster.ts';
-import { actsOf } from '../../core/report/acts.ts';
-import { isTrouble } from '../../core/report/trouble.ts';
-import { createBeginning } from '../../core/report/troubled-times.ts';
-import { lastTimeOfDay } from '../../core/text/clock-time.ts';
-import { formatDateTime } from '../../core/text/durations.ts';
+import { actsOf } from '../../history/incident/acts.ts';
+import { isTrouble } from '../../history/incident/trouble.ts';
+import { createBeginning } from '../../history/incident/troubled-times.ts';
+import type { Moment } from '../../history/recording/moment.ts';
+import type { Recording } from '../../history/recording/reader.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { reasonIn } from '../../lib/error-code.ts';
-import type { Moment } from '../../recording/moment.ts';
-import type { Recording } from '../../recording/reader.ts';
-import type { Destination } from '../../store/events.ts';
-import { eventSubject } from '../../store/rows.ts';
-import type { AppStore } from '../../store/store.ts';
+import type { ClusterEvent } from '../../model/cluster.ts';
+import { lastTimeOfDay } from '../../model/text/clock-time.ts';
+import { formatDateTime } from '../../model/text/durations.ts';
+import type { Destination } from '../../state/events.ts';
+import { eventSubject } from '../../state/rows.ts';
+import type { AppStore } from '../../state/store.ts';
 import { endNotices } from './end-notices.ts';
 
 /** A longer time without a moment was not recorded, and is left out. */

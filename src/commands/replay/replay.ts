@@ -2,10 +2,10 @@
 import { resolve } from 'node:path';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { Config } from '../../config/types.ts';
-import { formatProblems } from '../../core/model/problem.ts';
+import type { Moment } from '../../history/recording/moment.ts';
+import type { Recording } from '../../history/recording/reader.ts';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
-import type { Moment } from '../../recording/moment.ts';
-import type { Recording } from '../../recording/reader.ts';
+import { formatProblems } from '../../model/problem.ts';
 import { type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
 import { configLoader } from '../load-config.ts';
 import { readFrom, startOf, type Wrong } from './start-time.ts';
@@ -91,7 +91,7 @@ export const replay: CommandRun = async (context) => {
   const [named] = invocation.words;
   const path = named === undefined ? own.config.record.directory : resolve(cwd, named);
   if (to !== undefined) return writeAnonymised(context, path, to);
-  const { openRecording } = await import('../../recording/reader.ts');
+  const { openRecording } = await import('../../history/recording/reader.ts');
   let recording: Recording;
   try {
     recording = await openRecording([path], { nowMs: clock.now() });

@@ -1,7 +1,8 @@
 /** Reads `--from`, and finds this time in a recording. */
-import { lastTimeOfDay, parseClock } from '../../core/text/clock-time.ts';
-import { formatDateTime } from '../../core/text/durations.ts';
-import type { Recording } from '../../recording/reader.ts';
+
+import type { Recording } from '../../history/recording/reader.ts';
+import { lastTimeOfDay, parseClock } from '../../model/text/clock-time.ts';
+import { formatDateTime } from '../../model/text/durations.ts';
 
 export type Wrong = { readonly problem: string; readonly remedy: string };
 

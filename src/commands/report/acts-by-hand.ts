@@ -1,11 +1,12 @@
 /** Finds in the sudo logs of the nodes who stopped or started something there. */
+
+import type { AuditEntry } from '../../act/audit/model.ts';
+import { actsByHand } from '../../act/audit/recent-sudo.ts';
 import type { Config } from '../../config/types.ts';
-import type { AuditEntry } from '../../core/audit/model.ts';
-import { actsByHand } from '../../core/audit/recent-sudo.ts';
-import { nodesToAsk } from '../../core/report/acts.ts';
-import { asActs } from '../../core/report/acts-by-hand.ts';
-import type { Span } from '../../core/report/tracker.ts';
-import { topologyAt } from '../../core/topology/same-unit.ts';
+import { nodesToAsk } from '../../history/incident/acts.ts';
+import { asActs } from '../../history/incident/acts-by-hand.ts';
+import type { Span } from '../../history/incident/tracker.ts';
+import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { Told } from '../../views/report/report.ts';
 import type { CommandContext } from '../context.ts';
 import { readSudoLogs } from './journals.ts';

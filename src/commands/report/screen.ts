@@ -1,8 +1,9 @@
 /** Draws what the console showed at a moment, as a picture for people who have no console. */
-import { BINDINGS } from '../../keys/bindings.ts';
-import type { Moment } from '../../recording/moment.ts';
-import { initialState } from '../../store/initial.ts';
-import type { KeyMap } from '../../store/state.ts';
+
+import type { Moment } from '../../history/recording/moment.ts';
+import { initialState } from '../../state/initial.ts';
+import { BINDINGS } from '../../state/keys/bindings.ts';
+import type { KeyMap } from '../../state/state.ts';
 import { pictureOf } from '../../views/report/picture.tsx';
 import type { Screen } from '../../views/report/screen.ts';
 import { sayHeadline } from '../../views/screen-reader/announce.ts';

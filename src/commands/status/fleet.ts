@@ -1,10 +1,11 @@
 /** `plasmatop status` for a cluster whose nodes only Prometheus knows. */
-import type { Config, PrometheusConfig } from '../../config/types.ts';
-import { judgeFleet } from '../../core/fleet/judge.ts';
-import type { Fleet } from '../../core/fleet/model.ts';
-import { fleetRows } from '../../core/fleet/rows.ts';
-import { alignColumns } from '../../core/text/columns.ts';
-import { createPrometheusClient } from '../../prometheus/client.ts';
+import type { Config } from '../../config/types.ts';
+import { judgeFleet } from '../../diagnose/fleet/judge.ts';
+import type { Fleet } from '../../diagnose/fleet/model.ts';
+import { fleetRows } from '../../diagnose/fleet/rows.ts';
+import { alignColumns } from '../../model/text/columns.ts';
+import { createPrometheusClient } from '../../observe/prometheus/client.ts';
+import type { PrometheusConfig } from '../../observe/prometheus/questions.ts';
 import { booleanFlag, type CommandContext, exitCode } from '../context.ts';
 import { verdictExit } from './output.ts';
 

@@ -1,13 +1,15 @@
 /** Formats the cluster's state as plain text and as JSON, for scripts and pipes. Pure. */
 
-import { evidenceOf } from '../../core/causes/evidence.ts';
-import { causeText, explainsText, isAgeUnknown, uncertaintySeconds } from '../../core/causes/words.ts';
-import { findDrift } from '../../core/drift/drift.ts';
-import { driftLine } from '../../core/drift/words.ts';
-import { wayOf } from '../../core/facts/node-way.ts';
-import { requestPath } from '../../core/impact/request-path.ts';
-import { capabilityWord } from '../../core/impact/words.ts';
-import type { RootCause } from '../../core/model/cause.ts';
+import { evidenceOf } from '../../diagnose/causes/evidence.ts';
+import { causeText, explainsText, isAgeUnknown, uncertaintySeconds } from '../../diagnose/causes/words.ts';
+import { findDrift } from '../../diagnose/drift/drift.ts';
+import { driftLine } from '../../diagnose/drift/words.ts';
+import { wayOf } from '../../diagnose/facts/node-way.ts';
+import { requestPath } from '../../diagnose/impact/request-path.ts';
+import { capabilityWord } from '../../diagnose/impact/words.ts';
+import { nextSteps } from '../../diagnose/next-steps/next-steps.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
+import type { RootCause } from '../../model/cause.ts';
 import type {
   CapabilityState,
   ClusterFacts,
@@ -15,15 +17,13 @@ import type {
   Headline,
   QuorumState,
   Verdict,
-} from '../../core/model/cluster.ts';
-import type { Inventory } from '../../core/model/inventory.ts';
-import type { Reason } from '../../core/model/reason.ts';
-import type { Topology } from '../../core/model/topology.ts';
-import { nextSteps } from '../../core/next-steps/next-steps.ts';
-import { reasonText } from '../../core/reason/text.ts';
-import { alignColumns } from '../../core/text/columns.ts';
-import { formatAge, formatElapsed, plural } from '../../core/text/durations.ts';
-import { onNodes } from '../../core/text/fit-line.ts';
+} from '../../model/cluster.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import type { Reason } from '../../model/reason.ts';
+import { alignColumns } from '../../model/text/columns.ts';
+import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
+import { onNodes } from '../../model/text/fit-line.ts';
+import type { Topology } from '../../model/topology.ts';
 import { exitCode } from '../context.ts';
 
 /** A cause may explain thousands of symptoms. Comparing a few is enough to show their kind. */

@@ -2,20 +2,20 @@
 
 import { judgeOptionsOf } from '../../config/judge-options.ts';
 import type { Config } from '../../config/types.ts';
-import { emptyFacts, failureOf, observe } from '../../core/facts/fold-facts.ts';
-import { lagOfPoll } from '../../core/facts/own-lag.ts';
-import { readable, unreadFailure } from '../../core/facts/readable.ts';
-import { isFailing } from '../../core/health/unit-verdict.ts';
-import { judge } from '../../core/judge.ts';
-import type { ClusterFacts, ClusterState, JudgeOptions } from '../../core/model/cluster.ts';
-import type { CheckTarget, NodeName } from '../../core/model/inventory.ts';
-import type { LinkState, LogLine, Observation } from '../../core/model/observation.ts';
-import type { UnitName } from '../../core/model/topology.ts';
-import { expectedTargets } from '../../core/topology/graph.ts';
+import { emptyFacts, failureOf, observe } from '../../diagnose/facts/fold-facts.ts';
+import { lagOfPoll } from '../../diagnose/facts/own-lag.ts';
+import { readable, unreadFailure } from '../../diagnose/facts/readable.ts';
+import { isFailing } from '../../diagnose/health/unit-verdict.ts';
+import { judge } from '../../diagnose/judge.ts';
 import { tryRead } from '../../lib/try-read.ts';
-import { FIRST_CONTACT_SPACING_MS } from '../../poll/schedule.ts';
-import type { Links } from '../../ssh/control.ts';
-import type { Link } from '../../ssh/types.ts';
+import type { ClusterFacts, ClusterState, JudgeOptions } from '../../model/cluster.ts';
+import type { CheckTarget, NodeName } from '../../model/inventory.ts';
+import type { LinkState, LogLine, Observation } from '../../model/observation.ts';
+import { expectedTargets } from '../../model/topology/graph.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { FIRST_CONTACT_SPACING_MS } from '../../observe/poll/schedule.ts';
+import type { Links } from '../../observe/ssh/control.ts';
+import type { Link } from '../../observe/ssh/types.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode } from '../context.ts';
 import { readConfig, withFoundServices } from '../load-config.ts';
 import { openLinks } from '../open-links.ts';
@@ -60,7 +60,7 @@ type Seen = { readonly cluster: ClusterState; readonly facts: ClusterFacts };
 const pollOnce = async (config: Config, links: Links | undefined, context: CommandContext): Promise<Seen> => {
   const { topology, inventory } = config;
   const { clock, random, stopped } = context;
-  const { createProber } = await import('../../probes/prober.ts');
+  const { createProber } = await import('../../observe/checks/prober.ts');
   const prober = createProber({
     tls: config.tls,
     credentials: config.credentials,
@@ -215,8 +215,8 @@ const lastLines = async (
 ): Promise<readonly LogLine[]> => {
   if (units.length === 0) return [];
   const [{ createJournalIntake }, { readJournal }] = await Promise.all([
-    import('../../systemd/journal-intake.ts'),
-    import('../../systemd/journal-read.ts'),
+    import('../../observe/systemd/journal-intake.ts'),
+    import('../../observe/systemd/journal-read.ts'),
   ]);
   const intake = createJournalIntake(new Set(units));
   const ask = { units, follow: false, lines: LOG_LINES * units.length, boot: 0 };
@@ -240,11 +240,11 @@ const takeSnapshots = async (
     { askRelations, knownUnits },
     { dataFolders, watchedUnits },
   ] = await Promise.all([
-    import('../../systemd/systemd.ts'),
-    import('../../systemd/failed-command.ts'),
-    import('../../systemd/ask-host.ts'),
-    import('../../systemd/relations.ts'),
-    import('../../core/topology/graph.ts'),
+    import('../../observe/systemd/systemd.ts'),
+    import('../../observe/systemd/failed-command.ts'),
+    import('../../observe/systemd/ask-host.ts'),
+    import('../../observe/systemd/relations.ts'),
+    import('../../model/topology/graph.ts'),
   ]);
   const timeoutMs = Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE));
   const named = knownUnits(topology);

@@ -1,11 +1,12 @@
 /** Parses the arguments of `plasmatop wait`: what to wait for, and for how long. Pure. */
+
+import { suggestName } from '../../config/topology/names.ts';
 import type { Config } from '../../config/types.ts';
-import type { ClusterNode, NodeName } from '../../core/model/inventory.ts';
-import type { Service, Step } from '../../core/model/topology.ts';
-import { sentenceList } from '../../core/text/durations.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
-import type { WaitGoal } from '../../core/wait/model.ts';
-import { suggestName } from '../../topology/names.ts';
+import type { WaitGoal } from '../../diagnose/wait/model.ts';
+import type { ClusterNode, NodeName } from '../../model/inventory.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { Service, Step } from '../../model/topology.ts';
 import type { HelpSection } from '../command-line/help-text.ts';
 import { severalWithUnit, unitNamed } from '../named-unit.ts';
 

@@ -1,11 +1,11 @@
 /** Formats the output of `plasmatop wait`: fixed columns for people, one JSON object per line for programs. Pure. */
 
-import type { Inventory } from '../../core/model/inventory.ts';
-import type { Topology } from '../../core/model/topology.ts';
-import { formatClock, formatElapsed, formatTook, plural } from '../../core/text/durations.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
-import type { WaitChange } from '../../core/wait/changes.ts';
-import type { FinalFailure, WaitGoal, WaitHolder, WaitItem } from '../../core/wait/model.ts';
+import type { WaitChange } from '../../diagnose/wait/changes.ts';
+import type { FinalFailure, WaitGoal, WaitHolder, WaitItem } from '../../diagnose/wait/model.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import { formatClock, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { Topology } from '../../model/topology.ts';
 
 /** How the wait ended. `stopped`: by a signal. */
 export type WaitEnd = {

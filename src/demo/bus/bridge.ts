@@ -1,7 +1,12 @@
 /** Simulates a node's `systemd-stdio-bridge`: its system bus, as far as systemd's signals need it. */
-import { Frames } from '../../lib/dbus/frames.ts';
-import { busLabel } from '../../lib/dbus/label.ts';
-import { decodeMessage, encodeMessage, MESSAGE_TYPE, type Message } from '../../lib/dbus/message.ts';
+import { Frames } from '../../observe/systemd/dbus/frames.ts';
+import { busLabel } from '../../observe/systemd/dbus/label.ts';
+import {
+  decodeMessage,
+  encodeMessage,
+  MESSAGE_TYPE,
+  type Message,
+} from '../../observe/systemd/dbus/message.ts';
 import type { Shell } from '../shell/reply.ts';
 import type { Manager } from '../sim/manager.ts';
 import { type MatchRule, matches, parseRule, type Signal } from './match.ts';

@@ -1,9 +1,9 @@
 /** A DNS server over UDP for one instance. It answers only for the documented health name. */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { AUTHORITATIVE_ANSWER, decode, encode, type Packet } from 'dns-packet';
-import type { DnsCheck } from '../../core/checks/dns.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { ServiceName } from '../../core/model/topology.ts';
+import type { DnsCheck } from '../../model/checks/dns.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { ServiceName } from '../../model/topology.ts';
 import { RETRY_MS } from './port.ts';
 import { LOOPBACK } from './ports.ts';
 import type { Runner } from './runner.ts';

@@ -3,9 +3,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
-import type { HttpCheck } from '../../core/checks/http.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { ServiceName } from '../../core/model/topology.ts';
+import type { HttpCheck } from '../../model/checks/http.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { ServiceName } from '../../model/topology.ts';
 import type { Issued } from './pki.ts';
 import { Gate } from './port.ts';
 import type { Runner } from './runner.ts';

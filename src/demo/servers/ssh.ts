@@ -1,7 +1,7 @@
 /** Simulates the ssh server of one node: runs the simulated node's commands for OpenSSH clients. */
 import type { Socket } from 'node:net';
 import type { AuthContext, Connection, ParsedKey, ServerChannel, Session, Server as SshServer } from 'ssh2';
-import type { NodeName } from '../../core/model/inventory.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { Bridge, isBridge } from '../bus/bridge.ts';
 import { loopBodies } from '../shell/loop.ts';
 import type { Shell } from '../shell/reply.ts';

@@ -1,5 +1,5 @@
 /** Selects the entries of a simulated node's journal that `journalctl` was asked for. */
-import type { UnitName } from '../../core/model/topology.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { JournalEntry } from '../sim/journal.ts';
 import type { Manager } from '../sim/manager.ts';
 import type { Shell } from './reply.ts';

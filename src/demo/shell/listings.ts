@@ -1,8 +1,8 @@
 /** Formats what `systemctl status`, `list-jobs` and `list-units` print. */
 
-import type { UnitName } from '../../core/model/topology.ts';
-import { alignColumns } from '../../core/text/columns.ts';
-import { formatAge } from '../../core/text/durations.ts';
+import { alignColumns } from '../../model/text/columns.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { Unit } from '../sim/unit-state.ts';
 import { journalLine } from './journalctl.ts';
 import { failed, type Reply, type Shell, systemdDate } from './reply.ts';

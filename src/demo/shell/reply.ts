@@ -1,8 +1,8 @@
 /** What a command on a simulated node returns: all output at once, or parts of it while the world goes on. */
 
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { UnitName } from '../../core/model/topology.ts';
-import { fits, isPattern } from '../../core/topology/service-units.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { fits, isPattern } from '../../model/topology/service-units.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { Manager } from '../sim/manager.ts';
 import type { World } from '../sim/world.ts';
 

@@ -1,5 +1,5 @@
 /** `systemctl show`: the properties of units and of the manager, in systemd's order and spelling. */
-import type { UnitName } from '../../core/model/topology.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { Unit } from '../sim/unit-state.ts';
 import { START_LIMIT_BURST, START_LIMIT_INTERVAL_MS } from '../sim/unit-state.ts';
 import { MULTI_USER } from '../sim/units.ts';

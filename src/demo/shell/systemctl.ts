@@ -1,5 +1,5 @@
 /** Simulates `systemctl` on a node, with the verbs, texts and exit codes of systemd 252. */
-import type { UnitName } from '../../core/model/topology.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { JobResult, JobType } from '../sim/jobs.ts';
 import { signalNumber } from '../sim/unit-state.ts';
 import { listJobs, listUnits, statusText } from './listings.ts';

@@ -1,6 +1,6 @@
 /** Remembers which programs exit at every start, and what still has to be done until they work again. */
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { UnitName } from '../../core/model/topology.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { ExitFault } from './programs.ts';
 
 export class ExitFaults {

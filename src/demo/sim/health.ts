@@ -1,7 +1,7 @@
 /** Computes what a health endpoint answers from the state of the world. */
-import type { BodyField } from '../../core/checks/http.ts';
-import { fieldsOf, kindOf } from '../../core/checks/kinds.ts';
-import type { CheckSpec, ServiceName } from '../../core/model/topology.ts';
+import type { BodyField } from '../../model/checks/http.ts';
+import { fieldsOf, kindOf } from '../../model/checks/kinds.ts';
+import type { CheckSpec, ServiceName } from '../../model/topology.ts';
 import type { RaftRole } from './raft.ts';
 
 /** What one instance knows of itself and of the services it is linked to. */

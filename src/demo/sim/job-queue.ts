@@ -1,5 +1,5 @@
 /** The jobs of one simulated systemd: queues, merges and orders them, and keeps their results for a while. */
-import type { UnitName } from '../../core/model/topology.ts';
+import type { UnitName } from '../../model/topology.ts';
 import { type Job, type JobResult, type JobType, mergeJobTypes, mustWait, type UnitGraph } from './jobs.ts';
 
 const FINISHED_KEPT = 500;

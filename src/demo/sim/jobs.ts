@@ -1,5 +1,5 @@
 /** Computes systemd's rules for jobs: what a request pulls in, how jobs merge, and which one waits for which. Pure. */
-import type { UnitName } from '../../core/model/topology.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { UnitDefinition } from './units.ts';
 
 export type JobType = 'start' | 'stop' | 'restart';

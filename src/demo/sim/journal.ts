@@ -1,5 +1,5 @@
 /** The journal of one node, ordered by a sequence number. The number of entries per unit is limited. */
-import type { UnitName } from '../../core/model/topology.ts';
+import type { UnitName } from '../../model/topology.ts';
 
 export type JournalEntry = {
   readonly seq: number;

@@ -1,5 +1,5 @@
 /** Simulates systemd (PID 1) on one node: units, jobs, restarts and the start limit, as observed in systemd 252. */
-import type { UnitName } from '../../core/model/topology.ts';
+import type { UnitName } from '../../model/topology.ts';
 import { type JobEvent, JobQueue } from './job-queue.ts';
 import { type Job, type JobResult, type JobType, transaction, type UnitGraph, unitGraph } from './jobs.ts';
 import { Journal } from './journal.ts';

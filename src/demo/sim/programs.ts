@@ -2,8 +2,8 @@
  * Decides what the units' programs do in the simulated cluster: daemons warm up, joins wait for other nodes, and checks
  * ask the services.
  */
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { Service, ServiceName, Step, Topology } from '../../core/model/topology.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { Service, ServiceName, Step, Topology } from '../../model/topology.ts';
 import type { Raft } from './raft.ts';
 import type { Fault } from './scenarios.ts';
 import type { ProcessStep } from './unit-state.ts';

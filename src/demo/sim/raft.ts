@@ -1,6 +1,6 @@
 /** Simulates leader election among the members of one quorum service: terms, candidates, and partitions. */
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { ServiceName } from '../../core/model/topology.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { ServiceName } from '../../model/topology.ts';
 
 export type RaftRole = 'leader' | 'follower' | 'candidate';
 

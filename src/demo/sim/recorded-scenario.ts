@@ -2,15 +2,15 @@
  * Makes a scenario of a recorded incident: the same faults in the same order, at the same distances in time. What follows
  * from them is simulated. Pure.
  */
-import { mayExplain } from '../../core/logs/error-line.ts';
-import type { Job } from '../../core/model/action.ts';
-import type { RootCause } from '../../core/model/cause.ts';
-import type { Inventory } from '../../core/model/inventory.ts';
-import { partsOf } from '../../core/model/resource-ref.ts';
-import { createIncident } from '../../core/report/incident.ts';
-import { isFault, type Judged, type SeenCause } from '../../core/report/seen-causes.ts';
-import type { Span } from '../../core/report/tracker.ts';
-import { serviceByName } from '../../core/topology/graph.ts';
+import { mayExplain } from '../../diagnose/logs/error-line.ts';
+import { createIncident } from '../../history/incident/incident.ts';
+import { isFault, type Judged, type SeenCause } from '../../history/incident/seen-causes.ts';
+import type { Span } from '../../history/incident/tracker.ts';
+import type { Job } from '../../model/action.ts';
+import type { RootCause } from '../../model/cause.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import { partsOf } from '../../model/resource-ref.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
 import { type Fault, type Scenario, slowestFits } from './scenarios.ts';
 
 /** A moment of a recording, as far as it is needed. */

@@ -1,7 +1,7 @@
 /** Defines the incidents that the demo can play, as data: an initial state and a timeline of faults. */
-import { fieldsOf } from '../../core/checks/kinds.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { ServiceName, Topology, UnitName } from '../../core/model/topology.ts';
+import { fieldsOf } from '../../model/checks/kinds.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import { controlServices, type UnitEdit } from './units.ts';
 
 export type Fault =

@@ -1,5 +1,5 @@
 /** Makes the unit definitions of one node from a topology, as its systemd reads them before anything runs. */
-import type { ServiceName, Step, Topology, UnitName, UnitType } from '../../core/model/topology.ts';
+import type { ServiceName, Step, Topology, UnitName, UnitType } from '../../model/topology.ts';
 
 export type UnitDefinition = {
   readonly name: UnitName;

@@ -2,7 +2,7 @@
  * The numbers of a simulated node: its load, memory and disk, and what its services count. They differ between nodes,
  * and drift slowly. Each follows from names and the world time alone, so that asking for one changes no other.
  */
-import type { NodeName } from '../../core/model/inventory.ts';
+import type { NodeName } from '../../model/inventory.ts';
 
 const MINUTE_MS = 60_000;
 

@@ -2,9 +2,9 @@
  * Simulates the cluster: nodes with their systemd, Raft groups and faults on one timeline. It has no I/O and no clock
  * of its own.
  */
-import { fieldsOf, isHttp } from '../../core/checks/kinds.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { CheckSpec, ServiceName, Topology, UnitName } from '../../core/model/topology.ts';
+import { fieldsOf, isHttp } from '../../model/checks/kinds.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { CheckSpec, ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import { ExitFaults } from './exit-faults.ts';
 import { type HealthAnswer, healthAnswer, type InstanceView } from './health.ts';
 import type { JobType } from './jobs.ts';

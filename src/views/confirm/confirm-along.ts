@@ -1,9 +1,10 @@
 /** Lists the units that stop or start along with an action's target, and those that do not. */
-import { unitLabel } from '../../core/actions/action-name.ts';
-import type { Plan } from '../../core/model/action.ts';
-import type { Topology } from '../../core/model/topology.ts';
-import { plural } from '../../core/text/durations.ts';
-import type { AppState } from '../../store/state.ts';
+
+import type { Plan } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { plural } from '../../model/text/durations.ts';
+import type { Topology } from '../../model/topology.ts';
+import type { AppState } from '../../state/state.ts';
 import { type Detail, type Entry, LABEL_COLUMNS, plainWhen, tookText, unitsText } from './entry.ts';
 
 const takesAlong = (plan: Plan, topology: Topology, detail: Detail, columns: number): string => {

@@ -1,26 +1,27 @@
 /** Builds the labelled entries of the confirmation for one action, as many as the level of detail allows. */
-import { actionName, unitLabel } from '../../core/actions/action-name.ts';
-import { saferThan } from '../../core/actions/alternatives.ts';
-import { besideAll } from '../../core/actions/concurrent-action.ts';
-import { pendingText } from '../../core/actions/pending-jobs.ts';
-import { rightsDoubt } from '../../core/actions/permissions.ts';
-import { skippedText } from '../../core/actions/skipped-text.ts';
-import { startLimitDoubt } from '../../core/actions/start-limit.ts';
-import { verbs } from '../../core/actions/verbs.ts';
-import { concurrentLeadersOf } from '../../core/health/split.ts';
-import type { Plan, QuorumForecast, Turn, Verb } from '../../core/model/action.ts';
-import type { ClusterFacts, ClusterState } from '../../core/model/cluster.ts';
-import { instanceId } from '../../core/model/inventory.ts';
-import { leadersLabel } from '../../core/reason/group-text.ts';
-import { reasonText } from '../../core/reason/text.ts';
-import { plural, sentenceList } from '../../core/text/durations.ts';
-import { serviceByName } from '../../core/topology/graph.ts';
-import { unitsOf } from '../../core/topology/service-units.ts';
-import { isUserUnit } from '../../core/topology/user-units.ts';
-import { bootOf } from '../../store/boot.ts';
-import type { ActionDialog, AppState } from '../../store/state.ts';
+
+import { besideAll } from '../../act/plan/concurrent-action.ts';
+import { pendingText } from '../../act/plan/pending-jobs.ts';
+import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
+import { saferThan } from '../../diagnose/next-steps/alternatives.ts';
+import { skippedText } from '../../diagnose/next-steps/skipped-text.ts';
+import { startLimitDoubt } from '../../diagnose/next-steps/start-limit.ts';
+import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
+import type { Plan, QuorumForecast, Turn, Verb } from '../../model/action.ts';
+import { actionName, unitLabel } from '../../model/actions/action-name.ts';
+import { rightsDoubt } from '../../model/actions/permissions.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import { instanceId } from '../../model/inventory.ts';
+import { plural, sentenceList } from '../../model/text/durations.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { unitsOf } from '../../model/topology/service-units.ts';
+import { isUserUnit } from '../../model/topology/user-units.ts';
+import { bootOf } from '../../state/boot.ts';
+import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-words.ts';
-import type { Tone } from '../theme.ts';
 import { alongEntries } from './confirm-along.ts';
 import { commandEntries, type Detail, type Entry, isAskedFor, listed, NARROW, plainWhen } from './entry.ts';
 

@@ -3,7 +3,7 @@ import { Spacer } from 'ink';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import type { Dialog, Why } from '../../store/state.ts';
+import type { Dialog, Why } from '../../state/state.ts';
 import { Banner } from '../parts/banner.tsx';
 import { Panel, Row, Stack } from '../parts/boxes.tsx';
 import { Cell, Label } from '../parts/text.tsx';

@@ -1,9 +1,10 @@
 /** Decides what a confirmation shows at a given size: its entries, their page, and what it asks for. */
-import { actionTitle } from '../../core/actions/action-name.ts';
-import { operationTitle } from '../../core/actions/rollout-text.ts';
-import { isPlain } from '../../store/dialog.ts';
-import type { AppState, Dialog, SteerDialog, Why } from '../../store/state.ts';
-import type { Size } from '../layout.ts';
+
+import { operationTitle } from '../../act/plan/rollout-text.ts';
+import type { Size } from '../../hooks/screen/layout.ts';
+import { actionTitle } from '../../model/actions/action-name.ts';
+import { isPlain } from '../../state/dialog.ts';
+import type { AppState, Dialog, SteerDialog, Why } from '../../state/state.ts';
 import { wrap } from '../text.ts';
 import { entriesOf } from './confirm-entries.ts';
 import { cutTo, type EntryPage } from './cut.ts';

@@ -1,5 +1,5 @@
 /** Selects the rows of the confirmation that fit on the screen: always the exact command, the rest page by page. */
-import { plural } from '../../core/text/durations.ts';
+import { plural } from '../../model/text/durations.ts';
 import { type Entry, inReadingOrder, isAskedFor } from './entry.ts';
 
 export type EntryPage = {

@@ -1,10 +1,11 @@
 /** Defines an entry of the confirmation, and helpers to build entries. */
-import { unitLabel } from '../../core/actions/action-name.ts';
-import type { Plan } from '../../core/model/action.ts';
-import type { Topology } from '../../core/model/topology.ts';
-import { plural, sentenceList } from '../../core/text/durations.ts';
-import { serviceByUnit } from '../../core/topology/graph.ts';
-import type { Tone } from '../theme.ts';
+
+import type { Tone } from '../../hooks/screen/theme.ts';
+import type { Plan } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { plural, sentenceList } from '../../model/text/durations.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import type { Topology } from '../../model/topology.ts';
 
 export const LABEL_COLUMNS = 14;
 /** Below this width there are no labels, and votes are described briefly. */

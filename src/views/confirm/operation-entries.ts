@@ -1,13 +1,13 @@
 /** Builds the confirmation's entries for a rollout: order, commands, the gate between batches, and the effects. */
 
-import { targetName } from '../../core/actions/action-name.ts';
-import { saferThanAll } from '../../core/actions/alternatives.ts';
-import { besideAll } from '../../core/actions/concurrent-action.ts';
-import { stepLabel } from '../../core/actions/rollout-text.ts';
-import type { OperationPlan, PlannedStep, StepRole } from '../../core/model/rollout.ts';
-import type { Topology } from '../../core/model/topology.ts';
-import { formatAge, formatElapsed, plural, sentenceList } from '../../core/text/durations.ts';
-import type { AppState, OperationDialog } from '../../store/state.ts';
+import { besideAll } from '../../act/plan/concurrent-action.ts';
+import { stepLabel } from '../../act/plan/rollout-text.ts';
+import { saferThanAll } from '../../diagnose/next-steps/alternatives.ts';
+import { targetName } from '../../model/actions/action-name.ts';
+import type { OperationPlan, PlannedStep, StepRole } from '../../model/rollout.ts';
+import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
+import type { Topology } from '../../model/topology.ts';
+import type { AppState, OperationDialog } from '../../state/state.ts';
 import {
   concurrentEntries,
   forecastEntry,

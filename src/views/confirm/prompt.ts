@@ -1,7 +1,7 @@
 /** Decides what the last rows of a confirmation ask for. */
-import { riskSentence } from '../../core/actions/risk-text.ts';
-import { isPlain, questionOf } from '../../store/dialog.ts';
-import type { Dialog } from '../../store/state.ts';
+import { riskSentence } from '../../act/plan/risk-text.ts';
+import { isPlain, questionOf } from '../../state/dialog.ts';
+import type { Dialog } from '../../state/state.ts';
 import { width, wrap } from '../text.ts';
 import { NARROW } from './entry.ts';
 

@@ -1,13 +1,14 @@
 /** Puts the results of a health check into words. */
-import type { BodyField } from '../../core/checks/http.ts';
-import { type Answer, valuesOf } from '../../core/checks/kinds.ts';
-import type { CheckFacts } from '../../core/model/cluster.ts';
-import type { Phases, ProbeResult } from '../../core/model/observation.ts';
-import { formatAge, formatDate, formatLatency, formatSpan } from '../../core/text/durations.ts';
-import { scheduleOf } from '../../core/topology/check-schedule.ts';
-import type { AppState } from '../../store/state.ts';
+
+import type { Tone } from '../../hooks/screen/theme.ts';
+import type { BodyField } from '../../model/checks/http.ts';
+import { type Answer, valuesOf } from '../../model/checks/kinds.ts';
+import type { CheckFacts } from '../../model/cluster.ts';
+import type { Phases, ProbeResult } from '../../model/observation.ts';
+import { formatAge, formatDate, formatLatency, formatSpan } from '../../model/text/durations.ts';
+import { scheduleOf } from '../../model/topology/check-schedule.ts';
+import type { AppState } from '../../state/state.ts';
 import { clip } from '../text.ts';
-import type { Tone } from '../theme.ts';
 
 const DAY_MS = 86_400_000;
 export const fieldText = (spec: BodyField, answer: Answer | undefined): readonly string[] => {

@@ -1,10 +1,10 @@
 /** Warns about units whose dependencies in systemd differ from the topology. */
-import { driftLine, driftText } from '../../core/drift/words.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { UnitName } from '../../core/model/topology.ts';
-import { plural } from '../../core/text/durations.ts';
+import { driftLine, driftText } from '../../diagnose/drift/words.ts';
 import { useAppState } from '../../hooks/use-store.ts';
-import { driftOf } from '../../store/drift.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { plural } from '../../model/text/durations.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { driftOf } from '../../state/drift.ts';
 import { Field } from '../parts/page.tsx';
 
 /** What is left out does not narrow the differences down. */

@@ -1,10 +1,11 @@
 /** Shows what a node reports over ssh: its job queue, and which of its pushed events are missing. */
-import { rightsText } from '../../core/actions/permissions.ts';
-import type { NodeState } from '../../core/model/cluster.ts';
-import type { FeedState, QueuedJob } from '../../core/model/observation.ts';
-import { plural } from '../../core/text/durations.ts';
+
 import { useAppState } from '../../hooks/use-store.ts';
-import { shown } from '../../store/state.ts';
+import { rightsText } from '../../model/actions/permissions.ts';
+import type { NodeState } from '../../model/cluster.ts';
+import type { FeedState, QueuedJob } from '../../model/observation.ts';
+import { plural } from '../../model/text/durations.ts';
+import { shown } from '../../state/state.ts';
 import { Field } from '../parts/page.tsx';
 import { Note } from './fields.tsx';
 

@@ -1,11 +1,11 @@
 /** What the pages of services, nodes and steps are made of, beside the shared sections and fields. */
 import { Box } from 'ink';
 import type { PropsWithChildren } from 'react';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { Field } from '../parts/page.tsx';
 import { Label, Paragraph } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import type { Tone } from '../theme.ts';
 
 /** A field's label, and the margins of the page. */
 const AROUND_VALUE = 15;

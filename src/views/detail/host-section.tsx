@@ -1,11 +1,11 @@
 /** Shows what a node's own system reports: its disks, its memory, its load, and failed units outside of the topology. */
-import { disksOf, isSilent } from '../../core/facts/host-samples.ts';
-import type { HostFacts } from '../../core/model/host.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import { clockHereText, HANG_REMEDY, hostFaultText, SILENT } from '../../core/reason/host-text.ts';
-import { formatAge, plural } from '../../core/text/durations.ts';
+import { disksOf, isSilent } from '../../diagnose/facts/host-samples.ts';
+import { clockHereText, HANG_REMEDY, hostFaultText, SILENT } from '../../diagnose/reasons/host-text.ts';
 import { useAppState } from '../../hooks/use-store.ts';
-import { shown } from '../../store/state.ts';
+import type { HostFacts } from '../../model/host.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { formatAge, plural } from '../../model/text/durations.ts';
+import { shown } from '../../state/state.ts';
 import { FRESH_MS } from '../host-measures.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { ItemsField } from './fields.tsx';

@@ -1,9 +1,10 @@
 /** Lists the instances of a service or of a node, one on each line. */
-import type { InstanceState } from '../../core/model/cluster.ts';
-import { reasonText } from '../../core/reason/text.ts';
-import { formatLatency } from '../../core/text/durations.ts';
+
+import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import type { InstanceState } from '../../model/cluster.ts';
+import { formatLatency } from '../../model/text/durations.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { useIsPreview } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';

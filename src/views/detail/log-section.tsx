@@ -1,13 +1,13 @@
 /** Shows the last lines of a unit's log, or why there are none. */
 
 import { Box } from 'ink';
-import { isFailing } from '../../core/health/unit-verdict.ts';
-import type { InstanceState } from '../../core/model/cluster.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { LogLine } from '../../core/model/observation.ts';
+import { isFailing } from '../../diagnose/health/unit-verdict.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { shown } from '../../store/state.ts';
+import type { InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { LogLine } from '../../model/observation.ts';
+import { shown } from '../../state/state.ts';
 import { LogTail, MissingLog } from '../log-tail.tsx';
 import {
   clockNotes,

@@ -1,16 +1,16 @@
 /** Shows what the topology knows about a service, together with its state: dependencies, quorum, impact. */
-import { concurrentLeadersOf } from '../../core/health/split.ts';
-import { capabilityWord } from '../../core/impact/words.ts';
-import type { QuorumFault, ServiceState } from '../../core/model/cluster.ts';
-import type { Service } from '../../core/model/topology.ts';
-import { concurrentLeadersText } from '../../core/reason/group-text.ts';
-import { reasonText } from '../../core/reason/text.ts';
-import { sentenceList } from '../../core/text/durations.ts';
-import { type Dependency, dependenciesOf, dependentsOf } from '../../core/topology/graph.ts';
-import { unitNames } from '../../core/topology/service-units.ts';
+import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
+import { capabilityWord } from '../../diagnose/impact/words.ts';
+import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import type { QuorumFault, ServiceState } from '../../model/cluster.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { type Dependency, dependenciesOf, dependentsOf } from '../../model/topology/graph.ts';
+import { unitNames } from '../../model/topology/service-units.ts';
+import type { Service } from '../../model/topology.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Field, Section } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';

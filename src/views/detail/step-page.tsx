@@ -1,11 +1,12 @@
 /** The page of a first-boot step on one node: its state, what it waits for, and what waits for it. */
-import { unitLabel } from '../../core/actions/action-name.ts';
-import type { BootEntry } from '../../core/first-boot/model.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import type { Step } from '../../core/model/topology.ts';
-import { formatTook } from '../../core/text/durations.ts';
-import { requiredBy } from '../../core/topology/graph.ts';
+
+import type { BootEntry } from '../../diagnose/first-boot/model.ts';
 import { useAppState } from '../../hooks/use-store.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { formatTook } from '../../model/text/durations.ts';
+import { requiredBy } from '../../model/topology/graph.ts';
+import type { Step } from '../../model/topology.ts';
 import { BootMark } from '../first-boot/boot-mark.tsx';
 import { bootTone } from '../first-boot/boot-words.ts';
 import { logOf } from '../log-words.ts';

@@ -1,11 +1,12 @@
 /** Sums up in one field what a stop of a unit would do. The what-if page has the details. */
-import type { InstanceState } from '../../core/model/cluster.ts';
-import { plural, sentenceList } from '../../core/text/durations.ts';
-import { serviceByName } from '../../core/topology/graph.ts';
-import { hasUnit } from '../../core/topology/service-units.ts';
-import type { Cascade } from '../../core/what-if/model.ts';
+
+import type { Cascade } from '../../diagnose/what-if/model.ts';
 import { useAppState } from '../../hooks/use-store.ts';
-import { whatIfOf } from '../../store/what-if.ts';
+import type { InstanceState } from '../../model/cluster.ts';
+import { plural, sentenceList } from '../../model/text/durations.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { hasUnit } from '../../model/topology/service-units.ts';
+import { whatIfOf } from '../../state/what-if.ts';
 import { Field } from '../parts/page.tsx';
 
 /** "flaredb, iam and 3 first-boot steps stop with it."; nearest first. */

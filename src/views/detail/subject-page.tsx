@@ -1,19 +1,19 @@
 /** The page of an instance, a first-boot step, a service, a level or a node. */
 
 import type { PropsWithChildren } from 'react';
-import { wayOf } from '../../core/facts/node-way.ts';
-import type { InstanceState, LevelState, NodeState, ServiceState } from '../../core/model/cluster.ts';
-import { instanceId } from '../../core/model/inventory.ts';
-import { refOf } from '../../core/model/resource-ref.ts';
-import { reasonText } from '../../core/reason/text.ts';
-import { formatAge, formatClock } from '../../core/text/durations.ts';
-import { serviceByName, stepByName } from '../../core/topology/graph.ts';
+import { wayOf } from '../../diagnose/facts/node-way.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
-import { bootOf } from '../../store/boot.ts';
-import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../store/rows.ts';
-import type { ResourceId } from '../../store/state.ts';
-import { type AppState, shown } from '../../store/state.ts';
+import type { InstanceState, LevelState, NodeState, ServiceState } from '../../model/cluster.ts';
+import { instanceId } from '../../model/inventory.ts';
+import { refOf } from '../../model/resource-ref.ts';
+import { formatAge, formatClock } from '../../model/text/durations.ts';
+import { serviceByName, stepByName } from '../../model/topology/graph.ts';
+import { bootOf } from '../../state/boot.ts';
+import { fleetRowsOf, instanceOfSubject, selectedSubject } from '../../state/rows.ts';
+import type { ResourceId } from '../../state/state.ts';
+import { type AppState, shown } from '../../state/state.ts';
 import { HourSection } from '../host-hour.tsx';
 import { Row } from '../parts/boxes.tsx';
 import { Background, Field, Page, Section, useIsPreview } from '../parts/page.tsx';

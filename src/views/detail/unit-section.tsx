@@ -1,23 +1,23 @@
 /** Shows what systemd reports about an instance's unit, or why that is not known. */
 
 import { Fragment } from 'react';
-import { unitLabel } from '../../core/actions/action-name.ts';
-import { lastStartNote } from '../../core/actions/start-limit.ts';
-import { isThrottled, reachedLimit } from '../../core/facts/memory-limit.ts';
-import { isMute } from '../../core/health/first-poll.ts';
-import { inService, isDownForGood } from '../../core/health/inactive-reason.ts';
-import { loadFault, unitNotes } from '../../core/health/unit-file-notes.ts';
-import { contradiction, isFailing } from '../../core/health/unit-verdict.ts';
-import type { InstanceState } from '../../core/model/cluster.ts';
-import type { LinkState, NodeUnits, UnitFacts } from '../../core/model/observation.ts';
-import { memoryItems } from '../../core/reason/memory-text.ts';
-import { reasonText } from '../../core/reason/text.ts';
-import { formatAge, plural } from '../../core/text/durations.ts';
-import { serviceByName } from '../../core/topology/graph.ts';
-import { unitsOf } from '../../core/topology/service-units.ts';
+import { isThrottled, reachedLimit } from '../../diagnose/facts/memory-limit.ts';
+import { isMute } from '../../diagnose/health/first-poll.ts';
+import { inService, isDownForGood } from '../../diagnose/health/inactive-reason.ts';
+import { loadFault, unitNotes } from '../../diagnose/health/unit-file-notes.ts';
+import { contradiction, isFailing } from '../../diagnose/health/unit-verdict.ts';
+import { lastStartNote } from '../../diagnose/next-steps/start-limit.ts';
+import { memoryItems } from '../../diagnose/reasons/memory-text.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
-import { shown } from '../../store/state.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { InstanceState } from '../../model/cluster.ts';
+import type { LinkState, NodeUnits, UnitFacts } from '../../model/observation.ts';
+import { formatAge, plural } from '../../model/text/durations.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { unitsOf } from '../../model/topology/service-units.ts';
+import { shown } from '../../state/state.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { ItemsField, Note } from './fields.tsx';
 import {

@@ -1,14 +1,14 @@
-import { isIdle } from '../../core/health/inactive-reason.ts';
-import { skipAdvice, skippedBy } from '../../core/health/skipped-start.ts';
-import { loadFault } from '../../core/health/unit-file-notes.ts';
-import { wasDropped } from '../../core/health/unit-verdict.ts';
-import type { StepState } from '../../core/model/cluster.ts';
-import type { NodeUnits, UnitFacts } from '../../core/model/observation.ts';
-import { reasonText } from '../../core/reason/text.ts';
-import { resultText } from '../../core/reason/unit-end.ts';
-import { formatAge, plural } from '../../core/text/durations.ts';
-import { isUserUnit, systemctlText, userUnit } from '../../core/topology/user-units.ts';
-import type { AppState } from '../../store/state.ts';
+import { isIdle } from '../../diagnose/health/inactive-reason.ts';
+import { skipAdvice, skippedBy } from '../../diagnose/health/skipped-start.ts';
+import { loadFault } from '../../diagnose/health/unit-file-notes.ts';
+import { wasDropped } from '../../diagnose/health/unit-verdict.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
+import { resultText } from '../../diagnose/reasons/unit-end.ts';
+import type { StepState } from '../../model/cluster.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import { formatAge, plural } from '../../model/text/durations.ts';
+import { isUserUnit, systemctlText, userUnit } from '../../model/topology/user-units.ts';
+import type { AppState } from '../../state/state.ts';
 
 /** How long the unit has been in its state, by the node's monotonic clock: its wall clock may be wrong. */
 const sinceText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): string => {

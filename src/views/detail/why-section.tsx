@@ -1,15 +1,15 @@
 /** Explains why an instance is unhealthy, from the symptom back to the root cause. A root cause lists its symptoms. */
 
 import { Box } from 'ink';
-import { evidenceOf } from '../../core/causes/evidence.ts';
-import { explainsText, isAgeUnknown, uncertaintySeconds } from '../../core/causes/words.ts';
-import type { RootCause } from '../../core/model/cause.ts';
-import type { InstanceState } from '../../core/model/cluster.ts';
-import { reasonText } from '../../core/reason/text.ts';
-import { formatClock } from '../../core/text/durations.ts';
+import { evidenceOf } from '../../diagnose/causes/evidence.ts';
+import { explainsText, isAgeUnknown, uncertaintySeconds } from '../../diagnose/causes/words.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
-import { type AppState, shown } from '../../store/state.ts';
+import type { RootCause } from '../../model/cause.ts';
+import type { InstanceState } from '../../model/cluster.ts';
+import { formatClock } from '../../model/text/durations.ts';
+import { type AppState, shown } from '../../state/state.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { Cell, Paragraph } from '../parts/text.tsx';
 import { Note } from './fields.tsx';

@@ -1,15 +1,15 @@
 /** One event as a row of a table, and the heading of that table. */
 import { Box } from 'ink';
 import { memo } from 'react';
-import { isFromJournal } from '../../core/journals/model.ts';
-import type { ClusterEvent } from '../../core/model/cluster.ts';
-import { isAct } from '../../core/report/act-events.ts';
-import { formatAge, formatClock } from '../../core/text/durations.ts';
+import { isFromJournal } from '../../diagnose/logs/unit-records.ts';
+import { isAct } from '../../history/incident/act-events.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { eventSubject } from '../../store/rows.ts';
-import { shown } from '../../store/state.ts';
+import type { ClusterEvent } from '../../model/cluster.ts';
+import { formatAge, formatClock } from '../../model/text/durations.ts';
+import { eventSubject } from '../../state/rows.ts';
+import { shown } from '../../state/state.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Glyph, Status } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';

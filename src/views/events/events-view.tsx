@@ -1,9 +1,10 @@
 /** The events view: every change of a verdict, and what operators did, newest first. */
-import { formatClock } from '../../core/text/durations.ts';
+
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { eventRowId, eventRowsOf } from '../../store/rows.ts';
-import { type AppState, shown } from '../../store/state.ts';
+import { formatClock } from '../../model/text/durations.ts';
+import { eventRowId, eventRowsOf } from '../../state/rows.ts';
+import { type AppState, shown } from '../../state/state.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Label } from '../parts/text.tsx';

@@ -1,6 +1,6 @@
 /** Chooses the events that are worth a row beside another view. */
-import type { ClusterEvent } from '../../core/model/cluster.ts';
-import { type AppState, shown } from '../../store/state.ts';
+import type { ClusterEvent } from '../../model/cluster.ts';
+import { type AppState, shown } from '../../state/state.ts';
 
 /** A first result is no news, and neither is a change from unknown to healthy. */
 const isNews = ({ from, to }: ClusterEvent): boolean =>

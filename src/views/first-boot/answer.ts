@@ -1,9 +1,9 @@
 /** Words the answer at the top of the first-boot view: the progress, when it is ready, and what holds it up. */
-import type { BootProgress } from '../../core/first-boot/model.ts';
-import type { Verdict } from '../../core/model/cluster.ts';
-import { formatAge, formatClock, formatElapsed, formatTook, plural } from '../../core/text/durations.ts';
-import { bootOf } from '../../store/boot.ts';
-import { type AppState, shown } from '../../store/state.ts';
+import type { BootProgress } from '../../diagnose/first-boot/model.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import { formatAge, formatClock, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
+import { bootOf } from '../../state/boot.ts';
+import { type AppState, shown } from '../../state/state.ts';
 
 type Answer = {
   readonly verdict: Verdict;

@@ -1,10 +1,10 @@
 /** The steps of one node as bars on a time axis. */
-import type { BootEntry, NodeBoot } from '../../core/first-boot/model.ts';
-import { formatElapsed } from '../../core/text/durations.ts';
+import type { BootEntry, NodeBoot } from '../../diagnose/first-boot/model.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { bootLines, problemOf } from '../../store/boot.ts';
+import { formatElapsed } from '../../model/text/durations.ts';
+import { bootLines, problemOf } from '../../state/boot.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { List } from '../parts/list.tsx';
 import { Cell, Label } from '../parts/text.tsx';

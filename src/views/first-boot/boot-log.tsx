@@ -1,11 +1,11 @@
 /** The live log of one step of a boot. */
 import { Box } from 'ink';
-import type { NodeBoot } from '../../core/first-boot/model.ts';
-import type { LogLine } from '../../core/model/observation.ts';
+import type { NodeBoot } from '../../diagnose/first-boot/model.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { bootLines } from '../../store/boot.ts';
+import type { LogLine } from '../../model/observation.ts';
+import { bootLines } from '../../state/boot.ts';
 import { journalOf, logOf, logSkewMs, logTime, logTone, skewText } from '../log-words.ts';
 import { Cell, Label } from '../parts/text.tsx';
 

@@ -1,6 +1,6 @@
 /** The mark of a step of a boot. */
 import { memo } from 'react';
-import type { BootState } from '../../core/first-boot/model.ts';
+import type { BootState } from '../../diagnose/first-boot/model.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { Label } from '../parts/text.tsx';
 import { bootTone, bootVerdict } from './boot-words.ts';

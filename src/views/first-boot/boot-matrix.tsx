@@ -3,7 +3,7 @@ import { Box } from 'ink';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { isUnfolded, type MatrixRow, matrixRows } from '../../store/boot.ts';
+import { isUnfolded, type MatrixRow, matrixRows } from '../../state/boot.ts';
 import { Row } from '../parts/boxes.tsx';
 import { List } from '../parts/list.tsx';
 import { Cell, Label } from '../parts/text.tsx';

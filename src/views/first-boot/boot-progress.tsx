@@ -1,11 +1,11 @@
 /** The top of the first-boot view: the progress, what holds it up, and the quorums as they form. */
 import { Box } from 'ink';
-import type { QuorumState } from '../../core/model/cluster.ts';
-import { instanceId } from '../../core/model/inventory.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { bootOf } from '../../store/boot.ts';
+import type { QuorumState } from '../../model/cluster.ts';
+import { instanceId } from '../../model/inventory.ts';
+import { bootOf } from '../../state/boot.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { Glyph, Meter } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';

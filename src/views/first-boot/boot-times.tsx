@@ -1,14 +1,14 @@
 /** How long each step of a boot took, against its documented time. */
 import { Box } from 'ink';
-import type { DriftRow } from '../../core/first-boot/model.ts';
+import type { DriftRow } from '../../diagnose/first-boot/model.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { driftId } from '../../store/boot.ts';
+import { driftId } from '../../state/boot.ts';
 import { Row } from '../parts/boxes.tsx';
 import { List } from '../parts/list.tsx';
 import { Table } from '../parts/table.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import type { Tone } from '../theme.ts';
 import { driftNote, tookText } from './boot-words.ts';
 
 type Props = { readonly steps: readonly DriftRow[] };

@@ -1,8 +1,8 @@
 /** Maps the states of boot entries to verdicts and texts, for all parts of the first-boot view. */
-import type { BootEntry, BootState, DriftRow } from '../../core/first-boot/model.ts';
-import type { Verdict } from '../../core/model/cluster.ts';
-import { formatTook } from '../../core/text/durations.ts';
-import type { Tone } from '../theme.ts';
+import type { BootEntry, BootState, DriftRow } from '../../diagnose/first-boot/model.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import { formatTook } from '../../model/text/durations.ts';
 
 /** The verdict that sets the mark and colour of a state; undefined while the entry's turn has not come. */
 export const bootVerdict = (state: BootState): Verdict | undefined => {

@@ -1,7 +1,7 @@
 /** The first boot: how far the cluster is, all nodes at once, and the steps of the node that holds things up. */
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { bootOf, unfoldedBoot } from '../../store/boot.ts';
+import { bootOf, unfoldedBoot } from '../../state/boot.ts';
 import { Region } from '../parts/boxes.tsx';
 import { BootChart } from './boot-chart.tsx';
 import { BootLog } from './boot-log.tsx';

@@ -1,9 +1,9 @@
 /** Chooses the columns of the matrix of a boot, and words its rows. */
-import type { BootEntry, BootState, NodeBoot } from '../../core/first-boot/model.ts';
-import { formatAge, formatTook } from '../../core/text/durations.ts';
-import { nodeRanges } from '../../core/text/node-ranges.ts';
-import { bootOf, type MatrixRow, problemOf } from '../../store/boot.ts';
-import type { AppState } from '../../store/state.ts';
+import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/model.ts';
+import { formatAge, formatTook } from '../../model/text/durations.ts';
+import { nodeRanges } from '../../model/text/node-ranges.ts';
+import { bootOf, type MatrixRow, problemOf } from '../../state/boot.ts';
+import type { AppState } from '../../state/state.ts';
 import { width } from '../text.ts';
 
 /** `names`: the services or steps that have a mark in the column. */

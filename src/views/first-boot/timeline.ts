@@ -1,5 +1,5 @@
 /** Places the steps of a boot on a time axis. Pure arithmetic from times to columns. */
-import type { BootEntry } from '../../core/first-boot/model.ts';
+import type { BootEntry } from '../../diagnose/first-boot/model.ts';
 
 /** Columns from the start of a boot, each `msPerColumn` long, and the times that get a label. */
 export type Axis = {

@@ -1,12 +1,12 @@
 /** The home view if only Prometheus knows the nodes: each service with a mark for each group, and the unhealthy nodes. */
-import type { FleetService, Fleet as FleetState, Tally } from '../../core/fleet/model.ts';
-import { worst } from '../../core/health/rollup.ts';
-import type { Verdict } from '../../core/model/cluster.ts';
+import type { FleetService, Fleet as FleetState, Tally } from '../../diagnose/fleet/model.ts';
+import { worst } from '../../diagnose/health/rollup.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { fleetRowsOf, nodeRowId } from '../../store/rows.ts';
-import { shown } from '../../store/state.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import { fleetRowsOf, nodeRowId } from '../../state/rows.ts';
+import { shown } from '../../state/state.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { EmptyList, List } from '../parts/list.tsx';

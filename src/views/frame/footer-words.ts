@@ -1,12 +1,12 @@
 /** Chooses the keys that the footer names, and finds the texts of the rows around it. Pure. */
-import { cutOffText, leftText } from '../../core/audit/cut-off.ts';
-import { availability } from '../../keys/availability.ts';
-import type { Binding } from '../../keys/binding.ts';
-import { keyLabel, liveBindings } from '../../keys/bindings.ts';
-import { chordLabel } from '../../keys/chords.ts';
-import { isRefused, titleOf } from '../../keys/titles.ts';
-import { unreadCutOff } from '../../store/operations.ts';
-import { type AppState, searchesHelp } from '../../store/state.ts';
+import { cutOffText, leftText } from '../../act/audit/cut-off.ts';
+import { availability } from '../../state/keys/availability.ts';
+import type { Binding } from '../../state/keys/binding.ts';
+import { keyLabel, liveBindings } from '../../state/keys/bindings.ts';
+import { chordLabel } from '../../state/keys/chords.ts';
+import { isRefused, titleOf } from '../../state/keys/titles.ts';
+import { unreadCutOff } from '../../state/operations.ts';
+import { type AppState, searchesHelp } from '../../state/state.ts';
 import { width } from '../text.ts';
 
 /** That a rollout was cut off, what is left of it, and which key goes on with it; undefined if none was. */

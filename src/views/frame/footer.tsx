@@ -1,14 +1,14 @@
 /** The last row: an open input, a notice, or the keys that work here. */
 import { Box } from 'ink';
 import { memo } from 'react';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import type { NoticeTone } from '../../store/state.ts';
+import type { NoticeTone } from '../../state/state.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { TextInput } from '../parts/text-input.tsx';
-import type { Tone } from '../theme.ts';
 import { type FooterKey, footerKeys, KEY_GAP, typedText } from './footer-words.ts';
 import { Greeting, useGreeting } from './status-lines.tsx';
 

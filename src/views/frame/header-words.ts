@@ -1,16 +1,16 @@
 /** Chooses the words at the top of the screen, and which of them stay when space is short. Pure. */
-import { driftSummary } from '../../core/drift/words.ts';
-import type { FleetReport } from '../../core/fleet/headline.ts';
-import { usersBrief } from '../../core/headline/user-impact.ts';
-import type { CauseParts } from '../../core/model/cluster.ts';
-import { formatAge, formatClock, formatDateTime } from '../../core/text/durations.ts';
-import { fitLine } from '../../core/text/fit-line.ts';
-import { anySignalEveryMs } from '../../core/topology/check-schedule.ts';
-import { keyLabel } from '../../keys/bindings.ts';
-import { driftOf } from '../../store/drift.ts';
-import { type AppState, shown } from '../../store/state.ts';
+import { driftSummary } from '../../diagnose/drift/words.ts';
+import type { FleetReport } from '../../diagnose/fleet/headline.ts';
+import { usersBrief } from '../../diagnose/headline/user-impact.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
+import type { CauseParts } from '../../model/cluster.ts';
+import { formatAge, formatClock, formatDateTime } from '../../model/text/durations.ts';
+import { fitLine } from '../../model/text/fit-line.ts';
+import { anySignalEveryMs } from '../../model/topology/check-schedule.ts';
+import { driftOf } from '../../state/drift.ts';
+import { keyLabel } from '../../state/keys/bindings.ts';
+import { type AppState, shown } from '../../state/state.ts';
 import { clip, width, wrap, wrapTo } from '../text.ts';
-import type { Tone } from '../theme.ts';
 
 type Words = readonly [text: string, tone: Tone];
 

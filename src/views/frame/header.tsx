@@ -1,16 +1,16 @@
 /** The top of the screen: what is wrong, what it means for users, why, and what to do first. */
 import { Box } from 'ink';
-import type { Verdict } from '../../core/model/cluster.ts';
+import { MIN_COLUMNS, MIN_ROWS } from '../../hooks/screen/layout.ts';
+import type { BarTone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { MIN_COLUMNS, MIN_ROWS } from '../layout.ts';
+import type { Verdict } from '../../model/cluster.ts';
 import { Banner } from '../parts/banner.tsx';
 import { Bar, Region, Row, Stack } from '../parts/boxes.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { NextSteps } from '../steps/steps-view.tsx';
-import type { BarTone } from '../theme.ts';
 import { compactWords, hereInBrief, notesOf } from './header-words.ts';
 import { Title } from './title.tsx';
 

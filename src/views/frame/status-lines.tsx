@@ -2,9 +2,9 @@
 import { Box } from 'ink';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { keyLabel } from '../../keys/bindings.ts';
-import type { Command } from '../../store/events.ts';
-import type { ConfigStatus, Present } from '../../store/state.ts';
+import type { Command } from '../../state/events.ts';
+import { keyLabel } from '../../state/keys/bindings.ts';
+import type { ConfigStatus, Present } from '../../state/state.ts';
 import { configStatusText } from '../config-words.ts';
 import { hasJobStatus, JobStatus } from '../job-status.tsx';
 import { Row, Rule } from '../parts/boxes.tsx';

@@ -1,13 +1,14 @@
 /** Chooses the words on the rule below the header: the views, a legend, and the active filters. Pure. */
-import { targetName } from '../../core/actions/action-name.ts';
-import { refOf } from '../../core/model/resource-ref.ts';
-import { bindingsOf } from '../../keys/bindings.ts';
-import { chordLabel } from '../../keys/chords.ts';
-import { nextStepsOf } from '../../store/next-steps.ts';
-import { type AppState, isPage, type ResourceId, topFrame, type ViewState } from '../../store/state.ts';
-import { visibleViews } from '../../store/visible-views.ts';
+
+import type { Theme } from '../../hooks/screen/theme.ts';
+import { targetName } from '../../model/actions/action-name.ts';
+import { refOf } from '../../model/resource-ref.ts';
+import { bindingsOf } from '../../state/keys/bindings.ts';
+import { chordLabel } from '../../state/keys/chords.ts';
+import { nextStepsOf } from '../../state/next-steps.ts';
+import { type AppState, isPage, type ResourceId, topFrame, type ViewState } from '../../state/state.ts';
+import { visibleViews } from '../../state/visible-views.ts';
 import { width } from '../text.ts';
-import type { Theme } from '../theme.ts';
 
 type Tab = { readonly label: string; readonly isOpen: boolean };
 

@@ -1,11 +1,11 @@
 /** The first row: the cluster, the flags, how many instances have each verdict, and the time. */
 import { Box } from 'ink';
-import type { Verdict } from '../../core/model/cluster.ts';
-import { plural } from '../../core/text/durations.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useLiveState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import { plural } from '../../model/text/durations.ts';
 import { Banner } from '../parts/banner.tsx';
 import { Row } from '../parts/boxes.tsx';
 import { Cell } from '../parts/text.tsx';

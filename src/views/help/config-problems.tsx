@@ -1,7 +1,8 @@
 /** Lists the problems of a changed configuration, each with its remedy. */
-import { problemLine } from '../../core/model/problem.ts';
-import { sanitiseLine } from '../../core/text/sanitise.ts';
+
 import { useSelector } from '../../hooks/use-store.ts';
+import { problemLine } from '../../model/problem.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { Stack } from '../parts/boxes.tsx';
 import { Label, Paragraph } from '../parts/text.tsx';
 

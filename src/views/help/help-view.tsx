@@ -1,10 +1,10 @@
 /** The help: what each key does, why some are off now, and what the marks mean. */
 import { Box } from 'ink';
-import { filterOf } from '../../core/tree/filter.ts';
+import { filterOf } from '../../diagnose/tree/filter.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { showsHelpCard } from '../../store/state.ts';
+import { showsHelpCard } from '../../state/state.ts';
 import { Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Page } from '../parts/page.tsx';

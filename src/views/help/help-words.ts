@@ -1,13 +1,13 @@
 /** Chooses what the help says: which keys work beneath it, what each does, and what the marks mean. */
-import type { Verdict } from '../../core/model/cluster.ts';
-import { availability } from '../../keys/availability.ts';
-import type { Binding } from '../../keys/binding.ts';
-import { bindingsOf, hiddenBy, liveBindings, withKeyLabels } from '../../keys/bindings.ts';
-import { chordLabel } from '../../keys/chords.ts';
-import { INPUTS } from '../../keys/remap.ts';
-import { titleOf } from '../../keys/titles.ts';
-import type { AppState } from '../../store/state.ts';
-import { topFrame } from '../../store/state.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import { availability } from '../../state/keys/availability.ts';
+import type { Binding } from '../../state/keys/binding.ts';
+import { bindingsOf, hiddenBy, liveBindings, withKeyLabels } from '../../state/keys/bindings.ts';
+import { chordLabel } from '../../state/keys/chords.ts';
+import { INPUTS } from '../../state/keys/remap.ts';
+import { titleOf } from '../../state/keys/titles.ts';
+import type { AppState } from '../../state/state.ts';
+import { topFrame } from '../../state/state.ts';
 
 export const MEANINGS: readonly (readonly [Verdict, string])[] = [
   ['ok', 'every check passes'],

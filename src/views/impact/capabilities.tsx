@@ -1,10 +1,10 @@
 /** The table of capabilities: in full, with similar ones combined, or as a short list of what is wrong. */
 
 import { Box } from 'ink';
-import { capabilityWord } from '../../core/impact/words.ts';
-import type { CapabilityState, CapabilityStatus } from '../../core/model/cluster.ts';
+import { capabilityWord } from '../../diagnose/impact/words.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import type { CapabilityState, CapabilityStatus } from '../../model/cluster.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';

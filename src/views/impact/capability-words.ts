@@ -1,7 +1,7 @@
 /** Puts the state of capabilities into words that fit their columns. */
-import { capabilityWord } from '../../core/impact/words.ts';
-import type { CapabilityState, CapabilityStatus, Verdict, Wording } from '../../core/model/cluster.ts';
-import type { ServiceName } from '../../core/model/topology.ts';
+import { capabilityWord } from '../../diagnose/impact/words.ts';
+import type { CapabilityState, CapabilityStatus, Verdict, Wording } from '../../model/cluster.ts';
+import type { ServiceName } from '../../model/topology.ts';
 import { capabilityVerdict } from '../verdict-words.ts';
 import { firstFitting } from './fit.ts';
 

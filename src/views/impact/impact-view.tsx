@@ -1,10 +1,10 @@
 /** The impact view: the state of each capability and its cause, and how far a request gets. */
 import { Box } from 'ink';
-import type { RequestPath } from '../../core/impact/request-path.ts';
+import type { RequestPath } from '../../diagnose/impact/request-path.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { requestPathOf } from '../../store/impact.ts';
+import { requestPathOf } from '../../state/impact.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { Page } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';

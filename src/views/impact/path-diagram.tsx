@@ -2,14 +2,14 @@
 
 import { Box } from 'ink';
 import { Fragment } from 'react';
-import type { PathHop, RequestPath } from '../../core/impact/request-path.ts';
+import type { PathHop, RequestPath } from '../../diagnose/impact/request-path.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import type { Tone } from '../theme.ts';
 import { firstFitting } from './fit.ts';
 import { pathStages, type Stage } from './path-stages.ts';
 import { useServiceTitle } from './use-service-title.ts';

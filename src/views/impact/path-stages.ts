@@ -1,5 +1,5 @@
 /** Divides the path of a request into the stages that the impact view draws. */
-import type { PathHop, RequestPath } from '../../core/impact/request-path.ts';
+import type { PathHop, RequestPath } from '../../diagnose/impact/request-path.ts';
 
 /** A stage of the path: the hop that forwards the request, and the calls that its receiver makes. */
 export type Stage = { readonly hop: PathHop; readonly calls: readonly (readonly PathHop[])[] };

@@ -1,13 +1,13 @@
 /** An action as a row of the jobs view, and the heading above such rows. */
 import { Box, Spacer } from 'ink';
 import { memo } from 'react';
-import type { Verdict } from '../../core/model/cluster.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import type { Verdict } from '../../model/cluster.ts';
 import { Row } from '../parts/boxes.tsx';
 import { ListRow } from '../parts/list.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
-import type { Tone } from '../theme.ts';
 import { rowsPerAction } from './job-list.ts';
 
 export const NAME_COLUMNS = 37;

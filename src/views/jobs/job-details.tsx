@@ -1,12 +1,13 @@
 /** Everything known about an action or a rollout. */
-import { actionName, unitLabel } from '../../core/actions/action-name.ts';
-import { operationName, operationText } from '../../core/actions/rollout-text.ts';
-import { runLog } from '../../core/actions/run-log.ts';
-import type { Job } from '../../core/model/action.ts';
-import type { Operation } from '../../core/model/rollout.ts';
-import { formatClock } from '../../core/text/durations.ts';
+
+import { operationName, operationText } from '../../act/plan/rollout-text.ts';
+import { runLog } from '../../diagnose/logs/run-log.ts';
 import { useAppState } from '../../hooks/use-store.ts';
-import { type AppState, type Entry, shown } from '../../store/state.ts';
+import type { Job } from '../../model/action.ts';
+import { actionName, unitLabel } from '../../model/actions/action-name.ts';
+import type { Operation } from '../../model/rollout.ts';
+import { formatClock } from '../../model/text/durations.ts';
+import { type AppState, type Entry, shown } from '../../state/state.ts';
 import { logTone } from '../log-words.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Field, Section } from '../parts/page.tsx';

@@ -1,10 +1,10 @@
 /** Lists what the jobs view shows, with the rows that each item takes, and chooses the visible items. */
-import type { Job } from '../../core/model/action.ts';
-import type { Operation } from '../../core/model/rollout.ts';
-import { jobEntries } from '../../store/jobs.ts';
-import { type QueueRow, queueRowsOf } from '../../store/queue.ts';
-import { entryRowId, selectedRow } from '../../store/rows.ts';
-import type { AppState, Entry, ResourceId } from '../../store/state.ts';
+import type { Job } from '../../model/action.ts';
+import type { Operation } from '../../model/rollout.ts';
+import { jobEntries } from '../../state/jobs.ts';
+import { type QueueRow, queueRowsOf } from '../../state/queue.ts';
+import { entryRowId, selectedRow } from '../../state/rows.ts';
+import type { AppState, Entry, ResourceId } from '../../state/state.ts';
 
 export type JobItem = { readonly id: ResourceId; readonly height: number } & (
   | { readonly kind: 'entry'; readonly entry: Entry; readonly unfolded: Operation | undefined }

@@ -1,13 +1,14 @@
 /** Sums up an action or a rollout, so that both are shown alike. */
-import { actionName } from '../../core/actions/action-name.ts';
-import { operationName, operationText, progressText } from '../../core/actions/rollout-text.ts';
-import type { Job } from '../../core/model/action.ts';
-import type { Verdict } from '../../core/model/cluster.ts';
-import type { Operation } from '../../core/model/rollout.ts';
-import { formatElapsed } from '../../core/text/durations.ts';
-import { openEntries } from '../../store/jobs.ts';
-import { type AppState, type Entry, topFrame } from '../../store/state.ts';
-import type { Tone } from '../theme.ts';
+
+import { operationName, operationText, progressText } from '../../act/plan/rollout-text.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
+import type { Job } from '../../model/action.ts';
+import { actionName } from '../../model/actions/action-name.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import type { Operation } from '../../model/rollout.ts';
+import { formatElapsed } from '../../model/text/durations.ts';
+import { openEntries } from '../../state/jobs.ts';
+import { type AppState, type Entry, topFrame } from '../../state/state.ts';
 import { jobTone, jobVerdict, operationTone, operationVerdict } from '../verdict-words.ts';
 
 export type JobSummary = {

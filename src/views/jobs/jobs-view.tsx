@@ -1,13 +1,13 @@
 /** The jobs view: actions and rollouts with how they ended, and the jobs that the nodes' systemd has queued. */
 import { Fragment } from 'react';
-import { unitLabel } from '../../core/actions/action-name.ts';
-import type { Act } from '../../core/report/acts.ts';
-import { formatClock, formatElapsed } from '../../core/text/durations.ts';
+import type { Act } from '../../history/incident/acts.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import type { QueueRow } from '../../store/queue.ts';
-import type { Entry } from '../../store/state.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { formatClock, formatElapsed } from '../../model/text/durations.ts';
+import type { QueueRow } from '../../state/queue.ts';
+import type { Entry } from '../../state/state.ts';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { ListRow } from '../parts/list.tsx';

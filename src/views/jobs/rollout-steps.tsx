@@ -1,13 +1,13 @@
 /** The steps of a rollout, each with its state. */
 import { Spacer } from 'ink';
-import { targetName } from '../../core/actions/action-name.ts';
-import { stepLabel } from '../../core/actions/rollout-text.ts';
-import type { Operation, OperationStep, StepRole } from '../../core/model/rollout.ts';
-import { formatElapsed, formatTook } from '../../core/text/durations.ts';
+import { stepLabel } from '../../act/plan/rollout-text.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { jobOfStep } from '../../store/operations.ts';
+import { targetName } from '../../model/actions/action-name.ts';
+import type { Operation, OperationStep, StepRole } from '../../model/rollout.ts';
+import { formatElapsed, formatTook } from '../../model/text/durations.ts';
+import { jobOfStep } from '../../state/operations.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';

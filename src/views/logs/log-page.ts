@@ -1,10 +1,11 @@
 /** Chooses the rows of a log that fill the view. A page is built from the bottom up, from the newest line. */
-import { unitLabel } from '../../core/actions/action-name.ts';
-import { evictedOf } from '../../core/logs/buffer.ts';
-import { priorityLabel } from '../../core/logs/filter-rows.ts';
-import type { LogRow } from '../../core/logs/model.ts';
-import type { LogLine } from '../../core/model/observation.ts';
-import { footIndex, type LogsState, logRows } from '../../store/logs/state.ts';
+
+import { evictedOf } from '../../diagnose/logs/buffer.ts';
+import { priorityLabel } from '../../diagnose/logs/filter-rows.ts';
+import type { LogRow } from '../../diagnose/logs/model.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { LogLine } from '../../model/observation.ts';
+import { footIndex, type LogsState, logRows } from '../../state/logs/state.ts';
 import { clip, width, wrap } from '../text.ts';
 
 export const WARNING = 4;

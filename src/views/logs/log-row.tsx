@@ -1,16 +1,16 @@
 /** The rows of a log. They have plain props, so that a new line does not render the others again. */
 import { Box } from 'ink';
 import { memo } from 'react';
-import { unitLabel } from '../../core/actions/action-name.ts';
-import { placesOf } from '../../core/logs/filter-rows.ts';
-import type { LogLine } from '../../core/model/observation.ts';
-import { formatClock } from '../../core/text/durations.ts';
+import { placesOf } from '../../diagnose/logs/filter-rows.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { LogLine } from '../../model/observation.ts';
+import { formatClock } from '../../model/text/durations.ts';
 import { logTone } from '../log-words.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Highlight } from '../parts/highlight.tsx';
 import { Cell, Label } from '../parts/text.tsx';
-import type { Tone } from '../theme.ts';
 import { fittedText, type LogFormat, priorityPrefix, WARNING } from './log-page.ts';
 
 /** Stands between two lines: for a new day, a reboot, or lines that are missing. */

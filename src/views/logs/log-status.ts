@@ -1,11 +1,11 @@
 /** Words for the state of a log: what is read, what is filtered, and what is missing. */
-import { shedOf } from '../../core/logs/buffer.ts';
-import { EVERY_PRIORITY, filterRows, priorityLabel } from '../../core/logs/filter-rows.ts';
-import { plural } from '../../core/text/durations.ts';
-import { footIndex, type LogsState, logRows, newSince } from '../../store/logs/state.ts';
-import type { AppState } from '../../store/state.ts';
+import { shedOf } from '../../diagnose/logs/buffer.ts';
+import { EVERY_PRIORITY, filterRows, priorityLabel } from '../../diagnose/logs/filter-rows.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
+import { plural } from '../../model/text/durations.ts';
+import { footIndex, type LogsState, logRows, newSince } from '../../state/logs/state.ts';
+import type { AppState } from '../../state/state.ts';
 import { clockNotes, type LogNote } from '../log-words.ts';
-import type { Tone } from '../theme.ts';
 import { dayOf } from './log-page.ts';
 
 const NODES_NOTED = 3;

@@ -1,12 +1,12 @@
 /** The logs view: one journal, or several merged. Only the visible rows are rendered. */
 import { Box } from 'ink';
 import { Fragment } from 'react';
-import { markText } from '../../core/logs/text.ts';
-import { plural } from '../../core/text/durations.ts';
+import { markText } from '../../diagnose/logs/text.ts';
 import { usePageLength } from '../../hooks/use-page-length.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import type { LogsState } from '../../store/logs/state.ts';
+import { plural } from '../../model/text/durations.ts';
+import type { LogsState } from '../../state/logs/state.ts';
 import type { LogNote } from '../log-words.ts';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';

@@ -1,14 +1,14 @@
 import { Fragment } from 'react';
-import type { InstanceState, NodeState, Verdict } from '../../core/model/cluster.ts';
-import { instanceId } from '../../core/model/inventory.ts';
-import { hostFaultText } from '../../core/reason/host-text.ts';
+import { hostFaultText } from '../../diagnose/reasons/host-text.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
-import { shown, topFrame } from '../../store/state.ts';
+import type { InstanceState, NodeState, Verdict } from '../../model/cluster.ts';
+import { instanceId } from '../../model/inventory.ts';
+import { shown, topFrame } from '../../state/state.ts';
 import { hostNow } from '../host-measures.ts';
 import { Cell, Label } from '../parts/text.tsx';
-import type { Tone } from '../theme.ts';
 import { isDead, linkLabel } from '../verdict-words.ts';
 import { type Columns, WORDS_FROM } from './node-columns.ts';
 

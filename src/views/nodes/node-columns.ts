@@ -1,5 +1,5 @@
-import type { AppState } from '../../store/state.ts';
-import type { Viewport } from '../layout.ts';
+import type { Viewport } from '../../hooks/screen/layout.ts';
+import type { AppState } from '../../state/state.ts';
 import { clip, width } from '../text.ts';
 
 export type Columns = {

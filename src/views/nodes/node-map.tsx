@@ -1,9 +1,9 @@
 /** Shows all nodes of a large cluster at a glance: a mark for each, grouped by their first tag. */
 import { Box } from 'ink';
-import { nodesByTag } from '../../core/topology/tags.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
+import { nodesByTag } from '../../model/topology/tags.ts';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 
 export const NodeMap = () => {

@@ -1,13 +1,14 @@
 /** The nodes view: every service on every node, and the ssh link to each. Of many nodes, the exceptions come first. */
-import type { Verdict } from '../../core/model/cluster.ts';
-import { partsOf } from '../../core/model/resource-ref.ts';
-import { plural } from '../../core/text/durations.ts';
+
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import type { NodeGroup } from '../../store/node-groups.ts';
-import { nodeRowId, nodeRowsOf, selectedGroup, selectedSubject, type TagRow } from '../../store/rows.ts';
-import { topFrame } from '../../store/state.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import { partsOf } from '../../model/resource-ref.ts';
+import { plural } from '../../model/text/durations.ts';
+import type { NodeGroup } from '../../state/node-groups.ts';
+import { nodeRowId, nodeRowsOf, selectedGroup, selectedSubject, type TagRow } from '../../state/rows.ts';
+import { topFrame } from '../../state/state.ts';
 import { SubjectPage } from '../detail/subject-page.tsx';
 import { Region, Row } from '../parts/boxes.tsx';
 import { EmptyList, List } from '../parts/list.tsx';

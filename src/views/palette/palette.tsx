@@ -1,11 +1,11 @@
 /** The palette: the typed text, and the matching entries, best first, with the key that does the same. */
 import { Box } from 'ink';
+import type { Viewport } from '../../hooks/screen/layout.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { chordLabel } from '../../keys/chords.ts';
-import { type PaletteHit, paletteHits, paletteIndex } from '../../keys/palette.ts';
-import type { Viewport } from '../layout.ts';
+import { chordLabel } from '../../state/keys/chords.ts';
+import { type PaletteHit, paletteHits, paletteIndex } from '../../state/keys/palette.ts';
 import { Rule, Stack } from '../parts/boxes.tsx';
 import { Highlight } from '../parts/highlight.tsx';
 import { ListRow } from '../parts/list.tsx';

@@ -1,9 +1,9 @@
 /** The boxes that views are laid out with. */
 import { Box, type BoxProps, Text } from 'ink';
 import { type ComponentProps, type ReactNode, useMemo } from 'react';
+import type { BarTone, Theme, Tone } from '../../hooks/screen/theme.ts';
 import { ThemeContext, useTheme } from '../../hooks/use-theme.ts';
 import { useSize, useViewport, ViewportContext } from '../../hooks/use-viewport.ts';
-import type { BarTone, Theme, Tone } from '../theme.ts';
 
 type Props = ComponentProps<typeof Box>;
 

@@ -1,6 +1,6 @@
 /** Marks what a search has found. */
 import { Fragment } from 'react';
-import type { Tone } from '../theme.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { Label } from './text.tsx';
 
 type Props = {

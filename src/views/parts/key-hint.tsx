@@ -1,8 +1,8 @@
 /** Names a key where it helps. */
 import { memo } from 'react';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
-import type { Command } from '../../store/events.ts';
-import type { Tone } from '../theme.ts';
+import type { Command } from '../../state/events.ts';
 import { Label } from './text.tsx';
 
 type Props = { readonly command: Command; readonly tone?: Tone; readonly children: string };

@@ -1,10 +1,10 @@
 /** Pages that scroll, and what they are made of. */
 import { Box, Spacer } from 'ink';
 import { createContext, memo, type PropsWithChildren, type ReactNode, use } from 'react';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { usePageLength } from '../../hooks/use-page-length.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
 import { useSize, useViewport } from '../../hooks/use-viewport.ts';
-import type { Tone } from '../theme.ts';
 import { Region, Row, Stack } from './boxes.tsx';
 import { KeyHint } from './key-hint.tsx';
 import { Cell, Label, Paragraph } from './text.tsx';

@@ -1,8 +1,8 @@
 /** Shows verdicts and amounts: always by their shape, never by a colour alone. */
 import { memo } from 'react';
-import type { Verdict } from '../../core/model/cluster.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
-import type { Tone } from '../theme.ts';
+import type { Verdict } from '../../model/cluster.ts';
 import { Cell } from './text.tsx';
 
 /** The mark of a verdict: `●`, `✖`. */

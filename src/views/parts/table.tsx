@@ -1,8 +1,8 @@
 /** A short table whose columns are as wide as their contents. It has no cursor, and neither scrolls nor cuts. */
 import { Table as InkTable } from 'ink-table';
 import { createContext, type PropsWithChildren, use } from 'react';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { width } from '../text.ts';
-import type { Tone } from '../theme.ts';
 import { Stack } from './boxes.tsx';
 import { Cell, Paragraph } from './text.tsx';
 

@@ -1,8 +1,8 @@
 /** Text in the tones of the theme: on one line, in a column, or wrapped. */
 import { Box, type BoxProps, Text, type TextProps, Transform } from 'ink';
 import { memo, type ReactNode } from 'react';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
-import type { Tone } from '../theme.ts';
 
 type LabelProps = Pick<TextProps, 'wrap'> & { readonly tone?: Tone; readonly children?: ReactNode };
 

@@ -1,6 +1,6 @@
 /** Tells in a report what was done, with which result. Pure. */
-import { type Act, unknownStarts, wholeOf } from '../../core/report/acts.ts';
-import type { Incident } from '../../core/report/incident.ts';
+import { type Act, unknownStarts, wholeOf } from '../../history/incident/acts.ts';
+import type { Incident } from '../../history/incident/incident.ts';
 import type { Block } from './document.ts';
 import { type Clock, text } from './words.ts';
 

@@ -1,7 +1,7 @@
 /** Tells in a report how each part of an incident ended, and how long that took. Pure. */
-import { type Act, actBehind, actsBehind, unknownStarts, wholeOf } from '../../core/report/acts.ts';
-import type { Incident } from '../../core/report/incident.ts';
-import type { Ending, SeenCause } from '../../core/report/seen-causes.ts';
+import { type Act, actBehind, actsBehind, unknownStarts, wholeOf } from '../../history/incident/acts.ts';
+import type { Incident } from '../../history/incident/incident.ts';
+import type { Ending, SeenCause } from '../../history/incident/seen-causes.ts';
 import type { Block } from './document.ts';
 import { actText, type Clock, durationText, listSome, text } from './words.ts';
 

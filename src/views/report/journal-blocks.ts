@@ -1,7 +1,7 @@
 /** Tells in a report what the nodes' journals know of times that nobody recorded. Pure. */
-import type { JournalEvent } from '../../core/journals/model.ts';
-import { sentenceList } from '../../core/text/durations.ts';
-import { eventSubject } from '../../store/rows.ts';
+import type { JournalEvent } from '../../diagnose/logs/unit-records.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { eventSubject } from '../../state/rows.ts';
 import type { Block } from './document.ts';
 
 /** More is no report any more. The first ones tell how it began. */

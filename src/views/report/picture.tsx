@@ -1,14 +1,14 @@
 /** Draws what the console showed at a moment, for people who have no console. */
 import { styledCharsFromTokens, tokenize } from '@alcalzone/ansi-tokenize';
+import { createTheme, type Theme } from '../../hooks/screen/theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { withRoom } from '../../store/room.ts';
-import type { AppState } from '../../store/state.ts';
+import { withRoom } from '../../state/room.ts';
+import type { AppState } from '../../state/state.ts';
 import { Header } from '../frame/header.tsx';
 import { Rule } from '../parts/boxes.tsx';
 import { renderLines } from '../render-lines.tsx';
 import { FOREGROUND, type Run } from '../svg.ts';
 import { width } from '../text.ts';
-import { createTheme, type Theme } from '../theme.ts';
 import { RecentChanges } from '../tree/below-tree.tsx';
 import { Tree } from '../tree/tree.tsx';
 

@@ -1,11 +1,11 @@
 /** Writes the first draft of a post-mortem. Pure. */
-import { byService } from '../../core/causes/words.ts';
-import type { Evidence } from '../../core/model/cause.ts';
-import { type Act, actsBehind, wholeOf } from '../../core/report/acts.ts';
-import type { Incident, Loss } from '../../core/report/incident.ts';
-import type { SeenCause } from '../../core/report/seen-causes.ts';
-import type { Span } from '../../core/report/tracker.ts';
-import { formatClock, formatDateTime, formatZone } from '../../core/text/durations.ts';
+import { byService } from '../../diagnose/causes/words.ts';
+import { type Act, actsBehind, wholeOf } from '../../history/incident/acts.ts';
+import type { Incident, Loss } from '../../history/incident/incident.ts';
+import type { SeenCause } from '../../history/incident/seen-causes.ts';
+import type { Span } from '../../history/incident/tracker.ts';
+import type { Evidence } from '../../model/cause.ts';
+import { formatClock, formatDateTime, formatZone } from '../../model/text/durations.ts';
 import { actionBlocks } from './action-blocks.ts';
 import type { Block } from './document.ts';
 import { endBlocks, timeBlocks } from './end-blocks.ts';

@@ -1,5 +1,5 @@
 /** Draws in a report what the console showed. Pure. */
-import { PALETTES } from '../palettes.ts';
+import { PALETTES } from '../../hooks/screen/palettes.ts';
 import { BACKGROUND, escapeMarkup, FOREGROUND, type Run, toSvg } from '../svg.ts';
 
 type Lines = readonly (readonly Run[])[];

@@ -1,6 +1,6 @@
 /** Texts and blocks that several parts of a report need. */
-import type { Act } from '../../core/report/acts.ts';
-import { sentenceList } from '../../core/text/durations.ts';
+import type { Act } from '../../history/incident/acts.ts';
+import { sentenceList } from '../../model/text/durations.ts';
 import type { Block } from './document.ts';
 
 /** Writes a time as it is written in the whole report. */

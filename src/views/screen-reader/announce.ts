@@ -1,15 +1,15 @@
 /** Computes what a screen reader says after a change: the effect of the last key, then cluster changes, worst first. */
 
-import { actionName } from '../../core/actions/action-name.ts';
-import { operationName, operationText } from '../../core/actions/rollout-text.ts';
-import { rowLine } from '../../core/logs/text.ts';
-import type { ClusterEvent, Verdict } from '../../core/model/cluster.ts';
-import { partsOf } from '../../core/model/resource-ref.ts';
-import { formatDateTime, sentenceList } from '../../core/text/durations.ts';
-import { isPlain, planOf, questionOf } from '../../store/dialog.ts';
-import { logRows } from '../../store/logs/state.ts';
-import { eventSubject, rowIds, selectedRow } from '../../store/rows.ts';
-import { type AppState, topFrame } from '../../store/state.ts';
+import { operationName, operationText } from '../../act/plan/rollout-text.ts';
+import { rowLine } from '../../diagnose/logs/text.ts';
+import { actionName } from '../../model/actions/action-name.ts';
+import type { ClusterEvent, Verdict } from '../../model/cluster.ts';
+import { partsOf } from '../../model/resource-ref.ts';
+import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
+import { isPlain, planOf, questionOf } from '../../state/dialog.ts';
+import { logRows } from '../../state/logs/state.ts';
+import { eventSubject, rowIds, selectedRow } from '../../state/rows.ts';
+import { type AppState, topFrame } from '../../state/state.ts';
 import { configStatusText } from '../config-words.ts';
 import { cutOffSentence, typedText } from '../frame/footer-words.ts';
 import { sayDialog, sayPalette, sayRow, sayView, sayYesKey } from './say-view.tsx';

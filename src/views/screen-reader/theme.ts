@@ -1,5 +1,5 @@
 /** Provides a theme for screen readers, without marks, rules and colours, and turns rendered lines into sentences. */
-import { createTheme, type Theme } from '../theme.ts';
+import { createTheme, type Theme } from '../../hooks/screen/theme.ts';
 
 /** Every glyph has its verdict's word beside it, so the word alone is read out. */
 export const SCREEN_READER: Theme = {

@@ -1,13 +1,14 @@
 /** Words for the steps that would repair what is broken. */
-import { targetName } from '../../core/actions/action-name.ts';
-import { operationName } from '../../core/actions/rollout-text.ts';
-import type { NextStep } from '../../core/next-steps/model.ts';
-import { formatElapsed, plural } from '../../core/text/durations.ts';
-import { keyLabel } from '../../keys/bindings.ts';
-import { driftOf } from '../../store/drift.ts';
-import { nextStepsOf } from '../../store/next-steps.ts';
-import { stepsLike } from '../../store/operations.ts';
-import { type AppState, shown } from '../../store/state.ts';
+
+import { operationName } from '../../act/plan/rollout-text.ts';
+import type { NextStep } from '../../diagnose/next-steps/model.ts';
+import { targetName } from '../../model/actions/action-name.ts';
+import { formatElapsed, plural } from '../../model/text/durations.ts';
+import { driftOf } from '../../state/drift.ts';
+import { keyLabel } from '../../state/keys/bindings.ts';
+import { nextStepsOf } from '../../state/next-steps.ts';
+import { stepsLike } from '../../state/operations.ts';
+import { type AppState, shown } from '../../state/state.ts';
 
 /** The steps that are sure to help. A last resort is left to the view of all steps, which marks it as such. */
 export const sureSteps = (state: AppState): readonly NextStep[] =>

@@ -1,13 +1,13 @@
 /** The steps that would repair what is broken: as a view of their own and, in short, beside another view. */
 import { Box, Spacer } from 'ink';
-import { DRIFT_REMEDY, driftLine } from '../../core/drift/words.ts';
-import type { NextStep } from '../../core/next-steps/model.ts';
+import { DRIFT_REMEDY, driftLine } from '../../diagnose/drift/words.ts';
+import type { NextStep } from '../../diagnose/next-steps/model.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { driftOf } from '../../store/drift.ts';
-import { nextStepId, nextStepsOf } from '../../store/next-steps.ts';
+import { driftOf } from '../../state/drift.ts';
+import { nextStepId, nextStepsOf } from '../../state/next-steps.ts';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { List } from '../parts/list.tsx';

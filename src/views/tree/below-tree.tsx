@@ -1,16 +1,16 @@
 /** Fills the rows below the tree: the hosts and the log of the selected row, and recent changes. */
 import { Box } from 'ink';
 import type { PropsWithChildren, ReactNode } from 'react';
-import type { InstanceState } from '../../core/model/cluster.ts';
-import type { NodeName } from '../../core/model/inventory.ts';
-import { refOf } from '../../core/model/resource-ref.ts';
-import { isTrouble } from '../../core/report/trouble.ts';
+import { isTrouble } from '../../history/incident/trouble.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { keyLabel } from '../../keys/bindings.ts';
-import { needsRecording } from '../../keys/conditions.ts';
-import { selectedRow } from '../../store/rows.ts';
-import { type AppState, shown } from '../../store/state.ts';
+import type { InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { refOf } from '../../model/resource-ref.ts';
+import { keyLabel } from '../../state/keys/bindings.ts';
+import { needsRecording } from '../../state/keys/conditions.ts';
+import { selectedRow } from '../../state/rows.ts';
+import { type AppState, shown } from '../../state/state.ts';
 import { RecentEvents } from '../events/events-view.tsx';
 import { recentEvents } from '../events/recent.ts';
 import { HourTable } from '../host-hour.tsx';

@@ -1,7 +1,7 @@
 /** Computes the tree's columns, and how the nodes of a service fit beside it. Pure arithmetic. */
 
-import type { ClusterNode } from '../../core/model/inventory.ts';
-import type { DependencyNode } from '../../core/topology/graph.ts';
+import type { ClusterNode } from '../../model/inventory.ts';
+import type { DependencyNode } from '../../model/topology/graph.ts';
 import { width } from '../text.ts';
 
 /** One cell for each node: a mark and a word, or the mark alone if the cell is narrow. */

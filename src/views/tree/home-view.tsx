@@ -1,11 +1,11 @@
 /** The home view: the tree and, in a wide terminal, the selected row's page beside it. */
 import { Box } from 'ink';
+import { paneColumns } from '../../hooks/screen/layout.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { SubjectPage } from '../detail/subject-page.tsx';
 import { Fleet } from '../fleet/fleet-view.tsx';
-import { paneColumns } from '../layout.ts';
 import { Panel, Region } from '../parts/boxes.tsx';
 import { Preview } from '../parts/page.tsx';
 import { BelowTree } from './below-tree.tsx';

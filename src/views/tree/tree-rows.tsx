@@ -1,16 +1,16 @@
 /** The rows of the tree: a level, a service with its nodes, an instance, a node at fault. */
 import { Box } from 'ink';
 import { memo } from 'react';
-import type { InstanceState, LevelState, NodeState, Verdict } from '../../core/model/cluster.ts';
-import { shortText } from '../../core/reason/short.ts';
-import { reasonText } from '../../core/reason/text.ts';
-import { formatLatency, plural } from '../../core/text/durations.ts';
-import type { ServiceRow, TreeRow } from '../../core/tree/rows.ts';
+import { shortText } from '../../diagnose/reasons/short.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
+import type { ServiceRow, TreeRow } from '../../diagnose/tree/rows.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { shown } from '../../store/state.ts';
+import type { InstanceState, LevelState, NodeState, Verdict } from '../../model/cluster.ts';
+import { formatLatency, plural } from '../../model/text/durations.ts';
+import { shown } from '../../state/state.ts';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { sparkline } from '../sparkline.ts';

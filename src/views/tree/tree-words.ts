@@ -1,5 +1,10 @@
 /** Chooses the words and marks of the tree's rows. Pure. */
-import { fieldsOf, valuesOf } from '../../core/checks/kinds.ts';
+
+import { shortText } from '../../diagnose/reasons/short.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
+import type { ServiceRow, TreeRow } from '../../diagnose/tree/rows.ts';
+import type { Theme, Tone } from '../../hooks/screen/theme.ts';
+import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
 import type {
   ClusterFacts,
   ClusterState,
@@ -7,13 +12,9 @@ import type {
   Sample,
   ServiceState,
   Verdict,
-} from '../../core/model/cluster.ts';
-import { shortText } from '../../core/reason/short.ts';
-import { reasonText } from '../../core/reason/text.ts';
-import { nodeRanges } from '../../core/text/node-ranges.ts';
-import type { ServiceRow, TreeRow } from '../../core/tree/rows.ts';
+} from '../../model/cluster.ts';
+import { nodeRanges } from '../../model/text/node-ranges.ts';
 import { width } from '../text.ts';
-import type { Theme, Tone } from '../theme.ts';
 import { isDead } from '../verdict-words.ts';
 
 /** Loudness follows importance: what is healthy is grey, and nothing else is. */

@@ -1,9 +1,10 @@
 /** The tree of services, by level or by dependency. */
-import { dependencyForest } from '../../core/topology/graph.ts';
+
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { treeRowsOf } from '../../store/rows.ts';
+import { dependencyForest } from '../../model/topology/graph.ts';
+import { treeRowsOf } from '../../state/rows.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Cell, Paragraph } from '../parts/text.tsx';

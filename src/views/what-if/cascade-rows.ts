@@ -1,5 +1,5 @@
-import type { Cascade, StoppedUnit } from '../../core/what-if/model.ts';
-import type { Theme } from '../theme.ts';
+import type { Cascade, StoppedUnit } from '../../diagnose/what-if/model.ts';
+import type { Theme } from '../../hooks/screen/theme.ts';
 
 type CascadeRow = { readonly unit: StoppedUnit; readonly prefix: string };
 

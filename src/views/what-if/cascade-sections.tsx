@@ -1,10 +1,11 @@
 /** Shows which units systemd stops on each node, and in which order. */
-import { plural } from '../../core/text/durations.ts';
-import { onNodes } from '../../core/text/fit-line.ts';
-import { laterText } from '../../core/what-if/later.ts';
-import type { Cascade, Stop, StoppedUnit } from '../../core/what-if/model.ts';
+
+import { laterText } from '../../diagnose/what-if/later.ts';
+import type { Cascade, Stop, StoppedUnit } from '../../diagnose/what-if/model.ts';
 import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
+import { plural } from '../../model/text/durations.ts';
+import { onNodes } from '../../model/text/fit-line.ts';
 import { ItemsField } from '../detail/fields.tsx';
 import { Row } from '../parts/boxes.tsx';
 import { Field, Section } from '../parts/page.tsx';

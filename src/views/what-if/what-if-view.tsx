@@ -1,21 +1,21 @@
 /** The what-if page: what a stop would do, according to current data. */
-import { capabilityWord } from '../../core/impact/words.ts';
-import { onNodes } from '../../core/text/fit-line.ts';
-import { serviceByName } from '../../core/topology/graph.ts';
-import type { Loss, QuorumChange, Stop, Weight, WhatIf } from '../../core/what-if/model.ts';
-import { newEffects, noImpactText, votersText } from '../../core/what-if/sentence.ts';
+import { capabilityWord } from '../../diagnose/impact/words.ts';
+import type { Loss, QuorumChange, Stop, Weight, WhatIf } from '../../diagnose/what-if/model.ts';
+import { newEffects, noImpactText, votersText } from '../../diagnose/what-if/sentence.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { selectedSubject } from '../../store/rows.ts';
-import { stopOf, whatIfOf } from '../../store/what-if.ts';
+import { onNodes } from '../../model/text/fit-line.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { selectedSubject } from '../../state/rows.ts';
+import { stopOf, whatIfOf } from '../../state/what-if.ts';
 import { Note, Title } from '../detail/fields.tsx';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { Field, Page, Section } from '../parts/page.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import type { Tone } from '../theme.ts';
 import { CascadeSections } from './cascade-sections.tsx';
 
 /** From this width on, a capability's line names the services that cause the change. */

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { createApp } from '../../../src/app/app.ts';
 import { loadConfig } from '../../../src/config/load.ts';
-import { wayOf } from '../../../src/core/facts/node-way.ts';
+import { wayOf } from '../../../src/diagnose/facts/node-way.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { startSshd } from '../../helpers/sshd.ts';

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { type App, createApp } from '../../../src/app/app.ts';
 import { type LoadedConfig, loadConfig } from '../../../src/config/load.ts';
-import type { Observation } from '../../../src/core/model/observation.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
+import type { Observation } from '../../../src/model/observation.ts';
 
 /** Creates a console that is not started, and its configuration file. */
 const setUp = () => {

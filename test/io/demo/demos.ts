@@ -8,7 +8,7 @@ import { loadConfig } from '../../../src/config/load.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { type Demo, type DemoOptions, startDemo } from '../../../src/demo/start.ts';
 import { type Clock, systemClock } from '../../../src/lib/clock.ts';
-import { createProber, type Prober } from '../../../src/probes/prober.ts';
+import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
 import { seededRandom, topology } from '../../unit/demo/worlds.ts';
 
 /** World time changes only through `advanceTo`. */

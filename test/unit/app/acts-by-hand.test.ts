@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 import { createActsByHand } from '../../../src/app/acts-by-hand.ts';
 import type { App } from '../../../src/app/app.ts';
-import type { Job } from '../../../src/core/model/action.ts';
-import type { Observation } from '../../../src/core/model/observation.ts';
-import type { Link } from '../../../src/ssh/types.ts';
-import { createAppStore } from '../../../src/store/store.ts';
-import { fail, START, worldOf } from '../core/world.ts';
+import type { Job } from '../../../src/model/action.ts';
+import type { Observation } from '../../../src/model/observation.ts';
+import type { Link } from '../../../src/observe/ssh/types.ts';
+import { createAppStore } from '../../../src/state/store.ts';
+import { fail, START, worldOf } from '../diagnose/world.ts';
 
 const sudoLine = (user: string, command: string, atMs: number): string =>
   JSON.stringify({

@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { App } from '../../../src/app/app.ts';
 import { createJournals } from '../../../src/app/journals.ts';
-import type { Observation } from '../../../src/core/model/observation.ts';
-import type { Link } from '../../../src/ssh/types.ts';
-import { createAppStore } from '../../../src/store/store.ts';
-import { START, worldOf } from '../core/world.ts';
+import type { Observation } from '../../../src/model/observation.ts';
+import type { Link } from '../../../src/observe/ssh/types.ts';
+import { createAppStore } from '../../../src/state/store.ts';
+import { START, worldOf } from '../diagnose/world.ts';
 
 const journal = readFileSync(
   new URL('../../fixtures/systemd/journal-unit-changes-trixie.out', import.meta.url),

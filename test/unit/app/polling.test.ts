@@ -6,8 +6,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type PollTaskOptions, pollTasks } from '../../../src/app/polling.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
-import type { PollTask } from '../../../src/poll/poller.ts';
-import { type Answers, fail, judged, pass, rounds, START, silentOn, worldOf } from '../core/world.ts';
+import type { PollTask } from '../../../src/observe/poll/poller.ts';
+import { type Answers, fail, judged, pass, rounds, START, silentOn, worldOf } from '../diagnose/world.ts';
 
 const tasksOf = (
   yaml: readonly string[],

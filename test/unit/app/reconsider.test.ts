@@ -1,12 +1,12 @@
 /** Tests that a refused dialog updates when its action becomes possible. Earlier keys do not confirm it. */
 import { expect, it, onTestFinished } from 'vitest';
-import { planAction } from '../../../src/actions/plan.ts';
-import { planOperation } from '../../../src/actions/rollout/plan.ts';
+import { planAction } from '../../../src/act/plan/plan.ts';
+import { planOperation } from '../../../src/act/rollout/plan.ts';
 import { reconsider } from '../../../src/app/reconsider.ts';
-import type { LinkState } from '../../../src/core/model/observation.ts';
-import { press } from '../../../src/keys/resolve.ts';
-import { planOf } from '../../../src/store/dialog.ts';
-import type { AppStore } from '../../../src/store/store.ts';
+import type { LinkState } from '../../../src/model/observation.ts';
+import { planOf } from '../../../src/state/dialog.ts';
+import { press } from '../../../src/state/keys/resolve.ts';
+import type { AppStore } from '../../../src/state/store.ts';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { waitFor } from '../../helpers/wait-for.ts';

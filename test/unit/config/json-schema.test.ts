@@ -65,7 +65,10 @@ describe('the schema of a topology', () => {
   const topology = validatorOf('topology.schema.json');
 
   it('accepts the built-in topology and the documented example', () => {
-    const builtin = readFileSync(new URL('../../../src/topology/plasmacloud.yaml', import.meta.url), 'utf8');
+    const builtin = readFileSync(
+      new URL('../../../src/config/topology/plasmacloud.yaml', import.meta.url),
+      'utf8',
+    );
     for (const value of [parse(builtin), example('topology.md')]) {
       expect(topology.safeParse(value).error).toBeUndefined();
     }

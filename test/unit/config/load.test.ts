@@ -10,9 +10,9 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { judgeOptionsOf } from '../../../src/config/judge-options.ts';
 import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
+import { loadTopology } from '../../../src/config/topology/load.ts';
 import type { Config } from '../../../src/config/types.ts';
-import { formatProblems, type Problem } from '../../../src/core/model/problem.ts';
-import { loadTopology } from '../../../src/topology/load.ts';
+import { formatProblems, type Problem } from '../../../src/model/problem.ts';
 import { cases } from '../../helpers/cases.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 

@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { configSchema } from '../../../src/config/schema.ts';
+import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import { topologySchema } from '../../../src/config/topology/schema.ts';
 import { configText } from '../../../src/config/write.ts';
 import { demoConfig } from '../../../src/demo/files.ts';
-import { builtinTopology } from '../../../src/topology/builtin.ts';
-import { topologySchema } from '../../../src/topology/schema.ts';
 import { schemaJudge } from '../../helpers/schema-judge.ts';
 
 const root = new URL('../../../', import.meta.url);
@@ -53,7 +53,7 @@ describe('the YAML of this project', () => {
   });
 
   it('includes a valid built-in topology', () => {
-    expect(judges.topology(parse(read('src/topology/plasmacloud.yaml')))).toEqual([]);
+    expect(judges.topology(parse(read('src/config/topology/plasmacloud.yaml')))).toEqual([]);
   });
 
   it('includes a valid configuration of the demo', () => {

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
 import { recordTrust } from '../../../src/config/trust.ts';
-import { formatProblems } from '../../../src/core/model/problem.ts';
+import { formatProblems } from '../../../src/model/problem.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 
 const client = await (await createTestCa()).issue();

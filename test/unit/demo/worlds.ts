@@ -1,7 +1,8 @@
 /** Simulated worlds for the tests of the demo, with a fixed topology and repeatable random numbers. */
+
+import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { buildScenario, type Scenario, type ScenarioName } from '../../../src/demo/sim/scenarios.ts';
 import { World } from '../../../src/demo/sim/world.ts';
-import { builtinTopology } from '../../../src/topology/builtin.ts';
 
 export const topology = builtinTopology();
 

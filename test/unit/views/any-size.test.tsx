@@ -1,11 +1,11 @@
 /** Checks what holds for every view, whatever the situation, the size and the keys. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { Command } from '../../../src/store/events.ts';
-import { reduce } from '../../../src/store/reduce.ts';
-import { selectedRow } from '../../../src/store/rows.ts';
-import { type AppState, topFrame } from '../../../src/store/state.ts';
-import { createStoreFrom } from '../../../src/store/store.ts';
+import type { Command } from '../../../src/state/events.ts';
+import { reduce } from '../../../src/state/reduce.ts';
+import { selectedRow } from '../../../src/state/rows.ts';
+import { type AppState, topFrame } from '../../../src/state/state.ts';
+import { createStoreFrom } from '../../../src/state/store.ts';
 import { width } from '../../../src/views/text.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { cases } from '../../helpers/cases.ts';

@@ -1,12 +1,12 @@
 /** Checks that the question before an action shows what its answer depends on. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Command } from '../../../src/store/events.ts';
+import { frameFor } from '../../../src/hooks/screen/layout.ts';
+import { createTheme } from '../../../src/hooks/screen/theme.ts';
+import type { Command } from '../../../src/state/events.ts';
 import { Confirm } from '../../../src/views/confirm/confirm.tsx';
-import { frameFor } from '../../../src/views/layout.ts';
 import { sayDialog } from '../../../src/views/screen-reader/say-view.tsx';
 import { width } from '../../../src/views/text.ts';
-import { createTheme } from '../../../src/views/theme.ts';
 import { cases } from '../../helpers/cases.ts';
 import { textOf } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';

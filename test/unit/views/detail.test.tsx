@@ -1,16 +1,16 @@
 /** Checks parts of the detail page that the frame tests do not show, such as past failures and the effect of a stop. */
 import { describe, expect, it } from 'vitest';
-import type { InstanceId } from '../../../src/core/model/inventory.ts';
-import type { ProbeResult, UnitFacts } from '../../../src/core/model/observation.ts';
-import type { Topology } from '../../../src/core/model/topology.ts';
-import { expectedTargets } from '../../../src/core/topology/graph.ts';
-import type { AppStore } from '../../../src/store/store.ts';
+import type { InstanceId } from '../../../src/model/inventory.ts';
+import type { ProbeResult, UnitFacts } from '../../../src/model/observation.ts';
+import { expectedTargets } from '../../../src/model/topology/graph.ts';
+import type { Topology } from '../../../src/model/topology.ts';
+import type { AppStore } from '../../../src/state/store.ts';
 import { QuorumSection } from '../../../src/views/detail/service-sections.tsx';
 import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
 import { Preview } from '../../../src/views/parts/page.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { answerOk, failed, NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
-import { fail, judged, pass, rounds, worldOf } from '../core/world.ts';
+import { fail, judged, pass, rounds, worldOf } from '../diagnose/world.ts';
 
 const page = (store: AppStore, id: InstanceId): string =>
   textOf(<SubjectPage id={`instance:${id}`} />, store.getState(), { columns: 100 });

@@ -1,7 +1,7 @@
 /** Checks what the first-boot view says after a boot, and about a node's clock. */
 import { describe, expect, it } from 'vitest';
 import type { ScenarioName } from '../../../src/demo/sim/scenarios.ts';
-import { bootOf } from '../../../src/store/boot.ts';
+import { bootOf } from '../../../src/state/boot.ts';
 import { FirstBootView } from '../../../src/views/first-boot/first-boot-view.tsx';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { textOf } from '../../helpers/mount.tsx';

@@ -1,7 +1,7 @@
 /** Checks the home view of a cluster that only Prometheus knows. */
 import { expect, it } from 'vitest';
-import { judgeFleet } from '../../../src/core/fleet/judge.ts';
-import type { Answers } from '../../../src/core/fleet/model.ts';
+import { judgeFleet } from '../../../src/diagnose/fleet/judge.ts';
+import type { Answers } from '../../../src/diagnose/fleet/model.ts';
 import { Fleet } from '../../../src/views/fleet/fleet-view.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';

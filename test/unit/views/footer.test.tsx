@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import type { Observation } from '../../../src/core/model/observation.ts';
-import { press } from '../../../src/keys/resolve.ts';
-import type { AppState } from '../../../src/store/state.ts';
-import { type AppStore, createAppStore } from '../../../src/store/store.ts';
+import type { Observation } from '../../../src/model/observation.ts';
+import { press } from '../../../src/state/keys/resolve.ts';
+import type { AppState } from '../../../src/state/state.ts';
+import { type AppStore, createAppStore } from '../../../src/state/store.ts';
 import { Footer } from '../../../src/views/frame/footer.tsx';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { failed, poolTopology, poolUnits } from '../../helpers/worker-pool.ts';
-import { worldOf } from '../core/world.ts';
+import { worldOf } from '../diagnose/world.ts';
 
 const footerOf = (state: AppState, columns = 120): string => textOf(<Footer />, state, { columns });
 

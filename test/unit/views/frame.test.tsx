@@ -1,6 +1,6 @@
 /** Tests what surrounds the views: the tabs, and the hint for new users. */
 import { describe, expect, it } from 'vitest';
-import type { Mode } from '../../../src/store/state.ts';
+import type { Mode } from '../../../src/state/state.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 

@@ -1,7 +1,7 @@
 /** Tests the top of the screen: every cause has a line, and the program's own error is whole. */
 import { expect, it } from 'vitest';
-import type { CauseParts } from '../../../src/core/model/cluster.ts';
-import type { AppState } from '../../../src/store/state.ts';
+import type { CauseParts } from '../../../src/model/cluster.ts';
+import type { AppState } from '../../../src/state/state.ts';
 import { Header } from '../../../src/views/frame/header.tsx';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';

@@ -1,12 +1,12 @@
 /** Checks the card of keys in the help, and the help search: what it finds, what it shows, and how to leave it. */
 import { describe, expect, it } from 'vitest';
-import { liveBindings } from '../../../src/keys/bindings.ts';
-import { paste, press } from '../../../src/keys/resolve.ts';
-import { type Mode, topFrame } from '../../../src/store/state.ts';
-import type { AppStore } from '../../../src/store/store.ts';
+import { createTheme } from '../../../src/hooks/screen/theme.ts';
+import { liveBindings } from '../../../src/state/keys/bindings.ts';
+import { paste, press } from '../../../src/state/keys/resolve.ts';
+import { type Mode, topFrame } from '../../../src/state/state.ts';
+import type { AppStore } from '../../../src/state/store.ts';
 import { Footer } from '../../../src/views/frame/footer.tsx';
 import { HelpView } from '../../../src/views/help/help-view.tsx';
-import { createTheme } from '../../../src/views/theme.ts';
 import { textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 

@@ -1,8 +1,8 @@
 /** Tests the home view with keys: the tree, its levels, and the cursor that follows the cause. */
 import { describe, expect, it } from 'vitest';
-import type { Observation } from '../../../src/core/model/observation.ts';
-import { expectedTargets } from '../../../src/core/topology/graph.ts';
-import type { AppStore } from '../../../src/store/store.ts';
+import type { Observation } from '../../../src/model/observation.ts';
+import { expectedTargets } from '../../../src/model/topology/graph.ts';
+import type { AppStore } from '../../../src/state/store.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { answerOk, failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { HostSample } from '../../../src/core/model/host.ts';
+import { createTheme } from '../../../src/hooks/screen/theme.ts';
+import type { HostSample } from '../../../src/model/host.ts';
 import { hourColumns, hourCurve } from '../../../src/views/sparkline.ts';
-import { createTheme } from '../../../src/views/theme.ts';
 
 const theme = createTheme({ ascii: false, color: 'none' });
 const sample = (minute: number, disk?: number): HostSample => ({

@@ -1,6 +1,6 @@
 /** Tests the report on the newest action at the bottom of the screen. */
 import { expect, it } from 'vitest';
-import type { Job } from '../../../src/core/model/action.ts';
+import type { Job } from '../../../src/model/action.ts';
 import { hasJobStatus, JobStatus } from '../../../src/views/job-status.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { askedPlan, withPlanner } from '../../helpers/planner.ts';

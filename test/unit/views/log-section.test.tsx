@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { FeedState, LogLine, Observation } from '../../../src/core/model/observation.ts';
-import type { AppStore } from '../../../src/store/store.ts';
+import type { FeedState, LogLine, Observation } from '../../../src/model/observation.ts';
+import type { AppStore } from '../../../src/state/store.ts';
 import { FeedFields } from '../../../src/views/detail/feed-fields.tsx';
 import { InstanceLogs } from '../../../src/views/detail/log-section.tsx';
 import { LogTail } from '../../../src/views/log-tail.tsx';

@@ -1,10 +1,10 @@
 /** Tests the next steps, in short and as a view. */
 import { expect, it } from 'vitest';
-import type { Observation } from '../../../src/core/model/observation.ts';
+import type { Observation } from '../../../src/model/observation.ts';
 import { NextSteps } from '../../../src/views/steps/steps-view.tsx';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
-import { fail, pass } from '../core/world.ts';
+import { fail, pass } from '../diagnose/world.ts';
 
 it('say in full what to do, rather than how much it fixes', () => {
   const store = sampleStore('quorum-lost');

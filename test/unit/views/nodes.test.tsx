@@ -1,12 +1,12 @@
 /** Checks the nodes view: what is calm, what is loud, and how many nodes are grouped. */
 import { describe, expect, it } from 'vitest';
-import { press } from '../../../src/keys/resolve.ts';
-import { goTo } from '../../../src/store/jump.ts';
-import { markedTargets } from '../../../src/store/marks.ts';
-import { rowText } from '../../../src/store/row-text.ts';
-import { nodeRowsOf, selectedSubject } from '../../../src/store/rows.ts';
-import type { AppState } from '../../../src/store/state.ts';
-import type { AppStore } from '../../../src/store/store.ts';
+import { goTo } from '../../../src/state/jump.ts';
+import { press } from '../../../src/state/keys/resolve.ts';
+import { markedTargets } from '../../../src/state/marks.ts';
+import { rowText } from '../../../src/state/row-text.ts';
+import { nodeRowsOf, selectedSubject } from '../../../src/state/rows.ts';
+import type { AppState } from '../../../src/state/state.ts';
+import type { AppStore } from '../../../src/state/store.ts';
 import { NodesView } from '../../../src/views/nodes/nodes-view.tsx';
 import { openScreen } from '../../helpers/frame.tsx';
 import { textOf } from '../../helpers/mount.tsx';

@@ -1,11 +1,11 @@
 /** Checks how a service looks that consists of several units on a node. */
 import { describe, expect, it } from 'vitest';
-import type { LogLine, Observation } from '../../../src/core/model/observation.ts';
-import { type AppStore, createAppStore } from '../../../src/store/store.ts';
+import type { LogLine, Observation } from '../../../src/model/observation.ts';
+import { type AppStore, createAppStore } from '../../../src/state/store.ts';
 import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { failed, forgotten, poolTopology, poolUnits } from '../../helpers/worker-pool.ts';
-import { OPTIONS, START, worldOf } from '../core/world.ts';
+import { OPTIONS, START, worldOf } from '../diagnose/world.ts';
 
 const line = (id: number, atMs: number, text: string): LogLine => ({
   ...{ unit: `worker@${id}.service`, atMs, text, priority: 6, from: 'unit' },

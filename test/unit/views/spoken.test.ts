@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { press } from '../../../src/keys/resolve.ts';
-import { pastOf, presentOf } from '../../../src/store/past.ts';
-import { createScreenStore } from '../../../src/store/screen-store.ts';
-import { type AppStore, createStoreFrom } from '../../../src/store/store.ts';
+import { press } from '../../../src/state/keys/resolve.ts';
+import { pastOf, presentOf } from '../../../src/state/past.ts';
+import { createScreenStore } from '../../../src/state/screen-store.ts';
+import { type AppStore, createStoreFrom } from '../../../src/state/store.ts';
 import { announce, sayHeadline } from '../../../src/views/screen-reader/announce.ts';
 import { sayView } from '../../../src/views/screen-reader/say-view.tsx';
 import { withPlanner } from '../../helpers/planner.ts';

@@ -1,10 +1,10 @@
 /** Checks that pages tell hypothetical failures in text only: the failure colours are for current failures. */
 import type { ReactNode } from 'react';
 import { describe, expect, it } from 'vitest';
-import type { AppState } from '../../../src/store/state.ts';
+import { createTheme, type Tone } from '../../../src/hooks/screen/theme.ts';
+import type { AppState } from '../../../src/state/state.ts';
 import { ImpactSection } from '../../../src/views/detail/service-sections.tsx';
 import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
-import { createTheme, type Tone } from '../../../src/views/theme.ts';
 import { WhatIfView } from '../../../src/views/what-if/what-if-view.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';

@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Demo } from '../../../../src/demo/start.ts';
-import { busLabel } from '../../../../src/lib/dbus/label.ts';
-import type { Message } from '../../../../src/lib/dbus/message.ts';
-import { BusClient } from '../../../../src/systemd/bus-client.ts';
+import { BusClient } from '../../../../src/observe/systemd/bus-client.ts';
+import { busLabel } from '../../../../src/observe/systemd/dbus/label.ts';
+import type { Message } from '../../../../src/observe/systemd/dbus/message.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 import { ssh, startTestDemo } from '../demos.ts';
 

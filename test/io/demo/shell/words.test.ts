@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { remoteCommand, remoteSequence } from '../../../../src/core/text/shell-quote.ts';
 import { parseScript } from '../../../../src/demo/shell/words.ts';
+import { remoteCommand, remoteSequence } from '../../../../src/model/text/shell-quote.ts';
 
 const wordsOf = (script: string): readonly (readonly string[])[] => {
   const parsed = parseScript(script);

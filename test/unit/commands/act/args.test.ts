@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Answers, consentFor, parseTargets } from '../../../../src/commands/act/args.ts';
-import { targetName } from '../../../../src/core/actions/action-name.ts';
-import { isVerb, verbs } from '../../../../src/core/actions/verbs.ts';
-import type { Verb } from '../../../../src/core/model/action.ts';
-import type { ClusterNode } from '../../../../src/core/model/inventory.ts';
-import { builtinTopology } from '../../../../src/topology/builtin.ts';
+import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import type { Verb } from '../../../../src/model/action.ts';
+import { targetName } from '../../../../src/model/actions/action-name.ts';
+import { isVerb, verbs } from '../../../../src/model/actions/verbs.ts';
+import type { ClusterNode } from '../../../../src/model/inventory.ts';
 import { poolTopology } from '../../../helpers/worker-pool.ts';
 
 const topology = builtinTopology();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type GroupFlags, groupOf } from '../../../../src/commands/act/group.ts';
-import { isVerb, verbs } from '../../../../src/core/actions/verbs.ts';
-import type { Verb } from '../../../../src/core/model/action.ts';
+import type { Verb } from '../../../../src/model/action.ts';
+import { isVerb, verbs } from '../../../../src/model/actions/verbs.ts';
 
 const how = (verb: Verb, count: number, flags: Partial<GroupFlags> = {}): string => {
   const found = groupOf(verb, count, { rolling: false, allAtOnce: false, batch: undefined, ...flags });

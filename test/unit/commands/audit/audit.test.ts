@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it } from 'vitest';
-import { readRecentAudit, readWholeAudit } from '../../../../src/actions/audit-file/read.ts';
+import { readAudit } from '../../../../src/act/audit/read.ts';
+import { readRecentAudit, readWholeAudit } from '../../../../src/act/audit-file/read.ts';
 import { parseAuditArgs, parseSince } from '../../../../src/commands/audit/args.ts';
 import { auditJson, auditRows } from '../../../../src/commands/audit/output.ts';
 import { tableLines } from '../../../../src/commands/table-lines.tsx';
-import { readAudit } from '../../../../src/core/audit/read.ts';
 
 const cleanups: (() => void)[] = [];
 afterEach(() => {

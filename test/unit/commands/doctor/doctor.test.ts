@@ -4,10 +4,10 @@ import { endpointFinding } from '../../../../src/commands/doctor/endpoint.ts';
 import { bad, ok, type Section, skipped, worstOf } from '../../../../src/commands/doctor/finding.ts';
 import { sectionText, summaryText } from '../../../../src/commands/doctor/output.ts';
 import { unitFindings } from '../../../../src/commands/doctor/units.ts';
-import type { ProbeResult, UnitFacts } from '../../../../src/core/model/observation.ts';
-import { expectedTargets } from '../../../../src/core/topology/graph.ts';
-import { parseLogin } from '../../../../src/ssh/login-test.ts';
-import { builtinTopology } from '../../../../src/topology/builtin.ts';
+import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import type { ProbeResult, UnitFacts } from '../../../../src/model/observation.ts';
+import { expectedTargets } from '../../../../src/model/topology/graph.ts';
+import { parseLogin } from '../../../../src/observe/ssh/login-test.ts';
 import { sampleInventory } from '../../../helpers/sample-cluster.ts';
 
 const unit = (name: string, more: Partial<UnitFacts> = {}): UnitFacts => ({

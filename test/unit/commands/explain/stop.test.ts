@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { stopOverview, stopSection } from '../../../../src/commands/explain/stop.ts';
 import { layOut } from '../../../../src/commands/explain/text.ts';
 import { explainAll, explainService } from '../../../../src/commands/explain/topology.ts';
-import type { Inventory } from '../../../../src/core/model/inventory.ts';
-import { serviceByName } from '../../../../src/core/topology/graph.ts';
-import { allHealthy, plainInventory } from '../../../../src/core/what-if/all-well.ts';
-import { whatIf } from '../../../../src/core/what-if/what-if.ts';
-import { builtinTopology } from '../../../../src/topology/builtin.ts';
+import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import { allHealthy, plainInventory } from '../../../../src/diagnose/what-if/all-well.ts';
+import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
+import type { Inventory } from '../../../../src/model/inventory.ts';
+import { serviceByName } from '../../../../src/model/topology/graph.ts';
 
 const topology = builtinTopology();
 const three = plainInventory(topology, 3);

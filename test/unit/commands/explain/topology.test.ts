@@ -1,9 +1,9 @@
 /** Tests that explain is complete, fits 80 columns and can be limited to ASCII. */
 import { describe, expect, it } from 'vitest';
 import { explainAll, explainNames, explainService } from '../../../../src/commands/explain/topology.ts';
-import type { Topology } from '../../../../src/core/model/topology.ts';
-import { builtinTopology } from '../../../../src/topology/builtin.ts';
-import { nearestName } from '../../../../src/topology/names.ts';
+import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import { nearestName } from '../../../../src/config/topology/names.ts';
+import type { Topology } from '../../../../src/model/topology.ts';
 import { poolTopology } from '../../../helpers/worker-pool.ts';
 
 const topology = builtinTopology();

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { screenOf } from '../../../../src/commands/report/screen.ts';
-import type { ClusterEvent } from '../../../../src/core/model/cluster.ts';
-import { judged, rounds, silentOn, worldOf } from '../../core/world.ts';
+import type { ClusterEvent } from '../../../../src/model/cluster.ts';
+import { judged, rounds, silentOn, worldOf } from '../../diagnose/world.ts';
 
 const world = rounds(worldOf(), 5, silentOn('chainfire@node02', 'chainfire@node03'));
 const event: ClusterEvent = {

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { statusSchema } from '../../../../scripts/status-schema.ts';
 import { statusJson } from '../../../../src/commands/status/output.ts';
-import type { HostFacts } from '../../../../src/core/model/host.ts';
-import { judged, rounds, seen, worldOf } from '../../core/world.ts';
+import type { HostFacts } from '../../../../src/model/host.ts';
+import { judged, rounds, seen, worldOf } from '../../diagnose/world.ts';
 
 test('the JSON status has all facts and faults of a host as its schema describes them', () => {
   const world = rounds(worldOf(3), 3);

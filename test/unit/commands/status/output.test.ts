@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { statusJson, statusText } from '../../../../src/commands/status/output.ts';
-import { observe } from '../../../../src/core/facts/fold-facts.ts';
-import type { CheckTarget } from '../../../../src/core/model/inventory.ts';
-import type { ProbeResult } from '../../../../src/core/model/observation.ts';
-import { fail, judged, pass, rounds, sick, type World, worldOf } from '../../core/world.ts';
+import { observe } from '../../../../src/diagnose/facts/fold-facts.ts';
+import type { CheckTarget } from '../../../../src/model/inventory.ts';
+import type { ProbeResult } from '../../../../src/model/observation.ts';
+import { fail, judged, pass, rounds, sick, type World, worldOf } from '../../diagnose/world.ts';
 
 type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 

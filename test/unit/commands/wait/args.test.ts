@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseGoal, parseTimeout } from '../../../../src/commands/wait/args.ts';
-import type { ClusterNode } from '../../../../src/core/model/inventory.ts';
-import { builtinTopology } from '../../../../src/topology/builtin.ts';
+import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import type { ClusterNode } from '../../../../src/model/inventory.ts';
 
 const topology = builtinTopology();
 const all = topology.services.map(({ name }) => name);

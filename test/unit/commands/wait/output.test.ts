@@ -5,8 +5,8 @@ import {
   type WaitEnd,
   type WriterOptions,
 } from '../../../../src/commands/wait/output.ts';
-import type { WaitItem } from '../../../../src/core/wait/model.ts';
-import { nodeName, worldOf } from '../../core/world.ts';
+import type { WaitItem } from '../../../../src/diagnose/wait/model.ts';
+import { nodeName, worldOf } from '../../diagnose/world.ts';
 
 const AT_MS = Date.UTC(2026, 10, 23, 9, 41, 7, 120);
 const { topology, inventory } = worldOf(3);

@@ -1,7 +1,7 @@
 /** Checks that systemctl and other commands of a simulated node print the same text as the real ones. */
 import { describe, expect, test } from 'vitest';
 import type { World } from '../../../../src/demo/sim/world.ts';
-import { parseSnapshot, snapshotCommand } from '../../../../src/systemd/systemd.ts';
+import { parseSnapshot, snapshotCommand } from '../../../../src/observe/systemd/systemd.ts';
 import { begin, run } from '../shells.ts';
 import { topology, worldOf } from '../worlds.ts';
 

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import type { AuditEntry } from '../../../../src/core/audit/model.ts';
-import { diffEvents } from '../../../../src/core/events.ts';
-import type { JournalEvent } from '../../../../src/core/journals/model.ts';
-import type { ClusterEvent } from '../../../../src/core/model/cluster.ts';
-import type { Observation } from '../../../../src/core/model/observation.ts';
-import { actsOf } from '../../../../src/core/report/acts.ts';
-import { createIncident } from '../../../../src/core/report/incident.ts';
-import { troubledTimes } from '../../../../src/core/report/troubled-times.ts';
-import { PALETTES } from '../../../../src/views/palettes.ts';
+import type { AuditEntry } from '../../../../src/act/audit/model.ts';
+import { diffEvents } from '../../../../src/diagnose/events.ts';
+import type { JournalEvent } from '../../../../src/diagnose/logs/unit-records.ts';
+import { actsOf } from '../../../../src/history/incident/acts.ts';
+import { createIncident } from '../../../../src/history/incident/incident.ts';
+import { troubledTimes } from '../../../../src/history/incident/troubled-times.ts';
+import { PALETTES } from '../../../../src/hooks/screen/palettes.ts';
+import type { ClusterEvent } from '../../../../src/model/cluster.ts';
+import type { Observation } from '../../../../src/model/observation.ts';
 import { type Block, toHtml, toMarkdown } from '../../../../src/views/report/document.ts';
 import { reportBlocks } from '../../../../src/views/report/report.ts';
-import { fail, judged, pass, START, seen, type World, worldOf } from '../../core/world.ts';
+import { fail, judged, pass, START, seen, type World, worldOf } from '../../diagnose/world.ts';
 
 const POLL_MS = 2000;
 /** Polls with all services healthy, then with Chainfire gone from two nodes, then healthy again. */

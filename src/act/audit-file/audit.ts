@@ -1,0 +1,208 @@
+/** Writes the audit file: append-only JSON lines, one on disk before an action runs and one after it has ended. */
+
+import { mkdir } from 'node:fs/promises';
+import { hostname, userInfo } from 'node:os';
+import { dirname, resolve } from 'node:path';
+import { type Clock, systemClock } from '../../lib/clock.ts';
+import { codeOf, reasonIn } from '../../lib/error-code.ts';
+import { processStart } from '../../lib/process-alive.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { AuditRecord, Operator, Writer } from '../audit/model.ts';
+import { appendLine, type Place, UnsafePlace } from './append.ts';
+import { withLock } from './lock.ts';
+import { lockOf, type Rotation } from './rotate.ts';
+import { sendToSyslog } from './syslog.ts';
+
+export type AuditResult =
+  | { readonly ok: true }
+  | { readonly ok: false; readonly problem: string; readonly remedy: string };
+
+export type Audit = {
+  readonly file: string;
+  /** Resolves when the line is on the disk, or with the reason why it is not. Never rejects. */
+  readonly write: (record: AuditRecord) => Promise<AuditResult>;
+  /** Writes the record under a lock shared with other processes, if `isStillDue` still holds then. Never rejects. */
+  readonly writeOnce: (
+    record: AuditRecord,
+    isStillDue: () => Promise<boolean>,
+  ) => Promise<AuditResult | 'done-already' | 'busy'>;
+  /** Resolves when the copy of every record has reached the system log or failed to. Never rejects. */
+  readonly settled: () => Promise<void>;
+};
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  ENOSPC: 'free space on that disk, or set audit.file to another',
+  EDQUOT: 'your quota is used up: free space, or set audit.file to another disk',
+  EACCES: 'make it writable for you, or set audit.file to a writable place',
+  EPERM: 'make it writable for you, or set audit.file to a writable place',
+  EROFS: 'that file system is read-only: set audit.file to another',
+  EISDIR: 'audit.file names a directory: name a file',
+  ENOTDIR: 'a part of its path is not a directory: correct audit.file',
+  ELOOP: 'set audit.file to the file that it leads to',
+  EINVAL: 'name a plain file',
+};
+
+const reasonOf = (error: unknown): string =>
+  codeOf(error) === 'ELOOP' ? 'it is a symbolic link' : reasonIn(error);
+
+const remedyOf = (error: unknown): string =>
+  error instanceof UnsafePlace
+    ? error.remedy
+    : (REMEDIES[codeOf(error)] ?? 'set audit.file to a file that can be written');
+
+const failed = (file: string, error: unknown): AuditResult => ({
+  ok: false,
+  // The path comes last because a narrow terminal cuts off the end of the line.
+  problem: sanitiseLine(`the audit cannot be written: ${reasonOf(error)}: ${file}`, 300),
+  remedy: remedyOf(error),
+});
+
+const cleaned = (value: unknown): unknown => {
+  if (typeof value === 'string') return sanitiseLine(value, 1000);
+  if (Array.isArray(value)) return value.map(cleaned);
+  if (typeof value === 'object' && value !== null) {
+    return Object.fromEntries(Object.entries(value).map(([key, entry]) => [key, cleaned(entry)]));
+  }
+  return value;
+};
+
+/** Version of the record format. */
+const VERSION = 1;
+
+/** Formats a record as one JSON line, with control characters removed from its texts. */
+export const auditLine = (record: AuditRecord, user: Operator, { host, pid, start }: Writer): string =>
+  `${JSON.stringify(cleaned({ v: VERSION, ...record, user, host, pid, pidStart: start }))}\n`;
+
+const quoted = (text: string): string => (/^[\w@.:/-]+$/u.test(text) ? text : JSON.stringify(text));
+
+/** Formats a record for the system log, most important fields first because the end may be cut off. */
+const syslogText = (record: AuditRecord, { name, sudoUser }: Operator): string => {
+  const isEnd = record.phase === 'outcome' || record.phase === 'operation-end';
+  const pairs: readonly (readonly [string, string | undefined])[] = [
+    ['user', name],
+    ['sudo_user', sudoUser],
+    ['outcome', isEnd ? record.outcome : undefined],
+    ['cluster', record.cluster],
+    ['id', record.id],
+    ['reason', 'reason' in record ? record.reason : undefined],
+    ['words', isEnd ? record.words : undefined],
+    ['targets', record.phase === 'operation-begin' ? record.targets.join(' ') : undefined],
+    [
+      'commands',
+      record.phase === 'intent' ? record.commands.map((words) => words.join(' ')).join('; ') : undefined,
+    ],
+  ];
+  const fields = pairs.flatMap(([key, value]) =>
+    value === undefined ? [] : `${key}=${quoted(sanitiseLine(value, 1000))}`,
+  );
+  return [record.phase, record.verb, record.target, ...fields].join(' ');
+};
+
+/** Identifies this process in audit records. */
+export const thisProcess = (): Writer => {
+  const start = processStart(process.pid);
+  return { host: hostname(), pid: process.pid, start };
+};
+
+/** The user who runs this process, with the sudo caller and the SSH connection if there are any. */
+export const currentOperator = (env: Readonly<Record<string, string | undefined>>): Operator => {
+  const account = (): string => {
+    try {
+      return userInfo().username;
+    } catch {
+      // The uid has no entry in passwd, as happens in containers.
+      return `uid ${process.getuid?.() ?? 'unknown'}`;
+    }
+  };
+  return {
+    name: account(),
+    ...(env.SUDO_USER ? { sudoUser: env.SUDO_USER } : {}),
+    ...(env.SSH_CONNECTION ? { sshConnection: env.SSH_CONNECTION } : {}),
+  };
+};
+
+export type AuditSettings = Rotation & {
+  /** Also send each record to the system log. */
+  readonly syslog: boolean;
+  readonly clock: Clock;
+  /** Called when a rotation or the copy to the system log fails. The action still runs. */
+  readonly onTrouble: (words: string) => void;
+};
+
+const DEFAULTS: AuditSettings = {
+  maxSize: 10 * 1024 * 1024,
+  keep: 10,
+  syslog: false,
+  clock: systemClock,
+  onTrouble: () => {},
+};
+
+const LOCK_WAIT_MS = 2000;
+
+const ownerIds = (sudoUid = process.env.SUDO_UID): readonly number[] => [
+  ...(process.geteuid === undefined ? [] : [process.geteuid()]),
+  ...(sudoUid !== undefined && /^\d{1,10}$/u.test(sudoUid) ? [Number(sudoUid)] : []),
+];
+
+/**
+ * Opens the audit in `file`. Creates its directory with mode 0700; the file itself is created with mode 0600 at the
+ * first record. Always resolves: where the file cannot be written, the console still watches and only actions are
+ * refused.
+ */
+export const openAudit = async (
+  file: string,
+  user: Operator = currentOperator(process.env),
+  settings: Partial<AuditSettings> = {},
+): Promise<Audit> => {
+  const { syslog, onTrouble, ...rest } = { ...DEFAULTS, ...settings };
+  const place: Place = { ...rest, file: resolve(file), owners: ownerIds() };
+  const writer: Writer = thisProcess();
+  await mkdir(dirname(place.file), { recursive: true, mode: 0o700 }).catch(() => {});
+
+  let copied: Promise<void> = Promise.resolve();
+  const copy = (record: AuditRecord): void => {
+    const text = syslogText(record, user);
+    // Nothing waits for the copy, because the file is the authoritative record. The copies keep their order.
+    copied = copied
+      .then(() => sendToSyslog(text))
+      .then((problem) => {
+        if (problem !== undefined) onTrouble(`not in the system log: ${problem}`);
+      });
+  };
+
+  const append = async (record: AuditRecord, where: Place = place): Promise<AuditResult> => {
+    try {
+      const unrotated = await appendLine(where, auditLine(record, user, writer));
+      if (unrotated !== undefined) onTrouble(`the audit was not rotated: ${reasonOf(unrotated)}`);
+    } catch (error) {
+      return failed(place.file, error);
+    }
+    if (syslog) copy(record);
+    return { ok: true };
+  };
+
+  let last: Promise<unknown> = Promise.resolve();
+  const inTurn = <T>(work: () => Promise<T>): Promise<T> => {
+    // One write at a time: the check for an incomplete last line and the write must not be interleaved.
+    const result = last.then(work);
+    last = result.catch(() => {});
+    return result;
+  };
+  return {
+    file: place.file,
+    write: (record) => inTurn(() => append(record)),
+    writeOnce: (record, isStillDue) =>
+      inTurn(async () => {
+        try {
+          // Rotation needs the lock that is already held here, so it is switched off.
+          const unrotated = { ...place, maxSize: Number.POSITIVE_INFINITY };
+          return await withLock(lockOf(place.file), place.clock, LOCK_WAIT_MS, async () =>
+            (await isStillDue()) ? append(record, unrotated) : 'done-already',
+          );
+        } catch (error) {
+          return failed(place.file, error);
+        }
+      }),
+    settled: () => copied,
+  };
+};

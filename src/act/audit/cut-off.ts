@@ -1,0 +1,79 @@
+/** Finds the rollout whose console ended before it did, and what is left of it. Pure. */
+
+import { isVerb, type Verb } from '../../model/actions/verbs.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import { partsOf } from '../../model/resource-ref.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { operationName } from '../plan/rollout-text.ts';
+import type { AuditEntry, Writer } from './model.ts';
+
+export type CutOffRollout = {
+  readonly id: string;
+  readonly verb: Verb;
+  /** "chainfire on 3 nodes". */
+  readonly name: string;
+  readonly batch: number;
+  /** The targets on which it is not seen to have worked, in the planned order: "chainfire@node03", "node02". */
+  readonly left: readonly string[];
+};
+
+/** After a day, nobody wants to go on with it unseen. */
+const KEPT_MS = 24 * 3_600_000;
+
+/** The node of "chainfire@node03", or of "node03". */
+const nodeOfTarget = (target: string): string => partsOf(target).node || target;
+
+/** Its own step has worked, somebody has done the same since, or a later rollout has it and has not ended. */
+const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditEntry[]): boolean =>
+  entries.some(
+    (entry) =>
+      entry.id !== rollout.id &&
+      entry.verb === rollout.verb &&
+      entry.atMs >= rollout.atMs &&
+      (entry.targets === undefined
+        ? entry.target === target && entry.end?.outcome === 'succeeded'
+        : entry.targets.includes(target) && (entry.end?.left ?? true)),
+  );
+
+/**
+ * The newest such rollout; undefined if there is none. `entries`: oldest first. `isGone`: the process that wrote a record
+ * is known to have ended. A rollout that failed or that the operator ended has told its result, and does not count.
+ */
+export const cutOffRollout = (
+  entries: readonly AuditEntry[],
+  { cluster, nodes }: Inventory,
+  nowMs: number,
+  isGone: (writer: Writer) => boolean,
+): CutOffRollout | undefined => {
+  const recent = entries.filter((entry) => entry.cluster === cluster && nowMs - entry.atMs < KEPT_MS);
+  for (const entry of recent.toReversed()) {
+    const { id, verb, target: name, targets, batch = 1, writer, end } = entry;
+    if (targets === undefined || !isVerb(verb)) continue;
+    if (!(end?.left ?? (writer !== undefined && isGone(writer)))) continue;
+    const left = targets.filter((target) => !isSettled(entry, target, recent));
+    // Clusters that no file describes all have the same name.
+    const isHere = left.every((target) => nodes.some((node) => node.name === nodeOfTarget(target)));
+    if (left.length > 0 && isHere) return { id, verb, name, batch, left };
+  }
+  return undefined;
+};
+
+const NAMED = 3;
+
+/** The service that all remaining targets belong to; undefined if they are of several, or whole nodes. */
+export const serviceLeft = ({ left }: CutOffRollout): string | undefined => {
+  const [name, ...others] = new Set(
+    left.map((target) => (target.includes('@') ? partsOf(target).name : undefined)),
+  );
+  return others.length === 0 ? name : undefined;
+};
+
+/** "node02 and node03 left". */
+export const leftText = (rollout: CutOffRollout): string => {
+  const names = serviceLeft(rollout) === undefined ? rollout.left : rollout.left.map(nodeOfTarget);
+  const more = names.length - NAMED;
+  return `${sentenceList(more > 0 ? [...names.slice(0, NAMED), `${more} more`] : names)} left`;
+};
+
+/** "restart chainfire on 3 nodes was cut off". */
+export const cutOffText = (rollout: CutOffRollout): string => `${operationName(rollout)} was cut off`;

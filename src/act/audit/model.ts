@@ -1,0 +1,170 @@
+/** Types of the audit log: the records as they are written, and the entries that are read back. */
+import type { JobOutcome, QuorumForecast, Verb } from '../../model/action.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { UnitName } from '../../model/topology.ts';
+
+/** Who acts: the account, the account before sudo, and the origin of the login (`SSH_CONNECTION`). */
+export type Operator = { readonly name: string; readonly sudoUser?: string; readonly sshConnection?: string };
+
+/** The account that the person logged in with, before any sudo. */
+export const personOf = ({ name, sudoUser }: Operator): string => sudoUser ?? name;
+
+type ActionCommon = {
+  /** The id of the job; its intent and its outcome share it. */
+  readonly id: string;
+  /** UTC, ISO 8601 with ms. */
+  readonly ts: string;
+  readonly cluster: string;
+  readonly verb: Verb;
+  /** "chainfire@node02", "flaredb-cluster-join@node03", "node02". */
+  readonly target: string;
+  readonly node: NodeName;
+  /** The first of `units`. */
+  readonly unit: UnitName;
+  /** The units that the commands name. */
+  readonly units: readonly UnitName[];
+  /** In the order in which they run, exactly as they are sent to the node. */
+  readonly commands: readonly (readonly string[])[];
+  readonly commandLines: readonly string[];
+  readonly quorum: readonly QuorumForecast[];
+  /** The reason that the operator typed. */
+  readonly reason?: string;
+  /** The id of the rollout that this action is a step of; absent for a single action. */
+  readonly operation?: string;
+  /** "step 2 of 3". */
+  readonly step?: string;
+};
+
+/** A rollout: one verb over several targets. Each step has its own records. */
+type OperationCommon = {
+  readonly id: string;
+  readonly ts: string;
+  readonly cluster: string;
+  readonly verb: Verb;
+  /** "chainfire on 3 nodes". */
+  readonly target: string;
+  /** In the planned order. */
+  readonly targets: readonly string[];
+  readonly batch: number;
+  readonly reason?: string;
+};
+
+export type OperationRecord =
+  | (OperationCommon & { readonly phase: 'operation-begin' })
+  | (OperationCommon & {
+      readonly phase: 'operation-end';
+      readonly outcome: 'done' | 'stopped';
+      readonly words: string;
+      readonly durationMs: number;
+      /** It stopped only because its console ended. */
+      readonly left?: true;
+    });
+
+/**
+ * A shell on a node: who opened it, where, with which command and for how long. What is typed there is not recorded.
+ */
+export type ShellRecord = {
+  readonly id: string;
+  readonly ts: string;
+  readonly cluster: string;
+  readonly verb: 'shell';
+  readonly target: NodeName;
+  readonly node: NodeName;
+  /** The command that was started on the operator's own terminal. */
+  readonly commands: readonly (readonly string[])[];
+  readonly reason?: string;
+} & (
+  | { readonly phase: 'intent' }
+  | {
+      readonly phase: 'outcome';
+      readonly outcome: 'ended' | 'failed';
+      readonly words: string;
+      /** The exit code of ssh: that of the shell, or 255 when the connection ended. Absent when a signal ended it. */
+      readonly exitCode?: number;
+      readonly durationMs: number;
+    }
+);
+
+/** InvocationIDs by unit. */
+type Invocations = Readonly<Record<UnitName, string>>;
+
+export type AuditRecord =
+  | ShellRecord
+  | OperationRecord
+  | (ActionCommon & {
+      readonly phase: 'intent';
+      readonly takesAlong: readonly UnitName[];
+      readonly starts: readonly UnitName[];
+      /** Documented time until all of the units are back, ms. */
+      readonly expectedMs: number;
+      /**
+       * The runs before the command, for all affected units. An empty text: the unit had not run yet. Absent: not
+       * known.
+       */
+      readonly before: Invocations;
+    })
+  | (ActionCommon & {
+      readonly phase: 'outcome';
+      readonly outcome: JobOutcome;
+      readonly words: string;
+      /** The exit code of the command on the node; absent when it did not return. */
+      readonly exitCode?: number;
+      /** Absent when the outcome was only looked up later. */
+      readonly durationMs?: number;
+      /** The runs that the action started. */
+      readonly runs?: Invocations;
+      /** No console saw the end of the action: the outcome was derived later from its runs. */
+      readonly resolved?: true;
+      /** The command was sent, but the console closed before the action ended. */
+      readonly left?: true;
+    });
+
+/**
+ * The process that wrote a record. `start` is its start time, which tells it from a later process with the same pid;
+ * absent where the system does not give it.
+ */
+export type Writer = { readonly host: string; readonly pid: number; readonly start?: string };
+
+export const isSameWriter = (one: Writer | undefined, other: Writer): boolean =>
+  one?.host === other.host && one.pid === other.pid && one.start === other.start;
+
+/** How an action ended, as recorded. */
+export type AuditEnd = {
+  readonly atMs: number;
+  readonly outcome: string;
+  readonly words: string;
+  readonly exitCode?: number;
+  readonly durationMs?: number;
+  readonly runs: ReadonlyMap<UnitName, string>;
+  readonly resolved: boolean;
+  readonly left: boolean;
+};
+
+/** One action of the audit log: its intent, and its end when one was recorded. All text is sanitised. */
+export type AuditEntry = {
+  readonly id: string;
+  /** When the intent was written; when the intent is missing, the time of the end. */
+  readonly atMs: number;
+  readonly cluster: string;
+  readonly verb: string;
+  readonly target: string;
+  /** Those of a rollout, in the planned order; absent for a single action. */
+  readonly targets?: readonly string[];
+  /** How many targets of a rollout run at a time. */
+  readonly batch?: number;
+  readonly node: NodeName;
+  /** The units that the commands name; empty for entries that concern no unit. */
+  readonly units: readonly UnitName[];
+  readonly user: Operator;
+  readonly writer?: Writer;
+  readonly reason?: string;
+  /** The id of the rollout that it is a step of. */
+  readonly operation?: string;
+  readonly commands: readonly (readonly string[])[];
+  readonly commandLines: readonly string[];
+  readonly takesAlong: readonly UnitName[];
+  readonly starts: readonly UnitName[];
+  readonly expectedMs: number;
+  readonly before: ReadonlyMap<UnitName, string>;
+  readonly end?: AuditEnd;
+};

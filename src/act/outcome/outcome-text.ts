@@ -1,0 +1,163 @@
+/** Describes the result of a command, with what the operator can do about it. Pure. */
+
+import { stillSplit } from '../../diagnose/health/split.ts';
+import { isBetweenTries, nextTryMs } from '../../diagnose/health/unit-verdict.ts';
+import { whySkipped } from '../../diagnose/next-steps/skipped-text.ts';
+import { resultText } from '../../diagnose/reasons/unit-end.ts';
+import type { Plan, Verb } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { withRemedy } from '../../model/actions/remedy-text.ts';
+import { isSudoRefusal } from '../../model/actions/sudo-refusal.ts';
+import { ruleFor } from '../../model/actions/sudo-rule.ts';
+import type { ClusterState } from '../../model/cluster.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { ServiceName, UnitName } from '../../model/topology.ts';
+
+type FailedCommand = {
+  readonly plan: Plan;
+  readonly command: readonly string[];
+  readonly line: string;
+  /** Where systemctl is on the node, if known. */
+  readonly systemctl: string | undefined;
+};
+type Rule = { readonly says: (line: string) => boolean; readonly remedy: (failed: FailedCommand) => string };
+
+const matches =
+  (pattern: RegExp) =>
+  (line: string): boolean =>
+    pattern.test(line);
+
+/** Names the command that was refused, with the full path of the program as sudoers requires. */
+const sudoersRemedy = ({ command, systemctl }: FailedCommand): string =>
+  ruleFor(command.slice(command.indexOf('systemctl') + 1), systemctl);
+
+/** The unit that the line mentions. Only names from the plan are used, never text from the node. */
+const unitIn = ({ plan, line }: FailedCommand): UnitName => {
+  const all = [...plan.units, ...plan.starts, ...plan.takesAlong];
+  return all.find((unit) => line.split(/[\s'"]+/u).includes(unit)) ?? plan.unit;
+};
+
+const RULES: readonly Rule[] = [
+  {
+    says: matches(/sudo.{0,200}not found/u),
+    remedy: () => 'install sudo there, or set ssh.sudo: false',
+  },
+  {
+    says: matches(/Access denied|Interactive authentication required/u),
+    remedy: () => 'set ssh.sudo: true, or allow it with polkit',
+  },
+  {
+    says: matches(/Unit .{1,300} not (?:found|loaded)/u),
+    remedy: () => 'check the unit name in the topology',
+  },
+  {
+    says: matches(/Unit .{1,300} is masked/u),
+    remedy: (failed) => `systemctl unmask ${unitIn(failed)} first`,
+  },
+  {
+    says: matches(/Job \d+ does not exist/u),
+    remedy: () => 'it has ended by itself',
+  },
+  {
+    // `reset-failed` has run before, unless the account has no right to it.
+    says: matches(/attempted too often/u),
+    remedy: (failed) => `systemctl reset-failed ${unitIn(failed)} first, which docs/rights.md allows`,
+  },
+  {
+    says: matches(/^(?:Job for .* failed|A dependency job for .* failed)/u),
+    remedy: (failed) => `read its log: journalctl -u ${unitIn(failed)}`,
+  },
+  // Last, because sudo may also warn in its own language and then run the command.
+  { says: isSudoRefusal, remedy: sudoersRemedy },
+];
+
+const ADVICE = /^See /u;
+
+/** Why the command failed: `exit 1: Job for … – remedy`. */
+export const failureSummary = (
+  plan: Plan,
+  command: readonly string[],
+  exitCode: number,
+  stderr: string,
+  systemctl?: string,
+): string => {
+  const lines = stderr
+    .split('\n')
+    .map((line) => sanitiseLine(line, 200))
+    .filter((line) => line !== '' && !ADVICE.test(line));
+  const rule = RULES.find(({ says }) => lines.some(says));
+  const line =
+    (rule && lines.findLast((candidate) => rule.says(candidate))) ?? lines[0] ?? 'no error message';
+  // A unit that fails to restart has already stopped the units that require it, and systemd does not start them again.
+  const left =
+    plan.verb !== 'stop' && plan.takesAlong.length > 0 && /^Job for .* failed/u.test(line)
+      ? `; ${plural(plan.takesAlong.length, 'unit')} that require it may stay stopped`
+      : '';
+  const remedy = rule?.remedy({ plan, command, line, systemctl });
+  return `${withRemedy(`exit ${exitCode}: ${line}`, remedy)}${left}`;
+};
+
+const whole = (ms: number): number => Math.round(ms / 1000) * 1000;
+const span = (ms: number): string => (ms < 1000 ? '<1 s' : formatAge(ms));
+
+/** A start says "up" because there was nothing to recover from: the unit was stopped on purpose. */
+export const recoveredLabel = (verb: Verb): string => (verb === 'start' ? 'up' : 'recovered');
+
+/** "recovered in 6 s" */
+export const recoveredIn = (verb: Verb, healthyMs: number): string =>
+  `${recoveredLabel(verb)} in ${span(whole(healthyMs))}`;
+
+/** "recovered in 6 s: active after 2 s, healthy 4 s later"; both in ms since the command was sent. */
+export const recoveredText = (verb: Verb, activeMs: number, healthyMs: number): string => {
+  const [active, healthy] = [whole(activeMs), Math.max(whole(activeMs), whole(healthyMs))];
+  return `${recoveredLabel(verb)} in ${span(healthy)}: active after ${span(active)}, healthy ${span(healthy - active)} later`;
+};
+
+/** Names the units that were stopped before the action and still are; empty when there are none. */
+export const stoppedPartText = (units: readonly UnitName[]): string =>
+  units.length === 0 ? '' : `; still stopped: ${sentenceList(units.map(unitLabel))}`;
+
+/**
+ * Names the groups whose members still contradict each other (split brain), by service if there were several to repair.
+ */
+export const stillSplitText = ({ services }: ClusterState, names: readonly ServiceName[]): string =>
+  names
+    .map((name) => ({ name, words: stillSplit(services.get(name)) }))
+    .filter(({ words }) => words !== '')
+    .map(({ name, words }) => `; ${names.length === 1 ? '' : `${name}: `}${words}`)
+    .join('');
+
+/** "stopped in 2 s; flaredb and iam stopped with it". */
+export const stoppedInText = (tookMs: number, along: string): string =>
+  `stopped in ${span(whole(tookMs))}${along === '' ? '' : `; ${along} stopped with it`}`;
+
+/** "done in 3 s, exit 0". */
+export const doneText = (unit: UnitFacts, tookMs: number): string =>
+  `done in ${span(whole(tookMs))}${unit.exitHow === 1 && unit.exitCode !== undefined ? `, exit ${unit.exitCode}` : ''}`;
+
+/** "failed: exit 1 after 0:31; systemd tries again, next in 9 s". */
+export const runFailedText = (
+  unit: UnitFacts,
+  snapshot: NodeUnits,
+  tookMs: number,
+  nowMs: number,
+): string => {
+  const why = resultText(unit) || unit.active;
+  const nextMs = nextTryMs(unit, snapshot, nowMs);
+  const again = isBetweenTries(unit)
+    ? `systemd tries again${nextMs === undefined ? '' : `, next in ${nextMs / 1000} s`}`
+    : 'systemd does not try again';
+  return `failed: ${why} after ${formatElapsed(tookMs)}; ${again}`;
+};
+
+/** There was no new run, although systemd had a job for it or should have had one. */
+export const noRunText = (unit: UnitFacts, { skips }: Pick<Plan, 'skips'>): string => {
+  const why =
+    whySkipped(unit, skips) ??
+    (unit.active === 'failed'
+      ? 'it failed too often, or a unit that it requires did not start'
+      : 'a unit that it requires did not start, or its job was cancelled');
+  return `systemd did not start it: ${why}`;
+};

@@ -1,0 +1,115 @@
+/** Tracks an instance after a start or restart until its health check is green and stable. */
+
+import { isIdle } from '../../diagnose/health/inactive-reason.ts';
+import { instanceId } from '../../model/inventory.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { type RunnerOptions, watchMs } from '../run/runner-options.ts';
+import {
+  noRunText,
+  recoveredIn,
+  recoveredLabel,
+  recoveredText,
+  stillSplitText,
+  stoppedPartText,
+} from './outcome-text.ts';
+import { recoveryStatusOf } from './recovery-status.ts';
+import {
+  CANCELLED,
+  currentSnapshot,
+  type End,
+  lostText,
+  noSign,
+  reportRuns,
+  sourceOf,
+  type Tracking,
+} from './tracking.ts';
+import { factsIn, isNewRun } from './unit-run.ts';
+import { watchRecovery } from './watch.ts';
+
+/** `fromMs`: wall time from which polls count. `activeMs`: monotonic time at which the unit became active. */
+export const trackHealth = async (
+  options: RunnerOptions,
+  tracked: Tracking,
+  fromMs: number,
+  activeMs: number,
+): Promise<End> => {
+  const { plan, sent, lost, before, say } = tracked;
+  const { target, unit, verb } = plan;
+  const did = verb === 'start' ? 'started' : 'restarted';
+  if (target.kind !== 'instance') return { outcome: 'succeeded', words: 'done' };
+  const timeoutMs = watchMs(options, plan.expectedMs);
+  const doing = lost === undefined ? 'active, ' : lostText(lost);
+  const invocationBefore = factsIn(before, unit)?.invocation;
+  say(`${doing}not healthy yet`);
+  /** The unit, if it is down although the command succeeded: systemd has skipped its start, or it has ended again. */
+  const idleSince = (since: number): UnitFacts | undefined => {
+    const now = currentSnapshot(options.facts().units.get(target.node), since, [unit]);
+    const known = factsIn(now, unit);
+    return lost === undefined && known !== undefined && isIdle(known) ? known : undefined;
+  };
+  const end = await watchRecovery({
+    ...sourceOf(options, tracked),
+    status: (since) => {
+      const status = recoveryStatusOf(options.facts(), options.cluster(), {
+        instance: instanceId(target.service, target.node),
+        node: target.node,
+        unit,
+        sinceMs: since,
+        invocationBefore,
+      });
+      return { ...status, hopeless: idleSince(since) !== undefined };
+    },
+    sinceMs: fromMs,
+    stableMs: options.stableMs([target.service]),
+    timeoutMs,
+    needsSign: lost !== undefined,
+    onStatus: (status) => {
+      reportRuns(options, tracked, [unit]);
+      say(
+        status.green ? 'healthy, checking that it stays healthy' : `${doing}${status.reason}`,
+        status.stage,
+      );
+    },
+  });
+  switch (end.kind) {
+    case 'cancelled':
+      return CANCELLED;
+    case 'recovered': {
+      const healthyMs = end.healthyAtMs - sent.monotonicMs;
+      const words =
+        lost === undefined
+          ? recoveredText(verb, activeMs - sent.monotonicMs, healthyMs)
+          : `${recoveredLabel(verb)} in ${formatAge(healthyMs)}, although the ssh connection was lost`;
+      const still = stillSplitText(options.cluster(), [target.service]);
+      return {
+        outcome: 'succeeded',
+        words: `${words}${stoppedPartText(plan.leavesStopped)}${still}`,
+        brief: recoveredIn(verb, healthyMs),
+      };
+    }
+    case 'late': {
+      const now = end.status.reason === '' ? 'it became healthy only just now' : end.status.reason;
+      if (lost !== undefined && !end.sign) return noSign(lost, `it was ${did}`);
+      const idle = idleSince(fromMs);
+      if (idle !== undefined) {
+        const isNew = isNewRun(idle, invocationBefore);
+        return {
+          outcome: 'failed',
+          words: isNew ? `${did}, but it has stopped again` : `down: ${noRunText(idle, plan)}`,
+        };
+      }
+      if (end.status.unseen) {
+        return { outcome: 'unknown', words: `${did}, health not known: ${now}` };
+      }
+      return {
+        outcome: 'not-healthy',
+        words: `${did}, but not healthy after ${formatAge(timeoutMs)}: ${now}`,
+      };
+    }
+    default: {
+      const unknown: never = end;
+      return unknown;
+    }
+  }
+};

@@ -1,0 +1,89 @@
+/**
+ * Shared by the tracking of all verbs: the time from which polls count, how to wait for them, and the possible results.
+ */
+import type { JobOutcome, Plan } from '../../model/action.ts';
+import type { NodeUnits } from '../../model/observation.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { RunnerOptions } from '../run/runner-options.ts';
+import { type Lost, STOPPED_WATCHING } from '../run/send.ts';
+import type { FactsSource } from './await-facts.ts';
+import { factsIn, isNewRun } from './unit-run.ts';
+
+/**
+ * A point in time on both clocks: polls are compared by wall time, durations are measured with monotonic time because
+ * the wall clock may be set meanwhile.
+ */
+export type Moment = { readonly wallMs: number; readonly monotonicMs: number };
+
+export type End = {
+  readonly outcome: JobOutcome;
+  readonly words: string;
+  /** `words` without details. */
+  readonly brief?: string;
+  readonly exitCode?: number;
+  /** The action goes on under systemd, and nothing watches its end. */
+  readonly isLeft?: true;
+};
+
+export type Tracking = {
+  readonly plan: Plan;
+  readonly sent: Moment;
+  readonly returned: Moment;
+  /** The node's systemd snapshot from before the command. */
+  readonly before: NodeUnits | undefined;
+  /** Why the command's result is not known; absent when the command succeeded. */
+  readonly lost: Lost | undefined;
+  readonly signal: AbortSignal;
+  /** `stage`: the part of `words` that stays the same while a time in it counts up; by default all of `words`. */
+  readonly say: (words: string, stage?: string) => void;
+  readonly onRuns: (runs: ReadonlyMap<UnitName, string>) => void;
+};
+
+export const CANCELLED: End = { outcome: 'cancelled', words: STOPPED_WATCHING, isLeft: true };
+
+export const sourceOf = (options: RunnerOptions, { plan, signal }: Tracking): FactsSource => ({
+  subscribe: options.subscribe,
+  nudge: () => options.nudge(plan.target.node),
+  clock: options.clock,
+  signal,
+});
+
+/**
+ * Wall time from which polls count. A command that did not return may have taken effect at any time since it was sent.
+ */
+export const sinceMs = ({ lost, sent, returned }: Tracking): number =>
+  lost === undefined ? returned.wallMs : Math.min(sent.wallMs, returned.wallMs);
+
+/** The snapshot if it is new enough and contains each of these units: a missing unit is not down, but unknown. */
+export const currentSnapshot = (
+  snapshot: NodeUnits | undefined,
+  sinceMs: number,
+  units: readonly UnitName[],
+): NodeUnits | undefined =>
+  snapshot !== undefined &&
+  snapshot.atMs >= sinceMs &&
+  units.every((name) => factsIn(snapshot, name) !== undefined)
+    ? snapshot
+    : undefined;
+
+/** Reports each unit's new run as soon as a snapshot shows it. */
+export const reportRuns = (options: RunnerOptions, tracked: Tracking, units: readonly UnitName[]): void => {
+  const { plan, before, onRuns } = tracked;
+  const snapshot = options.facts().units.get(plan.target.node);
+  if (snapshot === undefined || snapshot.atMs < sinceMs(tracked)) return;
+  const runs = units.flatMap((name): [UnitName, string][] => {
+    const unit = factsIn(snapshot, name);
+    const isNew = unit !== undefined && isNewRun(unit, factsIn(before, name)?.invocation);
+    return isNew && unit.invocation !== undefined ? [[name, unit.invocation]] : [];
+  });
+  onRuns(new Map(runs));
+};
+
+/** Prefix of every progress text once the command's result can no longer be learned. */
+export const lostText = (lost: Lost | undefined): string =>
+  lost === undefined ? '' : `connection lost (${lost.why}), it may be running: checking; `;
+
+export const noSign = ({ why, timedOut }: Lost, what: string): End => ({
+  outcome: timedOut ? 'timeout' : 'unknown',
+  words: `${why}; no sign that ${what}`,
+});

@@ -1,0 +1,83 @@
+/**
+ * Determines the state of a unit after its job was handed to systemd, judged only by snapshots newer than the command.
+ * Pure.
+ */
+
+import { hasJob, isUp } from '../../diagnose/health/inactive-reason.ts';
+import { isStartDone } from '../../diagnose/health/skipped-start.ts';
+import { isBetweenTries, isFailing } from '../../diagnose/health/unit-verdict.ts';
+import type { ClusterFacts } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import type { UnitName } from '../../model/topology.ts';
+
+export type TrackedRun = {
+  readonly node: NodeName;
+  readonly unit: UnitName;
+  /** Wall time from which snapshots count, ms. */
+  readonly sinceMs: number;
+  /** Its InvocationID before the command; undefined when it had none. */
+  readonly invocationBefore: string | undefined;
+  /**
+   * The command is known to have run. Then a snapshot with neither a job nor a new run means that there will be none.
+   */
+  readonly isCertain: boolean;
+  /** A oneshot unit that becomes inactive once it has done its work. */
+  readonly ends: boolean;
+};
+
+export type RunStatus =
+  /** `words`: "queued by systemd", "runs". `unit`: absent until a snapshot since the command shows it. */
+  | { readonly kind: 'open'; readonly words: string; readonly unit?: UnitFacts }
+  | { readonly kind: 'done' | 'failed'; readonly unit: UnitFacts; readonly snapshot: NodeUnits }
+  /** systemd cancelled, refused or skipped the job without a run. */
+  | { readonly kind: 'refused'; readonly unit: UnitFacts; readonly snapshot: NodeUnits };
+
+/** The unit in the snapshot; undefined if nothing is known about it, also because systemctl cannot show it. */
+export const factsIn = (snapshot: NodeUnits | undefined, name: UnitName): UnitFacts | undefined =>
+  snapshot?.units.find(({ unit, load }) => unit === name && load !== 'unreadable');
+
+/** Whether the unit has an InvocationID that it did not have before the command. */
+export const isNewRun = (unit: UnitFacts, invocationBefore: string | undefined): boolean =>
+  unit.invocation !== undefined && unit.invocation !== '' && unit.invocation !== invocationBefore;
+
+/**
+ * What has become of a unit's run: it is `up`, is `done` with its work, has `failed`, was `stopped`, or is still
+ * `moving`. `ends`: the topology says that it becomes inactive once it has done its work.
+ */
+export const runEnd = (unit: UnitFacts, ends: boolean): 'up' | 'done' | 'failed' | 'stopped' | 'moving' => {
+  if (isUp(unit)) return 'up';
+  if (unit.active === 'failed' || isBetweenTries(unit)) return 'failed';
+  if (unit.active !== 'inactive') return 'moving';
+  return (ends && unit.result === 'success') || isStartDone(unit) ? 'done' : 'stopped';
+};
+
+const newRun = (unit: UnitFacts, snapshot: NodeUnits, ends: boolean): RunStatus => {
+  switch (runEnd(unit, ends)) {
+    case 'up':
+    case 'done':
+      return { kind: 'done', unit, snapshot };
+    case 'moving':
+      return { kind: 'open', words: unit.active === 'deactivating' ? 'stops' : 'runs', unit };
+    default:
+      return { kind: 'failed', unit, snapshot };
+  }
+};
+
+/** The state of the run that the command began, from the newest snapshot. */
+export const runStatus = (facts: ClusterFacts, run: TrackedRun): RunStatus => {
+  const snapshot = facts.units.get(run.node);
+  const unit = factsIn(snapshot, run.unit);
+  if (snapshot === undefined || unit === undefined || snapshot.atMs < run.sinceMs) {
+    return { kind: 'open', words: 'no systemd data since then' };
+  }
+  const isNew = isNewRun(unit, run.invocationBefore);
+  if (hasJob(unit)) {
+    const isRunning = isNew && unit.active === 'activating' && !isBetweenTries(unit);
+    return { kind: 'open', words: isRunning ? 'runs' : 'queued by systemd', unit };
+  }
+  if (isNew) return newRun(unit, snapshot, run.ends);
+  const isDown = unit.active === 'inactive' || isFailing(unit);
+  if (run.isCertain && isDown) return { kind: 'refused', unit, snapshot };
+  return { kind: 'open', words: 'not started yet', unit };
+};

@@ -1,0 +1,224 @@
+/**
+ * Watches the audit for actions whose end was never recorded, looks them up on their nodes and records their result
+ * once.
+ */
+import { stat } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
+import type { Clock } from '../../lib/clock.ts';
+import { isRunning } from '../../lib/process-alive.ts';
+import type { Job, JobOutcome, Verb } from '../../model/action.ts';
+import { isVerb } from '../../model/actions/verbs.ts';
+import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import { topologyAt } from '../../model/topology/same-unit.ts';
+import type { Topology } from '../../model/topology.ts';
+import { type CutOffRollout, cutOffRollout } from '../audit/cut-off.ts';
+import { type AuditEntry, type AuditRecord, isSameWriter, personOf, type Writer } from '../audit/model.ts';
+import type { Audit } from '../audit-file/audit.ts';
+import { readRecentAudit } from '../audit-file/read.ts';
+import { recordedPlan } from '../plan/recorded-plan.ts';
+import { type Finding, findingOf, isUnresolved, isUnseen } from './unresolved.ts';
+
+export type UnresolvedOptions = {
+  readonly file: string;
+  /** When absent, results are shown but not recorded. */
+  readonly audit: Pick<Audit, 'writeOnce'> | undefined;
+  /** The cluster's name as used in audit records. */
+  readonly name: string;
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly clock: Clock;
+  readonly facts: () => ClusterFacts;
+  readonly cluster: () => ClusterState;
+  /** Calls back after new facts; returns the unsubscriber. */
+  readonly subscribe: (listener: () => void) => () => void;
+  readonly onJob: (job: Job) => void;
+  /** Called after the first read, and when another rollout is cut off or less is left of it. */
+  readonly onCutOff?: (rollout: CutOffRollout | undefined) => Promise<void>;
+  /** This process. Its own actions are watched by its runner. */
+  readonly self: Writer;
+  /** How often the audit file is checked, ms. */
+  readonly intervalMs?: number;
+};
+
+export type UnresolvedWatch = {
+  /** The entries that were read last, oldest first. */
+  readonly entries: () => readonly AuditEntry[];
+  readonly close: () => void;
+};
+
+const INTERVAL_MS = 2000;
+
+const OUTCOMES: Readonly<Record<JobOutcome, true>> = {
+  succeeded: true,
+  failed: true,
+  'not-healthy': true,
+  timeout: true,
+  refused: true,
+  cancelled: true,
+  unknown: true,
+};
+const isOutcome = (word: string): word is JobOutcome => Object.hasOwn(OUTCOMES, word);
+
+/** The job of an audit entry; undefined when the entry is not an action with a verb. */
+const jobOf = (entry: AuditEntry, topology: Topology, finding: Finding | undefined): Job | undefined => {
+  if (!isVerb(entry.verb)) return undefined;
+  const { user, end } = entry;
+  const lead = {
+    id: entry.id,
+    plan: recordedPlan(entry, entry.verb, topology),
+    from: personOf(user),
+    startedAtMs: entry.atMs,
+  };
+  if (finding === undefined) {
+    if (end === undefined) return undefined;
+    const outcome = isOutcome(end.outcome) ? end.outcome : 'unknown';
+    return { ...lead, phase: 'done', endedAtMs: end.atMs, outcome, words: end.words, runs: end.runs };
+  }
+  const elsewhere = finding.kind === 'elsewhere' ? ({ isWatchedElsewhere: true } as const) : {};
+  return { ...lead, ...elsewhere, phase: 'watching', words: finding.words };
+};
+
+const recordOf = (
+  entry: AuditEntry,
+  verb: Verb,
+  found: Extract<Finding, { readonly kind: 'found' }>,
+  nowMs: number,
+): AuditRecord => ({
+  phase: 'outcome',
+  ts: new Date(nowMs).toISOString(),
+  id: entry.id,
+  cluster: entry.cluster,
+  verb,
+  target: entry.target,
+  node: entry.node,
+  unit: entry.units[0] ?? '',
+  units: entry.units,
+  commands: entry.commands,
+  commandLines: entry.commandLines,
+  quorum: [],
+  outcome: found.outcome,
+  words: found.words,
+  runs: Object.fromEntries(found.runs),
+  resolved: true,
+});
+
+/** Starts at once. A missing file is not an error. */
+export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => {
+  const { file, audit, name, topology, clock, self, onJob } = options;
+  let entries: readonly AuditEntry[] = [];
+  /**
+   * Inode, size and time of the file when it was last checked; empty when it did not exist, undefined to force a read.
+   */
+  let seen: string | undefined;
+  let closed = false;
+  /** Ids of the actions that were shown, with the wall time from which polls count for each. */
+  const shown = new Map<string, number>();
+  const reported = new Map<string, string>();
+  const settling = new Set<string>();
+
+  /** This console's runner watches the action, or the operator cancelled it here. */
+  const isOurs = ({ writer, end }: AuditEntry): boolean =>
+    isSameWriter(writer, self) && (end === undefined || end.outcome === 'cancelled');
+
+  const report = (job: Job | undefined): void => {
+    if (job === undefined || closed || reported.get(job.id) === `${job.phase} ${job.words}`) return;
+    reported.set(job.id, `${job.phase} ${job.words}`);
+    onJob(job);
+  };
+
+  const recordEnd = async (entry: AuditEntry, found: Extract<Finding, { readonly kind: 'found' }>) => {
+    if (settling.has(entry.id) || !isVerb(entry.verb)) return;
+    settling.add(entry.id);
+    const record = recordOf(entry, entry.verb, found, clock.now());
+    const isStillDue = async (): Promise<boolean> => {
+      const now = (await readRecentAudit(file)).entries.find(({ id }) => id === entry.id);
+      return now !== undefined && isUnseen(now);
+    };
+    const written = await audit?.writeOnce(record, isStillDue);
+    if (written === 'busy' || written === 'done-already') {
+      // Another console is recording the result; the next read of the file shows it.
+      settling.delete(entry.id);
+      seen = undefined;
+      return;
+    }
+    const nowMs = clock.now();
+    const end = { ...found, atMs: nowMs, resolved: true, left: false };
+    entries = entries.map((other) => (other.id === entry.id ? { ...other, end } : other));
+    const kept = written === undefined || written.ok ? '' : ` (not in the audit: ${written.problem})`;
+    const job = jobOf(entry, topology, found);
+    if (job === undefined) return;
+    const { outcome, words, runs } = found;
+    report({ ...job, phase: 'done', endedAtMs: nowMs, outcome, words: `${words}${kept}`, runs });
+  };
+
+  const check = (): void => {
+    const nowMs = clock.now();
+    for (const entry of entries) {
+      if (settling.has(entry.id) || isOurs(entry)) continue;
+      const sinceMs = shown.get(entry.id);
+      if (!isUnresolved(entry, name, nowMs)) {
+        // Another console, or the one that ran the action, has recorded the result.
+        if (sinceMs !== undefined && entry.end !== undefined) report(jobOf(entry, topology, undefined));
+        continue;
+      }
+      if (sinceMs === undefined) shown.set(entry.id, nowMs);
+      const finding = findingOf(entry, {
+        topology: topologyAt(options, entry.node),
+        facts: options.facts(),
+        cluster: options.cluster(),
+        nowMs,
+        sinceMs: sinceMs ?? nowMs,
+        host: self.host,
+        isRunning: ({ pid, start }) => isRunning(pid, start),
+        entries,
+      });
+      if (finding.kind === 'found') void recordEnd(entry, finding);
+      else report(jobOf(entry, topology, finding));
+    }
+  };
+
+  let told: { readonly rollout: CutOffRollout | undefined } | undefined;
+  const tellCutOff = async (): Promise<void> => {
+    const isGone = ({ host, pid, start }: Writer): boolean => host === self.host && !isRunning(pid, start);
+    const found = { rollout: cutOffRollout(entries, options.inventory, clock.now(), isGone) };
+    if (isDeepStrictEqual(found, told)) return;
+    told = found;
+    await options.onCutOff?.(found.rollout);
+  };
+
+  const refresh = async (): Promise<void> => {
+    const found = await stat(file).catch(() => undefined);
+    const now = found === undefined ? '' : `${found.ino} ${found.size} ${found.mtimeMs}`;
+    if (now !== seen) {
+      seen = now;
+      entries = (await readRecentAudit(file).catch(() => ({ entries: [] }))).entries;
+    }
+    if (closed) return;
+    check();
+    await tellCutOff();
+  };
+
+  // One check at a time, however slow the disk is.
+  let isBusy = false;
+  const turn = (): void => {
+    if (isBusy) return;
+    isBusy = true;
+    void refresh().finally(() => {
+      isBusy = false;
+    });
+  };
+  turn();
+  const timer = setInterval(turn, options.intervalMs ?? INTERVAL_MS);
+  const unsubscribe = options.subscribe(() => {
+    if (shown.size > 0) check();
+  });
+  return {
+    entries: () => entries,
+    close: () => {
+      closed = true;
+      clearInterval(timer);
+      unsubscribe();
+    },
+  };
+};

@@ -1,0 +1,57 @@
+/** Finds what has become worse about an action since the operator confirmed it. Pure. */
+
+import { skippedText } from '../../diagnose/next-steps/skipped-text.ts';
+import type { Plan } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { besideSentence } from './concurrent-action.ts';
+import { isHigherRisk } from './risk.ts';
+import { riskText } from './risk-text.ts';
+
+/** Concurrent actions that the operator was not shown, and the higher risk that they cause. */
+const concurrencyText = (fresh: Plan, shown: Plan, nowMs: number): readonly string[] => {
+  const known = new Set(shown.beside?.map(({ id }) => id));
+  const newActions = (fresh.beside ?? []).filter(({ id }) => !known.has(id));
+  const worse = isHigherRisk(fresh.risk, shown.risk) ? fresh.risk : undefined;
+  const relevant =
+    worse === undefined ? newActions.filter(({ target }) => target.node === fresh.target.node) : newActions;
+  if (relevant.length > 0)
+    return [`${besideSentence(relevant, worse, nowMs)}: wait until it ends, or check the plan again`];
+  if (worse === undefined) return [];
+  const away = fresh.quorum.find(({ breaks }) => breaks)?.away ?? [];
+  const why =
+    away.length === 0 ? '' : `${sentenceList(away)} ${away.length === 1 ? 'is' : 'are'} restarting, and `;
+  return [`${why}it would ${riskText(worse)} now: check the plan again`];
+};
+
+/** Units that the action would now stop or start in addition to those shown. */
+const unsaid = (does: string, now: readonly UnitName[], shown: readonly UnitName[]): readonly string[] => {
+  const more = now.filter((unit) => !shown.includes(unit));
+  return more.length === 0
+    ? []
+    : [`it would ${does} ${sentenceList(more.map(unitLabel))} as well now: check the plan again`];
+};
+
+/** Units that systemd would no longer start, because a condition has failed since. */
+const unstarted = (fresh: Plan, shown: Plan): readonly string[] =>
+  (fresh.skips ?? [])
+    .filter(({ unit }) => !shown.skips?.some((known) => known.unit === unit))
+    .map((skipped) => `${skippedText(fresh, skipped)}: check the plan again`);
+
+/**
+ * Compares the plan that was `shown` with a `fresh` one for the same action. Returns one sentence per objection; empty
+ * when the confirmation still holds.
+ */
+export const changedSince = (shown: Plan, fresh: Plan, nowMs: number): readonly string[] => {
+  // The commands that run are those that were shown, so a start does not reach units that have gone down since.
+  const stops = verbs[shown.verb].interrupts ? [...fresh.units, ...fresh.takesAlong] : [];
+  const skips = unstarted(fresh, shown);
+  return [
+    // The risk of a unit that stays stopped needs no second sentence.
+    ...(skips.length > 0 ? skips : concurrencyText(fresh, shown, nowMs)),
+    ...unsaid('stop', stops, [...shown.units, ...shown.takesAlong]),
+    ...unsaid('start', fresh.starts, [...shown.units, ...shown.starts]),
+  ];
+};

@@ -1,0 +1,241 @@
+/** Forecasts what a cluster still has while some units of one node are down: votes, and what users lose. Pure. */
+
+import { forUsers, ownWords, usersLine } from '../../diagnose/headline/user-impact.ts';
+import { freshPoll } from '../../diagnose/health/inactive-reason.ts';
+import { membersIn } from '../../diagnose/health/members.ts';
+import { isRefusing } from '../../diagnose/health/refusing.ts';
+import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
+import { isVoter } from '../../diagnose/health/votes.ts';
+import { isWorse, judgeEffects } from '../../diagnose/impact/capabilities.ts';
+import { isOut, type UnitsOut, whileOut } from '../../diagnose/what-if/consequences.ts';
+import type { CapabilityChange, Consequences, WhatIfInput } from '../../diagnose/what-if/model.ts';
+import { isWorsened, newEffects, undescribedText } from '../../diagnose/what-if/sentence.ts';
+import type { Job, Plan, QuorumForecast, Risk } from '../../model/action.ts';
+import { type VerbSpec, verbs } from '../../model/actions/verbs.ts';
+import type { CapabilityState, ClusterState } from '../../model/cluster.ts';
+import { instanceId, type NodeName } from '../../model/inventory.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
+import { isSameService, topologyAt } from '../../model/topology/same-unit.ts';
+import { hasSeveral, hasUnit, unitNames } from '../../model/topology/service-units.ts';
+import type { Service, ServiceName, Topology, UnitName } from '../../model/topology.ts';
+import { bothRisks } from './risk.ts';
+import { countedMembers, doubtAbout, holdsVote, remainingMembers } from './vote-forecast.ts';
+
+export type Scope = WhatIfInput & {
+  /** Actions that have not ended yet. */
+  readonly running: readonly Job[];
+  /** Plans that will have stopped units on this node by then. */
+  readonly gone: readonly Plan[];
+  readonly node: NodeName;
+};
+
+const interrupts = ({ plan }: Pick<Job, 'plan'>): readonly UnitName[] =>
+  verbs[plan.verb].interrupts ? [...plan.units, ...plan.takesAlong] : [];
+
+/**
+ * Unfinished actions on other nodes. Snapshots may not show their effect yet, so the units that they interrupt count as
+ * down.
+ */
+const elsewhere = ({ running, node }: Scope): readonly Job[] =>
+  running.filter(({ phase, plan }) => phase !== 'done' && plan.target.node !== node);
+
+/** The unit is stopping or starting: its last good poll, and the vote in it, are from before that. */
+const isMoving = ({ active }: UnitFacts): boolean => active === 'deactivating' || active === 'activating';
+
+/** On another node, the units of a service may have other names, and the same unit may be another service. */
+const isAmong = (scope: Scope, units: readonly UnitName[], name: UnitName, node: NodeName): boolean => {
+  if (units.includes(name)) return isSameService(scope, name, scope.node, node);
+  const service = serviceByUnit(topologyAt(scope, node), name);
+  return service !== undefined && hasSeveral(service) && units.some((unit) => hasUnit(service, unit));
+};
+
+/**
+ * Units that are down on other nodes: interrupted by unfinished actions or, for `units`, shown by systemd as starting
+ * or stopping for any other reason.
+ */
+const outElsewhere = (scope: Scope, units: readonly UnitName[]): UnitsOut => {
+  const out = new Map<NodeName, readonly UnitName[]>();
+  const add = (node: NodeName, names: readonly UnitName[]): void => {
+    if (names.length > 0) out.set(node, [...(out.get(node) ?? []), ...names]);
+  };
+  for (const job of elsewhere(scope)) add(job.plan.target.node, interrupts(job));
+  for (const [node, snapshot] of scope.facts.units) {
+    const fresh = node === scope.node ? undefined : freshPoll(snapshot, scope.cluster.atMs);
+    const moving = (fresh?.units ?? []).filter(
+      (unit) => isMoving(unit) && isAmong(scope, units, unit.unit, node),
+    );
+    add(
+      node,
+      moving.map(({ unit }) => unit),
+    );
+  }
+  return out;
+};
+
+const outOf = (scope: Scope, units: readonly UnitName[]): UnitsOut => {
+  const gone = scope.gone.flatMap((plan) => interrupts({ plan }));
+  return new Map([...outElsewhere(scope, units), [scope.node, [...units, ...gone]]]);
+};
+
+/** The service's quorum now, during the action and after it. */
+const forecast = (scope: Scope, service: Service, spec: VerbSpec, found: Consequences): QuorumForecast[] => {
+  const known = scope.cluster.services.get(service.name)?.quorum;
+  if (known === undefined) return [];
+  const { expected, needed } = known;
+  const counted = countedMembers(scope.cluster, service);
+  const remaining = remainingMembers(scope.cluster, found.during, service);
+  const [now, during] = [counted.length, remaining.length];
+  const holds = holdsVote(scope.cluster, service, scope.node);
+  // A unit that is started has a vote afterwards, but not yet during the action.
+  const own = scope.cluster.instances.get(instanceId(service.name, scope.node));
+  const gains = (own === undefined || isVoter(own)) && (spec.interrupts ? !spec.leavesDown : holds !== true);
+  const after = gains ? Math.min(expected, during + 1) : during;
+  const away = [...outElsewhere(scope, unitNames(service))].flatMap(([node, units]) =>
+    isOut(scope, service, node, units) && counted.some((member) => member.node === node) ? [node] : [],
+  );
+  const doubt = spec.interrupts && holds !== false ? doubtAbout(scope, service, known, remaining) : undefined;
+  return [
+    {
+      service: service.name,
+      expected,
+      needed,
+      now,
+      during,
+      after,
+      breaks: (spec.interrupts ? during : after) < needed,
+      ...(away.length === 0 ? {} : { away }),
+      ...(doubt !== undefined && { doubt }),
+    },
+  ];
+};
+
+export type Meanwhile = Pick<Plan, 'quorum' | 'users' | 'risk'>;
+
+/** Users have less of it than now, even if only redundancy is lost. */
+const isLess = ({ before, during }: CapabilityChange): boolean =>
+  before !== 'unknown' && during !== 'unknown' && during !== 'starting' && isWorse(during, before);
+
+/** The states during the action; those that are no worse than now count as working. */
+const newlyWorse = (
+  spec: VerbSpec,
+  changes: readonly CapabilityChange[],
+  during: readonly CapabilityState[],
+): readonly CapabilityState[] => {
+  // After a restart the redundancy returns; after a stop it does not, so only then does its loss count.
+  const isWorsening = spec.leavesDown ? isLess : isWorsened;
+  const worse = new Set(changes.filter(isWorsening).map(({ id }) => id));
+  return during.map((state) =>
+    worse.has(state.id) ? state : { ...state, state: 'works', because: [], causes: [] },
+  );
+};
+
+/** What users lose: the capabilities first, then what the topology says without naming one. */
+const usersOf = (topology: Topology, spec: VerbSpec, found: Consequences): readonly string[] => {
+  const { during, unreachable } = found;
+  const capabilities = newlyWorse(spec, found.capabilities, during.capabilities);
+  const effects = newlyWorse(spec, found.effects, judgeEffects(topology, during));
+  const said = newEffects(found);
+  const isFelt = said.length > 0 || found.capabilities.some(isWorsened);
+  // While users lose something, it does not matter what one more failure would do.
+  const states = isFelt ? capabilities : [...capabilities, ...effects];
+  const line =
+    isFelt && !found.capabilities.some(isWorsened)
+      ? undefined
+      : usersLine(topology, states, unreachable.length === 0, ownWords(topology, during, capabilities));
+  const all = line === undefined ? said : [line, ...said];
+  const undescribed = undescribedText(topology, found);
+  return all.length > 0 || undescribed === undefined ? all : [undescribed];
+};
+
+const isTaken = ({ before, during }: CapabilityChange): boolean =>
+  during === 'lost' && (before === 'works' || before === 'at-risk' || before === 'degraded');
+
+const isSeenWorking = ({ instances }: ClusterState, service: ServiceName): boolean =>
+  membersIn(instances, service).some(
+    (instance) => instance.verdict === 'ok' || (instance.verdict === 'degraded' && !isRefusing(instance)),
+  );
+
+/**
+ * The services of which no instance is seen to work during the action, although one does now. A restart is left to the
+ * topology where that says what users lose.
+ */
+const lastInstances = (
+  { topology, cluster }: Scope,
+  spec: VerbSpec,
+  { touched, gone, during }: Consequences,
+): readonly ServiceName[] =>
+  touched.filter((name) => {
+    const { standing = 'held' } = cluster.services.get(name)?.quorum ?? {};
+    if (standing !== 'held' || !isSeenWorking(cluster, name) || isSeenWorking(during, name)) return false;
+    const impact = serviceByName(topology, name)?.impact ?? [];
+    // Instances that start or give no data keep a loss out of the forecast for users, but may never work.
+    const isHidden = !gone.includes(name) && impact.some(({ severity }) => severity === 'lost');
+    return spec.leavesDown || impact.length === 0 || isHidden;
+  });
+
+/** Why the action needs a typed confirmation; undefined when Enter is enough. */
+const riskOf = (
+  scope: Scope,
+  spec: VerbSpec,
+  quorum: readonly QuorumForecast[],
+  found: Consequences,
+): Risk | undefined => {
+  const { capabilities, effects } = found;
+  const { services } = scope.cluster;
+  if (quorum.some(({ service }) => concurrentLeadersOf(services.get(service) ?? {}).length > 0))
+    return { kind: 'split' };
+  // A member without a vote takes none away: restarting it is how a lost quorum is repaired.
+  const takesVote = (name: ServiceName): boolean => {
+    const service = serviceByName(scope.topology, name);
+    return service === undefined || holdsVote(scope.cluster, service, scope.node) !== false;
+  };
+  if (quorum.some(({ breaks, service }) => breaks && takesVote(service))) return { kind: 'quorum' };
+  if (quorum.some(({ doubt }) => doubt !== undefined)) return { kind: 'unknown-votes' };
+  const titles = [
+    ...forUsers(capabilities.filter(isTaken)).map(({ title }) => title),
+    // Where the topology names no capability, the service itself is what users lose.
+    ...new Set(effects.filter(isTaken).flatMap(({ because }) => because)),
+  ];
+  if (titles.length > 0) return { kind: 'capability', titles };
+  const last = lastInstances(scope, spec, found);
+  if (last.length > 0) return { kind: 'last-instance', titles: last };
+  if (!spec.leavesDown) return undefined;
+  const shorter = quorum.filter(({ now, during }) => during < now);
+  if (shorter.some(({ breaks }) => breaks)) return { kind: 'quorum' };
+  return shorter.length > 0 || [...capabilities, ...effects].some(isLess)
+    ? { kind: 'stays-down' }
+    : undefined;
+};
+
+/**
+ * Forecasts votes, effects on users and the risk while `units` are down on the node or, for a start, once they are up.
+ */
+export const meanwhile = (scope: Scope, spec: VerbSpec, units: readonly UnitName[]): Meanwhile => {
+  if (units.length === 0) return { quorum: [], users: [] };
+  const { topology } = scope;
+  const found = whileOut(scope, outOf(scope, spec.interrupts ? units : []));
+  const quorum = topologyAt(scope, scope.node)
+    .services.filter(
+      (service) => service.quorum !== undefined && units.some((unit) => hasUnit(service, unit)),
+    )
+    .flatMap((service) => forecast(scope, service, spec, found));
+  if (!spec.interrupts) return { quorum, users: [] };
+  return {
+    quorum,
+    users: usersOf(topology, spec, found),
+    risk: riskOf(scope, spec, quorum, found),
+  };
+};
+
+/** The costs of an action, made worse by the units among its own that stay down. */
+export const withStopped = (costs: Meanwhile, stopped: Meanwhile): Meanwhile => {
+  const risks = [costs.risk, stopped.risk].flatMap((risk) => risk ?? []);
+  return {
+    quorum: costs.quorum.map(
+      (forecast) => stopped.quorum.find(({ service }) => service === forecast.service) ?? forecast,
+    ),
+    users: [...new Set([...costs.users, ...stopped.users])],
+    risk: risks.length === 0 ? undefined : risks.reduce(bothRisks),
+  };
+};

@@ -1,0 +1,192 @@
+/**
+ * Lists the reasons why an action may not run, as text for the operator. Pure. Read-only mode is checked elsewhere, in
+ * policy.ts.
+ */
+
+import { isConnected, isMute } from '../../diagnose/health/first-poll.ts';
+import { loadFault } from '../../diagnose/health/unit-file-notes.ts';
+import { isFailing } from '../../diagnose/health/unit-verdict.ts';
+import type { ActionTarget } from '../../model/action.ts';
+import { actionName, targetPhrase } from '../../model/actions/action-name.ts';
+import { rightsRefusals } from '../../model/actions/permissions.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { ClusterNode, NodeName } from '../../model/inventory.ts';
+import type { LinkState, SshFailure } from '../../model/observation.ts';
+import type { LoadFaultKind } from '../../model/reason.ts';
+import { serviceByName, serviceByUnit, stepByName } from '../../model/topology/graph.ts';
+import { isPattern } from '../../model/topology/service-units.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
+import type { GuardInput } from './guard-input.ts';
+import { pendingText } from './pending-jobs.ts';
+import { isCalm } from './turn.ts';
+import { verbRefusals } from './verb-guard.ts';
+
+const noSsh = (node: NodeName, { detail, remedy }: SshFailure): string =>
+  `no ssh to ${node}: ${detail} – ${remedy}`;
+
+const noData = (node: NodeName, { detail, remedy }: SshFailure): string =>
+  `no data from systemd on ${node}: ${detail} – ${remedy}`;
+
+const linkRefusal = ({ verb }: GuardInput, node: NodeName, link: LinkState): string[] => {
+  // A start of the boot target needs no data, and is what brings systemd's bus back.
+  if (verb === 'bring-up' && isMute(link)) return [];
+  switch (link.state) {
+    case 'up':
+      return [];
+    case 'none':
+      return [`there is no ssh connection to ${node} yet`];
+    case 'connecting':
+      // This is a new attempt; the failure of the previous one is the useful reason.
+      return link.after === undefined ? [`ssh to ${node} is still connecting`] : [noSsh(node, link.after)];
+    case 'failed':
+      return [isMute(link) ? noData(node, link.failure) : noSsh(node, link.failure)];
+    default: {
+      const unknown: never = link;
+      return unknown;
+    }
+  }
+};
+
+/** Refuses a target that does not exist on the node. */
+const foreignNodeRefusal = (topology: Topology, target: ActionTarget, known: ClusterNode): string[] => {
+  switch (target.kind) {
+    case 'node':
+      return [];
+    case 'instance':
+      return serviceByName(topology, target.service) !== undefined && known.services.includes(target.service)
+        ? []
+        : [`${target.service} does not run on ${known.name}`];
+    case 'step': {
+      const step = stepByName(topology, target.step);
+      const isThere =
+        step !== undefined && (step.service === undefined || known.services.includes(step.service));
+      return isThere ? [] : [`${target.step} is not a first-boot step of ${known.name}`];
+    }
+    default:
+      return target satisfies never;
+  }
+};
+
+/** Refuses a verb that does not apply to this kind of target, and names the one that does. */
+const kindRefusal = ({ verb, target }: GuardInput): string[] => {
+  if (verbs[verb].targets.includes(target.kind)) return [];
+  const what = targetPhrase(target);
+  switch (target.kind) {
+    case 'step':
+      return [
+        verb === 'restart'
+          ? `${what} is a first-boot step: rerun it instead`
+          : `${what} is a first-boot step and runs once: ${verb} does not apply`,
+      ];
+    case 'node':
+      return [`${what} is a whole node: rerun works on one service or step`];
+    case 'instance':
+      return [`${what} is one service: ${verb} works on a whole node`];
+    default:
+      return target satisfies never;
+  }
+};
+
+const unitRefusal = ({ factsOf, target, units }: GuardInput): string[] =>
+  units.flatMap((unit) => {
+    switch (factsOf(unit)?.load) {
+      case 'not-found':
+        return [`${unit} does not exist on ${target.node}`];
+      case 'masked':
+        return [`${unit} is masked on ${target.node}: systemctl unmask it first`];
+      case 'no-manager':
+        return [`systemd does not run for this account on ${target.node}: loginctl enable-linger starts it`];
+      default:
+        // systemctl would take it for all units that fit, which nobody has seen.
+        if (!isPattern(unit)) return [];
+        return factsOf(unit)?.load === 'unloaded'
+          ? [`no ${unit} runs on ${target.node}: start one by its name, with systemctl`]
+          : [`the units ${unit} on ${target.node} are not known yet`];
+    }
+  });
+
+/** The units that `units` require, directly or through others. */
+const requiredUnits = ({ topology, units }: GuardInput): readonly UnitName[] => {
+  const found = new Set(units);
+  for (const unit of found)
+    for (const other of (serviceByUnit(topology, unit) ?? stepByName(topology, unit))?.requires ?? [])
+      found.add(other);
+  return [...found].filter((unit) => !units.includes(unit));
+};
+
+/**
+ * Refuses what systemd would refuse, also for a unit that still runs. It starts nothing if it cannot load a unit of the
+ * transaction: one that is named, required, or restarted along with them. Version 257 does not even stop a frozen one.
+ */
+const transactionRefusal = (input: GuardInput): string[] => {
+  const { verb, target, units, takesAlong, factsOf } = input;
+  const { needsHealth = false, interrupts = false } = verbs[verb];
+  const among = (names: readonly UnitName[], ...kinds: readonly LoadFaultKind[]): string[] =>
+    names.flatMap((unit) => {
+      const facts = factsOf(unit);
+      const fault = facts && loadFault(facts);
+      return fault !== undefined && kinds.includes(fault.kind)
+        ? [`${unit} on ${target.node}: ${fault.words} – ${fault.advice(unit)}`]
+        : [];
+    });
+  const own = [...units, ...takesAlong];
+  return [
+    ...(interrupts ? among(own, 'frozen') : []),
+    ...(needsHealth ? among(own, 'bad-setting', 'error') : []),
+    ...(needsHealth ? among(requiredUnits(input), 'bad-setting', 'error', 'masked') : []),
+  ];
+};
+
+/** Refuses an action that conflicts with a systemd job that is already queued or running for a unit it names. */
+const pendingRefusal = ({ pending, units, verb, factsOf, target }: GuardInput): string[] => {
+  const own = pending.filter(({ unit }) => units.includes(unit));
+  return own.flatMap((job) => {
+    const facts = factsOf(job.unit);
+    // Jobs from systemd's automatic restarts do not count: they come and go, and the operator must be able to end the
+    // loop.
+    const isItsOwn = facts !== undefined && isFailing(facts);
+    const isWaiting = (job.state ?? (facts?.active === 'inactive' ? 'waiting' : 'running')) === 'waiting';
+    const isStart = (job.type ?? 'start') === 'start';
+    const collides =
+      verb === 'restart'
+        ? !isItsOwn && (isWaiting || !isStart)
+        : verb === 'stop'
+          ? !isStart && !isItsOwn
+          : false;
+    return collides ? [`${pendingText(job)} on ${target.node}: wait until it ends`] : [];
+  });
+};
+
+/**
+ * Returns all reasons at once, each with its node; empty when the action may run. An unreachable node is refused only
+ * if ssh does not reach it either.
+ */
+export const refusalsFor = (input: GuardInput): string[] => {
+  const { topology, inventory, cluster, target, running } = input;
+  const { node } = target;
+  const known = inventory.nodes.find((candidate) => candidate.name === node);
+  if (known === undefined) return [`there is no node ${node}`];
+  const strange = [...foreignNodeRefusal(topology, target, known), ...kindRefusal(input)];
+  if (strange.length > 0) return strange;
+  if (known.ssh === undefined) return [`ssh to ${node} is not configured`];
+
+  const state = cluster.nodes.get(node);
+  const link: LinkState = state?.link ?? { state: 'none' };
+  const unreachable = state?.reachable === false && !isConnected(link);
+  // An action whose result is only being watched does not block a new one, which waits for it or runs beside it.
+  // Actions of other consoles are shown, but are no reason to refuse: their console may be gone and never end them.
+  const busy = running.find(
+    (job) => job.plan.target.node === node && job.phase !== 'done' && job.from === undefined && !isCalm(job),
+  );
+  const unit = [...unitRefusal(input), ...transactionRefusal(input)];
+  const links = linkRefusal(input, node, link);
+  return [
+    ...(unreachable ? [`${node} is unreachable`] : []),
+    ...links,
+    ...unit,
+    // While ssh is down, conclusions from the old snapshot would only repeat that the node is out of reach.
+    ...(unit.length + links.length > 0 ? [] : [...verbRefusals(input), ...pendingRefusal(input)]),
+    ...(links.length > 0 ? [] : rightsRefusals(node, input.rights, input.commands)),
+    ...(busy === undefined ? [] : [`${actionName(busy.plan)} is still running`]),
+  ];
+};

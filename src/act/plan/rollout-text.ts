@@ -1,0 +1,62 @@
+/** Names rollouts and describes their progress. Every view, notice and record uses these texts. */
+
+import type { ActionTarget } from '../../model/action.ts';
+import { targetName, verbPhrase } from '../../model/actions/action-name.ts';
+import type { Operation, OperationPlan, OperationRequest } from '../../model/rollout.ts';
+
+/** "restart chainfire on 3 nodes", "stop 3 marked". */
+export const operationName = ({ verb, name }: Pick<OperationRequest, 'verb' | 'name'>): string =>
+  `${verbPhrase(verb)} ${name}`;
+
+/** The rollout's name, or how many of the requested targets remain when some are left out. */
+const partly = ({ name, targets, steps }: OperationPlan): string => {
+  if (steps.length === 0 || steps.length === targets.length) return name;
+  const count = `${steps.length} of ${targets.length}`;
+  const services = new Set(targets.map((one) => (one.kind === 'instance' ? one.service : undefined)));
+  const [service] = services;
+  return services.size === 1 && service !== undefined ? `${service} on ${count} nodes` : `${count} targets`;
+};
+
+/** "Restart chainfire on 3 nodes", "Reset failed 3 marked", "Stop chainfire on 1 of 3 nodes". */
+export const operationTitle = (plan: OperationPlan): string => {
+  const name = `${verbPhrase(plan.verb)} ${partly(plan)}`;
+  return `${name.slice(0, 1).toUpperCase()}${name.slice(1)}`;
+};
+
+/** Names a target: "node02" when all targets belong to one service, else "chainfire@node02". */
+export const stepLabel = ({ targets }: Pick<OperationRequest, 'targets'>, target: ActionTarget): string => {
+  const services = new Set(targets.map((one) => (one.kind === 'instance' ? one.service : '')));
+  return services.size === 1 && target.kind === 'instance' ? target.node : targetName(target);
+};
+
+/** "2 of 3". */
+export const progressText = ({ steps }: Operation): string => {
+  const ended = steps.filter((step) => step.state === 'ended').length;
+  return `${ended} of ${steps.length}`;
+};
+
+/**
+ * What the rollout does now, or how it ended: "node02 now, then ends", "node03 next, waiting for quorum 3/3: chainfire
+ * has 2".
+ */
+export const operationText = ({ plan, state, asked, steps, words }: Operation): string => {
+  switch (state) {
+    case 'done':
+    case 'stopped':
+    case 'paused':
+      return words;
+    case 'gate': {
+      const next = steps.find((step) => step.state === 'waiting');
+      return next === undefined ? words : `${stepLabel(plan, next.plan.target)} next, ${words}`;
+    }
+    case 'running': {
+      const running = steps.filter((step) => step.state === 'running');
+      const labels = running.map((step) => stepLabel(plan, step.plan.target));
+      const now = labels.length > 3 ? `${labels.length} at once` : labels.join(', ');
+      const then = asked === 'pause' ? ', then waits' : asked === 'abort' ? ', then ends' : '';
+      return `${now === '' ? 'begins' : `${now} now`}${then}`;
+    }
+    default:
+      return state satisfies never;
+  }
+};

@@ -1,0 +1,74 @@
+/**
+ * Determines which running actions a new one has to wait for: only those whose commands have run and whose result is
+ * still watched. Pure.
+ */
+
+import type { Job, Plan, Risk } from '../../model/action.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import { isSameService } from '../../model/topology/same-unit.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
+import { isHigherRisk } from './risk.ts';
+
+type Touching = Pick<Plan, 'verb' | 'target' | 'units' | 'takesAlong' | 'starts'>;
+
+/** An action of this console that is not sending anything: it is only watched, or waits itself. */
+export const isCalm = ({ phase, from, isOver }: Job): boolean =>
+  from === undefined && (phase === 'waiting' || (phase === 'watching' && isOver === true));
+
+const touched = ({ units, takesAlong, starts }: Touching): readonly UnitName[] => [
+  ...units,
+  ...takesAlong,
+  ...starts,
+];
+
+type Cluster = {
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly running?: readonly Job[];
+};
+
+/** Both affect the same unit, and on two nodes it belongs to the same service. */
+const isShared = (cluster: Cluster, one: Touching, other: Touching): boolean =>
+  touched(one).some(
+    (unit) =>
+      touched(other).includes(unit) && isSameService(cluster, unit, one.target.node, other.target.node),
+  );
+
+/** Actions on the same node that share units with this one: if both ran, their effects could not be told apart. */
+const before = (cluster: Cluster, plan: Touching): readonly Job[] =>
+  (cluster.running ?? []).filter(
+    (job) => isCalm(job) && job.plan.target.node === plan.target.node && isShared(cluster, job.plan, plan),
+  );
+
+/** Actions on other nodes that interrupt the same units there. */
+const alike = (cluster: Cluster, plan: Touching): readonly Job[] =>
+  (cluster.running ?? []).filter(
+    (job) =>
+      isCalm(job) &&
+      job.plan.target.node !== plan.target.node &&
+      verbs[job.plan.verb].interrupts &&
+      isShared(cluster, job.plan, plan),
+  );
+
+type Costs = { readonly risk?: Risk };
+
+/**
+ * Returns the cost of the action and the actions it waits for: earlier ones on its node, and those on other nodes whose
+ * end lowers its risk. `costs` computes the cost beside the given running actions.
+ */
+export const turnOf = <C extends Costs>(
+  cluster: Cluster,
+  plan: Touching,
+  costs: (running: readonly Job[]) => C,
+): { readonly costs: C; readonly behind: readonly Job[] } => {
+  const { running = [] } = cluster;
+  const here = before(cluster, plan);
+  const now = costs(running);
+  const others = now.risk === undefined ? [] : alike(cluster, plan);
+  if (others.length === 0) return { costs: now, behind: here };
+  const later = costs(running.filter((job) => !others.includes(job)));
+  return isHigherRisk(now.risk, later.risk)
+    ? { costs: later, behind: [...here, ...others] }
+    : { costs: now, behind: here };
+};

@@ -1,0 +1,183 @@
+/** Decides whether the next batch of a rollout may begin: the cluster must be at least as healthy as before. Pure. */
+
+import { stepId } from '../../diagnose/causes/judgement.ts';
+import { causeText } from '../../diagnose/causes/words.ts';
+import { isAnswer, readAnswer } from '../../diagnose/health/answer.ts';
+import { membersIn } from '../../diagnose/health/members.ts';
+import { votesAmong } from '../../diagnose/health/votes.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
+import type { ActionTarget } from '../../model/action.ts';
+import { fieldsOf } from '../../model/checks/kinds.ts';
+import type {
+  CheckFacts,
+  ClusterFacts,
+  ClusterState,
+  InstanceState,
+  QuorumState,
+} from '../../model/cluster.ts';
+import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import type { ServiceName } from '../../model/topology.ts';
+
+/**
+ * The state to compare with: who had a vote, which instances were healthy, and what was a cause or a symptom of one.
+ */
+export type Baseline = {
+  readonly quorums: ReadonlyMap<
+    ServiceName,
+    { readonly voters: ReadonlySet<NodeName>; readonly held: boolean }
+  >;
+  readonly trouble: ReadonlySet<string>;
+  readonly healthy: ReadonlySet<InstanceId>;
+};
+
+export type Gate = { readonly open: true } | { readonly open: false; readonly words: string };
+
+/**
+ * Unfinished first-boot steps count as known trouble: if one is still not done after the units it waits for are back,
+ * that is not a new problem.
+ */
+const troubleOf = (cluster: ClusterState): readonly string[] => [
+  ...cluster.causes.flatMap(({ subjects, explains }) => [...subjects, ...explains]),
+  ...[...cluster.nodes.values()].flatMap(({ name, steps }) => steps.map(({ unit }) => stepId(unit, name))),
+];
+
+const votersOf = ({ instances }: ClusterState, { service, needed }: QuorumState): ReadonlySet<NodeName> =>
+  new Set(votesAmong(membersIn(instances, service), needed).map(({ node }) => node));
+
+/**
+ * Records the present state. Keeps what was better in `before` and counts the votes of `mended` targets: the next batch
+ * relies on what earlier ones restored.
+ */
+export const baselineOf = (
+  cluster: ClusterState,
+  before?: Baseline,
+  mended: readonly ActionTarget[] = [],
+): Baseline => {
+  const quorums = [...cluster.services.values()].flatMap(({ name, quorum }) => {
+    if (quorum === undefined) return [];
+    const known = before?.quorums.get(name);
+    const own = mended.filter(
+      (target) =>
+        target.kind === 'instance' && target.service === name && quorum.members.includes(target.node),
+    );
+    const voters = new Set([
+      ...(known?.voters ?? []),
+      ...votersOf(cluster, quorum),
+      ...own.map(({ node }) => node),
+    ]);
+    return [[name, { voters, held: quorum.standing === 'held' || known?.held === true }] as const];
+  });
+  const healthy = [...cluster.instances.values()]
+    .filter(({ verdict }) => verdict === 'ok')
+    .map(({ id }) => id);
+  return {
+    quorums: new Map(quorums),
+    trouble: before?.trouble ?? new Set(troubleOf(cluster)),
+    healthy: new Set([...(before?.healthy ?? []), ...healthy]),
+  };
+};
+
+const reportsVotes = ({ target }: CheckFacts): boolean =>
+  fieldsOf(target.spec).some(({ role }) => role === 'raft');
+
+/**
+ * A member without a leader answers 503 together with its raft state. That answer counts, too: the leader that it waits
+ * for may never come.
+ */
+const isSeen = ({ target, last }: CheckFacts, sinceMs: number): boolean =>
+  last !== undefined &&
+  last.atMs >= sinceMs &&
+  (last.ok || (isAnswer(last.failure.kind) && readAnswer(target.spec, last).raft !== undefined));
+
+/**
+ * The first member whose vote is counted, but not confirmed by an answer since `sinceMs`. The verdict survives the
+ * first failed polls, and polls from before the end of the batch do not show its effect on the other members.
+ */
+const unseenVoter = (
+  { service, members }: QuorumState,
+  facts: ClusterFacts,
+  cluster: ClusterState,
+  sinceMs: number,
+): NodeName | undefined =>
+  members.find((node) => {
+    const member = cluster.instances.get(instanceId(service, node));
+    if (member?.raft === undefined) return false;
+    const polls = member.checks.flatMap(({ id }) => facts.checks.get(id) ?? []).filter(reportsVotes);
+    return polls.some((snapshot) => !isSeen(snapshot, sinceMs));
+  });
+
+const quorumWait = (
+  quorum: QuorumState,
+  wanted: { readonly voters: ReadonlySet<NodeName>; readonly held: boolean },
+  facts: ClusterFacts,
+  cluster: ClusterState,
+  sinceMs: number,
+): string | undefined => {
+  const { service, votes, expected, standing, faults } = quorum;
+  const goal = `waiting for quorum ${wanted.voters.size}/${expected}`;
+  if (!wanted.voters.isSubsetOf(votersOf(cluster, quorum))) {
+    return `${goal}: ${service} has ${votes}`;
+  }
+  if (wanted.held && standing !== 'held') return `${goal}: ${service} has no quorum`;
+  if (wanted.held && faults.some(({ kind }) => kind === 'no-leader')) {
+    return `${goal}: ${service} has no leader`;
+  }
+  const unseen = unseenVoter(quorum, facts, cluster, sinceMs);
+  return unseen === undefined ? undefined : `${goal}: ${service} on ${unseen} has not answered yet`;
+};
+
+/**
+ * A member may have lost its vote only after the rollout began, to a fault that was there before. If that fault is on a
+ * `next` node, the vote cannot come back before the next batch has run.
+ */
+const waitsForNext = (
+  member: InstanceState | undefined,
+  { trouble }: Baseline,
+  next: readonly NodeName[],
+): boolean => {
+  const { service, node } = member?.blockedBy ?? {};
+  if (service === undefined || node === undefined) return false;
+  return node === member?.node && next.includes(node) && trouble.has(instanceId(service, node));
+};
+
+/**
+ * Judges only by polls since `sinceMs`. Requires that every group has its votes back, that instances on the `touched`
+ * nodes are healthy if they were before, that no new cause has appeared, and that ssh to the `next` nodes is up.
+ */
+export const gateStatus = (
+  baseline: Baseline,
+  facts: ClusterFacts,
+  cluster: ClusterState,
+  sinceMs: number,
+  touched: ReadonlySet<NodeName>,
+  next: readonly NodeName[],
+): Gate => {
+  for (const { name, quorum } of cluster.services.values()) {
+    const wanted = baseline.quorums.get(name);
+    if (quorum === undefined || wanted === undefined) continue;
+    const voters = [...wanted.voters].filter(
+      (node) => !waitsForNext(cluster.instances.get(instanceId(name, node)), baseline, next),
+    );
+    const words = quorumWait(quorum, { ...wanted, voters: new Set(voters) }, facts, cluster, sinceMs);
+    if (words !== undefined) return { open: false, words };
+  }
+  const unhealthy = [...cluster.instances.values()].find(
+    ({ id, node, verdict }) => verdict !== 'ok' && touched.has(node) && baseline.healthy.has(id),
+  );
+  if (unhealthy !== undefined) {
+    const text = reasonText(unhealthy.reason);
+    const why = text === '' || text === unhealthy.verdict ? '' : `, ${text}`;
+    return {
+      open: false,
+      words: `waiting for ${unhealthy.service} on ${unhealthy.node}: ${unhealthy.verdict}${why}`,
+    };
+  }
+  const fresh = cluster.causes.find(({ subjects }) => subjects.some((one) => !baseline.trouble.has(one)));
+  if (fresh !== undefined) {
+    return { open: false, words: `waiting for ${fresh.where}: ${causeText(fresh)}, new since this began` };
+  }
+  const cut = next.filter((node) => cluster.nodes.get(node)?.link.state !== 'up');
+  if (cut.length > 0) return { open: false, words: `waiting for ssh to ${sentenceList(cut)}` };
+  return { open: true };
+};

@@ -1,0 +1,179 @@
+/**
+ * Plans one verb over several targets before the operator is asked: the order, the cost, and why it may not run. Pure.
+ */
+
+import { isDownForGood } from '../../diagnose/health/inactive-reason.ts';
+import { isFailing } from '../../diagnose/health/unit-verdict.ts';
+import type { ActionTarget, Job, Plan } from '../../model/action.ts';
+import { targetName, unitLabel } from '../../model/actions/action-name.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { ClusterState } from '../../model/cluster.ts';
+import { instanceId } from '../../model/inventory.ts';
+import type { Operation, OperationPlan, OperationRequest, PlannedStep } from '../../model/rollout.ts';
+import { type PlanInput, planAction } from '../plan/plan.ts';
+import { operationName } from '../plan/rollout-text.ts';
+import { afterMending, highestRisk, together, worstOf } from './forecast.ts';
+import { inOrder, orderSummary, roleOf } from './order.ts';
+
+export type OperationInput = OperationRequest &
+  Omit<PlanInput, 'verb' | 'target'> & {
+    /** Unfinished rollouts; none by default. */
+    readonly operations?: readonly Operation[];
+    /** Shortest timeout for the health gate between batches, default 2 min. */
+    readonly minGateMs?: number;
+  };
+
+/** An operator cannot review more targets than this before confirming. */
+export const TARGETS_MAX = 100;
+const MIN_GATE_MS = 120_000;
+const GATE_FACTOR = 3;
+
+/** Presents a planned action as running, to plan the next one beside it. */
+const pseudoJob = (plan: Plan): Job => ({
+  id: `planned ${targetName(plan.target)}`,
+  plan,
+  phase: 'running',
+  startedAtMs: 0,
+  words: '',
+});
+
+/** The plan on the same node that already includes these units; without this check they would be restarted twice. */
+const carrier = (plan: Plan, plans: readonly Plan[]): Plan | undefined =>
+  plans.find(
+    ({ target, takesAlong, refusals }) =>
+      target.node === plan.target.node &&
+      refusals.length === 0 &&
+      plan.units.length > 0 &&
+      plan.units.every((unit) => takesAlong.includes(unit)),
+  );
+
+const unique = (targets: readonly ActionTarget[]): readonly ActionTarget[] => [
+  ...new Map(targets.map((target) => [targetName(target), target])).values(),
+];
+
+const unfinishedRollout = (
+  targets: readonly ActionTarget[],
+  operations: readonly Operation[],
+): readonly string[] => {
+  const nodes = new Set(targets.map(({ node }) => node));
+  const other = operations.find(
+    ({ state, plan }) =>
+      state !== 'done' && state !== 'stopped' && plan.targets.some(({ node }) => nodes.has(node)),
+  );
+  return other === undefined ? [] : [`${operationName(other.plan)} is still running`];
+};
+
+/** It does no work, and systemd's next attempt would fail like the last ones. */
+const isDown = ({ instances }: ClusterState, target: ActionTarget): boolean => {
+  const unit =
+    target.kind === 'instance' ? instances.get(instanceId(target.service, target.node))?.unit : undefined;
+  return unit !== undefined && (isDownForGood(unit) || isFailing(unit));
+};
+
+/** Its group has its quorum as soon as this member is back, whatever the others do. */
+const oneIsEnough = ({ services }: ClusterState, target: ActionTarget): boolean => {
+  const quorum = target.kind === 'instance' ? services.get(target.service)?.quorum : undefined;
+  return quorum === undefined || quorum.votes + 1 >= quorum.needed;
+};
+
+/** `gated`: each batch waits until the one before it is healthy. */
+const planSteps = (input: OperationInput, gated: boolean): OperationPlan => {
+  const { verb, name, topology, cluster, running = [], operations = [] } = input;
+  const { minGateMs = MIN_GATE_MS } = input;
+  const { interrupts = false, leavesDown = false } = verbs[verb];
+  const batch = Math.max(1, Math.floor(input.batch));
+  const targets = unique(input.targets);
+  const asked: OperationRequest = { verb, targets, name, batch };
+  const nothing = {
+    steps: [],
+    leftOut: [],
+    quorum: [],
+    users: [],
+    gateMs: minGateMs,
+    expectedMs: 0,
+    why: '',
+  };
+  if (targets.length === 0) return { ...asked, ...nothing, gated, refusals: ['no targets'] };
+  if (targets.length > TARGETS_MAX) {
+    const refusal = `${targets.length} targets are too many: ${TARGETS_MAX} at most`;
+    return { ...asked, ...nothing, gated, refusals: [refusal] };
+  }
+
+  const plan = (target: ActionTarget, beside: readonly Plan[]): Plan => {
+    const isElsewhere = (other: Plan): boolean => other.target.node !== target.node;
+    const others = beside.filter(isElsewhere).map(pseudoJob);
+    // Targets on one node run one after the other, so only units that stay down are still missing when the next one
+    // runs.
+    const gone = leavesDown ? beside.filter((other) => !isElsewhere(other)) : [];
+    return planAction({ ...input, verb, target, running: [...running, ...others], gone });
+  };
+  const alone = inOrder(
+    cluster,
+    targets.map((target) => plan(target, [])),
+  );
+  const leftOut = alone.flatMap((one) => {
+    const by = carrier(one, alone);
+    if (by !== undefined) return [{ target: one.target, why: `already included with ${unitLabel(by.unit)}` }];
+    // Without gates the targets do not depend on each other, so a refused one is left out and the rest still runs.
+    const isRefused =
+      !gated && one.refusals.length > 0 && alone.some(({ refusals }) => refusals.length === 0);
+    return isRefused ? [{ target: one.target, why: one.refusals[0] ?? '' }] : [];
+  });
+  const kept = alone.filter((one) => !leftOut.some(({ target }) => target === one.target));
+
+  const size = gated ? batch : Math.max(1, kept.length);
+  const steps: PlannedStep[] = [];
+  for (let from = 0; from < kept.length; from += size) {
+    const side: PlannedStep[] = [];
+    for (const one of kept.slice(from, from + size)) {
+      const planned =
+        side.length === 0
+          ? one
+          : plan(
+              one.target,
+              side.map((step) => step.plan),
+            );
+      side.push({ plan: afterMending(topology, planned, steps), role: roleOf(cluster, one.target) });
+    }
+    steps.push(...together(side));
+  }
+  const plans = steps.map((step) => step.plan);
+  const durations = plans.map(({ expectedMs }) => expectedMs);
+  const longest = Math.max(0, ...durations);
+  return {
+    ...asked,
+    steps,
+    gated,
+    leftOut,
+    why: interrupts ? orderSummary(steps.map(({ role }) => role)) : '',
+    quorum: worstOf(plans, kept, interrupts),
+    users: [...new Set((gated ? plans : plans.slice(-1)).flatMap(({ users }) => users))],
+    gateMs: Math.max(GATE_FACTOR * longest, minGateMs),
+    expectedMs: durations
+      .filter((_, index) => index % size === 0)
+      .reduce((sum, _, index) => sum + Math.max(...durations.slice(index * size, (index + 1) * size)), 0),
+    refusals: [
+      // Several targets are often refused for the same reason.
+      ...new Set(plans.flatMap(({ refusals }) => refusals.slice(0, 1))),
+      ...unfinishedRollout(targets, operations),
+    ],
+    ...highestRisk(plans),
+  };
+};
+
+/** Plans the steps in the order in which they would run now, from the arguments alone. */
+export const planOperation = (input: OperationInput): OperationPlan => {
+  const { interrupts = false, leavesDown = false } = verbs[input.verb];
+  const mayWait = interrupts && !leavesDown;
+  if (!mayWait || !input.targets.every((target) => isDown(input.cluster, target))) {
+    return planSteps(input, mayWait);
+  }
+  // What is down already has nothing to lose. Members of a group may even have to start together: etcd is ready only
+  // once it has its quorum. But what runs, and is restarted with it, may lose its own quorum.
+  const atOnce = planSteps(input, false);
+  if (atOnce.typed === undefined || !input.targets.every((target) => oneIsEnough(input.cluster, target))) {
+    return atOnce;
+  }
+  const inTurn = planSteps(input, true);
+  return inTurn.typed === undefined ? inTurn : atOnce;
+};

@@ -1,0 +1,263 @@
+/**
+ * Runs a rollout batch by batch through the runner of single actions, with a health gate between batches, until it is
+ * done or stopped.
+ */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { Job, Plan } from '../../model/action.ts';
+import { targetName } from '../../model/actions/action-name.ts';
+import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { Operation, OperationPlan, OperationStep } from '../../model/rollout.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import type { OperationRecord } from '../audit/model.ts';
+import type { Audit } from '../audit-file/audit.ts';
+import { awaitFacts } from '../outcome/await-facts.ts';
+import { stepLabel } from '../plan/rollout-text.ts';
+import type { Asked, Runner } from '../run/run.ts';
+import { type Baseline, baselineOf, gateStatus } from './health-gate.ts';
+import { inOrder, roleOf } from './order.ts';
+import { doneText, failedPartText, stoppedPartText } from './outcome-text.ts';
+import { createProgress, type Progress } from './progress.ts';
+
+export type OperationsOptions = {
+  /** The cluster's name, for the audit. */
+  readonly clusterName: string;
+  readonly runner: Pick<Runner, 'execute' | 'objections'>;
+  /** The newest judgement and the facts behind it. */
+  readonly cluster: () => ClusterState;
+  readonly facts: () => ClusterFacts;
+  /** Calls back after new facts; returns the unsubscriber. */
+  readonly subscribe: (listener: () => void) => () => void;
+  /** Requests a poll of this node now. */
+  readonly nudge: (node: NodeName) => void;
+  readonly clock: Clock;
+  readonly audit: Pick<Audit, 'write'>;
+  readonly onOperation: (operation: Operation) => void;
+};
+
+type OperationAsked = Pick<Asked, 'reason'>;
+
+export type Operations = {
+  /** Runs the rollout to its end; never rejects. `reason`: given by the operator, stored in each audit record. */
+  readonly execute: (plan: OperationPlan, asked?: OperationAsked) => Promise<Operation>;
+  /** Begins no further step until resumed; running steps continue. */
+  readonly pause: (id: string) => void;
+  readonly resume: (id: string) => void;
+  /** Ends the rollout after the present steps: nothing more is sent. */
+  readonly abort: (id: string) => void;
+  /** The unfinished rollouts. */
+  readonly running: () => readonly Operation[];
+  /** Aborts all, and records them as cut off; resolves when each has ended, after its present steps. */
+  readonly close: () => Promise<void>;
+};
+
+/**
+ * Steps on one node run one after the other: systemd has one job queue, and the runner sends one action at a time to a
+ * node.
+ */
+const byNode = (steps: readonly OperationStep[]): readonly (readonly OperationStep[])[] => [
+  ...steps
+    .reduce(
+      (nodes, step) => nodes.set(step.plan.target.node, [...(nodes.get(step.plan.target.node) ?? []), step]),
+      new Map<NodeName, readonly OperationStep[]>(),
+    )
+    .values(),
+];
+
+export const createOperations = (options: OperationsOptions): Operations => {
+  const { runner, clock, audit } = options;
+  const all = new Map<string, Progress>();
+  const executing = new Set<Promise<Operation>>();
+  /** Ids of the rollouts that end with this console, although the operator did not end them. */
+  const cutOff = new Set<string>();
+  let begun = 0;
+
+  const leaderOf = ({ target }: Plan): NodeName | undefined =>
+    target.kind === 'instance' ? options.cluster().services.get(target.service)?.quorum?.leader : undefined;
+
+  /** Runs one batch to its end, on different nodes side by side. */
+  const runBatch = async (
+    progress: Progress,
+    batch: readonly OperationStep[],
+    asked: OperationAsked,
+  ): Promise<readonly Job[]> => {
+    const of = progress.now().steps.length;
+    const jobs: Job[] = [];
+    const chains = byNode(batch).map(async (steps) => {
+      for (const { plan } of steps) {
+        // A step that still waits behind another one on its node does not begin after a pause or an abort.
+        if (progress.asked() !== undefined) return;
+        const step = progress.begin(plan);
+        const part = { operation: progress.now().id, step, of };
+        const job = await runner.execute(plan, { ...asked, part });
+        progress.end(plan, job);
+        jobs.push(job);
+        if (job.outcome !== 'succeeded') return;
+      }
+    });
+    await Promise.all(chains);
+    return jobs;
+  };
+
+  /** `interrupted`: the operator asked for a pause or an abort meanwhile. */
+  const waitAtGate = async (
+    progress: Progress,
+    baseline: Baseline,
+    sinceMs: number,
+    next: () => readonly NodeName[],
+  ): Promise<'open' | 'interrupted' | { readonly late: string }> => {
+    const { plan, steps } = progress.now();
+    const touched = new Set(
+      steps.filter(({ state }) => state === 'ended').map((step) => step.plan.target.node),
+    );
+    const fromMs = clock.served();
+    let words = '';
+    const end = await awaitFacts<'open' | 'late'>(
+      {
+        subscribe: options.subscribe,
+        clock,
+        signal: progress.interrupted(),
+        nudge: () => {
+          const members = [...options.cluster().services.values()].flatMap(
+            ({ quorum }) => quorum?.members ?? [],
+          );
+          for (const node of new Set([...members, ...touched, ...next()])) options.nudge(node);
+        },
+      },
+      sinceMs,
+      (_, since) => {
+        const status = gateStatus(baseline, options.facts(), options.cluster(), since, touched, next());
+        if (status.open) return { kind: 'end', end: 'open' };
+        words = status.words;
+        progress.say('gate', words);
+        return clock.served() - fromMs >= plan.gateMs
+          ? { kind: 'end', end: 'late' }
+          : { kind: 'open', calm: false };
+      },
+    );
+    if (end === 'cancelled') return 'interrupted';
+    return end === 'open' ? 'open' : { late: `${formatAge(plan.gateMs)} of ${words}` };
+  };
+
+  const waiting = (progress: Progress): readonly OperationStep[] => {
+    const steps = progress.now().steps.filter(({ state }) => state === 'waiting');
+    const cluster = options.cluster();
+    const items = steps.map((step) => ({
+      ...step,
+      role: roleOf(cluster, step.plan.target),
+      target: step.plan.target,
+    }));
+    return progress.now().plan.gated ? inOrder(cluster, items) : items;
+  };
+
+  const stopped = (progress: Progress, why: string): Operation => {
+    const { plan, steps } = progress.now();
+    return progress.close('stopped', stoppedPartText(why, plan, steps));
+  };
+
+  const runBatches = async (progress: Progress, asked: OperationAsked): Promise<Operation> => {
+    const { plan } = progress.now();
+    const begunMs = clock.monotonic();
+    let baseline = baselineOf(options.cluster());
+    let gateSinceMs: number | undefined;
+    for (;;) {
+      if (progress.asked() === 'abort') return stopped(progress, 'aborted');
+      const next = (): readonly OperationStep[] =>
+        plan.gated ? waiting(progress).slice(0, plan.batch) : waiting(progress);
+      const label = next().map((step) => stepLabel(plan, step.plan.target));
+      if (progress.asked() === 'pause') {
+        // After the last step there is nothing to pause.
+        if (label.length === 0) {
+          progress.resume();
+        } else {
+          progress.say('paused', `paused; ${label.join(', ')} next`);
+          await progress.resumed();
+        }
+        continue;
+      }
+      if (plan.gated && gateSinceMs !== undefined) {
+        const nodes = (): readonly NodeName[] => next().map((step) => step.plan.target.node);
+        const gate = await waitAtGate(progress, baseline, gateSinceMs, nodes);
+        if (gate === 'interrupted') continue;
+        if (gate !== 'open') return stopped(progress, `stopped after ${gate.late}`);
+        progress.note(leaderOf);
+      }
+      const batch = next();
+      if (batch.length === 0) {
+        const { steps } = progress.now();
+        return progress.close('done', doneText(steps, clock.monotonic() - begunMs));
+      }
+      progress.reorder(waiting(progress));
+      progress.say('running', '');
+      const jobs = await runBatch(progress, batch, asked);
+      gateSinceMs = clock.now();
+      if (jobs.some(({ outcome }) => outcome !== 'succeeded')) {
+        return stopped(progress, `stopped: ${failedPartText(plan, progress.now().steps)}`);
+      }
+      const mended = jobs.map((job) => job.plan.target);
+      baseline = baselineOf(options.cluster(), baseline, mended);
+    }
+  };
+
+  const recordOf = ({ id, plan }: Operation, { reason }: OperationAsked) => ({
+    id,
+    ts: new Date(clock.now()).toISOString(),
+    cluster: options.clusterName,
+    verb: plan.verb,
+    target: plan.name,
+    targets: plan.steps.map((step) => targetName(step.plan.target)),
+    batch: plan.batch,
+    ...(reason === undefined || reason.trim() === '' ? {} : { reason }),
+  });
+
+  const execute = async (plan: OperationPlan, asked: OperationAsked): Promise<Operation> => {
+    begun += 1;
+    const id = `operation-${new Date(clock.now()).toISOString()}-${process.pid}-${begun}`;
+    const progress = createProgress(id, plan, clock, leaderOf, options.onOperation);
+    const refused = (why: string): Operation => progress.close('stopped', `nothing ran: ${why}`);
+    const first = plan.steps[0];
+    const against = first === undefined ? ['no targets'] : runner.objections(first.plan, asked);
+    const [objection] = [...plan.refusals, ...against];
+    if (objection !== undefined) return refused(objection);
+    all.set(id, progress);
+    const begin: OperationRecord = { phase: 'operation-begin', ...recordOf(progress.now(), asked) };
+    const written = await audit.write(begin);
+    if (!written.ok) return refused(`${written.problem} – ${written.remedy}`);
+    const begunMs = clock.monotonic();
+    const ended = await runBatches(progress, asked);
+    const outcome = ended.state === 'done' ? 'done' : 'stopped';
+    const kept = await audit.write({
+      phase: 'operation-end',
+      ...recordOf(ended, asked),
+      outcome,
+      words: ended.words,
+      durationMs: Math.round(clock.monotonic() - begunMs),
+      ...(cutOff.has(id) && { left: true }),
+    });
+    return kept.ok ? ended : progress.close(outcome, `${ended.words} (not in the audit: ${kept.problem})`);
+  };
+
+  return {
+    execute: (plan, asked = {}) => {
+      const done = execute(plan, asked);
+      executing.add(done);
+      void done.then((ended) => {
+        executing.delete(done);
+        all.delete(ended.id);
+      });
+      return done;
+    },
+    pause: (id) => all.get(id)?.ask('pause'),
+    resume: (id) => all.get(id)?.resume(),
+    abort: (id) => all.get(id)?.ask('abort'),
+    running: () => [...all.values()].map((progress) => progress.now()),
+    close: async () => {
+      for (const [id, progress] of all) {
+        if (progress.asked() !== 'abort') cutOff.add(id);
+        progress.ask('abort');
+      }
+      await Promise.all(executing);
+    },
+  };
+};

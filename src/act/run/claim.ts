@@ -1,0 +1,70 @@
+/**
+ * Reserves the right to run an action, so that two consoles do not interrupt the same service at once. Announces the
+ * action to other consoles, through notes on the nodes and the audit file, and then checks the plan once more against
+ * what those consoles have announced.
+ */
+
+import type { Plan } from '../../model/action.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { AuditRecord } from '../audit/model.ts';
+import type { AuditResult } from '../audit-file/audit.ts';
+import type { End } from '../outcome/tracking.ts';
+import { endedUnseen } from '../outcome/unresolved.ts';
+import { refreshSnapshots } from './fresh-look.ts';
+import type { Lease } from './leases.ts';
+import type { RunnerOptions } from './runner-options.ts';
+
+export type Claiming = {
+  readonly plan: Plan;
+  readonly intent: AuditRecord;
+  /** Why the action may not run, as of now. */
+  readonly objections: () => readonly string[];
+};
+
+export type Claim =
+  /** The intent record is in the audit. `end` takes back the announcement. */
+  | { readonly ok: true; readonly end: (end: End) => Promise<void> }
+  /** Nothing may be sent. */
+  | { readonly ok: false; readonly words: string };
+
+/** Never rejects. */
+export const claimTurn = async (
+  options: RunnerOptions,
+  { plan, intent, objections }: Claiming,
+): Promise<Claim> => {
+  const { audit, others } = options;
+  let against: readonly string[] = [];
+  const isFree = (): boolean => {
+    against = objections();
+    return against.length === 0;
+  };
+  const refused = (): Claim => ({ ok: false, words: against.join('; ') });
+
+  let lease: Lease | undefined;
+  let written: AuditResult | 'done-already' | 'busy' = 'busy';
+  // An action that interrupts nothing needs no announcement.
+  if (others !== undefined && verbs[plan.verb].interrupts) {
+    lease = await others.take(intent.id, plan, isFree);
+    if (lease === undefined) return refused();
+    // Without notes on any node, a fresh snapshot is the only way to see what others have begun.
+    if (lease.nodes === 0) await refreshSnapshots(options, plan);
+    written = await audit.writeOnce(intent, async () => {
+      await others.readAudit();
+      return isFree();
+    });
+  }
+  if (written === 'done-already') {
+    await lease?.end(false);
+    return refused();
+  }
+  // If the audit lock is not available, the notes on the nodes have to be enough.
+  if (written === 'busy' || !written.ok) written = await audit.write(intent);
+  if (!written.ok) {
+    await lease?.end(false);
+    return { ok: false, words: `nothing ran: ${written.problem} – ${written.remedy}` };
+  }
+  return {
+    ok: true,
+    end: async (end) => lease?.end(endedUnseen(end) || end.outcome === 'timeout'),
+  };
+};

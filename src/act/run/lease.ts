@@ -1,0 +1,138 @@
+/**
+ * Formats and reads the notes that a console leaves on nodes while it interrupts something, for consoles of other
+ * accounts and hosts. A note is a symbolic link that points nowhere: it is created atomically, its text is read without
+ * opening a file, and only its owner can change it. Pure.
+ */
+
+import type { Job, Plan } from '../../model/action.ts';
+import { targetName } from '../../model/actions/action-name.ts';
+import { isVerb } from '../../model/actions/verbs.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { remoteCommand } from '../../model/text/shell-quote.ts';
+import type { Topology } from '../../model/topology.ts';
+import type { Writer } from '../audit/model.ts';
+import { recordedPlan } from '../plan/recorded-plan.ts';
+
+/** In memory, writable for every account and emptied at boot. systemd creates it on every host. */
+const PLACE = '/dev/shm';
+const PREFIX = 'plasmatop-';
+/** How long a note is valid after its last renewal, by the node's clock. */
+export const LEASE_MS = 60_000;
+/** Limit against a flood of notes; no real number of concurrent actions comes near it. */
+const MAX_NOTES = 100;
+const MAX_CHARS = 100;
+/** How long a command waits for the lock while another console writes, in seconds. */
+const LOCK_S = '2';
+
+export type Note = {
+  /** File name of the note; identifies its author by host and process. */
+  readonly name: string;
+  readonly ageMs: number;
+  readonly job: Job;
+};
+
+/**
+ * Prefix of the file names of all notes of one process. It includes the process's start time, because containers may
+ * share a host name and each have a process 1.
+ */
+export const notePrefix = ({ host, pid, start = '' }: Writer): string =>
+  `${PREFIX}${host.replace(/[^A-Za-z0-9.-]/gu, '-').slice(0, 64)}-${pid}-${start}-`;
+
+const pathOf = (name: string): string => `${PLACE}/${name}`;
+
+export type Noted = {
+  /** File name of the note. */
+  readonly name: string;
+  /** Id of the job. */
+  readonly id: string;
+  readonly plan: Plan;
+  readonly user: string;
+  readonly host: string;
+};
+
+/** `ageMs`: time since the action began. */
+const noteText = ({ id, plan, user, host }: Noted, ageMs: number): string => {
+  const fields = new URLSearchParams({
+    verb: plan.verb,
+    target: targetName(plan.target),
+    node: plan.target.node,
+    user,
+    host,
+    for: String(Math.round(ageMs / 1000)),
+    id,
+  });
+  for (const unit of [...plan.units, ...plan.takesAlong]) fields.append('unit', unit);
+  return fields.toString();
+};
+
+/** Creates the note or renews it. */
+export const writeCommand = (noted: Noted, ageMs: number): readonly string[] => [
+  ...['ln', '-sfT', '--', noteText(noted, ageMs), pathOf(noted.name)],
+];
+
+const LIST: readonly string[] = [
+  ...['find', PLACE, '-maxdepth', '1', '-type', 'l', '-name', `${PREFIX}*`, '-printf', '%T@ %f %l\\n'],
+];
+
+/** Prints the node's time and all notes. With `write`, the note is written first, under the same lock. */
+export const listCommand = (write?: readonly string[]): readonly string[] => {
+  const steps = [...(write === undefined ? [] : [write]), ['date', '+%s'], LIST];
+  return ['flock', '-w', LOCK_S, PLACE, 'sh', '-c', steps.map(remoteCommand).join(' && ')];
+};
+
+export const removeCommand = (name: string): readonly string[] => ['rm', '-f', '--', pathOf(name)];
+
+/** If the node's clock was set back, a note's age is negative; it expires all the same. */
+export const isInForce = ({ ageMs }: Pick<Note, 'ageMs'>): boolean => Math.abs(ageMs) <= LEASE_MS;
+
+const NOTE = /^(\d{1,12})(?:\.\d+)? (plasmatop-[A-Za-z0-9.-]{1,100}) (.*)$/u;
+
+const jobOf = (
+  name: string,
+  text: string,
+  topology: Topology,
+  own: string,
+  nowMs: number,
+): Job | undefined => {
+  const fields = new URLSearchParams(text);
+  const field = (key: string): string => sanitiseLine(fields.get(key) ?? '', MAX_CHARS);
+  const [verb, node, user, host] = [field('verb'), field('node'), field('user'), field('host')];
+  const forS = Number(field('for'));
+  const units = fields
+    .getAll('unit')
+    .slice(0, MAX_NOTES)
+    .map((unit) => sanitiseLine(unit, MAX_CHARS));
+  if (!isVerb(verb) || node === '' || user === '' || units.length === 0 || !(forS >= 0)) return undefined;
+  const recorded = { target: field('target'), node, units, takesAlong: [] };
+  return {
+    id: field('id') || name,
+    plan: recordedPlan(recorded, verb, topology),
+    from: host === own ? user : `${user} on ${host}`,
+    phase: 'running',
+    startedAtMs: nowMs - forS * 1000,
+    words: '',
+  };
+};
+
+/**
+ * Parses the output of `listCommand`. The text is untrusted: lines that do not parse completely are ignored. `own`:
+ * this host's name.
+ */
+export const readNotes = (
+  stdout: string,
+  topology: Topology,
+  own: string,
+  nowMs: number,
+): readonly Note[] => {
+  const [clock = '', ...lines] = stdout.split('\n');
+  if (!/^\d{1,12}$/u.test(clock)) return [];
+  const notes: Note[] = [];
+  for (const line of lines) {
+    if (notes.length >= MAX_NOTES) break;
+    const [, seconds = '', name = '', text = ''] = NOTE.exec(line) ?? [];
+    const ageMs = (Number(clock) - Number(seconds)) * 1000;
+    const job = name === '' ? undefined : jobOf(name, text, topology, own, nowMs - ageMs);
+    if (job !== undefined && isInForce({ ageMs })) notes.push({ name, ageMs, job });
+  }
+  return notes;
+};

@@ -1,0 +1,162 @@
+/**
+ * Tells consoles on other hosts and accounts what this one interrupts, and finds out what they interrupt, through notes
+ * on nodes that all of them reach. A note expires soon after its console has ended.
+ */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { Job, Plan } from '../../model/action.ts';
+import type { Inventory, NodeName } from '../../model/inventory.ts';
+import type { Topology } from '../../model/topology.ts';
+import type { Link } from '../../observe/ssh/types.ts';
+import { waitAtMost } from '../../observe/ssh/wait.ts';
+import type { Writer } from '../audit/model.ts';
+import {
+  isInForce,
+  LEASE_MS,
+  listCommand,
+  type Note,
+  type Noted,
+  notePrefix,
+  readNotes,
+  removeCommand,
+  writeCommand,
+} from './lease.ts';
+
+export type LeaseOptions = {
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly link: (node: NodeName) => Link | undefined;
+  readonly clock: Clock;
+  readonly self: Writer;
+  /** The operator's account name. */
+  readonly user: string;
+};
+
+export type Lease = {
+  /** How many nodes have the note. */
+  readonly nodes: number;
+  /** Removes the note. With `isOpen` it stays until it expires, because the state of the action is not known. */
+  readonly end: (isOpen: boolean) => Promise<void>;
+};
+
+export type Leases = {
+  /** What other consoles interrupt, from the newest answers of the nodes. */
+  readonly others: () => readonly Job[];
+  /** Asks the nodes for their notes. */
+  readonly refresh: () => Promise<void>;
+  /**
+   * Writes the note to one node and then, if `isFree` still holds with that node's answer, to the others. Never
+   * rejects; undefined when another console was first.
+   */
+  readonly take: (id: string, plan: Plan, isFree: () => boolean) => Promise<Lease | undefined>;
+};
+
+/**
+ * Each note goes to up to this many nodes, so that two consoles that reach different nodes still have one in common.
+ */
+const MAX_NODES = 7;
+/** Longest wait for a node's answer. */
+const ANSWER_MS = 5000;
+/** Longest wait for the other nodes once one has the note: they only matter to consoles that do not reach that one. */
+const MORE_MS = 1500;
+const RENEW_MS = LEASE_MS / 3;
+
+/**
+ * The nodes that carry the notes: those with voting services, always in the same order, so that all consoles use the
+ * same ones.
+ */
+const meetingNodes = ({ services }: Topology, { nodes }: Inventory): readonly NodeName[] => {
+  const voting = new Set(services.flatMap(({ name, quorum }) => (quorum === undefined ? [] : [name])));
+  const voters = nodes.filter((node) => node.services.some((service) => voting.has(service)));
+  return (voters.length > 0 ? voters : nodes).map(({ name }) => name).toSorted();
+};
+
+export const createLeases = (options: LeaseOptions): Leases => {
+  const { topology, inventory, clock, self, user } = options;
+  const places = meetingNodes(topology, inventory);
+  const own = notePrefix(self);
+  /** The newest answer of each node. */
+  const answers = new Map<NodeName, { readonly atMs: number; readonly notes: readonly Note[] }>();
+  /** File names of this console's notes, except those left to expire: their actions are no longer watched. */
+  const ours = new Set<string>();
+  let made = 0;
+
+  const links = (): readonly Link[] =>
+    places
+      .flatMap((node) => options.link(node) ?? [])
+      .filter((link) => link.state().state === 'up')
+      .slice(0, MAX_NODES);
+
+  const run = (link: Link, command: readonly string[]) => link.run(command, { timeoutMs: ANSWER_MS });
+
+  /** True when the node has answered. */
+  const ask = async (link: Link, write?: readonly string[]): Promise<boolean> => {
+    const ran = await run(link, listCommand(write));
+    if (!ran.ok || ran.exitCode !== 0) return false;
+    answers.set(link.node, {
+      atMs: clock.monotonic(),
+      notes: readNotes(ran.stdout, topology, self.host, clock.now()).filter(({ name }) => !ours.has(name)),
+    });
+    return true;
+  };
+
+  const others = (): readonly Job[] => {
+    const found = new Map<string, Job>();
+    for (const { atMs, notes } of answers.values()) {
+      const sinceMs = clock.monotonic() - atMs;
+      for (const note of notes) {
+        if (isInForce({ ...note, ageMs: note.ageMs + sinceMs })) found.set(note.job.id, note.job);
+      }
+    }
+    return [...found.values()];
+  };
+
+  const refresh = async (): Promise<void> => {
+    await Promise.all(links().map((link) => ask(link)));
+  };
+
+  const take: Leases['take'] = async (id, plan, isFree) => {
+    made += 1;
+    const noted: Noted = { name: `${own}${made}`, id, plan, user, host: self.host };
+    ours.add(noted.name);
+    const begunMs = clock.monotonic();
+    const write = (): readonly string[] => writeCommand(noted, clock.monotonic() - begunMs);
+    const written = new Map<Link, Promise<boolean>>();
+    const held = new Set<Link>();
+    const note = async (link: Link): Promise<void> => {
+      const writing = ask(link, write());
+      written.set(link, writing);
+      if (await writing) held.add(link);
+    };
+    const renewing = setInterval(() => {
+      for (const link of held) written.set(link, ask(link, write()));
+    }, RENEW_MS).unref();
+    const end = async (isOpen: boolean): Promise<void> => {
+      clearInterval(renewing);
+      if (isOpen) {
+        ours.delete(noted.name);
+        // From now on the action is listed among those of others, so the list is refreshed at once.
+        await waitAtMost(refresh(), MORE_MS);
+        return;
+      }
+      // Nodes that did not answer may have the note all the same, so it is removed there, too.
+      const removed = [...written].map(async ([link, writing]) => {
+        await writing;
+        await run(link, removeCommand(noted.name));
+      });
+      await waitAtMost(Promise.all(removed), MORE_MS);
+    };
+
+    const [first, ...rest] = links();
+    // One node first: if two consoles begin at the same time, that node's answer lets only one of them continue.
+    if (first !== undefined) await note(first);
+    if (isFree()) {
+      await waitAtMost(Promise.all(rest.map(note)), held.size > 0 ? MORE_MS : ANSWER_MS);
+    }
+    if (isFree()) return { nodes: held.size, end };
+    await end(false);
+    return undefined;
+  };
+
+  return { others, refresh, take };
+};

@@ -1,0 +1,93 @@
+/** Lists the unfinished actions of other consoles, from the shared audit file and from the notes on the nodes. */
+
+import { isRunning } from '../../lib/process-alive.ts';
+import type { Job } from '../../model/action.ts';
+import { isVerb } from '../../model/actions/verbs.ts';
+import { type AuditEntry, isSameWriter, personOf } from '../audit/model.ts';
+import { readRecentAudit } from '../audit-file/read.ts';
+import { isUnseen } from '../outcome/unresolved.ts';
+import { recordedPlan } from '../plan/recorded-plan.ts';
+import { LEASE_MS } from './lease.ts';
+import { createLeases, type LeaseOptions, type Leases } from './leases.ts';
+
+/** How often the list is refreshed while it is not empty, so that an action that has ended blocks nothing. */
+const AGAIN_MS = 3000;
+
+export type Others = {
+  /** From the newest answers, without expired ones. */
+  readonly open: () => readonly Job[];
+  readonly readAudit: () => Promise<void>;
+  /** Reads the audit file and asks the nodes. Never rejects. */
+  readonly refresh: () => Promise<void>;
+  readonly take: Leases['take'];
+  readonly close: () => void;
+};
+
+type Open = { readonly entry: AuditEntry; readonly job: Job };
+
+/**
+ * The action has expired: it began or ended longer ago than a note is valid, and no process on this host watches it.
+ * New snapshots show its effect by then.
+ */
+const isOver = ({ atMs, writer, end }: AuditEntry, host: string, nowMs: number): boolean => {
+  const isWatched = end === undefined && writer?.host === host && isRunning(writer.pid, writer.start);
+  return !isWatched && nowMs - (end?.atMs ?? atMs) > LEASE_MS;
+};
+
+const openIn = (
+  entries: readonly AuditEntry[],
+  { topology, inventory, self }: LeaseOptions,
+): readonly Open[] =>
+  entries.flatMap((entry) => {
+    const { id, verb, cluster, writer, user, atMs } = entry;
+    if (cluster !== inventory.cluster || !isUnseen(entry) || !isVerb(verb)) return [];
+    if (isSameWriter(writer, self)) return [];
+    const name = personOf(user);
+    const from = writer === undefined || writer.host === self.host ? name : `${name} on ${writer.host}`;
+    const plan = recordedPlan(entry, verb, topology);
+    return [{ entry, job: { id, plan, from, phase: 'running', startedAtMs: atMs, words: '' } }];
+  });
+
+export const createOthers = (options: LeaseOptions & { readonly auditFile: string }): Others => {
+  const leases = createLeases(options);
+  const { clock, self, auditFile } = options;
+  let audited: readonly Open[] = [];
+  /** Ids of the actions whose end is known. The note of a console that was killed outlives that. */
+  let ended: ReadonlySet<string> = new Set();
+  let again: NodeJS.Timeout | undefined;
+  let isClosed = false;
+
+  const readAudit = async (): Promise<void> => {
+    const read = await readRecentAudit(auditFile).catch(() => ({ entries: [] }));
+    audited = openIn(read.entries, options);
+    ended = new Set(read.entries.filter((entry) => !isUnseen(entry)).map(({ id }) => id));
+  };
+  const open = (): readonly Job[] => {
+    const nowMs = clock.now();
+    const known = audited.filter(({ entry }) => !isOver(entry, self.host, nowMs)).map(({ job }) => job);
+    const isNew = (job: Job): boolean => !ended.has(job.id) && known.every(({ id }) => id !== job.id);
+    return [...known, ...leases.others().filter(isNew)];
+  };
+  const track = (): void => {
+    clearTimeout(again);
+    if (!isClosed && open().length > 0) again = setTimeout(() => void refresh(), AGAIN_MS).unref();
+  };
+  const refresh = async (): Promise<void> => {
+    await Promise.all([readAudit(), leases.refresh()]);
+    track();
+  };
+  return {
+    open,
+    readAudit,
+    refresh,
+    take: async (...asked) => {
+      const lease = await leases.take(...asked);
+      track();
+      return lease;
+    },
+    close: () => {
+      isClosed = true;
+      clearTimeout(again);
+    },
+  };
+};

@@ -1,0 +1,341 @@
+/**
+ * Runs a confirmed plan: checks policy and guard, writes the audit, sends the commands, tracks the result and records
+ * it.
+ */
+
+import type { Job, OperationPart, Plan, Turn } from '../../model/action.ts';
+import { actionName, targetName } from '../../model/actions/action-name.ts';
+import { isHandedOver, verbs } from '../../model/actions/verbs.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { Link } from '../../observe/ssh/types.ts';
+import type { AuditRecord } from '../audit/model.ts';
+import { track } from '../outcome/track.ts';
+import type { End, Moment } from '../outcome/tracking.ts';
+import { factsIn } from '../outcome/unit-run.ts';
+import { changedSince } from '../plan/changed.ts';
+import { planAction } from '../plan/plan.ts';
+import { isCalm } from '../plan/turn.ts';
+import { claimTurn } from './claim.ts';
+import { gateObjections } from './policy.ts';
+import { commandMs, type RunnerOptions } from './runner-options.ts';
+import { jobChanged } from './same-job.ts';
+import { sendCommands } from './send.ts';
+
+/** The operator's reason, and the rollout that the action belongs to. */
+export type Asked = { readonly reason?: string; readonly part?: OperationPart };
+
+export type Runner = {
+  /** Runs the plan to its end; never rejects. The job holds the result. */
+  readonly execute: (plan: Plan, asked?: Asked) => Promise<Job>;
+  /** Why the plan would be refused now; empty when it would run. */
+  readonly objections: (plan: Plan, asked: Asked) => readonly string[];
+  /** Stops sending and watching; what was sent goes on under systemd. */
+  readonly cancel: (id: string) => void;
+  /** The unfinished jobs. */
+  readonly running: () => readonly Job[];
+  /**
+   * Cancels all jobs. Once that is in the audit, resolves with those whose commands were sent but whose end was not
+   * seen.
+   */
+  readonly close: () => Promise<readonly Job[]>;
+};
+
+const isSameRuns = (one: Job['runs'], other: Job['runs']): boolean =>
+  one?.size === other?.size && [...(one ?? [])].every(([unit, run]) => other?.get(unit) === run);
+
+const isAlike = (one: Job, other: Job): boolean =>
+  one.phase === other.phase && one.words === other.words && isSameRuns(one.runs, other.runs);
+
+const WRITING = 'writing the audit record';
+const TAKEN_BACK = 'cancelled: nothing was sent';
+
+export const createRunner = (options: RunnerOptions): Runner => {
+  const { topology, inventory, clock, audit } = options;
+  const jobs = new Map<string, { job: Job; readonly abort: AbortController }>();
+  const executing = new Set<Promise<Job>>();
+  /** Called when any job has changed or ended. */
+  const onMoved = new Set<() => void>();
+  /** Ids of jobs that have sent a command to a node. */
+  const sentIds = new Set<string>();
+  let started = 0;
+
+  const running = (): readonly Job[] => [...jobs.values()].map((entry) => entry.job);
+
+  /** The present state of these jobs, without those that have ended. */
+  const stillRunning = (some: readonly Job[]): readonly Job[] =>
+    some.flatMap((job) => jobs.get(job.id)?.job ?? []);
+
+  const momentNow = (): Moment => ({ wallMs: clock.now(), monotonicMs: clock.monotonic() });
+
+  const newId = (): string => {
+    started += 1;
+    return `${new Date(clock.now()).toISOString()}-${process.pid}-${started}`;
+  };
+
+  const report = (job: Job): void => {
+    options.onJob(job);
+    for (const check of [...onMoved]) check();
+  };
+
+  const update = (
+    id: string,
+    change: Partial<Pick<Job, 'phase' | 'words' | 'stage' | 'runs' | 'startedAtMs' | 'isOver'>>,
+  ): void => {
+    const entry = jobs.get(id);
+    const next = entry && { ...entry.job, ...change };
+    if (entry === undefined || next === undefined || isAlike(entry.job, next)) return;
+    entry.job = next;
+    report(next);
+  };
+
+  /**
+   * Checks the plan again, because the cluster may have changed since the operator confirmed it. `before`: unfinished
+   * jobs that were started earlier here.
+   */
+  const recheck = (
+    plan: Plan,
+    { reason }: Asked,
+    before: readonly Job[],
+  ): { readonly against: readonly string[]; readonly behind: readonly Turn[] } => {
+    const gate = gateObjections(options, reason);
+    if (gate.length > 0) return { against: gate, behind: [] };
+    const fresh = planAction({
+      verb: plan.verb,
+      target: plan.target,
+      facts: options.facts(),
+      options: options.judging(),
+      topology,
+      inventory,
+      cluster: options.cluster(),
+      sudo: plan.commands[0]?.[0] === 'sudo',
+      running: [...before, ...(options.others?.open() ?? [])],
+    });
+    const against = [...fresh.refusals, ...changedSince(plan, fresh, clock.now())];
+    return { against, behind: fresh.behind ?? [] };
+  };
+
+  /** Resolves when `isOver` returns true, checked whenever a job changes, or when the signal aborts. */
+  const awaitJobs = (isOver: () => boolean, signal: AbortSignal): Promise<void> =>
+    new Promise((resolve) => {
+      const check = (): void => {
+        if (!signal.aborted && !isOver()) return;
+        onMoved.delete(check);
+        resolve();
+      };
+      onMoved.add(check);
+      signal.addEventListener('abort', check, { once: true });
+      check();
+    });
+
+  /**
+   * Waits until the jobs that the plan depends on have ended and no other command is being sent to its node. Resolves
+   * with the reasons why it may not run; empty when it may run now.
+   */
+  const awaitTurn = async (
+    id: string,
+    plan: Plan,
+    asked: Asked,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> => {
+    const earlier = running().filter((job) => job.id !== id);
+    const isSending = (): boolean =>
+      running().some((job) => job.id !== id && job.plan.target.node === plan.target.node && !isCalm(job));
+    for (;;) {
+      // When several plans waited for the same job, the first one may be sending by now. The others wait for it rather
+      // than being refused.
+      if (isSending() && !signal.aborted) {
+        update(id, { phase: 'waiting', words: 'waits for another command on this node' });
+        await awaitJobs(() => !isSending(), signal);
+      }
+      const { against, behind } = recheck(plan, asked, stillRunning(earlier));
+      if (against.length > 0 || signal.aborted) return against;
+      if (behind.length === 0) {
+        update(id, { phase: 'audit', words: WRITING, startedAtMs: clock.now() });
+        return [];
+      }
+      update(id, {
+        phase: 'waiting',
+        words: `waits until ${sentenceList(behind.map(actionName))} ${behind.length === 1 ? 'ends' : 'end'}`,
+      });
+      await awaitJobs(() => !behind.some((turn) => jobs.has(turn.id)), signal);
+    }
+  };
+
+  const record = (id: string, plan: Plan, { reason, part }: Asked) => ({
+    ts: new Date(clock.now()).toISOString(),
+    id,
+    cluster: inventory.cluster,
+    verb: plan.verb,
+    target: targetName(plan.target),
+    node: plan.target.node,
+    unit: plan.unit,
+    units: plan.units,
+    commands: plan.commands,
+    commandLines: plan.commandLines,
+    quorum: plan.quorum,
+    ...(reason === undefined || reason.trim() === '' ? {} : { reason }),
+    ...(part === undefined ? {} : { operation: part.operation, step: `step ${part.step} of ${part.of}` }),
+  });
+
+  /** The units' runs before the command, for comparison with those after it. */
+  const runsBefore = (plan: Plan): Readonly<Record<UnitName, string>> => {
+    const snapshot = options.facts().units.get(plan.target.node);
+    const names = [...new Set([plan.unit, ...plan.units, ...plan.takesAlong, ...plan.starts])];
+    return Object.fromEntries(
+      names.flatMap((name) => {
+        const unit = factsIn(snapshot, name);
+        return unit === undefined ? [] : [[name, unit.invocation ?? '']];
+      }),
+    );
+  };
+
+  const runCommands = async (
+    id: string,
+    plan: Plan,
+    link: Link,
+    signal: AbortSignal,
+    input: string | undefined,
+  ): Promise<End> => {
+    const { node } = plan.target;
+    const before = options.facts().units.get(node);
+    const rights = options.facts().rights.get(node);
+    const changed = verbs[plan.verb].namesJobs ? await jobChanged(plan, link, signal) : undefined;
+    if (changed !== undefined) return { outcome: 'refused', words: changed };
+    let sent = momentNow();
+    const result = await sendCommands(plan, link, {
+      timeoutMs: commandMs(options, plan.expectedMs),
+      signal,
+      input,
+      systemctl: rights?.by === 'sudo' ? rights.systemctl : undefined,
+      onCommand: (command, isLast) => {
+        sentIds.add(id);
+        sent = momentNow();
+        if (isLast) update(id, { phase: 'running', words: `${command.join(' ')} runs on ${node}` });
+        else update(id, { words: 'clearing the start limit' });
+      },
+    });
+    if (result.kind === 'ended') return result;
+    const over = result.lost === undefined && !isHandedOver(plan.verb) ? ({ isOver: true } as const) : {};
+    const end = await track(options, {
+      plan,
+      sent,
+      returned: momentNow(),
+      before,
+      lost: result.lost,
+      signal,
+      say: (words, stage = words) => update(id, { phase: 'watching', words, stage, ...over }),
+      onRuns: (runs) => {
+        if (runs.size > 0) update(id, { runs });
+      },
+    });
+    return result.lost === undefined ? { ...end, exitCode: 0 } : end;
+  };
+
+  const closeJob = (job: Job, end: End): Job => {
+    const done: Job = {
+      ...(jobs.get(job.id)?.job ?? job),
+      phase: 'done',
+      endedAtMs: clock.now(),
+      outcome: end.outcome,
+      words: end.words,
+      ...(end.brief === undefined ? {} : { brief: end.brief }),
+      ...(sentIds.has(job.id) ? {} : { isUnsent: true }),
+    };
+    jobs.delete(job.id);
+    report(done);
+    return done;
+  };
+
+  const execute = async (plan: Plan, asked: Asked): Promise<Job> => {
+    const id = newId();
+    const begunMs = clock.monotonic();
+    const job: Job = {
+      id,
+      plan,
+      part: asked.part,
+      phase: 'audit',
+      startedAtMs: clock.now(),
+      words: WRITING,
+    };
+    let earlier = running();
+    let now = recheck(plan, asked, earlier);
+    const link = options.links.link(plan.target.node);
+    if (now.against.length > 0) {
+      // The effects of another console's action can be visible before its note is, and it may be over by now.
+      if (gateObjections(options, asked.reason).length === 0) await options.others?.refresh();
+      earlier = running();
+      now = recheck(plan, asked, earlier);
+    }
+    if (now.against.length > 0) {
+      return closeJob(job, { outcome: 'refused', words: now.against.join('; ') });
+    }
+    if (link === undefined) {
+      return closeJob(job, { outcome: 'refused', words: `no ssh to ${plan.target.node}` });
+    }
+    const abort = new AbortController();
+    jobs.set(id, { job, abort });
+    if (now.behind.length === 0) report(job);
+    else {
+      const against = await awaitTurn(id, plan, asked, abort.signal);
+      if (abort.signal.aborted) return closeJob(job, { outcome: 'cancelled', words: TAKEN_BACK });
+      if (against.length > 0) return closeJob(job, { outcome: 'refused', words: against.join('; ') });
+    }
+
+    const objections = (): readonly string[] => recheck(plan, asked, stillRunning(earlier)).against;
+    const needsSudo = plan.commands.some(([first]) => first === 'sudo');
+    const secret = needsSudo ? await options.password?.inputFor(link, abort.signal) : undefined;
+    if (secret?.ok === false) return closeJob(job, { outcome: 'refused', words: secret.words });
+    if (verbs[plan.verb].needsHealth) await options.askConditions?.(plan);
+    // The answers took time, above all that of the operator.
+    const against = objections();
+    if (against.length > 0) return closeJob(job, { outcome: 'refused', words: against.join('; ') });
+
+    const { takesAlong, starts, expectedMs } = plan;
+    const intent: AuditRecord = {
+      phase: 'intent',
+      ...record(id, plan, asked),
+      takesAlong,
+      starts,
+      expectedMs,
+      before: runsBefore(plan),
+    };
+    const claim = await claimTurn(options, { intent, plan, objections });
+    if (!claim.ok) return closeJob(job, { outcome: 'refused', words: claim.words });
+    const end: End = abort.signal.aborted
+      ? { outcome: 'cancelled', words: 'nothing was sent' }
+      : await runCommands(id, plan, link, abort.signal, secret?.input);
+    if (end.outcome === 'failed') options.password?.doubt(plan.target.node);
+
+    const { runs } = jobs.get(id)?.job ?? job;
+    const kept = await audit.write({
+      phase: 'outcome',
+      ...record(id, plan, asked),
+      outcome: end.outcome,
+      words: end.words,
+      durationMs: Math.round(clock.monotonic() - begunMs),
+      ...(end.exitCode === undefined ? {} : { exitCode: end.exitCode }),
+      ...(end.isLeft === undefined ? {} : { left: end.isLeft }),
+      ...(runs === undefined ? {} : { runs: Object.fromEntries(runs) }),
+    });
+    await claim.end(end);
+    if (kept.ok) return closeJob(job, end);
+    return closeJob(job, { ...end, words: `${end.words} (not in the audit: ${kept.problem})` });
+  };
+
+  return {
+    objections: (plan, asked) => recheck(plan, asked, running()).against,
+    execute: (plan, asked = {}) => {
+      const done = execute(plan, asked).finally(() => executing.delete(done));
+      executing.add(done);
+      return done;
+    },
+    cancel: (id) => jobs.get(id)?.abort.abort(),
+    running,
+    close: async () => {
+      for (const { abort } of jobs.values()) abort.abort();
+      const ended = await Promise.all(executing);
+      return ended.filter(({ outcome, isUnsent }) => outcome === 'cancelled' && isUnsent !== true);
+    },
+  };
+};

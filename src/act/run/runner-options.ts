@@ -1,0 +1,58 @@
+/** The dependencies of the action runner, and its timeouts. */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { Job, Plan } from '../../model/action.ts';
+import type { ClusterFacts, ClusterState, JudgeOptions } from '../../model/cluster.ts';
+import type { Inventory, NodeName } from '../../model/inventory.ts';
+import type { ServiceName, Topology } from '../../model/topology.ts';
+import type { Link } from '../../observe/ssh/types.ts';
+import type { Audit } from '../audit-file/audit.ts';
+import type { Others } from './others.ts';
+import type { SudoPassword } from './sudo-password.ts';
+
+export type RunnerOptions = {
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly links: { readonly link: (node: NodeName) => Link | undefined };
+  readonly audit: Pick<Audit, 'write' | 'writeOnce'>;
+  /** Actions of other consoles; when absent, only this console's are considered. */
+  readonly others?: Others;
+  /**
+   * Checks the conditions of the plan's units on its node and adds the result to the facts; when absent, only what the
+   * facts already contain counts. Never rejects.
+   */
+  readonly askConditions?: (plan: Plan) => Promise<void>;
+  /** sudo on the nodes asks for a password; absent when it does not. */
+  readonly password?: SudoPassword;
+  /** `audit.reason` is set: the operator must give a reason. */
+  readonly needsReason?: boolean;
+  readonly clock: Clock;
+  readonly readOnly: boolean;
+  /** The newest judgement and the facts behind it. */
+  readonly cluster: () => ClusterState;
+  readonly facts: () => ClusterFacts;
+  /** Also the newest values: on a busy host, data stays valid for longer. */
+  readonly judging: () => JudgeOptions;
+  /** Calls back after new facts; returns the unsubscriber. */
+  readonly subscribe: (listener: () => void) => () => void;
+  /** Requests a poll of this node now. */
+  readonly nudge: (node: NodeName) => void;
+  readonly onJob: (job: Job) => void;
+  /** How long these services must stay healthy, ms: as many polls as it takes to detect a failure, at least two. */
+  readonly stableMs: (services: readonly ServiceName[]) => number;
+  /** Shortest timeout for a recovery, default 30 s; a slow service gets more. */
+  readonly minWatchMs?: number;
+  /** Shortest timeout for a command or a run, default 2 min. */
+  readonly minCommandMs?: number;
+};
+
+const MIN_WATCH_MS = 30_000;
+const MIN_COMMAND_MS = 120_000;
+
+/** Timeout for a recovery, ms. */
+export const watchMs = ({ minWatchMs = MIN_WATCH_MS }: RunnerOptions, expectedMs: number): number =>
+  Math.max(3 * expectedMs, minWatchMs);
+
+/** Timeout for a command or for a run that was handed to systemd, ms. */
+export const commandMs = ({ minCommandMs = MIN_COMMAND_MS }: RunnerOptions, expectedMs: number): number =>
+  Math.max(3 * expectedMs, minCommandMs);

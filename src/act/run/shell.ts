@@ -1,0 +1,118 @@
+/**
+ * Opens a shell on a node. A shell can change everything, so it needs the same permission as an action and is recorded
+ * in the audit.
+ */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { formatElapsed } from '../../model/text/durations.ts';
+import type { ShellWay } from '../../observe/ssh/types.ts';
+import type { ShellRecord } from '../audit/model.ts';
+import type { Audit } from '../audit-file/audit.ts';
+import { type Gate, gateObjections } from './policy.ts';
+
+/** How a program that ran on the console's own terminal ended. */
+export type ChildEnd =
+  | { readonly kind: 'exited'; readonly code: number }
+  | { readonly kind: 'killed'; readonly signal: string }
+  | { readonly kind: 'not-started'; readonly reason: string };
+
+/** The message for the operator about a shell that ended or was refused. */
+export type ShellNotice = { readonly text: string; readonly tone: 'info' | 'refused' | 'bad' };
+
+export type Shells = {
+  /**
+   * Opens a shell with `run`, which hands it the terminal until it ends. `reason`: given by the operator. Never
+   * rejects.
+   */
+  readonly open: (
+    node: NodeName,
+    run: (words: readonly [string, ...string[]], says: string) => Promise<ChildEnd>,
+    reason?: string,
+  ) => Promise<ShellNotice>;
+  /** Resolves when the ends of all opened shells are in the audit. */
+  readonly settled: () => Promise<void>;
+};
+
+export type ShellsOptions = Gate & {
+  /** Undefined when ssh is off in the configuration. */
+  readonly wayTo: ((node: NodeName) => ShellWay) | undefined;
+  readonly audit: Pick<Audit, 'write'>;
+  readonly cluster: string;
+  readonly clock: Clock;
+};
+
+const refused = (text: string): ShellNotice => ({ text, tone: 'refused' });
+
+type Ended = Pick<Extract<ShellRecord, { readonly phase: 'outcome' }>, 'outcome' | 'words' | 'exitCode'>;
+
+export const createShells = (options: ShellsOptions): Shells => {
+  const { wayTo, audit, cluster, clock } = options;
+  const open = new Set<Promise<ShellNotice>>();
+  let opened = 0;
+
+  const endOf = async (
+    node: NodeName,
+    end: ChildEnd,
+    tookMs: number,
+    way: Extract<ShellWay, { readonly ok: true }>,
+  ): Promise<Ended> => {
+    const after = `after ${formatElapsed(tookMs)}`;
+    const name = `shell on ${node}`;
+    switch (end.kind) {
+      case 'not-started':
+        return { outcome: 'failed', words: `no ${name}: ${end.reason}` };
+      case 'killed':
+        return { outcome: 'failed', words: `${name}: ssh was ended by ${end.signal} ${after}` };
+      case 'exited': {
+        // ssh exits with 255 when the connection fails, but the remote shell may exit with 255 as well.
+        const failure = end.code === 255 ? await way.lost() : undefined;
+        if (failure !== undefined) {
+          return { outcome: 'failed', words: `${name} lost ${after}: ${failure.detail}`, exitCode: end.code };
+        }
+        return { outcome: 'ended', words: `${name} ended (${end.code}) ${after}`, exitCode: end.code };
+      }
+      default:
+        return end satisfies never;
+    }
+  };
+
+  const openOne: Shells['open'] = async (node, run, reason) => {
+    const [against] = gateObjections(options, reason);
+    if (against !== undefined) return refused(against);
+    if (wayTo === undefined) return refused('ssh is off in the configuration');
+    const way = wayTo(node);
+    if (!way.ok) return refused(`no shell on ${node}: ${way.reason}`);
+    opened += 1;
+    const record = {
+      id: `${new Date(clock.now()).toISOString()}-${process.pid}-shell-${opened}`,
+      cluster,
+      verb: 'shell',
+      target: node,
+      node,
+      commands: [way.words],
+      ...(reason === undefined || reason.trim() === '' ? {} : { reason }),
+    } as const;
+    const ts = (): string => new Date(clock.now()).toISOString();
+    const written = await audit.write({ phase: 'intent', ts: ts(), ...record });
+    if (!written.ok) return refused(`no shell: ${written.problem} – ${written.remedy}`);
+    const begunMs = clock.monotonic();
+    const end = await run(way.words, `plasmatop: shell on ${node}, exit or Ctrl-D to return`);
+    const durationMs = Math.round(clock.monotonic() - begunMs);
+    const ended = await endOf(node, end, durationMs, way);
+    const kept = await audit.write({ phase: 'outcome', ts: ts(), ...record, ...ended, durationMs });
+    const text = kept.ok ? ended.words : `${ended.words} (not in the audit: ${kept.problem})`;
+    return { text, tone: ended.outcome === 'ended' ? 'info' : 'bad' };
+  };
+
+  return {
+    open: (node, run, reason) => {
+      const one = openOne(node, run, reason).finally(() => open.delete(one));
+      open.add(one);
+      return one;
+    },
+    settled: async () => {
+      await Promise.all(open);
+    },
+  };
+};

@@ -1,0 +1,151 @@
+/** Mounts the app on the terminal, and takes it off for a while or for good. */
+import { render, useApp, useWindowSize } from 'ink';
+import { useLayoutEffect } from 'react';
+import { createTheme, type ThemeOptions } from '../../hooks/screen/theme.ts';
+import { useKeys } from '../../hooks/use-keys.ts';
+import type { AppStore } from '../../state/store.ts';
+import { App } from '../../views/app.tsx';
+import { Providers } from '../../views/providers.tsx';
+import { asciiOnly } from '../../views/text.ts';
+import { createFrameStream } from './frame-stream.ts';
+import { createTerminalControl, drainStdin, releaseStdin, type TerminalControl } from './terminal-control.ts';
+
+export type Screen = {
+  /** Resolves when the screen has left the terminal; rejects with the error that crashed a view. */
+  readonly closed: Promise<void>;
+  /** Closes the screen. While another program has the terminal, this waits until the terminal is back. */
+  readonly close: () => void;
+  /**
+   * Gives the terminal to `use`, in cooked mode and on the main screen, and redraws everything afterwards. Keys that
+   * are still unread by then are dropped. Returns the result of `use`.
+   */
+  readonly runInForeground: <Result>(use: () => Promise<Result>) => Promise<Result>;
+  /**
+   * Stops the console and gives the terminal to the shell, until the shell continues the console; false if there is no
+   * shell that could. Calls `after` before the screen is back.
+   */
+  readonly suspend: (after: () => void) => Promise<boolean>;
+  /** Draws with other colours or symbols from now on. */
+  readonly retheme: (theme: ThemeOptions) => void;
+};
+
+export type DrawnScreen = Screen & {
+  /** Resolves when the terminal has got the present state. */
+  readonly drawn: () => Promise<void>;
+};
+
+export type ScreenOptions = {
+  readonly store: AppStore;
+  readonly theme: ThemeOptions;
+  readonly stdin: NodeJS.ReadStream;
+  readonly stdout: NodeJS.WriteStream;
+};
+
+type ConsoleProps = {
+  readonly control: TerminalControl;
+  /** No other program has the terminal. */
+  readonly isHeld: boolean;
+  readonly onResize: () => void;
+};
+
+const Console = ({ control, isHeld, onResize }: ConsoleProps) => {
+  const { suspendTerminal } = useApp();
+  const size = useWindowSize();
+  useKeys({ isActive: isHeld });
+  useLayoutEffect(() => control.begin(suspendTerminal), [control, suspendTerminal]);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: each resize, also to the same size, gives a new object
+  useLayoutEffect(onResize, [size]);
+  return isHeld && <App />;
+};
+
+/**
+ * Makes every SIGWINCH a resize: a terminal that shrank and grew back before this process noticed has the known size,
+ * but has lost lines. Returns the function that ends this.
+ */
+const resizeOnSignal = (stdout: NodeJS.WriteStream): (() => void) => {
+  let hasResized = false;
+  const onResize = (): void => {
+    hasResized = true;
+  };
+  const onSignal = (): void => {
+    if (!hasResized) stdout.emit('resize');
+    hasResized = false;
+  };
+  stdout.on('resize', onResize);
+  process.on('SIGWINCH', onSignal);
+  return () => {
+    stdout.off('resize', onResize);
+    process.off('SIGWINCH', onSignal);
+  };
+};
+
+/** Draws in the alternate screen until closed. */
+export const openScreen = ({ store, theme: options, stdin, stdout }: ScreenOptions): DrawnScreen => {
+  let theme = createTheme(options);
+  let isHeld = true;
+  let isClosed = false;
+  // In ASCII mode nothing else may reach the terminal, not even the mark with which Ink cuts a text.
+  const stream = createFrameStream(stdout, (frame) => (theme.ascii ? asciiOnly(frame, theme.isUtf8) : frame));
+  const tree = () => (
+    <Providers store={store} theme={theme}>
+      <Console control={control} isHeld={isHeld} onResize={stream.redraw} />
+    </Providers>
+  );
+  // After its end, Ink would mount the app anew, which takes the keyboard.
+  const update = (): void => {
+    if (!isClosed) ink.rerender(tree());
+  };
+  const hold = (now: boolean): void => {
+    isHeld = now;
+    update();
+  };
+  const control = createTerminalControl({
+    stopReading: () => {
+      hold(false);
+      return releaseStdin(stdin);
+    },
+    takeBack: async () => {
+      const hasDropped = await drainStdin(stdin);
+      // Changes of size were signalled to the program that had the terminal, not to this process.
+      process.emit('SIGWINCH');
+      if (hasDropped) store.dispatch({ kind: 'returned', isSudden: true });
+      hold(true);
+    },
+  });
+  const stopResizing = resizeOnSignal(stdout);
+  const ink = render(tree(), {
+    stdin,
+    stdout: stream.stdout,
+    alternateScreen: true,
+    // Whole frames, at once. Ink's own way of updating sends several times as many bytes.
+    debug: true,
+    // The caller has checked that both are terminals. By default Ink would look for CI in the environment.
+    interactive: true,
+    // Ctrl-C goes through the key table like any other key, so that the terminal is always restored in the same way.
+    exitOnCtrlC: false,
+    patchConsole: false,
+    // The console has a screen reader of its own, which only appends lines.
+    isScreenReaderEnabled: false,
+  });
+  return {
+    drawn: ink.waitUntilRenderFlush,
+    closed: ink
+      .waitUntilExit()
+      .then(() => undefined)
+      .finally(() => {
+        isClosed = true;
+        stopResizing();
+      }),
+    close: () =>
+      control.end(() => {
+        isClosed = true;
+        ink.unmount();
+      }),
+    runInForeground: control.runInForeground,
+    suspend: control.suspend,
+    retheme: (next) => {
+      theme = createTheme(next);
+      update();
+    },
+  };
+};

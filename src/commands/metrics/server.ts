@@ -1,0 +1,120 @@
+/**
+ * Serves GET /metrics and GET /healthz. Limits on connections, time and header size keep slow, frequent or invalid
+ * requests cheap.
+ */
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { Clock } from '../../lib/clock.ts';
+import type { ListenAddress } from './listen.ts';
+
+/** Prometheus uses one connection; the others are for people. */
+const MAX_CONNECTIONS = 32;
+const HEADERS_MS = 5000;
+/** A connection without any traffic for this long is closed. Prometheus opens a new one. */
+const IDLE_MS = 30_000;
+const MAX_HEADER_BYTES = 8192;
+/** Requests within this time get the same text. */
+const SAME_MS = 250;
+
+export type Health = { readonly ok: boolean; readonly words: string };
+
+export type MetricsServerOptions = {
+  readonly address: ListenAddress;
+  readonly clock: Clock;
+  readonly contentType: string;
+  readonly text: () => Promise<string>;
+  readonly health: () => Health;
+};
+
+export type Listening =
+  | {
+      readonly ok: true;
+      /** With the port that was actually bound. */
+      readonly address: ListenAddress;
+      readonly close: () => Promise<void>;
+    }
+  | { readonly ok: false; readonly code: string | undefined };
+
+const PLAIN = 'text/plain; charset=utf-8';
+
+const answer = (
+  response: ServerResponse,
+  status: number,
+  body: string,
+  headers: Readonly<Record<string, string>> = {},
+): void => {
+  response.writeHead(status, {
+    'content-type': PLAIN,
+    'content-length': Buffer.byteLength(body),
+    'x-content-type-options': 'nosniff',
+    'cache-control': 'no-store',
+    ...headers,
+  });
+  response.end(response.req.method === 'HEAD' ? undefined : body);
+};
+
+/** Creates the text once for all requests that arrive at about the same time. */
+const shared = (text: () => Promise<string>, clock: Clock): (() => Promise<string>) => {
+  let made: { readonly atMs: number; readonly text: Promise<string> } | undefined;
+  return () => {
+    const nowMs = clock.monotonic();
+    if (made === undefined || nowMs - made.atMs >= SAME_MS) made = { atMs: nowMs, text: text() };
+    return made.text;
+  };
+};
+
+/** Serves until closed. Never rejects. */
+export const serveMetrics = ({
+  address,
+  clock,
+  contentType,
+  text,
+  health,
+}: MetricsServerOptions): Promise<Listening> => {
+  const textNow = shared(text, clock);
+  const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const [path] = (request.url ?? '').split('?');
+    if (path !== '/metrics' && path !== '/healthz') {
+      answer(response, 404, 'There is /metrics and /healthz.\n');
+    } else if (request.method !== 'GET' && request.method !== 'HEAD') {
+      // Further data on this connection would be an unwanted body.
+      answer(response, 405, 'Only GET.\n', { allow: 'GET, HEAD', connection: 'close' });
+    } else if (path === '/healthz') {
+      const { ok, words } = health();
+      answer(response, ok ? 200 : 503, `${words}\n`);
+    } else {
+      answer(response, 200, await textNow(), { 'content-type': contentType });
+    }
+  };
+  const server = createServer(
+    {
+      headersTimeout: HEADERS_MS,
+      requestTimeout: HEADERS_MS,
+      connectionsCheckingInterval: 1000,
+      keepAliveTimeout: IDLE_MS,
+      maxHeaderSize: MAX_HEADER_BYTES,
+    },
+    (request, response) => {
+      handle(request, response).catch(() => {
+        if (!response.headersSent) answer(response, 500, 'The metrics could not be told.\n');
+        else response.destroy();
+      });
+    },
+  );
+  server.maxConnections = MAX_CONNECTIONS;
+  server.timeout = IDLE_MS;
+
+  const close = (): Promise<void> =>
+    new Promise((resolve) => {
+      server.close(() => resolve());
+      server.closeAllConnections();
+    });
+  return new Promise((resolve) => {
+    // This listener stays: a later connection that fails for lack of file descriptors must not end the program.
+    server.on('error', (error: NodeJS.ErrnoException) => resolve({ ok: false, code: error.code }));
+    server.listen({ host: address.host, port: address.port }, () => {
+      const { port } = server.address() as AddressInfo;
+      resolve({ ok: true, address: { host: address.host, port }, close });
+    });
+  });
+};

@@ -1,0 +1,311 @@
+/** Finds out how the health of a service can be asked, by asking. */
+import type { z } from 'zod';
+import { readAnswer } from '../../diagnose/health/answer.ts';
+import { raftRole } from '../../diagnose/health/votes.ts';
+import { isHttp, valuesOf } from '../../model/checks/kinds.ts';
+import type { CheckTarget, ClusterNode, NodeName } from '../../model/inventory.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import type { Prober } from '../../observe/checks/prober.ts';
+import type { KnownSoftware } from '../topology/known/known-software.ts';
+import { checkSchema } from '../topology/schema.ts';
+import type { DraftService } from './draft.ts';
+import { asksLogin, findLogin } from './find-login.ts';
+
+export type WrittenCheck = z.input<typeof checkSchema>;
+
+export type ChosenCheck = {
+  readonly check: WrittenCheck;
+  /** Why this one: "answers on node01". */
+  readonly source: string;
+  /** This host does not know the CA of its certificate, so its health could not be asked. */
+  readonly isUntrusted?: boolean;
+  /** It cannot be used yet; `source` says what it needs. */
+  readonly isOff?: true;
+  /** Its answer shows a version whose members need a majority. */
+  readonly isVoter?: true;
+  /** No member has answered in time, so it is the program's usual check and may not fit. */
+  readonly isGuess?: true;
+};
+
+/** Where programs commonly tell their health, the most telling first. */
+const HEALTH_PATHS = ['/health', '/healthz', '/-/healthy', '/ready'];
+/** Some programs answer 200 to any path; their health page proves nothing. */
+const NO_PAGE = '/no-such-page-of-plasmatop';
+/** A service with more ports than this is asked about the first ones only. */
+const PORTS_ASKED = 4;
+/** A load balancer has a port for each service behind it, and its own page may be on any. */
+const BALANCER_PORTS_ASKED = 12;
+/** MariaDB refuses hosts that connect often without a login, also a load balancer that only passes connections on. */
+const MARIADB_PORT = 3306;
+
+const LOOPBACK = '127.0.0.1';
+
+type Ask = (check: WrittenCheck) => Promise<ProbeResult>;
+
+const isSpeaking = (result: ProbeResult): boolean => result.answer?.kind === 'http';
+
+/** A server error comes from the right place, too: during an incident, the check must not be lost. */
+const isFailing = (result: ProbeResult): boolean =>
+  result.answer?.kind === 'http'
+    ? result.answer.status >= 500
+    : result.answer?.kind === 'text' && !result.ok && result.failure.kind === 'status';
+
+/** The answer has the samples that the check reads, whatever their values are. */
+const hasSamples = (check: WrittenCheck, { answer }: ProbeResult): boolean =>
+  'samples' in check &&
+  check.samples !== undefined &&
+  answer?.kind === 'http' &&
+  answer.json?.[check.samples.name] !== undefined;
+
+/**
+ * It passes or fails as this check does, or tells at least its role, as a member without a leader does. Of
+ * several questions to a program with a protocol of its own, only the expected answer shows the right one.
+ */
+const isTelling = (check: WrittenCheck, result: ProbeResult): boolean =>
+  result.ok ||
+  (check.kind !== 'line' &&
+    (hasSamples(check, result) ||
+      (isFailing(result) && !('samples' in check)) ||
+      (result.answer !== undefined && readAnswer(checkSchema.parse(check), result).raft !== undefined)));
+
+const withTwin = (check: WrittenCheck): readonly WrittenCheck[] => {
+  if (check.kind === 'http') return [check, { ...check, kind: 'https' }];
+  return check.kind === 'https' ? [check, { ...check, kind: 'http' }] : [check];
+};
+
+/** It sends everybody elsewhere, often to its own port for https, and says nothing of how things are there. */
+const isRedirecting = ({ answer }: ProbeResult): boolean =>
+  answer?.kind === 'http' && answer.status >= 300 && answer.status < 400;
+
+/** The check of known software on the port where it answers; its own port first, but a redirect last. */
+const knownCheck = async (
+  check: WrittenCheck,
+  ports: readonly number[],
+  ask: Ask,
+): Promise<readonly WrittenCheck[]> => {
+  const ordered = [
+    ...ports.filter((port) => port === check.port),
+    ...ports.filter((port) => port !== check.port),
+  ];
+  if (check.kind === 'tcp') return ordered.slice(0, 1).map((port) => ({ ...check, port }));
+  let redirecting: WrittenCheck | undefined;
+  for (const port of ordered) {
+    for (const variant of withTwin({ ...check, port })) {
+      const result = await ask(variant);
+      if (!isTelling(variant, result)) continue;
+      if (!isRedirecting(result)) return [variant];
+      redirecting ??= variant;
+    }
+  }
+  return redirecting === undefined ? [] : [redirecting];
+};
+
+/** Whether this installation is one of those whose members vote. */
+const isVoter = async (check: WrittenCheck, known: KnownSoftware | undefined, ask: Ask): Promise<boolean> => {
+  const votesIf = known?.votesIf;
+  if (votesIf?.check !== check.id || !('fields' in check)) return false;
+  const { field, path, equals } = votesIf;
+  const { ok, answer } = await ask({
+    ...check,
+    ...(path !== undefined && { path }),
+    fields: [...(check.fields ?? []), { name: field, role: 'info' }],
+  });
+  const value = valuesOf(answer)?.[field];
+  // An installation that does not say how it keeps its data may need a majority.
+  return equals === undefined ? ok && value === undefined : (value ?? equals) === equals;
+};
+
+type Field = { name: string; role: 'raft' | 'status'; equals?: string };
+
+/** `status: healthy` may later say something else; `raft: follower` tells who votes and who leads. */
+const fieldsIn = ({ answer }: ProbeResult): { readonly fields?: Field[] } => {
+  const values = answer?.kind === 'http' ? Object.entries(answer.json ?? {}) : [];
+  const status = values.find(
+    ([name, value]) => /^(?:status|health)$/iu.test(name) && /^(?:healthy|ok|up|pass)$/iu.test(String(value)),
+  );
+  const raft = values.find(([name, value]) => /raft|role|state/iu.test(name) && raftRole(String(value)));
+  const fields: Field[] = [
+    ...(status === undefined
+      ? []
+      : [{ name: status[0], role: 'status' as const, equals: String(status[1]) }]),
+    ...(raft === undefined ? [] : [{ name: raft[0], role: 'raft' as const }]),
+  ];
+  return fields.length === 0 ? {} : { fields };
+};
+
+/** A page that tells the health of a program that nobody described. */
+const healthPage = async (port: number, ask: Ask): Promise<readonly WrittenCheck[]> => {
+  for (const kind of ['http', 'https'] as const) {
+    const page = (path: string): WrittenCheck => ({ id: 'health', kind, port, path });
+    const none = await ask(page(NO_PAGE));
+    if (none.ok) return [];
+    if (!isSpeaking(none)) continue;
+    for (const path of HEALTH_PATHS) {
+      const result = await ask(page(path));
+      if (result.ok || (isFailing(result) && !isFailing(none)))
+        return [{ ...page(path), ...fieldsIn(result) }];
+    }
+    return [];
+  }
+  return [];
+};
+
+/** Programs that ask for any port get one from here on, and a new one at each start. */
+const FIRST_CHANGING_PORT = 32_768;
+
+/** The ports of a service on this node that it will keep: those that it has on every node, else the low ones. */
+export const lastingPorts = (ports: DraftService['ports'], node: NodeName): readonly number[] => {
+  const own = ports.get(node) ?? [];
+  const all = [...ports.values()].filter(({ length }) => length > 0);
+  const common = own.filter((port) => all.every((other) => other.includes(port)));
+  if (all.length > 1 && common.length > 0) return common;
+  const low = own.filter((port) => port < FIRST_CHANGING_PORT);
+  return low.length > 0 ? low : own;
+};
+
+/** The known checks that no port has answered, if a password or a setting of the program would change that. */
+const unansweredChecks = (
+  known: KnownSoftware | undefined,
+  found: readonly WrittenCheck[],
+  locked: ReadonlyMap<string, WrittenCheck>,
+  password: string,
+): readonly ChosenCheck[] =>
+  [...new Map(known?.checks.map((check) => [check.id, check]))].flatMap(([id, usual]) => {
+    const closed = locked.get(id);
+    const source = closed === undefined ? known?.unanswered?.[id] : password;
+    return source === undefined || found.some((one) => one.id === id)
+      ? []
+      : [{ check: closed ?? usual, source, isOff: true }];
+  });
+
+/** How a port can be reached: as all checks of its node are, or over ssh, at an address that the check has to name. */
+type Way = Pick<WrittenCheck, 'host'>;
+const USUAL: Way = {};
+const FROM_NODE: readonly Way[] = [{ host: LOOPBACK }, { host: '{address}' }];
+export const WAYS: readonly Way[] = [USUAL, ...FROM_NODE];
+
+export type AskedNode = Pick<ClusterNode, 'via'> & { readonly node: NodeName; readonly host: string };
+
+export const targetOf = (
+  service: ServiceName,
+  { node, host, via }: AskedNode,
+  check: WrittenCheck,
+): CheckTarget => {
+  const spec = checkSchema.parse(check);
+  const id = `${service}@${node}#${spec.kind}${isHttp(spec) ? spec.path : ''}` as const;
+  const at = spec.host?.replace('{address}', host);
+  const way = at === undefined ? { host, via } : { host: at, via: 'ssh' as const };
+  return {
+    id,
+    instance: `${service}@${node}`,
+    service,
+    node,
+    spec,
+    port: spec.port,
+    ...way,
+    serverName: host,
+  };
+};
+
+/** Its own port, else the lowest: the others are for members of its group, who do not expect a login. */
+const loginChecks = async (
+  known: KnownSoftware,
+  { ports, localPorts }: DraftService,
+  node: NodeName,
+  probe: Ask,
+): Promise<readonly ChosenCheck[]> => {
+  const open = lastingPorts(ports, node);
+  const port = open.find((one) => known.checks.some((check) => check.port === one)) ?? open[0];
+  if (port === undefined) return [];
+  for (const way of localPorts.includes(port) ? FROM_NODE : [USUAL, ...FROM_NODE]) {
+    const checks = known.checks.map((check) => ({ ...check, port, ...way }));
+    const found = await findLogin(checks, probe);
+    if (found === undefined) continue;
+    const { check, isRefused } = found;
+    if (isRefused)
+      return [{ check, source: known.unanswered?.[check.id] ?? `${node} refuses it`, isOff: true }];
+    const votes = await isVoter(check, known, probe);
+    return [{ check, source: `answers on ${node}`, ...(votes && { isVoter: true }) }];
+  }
+  return [];
+};
+
+/**
+ * The checks for a service, from the answers of one node: those of known software, else a health page, else a
+ * connection to each port. Empty when only systemd can tell how it is.
+ */
+export const chooseChecks = async (
+  service: DraftService,
+  asked: AskedNode,
+  prober: Prober,
+  signal: AbortSignal,
+): Promise<readonly ChosenCheck[]> => {
+  const { name, known, ports: all, localPorts, peerPorts } = service;
+  if (known?.checks.length === 0) return [];
+  const { node } = asked;
+  const probe = (check: WrittenCheck): Promise<ProbeResult> =>
+    prober.probe(targetOf(name, asked, check), signal);
+  if (known !== undefined && asksLogin(known)) return loginChecks(known, service, node, probe);
+  const open = lastingPorts(all, node).filter((port) => port !== MARIADB_PORT);
+  const usual = new Set(known?.checks.map(({ port }) => port));
+  // Members of a group often talk to each other on a port of their own, but some on the one that clients use.
+  const own = open
+    .filter((port) => usual.has(port) || !peerPorts.includes(port))
+    .toSorted((a, b) => Number(usual.has(b)) - Number(usual.has(a)));
+
+  const ways = new Map<number, Way>();
+  for (const port of (own.length > 0 ? own : open).slice(
+    0,
+    known?.balances ? BALANCER_PORTS_ASKED : PORTS_ASKED,
+  )) {
+    for (const way of localPorts.includes(port) ? FROM_NODE : WAYS) {
+      if (ways.has(port) || !(await probe({ id: 'port', kind: 'tcp', port, ...way })).ok) continue;
+      ways.set(port, way);
+    }
+  }
+  const ports = [...ways.keys()];
+  const placed = (check: WrittenCheck): WrittenCheck => ({ ...check, ...ways.get(check.port) });
+  let isUntrusted = false;
+  const locked = new Map<string, WrittenCheck>();
+  const mute = new Map<string, ProbeResult>();
+  const ask: Ask = async (check) => {
+    const way = `${check.kind} ${check.port}`;
+    const before = mute.get(way);
+    if (before !== undefined) return before;
+    const result = await probe(placed(check));
+    // Behind a load balancer, a port without HTTP may be a database: it is not bothered again.
+    if (known?.balances && result.answer === undefined) mute.set(way, result);
+    isUntrusted ||= !result.ok && result.failure.kind === 'tls-untrusted';
+    if (!result.ok && result.answer?.kind === 'http' && result.answer.status === 401)
+      locked.set(check.id, placed(check));
+    return result;
+  };
+  const chosen = (checks: readonly WrittenCheck[], source: string): readonly ChosenCheck[] =>
+    checks.map((check) => ({ check: placed(check), source }));
+
+  const found: WrittenCheck[] = [];
+  for (const one of known?.checks ?? []) {
+    if (!found.some(({ id }) => id === one.id)) found.push(...(await knownCheck(one, ports, ask)));
+  }
+  const password = `${node} asks for a password: services.${name}.headers names a file with it`;
+  const off = unansweredChecks(known, found, locked, password);
+  const speaksHttp = known?.checks.some(({ kind }) => kind === 'http') ?? true;
+  for (const port of ports)
+    if (found.length === 0 && speaksHttp) found.push(...(await healthPage(port, ask)));
+  if (found.length > 0) {
+    const answered = chosen(found, `answers on ${node}`).map(
+      async (one): Promise<ChosenCheck> =>
+        (await isVoter(one.check, known, ask)) ? { ...one, isVoter: true } : one,
+    );
+    return [...(await Promise.all(answered)), ...off];
+  }
+  if (ports.length === 0) return [];
+  const connected = chosen(
+    ports.map((port) => ({ id: ports.length === 1 ? 'port' : `port-${port}`, kind: 'tcp', port })),
+    isUntrusted
+      ? `${node} listens there; tls.ca lacks the CA of its certificate, so its health could not be asked`
+      : `${node} listens there`,
+  );
+  return [...(isUntrusted ? connected.map((one) => ({ ...one, isUntrusted })) : connected), ...off];
+};

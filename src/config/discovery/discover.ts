@@ -1,0 +1,348 @@
+/** Reads a cluster that nobody has described: first the units, then ports and health pages, then who needs whom. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { SHORT_BYTES, tryRead } from '../../lib/try-read.ts';
+import type { ClusterNode, NodeName } from '../../model/inventory.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { Prober } from '../../observe/checks/prober.ts';
+import type { Link } from '../../observe/ssh/types.ts';
+import type { AskedNode, ChosenCheck } from './choose-checks.ts';
+import { chooseAmong } from './choose-member.ts';
+import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
+import { askGroup, groupsIn, type Said, withTold } from './groups.ts';
+import { countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
+import {
+  connectionsQuestion,
+  type FoundUnit,
+  parseConnections,
+  parseRunning,
+  parseSockets,
+  parseUnits,
+  parseUserUnits,
+  runningQuestion,
+  socketsQuestion,
+  unitsQuestion,
+  userUnitsQuestion,
+} from './node-answers.ts';
+import { oddNodes } from './without-odd.ts';
+import { type Found, modelNode, portsInstead } from './write-files.ts';
+
+type Place = Pick<ClusterNode, 'name' | 'address' | 'via'>;
+
+export type DiscoverOptions = {
+  /** Read again each time: a changed configuration may name others. */
+  readonly nodes: () => readonly Place[];
+  readonly link: (node: NodeName) => Link | undefined;
+  readonly prober: Prober;
+  /** What the answers to the prober depend on. When it changes, the health of all services is asked for again. */
+  readonly settings?: () => unknown;
+  readonly signal: AbortSignal;
+  /** How often the connections are listed: many are open for moments only. */
+  readonly rounds: number;
+  /** How often to look for anything new afterwards, ms; without it, the search ends. */
+  readonly watchMs?: number;
+};
+
+/** Connecting included; some hosts have hundreds of units. */
+const ANSWER_MS = 15_000;
+const ANSWER_BYTES = 8 * 1024 ** 2;
+const READ_MS = 2000;
+/** Connections are listed to so many addresses of a node. Its own come first; a proxy for containers adds thousands. */
+const ADDRESSES_ASKED = 64;
+const BETWEEN_ROUNDS_MS = 500;
+/** How long the others are waited for once a node has answered. */
+const OTHERS_MS = 2000;
+/** So many rounds later, the closed connections are listed again: soon after a boot there are few. */
+const CLOSED_ROUNDS = 5;
+/** So many looks later, servers that refused the console are asked again: each refusal may be a line in their log. */
+const REFUSED_LOOKS = 30;
+
+const answerOf = async <T>(
+  link: Link | undefined,
+  question: string,
+  parse: (text: string) => T | undefined,
+  signal: AbortSignal,
+): Promise<T | undefined> => {
+  const ended = await link?.runLine(question, { timeoutMs: ANSWER_MS, signal, maxBytes: ANSWER_BYTES });
+  if (ended?.ok !== true || ended.truncated) return undefined;
+  const read = tryRead(() => parse(ended.stdout), ended.stdout.length > SHORT_BYTES, READ_MS);
+  return read.ok ? read.value : undefined;
+};
+
+const wait = (ms: number, signal: AbortSignal): Promise<void> =>
+  sleep(ms, undefined, { signal }).catch(() => undefined);
+
+/** What makes a different topology; the number of connections does not. */
+const shapeOf = ({ draft: { services }, checks, silent }: Found) => [
+  silent,
+  [...checks],
+  services.map(({ name, unit, ports, needs, isApart }) => [
+    name,
+    unit.active,
+    [...ports],
+    [...needs.keys()].toSorted(),
+    isApart,
+  ]),
+];
+
+/** The first answer of a node; undefined when none can be asked. */
+const firstOf = (asking: readonly Promise<NodeFindings | undefined>[]): Promise<NodeFindings | undefined> =>
+  Promise.any(asking.map(async (one) => (await one) ?? Promise.reject(new Error('no answer')))).catch(
+    () => undefined,
+  );
+
+/**
+ * Yields what is known so far, each time that it makes a different topology; the first time, when only one node has
+ * answered. Nodes that do not answer are asked again. Ends at once when none can be asked.
+ */
+export async function* discover(options: DiscoverOptions): AsyncGenerator<Found> {
+  const { link, prober, signal, rounds, watchMs } = options;
+  const checks = new Map<string, readonly ChosenCheck[]>();
+  /** The ports for which the checks of a service were chosen. */
+  const chosenFor = new Map<string, ReadonlySet<number>>();
+  const answered = new Map<NodeName, NodeFindings>();
+  /** Once the first search is over, services keep their names, and with them their past. */
+  let names: Names = new Map();
+  let counted: ReadonlySet<string> = new Set();
+  const memberships = new Map<UnitName, Map<NodeName, Said>>();
+  /** Members that gave no answer. They are asked again when there is news. */
+  const mute = new Set<string>();
+  const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
+    const [units, ofAccount = []] = await Promise.all([
+      answerOf(link(name), unitsQuestion, parseUnits, signal),
+      answerOf(link(name), userUnitsQuestion, parseUserUnits, signal),
+    ]);
+    return units && [...units, ...ofAccount];
+  };
+  const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {
+    const units = await unitsOf(name);
+    if (units === undefined) return undefined;
+    const findings = { node: name, address, units };
+    answered.set(name, findings);
+    return findings;
+  };
+  const missing = (): readonly Place[] => options.nodes().filter(({ name }) => !answered.has(name));
+  /** A node may have been removed, and come back at another address. */
+  const present = (): readonly NodeFindings[] =>
+    options.nodes().flatMap(({ name, address }) => {
+      const findings = answered.get(name);
+      return findings === undefined ? [] : [{ ...findings, address }];
+    });
+  const conclude = (nodes: readonly NodeFindings[]): Found => ({
+    draft: withTold(draftOf(nodes, names, groupsIn(memberships)), memberships),
+    checks: new Map(checks),
+    nodes,
+    silent: options.nodes().filter(({ name }) => !nodes.some(({ node }) => node === name)),
+  });
+  const known = (): Found => {
+    const odd = oddNodes(present(), conclude);
+    const { draft, ...rest } = conclude(present().filter(({ node }) => !odd.has(node)));
+    const gaps = [...odd].map(([node, why]) => `the services of ${node}: ${why}`);
+    return { ...rest, draft: { ...draft, gaps: [...gaps, ...draft.gaps] } };
+  };
+  const look = async (findings: NodeFindings, round = 0): Promise<void> => {
+    const { node, sockets } = findings;
+    if (sockets === undefined) {
+      const first = await answerOf(link(node), socketsQuestion, parseSockets, signal);
+      answered.set(node, { ...findings, sockets: first, hidesSockets: first === undefined });
+      return;
+    }
+    // Without owners, connections tell nothing.
+    if (sockets.listeners === undefined) return;
+    const isNew = (one: Parameters<typeof isCounted>[1]): boolean => !isCounted(counted, one);
+    if (round % CLOSED_ROUNDS === CLOSED_ROUNDS - 1) {
+      const now = await answerOf(link(node), socketsQuestion, parseSockets, signal);
+      if (now === undefined) return;
+      const closed = joined(sockets.closed, now.closed.filter(isNew));
+      // The listeners stay as they were: a service that has stopped since then belongs to the cluster, too.
+      const connections = joined(sockets.connections, now.connections.filter(isNew));
+      answered.set(node, { ...findings, sockets: { ...sockets, closed, connections } });
+      return;
+    }
+    const addresses = present().flatMap((one) => one.sockets?.addresses.slice(0, ADDRESSES_ASKED) ?? []);
+    const more = await answerOf(link(node), connectionsQuestion(addresses), parseConnections, signal);
+    if (more === undefined) return;
+    answered.set(node, {
+      ...findings,
+      sockets: { ...sockets, connections: joined(sockets.connections, more.filter(isNew)) },
+    });
+  };
+  const membersOf = (service: DraftService): readonly AskedNode[] =>
+    present()
+      .filter(({ node }) => service.ports.has(node))
+      .map(({ node, address }) => ({
+        ...{ node, host: address },
+        via: options.nodes().find((one) => one.name === node)?.via,
+      }));
+  /** Asks members to which group they belong, until each has said so once. */
+  const place = async (service: DraftService): Promise<void> => {
+    const { name, unit, known: software, ports, isUnplaced } = service;
+    if (software?.group === undefined || (ports.size < 2 && !isUnplaced)) return;
+    const said = memberships.get(unit.unit) ?? new Map<NodeName, Said>();
+    const asked = membersOf(service).filter(
+      ({ node }) => !said.has(node) && !mute.has(`${node} ${unit.unit}`),
+    );
+    const answers = await Promise.all(
+      asked.map((member) => {
+        const others = portsInstead(service, member.node, checks);
+        const portOf = (port: number): number => others?.get(port) ?? port;
+        return askGroup(service, checks.get(name) ?? [], member, portOf, prober, signal);
+      }),
+    );
+    asked.forEach(({ node }, index) => {
+      const answer = answers[index];
+      if (answer === undefined) mute.add(`${node} ${unit.unit}`);
+      else said.set(node, answer);
+    });
+    memberships.set(unit.unit, said);
+  };
+  /** Members that were silent for a moment may be those of another group. */
+  const askUnplacedAgain = (): void => {
+    for (const unit of memberships.keys()) for (const node of answered.keys()) mute.delete(`${node} ${unit}`);
+  };
+  const choose = async (service: DraftService): Promise<void> => {
+    const { name } = service;
+    const members = membersOf(service);
+    const model = members.find(({ node }) => node === modelNode(service));
+    const ports = new Set([...service.ports.values()].flat());
+    const before = chosenFor.get(name);
+    if (model === undefined || (before !== undefined && ports.isSubsetOf(before))) return;
+    chosenFor.set(name, ports);
+    const chosen = await chooseAmong(service, model, members, prober, signal);
+    // It may have stopped just now.
+    if (chosen.length > 0 || !checks.has(name)) checks.set(name, chosen);
+  };
+
+  let asking: Promise<unknown> | undefined;
+  const askMissing = (): readonly Promise<NodeFindings | undefined>[] => {
+    const answers = missing().map(askUnits);
+    asking = Promise.all(answers).finally(() => {
+      asking = undefined;
+    });
+    return answers;
+  };
+  /** A dead node takes longer to give no answer than a round does. */
+  const askMissingAgain = (): void => {
+    if (asking === undefined && !signal.aborted) askMissing();
+  };
+
+  /** What ran and listened on a node when it was asked last, and what of that has been looked at. */
+  const running = new Map<
+    NodeName,
+    { readonly now: ReadonlySet<string>; readonly seen: ReadonlySet<string> }
+  >();
+  let hasNews = false;
+  /** Looks at a node again if anything new has been there for a while. */
+  const lookAgain = async (findings: NodeFindings): Promise<void> => {
+    const { node } = findings;
+    const now = await answerOf(link(node), runningQuestion, parseRunning, signal);
+    if (now === undefined) return;
+    const before = running.get(node);
+    const lasting = now.intersection(before?.now ?? new Set());
+    const seen = now.intersection(before?.seen ?? new Set());
+    running.set(node, { now, seen });
+    if (lasting.isSubsetOf(seen)) return;
+    const [units, sockets] = await Promise.all([
+      unitsOf(node),
+      answerOf(link(node), socketsQuestion, parseSockets, signal),
+    ]);
+    if (units === undefined) return;
+    running.set(node, { now, seen: lasting });
+    answered.set(node, withLater(findings, { units, sockets }, lasting));
+    hasNews = true;
+    for (const unit of memberships.keys()) mute.delete(`${node} ${unit}`);
+    // Those without a check may have been down.
+    for (const [name, chosen] of checks) if (chosen.length === 0) chosenFor.delete(name);
+  };
+  let settings = options.settings?.();
+  const forgetOldAnswers = (): void => {
+    const now = options.settings?.();
+    if (isDeepStrictEqual(now, settings)) return;
+    settings = now;
+    // The checks that were chosen with the old settings stay until others are found.
+    chosenFor.clear();
+    mute.clear();
+    hasNews = true;
+  };
+  let looks = 0;
+  /** An operator may have followed the advice that stands beside a check that is off, and what hung may answer by now. */
+  const askRefusedAgain = (): void => {
+    looks += 1;
+    for (const [name, chosen] of checks) {
+      const isRefused = chosen.length > 0 && chosen.every(({ isOff }) => isOff);
+      if (!(isRefused && looks % REFUSED_LOOKS === 0) && !chosen.some(({ isGuess }) => isGuess)) continue;
+      chosenFor.delete(name);
+      hasNews = true;
+    }
+  };
+  const waitForNews = async (everyMs: number): Promise<void> => {
+    while (!hasNews && !signal.aborted) {
+      await wait(everyMs, signal);
+      forgetOldAnswers();
+      askRefusedAgain();
+      askMissingAgain();
+      const looking = present().map(async (one) => {
+        if (one.sockets !== undefined || one.hidesSockets) return await lookAgain(one);
+        await look(one);
+        hasNews = true;
+      });
+      await Promise.all(looking);
+    }
+  };
+
+  if ((await firstOf(askMissing())) === undefined) return;
+  yield known();
+  // A dead node must not hold up the others.
+  await Promise.race([asking, wait(OTHERS_MS, signal)]);
+  await Promise.all(present().map((one) => look(one)));
+  let last = known();
+  // Their units tell most; asking the ports takes a few seconds more.
+  yield last;
+  let end = rounds;
+  for (let round = 1; !signal.aborted; round += 1) {
+    if (round % CLOSED_ROUNDS === 0) askUnplacedAgain();
+    const before = known().draft.services;
+    await Promise.all(before.map(choose));
+    await Promise.all(before.map(place));
+    // The members of one service may turn out to belong to several groups, which have no checks yet.
+    const found = known();
+    await Promise.all(found.draft.services.map(choose));
+    const now = { ...found, checks: new Map(checks) };
+    if (!isDeepStrictEqual(shapeOf(last), shapeOf(now))) {
+      last = now;
+      yield now;
+      // Something new may need others, or they need it.
+      if (hasNews) end = round + rounds;
+    }
+    hasNews = false;
+    if (round < end) {
+      await wait(BETWEEN_ROUNDS_MS, signal);
+      askMissingAgain();
+      await Promise.all(present().map((one) => look(one, round)));
+      if (watchMs !== undefined && round % CLOSED_ROUNDS === 0) await Promise.all(present().map(lookAgain));
+      continue;
+    }
+    if (watchMs === undefined) return;
+    names = new Map(now.draft.services.map(({ id, name }) => [id, name]));
+    for (const findings of withinCluster([...answered.values()])) answered.set(findings.node, findings);
+    counted = countedWays(answered.values());
+    await waitForNews(watchMs);
+  }
+}
+
+/**
+ * Whether the cluster is the one that has these units: most of its nodes have several of them. One odd node proves
+ * nothing, and a single unit may be another program of the same name. `isComplete`: the silent nodes have had their time.
+ * Most may be dead then, and it is enough that each of the others has most of the units.
+ */
+export const hasUnits = (
+  { nodes, silent }: Found,
+  wanted: ReadonlySet<UnitName>,
+  isComplete: boolean,
+): boolean => {
+  const counts = nodes.map(
+    ({ units }) => units.filter(({ unit, load }) => load === 'loaded' && wanted.has(unit)).length,
+  );
+  if (2 * counts.filter((count) => count > 1).length > nodes.length + silent.length) return true;
+  return isComplete && counts.length > 0 && counts.every((count) => 2 * count > wanted.size);
+};

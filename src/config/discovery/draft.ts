@@ -1,0 +1,374 @@
+/** Concludes from the answers of all nodes which services a cluster has, and who needs whom. Pure. */
+import type { NodeName } from '../../model/inventory.ts';
+import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
+import { knownSoftware } from '../topology/known/index.ts';
+import type { KnownSoftware } from '../topology/known/known-software.ts';
+import { type Groups, type GroupUnits, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
+import type { FoundSockets, FoundUnit, Listener } from './node-answers.ts';
+import { isLoopback, type Places, placesOf } from './places.ts';
+
+export type NodeFindings = {
+  readonly node: NodeName;
+  /** Host name or address by which the configuration knows it. */
+  readonly address: string;
+  readonly units: readonly FoundUnit[];
+  /** The connections of all rounds so far; undefined until the node has told its sockets. */
+  readonly sockets?: FoundSockets;
+  /** It was asked for its sockets, and did not tell them. */
+  readonly hidesSockets?: boolean;
+};
+
+export type DraftService = {
+  /** Its unit, or a name of its own if the members of the unit belong to several groups. */
+  readonly id: string;
+  readonly name: string;
+  readonly unit: FoundUnit;
+  readonly known?: KnownSoftware;
+  /** What tells its members from those of other groups with the same unit: "orders". */
+  readonly group?: string;
+  /** The members of the unit belong to several groups, and nobody knows to which these do. */
+  readonly isUnplaced?: true;
+  /** Each member says that it belongs to no other one. */
+  readonly areAlone?: true;
+  /** The members that have said to which group they belong. They answer where they are asked, whatever `ports` says. */
+  readonly answering?: readonly NodeName[];
+  /** The TCP ports on which it listens, lowest first, by node. */
+  readonly ports: ReadonlyMap<NodeName, readonly number[]>;
+  /** Only programs on its own node can reach these ports. */
+  readonly localPorts: readonly number[];
+  /** How many connections were seen to each service that it needs. */
+  readonly needs: ReadonlyMap<string, number>;
+  /** The ports on which its members are connected to each other. */
+  readonly peerPorts: readonly number[];
+  /** It runs on several nodes, but its members are not connected to each other: each works for itself. */
+  readonly isApart: boolean;
+};
+
+export type Draft = {
+  readonly services: readonly DraftService[];
+  /** What could not be found out, and why. */
+  readonly gaps: readonly string[];
+};
+
+/** Services of the operating system that listen or have unit files like those of an application. */
+const OF_SYSTEM = new RegExp(
+  `^(?:${[
+    'systemd-.*|init|user@.*|user-runtime-dir@.*|getty.*|serial-getty.*|console-.*|emergency|rescue|initrd-.*',
+    'dbus.*|polkit|ssh|sshd(?:@.*)?|cron|crond|anacron|atd|rsyslog|syslog.*|auditd|nscd|sssd.*|accounts-daemon',
+    'NetworkManager.*|networking|network-.*|ifup@.*|dhc.*|wpa_supplicant.*|resolvconf|nftables|iptables|firewalld|ufw',
+    'chrony|chronyd|ntp|ntpd|ntpsec|avahi-daemon|cups.*|bluetooth|ModemManager|rpcbind|rpc-.*|nfs-.*|snapd.*',
+    'cloud-.*|google-.*|amazon-.*|waagent|qemu-guest-agent|vmtoolsd|open-vm-tools|smartd|smartmontools|mdadm.*|lvm2-.*',
+    'multipathd|iscsi.*|irqbalance|tuned|thermald|acpid|udisks2|upower|fwupd.*|packagekit|unattended-upgrades|apt-.*',
+    'dpkg-.*|man-db|logrotate|fstrim|e2scrub.*|kmod.*|modprobe@.*|keyboard-.*|plymouth.*|rc-local|nix-daemon|reload-.*',
+  ].join('|')})\\.service$`,
+  'u',
+);
+
+const OF_ADMINISTRATOR = /^\/(?:etc|usr\/local\/lib)\/systemd\/system\//u;
+const OF_PODMAN = '/etc/containers/systemd/';
+
+/** A unit file, or a description of a container, that the host's administrator wrote, not one of a package. */
+const isOwn = ({ file, source, unit }: FoundUnit): boolean =>
+  OF_ADMINISTRATOR.test(file) || source.startsWith(OF_PODMAN) || isUserUnit(unit);
+
+/** It runs, or it should: during an incident, what is down belongs to the cluster, too. */
+const runsHere = ({ active, unitFile, hasRun, isDone, triggers }: FoundUnit): boolean =>
+  active !== 'inactive' || triggers.length > 0 || (!isDone && (unitFile.startsWith('enabled') || hasRun));
+
+/** systemd starts one for each connection to a socket with `Accept=yes`. */
+const isOfConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
+
+/** What runs once has no health to watch, unless it does so again and again, or has failed and others may wait for it. */
+const isWatchable = ({ type, triggers, remains, active }: FoundUnit): boolean =>
+  type !== 'oneshot' || triggers.length > 0 || (remains && active === 'failed');
+
+export const isCandidate = (unit: FoundUnit): boolean =>
+  unit.unit.endsWith('.service') &&
+  unit.load === 'loaded' &&
+  !unit.isTransient &&
+  !unit.isSkipped &&
+  !isOfConnection(unit) &&
+  isWatchable(unit) &&
+  !OF_SYSTEM.test(unit.unit) &&
+  runsHere(unit);
+
+const listenersOf = (unit: string, sockets: FoundSockets | undefined): readonly Listener[] =>
+  (sockets?.listeners ?? []).filter((one) => one.unit === unit && one.protocol === 'tcp');
+
+/** `worker@1.service` → `worker@`. */
+const templateOf = (unit: string): string | undefined => /^[^@/]+@(?=.*\.service$)/u.exec(unit)?.[0];
+
+/** On one node, each of several listens on a port of its own, as `redis-server@6379` and `redis-server@6380` do. */
+const haveOwnPorts = (instances: readonly { readonly node: NodeName; readonly port?: number }[]): boolean => {
+  const byNode = Map.groupBy(instances, ({ node }) => node);
+  return [...byNode.values()].some((here) => new Set(here.flatMap(({ port }) => port ?? [])).size > 1);
+};
+
+/**
+ * The templates with several instances that do the same work: those that have only a number, or the name of their node.
+ * Other names, such as those of databases, stand for different things, and so do ports: each must be asked.
+ */
+const pools = (found: readonly NodeFindings[]): ReadonlySet<string> => {
+  const instances = found.flatMap(({ node, units, sockets }) =>
+    units.filter(isCandidate).flatMap(({ unit }) => {
+      const template = templateOf(unit);
+      const name = unit.slice(template?.length).replace(/\.service$/u, '');
+      const port = listenersOf(unit, sockets)[0]?.port;
+      const isNumber = /^\d+$/u.test(name) && Number(name) !== port;
+      const isAlike = isNumber || name === node || name === node.replace(/\..*/su, '');
+      return template === undefined ? [] : [{ template, name, isAlike, node, port }];
+    }),
+  );
+  return new Set(
+    [...Map.groupBy(instances, ({ template }) => template)].flatMap(([template, all]) =>
+      all.every(({ isAlike }) => isAlike) &&
+      new Set(all.map(({ name }) => name)).size > 1 &&
+      !haveOwnPorts(all)
+        ? [template]
+        : [],
+    ),
+  );
+};
+
+/** The findings with the instances of each such template as one unit: `worker@*.service`. */
+const withPools = (found: readonly NodeFindings[]): readonly NodeFindings[] => {
+  const templates = pools(found);
+  if (templates.size === 0) return found;
+  const poolOf = (unit: string): string => {
+    const template = templateOf(unit);
+    return template !== undefined && templates.has(template) ? `${template}*.service` : unit;
+  };
+  return found.map((findings) => renamed(findings, poolOf));
+};
+
+type Ties = {
+  /** How many connections were seen from one unit to another. */
+  readonly needs: Map<string, Map<string, number>>;
+  readonly peerPorts: Map<string, Set<number>>;
+  /** `node01 etcd.service`: on that node, the service in the value is connected to this unit. */
+  readonly callers: Map<string, Set<string>>;
+};
+
+const countTie = ({ needs }: Ties, from: string, to: string, by = 1): void => {
+  const counts = needs.get(from) ?? new Map<string, number>();
+  needs.set(from, counts.set(to, (counts.get(to) ?? 0) + by));
+};
+
+const softwareOf = ({ unit, program }: FoundUnit): KnownSoftware | undefined => knownSoftware(unit, program);
+
+/** The load balancers on each node: their health checks are too short to be seen. */
+const balancersOn = ({ units }: NodeFindings): readonly string[] =>
+  units.filter((unit) => isCandidate(unit) && softwareOf(unit)?.balances).map(({ unit }) => unit);
+
+const tieOpen = (ties: Ties, { node, sockets }: NodeFindings, places: Places): void => {
+  for (const { unit, local, peer } of sockets?.connections ?? []) {
+    // This is the accepting end; the calling one is listed, too.
+    if (places.reached(node, local)?.listener.unit === unit) continue;
+    const called = places.reached(node, peer);
+    if (called === undefined) continue;
+    const { listener } = called;
+    if (listener.unit !== unit) {
+      countTie(ties, unit, listener.unit);
+      const key = `${node} ${listener.unit}`;
+      ties.callers.set(key, (ties.callers.get(key) ?? new Set()).add(unit));
+    } else if (called.node !== node)
+      ties.peerPorts.set(unit, (ties.peerPorts.get(unit) ?? new Set()).add(listener.port));
+  }
+};
+
+/** In the minute that the kernel remembers, a health check ends about 30 times; a member that stops closes one or two. */
+const CHECKS_SEEN = 3;
+
+/** The members of a group that elects a leader are connected to each other, and close many such connections together. */
+const isElecting = ({ units }: NodeFindings, id: string): boolean =>
+  units.some((unit) => {
+    const quorum = unit.unit === id ? softwareOf(unit)?.quorum : undefined;
+    return quorum !== undefined && quorum.votes === undefined;
+  });
+
+/**
+ * Nobody knows who had opened a closed connection. It counts as a health check of the only load balancer on that node,
+ * unless it may be of another service there, which has such connections open, or of a member of the same group.
+ * Connections within a node tell nothing: scripts make them, too, and consoles that check the services over ssh.
+ */
+const tieClosed = (
+  ties: Ties,
+  { node, sockets }: NodeFindings,
+  places: Places,
+  balancers: ReadonlyMap<NodeName, readonly string[]>,
+  found: ReadonlyMap<NodeName, NodeFindings>,
+): void => {
+  const counted = new Map<string, { readonly from: string; readonly to: string; readonly times: number }>();
+  for (const { local, peer } of sockets?.closed ?? []) {
+    const accepting = places.reached(node, local);
+    const called = accepting ?? places.reached(node, peer);
+    const from = accepting === undefined ? node : places.nodeAt(node, peer.host);
+    if (called === undefined || from === undefined || from === called.node) continue;
+    const { unit, port } = called.listener;
+    const [only, ...others] = balancers.get(from) ?? [];
+    if (only === undefined || others.length > 0 || only === unit) continue;
+    const isOfOthers = [...(ties.callers.get(`${from} ${unit}`) ?? [])].some((caller) => caller !== only);
+    if (isOfOthers || ties.peerPorts.get(unit)?.has(port)) continue;
+    const caller = found.get(from);
+    if (caller !== undefined && isElecting(caller, unit)) continue;
+    const key = `${from} ${called.node} ${unit}`;
+    counted.set(key, { from: only, to: unit, times: (counted.get(key)?.times ?? 0) + 1 });
+  }
+  for (const { from, to, times } of counted.values())
+    if (times >= CHECKS_SEEN) countTie(ties, from, to, times);
+};
+
+const tiesOf = (found: readonly NodeFindings[]): Ties => {
+  const places = placesOf(found);
+  const ties: Ties = { needs: new Map(), peerPorts: new Map(), callers: new Map() };
+  for (const findings of found) tieOpen(ties, findings, places);
+  const balancers = new Map(found.map((findings) => [findings.node, balancersOn(findings)]));
+  const byNode = new Map(found.map((findings) => [findings.node, findings]));
+  for (const findings of found) tieClosed(ties, findings, places, balancers, byNode);
+  return ties;
+};
+
+/** `redis-server@cart.service` → `redis-server`, or `redis-server-cart` where there are several. */
+const namesOf = (
+  units: readonly string[],
+  given: Names,
+  labelOf: GroupUnits['labelOf'],
+): ReadonlyMap<string, string> => {
+  const plain = (text: string): string =>
+    text
+      .toLowerCase()
+      .replace(/\\x([0-9a-f]{2})/gu, '-')
+      .replace(/[^a-z0-9_.-]+/gu, '-')
+      .replace(/^[^a-z0-9]+|(?<!-)-+$/gu, '')
+      .slice(0, 40) || 'service';
+  const bare = (unit: string): string => {
+    const known = systemdName(unit);
+    return known.replace(/\.service$/u, '');
+  };
+  const short = (unit: string): string => plain(bare(unit).replace(/@.*/su, ''));
+  const alike = Map.groupBy(units, short);
+  const taken = new Set(units.flatMap((unit) => given.get(unit) ?? []));
+  return new Map(
+    units.map((unit) => {
+      const before = given.get(unit);
+      if (before !== undefined) return [unit, before];
+      const isOnly = alike.get(short(unit))?.length === 1;
+      const label = labelOf(unit);
+      const wanted =
+        label === undefined
+          ? isOnly
+            ? short(unit)
+            : plain(bare(unit))
+          : plain(label).startsWith(short(unit))
+            ? plain(label)
+            : plain(`${short(unit)}-${label}`);
+      let name = wanted;
+      for (let next = 2; taken.has(name); next += 1) name = `${wanted}-${next}`;
+      taken.add(name);
+      return [unit, name];
+    }),
+  );
+};
+
+const gapsOf = (found: readonly NodeFindings[]): readonly string[] => {
+  const gap = (what: string, isIn: (node: NodeFindings) => boolean, why: string): readonly string[] => {
+    const nodes = found.filter(isIn).map(({ node }) => node);
+    return nodes.length === 0 ? [] : [`${what} of ${nodes.join(', ')}: ${why}`];
+  };
+  return [
+    ...gap(
+      'ports and needs',
+      ({ sockets }) => sockets !== undefined && sockets.listeners === undefined,
+      'ss cannot tell there which unit listens (iproute2 before 5.9, or no control groups)',
+    ),
+    ...gap(
+      'ports and needs',
+      ({ sockets, hidesSockets }) => sockets === undefined && hidesSockets === true,
+      'ss may not run there, or gives no answer in time',
+    ),
+    ...gap(
+      'containers',
+      // It listens for them on the ports that they publish.
+      ({ sockets }) => sockets?.listeners?.some(({ unit }) => unit === 'docker.service') === true,
+      'Docker runs them, and systemd does not know them',
+    ),
+  ];
+};
+
+const isApart = (id: string, found: readonly NodeFindings[], { peerPorts }: Ties): boolean =>
+  !peerPorts.has(id) &&
+  found.filter(
+    ({ units, sockets }) =>
+      units.some(({ unit, active }) => unit === id && active === 'active') &&
+      listenersOf(id, sockets).length > 0,
+  ).length > 1;
+
+const localPortsOf = (listeners: readonly Listener[]): readonly number[] => {
+  const open = new Set(listeners.filter(({ host }) => !isLoopback(host)).map(({ port }) => port));
+  return [...new Set(listeners.map(({ port }) => port))].filter((port) => !open.has(port));
+};
+
+/** The names of services by their ids. */
+export type Names = ReadonlyMap<string, string>;
+
+/**
+ * The services of the nodes: what listens for others, known software, and what the administrators installed themselves.
+ * Later answers add to it, above all to who needs whom. `given`: the names that services keep.
+ */
+export const draftOf = (
+  answers: readonly NodeFindings[],
+  given: Names = new Map(),
+  groups: Groups = new Map(),
+): Draft => {
+  const { nameOn, labelOf } = groupUnits(groups, (unit) => given.has(unit));
+  const found = withPools(answers).map((one) => renamed(one, (unit) => nameOn(one.node, unit)));
+  const ties = tiesOf(found);
+  const listening = new Set(
+    found.flatMap(({ sockets }) => (sockets?.listeners ?? []).map(({ unit }) => unit)),
+  );
+  const units = new Map<string, FoundUnit>();
+  for (const { units: all } of found) {
+    for (const unit of all.filter(isCandidate)) {
+      const isWanted = listening.has(unit.unit) || isOwn(unit) || softwareOf(unit) !== undefined;
+      // The description and the start time are taken from a node on which it runs.
+      if (isWanted && (units.get(unit.unit)?.active ?? 'inactive') === 'inactive') units.set(unit.unit, unit);
+    }
+  }
+  const names = namesOf([...units.keys()], given, labelOf);
+  const sightings = (from: string, to: string): number => ties.needs.get(from)?.get(to) ?? 0;
+
+  const services = [...units.values()].map((unit): DraftService => {
+    const { unit: id } = unit;
+    const known = softwareOf(unit);
+    const ports = found.flatMap(({ node, units: here, sockets }): [NodeName, readonly number[]][] => {
+      if (!here.some((other) => other.unit === id && isCandidate(other))) return [];
+      const own = listenersOf(id, sockets);
+      return [[node, [...new Set(own.map(({ port }) => port))].toSorted((a, b) => a - b)]];
+    });
+    const needs = [...(ties.needs.get(id) ?? [])].flatMap(([other, seen]): [string, number][] => {
+      const name = names.get(other);
+      // Two that call each other cannot both need the other one first: the rarer calls are answers of a kind.
+      const isNone = name === undefined || known?.observes || withoutGroup(other) === withoutGroup(id);
+      return isNone || sightings(other, id) >= seen ? [] : [[name, seen]];
+    });
+    const group = labelOf(id);
+    const all = groups.get(id);
+    const areAlone = all !== undefined && !hasGroups(all);
+    const isUnplaced = group === undefined && all !== undefined && !areAlone;
+    return {
+      id,
+      name: names.get(id) ?? id,
+      unit: { ...unit, unit: withoutGroup(id) },
+      known,
+      ...(group !== undefined && { group }),
+      ...(isUnplaced && { isUnplaced }),
+      ...(areAlone && { areAlone }),
+      ports: new Map(ports),
+      localPorts: localPortsOf(found.flatMap(({ sockets }) => listenersOf(id, sockets))),
+      needs: new Map(needs),
+      peerPorts: [...(ties.peerPorts.get(id) ?? [])].toSorted((a, b) => a - b),
+      isApart: isApart(id, found, ties),
+    };
+  });
+  return { services: services.toSorted((a, b) => a.name.localeCompare(b.name)), gaps: gapsOf(found) };
+};

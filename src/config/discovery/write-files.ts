@@ -1,0 +1,318 @@
+/** Writes what was found as a topology file and a configuration, with the source of each guess as a comment. Pure. */
+
+import type { NodeName } from '../../model/inventory.ts';
+import { plural } from '../../model/text/durations.ts';
+import { dataFolder } from '../../model/topology/graph.ts';
+import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
+import { inlineYaml } from '../reference.ts';
+import type { NodeEntry } from '../schema.ts';
+import { knownSoftware } from '../topology/known/index.ts';
+import type { ChosenCheck } from './choose-checks.ts';
+import type { Draft, DraftService, NodeFindings } from './draft.ts';
+
+export type Found = {
+  readonly draft: Draft;
+  /** By service; absent until its ports have been asked. */
+  readonly checks: ReadonlyMap<string, readonly ChosenCheck[]>;
+  readonly nodes: readonly NodeFindings[];
+  /** Nodes that have not answered yet. What runs there is not known. */
+  readonly silent: readonly { readonly name: NodeName; readonly address: string }[];
+};
+
+/**
+ * The ports that the topology names: those of the first node with the most of them. A node that has neither a usual port
+ * of the software nor one in common with another node comes last: it must not take the checks from the others.
+ */
+const documentedPorts = ({ ports, known }: DraftService): readonly number[] => {
+  const all = [...ports.values()];
+  const listeners = Map.groupBy(
+    [...all.flat(), ...new Set(known?.checks.map(({ port }) => port))],
+    (port) => port,
+  );
+  const isCommon = (own: readonly number[]): boolean => own.some((port) => listeners.get(port)?.length !== 1);
+  const common = all.filter(isCommon);
+  return (common.length > 0 ? common : all).toSorted((a, b) => b.length - a.length)[0] ?? [];
+};
+
+/** The node from which the ports and the answers of a service are taken. */
+export const modelNode = (service: DraftService): NodeName | undefined => {
+  const documented = documentedPorts(service);
+  return [...service.ports].find(([, ports]) => ports === documented)?.[0];
+};
+
+const startText = ({ known, unit }: DraftService): string | undefined => {
+  if (known?.start !== undefined) return known.start;
+  return unit.startMs === undefined ? undefined : `${Math.max(1, Math.ceil(unit.startMs / 1000))}s`;
+};
+
+/**
+ * What its loss means: what becomes of a program that needs nothing else, else what is known of the software itself.
+ * Those that need a cache go on without it, and a load balancer without one of its backends does.
+ */
+const losses = (service: DraftService, { services }: Draft): readonly string[] => {
+  const { known } = service;
+  if (known?.isCache) return [known.loss ?? ''];
+  const above = services.filter(
+    (other) => other.needs.has(service.name) && other.known?.cutOff !== undefined,
+  );
+  const only = above.filter((other) => other.needs.size === 1);
+  const cutOff = (only.length > 0 || known?.loss !== undefined ? only : above).flatMap(
+    (other) => other.known?.cutOff ?? [],
+  );
+  if (cutOff.length > 0) return [...new Set(cutOff)];
+  return known?.loss === undefined ? [] : [known.loss];
+};
+
+type Ties = { readonly requires: readonly string[]; readonly wants: readonly string[] };
+
+const NO_TIES: Ties = { requires: [], wants: [] };
+
+/** Requires= and Wants= between the services, but not what closes a circle: systemd accepts that, a topology does not. */
+const systemdTies = ({ services }: Draft): ReadonlyMap<string, Ties> => {
+  const kept = new Map<string, Ties>(services.map(({ unit }) => [unit.unit, NO_TIES]));
+  const below = (unit: string): readonly string[] => Object.values(kept.get(unit) ?? {}).flat();
+  const leadsTo = (from: string, to: string, seen = new Set<string>()): boolean => {
+    if (from === to) return true;
+    if (seen.has(from)) return false;
+    seen.add(from);
+    return below(from).some((next) => leadsTo(next, to, seen));
+  };
+  for (const by of ['requires', 'wants'] as const) {
+    for (const { unit } of services) {
+      for (const name of unit[by]) {
+        const own = kept.get(unit.unit);
+        if (own === undefined || !kept.has(name) || below(unit.unit).includes(name)) continue;
+        if (!leadsTo(name, unit.unit)) kept.set(unit.unit, { ...own, [by]: [...own[by], name] });
+      }
+    }
+  }
+  return kept;
+};
+
+const line = (key: string, value: unknown, source?: string): readonly string[] =>
+  value === undefined || (Array.isArray(value) && value.length === 0)
+    ? []
+    : [`${key}: ${inlineYaml(value)}${source === undefined ? '' : ` # ${source}`}`];
+
+/** A program that tells its role is usually a member of a group that votes. */
+const quorumIn = (chosen: readonly ChosenCheck[]): unknown =>
+  chosen.some(({ check }) => 'fields' in check && check.fields?.some(({ role }) => role === 'raft'))
+    ? {}
+    : undefined;
+
+const quorumLines = (
+  { known, ports, peerPorts, isApart, isUnplaced, areAlone }: DraftService,
+  chosen: readonly ChosenCheck[],
+): readonly string[] => {
+  if (isUnplaced)
+    return [
+      '# These members did not say to which group they belong: please add them to one of those with this unit.',
+    ];
+  if (ports.size < 2) return [];
+  if (areAlone) return ['# Each of its members works for itself.'];
+  const quorum = chosen.some(({ isVoter }) => isVoter) ? known?.votesIf?.quorum : known?.quorum;
+  // Where something else chooses who leads, the members need no connections to each other.
+  if (quorum !== undefined && quorum.votes === undefined && isApart)
+    return [
+      '# Its members are not connected to each other, so each works for itself. If they vote: quorum: {}',
+    ];
+  if (known !== undefined) return line('quorum', quorum);
+  const votes = quorumIn(chosen);
+  return votes === undefined && peerPorts.length > 0
+    ? [`# Its members are connected to each other on port ${peerPorts.join(', ')}. If they vote: quorum: {}`]
+    : line('quorum', votes, 'its answer tells a role; remove this if its members do not vote');
+};
+
+/** `Redis cart` for `redis-server@cart.service` where several services are a Redis; else its name if it has one. */
+const titleOf = ({ known, unit, group }: DraftService, { services }: Draft): string | undefined => {
+  if (known !== undefined && group !== undefined) return `${known.title} ${group}`;
+  if (known === undefined || services.filter((other) => other.known === known).length === 1)
+    return known?.title;
+  const instance = /^[^@]*@(.+)\.service$/u.exec(unit.unit)?.[1];
+  if (instance !== undefined) return `${known.title} ${instance}`;
+  return knownSoftware(unit.unit) === known ? known.title : undefined;
+};
+
+const serviceLines = (
+  service: DraftService,
+  { requires, wants }: Ties,
+  { draft, checks }: Found,
+): readonly string[] => {
+  const { name, unit, known, needs } = service;
+  const chosen = checks.get(name) ?? [];
+  const text = losses(service, draft);
+  const unitOf = (other: string) => draft.services.find((one) => one.name === other)?.unit.unit ?? '';
+  const seen = [...needs].filter(([other]) => !requires.includes(unitOf(other)));
+  const rows = [
+    ...line('name', name),
+    ...line('title', titleOf(service, draft)),
+    ...line('purpose', known?.purpose ?? (unit.description || undefined)),
+    ...line('unit', systemdName(unit.unit)),
+    ...line('scope', isUserUnit(unit.unit) ? 'user' : undefined, 'it belongs to the account that logs in'),
+    ...line(
+      'start',
+      startText(service),
+      known?.start === undefined ? 'its last start took so long' : undefined,
+    ),
+    ...line(
+      'data',
+      unit.dataFolder === dataFolder({ name }) ? undefined : unit.dataFolder,
+      'it belongs to the account of the unit',
+    ),
+    ...line('requires', requires.map(systemdName), 'systemd stops and restarts both together'),
+    ...line('wants', wants.map(systemdName), 'systemd starts both together'),
+    ...line(
+      'needs',
+      seen.map(([other]) => other),
+      `connections seen: ${seen.map(([other, count]) => `${other} ${count}`).join(', ')}`,
+    ),
+    ...quorumLines(service, chosen),
+    ...(chosen.length === 0
+      ? ['# No port could be asked: systemd alone tells how it is.']
+      : [
+          // As a comment, too, if nothing but comments follows: a key without a value is an error.
+          chosen.every(({ isOff }) => isOff) ? '# checks:' : 'checks:',
+          ...chosen.map(
+            ({ check, source, isOff }) => `  ${isOff ? '# ' : ''}- ${inlineYaml(check)} # ${source}`,
+          ),
+        ]),
+    ...(text.length === 0
+      ? [
+          '# What do users lose without it? impact: [{ severity: lost, text: Nobody can log in, capabilities: [login] }]',
+        ]
+      : [
+          'impact:',
+          ...text.map(
+            (one) => `  - ${inlineYaml({ severity: known?.isCache ? 'degraded' : 'lost', text: one })}`,
+          ),
+        ]),
+  ];
+  return rows.map((row, index) => `${index === 0 ? '  - ' : '    '}${row}`);
+};
+
+/** The text of the topology. A service that others need comes before them. */
+export const topologyText = (found: Found, name: string): string => {
+  const { draft, nodes } = found;
+  const head = [
+    `# Found on ${nodes.map(({ node }) => node).join(', ')}. Please correct what is wrong; docs/topology.md explains each key.`,
+    ...gapsIn(found).map((gap) => `# Not found: ${gap}.`),
+    `name: ${inlineYaml(name)}`,
+    '# To name what users do: capabilities: [{ id: login, title: Logins }], and capabilities: [login] inside an impact.',
+    'services:',
+  ];
+  const ties = systemdTies(draft);
+  const services = draft.services.flatMap((service) =>
+    serviceLines(service, ties.get(service.unit.unit) ?? NO_TIES, found),
+  );
+  return `${[...head, ...services].join('\n')}\n`;
+};
+
+/**
+ * The ports on this node that take the place of those that are asked elsewhere; undefined when it is not known which.
+ */
+export const portsInstead = (
+  service: DraftService,
+  node: NodeName,
+  checks: Found['checks'],
+): ReadonlyMap<number, number> | undefined => {
+  const [documented, own] = [documentedPorts(service), service.ports.get(node) ?? []];
+  const lacking = documented.filter((port) => !own.includes(port));
+  const others = own.filter((port) => !documented.includes(port));
+  const asked = lacking.filter((port) =>
+    (checks.get(service.name) ?? []).some(({ check, isOff }) => !isOff && check.port === port),
+  );
+  // Without any port, it may be about to start.
+  if (own.length === 0 || asked.length === 0) return new Map();
+  const alike = [lacking, asked].find((ports) => ports.length === others.length);
+  return (
+    alike &&
+    new Map(alike.flatMap((port, index) => (asked.includes(port) ? [[port, others[index] ?? port]] : [])))
+  );
+};
+
+/**
+ * A service may have other ports than elsewhere, or ss cannot tell which unit listens and nothing does on the usual one:
+ * then its checks would report a failure that is none.
+ */
+const isLost = (
+  service: DraftService,
+  { node, sockets, units }: NodeFindings,
+  checks: Found['checks'],
+): boolean =>
+  sockets !== undefined &&
+  service.answering?.includes(node) !== true &&
+  units.some((here) => here.unit === service.unit.unit && here.active === 'active') &&
+  (sockets.listeners === undefined
+    ? (checks.get(service.name) ?? []).some(
+        ({ check, isOff }) => !isOff && check.kind !== 'dns' && !sockets.open.has(check.port),
+      )
+    : portsInstead(service, node, checks) === undefined);
+
+const listed = ([first = '', ...others]: readonly string[]): string =>
+  others.length === 0 ? first : `${first} and ${others.length} more`;
+
+/** The services that run on a node, but are left out there, because nobody knows on which port. */
+const lostServices = ({
+  draft,
+  nodes,
+  checks,
+}: Found): readonly { readonly name: string; readonly node: NodeName }[] =>
+  nodes.flatMap((findings) =>
+    draft.services
+      .filter((service) => service.ports.has(findings.node) && isLost(service, findings, checks))
+      .map(({ name }) => ({ name, node: findings.node })),
+  );
+
+/** What could not be found out, and why: the most important first. */
+export const gapsIn = (found: Found): readonly string[] => {
+  const untrusted = found.draft.services.flatMap(({ name }) =>
+    found.checks.get(name)?.some(({ isUntrusted }) => isUntrusted) ? [name] : [],
+  );
+  return [
+    ...found.draft.gaps,
+    ...(untrusted.length === 0
+      ? []
+      : [`the health of ${listed(untrusted)}: set tls.ca to the CA of their certificates`]),
+    ...lostServices(found).map(({ name, node }) => `the port of ${name} on ${node}`),
+  ];
+};
+
+/** The nodes with their services, none for those that have not answered, and the ports that differ from the documented ones. */
+export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly NodeEntry[] => {
+  const answered = nodes.map((findings): NodeEntry => {
+    const { node, address } = findings;
+    const here = draft.services.filter(
+      (service) => service.ports.has(node) && !isLost(service, findings, checks),
+    );
+    const others = here.flatMap((service) => [...(portsInstead(service, node, checks) ?? [])]);
+    return {
+      name: node,
+      ...(address === node ? {} : { address }),
+      services: here.map(({ name }) => name),
+      ...(others.length === 0 ? {} : { ports: new Map(others) }),
+    };
+  });
+  const unknown = silent.map(
+    ({ name, address }): NodeEntry => ({ name, ...(address === name ? {} : { address }), services: [] }),
+  );
+  return [...answered, ...unknown];
+};
+
+/** The text of the configuration that goes with the topology file `topology`. */
+export const configurationText = (found: Found, topology: string): string => {
+  const rows = nodeEntries(found).map(
+    ({ ports, ...entry }) =>
+      `  - ${inlineYaml({ ...entry, ...(ports === undefined ? {} : { ports: Object.fromEntries(ports) }) })}`,
+  );
+  return [
+    `# The ${plural(found.nodes.length, 'node')} on which the services of ${topology} were found.`,
+    ...lostServices(found).map(
+      ({ name, node }) => `# ${name} runs on ${node}, too, but its port there is not known.`,
+    ),
+    ...found.silent.map(({ name }) => `# ${name} did not answer: please add its services.`),
+    `topology: ${inlineYaml(topology)}`,
+    'nodes:',
+    ...rows,
+    '',
+  ].join('\n');
+};

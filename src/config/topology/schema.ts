@@ -1,0 +1,371 @@
+/** Defines the shape of a topology file. references.ts checks references, cycles and duplicates. */
+
+import parseJsonPath from 'jsonpath-rfc9535/parser';
+import * as z from 'zod';
+import { DNS_ERRORS } from '../../model/checks/dns.ts';
+import type { BodyField, BodyRule, HttpCheck, SamplesRule } from '../../model/checks/http.ts';
+import type { LineCheck } from '../../model/checks/line.ts';
+import { userUnit } from '../../model/topology/user-units.ts';
+import {
+  type CheckSpec,
+  type Service,
+  type Step,
+  UNIT_TYPES,
+  type UnitDependencies,
+} from '../../model/topology.ts';
+import type { WrittenService, WrittenTopology } from './complete.ts';
+import { durationSchema, lineSchema, listenSchema, orWord, portSchema, shortNameSchema } from './fields.ts';
+import {
+  HOST_NAME,
+  isHostName,
+  isUnitName,
+  isUnitPattern,
+  isUrlPath,
+  UNIT_NAME,
+  UNIT_PATTERN,
+  URL_PATH,
+} from './names.ts';
+import { strict, withRemedy } from './source.ts';
+
+const unitSchema = z
+  .string()
+  .refine(isUnitName, {
+    error: withRemedy(
+      'is not a systemd unit name',
+      'write it in full, like chainfire.service; letters, digits and :_.@\\- only, not starting with "-"',
+    ),
+  })
+  .meta({ title: 'unit', pattern: UNIT_NAME.source, maxLength: 255 });
+
+const notUnits = withRemedy(
+  'is not a systemd unit name',
+  'write it in full, like chainfire.service, or ceph-osd@*.service for all instances; letters, digits and :_.@\\- only, not starting with "-"',
+);
+const oneOrAllSchema = z
+  .string({ error: notUnits })
+  .refine(isUnitPattern, { error: notUnits })
+  .meta({ pattern: UNIT_PATTERN.source, maxLength: 255 });
+/** What a service consists of. */
+const serviceUnitsSchema = z.union([oneOrAllSchema, z.array(oneOrAllSchema).nonempty({ error: notUnits })], {
+  error: notUnits,
+});
+
+const units = z.array(unitSchema).default([]);
+const dependencies = { after: units, requires: units, wants: units };
+const unitTypeSchema = z.enum(UNIT_TYPES);
+
+const isAccepted = (parse: () => unknown): boolean => {
+  try {
+    parse();
+    return true;
+  } catch {
+    return false;
+  }
+};
+
+const isFieldName = (name: string): boolean => !name.startsWith('$') || isAccepted(() => parseJsonPath(name));
+const isPattern = (text: string): boolean => isAccepted(() => new RegExp(text, 'u'));
+
+const fieldSchema = strict({
+  name: lineSchema.refine(isFieldName, {
+    error: withRemedy('is not a JSONPath', 'write it like $.state.role, or the plain name of a field'),
+  }),
+  role: z.enum(['status', 'link', 'raft', 'cluster-size', 'info']),
+  equals: lineSchema.exactOptional(),
+  oneOf: z.array(lineSchema).nonempty().exactOptional(),
+  otherwise: lineSchema.exactOptional(),
+  roles: z.record(z.string(), lineSchema).exactOptional(),
+  service: shortNameSchema.exactOptional(),
+  unit: lineSchema.exactOptional(),
+  example: z.union([lineSchema, z.number()]).exactOptional(),
+});
+
+const checkCommon = {
+  id: shortNameSchema,
+  port: portSchema,
+  host: listenSchema.exactOptional(),
+  fall: z.number().int().min(1).max(20).exactOptional(),
+};
+const slow = { slow: durationSchema.exactOptional() };
+const statusSchema = z.number().int().min(100).max(599);
+const address = {
+  path: z
+    .string()
+    .refine(isUrlPath, {
+      error: withRemedy('is not a URL path', 'start it with "/" and use no spaces or control characters'),
+    })
+    .meta({ pattern: URL_PATH.source }),
+};
+const oneStatus = { status: statusSchema.default(200) };
+
+const patternSchema = lineSchema.refine(isPattern, {
+  error: withRemedy('is not a regular expression', 'write it like ^ready$, and \\ before ( ) [ ] . * + ?'),
+});
+
+const GRPC_SERVICE = /^[A-Za-z0-9_][A-Za-z0-9_./-]{0,199}$/u;
+const serviceNameSchema = z
+  .string()
+  .regex(GRPC_SERVICE, {
+    error: withRemedy('is not a name of a gRPC service', 'write it like package.Service, or leave it out'),
+  })
+  .meta({ pattern: GRPC_SERVICE.source });
+
+const fields = z.array(fieldSchema).default([]);
+const wholeText = { text: lineSchema.exactOptional(), matches: patternSchema.exactOptional() };
+const sentSchema = z.union([lineSchema, z.array(lineSchema).nonempty()], {
+  error: withRemedy('is not a line to send', 'write it like PING, or several as [AUTH watch -, INFO]'),
+});
+
+export const checkSchema = z
+  .discriminatedUnion('kind', [
+    strict({
+      kind: z.enum(['http', 'https']),
+      ...checkCommon,
+      path: address.path.default('/'),
+      status: z.union([statusSchema, z.array(statusSchema).nonempty()]).default(200),
+      ...wholeText,
+      samples: strict({
+        name: lineSchema,
+        by: lineSchema,
+        equals: lineSchema,
+        any: z.literal(true).exactOptional(),
+        otherwise: lineSchema,
+      }).exactOptional(),
+      fields,
+      ...slow,
+    }),
+    strict({ kind: z.literal('https-json'), ...checkCommon, ...address, ...oneStatus, fields, ...slow }),
+    strict({
+      kind: z.literal('https-text'),
+      ...checkCommon,
+      ...address,
+      ...oneStatus,
+      text: lineSchema,
+      ...slow,
+    }),
+    strict({
+      kind: z.literal('dns'),
+      ...checkCommon,
+      query: z
+        .string()
+        .refine(isHostName, { error: withRemedy('is not a DNS name', 'write it like health.local') })
+        .meta({ pattern: HOST_NAME.source }),
+      type: z.literal('A').default('A'),
+      address: z
+        .ipv4({
+          error: withRemedy('is not an IPv4 address', 'write the expected A record, like 127.0.0.1'),
+        })
+        .exactOptional(),
+      rcode: z.enum(DNS_ERRORS).exactOptional(),
+      ...slow,
+    }).refine(({ address: known, rcode }) => (known === undefined) !== (rcode === undefined), {
+      error: withRemedy('does not say which answer is right', 'write either address or rcode'),
+    }),
+    strict({ kind: z.literal('tcp'), ...checkCommon, tls: z.boolean().exactOptional(), ...slow }),
+    strict({
+      kind: z.literal('grpc'),
+      ...checkCommon,
+      service: serviceNameSchema.default(''),
+      tls: z.boolean().default(true),
+      ...slow,
+    }),
+    strict({ kind: z.literal('line'), ...checkCommon, send: sentSchema, ...wholeText, fields, ...slow }),
+    strict({ kind: z.literal('mongodb'), ...checkCommon, fields, ...slow }),
+    strict({ kind: z.enum(['mariadb', 'mysql']), ...checkCommon, fields, ...slow }),
+    strict({ kind: z.literal('ldap'), ...checkCommon, ...slow }),
+    strict({ kind: z.literal('mqtt'), ...checkCommon, ...slow }),
+    strict({ kind: z.literal('postgresql'), ...checkCommon, ...slow }),
+  ])
+  .transform(
+    ({ slow: slowMs, fall, ...written }): CheckSpec => ({
+      ...('path' in written ? httpCheck(written) : 'send' in written ? lineCheck(written) : written),
+      ...(slowMs === undefined ? {} : { slowMs }),
+      ...(fall === undefined ? {} : { fall }),
+    }),
+  );
+
+type WrittenHttp = Pick<HttpCheck, 'id' | 'port' | 'host' | 'path'> & {
+  readonly kind: 'http' | 'https' | 'https-json' | 'https-text';
+  readonly status: number | readonly number[];
+  readonly text?: string;
+  readonly matches?: string;
+  readonly samples?: SamplesRule;
+  readonly fields?: readonly BodyField[];
+};
+
+const bodyRule = ({
+  kind,
+  text,
+  matches,
+  samples,
+}: Pick<WrittenHttp, 'text' | 'matches' | 'samples'> & { readonly kind: string }): BodyRule | undefined => {
+  if (kind === 'https-json') return { kind: 'json' };
+  if (matches !== undefined) return { kind: 'pattern', pattern: matches };
+  if (samples !== undefined) return { kind: 'samples', ...samples };
+  return text === undefined ? undefined : { kind: 'text', text };
+};
+
+/** `https-json` and `https-text` are older names: HTTPS with a JSON object, or with a text. */
+const httpCheck = (written: WrittenHttp): HttpCheck => {
+  const { id, port, host, path, status, fields = [] } = written;
+  const body = bodyRule(written);
+  const kind = written.kind === 'http' ? 'http' : 'https';
+  const accepted = typeof status === 'number' ? [status] : status;
+  return {
+    ...{ id, kind, port, path, status: accepted, fields },
+    ...(host === undefined ? {} : { host }),
+    ...(body === undefined ? {} : { body }),
+  };
+};
+
+type WrittenLine = Pick<LineCheck, 'id' | 'port' | 'host' | 'kind' | 'fields'> &
+  Pick<WrittenHttp, 'text' | 'matches'> & { readonly send: string | readonly string[] };
+
+const lineCheck = ({ send, text, matches, ...written }: WrittenLine): LineCheck => {
+  const body = bodyRule({ kind: written.kind, ...(text && { text }), ...(matches && { matches }) });
+  return { ...written, send: [send].flat(), ...(body && { body }) };
+};
+
+/** Text alone is short for the most common kind of mitigation: other instances take over. */
+const mitigationSchema = orWord(
+  'text',
+  strict({
+    text: lineSchema,
+    when: z.enum(['quorum', 'instances', 'loss']).default('instances'),
+    capabilities: z.array(shortNameSchema).exactOptional(),
+  }),
+);
+
+export const quorumSchema = strict({
+  check: shortNameSchema.exactOptional(),
+  documented: lineSchema.exactOptional(),
+  votes: z.number().int().min(1).exactOptional(),
+});
+
+const excerptSchema = z.string().min(1).max(20_000);
+
+const ofUnits = (written: string | readonly string[]): Pick<Service, 'unit' | 'moreUnits'> => {
+  if (typeof written === 'string') return { unit: written };
+  const [unit = '', ...moreUnits] = written;
+  return moreUnits.length === 0 ? { unit } : { unit, moreUnits };
+};
+
+type Units = { readonly unit: string | readonly string[] } & UnitDependencies;
+
+/** All units that a service of the account's own systemd names belong to that one, too. */
+const ofAccount = ({ unit, after, requires, wants }: Units) => ({
+  ...ofUnits([unit].flat().map(userUnit)),
+  after: after.map(userUnit),
+  requires: requires.map(userUnit),
+  wants: wants.map(userUnit),
+});
+
+const serviceSchema = strict({
+  name: shortNameSchema,
+  title: lineSchema.exactOptional(),
+  longName: lineSchema.exactOptional(),
+  level: z.number().int().exactOptional(),
+  purpose: lineSchema.default(''),
+  critical: strict({ value: z.boolean(), why: lineSchema.exactOptional() }).default({ value: false }),
+  unit: serviceUnitsSchema,
+  scope: z.enum(['system', 'user']).default('system'),
+  type: unitTypeSchema.exactOptional(),
+  ...dependencies,
+  needs: z.array(shortNameSchema).default([]),
+  ports: z
+    .array(strict({ port: portSchema, name: lineSchema, protocol: z.enum(['tcp', 'udp']).default('tcp') }))
+    .default([]),
+  data: z
+    .string()
+    .refine(isUrlPath, { error: withRemedy('is not an absolute path', 'write it like /var/lib/chainfire') })
+    .meta({ pattern: URL_PATH.source })
+    .exactOptional(),
+  start: durationSchema.default(10_000),
+  startAfter: shortNameSchema.exactOptional(),
+  timeoutStart: durationSchema.exactOptional(),
+  restartAfter: durationSchema.exactOptional(),
+  backend: strict({ service: shortNameSchema, stores: lineSchema }).exactOptional(),
+  quorum: quorumSchema.exactOptional(),
+  checks: z.array(checkSchema).default([]),
+  impact: z
+    .array(
+      strict({
+        severity: z.enum(['lost', 'degraded', 'works']),
+        text: lineSchema,
+        capabilities: z.array(shortNameSchema).default([]),
+        perNode: z.boolean().exactOptional(),
+      }),
+    )
+    .default([]),
+  mitigations: z.array(mitigationSchema).default([]),
+  excerpt: excerptSchema.exactOptional(),
+}).transform(
+  ({ data, start, timeoutStart, restartAfter, scope, ...service }): WrittenService => ({
+    ...service,
+    title: service.title ?? service.name,
+    ...ofUnits(service.unit),
+    ...(scope === 'user' ? ofAccount(service) : {}),
+    ...(data === undefined ? {} : { dataDir: data }),
+    startMs: start,
+    ...(timeoutStart === undefined ? {} : { timeoutStartMs: timeoutStart }),
+    ...(restartAfter === undefined ? {} : { restartSec: restartAfter / 1000 }),
+  }),
+);
+
+const stepSchema = strict({
+  name: shortNameSchema,
+  title: lineSchema,
+  unit: unitSchema,
+  type: unitTypeSchema.default('oneshot'),
+  ...dependencies,
+  before: units,
+  does: z.array(lineSchema),
+  service: shortNameSchema.exactOptional(),
+  remainAfterExit: z.boolean().default(true),
+  start: durationSchema.exactOptional(),
+  restartAfter: durationSchema.exactOptional(),
+  excerpt: excerptSchema.exactOptional(),
+}).transform(
+  ({ start, restartAfter, ...step }): Step => ({
+    ...step,
+    ...(start === undefined ? {} : { startMs: start }),
+    ...(restartAfter === undefined ? {} : { restartSec: restartAfter / 1000 }),
+  }),
+);
+
+/** A whole topology file. complete.ts adds what follows from the rest. */
+export const topologySchema: z.ZodType<WrittenTopology> = strict({
+  name: shortNameSchema,
+  title: lineSchema.exactOptional(),
+  levels: z
+    .array(strict({ number: z.number().int(), title: lineSchema, description: lineSchema }))
+    .default([]),
+  capabilities: z.array(strict({ id: shortNameSchema, title: lineSchema })).default([]),
+  services: z.array(serviceSchema).nonempty({
+    error: withRemedy('holds no service', 'describe at least one service'),
+  }),
+  bootTargets: z
+    .array(
+      strict({ unit: unitSchema, after: unitSchema.exactOptional(), does: z.array(lineSchema).default([]) }),
+    )
+    .default([]),
+  firstBoot: strict({
+    chain: units,
+    steps: z.array(stepSchema).default([]),
+    ready: strict({ unit: unitSchema, title: lineSchema }),
+  }).default({ chain: [], steps: [], ready: { unit: 'multi-user.target', title: 'Ready' } }),
+  request: lineSchema.exactOptional(),
+  flow: z
+    .array(
+      strict({
+        from: shortNameSchema,
+        to: shortNameSchema,
+        label: lineSchema,
+        kind: z.enum(['forward', 'call']),
+        role: lineSchema.exactOptional(),
+        returns: lineSchema.exactOptional(),
+        port: portSchema.exactOptional(),
+      }),
+    )
+    .default([]),
+});

@@ -1,0 +1,147 @@
+/** Lists what changed between two cluster states, one line each, for the events view and the plain output. */
+
+import type { ClusterEvent, ClusterState, InstanceState, NodeState, ServiceState } from '../model/cluster.ts';
+import type { InstanceId } from '../model/inventory.ts';
+import { isOverdue } from './causes/judgement.ts';
+import { concurrentLeadersOf } from './health/split.ts';
+import { reasonText } from './reasons/text.ts';
+
+type Change = Pick<ClusterEvent, 'subject' | 'from' | 'to' | 'reason'>;
+
+/**
+ * The event of the node already covers this instance: the node is unreachable, or none of its checks is answered in
+ * time.
+ */
+const isCoveredByNode = (state: ClusterState | undefined, instance: InstanceState): boolean =>
+  state?.nodes.get(instance.node)?.reachable === false || isOverdue(state, instance);
+
+/** How the node responds. */
+const reachabilityOf = (node: NodeState | undefined): 'unreachable' | 'overdue' | 'answering' =>
+  node?.reachable === false ? 'unreachable' : node?.overdue === undefined ? 'answering' : 'overdue';
+
+const nodeChange = (before: NodeState | undefined, node: NodeState): Change[] => {
+  const [was, is] = [reachabilityOf(before), reachabilityOf(node)];
+  if (was === is) return [];
+  const again = was === 'unreachable' ? 'reachable again' : 'answers checks again';
+  const reason = is === 'answering' ? again : reasonText(node.reason);
+  return [{ subject: { kind: 'node', name: node.name }, from: before?.verdict, to: node.verdict, reason }];
+};
+
+/** Nothing is known yet: it, or one of its checks, was never looked at, or is asked again after a silence. */
+const isUnseen = (instance: InstanceState | undefined): boolean =>
+  instance === undefined ||
+  (instance.verdict === 'unknown' &&
+    (instance.ageMs === undefined || ['unseen', 'asked-again'].includes(instance.reason?.kind ?? '')));
+
+const instanceChange = (
+  previous: ClusterState | undefined,
+  next: ClusterState,
+  instance: InstanceState,
+): Change[] => {
+  const before = previous?.instances.get(instance.id);
+  if (isCoveredByNode(next, instance)) return [];
+  const wasCoveredByNode = isCoveredByNode(previous, instance);
+  const isTrouble = instance.verdict !== 'ok' && instance.verdict !== 'unknown';
+  // An instance that is still down when its node answers again has had no event yet, so it gets one.
+  if (before?.verdict === instance.verdict && !(wasCoveredByNode && isTrouble)) return [];
+  // The node became unreachable or came back. That is its own event; a healthy instance that reappears needs none.
+  const cameBackFine = instance.verdict === 'ok' && wasCoveredByNode;
+  const isFirstLook = isUnseen(instance) || (isUnseen(before) && !isTrouble);
+  if (cameBackFine || isFirstLook) return [];
+  return [
+    {
+      subject: { kind: 'instance', id: instance.id },
+      from: before?.verdict,
+      to: instance.verdict,
+      reason: reasonText(instance.reason),
+    },
+  ];
+};
+
+/** The quorum's status, or `split`. A lost quorum outweighs a dispute about its leader. */
+const quorumStatus = (service: ServiceState | undefined): string | undefined => {
+  const quorum = service?.quorum;
+  if (quorum === undefined) return undefined;
+  const isSplit = quorum.standing !== 'lost' && concurrentLeadersOf({ quorum }).length > 0;
+  return isSplit ? 'split' : quorum.standing;
+};
+
+/** New checks of a service that runs, such as those just found, have no answer yet: that is no change. */
+const isFirstAsked = (next: ClusterState, instances: Iterable<InstanceId>): boolean =>
+  [...instances].every((id) => next.instances.get(id)?.ageMs === undefined);
+
+const serviceChange = (
+  before: ServiceState | undefined,
+  service: ServiceState,
+  next: ClusterState,
+): Change[] => {
+  const status = quorumStatus(service);
+  const was = quorumStatus(before);
+  if (status === undefined || status === was) return [];
+  const wasSeen = was !== undefined && was !== 'unknown';
+  if (status === 'unknown' && (!wasSeen || isFirstAsked(next, service.instances))) return [];
+  if (status === 'held' && !wasSeen && service.verdict === 'unknown') return [];
+  return [
+    {
+      subject: { kind: 'service', name: service.name },
+      from: before?.verdict,
+      to: service.verdict,
+      reason: status === 'held' ? `has quorum, ${reasonText(service.reason)}` : reasonText(service.reason),
+    },
+  ];
+};
+
+const clusterChange = (previous: ClusterState | undefined, next: ClusterState): Change[] =>
+  previous?.verdict === next.verdict ||
+  (next.verdict === 'unknown' && (previous === undefined || isFirstAsked(next, next.instances.keys())))
+    ? []
+    : [
+        {
+          subject: { kind: 'cluster' },
+          from: previous?.verdict,
+          to: next.verdict,
+          reason: next.headline.sentence,
+        },
+      ];
+
+/** New contradictions between facts, which leave the verdict as it was. */
+const contradictionChanges = (previous: ClusterState | undefined, next: ClusterState): Change[] => {
+  if (previous === undefined || previous.contradictions === next.contradictions) return [];
+  const known = new Set(previous.contradictions.map(({ id }) => id));
+  return next.contradictions.flatMap(({ id, kind, instances, words }): Change[] => {
+    const instance = next.instances.get(instances[0] ?? '@');
+    // An instance that is down, a split group and a member that reports another group size have their own events.
+    const isOdd = kind === 'sizes' && instances.some((one) => next.instances.get(one)?.split === kind);
+    const isEvent = kind === 'active-but-silent' || kind === 'two-leaders' || isOdd;
+    if (known.has(id) || isEvent || instance === undefined) return [];
+    const { verdict } = instance;
+    return [{ subject: { kind: 'instance', id: instance.id }, from: verdict, to: verdict, reason: words }];
+  });
+};
+
+/**
+ * Lists the changes from one cluster state to the next, numbered from `nextSeq`, newest last: nodes that become
+ * unreachable or come back, instances, quorums, contradictions, the cluster. A node that is unreachable, or that
+ * answers only over ssh, is one event and not one per service. The first result of a healthy instance is no event.
+ */
+export const diffEvents = (
+  previous: ClusterState | undefined,
+  next: ClusterState,
+  nextSeq: number,
+): ClusterEvent[] => {
+  if (previous === next) return [];
+  const changes: Change[] = [];
+  if (previous?.nodes !== next.nodes) {
+    for (const node of next.nodes.values()) changes.push(...nodeChange(previous?.nodes.get(node.name), node));
+  }
+  if (previous?.instances !== next.instances) {
+    for (const instance of next.instances.values()) changes.push(...instanceChange(previous, next, instance));
+  }
+  if (previous?.services !== next.services) {
+    for (const service of next.services.values()) {
+      changes.push(...serviceChange(previous?.services.get(service.name), service, next));
+    }
+  }
+  changes.push(...contradictionChanges(previous, next), ...clusterChange(previous, next));
+  return changes.map((change, index) => ({ seq: nextSeq + index, atMs: next.atMs, ...change }));
+};

@@ -1,0 +1,99 @@
+/** Detects whether this process keeps up with its polls, and computes how much to slow them down if not. Pure. */
+
+import type { ClusterFacts, JudgeOptions } from '../../model/cluster.ts';
+import type { OwnLag, OwnLoad } from '../../model/own-load.ts';
+import { formatAge, formatSpan, plural } from '../../model/text/durations.ts';
+
+/**
+ * Shares of time in which this process was stalled. From the first on, healthy checks are polled half as often; from
+ * the second on, a third as often.
+ */
+const LATE_SHARES = [0.5, 0.75] as const;
+/** The share must fall this far below a limit before polling speeds up again. */
+const RELIEF = 0.15;
+/** Slack grows in steps that double, so that small changes of the load do not invalidate cached verdicts. */
+const LEAST_SLACK_MS = 500;
+/** For a single poll, less stalled time than this is not reported. */
+const LEAST_REPORTED_MS = 3000;
+/** From this share of a core on, this process itself causes the delay, not other work on the host. */
+const FULL_CORE = 0.75;
+/** How many checks are sampled to measure the real poll interval. */
+const CHECKS_ASKED = 60;
+/** How many of the latest polls of each sampled check are used. */
+const POLLS_COUNTED = 4;
+/** The reported interval changes only when the real one differs from it by more than this factor. */
+const SAME_PACE = 1.5;
+
+const slackFor = (lateMs: number): number =>
+  lateMs < LEAST_SLACK_MS ? 0 : LEAST_SLACK_MS * 2 ** Math.ceil(Math.log2(lateMs / LEAST_SLACK_MS));
+
+const stretchFor = (lateShare: number, before: number): number => {
+  const stretch = 1 + LATE_SHARES.filter((share) => lateShare >= share).length;
+  const relieved = 1 + LATE_SHARES.filter((share) => lateShare >= share - RELIEF).length;
+  return Math.max(stretch, Math.min(before, relieved));
+};
+
+/**
+ * The median time between two polls of a healthy check, measured from its history, ms; 0 before there are two polls.
+ */
+const scheduleMs = ({ checks }: ClusterFacts): number => {
+  const gaps: number[] = [];
+  const every = Math.max(1, Math.floor(checks.size / CHECKS_ASKED));
+  let at = 0;
+  for (const { history, target } of checks.values()) {
+    at += 1;
+    if (at % every !== 0 || target.spec.intervalMs !== undefined) continue;
+    const recent = history.slice(-POLLS_COUNTED);
+    const [first, last] = [recent[0], recent.at(-1)];
+    if (first === undefined || last === undefined || recent.length < 2) continue;
+    // Failing checks are polled sooner or with backoff, so they are left out.
+    if (recent.every(({ ok }) => ok)) gaps.push((last.atMs - first.atMs) / (recent.length - 1));
+  }
+  return gaps.toSorted((one, other) => one - other)[Math.floor(gaps.length / 2)] ?? 0;
+};
+
+/** What `load` means for the polls; undefined while this process keeps up. The same object while nothing changes. */
+export const lagOf = (
+  { lateShare, lateMs, behindMs, cpuShare }: OwnLoad,
+  facts: ClusterFacts,
+  { lag: before, intervalMs }: Pick<JudgeOptions, 'lag' | 'intervalMs'>,
+): OwnLag | undefined => {
+  const stretch = stretchFor(lateShare, before?.stretch ?? 1);
+  const slackMs = slackFor(Math.max(lateMs, behindMs) + 3 * (stretch - 1) * intervalMs);
+  if (slackMs === 0) return undefined;
+  const isOwnWork = stretch > 1 && cpuShare >= FULL_CORE;
+  if (stretch === 1) {
+    return before?.slackMs === slackMs && before.stretch === 1 ? before : { slackMs, stretch, isOwnWork };
+  }
+  const realMs = Math.max(stretch * intervalMs, scheduleMs(facts));
+  const reportedMs = before?.everyMs ?? 0;
+  const isSame = realMs < reportedMs * SAME_PACE && reportedMs < realMs * SAME_PACE;
+  const everyMs = isSame ? reportedMs : Math.round(realMs / 1000) * 1000 || realMs;
+  const isUnchanged =
+    before?.slackMs === slackMs &&
+    before.stretch === stretch &&
+    before.everyMs === everyMs &&
+    before.isOwnWork === isOwnWork;
+  return isUnchanged ? before : { slackMs, stretch, everyMs, isOwnWork };
+};
+
+/**
+ * For a process that polls only once: the poll took `tookMs`, and this process was stalled for `lateMs` of that.
+ * Undefined while that is negligible.
+ */
+export const lagOfPoll = (tookMs: number, lateMs: number): OwnLag | undefined =>
+  lateMs < LATE_SHARES[0] * tookMs || lateMs < LEAST_REPORTED_MS
+    ? undefined
+    : { slackMs: lateMs, stretch: 1, isOwnWork: false, tookMs };
+
+/** "This host is too busy: each node is checked every 6 s."; undefined while there is nothing to report. */
+export const lagText = (lag: OwnLag | undefined, nodes: number): string | undefined => {
+  if (lag?.tookMs !== undefined) {
+    return `This host is too busy: one poll of ${plural(nodes, 'node')} took ${formatAge(lag.tookMs)}.`;
+  }
+  if (lag?.everyMs === undefined) return undefined;
+  const every = formatSpan(lag.everyMs);
+  return lag.isOwnWork
+    ? `This console is too slow for ${plural(nodes, 'node')}: it checks each every ${every}.`
+    : `This host is too busy: each node is checked every ${every}.`;
+};

@@ -1,0 +1,339 @@
+/** Reads the state of every unit in one node's boot from systemd, with times since that boot began. */
+
+import type { ClusterState } from '../../model/cluster.ts';
+import { type ClusterNode, instanceId } from '../../model/inventory.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import { formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
+import { stepByName } from '../../model/topology/graph.ts';
+import { hasSeveral, hasUnit } from '../../model/topology/service-units.ts';
+import {
+  isActiveAtOnce,
+  type Service,
+  type Step,
+  type Topology,
+  type UnitName,
+} from '../../model/topology.ts';
+import { isBootOver, isOnCall, isRecurring } from '../health/inactive-reason.ts';
+import { isStartDone, skippedBy } from '../health/skipped-start.ts';
+import { loadFault } from '../health/unit-file-notes.ts';
+import { elapsedOnNode, failureOf, isFailing } from '../health/unit-verdict.ts';
+import { failedText, reasonText } from '../reasons/text.ts';
+import type { BootEntry, BootState } from './model.ts';
+
+/** A unit of the boot, as the topology documents it for one node. */
+type BootUnit = {
+  readonly unit: UnitName;
+  readonly name: string;
+  readonly inChain: boolean;
+  /** Absent for the targets at both ends of the chain. */
+  readonly of?: Service | Step;
+};
+
+/** A boot entry before its dependencies are evaluated. */
+export type Reading = Pick<
+  BootEntry,
+  'unit' | 'name' | 'inChain' | 'state' | 'documentedMs' | 'words' | 'detail'
+> & {
+  /**
+   * Times since the boot began, for the unit's start during the boot and not a later one. Undefined when systemd cannot
+   * tell.
+   */
+  readonly beginMs: number | undefined;
+  readonly endMs: number | undefined;
+  readonly elapsedMs: number | undefined;
+  /** Units after it do not wait for its port. */
+  readonly isActiveAtOnce: boolean;
+  /** systemd has a job to start it. Without one, nothing starts it. */
+  readonly isQueued: boolean;
+};
+
+export type NodeReading = {
+  readonly over: boolean;
+  readonly readings: readonly Reading[];
+  /** When the first unit of the boot started, on the node's clock. */
+  readonly begunMs: number | undefined;
+};
+
+const isStep = (of: Service | Step): of is Step => 'remainAfterExit' in of;
+const documentedOf = (of: Service | Step | undefined): number | undefined => of?.startMs;
+
+/** The units of a node's boot: the documented chain in its order, then the other services. */
+const bootUnits = (topology: Topology, node: ClusterNode): BootUnit[] => {
+  const { chain, ready } = topology.firstBoot;
+  const here = topology.services.filter((service) => node.services.includes(service.name));
+  const service = (unit: UnitName): Service | undefined => here.find((other) => hasUnit(other, unit));
+  const chained = chain.flatMap((unit): BootUnit[] => {
+    if (unit === ready.unit) return [];
+    const step = stepByName(topology, unit);
+    if (step !== undefined) {
+      const runsHere = step.service === undefined || node.services.includes(step.service);
+      return runsHere ? [{ unit, name: step.name, inChain: true, of: step }] : [];
+    }
+    const of = service(unit);
+    if (of !== undefined) return [{ unit, name: of.name, inChain: true, of }];
+    const isTarget = unit.endsWith('.target');
+    return isTarget ? [{ unit, name: unit.replace(/\.target$/u, ''), inChain: true }] : [];
+  });
+  const beside = here
+    .filter((other) => !chain.some((unit) => hasUnit(other, unit)))
+    .map((of): BootUnit => ({ unit: of.unit, name: of.name, inChain: false, of }));
+  return [...chained, { unit: ready.unit, name: 'ready', inChain: true }, ...beside];
+};
+
+/** It was down before its current start, so its times are not those of its first start. */
+const wasDown = (unit: UnitFacts): boolean => (unit.inactiveEnterMs ?? 0) > 0;
+
+const firstStart = (units: readonly UnitFacts[]): number | undefined => {
+  const begun = units.filter((unit) => (unit.inactiveExitMs ?? 0) > 0);
+  const first = begun.filter((unit) => !wasDown(unit));
+  const times = (first.length > 0 ? first : begun).flatMap((unit) => unit.inactiveExitMs ?? []);
+  return times.length === 0 ? undefined : Math.min(...times);
+};
+
+/**
+ * The type of the job that systemd has queued for a unit, "start" when the type is not known; undefined without a job.
+ */
+const jobType = (unit: UnitFacts, snapshot: NodeUnits): string | undefined => {
+  const id = unit.job ?? 0;
+  if (id === 0) return undefined;
+  return snapshot.jobs?.find((job) => job.id === id && job.unit === unit.unit)?.type ?? 'start';
+};
+
+/** The queued job leaves the unit running. */
+const isToStart = (unit: UnitFacts, snapshot: NodeUnits): boolean => {
+  const type = jobType(unit, snapshot);
+  return type !== undefined && type !== 'stop';
+};
+
+const downState = (unit: UnitFacts, of: Service | Step, over: boolean, snapshot: NodeUnits): BootState => {
+  if (isToStart(unit, snapshot)) return 'waiting';
+  if (isOnCall(unit) || (isStep(of) && isStartDone(unit))) return 'done';
+  return over || skippedBy(unit) !== undefined ? 'left-behind' : 'waiting';
+};
+
+/** A daemon that was just executed and does not answer its checks yet. */
+const isWarming = (of: Service | Step, upMs: number | undefined, answers: boolean): boolean =>
+  isActiveAtOnce(of.type) && !answers && upMs !== undefined && upMs <= (documentedOf(of) ?? 0);
+
+const stateOf = (
+  unit: UnitFacts,
+  of: Service | Step,
+  over: boolean,
+  startingMs: number | undefined,
+  answers: boolean,
+  snapshot: NodeUnits,
+): BootState => {
+  if (loadFault(unit) !== undefined || isFailing(unit)) return 'failed';
+  switch (unit.active) {
+    case 'active':
+      return isWarming(of, startingMs, answers) ? 'starting' : 'done';
+    case 'reloading':
+    case 'refreshing':
+      return 'done';
+    case 'activating': {
+      const documentedMs = documentedOf(of);
+      const isLate = documentedMs !== undefined && startingMs !== undefined && startingMs > 2 * documentedMs;
+      return isLate ? 'late' : 'starting';
+    }
+    case 'inactive':
+    case 'deactivating':
+      return downState(unit, of, over, snapshot);
+    default:
+      return 'unknown';
+  }
+};
+
+/** "0:07 of 0:15"; without a documented time only the first part. */
+const progressText = (elapsedMs: number | undefined, documentedMs: number | undefined): string =>
+  elapsedMs === undefined
+    ? ''
+    : documentedMs === undefined
+      ? formatElapsed(elapsedMs)
+      : `${formatElapsed(elapsedMs)} of ${formatElapsed(documentedMs)}`;
+
+const doneText = (unit: UnitFacts, isOfBoot: boolean, elapsedMs: number | undefined): string => {
+  const restarts = unit.restarts ?? 0;
+  const took = elapsedMs === undefined ? '' : formatTook(elapsedMs);
+  if (skippedBy(unit) !== undefined) return 'not needed: its condition is not met';
+  const again = restarts > 0 ? `after ${plural(restarts, 'restart')}` : isOfBoot ? '' : 'started again since';
+  return [took, again].filter((part) => part !== '').join(' ');
+};
+
+/** A job of another type, such as `restart`, is named: somebody requested it, and not the boot. */
+const queueText = (type: string | undefined): string => {
+  if (type === undefined) return 'has no job';
+  if (type === 'stop') return 'is to stop';
+  return type === 'start' ? 'queued by systemd' : `queued to ${type}`;
+};
+
+type EntryText = Pick<BootEntry, 'words' | 'detail'>;
+
+const entryText = (words: string, detail = words): EntryText => ({ words, detail });
+
+const entryTextOf = (
+  unit: UnitFacts,
+  of: Service | Step,
+  state: BootState,
+  elapsedMs: number | undefined,
+  isOfBoot: boolean,
+  snapshot: NodeUnits,
+  nowMs: number,
+): EntryText => {
+  switch (state) {
+    case 'failed': {
+      const fault = loadFault(unit);
+      if (fault !== undefined) return entryText(fault.words);
+      const failure = failureOf(unit, snapshot, nowMs);
+      return entryText(failedText(failure), failedText(failure, false));
+    }
+    case 'starting':
+    case 'late': {
+      const progress = progressText(elapsedMs, documentedOf(of));
+      return entryText(progress === '' ? state : `${state} ${progress}`, progress);
+    }
+    case 'left-behind': {
+      if (unit.active === 'deactivating') return entryText('stopping');
+      const by = skippedBy(unit);
+      return entryText(
+        by === undefined ? 'down, and nothing will start it' : reasonText({ kind: 'skipped', by }),
+      );
+    }
+    case 'waiting':
+      return entryText(unit.active === 'deactivating' ? 'stopping' : queueText(jobType(unit, snapshot)));
+    case 'done':
+      return entryText(doneText(unit, isOfBoot, elapsedMs));
+    case 'unknown':
+      return entryText(
+        unit.load === 'unreadable' ? reasonText({ kind: 'unit-note', how: 'unreadable' }) : unit.active,
+      );
+    default:
+      return state satisfies never;
+  }
+};
+
+const since = (timeMs: number | undefined, begunMs: number | undefined): number | undefined =>
+  timeMs === undefined || timeMs <= 0 || begunMs === undefined ? undefined : Math.max(0, timeMs - begunMs);
+
+type Context = {
+  readonly snapshot: NodeUnits;
+  readonly over: boolean;
+  readonly begunMs: number | undefined;
+  readonly nowMs: number;
+  readonly answers: (of: Service | Step, unit: UnitFacts) => boolean;
+};
+
+const readUnit = (
+  { unit: name, name: title, inChain }: BootUnit,
+  of: Service | Step,
+  unit: UnitFacts,
+  context: Context,
+): Reading => {
+  const { snapshot, over, begunMs, nowMs } = context;
+  const startingMs = elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs);
+  const state = stateOf(unit, of, over, startingMs, context.answers(of, unit), snapshot);
+  const isOfBoot = !(over && wasDown(unit));
+  const isAtOnce = isActiveAtOnce(of.type);
+  // For a unit that is down, the start time belongs to an earlier run, if there was one.
+  const isBegun = state !== 'waiting' && state !== 'left-behind' && isOfBoot;
+  const beginMs = isBegun ? since(unit.inactiveExitMs, begunMs) : undefined;
+  const upMs = unit.active === 'inactive' ? unit.inactiveEnterMs : unit.activeEnterMs;
+  const endMs = state === 'done' && isOfBoot ? since(upMs, begunMs) : undefined;
+  const tookMs =
+    isAtOnce || beginMs === undefined || endMs === undefined ? undefined : Math.max(0, endMs - beginMs);
+  const elapsedMs = state === 'starting' || state === 'late' ? startingMs : tookMs;
+  return {
+    unit: name,
+    name: title,
+    inChain,
+    state,
+    beginMs,
+    endMs,
+    elapsedMs,
+    documentedMs: of.startMs,
+    ...entryTextOf(unit, of, state, elapsedMs, isOfBoot, snapshot, nowMs),
+    isActiveAtOnce: isAtOnce,
+    isQueued: isToStart(unit, snapshot),
+  };
+};
+
+const unseen = ({ unit, name, inChain, of }: BootUnit): Reading => ({
+  unit,
+  name,
+  inChain,
+  state: 'unknown',
+  beginMs: undefined,
+  endMs: undefined,
+  elapsedMs: undefined,
+  ...(of?.startMs === undefined ? {} : { documentedMs: of.startMs }),
+  ...entryText('no data yet'),
+  isActiveAtOnce: isActiveAtOnce(of?.type),
+  isQueued: true,
+});
+
+const target = (boot: BootUnit, isDone: boolean, atMs: number | undefined, words: string): Reading => ({
+  ...unseen(boot),
+  state: isDone ? 'done' : 'waiting',
+  beginMs: isDone ? atMs : undefined,
+  endMs: isDone ? atMs : undefined,
+  ...entryText(isDone ? '' : words),
+});
+
+/** The last entry, `ready`, is done when all others are done and systemd has nothing else to start. */
+const readReady = (boot: BootUnit, readings: readonly Reading[], over: boolean): Reading => {
+  const isAll = readings.every((reading) => reading.state === 'done');
+  const ends = readings.flatMap((reading) => reading.endMs ?? reading.beginMs ?? []);
+  const endMs = ends.length === 0 ? undefined : Math.max(...ends);
+  return target(boot, isAll && over, endMs, isAll ? 'waits for units that are not watched' : '');
+};
+
+/**
+ * Reads one node's snapshot. Timers' jobs, and steps that do not exist on the node, are left out; the state of targets
+ * is derived from the units around them. Without a snapshot everything is unknown.
+ */
+export const readNode = (
+  topology: Topology,
+  node: ClusterNode,
+  snapshot: NodeUnits | undefined,
+  cluster: ClusterState,
+  nowMs: number,
+): NodeReading => {
+  const boots = bootUnits(topology, node);
+  if (snapshot === undefined) return { over: false, readings: boots.map(unseen), begunMs: undefined };
+  const facts = new Map(snapshot.units.map((unit) => [unit.unit, unit]));
+  const over = isBootOver(snapshot);
+  const begunMs = firstStart(boots.flatMap(({ unit }) => facts.get(unit) ?? []));
+  const context: Context = {
+    snapshot,
+    over,
+    begunMs,
+    nowMs,
+    answers: (of, unit) => {
+      const instance = cluster.instances.get(instanceId(of.name, node.name));
+      const isProven = instance?.provenMs !== undefined && instance.provenMs === unit.activeEnterMs;
+      return isProven || instance?.verdict === 'ok' || instance?.verdict === 'degraded';
+    },
+  };
+  const { ready } = topology.firstBoot;
+  const readings = boots.flatMap((boot): Reading[] => {
+    if (boot.unit === ready.unit) return [];
+    // All units of the boot are ordered after the targets at the start of the chain.
+    if (boot.of === undefined) {
+      const isReached = begunMs !== undefined || over;
+      return [target(boot, isReached, begunMs === undefined ? undefined : 0, 'waits for the network')];
+    }
+    // Of several units, the one that tells how the whole is.
+    const unit = hasSeveral(boot.of)
+      ? cluster.instances.get(instanceId(boot.of.name, node.name))?.unit
+      : facts.get(boot.unit);
+    if (unit === undefined) return [unseen(boot)];
+    // A node may have removed or masked the steps that it no longer needs.
+    if (isStep(boot.of) && (unit.load === 'not-found' || unit.load === 'masked')) return [];
+    // A timer's job runs when its time has come, and no boot waits for it.
+    if (!isStep(boot.of) && isRecurring(unit)) return [];
+    return [readUnit(boot, boot.of, unit, context)];
+  });
+  const last = boots.find((boot) => boot.unit === ready.unit);
+  const end = last === undefined ? [] : [readReady(last, readings, over)];
+  const chain = readings.filter((reading) => reading.inChain);
+  return { over, begunMs, readings: [...chain, ...end, ...readings.filter((one) => !one.inChain)] };
+};

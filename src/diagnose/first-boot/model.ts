@@ -1,0 +1,107 @@
+/**
+ * Types of a cluster's boot: every entry of every node, the progress of the cluster, and the time that the boot took.
+ */
+import type { NodeName } from '../../model/inventory.ts';
+import type { UnitName } from '../../model/topology.ts';
+
+/**
+ * `waiting`: its turn has not come. `failed`: it failed, perhaps repeatedly. `left-behind`: the boot is over, the unit
+ * is down, and no job will start it. `unknown`: there is no snapshot of its node's systemd.
+ */
+export type BootState = 'unknown' | 'waiting' | 'starting' | 'late' | 'failed' | 'left-behind' | 'done';
+
+/** A target, service or first-boot step on one node. Times are ms since that node's boot began, on its own clock. */
+export type BootEntry = {
+  readonly unit: UnitName;
+  /** The service's or step's name, `network-online`, or `ready` for the end of the chain. */
+  readonly name: string;
+  /** Part of the documented chain; the other entries start in parallel. */
+  readonly inChain: boolean;
+  readonly state: BootState;
+  readonly beginMs?: number;
+  readonly endMs?: number;
+  /** How long it has been starting, or how long the start took; absent when systemd cannot tell. */
+  readonly elapsedMs?: number;
+  readonly documentedMs?: number;
+  /** When it is expected to start and end; absent once done, and when it waits for a failed entry. */
+  readonly expected?: { readonly beginMs: number; readonly endMs: number };
+  /** The entry that ultimately holds this one up, which need not be its direct predecessor. */
+  readonly waitsFor?: string;
+  /** "starting 0:07 of 0:15", "waits for flaredb: starting 0:07 of 0:15", "exit 1, 3 restarts, next in 7 s", "0:14". */
+  readonly words: string;
+  /** The same for places that already show the state: "0:07 of 0:15", "exit 1, 3 restarts". */
+  readonly detail: string;
+};
+
+export type NodeBoot = {
+  readonly node: NodeName;
+  /** There is a snapshot of its systemd. */
+  readonly seen: boolean;
+  /** systemd has nothing more to start. */
+  readonly over: boolean;
+  /** The chain first, in its order, then the other services. */
+  readonly entries: readonly BootEntry[];
+  readonly done: number;
+  /** The entry that holds up this node; absent when all are done. */
+  readonly at?: BootEntry;
+  /** Time since the boot began; absent when the node's clock is not known. */
+  readonly elapsedMs?: number;
+  /** Time until every entry is done; absent when an entry failed, and without a snapshot. */
+  readonly remainingMs?: number;
+  /** When the boot began, and when it was or will be complete; on our clock. */
+  readonly begunAtMs?: number;
+  readonly readyAtMs?: number;
+  /** It booted long before the newest boot and is no part of that. */
+  readonly earlier: boolean;
+  /** The cluster's readiness waits for this node: it is clearly the last. */
+  readonly last: boolean;
+  /** Age of the snapshot that these values come from. */
+  readonly snapshotAgeMs?: number;
+};
+
+/** The entry that holds up the cluster; never one that is done. */
+export type Holder = {
+  readonly node: NodeName;
+  readonly unit: UnitName;
+  /** "flaredb on node03: starting 0:07 of 0:15" */
+  readonly words: string;
+};
+
+/** One entry across all nodes, compared with its documented time. */
+export type DriftRow = {
+  readonly unit: UnitName;
+  readonly name: string;
+  readonly documentedMs?: number;
+  readonly fastestMs?: number;
+  readonly slowest?: { readonly node: NodeName; readonly tookMs: number };
+  /** How many nodes have the entry, and on how many it is done. */
+  readonly nodes: number;
+  readonly done: number;
+  /** The first node on which it is not done, and why. */
+  readonly undone?: { readonly node: NodeName; readonly state: BootState; readonly words: string };
+};
+
+/** `unfinished`: systemd has finished on every node with a snapshot, but some entries are not done. */
+export type BootPhase = 'unseen' | 'booting' | 'unfinished' | 'ready';
+
+export type BootProgress = {
+  readonly phase: BootPhase;
+  readonly nodes: readonly NodeBoot[];
+  readonly done: number;
+  readonly total: number;
+  /** Time until the cluster is ready; absent when it is ready, and when something must be fixed first. */
+  readonly etaMs?: number;
+  readonly heldBy?: Holder;
+  /** The boot ended long ago, before the console started: only its duration is of interest. */
+  readonly past: boolean;
+  /** From the start of the first node's boot until the last node is ready; only when ready. */
+  readonly tookMs?: number;
+  /** The entry that exceeds its documented time by most; when none does, the one that took longest. */
+  readonly slowest?: {
+    readonly name: string;
+    readonly node: NodeName;
+    readonly tookMs: number;
+    readonly documentedMs: number;
+  };
+  readonly drift: readonly DriftRow[];
+};

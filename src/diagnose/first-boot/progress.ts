@@ -1,0 +1,198 @@
+/**
+ * Computes the progress of a cluster's boot from the systemd snapshots: how far it is, what holds it up, and when it is
+ * ready.
+ */
+import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import type { ClusterNode, Inventory } from '../../model/inventory.ts';
+import { topologyOn } from '../../model/topology/same-unit.ts';
+import type { Topology } from '../../model/topology.ts';
+import { driftOf } from './drift.ts';
+import { readNode } from './entries.ts';
+import { forecastOf } from './forecast.ts';
+import type { BootEntry, BootPhase, BootProgress, DriftRow, Holder, NodeBoot } from './model.ts';
+import { buildEntries } from './waits.ts';
+
+/** Nodes that are ready within this time of each other count as equally fast. */
+const SAME_MS = 1000;
+/** Nodes that started within this time of the newest one belong to the same boot. */
+const ONE_BOOT_MS = 10 * 60_000;
+const LONG_AGO_MS = 60 * 60_000;
+
+export type BootInput = {
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly facts: ClusterFacts;
+  readonly cluster: ClusterState;
+  readonly nowMs: number;
+};
+
+type Draft = Omit<NodeBoot, 'earlier' | 'last'>;
+
+const nodeDraft = (node: ClusterNode, input: BootInput): Draft => {
+  const { facts, cluster, nowMs } = input;
+  const topology = topologyOn(input.topology, node);
+  const snapshot = facts.units.get(node.name);
+  const { over, readings, begunMs } = readNode(topology, node, snapshot, cluster, nowMs);
+  const elapsedMs =
+    snapshot?.monotonicMs === undefined || begunMs === undefined
+      ? undefined
+      : Math.max(0, snapshot.monotonicMs + (nowMs - snapshot.atMs) - begunMs);
+  const forecasts = forecastOf(topology, readings);
+  const entries = buildEntries(readings, forecasts, elapsedMs);
+  const ready = entries.find((entry) => entry.unit === topology.firstBoot.ready.unit);
+  const forecast = ready === undefined ? undefined : forecasts.get(ready.unit);
+  const at =
+    ready?.state === 'done' ? undefined : entries.find((entry) => entry.unit === forecast?.holder.unit);
+  const isKnown = entries.every((entry) => entry.state !== 'unknown');
+  const remainingMs = isKnown && Number.isFinite(forecast?.endsInMs) ? forecast?.endsInMs : undefined;
+  // Computed on our clock from the node's monotonic time: the node's wall clock may be wrong.
+  const begunAtMs = elapsedMs === undefined ? undefined : nowMs - elapsedMs;
+  const readyAtMs =
+    begunAtMs === undefined || remainingMs === undefined
+      ? undefined
+      : ready?.state === 'done'
+        ? begunAtMs + (ready.endMs ?? 0)
+        : nowMs + remainingMs;
+  return {
+    node: node.name,
+    seen: snapshot !== undefined,
+    over,
+    entries,
+    done: entries.filter((entry) => entry.state === 'done').length,
+    at,
+    elapsedMs,
+    remainingMs,
+    begunAtMs,
+    readyAtMs,
+    ...(snapshot === undefined ? {} : { snapshotAgeMs: Math.max(0, nowMs - snapshot.atMs) }),
+  };
+};
+
+/** Compares the nodes: which belong to the newest boot, and which is the last. */
+const compared = (drafts: readonly Draft[]): NodeBoot[] => {
+  const newest = Math.max(...drafts.map((draft) => draft.begunAtMs ?? -Infinity));
+  const isEarlier = ({ begunAtMs }: Draft): boolean =>
+    begunAtMs !== undefined && begunAtMs < newest - ONE_BOOT_MS;
+  const here = drafts.filter((draft) => draft.readyAtMs !== undefined && !isEarlier(draft));
+  const ordered = here.toSorted((a, b) => (b.readyAtMs ?? 0) - (a.readyAtMs ?? 0));
+  const lead = (ordered[0]?.readyAtMs ?? 0) - (ordered[1]?.readyAtMs ?? Infinity);
+  // While an entry fails, it is not known which node will be the last.
+  const isAllKnown = drafts.every(
+    (draft) => !draft.seen || isEarlier(draft) || draft.readyAtMs !== undefined,
+  );
+  const last = isAllKnown && lead >= SAME_MS ? ordered[0] : undefined;
+  return drafts.map((draft) => ({ ...draft, earlier: isEarlier(draft), last: draft === last }));
+};
+
+/** A node without a snapshot will still get one, unless ssh does not reach it. */
+const isExpected = (node: ClusterNode, facts: ClusterFacts): boolean => {
+  const link = facts.links.get(node.name);
+  const isFailing = link?.state === 'failed' || (link?.state === 'connecting' && link.after !== undefined);
+  return node.ssh !== undefined && !isFailing;
+};
+
+const holderOf = ({ node }: NodeBoot, entry: BootEntry): Holder => ({
+  node,
+  unit: entry.unit,
+  words: `${entry.name} on ${node}: ${entry.words}`,
+});
+
+/** What holds up the cluster: stuck entries first, then the longest path, then nodes without a snapshot. */
+const heldBy = (nodes: readonly NodeBoot[]): Holder | undefined => {
+  for (const state of ['failed', 'left-behind'] as const) {
+    for (const node of nodes) {
+      if (node.at?.state === state) return holderOf(node, node.at);
+    }
+  }
+  const slowest = nodes
+    .filter((node) => node.at !== undefined && node.remainingMs !== undefined)
+    .toSorted((a, b) => (b.remainingMs ?? 0) - (a.remainingMs ?? 0))[0];
+  if (slowest?.at !== undefined) return holderOf(slowest, slowest.at);
+  const unseen = nodes.find((node) => node.done < node.entries.length);
+  const entry = unseen?.entries.find((one) => one.state !== 'done');
+  return unseen === undefined || entry === undefined ? undefined : holderOf(unseen, entry);
+};
+
+const etaOf = (nodes: readonly NodeBoot[], input: BootInput): number | undefined => {
+  const seen = nodes.filter((node) => node.seen);
+  if (seen.length === 0 || seen.some((node) => node.remainingMs === undefined)) return undefined;
+  const etaMs = Math.max(...seen.map((node) => node.remainingMs ?? 0));
+  const coming = input.inventory.nodes.filter(
+    (node) => !input.facts.units.has(node.name) && isExpected(node, input.facts),
+  );
+  const whole = coming.map((node) => {
+    const topology = topologyOn(input.topology, node);
+    const { readings } = readNode(topology, node, undefined, input.cluster, input.nowMs);
+    return forecastOf(topology, readings).get(topology.firstBoot.ready.unit)?.endsInMs ?? 0;
+  });
+  const isSeenReady = seen.every((node) => node.done === node.entries.length);
+  // When all known nodes are ready, there is no estimate for a node that has not appeared yet.
+  return isSeenReady ? undefined : Math.max(etaMs, ...whole);
+};
+
+const phaseOf = (nodes: readonly NodeBoot[]): BootPhase => {
+  const seen = nodes.filter((node) => node.seen);
+  if (seen.length === 0) return 'unseen';
+  if (seen.some((node) => !node.over)) return 'booting';
+  return nodes.every((node) => node.done === node.entries.length) ? 'ready' : 'unfinished';
+};
+
+/**
+ * The boot ended long ago, before the console started. For nodes without a known clock every finished boot counts as
+ * past.
+ */
+const isPast = (nodes: readonly NodeBoot[], { facts, nowMs }: BootInput): boolean =>
+  nodes.every((node) => {
+    if (!node.seen) return true;
+    if (!node.over) return false;
+    if (node.begunAtMs === undefined) return true;
+    const ends = node.entries.map((entry) => entry.endMs ?? entry.beginMs ?? 0);
+    const endedAtMs = node.begunAtMs + Math.max(0, ...ends);
+    return endedAtMs < facts.startedAtMs && endedAtMs < nowMs - LONG_AGO_MS;
+  });
+
+const tookOf = (nodes: readonly NodeBoot[]): number | undefined => {
+  const here = nodes.filter((node) => !node.earlier);
+  const begun = here.flatMap((node) => node.begunAtMs ?? []);
+  const ready = here.flatMap((node) => node.readyAtMs ?? []);
+  if (begun.length === 0 || ready.length < begun.length) return undefined;
+  return Math.max(0, Math.max(...ready) - Math.min(...begun));
+};
+
+/** The entry that exceeds its documented time by most; when none does, the one that took longest. */
+const slowestOf = (drift: readonly DriftRow[]): BootProgress['slowest'] => {
+  const taken = drift.flatMap(({ name, slowest, documentedMs }) =>
+    slowest === undefined || documentedMs === undefined ? [] : [{ name, ...slowest, documentedMs }],
+  );
+  const late = taken.filter((entry) => entry.tookMs > entry.documentedMs);
+  const weight = (entry: (typeof taken)[number]): number =>
+    late.length > 0 ? entry.tookMs - entry.documentedMs : entry.tookMs;
+  return taken.toSorted((a, b) => weight(b) - weight(a))[0];
+};
+
+/**
+ * The progress of the boot as of `nowMs`. Pure; never throws. The estimate is never negative, and the entry that holds
+ * up the cluster is never a done one.
+ */
+export const bootProgress = (input: BootInput): BootProgress => {
+  const nodes = compared(input.inventory.nodes.map((node) => nodeDraft(node, input)));
+  const phase = phaseOf(nodes);
+  const done = nodes.reduce((sum, node) => sum + node.done, 0);
+  const drift = driftOf(nodes);
+  const etaMs = phase === 'ready' || phase === 'unseen' ? undefined : etaOf(nodes, input);
+  const holder = phase === 'ready' || phase === 'unseen' ? undefined : heldBy(nodes);
+  const tookMs = phase === 'ready' ? tookOf(nodes) : undefined;
+  const slowest = slowestOf(drift);
+  return {
+    phase,
+    nodes,
+    done,
+    total: nodes.reduce((sum, node) => sum + node.entries.length, 0),
+    past: phase !== 'booting' && phase !== 'unseen' && isPast(nodes, input),
+    etaMs,
+    heldBy: holder,
+    tookMs,
+    slowest,
+    drift,
+  };
+};

@@ -1,0 +1,172 @@
+/** Judges a large cluster from what Prometheus answered: how many instances of each service work, and why others do not. */
+
+import type { Verdict } from '../../model/cluster.ts';
+import { plural } from '../../model/text/durations.ts';
+import type { Service, Topology } from '../../model/topology.ts';
+import { worst } from '../health/rollup.ts';
+import { fleetCauses } from './causes.ts';
+import type { Fault, FaultKind, Fleet, FleetService, NodeFault, Sample, Tally } from './model.ts';
+import { nodeFaults } from './node-faults.ts';
+import { countOf, type FleetInput, type FleetLabels, probedService } from './read.ts';
+import { serviceFaults } from './service-faults.ts';
+
+const groupOf = ({ labels }: Sample, { group }: FleetLabels): string =>
+  group === undefined ? '' : (labels[group] ?? '');
+
+/** The samples' values in each group, put together. */
+const byGroup = (
+  samples: readonly Sample[],
+  labels: FleetLabels,
+  together: (one: number, other: number) => number = (one, other) => one + other,
+): ReadonlyMap<string, number> => {
+  const values = new Map<string, number>();
+  for (const sample of samples) {
+    const group = groupOf(sample, labels);
+    values.set(group, together(values.get(group) ?? 0, sample.value));
+  }
+  return values;
+};
+
+const NOTHING: Tally = { total: 0, down: 0, starting: 0, unknown: 0 };
+
+const add = (one: Tally, other: Tally): Tally => ({
+  total: one.total + other.total,
+  down: one.down + other.down,
+  starting: one.starting + other.starting,
+  unknown: one.unknown + other.unknown,
+});
+
+const UNKNOWN: readonly FaultKind[] = ['unreported', 'stale', 'no-data'];
+
+const kindIn = ({ kind, count }: Fault): Partial<Tally> => {
+  if (kind === 'starting') return { starting: count };
+  return UNKNOWN.includes(kind) ? { unknown: count } : { down: count };
+};
+
+const verdictOf = ({ total, down, starting, unknown }: Tally): Verdict => {
+  if (total === 0 || unknown === total) return 'unknown';
+  if (down > 0) return down + unknown === total ? 'down' : 'degraded';
+  if (starting > 0) return 'starting';
+  return unknown > 0 ? 'unknown' : 'ok';
+};
+
+const ABSENT: readonly FaultKind[] = ['unreported', 'no-node', 'no-data'];
+
+/**
+ * A service in one group. `reporting` is how many nodes report its unit, `probed` on how many it is probed, and `dead` how
+ * many of the group's `nodes` have no exporter that answers.
+ */
+const tallyOf = (
+  faults: readonly Fault[],
+  at: Readonly<Record<'reporting' | 'probed' | 'nodes' | 'dead', number>>,
+): Tally => {
+  const absent = countOf(faults.filter(({ kind }) => ABSENT.includes(kind)));
+  // After an hour, Prometheus has forgotten the units of a dead node. What runs on all others most likely ran there, too.
+  const runsEverywhere = at.reporting > 0 && at.reporting === at.nodes - at.dead;
+  const forgotten = runsEverywhere ? Math.max(0, at.dead - absent) : 0;
+  const sum = faults.map(kindIn).reduce<Tally>((one, other) => add(one, { ...NOTHING, ...other }), {
+    ...NOTHING,
+    unknown: forgotten,
+  });
+  const faulty = sum.down + sum.starting + sum.unknown;
+  return { ...sum, total: Math.max(at.reporting + absent + forgotten, at.probed, faulty) };
+};
+
+const serviceOf = (
+  service: Service,
+  faults: readonly Fault[],
+  { nodes, dead }: Readonly<Record<'nodes' | 'dead', ReadonlyMap<string, number>>>,
+  { topology, answers, labels }: FleetInput,
+): FleetService => {
+  const { name, title, unit } = service;
+  const reporting = byGroup(
+    answers.units.filter((sample) => sample.labels.name === unit),
+    labels,
+  );
+  // Several probes of a service may have ports of their own.
+  const probed = byGroup(
+    answers.probes.filter((sample) => probedService(topology.services, sample.labels) === name),
+    labels,
+    Math.max,
+  );
+  const own = Map.groupBy(
+    faults.filter((fault) => fault.service === name),
+    ({ group }) => group,
+  );
+  const groups = new Set([...reporting.keys(), ...probed.keys(), ...own.keys()]);
+  const tallies = new Map(
+    [...groups].map((group) => {
+      const at = { reporting, probed, nodes, dead };
+      const numbers = Object.entries(at).map(([what, of]) => [what, of.get(group) ?? 0]);
+      return [group, tallyOf(own.get(group) ?? [], Object.fromEntries(numbers))];
+    }),
+  );
+  const sum = [...tallies.values()].reduce(add, NOTHING);
+  return { name, title, ...sum, verdict: verdictOf(sum), byGroup: tallies };
+};
+
+/** How many nodes of each group have no exporter that answers. */
+const deadByGroup = (ofNodes: readonly NodeFault[]): ReadonlyMap<string, number> => {
+  const dead = ofNodes.filter(({ kind }) => kind === 'silent' || kind === 'exporter');
+  return new Map([...Map.groupBy(dead, ({ group }) => group)].map(([group, all]) => [group, countOf(all)]));
+};
+
+const byName = new Intl.Collator('en', { numeric: true });
+
+/** For a cluster without a known cause. */
+const sentenceOf = (nodes: number, services: readonly FleetService[], topology: Topology): string => {
+  if (nodes === 0) return 'Prometheus knows no node of this cluster.';
+  if (services.length === 0)
+    return `Prometheus knows no service of ${topology.title} on ${plural(nodes, 'node')}.`;
+  if (services.some(({ verdict }) => verdict !== 'ok')) return 'Not all services are known to work.';
+  return `All ${services.length} services on ${plural(nodes, 'node')} work.`;
+};
+
+/** "FlashDNS works on 9960 of 10000 nodes." for the services that the worst cause is about. */
+const usersOf = (services: readonly FleetService[]): string | undefined => {
+  const [one, ...others] = services.filter(({ verdict }) => verdict === 'down' || verdict === 'degraded');
+  if (one === undefined) return undefined;
+  const works = one.total - one.down - one.starting - one.unknown;
+  const what =
+    works === 0
+      ? `${one.title} works nowhere`
+      : `${one.title} works on ${works} of ${plural(one.total, 'node')}`;
+  return others.length === 0
+    ? `${what}.`
+    : `${what}; ${plural(others.length, 'more service')} on fewer than all.`;
+};
+
+export const judgeFleet = (input: FleetInput): Fleet => {
+  const { topology, labels, answers } = input;
+  const ofNodes = nodeFaults(input);
+  const faults = serviceFaults(input, ofNodes);
+  const nodes = byGroup(answers.nodes, labels);
+  const sizes = { nodes, dead: deadByGroup(ofNodes) };
+  const services = topology.services
+    .map((service) => serviceOf(service, faults, sizes, input))
+    .filter(({ total }) => total > 0);
+  const causes = fleetCauses(topology, faults, ofNodes, { nodes, services });
+  const count = [...nodes.values()].reduce((sum, one) => sum + one, 0);
+  const [first] = causes;
+  const worstFirst = services.toSorted(
+    (one, other) => Number(first?.services.includes(other.name)) - Number(first?.services.includes(one.name)),
+  );
+  const users = usersOf(worstFirst);
+  return {
+    nodes: count,
+    groups: [...nodes.keys()].toSorted(byName.compare),
+    services,
+    faults: faults.toSorted(
+      (one, other) =>
+        byName.compare(one.group, other.group) || byName.compare(one.node ?? '', other.node ?? ''),
+    ),
+    nodeFaults: ofNodes,
+    causes,
+    verdict: worst([
+      ...services.map(({ verdict }) => verdict),
+      ...(ofNodes.length > 0 ? (['degraded'] as const) : []),
+    ]),
+    sentence: first?.sentence ?? sentenceOf(count, services, topology),
+    ...(users === undefined ? {} : { users }),
+  };
+};

@@ -1,0 +1,122 @@
+/** A large cluster as Prometheus reports it: numbers for what is healthy, names for what is not. */
+import type { Verdict } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { ServiceName } from '../../model/topology.ts';
+
+/** One series in the answer to a question: its labels and its present value. */
+export type Sample = { readonly labels: Readonly<Record<string, string>>; readonly value: number };
+
+/** What is asked. The answers to those that end in `List` name each node, or only count them if there are too many. */
+export type QuestionName =
+  /** How many nodes Prometheus scrapes, by group. */
+  | 'nodes'
+  /** Nodes whose exporter does not answer. */
+  | 'silentNodeList'
+  /** Nodes of the last hour that Prometheus does not scrape any more. */
+  | 'lostNodeList'
+  /** Nodes without new data for three scrapes. */
+  | 'staleNodeList'
+  /** How many nodes report a unit, by group. */
+  | 'units'
+  | 'inactiveUnitList'
+  /** Units of the last hour that are not reported any more. */
+  | 'lostUnitList'
+  | 'staleUnitList'
+  /** How many nodes are probed, by group and port. */
+  | 'probes'
+  | 'failedProbeList';
+
+export type Answers = Readonly<Record<QuestionName, readonly Sample[]>> & {
+  /** The lists only count: their samples have no label for the node, and their values are numbers of nodes. */
+  readonly isCounted: boolean;
+  /** Probes that succeed, of nodes whose exporter does not answer. */
+  readonly answeringProbeList: readonly Sample[];
+  /** One sample for each unit of the nodes in `asked`, with its state; none for a unit that reloads. */
+  readonly states: readonly Sample[];
+  /** The nodes with inactive units that were asked for their states, as Prometheus names them. */
+  readonly asked: ReadonlySet<string>;
+};
+
+/**
+ * Why a service is not known to work on a node.
+ * - `failed`, `stopped`, `starting`, `stopping`: the state of its unit.
+ * - `inactive`: its unit is not active. Its exact state was not asked, because there are too many of them.
+ * - `no-answer`: its unit is active, but its probe fails.
+ * - `unreported`: its node answers, and does not report the unit.
+ * - `stale`: Prometheus has no new data of it.
+ * - `no-node`: its node does not answer.
+ * - `no-data`: nothing is known, because the exporter of its node does not answer.
+ */
+export type FaultKind =
+  | 'failed'
+  | 'stopped'
+  | 'starting'
+  | 'stopping'
+  | 'inactive'
+  | 'no-answer'
+  | 'unreported'
+  | 'stale'
+  | 'no-node'
+  | 'no-data';
+
+/** A service that is not known to work, on one node or, where there are too many to name, on `count` nodes of a group. */
+export type Fault = {
+  readonly service: ServiceName;
+  readonly group: string;
+  readonly node?: NodeName;
+  readonly count: number;
+  readonly kind: FaultKind;
+};
+
+/**
+ * - `silent`: neither its exporter nor any of its probed services answers.
+ * - `exporter`: its exporter does not answer. Its services do, or are not probed.
+ * - `lost`: Prometheus does not scrape it any more.
+ * - `stale`: Prometheus has no new data of it.
+ */
+export type NodeFault = {
+  readonly group: string;
+  readonly node?: NodeName;
+  readonly count: number;
+  readonly kind: 'silent' | 'exporter' | 'lost' | 'stale';
+};
+
+/** On how many nodes a service runs, and on how many of them it is down, starts, or is unknown. */
+export type Tally = {
+  readonly total: number;
+  readonly down: number;
+  readonly starting: number;
+  readonly unknown: number;
+};
+
+export type FleetService = Tally & {
+  readonly name: ServiceName;
+  readonly title: string;
+  readonly verdict: Verdict;
+  readonly byGroup: ReadonlyMap<string, Tally>;
+};
+
+/** Faults with one explanation, in a sentence. */
+export type FleetCause = {
+  readonly sentence: string;
+  readonly verdict: Extract<Verdict, 'down' | 'starting' | 'unknown'>;
+  /** How many nodes have it. */
+  readonly count: number;
+  readonly services: readonly ServiceName[];
+};
+
+export type Fleet = {
+  /** How many nodes there are, as far as Prometheus knows. */
+  readonly nodes: number;
+  /** In natural order; one without a name if nothing groups the nodes. */
+  readonly groups: readonly string[];
+  readonly services: readonly FleetService[];
+  readonly faults: readonly Fault[];
+  readonly nodeFaults: readonly NodeFault[];
+  /** Worst first. */
+  readonly causes: readonly FleetCause[];
+  readonly verdict: Verdict;
+  readonly sentence: string;
+  /** What it means for those who use the cluster; absent while everything works. */
+  readonly users?: string;
+};

@@ -1,0 +1,112 @@
+/** Finds the services that are not known to work, each once on a node, and why. Pure. */
+import type { NodeName } from '../../model/inventory.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import type { Fault, FaultKind, NodeFault, Sample } from './model.ts';
+import { countOf, type FleetInput, type Place, placeOf, probedNode, probedService } from './read.ts';
+
+const STATES: Readonly<Record<string, FaultKind>> = {
+  failed: 'failed',
+  inactive: 'stopped',
+  activating: 'starting',
+  deactivating: 'stopping',
+};
+
+/** Says less than a probe that fails. */
+const IS_VAGUE: readonly FaultKind[] = ['stale', 'unreported', 'no-data'];
+
+const kindOnNode = (fault: NodeFault['kind'] | undefined, otherwise: FaultKind): FaultKind => {
+  if (fault === undefined) return otherwise;
+  return fault === 'silent' ? 'no-node' : 'no-data';
+};
+
+/** The faults found so far. */
+const createFound = () => {
+  const found = new Map<string, Fault>();
+  return {
+    all: (): readonly Fault[] => [...found.values()],
+    /** A node has one fault for each service; where nodes are only counted, each kind is counted. */
+    add: (service: ServiceName, place: Place, kind: FaultKind | undefined): void => {
+      if (kind === undefined || place.count === 0) return;
+      const key = `${service} ${place.node ?? `${place.group} ${kind}`}`;
+      const before = found.get(key);
+      if (place.node === undefined) {
+        found.set(key, { service, ...place, kind, count: place.count + (before?.count ?? 0) });
+      } else if (before === undefined || (IS_VAGUE.includes(before.kind) && kind === 'no-answer')) {
+        found.set(key, { service, ...place, kind });
+      }
+    },
+  };
+};
+type Found = ReturnType<typeof createFound>;
+
+/** What systemd says of a unit that is not active. */
+const stateReader = ({ labels, answers }: FleetInput): ((sample: Sample) => FaultKind | undefined) => {
+  const keyOf = ({ labels: { name, ...rest } }: Sample): string => `${name} ${rest[labels.node]}`;
+  const states = new Map(answers.states.map((sample) => [keyOf(sample), sample.labels.state ?? '']));
+  return (sample) => {
+    const node = sample.labels[labels.node];
+    // While a unit reloads, none of its states holds.
+    return node === undefined || !answers.asked.has(node)
+      ? 'inactive'
+      : STATES[states.get(keyOf(sample)) ?? ''];
+  };
+};
+
+/** Where nodes are only counted, the faulty nodes of a group explain as many of its missing units. */
+const addMissing = (
+  found: Found,
+  service: ServiceName,
+  place: Place,
+  ofNodes: readonly NodeFault[],
+): void => {
+  const here = ofNodes.filter(({ group }) => group === place.group);
+  const silent = Math.min(place.count, countOf(here.filter(({ kind }) => kind === 'silent')));
+  const dark = Math.min(place.count - silent, countOf(here.filter(({ kind }) => kind !== 'silent')));
+  found.add(service, { ...place, count: silent }, 'no-node');
+  found.add(service, { ...place, count: dark }, 'no-data');
+  found.add(service, { ...place, count: place.count - silent - dark }, 'unreported');
+};
+
+/** Where nodes are only counted, those with another fault of this service most likely fail its probe, too. */
+const addFailing = (found: Found, service: ServiceName, place: Place): void => {
+  const same = found.all().filter((one) => one.service === service && one.group === place.group);
+  found.add(service, { ...place, count: Math.max(0, place.count - countOf(same)) }, 'no-answer');
+};
+
+/** What systemd says of a unit comes before what a probe says of its service. */
+export const serviceFaults = (input: FleetInput, ofNodes: readonly NodeFault[]): readonly Fault[] => {
+  const { topology, labels, answers } = input;
+  const found = createFound();
+  const stateOf = stateReader(input);
+  const onNode = new Map<NodeName | undefined, NodeFault['kind']>(
+    ofNodes.flatMap(({ node, kind }) => (node === undefined ? [] : [[node, kind]])),
+  );
+  const ofUnits = (samples: readonly Sample[]) =>
+    samples.flatMap((sample) => {
+      const service = topology.services.find(({ unit }) => unit === sample.labels.name)?.name;
+      return service === undefined ? [] : [{ service, sample, place: placeOf(sample, input) }];
+    });
+  for (const { service, place } of ofUnits(answers.staleUnitList)) found.add(service, place, 'stale');
+  for (const { service, place, sample } of ofUnits(answers.inactiveUnitList)) {
+    found.add(service, place, stateOf(sample));
+  }
+  for (const { service, place } of ofUnits(answers.lostUnitList)) {
+    if (place.node === undefined) addMissing(found, service, place, ofNodes);
+    else found.add(service, place, kindOnNode(onNode.get(place.node), 'unreported'));
+  }
+  for (const sample of answers.failedProbeList) {
+    const service = probedService(topology.services, sample.labels);
+    if (service === undefined) continue;
+    const place = placeOf(sample, input);
+    const node = probedNode(sample, labels);
+    if (answers.isCounted || node === undefined) {
+      addFailing(found, service, place);
+      continue;
+    }
+    const fault = onNode.get(node);
+    // A dead exporter does not explain why a service does not answer.
+    const kind = kindOnNode(fault === 'exporter' ? undefined : fault, 'no-answer');
+    found.add(service, { group: place.group, node, count: 1 }, kind);
+  }
+  return found.all();
+};

@@ -1,0 +1,54 @@
+/** Headlines about nodes where no service has failed: a node that cannot be read, and failed units beside the services. */
+
+import type { Headline } from '../../model/cluster.ts';
+import { plural } from '../../model/text/durations.ts';
+import { firstThatFits, onNodes } from '../../model/text/fit-line.ts';
+import type { Judged } from '../causes/judgement.ts';
+import { sshFailureOf } from '../health/first-poll.ts';
+import { sshWords } from '../this-end/notes.ts';
+
+/** Nothing is known of these nodes, because ssh fails and no check tells more. Undefined if there is none. */
+export const unreadNodes = ({ nodes }: Judged): Headline | undefined => {
+  const unread = [...nodes.values()].flatMap(({ name, verdict, link }) => {
+    const failure = verdict === 'unknown' ? sshFailureOf(link) : undefined;
+    return failure === undefined ? [] : [{ name, failure }];
+  });
+  // A refused login says more than a silence, and the operator can mend it from here.
+  const told = unread.find(({ failure }) => failure.kind !== 'timeout') ?? unread[0];
+  if (told === undefined) return undefined;
+  const names = unread.map(({ name }) => name);
+  const what =
+    names.length === nodes.size && nodes.size > 1
+      ? 'No node can be read over ssh'
+      : `${onNodes(names, nodes.size)} cannot be read over ssh`;
+  return {
+    verdict: 'unknown',
+    sentence: firstThatFits([`${what}: ${sshWords(told.failure)}.`, `${what}.`]),
+    cause: `${told.name} · ${told.failure.detail}`,
+    remedy: told.failure.remedy,
+  };
+};
+
+/** A warning of failed units that no failing service stands for. Undefined if there is none. */
+export const failedUnits = ({ nodes }: Judged): Headline | undefined => {
+  const all = [...nodes.values()];
+  const named = all.filter(({ failedUnits: here = [] }) => here.length > 0);
+  const units = [...new Set(named.flatMap(({ failedUnits: here = [] }) => here))];
+  const places = named.length > 0 ? named : all.filter(({ failedUnits: here }) => here !== undefined);
+  if (places.length === 0) return undefined;
+  const where = onNodes(
+    places.map(({ name }) => name),
+    nodes.size,
+  );
+  if (units.length === 0)
+    return { verdict: 'unknown', sentence: `systemd reports a failed unit on ${where}. Asking which …` };
+  const names = units.map((unit) => unit.replace(/\.service$/u, ''));
+  const counted = `${plural(units.length, 'unit')} ${units.length === 1 ? 'has' : 'have'} failed on ${where}`;
+  return {
+    verdict: 'degraded',
+    sentence: firstThatFits([
+      ...(units.length === 1 ? [`${names[0]} has failed on ${where}.`] : []),
+      `${counted}: ${names.join(', ')}.`,
+    ]),
+  };
+};

@@ -1,0 +1,95 @@
+/** Builds the headline while the cluster starts: the progress, which quorum forms, and what everything waits for. */
+
+import type { Headline, InstanceState, QuorumState } from '../../model/cluster.ts';
+import { instanceId } from '../../model/inventory.ts';
+import { plural } from '../../model/text/durations.ts';
+import { fitLine, onNodes } from '../../model/text/fit-line.ts';
+import { startedAfter } from '../../model/topology/graph.ts';
+import type { ServiceName, Topology } from '../../model/topology.ts';
+import type { Judged } from '../causes/judgement.ts';
+import { reasonText } from '../reasons/text.ts';
+
+/** It has begun to start, and does not wait for other units any more. */
+const hasBegun = (instance: InstanceState): boolean => instance.unit?.active !== 'inactive';
+
+/**
+ * The instance that most others on its node wait for; if several are equal, the first in the topology's order, then in
+ * the inventory's.
+ */
+const mostAwaited = (
+  topology: Topology,
+  state: Judged,
+  coming: readonly InstanceState[],
+): InstanceState | undefined => {
+  const followers = new Map<ServiceName, ReadonlySet<ServiceName>>(
+    [...new Set(coming.map((instance) => instance.service))].map((name) => [
+      name,
+      startedAfter(topology, name),
+    ]),
+  );
+  const isWaiting = (name: ServiceName, instance: InstanceState): boolean => {
+    const other = state.instances.get(instanceId(name, instance.node));
+    return other !== undefined && other.verdict !== 'ok' && !hasBegun(other);
+  };
+  const weightOf = (instance: InstanceState): number =>
+    [...(followers.get(instance.service) ?? [])].filter((name) => isWaiting(name, instance)).length;
+  const begun = coming.filter(hasBegun);
+  const weighed = (begun.length > 0 ? begun : coming).map(
+    (instance) => [instance, weightOf(instance)] as const,
+  );
+  return weighed.toSorted(([, a], [, b]) => b - a)[0]?.[0];
+};
+
+const formingText = ({ votes, expected, needed }: QuorumState): string =>
+  votes < needed
+    ? `${votes} of ${plural(expected, 'vote')}, ${needed} needed`
+    : `${votes} of ${plural(expected, 'member')} answer, no leader yet`;
+
+/** The first quorum that still forms: "Chainfire has no quorum yet: 1 of 3 votes, 2 needed." */
+const formingLine = (topology: Topology, state: Judged): string | undefined => {
+  for (const { name, title } of topology.services) {
+    const service = state.services.get(name);
+    const quorum = service?.quorum;
+    if (quorum === undefined || quorum.everHeld === true) continue;
+    const isForming = quorum.standing === 'forming' || service?.verdict === 'starting';
+    if (!isForming) continue;
+    return `${title} has no quorum yet: ${formingText(quorum)}.`;
+  }
+  return undefined;
+};
+
+/** The three lines while services are starting and nothing else is wrong; late services are named. */
+export const bringUp = (topology: Topology, state: Judged): Headline => {
+  const { counts, verdict } = state;
+  const all = [...state.instances.values()];
+  const isLate = verdict === 'late';
+  const coming = all.filter(
+    (instance) => instance.verdict === 'late' || (instance.verdict === 'starting' && !isLate),
+  );
+  const first = mostAwaited(topology, state, coming);
+  const ready = `${counts.ok} of ${all.length} instances ready.`;
+  const users = formingLine(topology, state);
+  const lines = users === undefined ? {} : { users: fitLine(users) };
+  if (first === undefined) return { verdict, sentence: `Cluster is starting: ${ready}`, ...lines };
+
+  const title = topology.services.find((service) => service.name === first.service)?.title ?? first.service;
+  const how = isLate ? 'is late' : 'is starting';
+  const behind = new Set(all.flatMap(({ verdict: its, node }) => (its === 'ok' ? [] : [node])));
+  // If all other nodes are healthy, one node restarts or boots, not the whole cluster.
+  const isHere = behind.size === 1 && state.nodes.size > 1;
+  const isOne = coming.length === 1 && (isHere || counts.ok === all.length - 1);
+  const late = coming.filter((instance) => instance.service === first.service);
+  const where = onNodes(
+    late.map((instance) => instance.node),
+    state.services.get(first.service)?.instances.length ?? 0,
+  );
+  const whole = isHere
+    ? `${title} and ${coming.length - 1} more are starting on ${first.node}: ${ready}`
+    : `Cluster ${how}: ${ready}`;
+  return {
+    verdict,
+    sentence: fitLine(isLate || isOne ? `${title} ${how} on ${where}: ${ready}` : whole),
+    ...lines,
+    cause: fitLine(`${first.service} on ${first.node} · ${reasonText(first.reason)}`),
+  };
+};

@@ -1,0 +1,273 @@
+/**
+ * Says in one line what a failure means for the users of the cloud: what is lost, what is degraded, and what still
+ * works.
+ */
+
+import type { RootCause } from '../../model/cause.ts';
+import type { CapabilityState, ClusterState, Risk } from '../../model/cluster.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { LINE_CHARS } from '../../model/text/fit-line.ts';
+import { hardClosure } from '../../model/topology/graph.ts';
+import type { CapabilityId, ServiceName, Topology } from '../../model/topology.ts';
+import { judgeEffects } from '../impact/capabilities.ts';
+import type { ImpactInput } from '../impact/service-impact.ts';
+import { serviceImpactsOf } from '../impact/service-impacts.ts';
+
+/** "New VMs" → "new VMs" inside a sentence. DNS, API and the like keep their capitals. */
+export const inSentence = (title: string): string =>
+  /^.[A-Z0-9]/u.test(title) ? title : `${title.slice(0, 1).toLowerCase()}${title.slice(1)}`;
+
+/** "new VMs" → "New VMs". */
+export const asSentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
+
+/** Capabilities that only operators use; mentioned only if no others are affected. */
+const OPERATORS: readonly CapabilityId[] = ['control-plane', 'configuration'];
+
+/** The capabilities that users notice; if there are none, those of operators. */
+export const forUsers = <T extends { readonly id: CapabilityId }>(states: readonly T[]): readonly T[] => {
+  const users = states.filter((state) => !OPERATORS.includes(state.id));
+  return users.length > 0 ? users : states;
+};
+
+/** Lists as many titles as fit into `maxChars` characters and counts the rest, followed by `what`: "… fail." */
+export const clause = (
+  states: readonly { readonly title: string }[],
+  what: string,
+  maxChars: number,
+): string => {
+  const titles = states.map((state) => inSentence(state.title));
+  for (let shown = titles.length; shown > 0; shown -= 1) {
+    const rest = titles.length - shown;
+    const items = rest === 0 ? titles : [...titles.slice(0, shown), `${rest} more`];
+    const text = `${asSentence(sentenceList(items))} ${what}`;
+    if (text.length <= maxChars || shown === 1) return text;
+  }
+  return '';
+};
+
+/**
+ * A capability that still works. The impact matrix marks it ✓ for a service that is involved, and nothing else affects
+ * it.
+ */
+const spared = (
+  topology: Topology,
+  capabilities: readonly CapabilityState[],
+): CapabilityState | undefined => {
+  const works = new Map(
+    capabilities.filter((state) => state.state === 'works').map((state) => [state.id, state]),
+  );
+  // While something is lost, merely degraded capabilities do not influence the choice.
+  const worst = capabilities.some(({ state }) => state === 'lost') ? 'lost' : 'degraded';
+  const worse = capabilities.filter(({ state }) => state === worst);
+  const hurt = new Set(worse.map((state) => state.id));
+  const guilty = new Set(worse.flatMap((state) => state.because));
+  const touching = topology.services.filter((service) =>
+    service.impact.some((row) => row.capabilities.some((id) => hurt.has(id))),
+  );
+  const ordered = [
+    ...touching.filter((service) => guilty.has(service.name)),
+    ...touching.filter((service) => !guilty.has(service.name)),
+  ];
+  for (const service of ordered) {
+    for (const row of service.impact) {
+      if (row.severity !== 'works') continue;
+      const found = row.capabilities.flatMap((id) => works.get(id) ?? [])[0];
+      if (found !== undefined) return found;
+    }
+  }
+  return undefined;
+};
+
+/** The services that put capabilities at this kind of risk, each once. */
+const atRisk = (
+  topology: Topology,
+  capabilities: readonly CapabilityState[],
+  kind: Risk['kind'],
+): readonly { readonly title: string; readonly risk: Risk }[] => {
+  const found = new Map<ServiceName, Risk>();
+  for (const { state, causes } of capabilities) {
+    if (state !== 'at-risk') continue;
+    for (const { service, risk } of causes) if (risk?.kind === kind) found.set(service, risk);
+  }
+  return [...found].map(([name, risk]) => ({
+    title: topology.services.find((service) => service.name === name)?.title ?? name,
+    risk,
+  }));
+};
+
+/** What one more failure would take away, the most precise text first; empty if nothing is at risk. */
+const riskSummary = (topology: Topology, capabilities: readonly CapabilityState[]): readonly string[] => {
+  // Two leaders are no lack of redundancy; the headline that names them also says what they mean.
+  if (atRisk(topology, capabilities, 'split').length > 0) return [];
+  const quorums = atRisk(topology, capabilities, 'quorum').map(({ title }) => title);
+  const [title = ''] = quorums;
+  if (quorums.length === 1) {
+    return [`One more ${title} failure loses the quorum.`, 'One more failure loses the quorum.'];
+  }
+  if (quorums.length > 1) {
+    return [
+      `One more failure loses the ${sentenceList(quorums, 'or')} quorum.`,
+      'One more failure loses a quorum.',
+    ];
+  }
+  const alone = atRisk(topology, capabilities, 'last');
+  const [first] = alone;
+  if (first?.risk.kind !== 'last') return [];
+  return alone.length === 1
+    ? [
+        `One more failure stops ${first.title}: only ${first.risk.node} runs it.`,
+        `One more failure stops ${first.title}.`,
+      ]
+    : [`${alone.length} services have only one instance left.`];
+};
+
+const firstFitting = (texts: readonly string[]): string | undefined =>
+  texts.find((text) => text.length <= LINE_CHARS);
+
+/** The state of every capability is known. Only then can we say that everything else works. */
+export const isSettled = (capabilities: readonly CapabilityState[]): boolean =>
+  capabilities.every(({ state }) => state !== 'unknown' && state !== 'starting');
+
+/**
+ * The effect on users, in at most 76 characters if possible; undefined if every capability works and would survive one
+ * more failure. Nothing is called unaffected unless all nodes can be seen (`isAllSeen`). `own`: a better sentence about
+ * what is lost, used if it fits.
+ */
+export const usersLine = (
+  topology: Topology,
+  capabilities: readonly CapabilityState[],
+  isAllSeen: boolean,
+  own?: string,
+): string | undefined => {
+  const lost = forUsers(capabilities.filter((state) => state.state === 'lost'));
+  const degraded = forUsers(capabilities.filter((state) => state.state === 'degraded'));
+  const risks = riskSummary(topology, capabilities);
+  if (lost.length === 0 && degraded.length === 0) {
+    const lead = isSettled(capabilities) ? 'No user impact yet. ' : '';
+    return firstFitting(risks.map((words) => `${lead}${words}`));
+  }
+
+  const kept = isAllSeen ? spared(topology, capabilities) : undefined;
+  const tail = kept === undefined ? '' : ` ${asSentence(kept.title)} are not affected.`;
+  if (lost.length === 0) {
+    const bare = clause(degraded, 'are degraded.', LINE_CHARS);
+    const both = firstFitting(risks.map((words) => `${bare} ${words}`));
+    return both ?? `${clause(degraded, 'are degraded.', LINE_CHARS - tail.length)}${tail}`;
+  }
+  const head =
+    own !== undefined && own.length + tail.length <= LINE_CHARS
+      ? own
+      : clause(lost, 'fail.', LINE_CHARS - tail.length);
+  if (degraded.length === 0) return `${head}${tail}`;
+  const middle = ` ${clause(degraded, 'are degraded.', LINE_CHARS)}`;
+  return head.length + middle.length + tail.length <= LINE_CHARS
+    ? `${head}${middle}${tail}`
+    : `${head}${tail}`;
+};
+
+/**
+ * The topology's own sentence about the lost capabilities: "Nobody can order." Undefined if several rows of the impact
+ * matrix speak, or if the one that does leaves out a lost capability.
+ */
+export const ownWords = (
+  topology: Topology,
+  state: ImpactInput,
+  capabilities: readonly CapabilityState[],
+): string | undefined => {
+  const lost = forUsers(capabilities.filter((one) => one.state === 'lost'));
+  if (lost.length === 0) return undefined;
+  const impacts = serviceImpactsOf(topology, state);
+  const rows = topology.services
+    .filter(({ name }) => impacts.get(name)?.kind === 'lost')
+    .flatMap(({ impact }) => impact)
+    .filter((row) => row.severity !== 'works' && row.capabilities.length > 0);
+  const [first] = rows;
+  const isOne = rows.every(({ text, severity }) => text === first?.text && severity === 'lost');
+  const isWhole = lost.every(({ id }) => rows.some((row) => row.capabilities.includes(id)));
+  return first !== undefined && isOne && isWhole ? `${first.text}.` : undefined;
+};
+
+/**
+ * What the topology says of lost services in sentences that belong to no capability: "PostgreSQL is read-only." First
+ * those of the causes, else those of services that need them; what only works worse is left out while something is lost.
+ * Undefined when it says nothing.
+ */
+const lossLine = (
+  topology: Topology,
+  state: ImpactInput,
+  causes: readonly RootCause[],
+): string | undefined => {
+  const failing = new Set(causes.flatMap(({ services }) => services));
+  // Only a sentence that is true now is the title of its effect.
+  const felt = judgeEffects(topology, state).filter(
+    (effect) => effect.state === 'lost' || (effect.state === 'degraded' && effect.title === effect.id),
+  );
+  const own = felt.filter(({ because }) => because.some((name) => failing.has(name)));
+  const above = felt.filter(({ because }) =>
+    because.some((name) => hardClosure(topology, name).some((below) => failing.has(below))),
+  );
+  const all = own.length > 0 ? own : above;
+  const lost = all.filter((effect) => effect.state === 'lost');
+  const texts = (lost.length > 0 ? lost : all).map(({ title }) => `${title}.`);
+  return texts.length === 0 ? undefined : texts.join(' ');
+};
+
+/** The effect on users of these causes: the capabilities first, then what belongs to none, if the line has space. */
+export const usersText = (
+  topology: Topology,
+  state: ImpactInput & Pick<ClusterState, 'capabilities'>,
+  causes: readonly RootCause[],
+): string | undefined => {
+  const { capabilities } = state;
+  const isAllSeen = [...state.nodes.values()].every((node) => node.reachable);
+  const line = usersLine(topology, capabilities, isAllSeen, ownWords(topology, state, capabilities));
+  const loss = lossLine(topology, state, causes);
+  if (line === undefined || loss === undefined) return line ?? loss;
+  // Without a worse capability the line only tells what one more failure would do.
+  if (!capabilities.some((one) => one.state === 'lost' || one.state === 'degraded')) return loss;
+  const both = `${line} ${loss}`;
+  return both.length <= LINE_CHARS ? both : line;
+};
+
+const BRIEF_CHARS = 36;
+
+/**
+ * "Down: new VMs, API logins +3": as many titles as fit, with the first of `tails` that leaves space for at least one.
+ */
+const briefList = (
+  lead: string,
+  states: readonly CapabilityState[],
+  tails: readonly string[] = [''],
+): string => {
+  const titles = states.map(({ title }) => inSentence(title));
+  const tries = tails.flatMap((tail) =>
+    titles.map((_, index) => {
+      const rest = index === 0 ? '' : ` +${index}`;
+      return `${lead}${titles.slice(0, titles.length - index).join(', ')}${rest}${tail}`;
+    }),
+  );
+  return tries.find((text) => text.length <= BRIEF_CHARS) ?? tries.at(-1) ?? '';
+};
+
+const briefRisk = (topology: Topology, capabilities: readonly CapabilityState[]): string | undefined => {
+  if (atRisk(topology, capabilities, 'split').length > 0) return undefined;
+  if (atRisk(topology, capabilities, 'quorum').length > 0) return 'quorum at risk';
+  const alone = atRisk(topology, capabilities, 'last');
+  const [first] = alone;
+  if (first?.risk.kind !== 'last') return undefined;
+  return alone.length === 1 ? `${first.title} at risk` : `${alone.length} services at risk`;
+};
+
+/** The effect on users in a few words, for narrow screens; undefined if there is nothing to report. */
+export const usersBrief = (
+  topology: Topology,
+  capabilities: readonly CapabilityState[],
+): string | undefined => {
+  const lost = forUsers(capabilities.filter(({ state }) => state === 'lost'));
+  if (lost.length > 0) return briefList('Down: ', lost);
+  const degraded = forUsers(capabilities.filter(({ state }) => state === 'degraded'));
+  const risk = briefRisk(topology, capabilities);
+  if (degraded.length === 0) return risk === undefined ? undefined : asSentence(risk);
+  const tails = [...(risk === undefined ? [] : [` degraded; ${risk}`]), ' degraded'];
+  return asSentence(briefList('', degraded, tails));
+};

@@ -1,0 +1,174 @@
+/** Reads what a health answer says about its service: the fields of the body are compared with the topology. */
+import type { BodyField, JsonScalar } from '../../model/checks/http.ts';
+import { fieldsOf, kindOf, valuesOf } from '../../model/checks/kinds.ts';
+import type { RaftRole } from '../../model/cluster.ts';
+import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
+import type { AnswerFlaw, Reason, ReasonOf } from '../../model/reason.ts';
+import type { CheckSpec, ServiceName } from '../../model/topology.ts';
+import { INACTIVE, raftRole } from './votes.ts';
+
+type Failure = Extract<ProbeResult, { readonly ok: false }>['failure'];
+
+export type Reading = {
+  /** What is wrong, or a remark about a healthy service; usually undefined. */
+  readonly reason?: ReasonOf<'answer' | 'no-field'>;
+  readonly brokenLinks: readonly ServiceName[];
+  readonly raft?: RaftRole;
+  readonly clusterSize?: number;
+};
+
+/** It answered, but not as expected. All other kinds of failure count towards down. */
+export const isAnswer = (kind: ProbeFailureKind | undefined): boolean => kind === 'status' || kind === 'body';
+
+/** No service answered. The remaining kinds have a cause of their own: a certificate or a broken server. */
+export const isSilence = (kind: ProbeFailureKind): boolean =>
+  kind === 'timeout' || kind === 'refused' || kind === 'unreachable' || kind === 'dns';
+
+/** Why a poll brought no answer. `readAnswer` reads wrong answers. */
+export const failureReason = ({ kind, detail }: Failure): Reason => {
+  switch (kind) {
+    case 'timeout':
+    case 'refused':
+    case 'unreachable':
+    case 'dns':
+      return { kind: 'no-answer', failure: kind };
+    case 'tls-expired':
+    case 'tls-untrusted':
+    case 'tls-name':
+      return { kind: 'certificate', failure: kind };
+    case 'protocol':
+    case 'too-large':
+    case 'no-tls':
+    case 'ssh':
+    case 'unread':
+      return { kind: 'bad-answer', failure: kind, detail };
+    case 'status':
+    case 'body':
+      return { kind: 'answer', flaws: [], detail };
+    default:
+      return kind satisfies never;
+  }
+};
+
+const isExpected = (field: BodyField, value: JsonScalar): boolean =>
+  field.equals !== undefined
+    ? String(value) === field.equals
+    : field.oneOf === undefined || field.oneOf.includes(String(value));
+
+/** Whether the topology accepts a member in this role; without a list, every role but `removed`. */
+const isWantedRole = ({ oneOf }: BodyField, role: RaftRole): boolean =>
+  oneOf === undefined ? role !== 'removed' : oneOf.some((word) => raftRole(word) === role);
+
+const isWord = (value: string): boolean => !/^(?:true|false|[\d.+-]*)$/u.test(value);
+
+/** The word that the topology gives for what a member says; undefined if it gives none. */
+const roleWord = ({ roles }: BodyField, said: string): string | undefined => {
+  if (roles === undefined) return said;
+  return Object.hasOwn(roles, said) ? roles[said] : undefined;
+};
+
+const readFields = (
+  fields: readonly BodyField[],
+  json: Readonly<Record<string, JsonScalar>>,
+): Omit<Reading, 'reason'> & { readonly flaws: readonly AnswerFlaw[]; readonly missing?: string } => {
+  const flaws: AnswerFlaw[] = [];
+  const brokenLinks: ServiceName[] = [];
+  let missing: string | undefined;
+  let raft: RaftRole | undefined;
+  let clusterSize: number | undefined;
+  let statusFlaw: AnswerFlaw | undefined;
+  let isInactive = false;
+  const hasSeveral = fields.filter(({ role }) => role === 'status').length > 1;
+
+  for (const field of fields) {
+    const value = Object.hasOwn(json, field.name) ? json[field.name] : undefined;
+    switch (field.role) {
+      case 'status':
+        // An answer without the field still proves that the service runs: it is mentioned, but is not a failure.
+        if (value === undefined) missing = field.name;
+        else if (!isExpected(field, value)) {
+          const said = String(value);
+          const isNamed = hasSeveral || !isWord(said);
+          statusFlaw = {
+            ...{ kind: 'status', value: said },
+            ...(isNamed && { field: field.name }),
+            ...(field.otherwise !== undefined && { means: field.otherwise }),
+          };
+        }
+        break;
+      case 'link':
+        if (value === undefined || isExpected(field, value)) break;
+        flaws.push({ kind: 'link', field: field.name, value: String(value) });
+        if (field.service !== undefined) brokenLinks.push(field.service);
+        break;
+      case 'raft': {
+        const said = value === undefined ? undefined : String(value);
+        const reported = said === undefined ? undefined : roleWord(field, said);
+        // An earlier field has told the role, or a later one may.
+        if (raft !== undefined || isInactive || (field.roles !== undefined && reported === undefined)) break;
+        if (reported?.toLowerCase() === INACTIVE) {
+          isInactive = true;
+          // A status field may say why.
+          statusFlaw ??= { kind: 'status', value: INACTIVE };
+          break;
+        }
+        const role = reported === undefined ? undefined : raftRole(reported);
+        if (reported === undefined) flaws.push({ kind: 'no-role', field: field.name });
+        else if (role === 'candidate') {
+          const term = Object.hasOwn(json, 'term') ? json.term : undefined;
+          flaws.unshift({ kind: 'no-leader', ...(typeof term === 'number' ? { term } : {}) });
+        } else if (role === undefined || !isWantedRole(field, role)) {
+          flaws.push({ kind: 'role', field: field.name, value: reported });
+        }
+        if (role !== undefined) raft = role;
+        break;
+      }
+      case 'cluster-size':
+        if (typeof value === 'number') clusterSize = value;
+        break;
+      case 'info':
+        break;
+      default: {
+        const never: never = field.role;
+        return never;
+      }
+    }
+  }
+  // "degraded" adds nothing to "no leader" or "database disconnected", so it is reported only when it stands alone.
+  if (statusFlaw !== undefined && flaws.length === 0) flaws.push(statusFlaw);
+  return {
+    flaws,
+    brokenLinks,
+    missing,
+    raft,
+    clusterSize,
+  };
+};
+
+/**
+ * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
+ * says why.
+ */
+export const readAnswer = (spec: CheckSpec, result: ProbeResult): Reading => {
+  const { answer } = result;
+  const values = valuesOf(answer);
+  const { flaws, missing, ...rest } =
+    values !== undefined
+      ? readFields(fieldsOf(spec), values)
+      : { flaws: [], missing: undefined, brokenLinks: [] };
+  if (result.ok) {
+    if (flaws.length > 0) return { ...rest, reason: { kind: 'answer', flaws } };
+    return missing === undefined ? rest : { ...rest, reason: { kind: 'no-field', field: missing } };
+  }
+  const code = answer && kindOf(spec).errorCode?.(answer, spec);
+  const { kind, detail } = result.failure;
+  return {
+    ...rest,
+    reason: {
+      kind: 'answer',
+      flaws: kind === 'status' ? flaws : [],
+      code,
+      detail,
+    },
+  };
+};

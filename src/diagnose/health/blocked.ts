@@ -1,0 +1,133 @@
+/** Separates symptoms from root causes: a failing instance becomes blocked when a failing dependency explains it. */
+import type { Blocker, ServiceState } from '../../model/cluster.ts';
+import type { DependencyOrder } from '../../model/topology/dependency-order.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import { isIdle } from './inactive-reason.ts';
+import type { InstanceReading } from './judge-instance.ts';
+import { isFailing } from './unit-verdict.ts';
+
+/** The verdicts so far: every dependency of a service is judged before it. */
+export type Judged = {
+  readonly service: (name: ServiceName) => ServiceState | undefined;
+  /** The instance of that service on the same node. */
+  readonly neighbour: (name: ServiceName) => InstanceReading | undefined;
+};
+
+const isInTheWay = (dependency: InstanceReading, reading: InstanceReading): boolean => {
+  switch (dependency.verdict) {
+    case 'down':
+    case 'late':
+    case 'blocked':
+      return true;
+    case 'starting':
+      // While both are starting, the verdict `starting` is enough.
+      return !reading.waiting;
+    case 'ok':
+    case 'degraded':
+    case 'unknown':
+      return false;
+    default: {
+      const never: never = dependency.verdict;
+      return never;
+    }
+  }
+};
+
+/**
+ * A dependency whose checks time out, though systemd reports it as active, does not explain a unit that systemd itself
+ * reports as failed.
+ */
+const isBeside = (dependency: InstanceReading, { unit }: InstanceReading): boolean =>
+  dependency.overdue && unit !== undefined && isFailing(unit);
+
+/** The whole service is out of work: no node can use it. */
+const isGone = (service: ServiceState): boolean =>
+  service.verdict === 'down' || service.verdict === 'blocked' || service.quorum?.standing === 'lost';
+
+/**
+ * A service that forms its quorum or elects a leader does not work either, but only for a while: an instance with time
+ * left to start waits for it.
+ */
+const isUnready = ({ quorum }: ServiceState): boolean =>
+  quorum?.standing === 'forming' || quorum?.faults.some((fault) => fault.kind === 'no-leader') === true;
+
+/** The service works again, or still. */
+export const isServing = (service: ServiceState | undefined): boolean =>
+  service !== undefined && !isGone(service) && !isUnready(service);
+
+const servesNobody = (service: ServiceState, reading: InstanceReading): boolean =>
+  isGone(service) || (!reading.waiting && isUnready(service));
+
+const blockerIn = (
+  reading: InstanceReading,
+  dependency: ServiceName,
+  judged: Judged,
+): Blocker | undefined => {
+  const service = judged.service(dependency);
+  if (service === undefined || service.instances.length === 0) return undefined;
+  // A lost quorum is the larger problem: name the service, not the neighbour that is one of its silent members.
+  const { quorum } = service;
+  if (quorum?.standing === 'lost') return { service: dependency };
+  const neighbour = judged.neighbour(dependency);
+  if (neighbour !== undefined && isBeside(neighbour, reading)) return undefined;
+  if (neighbour !== undefined && isInTheWay(neighbour, reading)) {
+    return { service: dependency, node: reading.node };
+  }
+  if (neighbour !== undefined && (quorum?.standing !== 'forming' || reading.waiting)) return undefined;
+  return servesNobody(service, reading) ? { service: dependency } : undefined;
+};
+
+/** The farthest service that serves nobody now, of those that this one needs on any node. */
+export const lackOf = ({ needs }: DependencyOrder, serviceOf: Judged['service']): ServiceName | undefined => {
+  const found = needs.flatMap((name) => serviceOf(name) ?? []);
+  const cutOff = found.find(({ lacks }) => lacks !== undefined);
+  const gone = found.find((service) => service.instances.length > 0 && !isServing(service));
+  return cutOff?.lacks ?? gone?.name;
+};
+
+/**
+ * The nearest failing dependency that explains this instance: first what it requires, then what it needs anywhere, then
+ * what its own answer reports as disconnected. Wants= alone explains nothing. Undefined: the instance is healthy, or is a cause itself.
+ */
+export const blockerOf = (
+  reading: InstanceReading,
+  dependencyOrder: DependencyOrder,
+  judged: Judged,
+): Blocker | undefined => {
+  if (!reading.explainable) return undefined;
+  for (const dependency of dependencyOrder.requires) {
+    if (dependencyOrder.onlyHere.has(dependency) && judged.neighbour(dependency) === undefined) continue;
+    const blocker = blockerIn(reading, dependency, judged);
+    if (blocker !== undefined) return blocker;
+  }
+  // systemd stops no unit for want of what it needs elsewhere: somebody else did.
+  const isStopped = reading.verdict === 'down' && reading.unit !== undefined && isIdle(reading.unit);
+  for (const needed of isStopped ? [] : dependencyOrder.needs) {
+    const service = judged.service(needed);
+    if (service !== undefined && service.instances.length > 0 && servesNobody(service, reading))
+      return { service: needed };
+    // What stands between may notice later that it can do nothing, such as a database without the store of its locks.
+    if (service?.lacks !== undefined && reading.verdict === 'degraded') return { service: service.lacks };
+  }
+  for (const needed of reading.verdict === 'degraded' ? dependencyOrder.helpful : []) {
+    const service = judged.service(needed);
+    if (service !== undefined && service.instances.length > 0 && isGone(service)) return { service: needed };
+  }
+  for (const linked of reading.brokenLinks) {
+    const blocker = blockerIn(reading, linked, judged);
+    if (blocker !== undefined) return blocker;
+    const service = judged.service(linked);
+    if (service !== undefined && servesNobody(service, reading)) return { service: linked };
+  }
+  return undefined;
+};
+
+/** A hard dependency on the same node that is down although this instance is healthy; undefined: no contradiction. */
+export const ignoredDependency = (
+  reading: InstanceReading,
+  dependencyOrder: DependencyOrder,
+  judged: Judged,
+): ServiceName | undefined =>
+  reading.verdict === 'ok'
+    ? dependencyOrder.requires.find((name) => judged.neighbour(name)?.verdict === 'down')
+    : undefined;

@@ -1,0 +1,203 @@
+/** Judges one check: counts its results, reads its newest answer, and compares its age with its interval. */
+
+import type { CheckFacts, CheckSchedule, CheckState, JudgeOptions, RaftRole } from '../../model/cluster.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import { shownAgeMs, shownLatencyMs } from '../../model/text/durations.ts';
+import { scheduleOf } from '../../model/topology/check-schedule.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import { failureReason, isAnswer, isSilence, readAnswer } from './answer.ts';
+import { isRefusal } from './refusing.ts';
+
+/**
+ * `passing`: as expected. `answering`: it answers, but wrongly or too slowly. `silent`: no answer, `fall` times in a
+ * row. `pending`: it fails, but not often enough to decide. `unseen`: never polled. `stale`: not polled for too long.
+ */
+export type CheckStatus = 'passing' | 'answering' | 'silent' | 'pending' | 'unseen' | 'stale';
+
+export type CheckReading = {
+  readonly status: CheckStatus;
+  readonly state: CheckState;
+  /** A failing dependency may be the cause: of silence or a wrong answer, not of slowness or a bad certificate. */
+  readonly explainable: boolean;
+  readonly brokenLinks: readonly ServiceName[];
+  readonly raft?: RaftRole;
+  readonly clusterSize?: number;
+  /** When the poll was made whose answer was read here. */
+  readonly readAtMs?: number;
+};
+
+/** The poller backs off up to 15 s for a failing check; its result is stale after three such intervals. */
+const FAILING_STALE_MS = 45_000;
+const INTERVALS_TO_STALE = 3;
+
+/** The latency limit of a check that sets none: half of the default timeout. */
+export const DEFAULT_SLOW_MS = 750;
+
+/** How old a check's last result may be before it is stale, ms. `lag` is that of this process. */
+export const staleAfterMs = (last: ProbeResult, intervalMs: number, lag: JudgeOptions['lag']): number =>
+  (last.ok ? INTERVALS_TO_STALE * intervalMs : Math.max(INTERVALS_TO_STALE * intervalMs, FAILING_STALE_MS)) +
+  (lag?.slackMs ?? 0);
+
+type Trend = 'pending' | 'passing' | 'wrong' | 'silent';
+
+/**
+ * `fall` failures in a row make the check fail: `silent` when none of them brought an answer, else `wrong`. `rise`
+ * passes in a row end both. A silent check that gives a wrong answer becomes `wrong` at once.
+ */
+const trendOf = (facts: CheckFacts, pace: CheckSchedule): Trend => {
+  if (facts.passesInRow >= Math.max(1, pace.rise)) return 'passing';
+  let trend: Trend = 'pending';
+  let passes = 0;
+  let failures = 0;
+  let silences = 0;
+  for (const sample of facts.history) {
+    if (sample.ok) {
+      passes += 1;
+      failures = 0;
+      silences = 0;
+      if (trend === 'pending' || passes >= pace.rise) trend = 'passing';
+      continue;
+    }
+    const isAnswered = isAnswer(sample.failure);
+    passes = 0;
+    failures += 1;
+    silences = isAnswered ? 0 : silences + 1;
+    if (silences >= pace.fall) trend = 'silent';
+    else if (trend === 'silent' ? isAnswered : failures >= pace.fall) trend = 'wrong';
+  }
+  return trend;
+};
+
+/** A latency does not count when this process was stalled for this share of it or more. */
+const LATE_SHARE = 1 / 4;
+
+/** An answer that takes longer is slow. */
+export const slowLimitMs = ({ target }: CheckFacts): number => target.spec.slowMs ?? DEFAULT_SLOW_MS;
+
+const isSlow = (facts: CheckFacts, fall: number): boolean => {
+  if (facts.history.length < fall) return false;
+  const limitMs = slowLimitMs(facts);
+  return facts.history
+    .slice(-Math.max(1, fall))
+    .every(({ ok, totalMs, lateMs = 0 }) => ok && totalMs > limitMs && lateMs < LATE_SHARE * totalMs);
+};
+
+const silencesInRow = (facts: CheckFacts): number =>
+  facts.history.length - 1 - facts.history.findLastIndex((sample) => sample.ok || isAnswer(sample.failure));
+
+type Scheduled = CheckSchedule & Pick<JudgeOptions, 'lag'>;
+
+type Judged = Omit<CheckReading, 'state'> & Pick<CheckState, 'verdict' | 'reason'>;
+
+const PLAIN = { explainable: false, brokenLinks: [] } as const;
+
+const judgePassing = (facts: CheckFacts, read: ProbeResult, pace: CheckSchedule): Judged => {
+  const { reason, ...answer } = readAnswer(facts.target.spec, read);
+  const common = { ...answer, readAtMs: read.atMs };
+  if (reason?.kind === 'answer') {
+    return { ...common, status: 'answering', verdict: 'degraded', reason, explainable: true };
+  }
+  if (isSlow(facts, pace.fall)) {
+    return {
+      ...common,
+      status: 'answering',
+      verdict: 'degraded',
+      reason: { kind: 'slow', ms: shownLatencyMs(read.phases.totalMs) },
+      explainable: false,
+    };
+  }
+  return { ...common, status: 'passing', verdict: 'ok', reason, explainable: false };
+};
+
+/** A pass after a failure, but fewer than `rise` so far: the old status remains. */
+const judgeRecovering = (facts: CheckFacts, trend: 'wrong' | 'silent', pace: CheckSchedule): Judged => ({
+  ...PLAIN,
+  ...(trend === 'silent'
+    ? { status: 'silent', verdict: 'failing' }
+    : { status: 'answering', verdict: 'degraded' }),
+  reason: { kind: 'recovering', passes: facts.passesInRow, needed: pace.rise },
+});
+
+const isLastRefusal = ({ target, lastAnswer }: CheckFacts): boolean =>
+  lastAnswer !== undefined && isRefusal(readAnswer(target.spec, lastAnswer).reason);
+
+const judgeFailed = (facts: CheckFacts, last: ProbeResult, trend: Trend, pace: CheckSchedule): Judged => {
+  const isAnswered = last.ok || isAnswer(last.failure.kind);
+  const { reason, ...answer } = isAnswered
+    ? readAnswer(facts.target.spec, last)
+    : { reason: failureReason(last.failure), brokenLinks: [] };
+  const explainable = last.ok || isAnswered || isSilence(last.failure.kind);
+  const count = { kind: 'failing', needed: pace.fall, because: reason } as const;
+  switch (trend) {
+    case 'passing': {
+      // Too few failures to count: the last good answer is still valid.
+      const judged = judgePassing(facts, facts.lastOk ?? last, pace);
+      if (!isAnswered || judged.status !== 'passing') return judged;
+      return { ...judged, reason: { ...count, failures: facts.failuresInRow, after: 'nothing' } };
+    }
+    case 'wrong': {
+      const common = { status: 'answering', verdict: 'degraded', explainable } as const;
+      if (isAnswered) return { ...answer, ...common, readAtMs: last.atMs, reason };
+      return {
+        ...PLAIN,
+        ...common,
+        reason: {
+          ...count,
+          failures: silencesInRow(facts),
+          after: isLastRefusal(facts) ? 'refusal' : 'wrong-answer',
+        },
+      };
+    }
+    case 'silent':
+      return { ...PLAIN, status: 'silent', verdict: 'failing', reason, explainable };
+    case 'pending':
+      return {
+        ...PLAIN,
+        status: 'pending',
+        verdict: 'unknown',
+        reason: { ...count, failures: facts.failuresInRow, after: 'nothing' },
+      };
+    default: {
+      const never: never = trend;
+      return never;
+    }
+  }
+};
+
+const judgeSeen = (facts: CheckFacts, last: ProbeResult, pace: CheckSchedule): Judged => {
+  const trend = trendOf(facts, pace);
+  if (facts.failuresInRow > 0) return judgeFailed(facts, last, trend, pace);
+  return trend === 'wrong' || trend === 'silent'
+    ? judgeRecovering(facts, trend, pace)
+    : judgePassing(facts, last, pace);
+};
+
+const judge = (facts: CheckFacts | undefined, common: Scheduled, nowMs: number): Judged => {
+  const last = facts?.last;
+  if (facts === undefined || last === undefined) {
+    return { ...PLAIN, status: 'unseen', verdict: 'unknown', reason: { kind: 'unseen' } };
+  }
+  const pace = scheduleOf(facts.target.spec, common);
+  const ageMs = nowMs - last.atMs;
+  if (ageMs > staleAfterMs(last, pace.intervalMs, common.lag)) {
+    const reason = { kind: 'stale', ageMs: shownAgeMs(ageMs) } as const;
+    return { ...PLAIN, status: 'stale', verdict: 'unknown', reason };
+  }
+  if (!last.ok && last.failure.kind === 'unread')
+    return { ...PLAIN, status: 'pending', verdict: 'unknown', reason: failureReason(last.failure) };
+  return judgeSeen(facts, last, pace);
+};
+
+/**
+ * Judges one check of a service at `nowMs`, by its own schedule or the common one. Undefined facts mean: never polled.
+ */
+export const judgeCheck = (
+  id: CheckState['id'],
+  name: string,
+  facts: CheckFacts | undefined,
+  common: Scheduled,
+  nowMs: number,
+): CheckReading => {
+  const { verdict, reason, ...rest } = judge(facts, common, nowMs);
+  return { ...rest, state: { id, name, verdict, reason } };
+};

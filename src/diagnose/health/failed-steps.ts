@@ -1,0 +1,90 @@
+/** Finds a node's first-boot steps that failed, were left behind or are held, and the step that a service lacks. */
+import type { StepState } from '../../model/cluster.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import type { Reason } from '../../model/reason.ts';
+import type { Step, Topology } from '../../model/topology.ts';
+import { inactiveReasonOf, isBootOver, isIdle, unitIn } from './inactive-reason.ts';
+import { isStartDone, skippedBy } from './skipped-start.ts';
+import { loadFault } from './unit-file-notes.ts';
+import { endOf, isFailing } from './unit-verdict.ts';
+
+type Found = Pick<StepState, 'state' | 'reason' | 'by'>;
+
+const failure = (unit: UnitFacts): Reason => ({
+  kind: 'step-failed',
+  final: unit.active === 'failed',
+  end: endOf(unit),
+  tries: (unit.restarts ?? 0) + 1,
+});
+
+const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): Found | undefined => {
+  // Steps are removed from a node that no longer needs them.
+  if (unit.load === 'not-found' || unit.load === 'masked') return undefined;
+  const fault = loadFault(unit);
+  if (fault !== undefined) return { state: 'failed', reason: { kind: 'unusable', load: fault.kind } };
+  if (isFailing(unit)) return { state: 'failed', reason: failure(unit) };
+  if (skippedBy(unit) === 'assertion') {
+    return {
+      state: 'failed',
+      reason: { kind: 'step-failed', final: true, end: { result: 'assert' }, tries: 1 },
+    };
+  }
+  if (!isIdle(unit) || unit.unitFile === 'disabled' || isStartDone(unit)) return undefined;
+  const inactive = inactiveReasonOf(unit, step.requires, snapshot);
+  switch (inactive.kind) {
+    case 'held':
+      return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactive.by };
+    case 'left-behind':
+      return isBootOver(snapshot)
+        ? { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by: inactive.after }
+        : undefined;
+    case 'stopped':
+    case 'never':
+      return undefined;
+    default: {
+      const never: never = inactive;
+      return never;
+    }
+  }
+};
+
+/**
+ * The steps of one node that have a problem, in topology order. `before`: the same list from the previous judgement.
+ */
+export const stepsOf = (
+  topology: Topology,
+  snapshot: NodeUnits | undefined,
+  before: readonly StepState[],
+  nowMs: number,
+): readonly StepState[] =>
+  snapshot === undefined
+    ? []
+    : topology.firstBoot.steps.flatMap((step): StepState[] => {
+        const unit = unitIn(snapshot, step.unit);
+        const found = unit === undefined ? undefined : judgeStep(step, unit, snapshot);
+        if (found === undefined) return [];
+        const known = before.find((other) => other.unit === step.unit && other.state === found.state);
+        return [
+          {
+            name: step.name,
+            unit: step.unit,
+            service: step.service,
+            ...found,
+            sinceMs: known?.sinceMs ?? nowMs,
+          },
+        ];
+      });
+
+/** The step has a problem of its own; it is not merely held by another unit. */
+export const isStepCause = ({ state }: StepState): boolean => state !== 'held';
+
+/** The first step of a service that has a problem of its own. */
+export const faultyStep = (steps: readonly StepState[], service: string): StepState | undefined =>
+  steps.find((step) => step.service === service && isStepCause(step));
+
+/** The first step of a service that another step holds. A step held by a unit that is merely down has run before. */
+export const heldStep = (steps: readonly StepState[], service: string): StepState | undefined =>
+  steps.find(
+    (step) =>
+      step.service === service && step.state === 'held' && steps.some((other) => other.unit === step.by),
+  );

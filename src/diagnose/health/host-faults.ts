@@ -1,0 +1,194 @@
+/** Finds out which services of a node cannot write their data, or soon cannot, and which clocks are wrong. Pure. */
+
+import type {
+  ClockFault,
+  DiskFault,
+  FileSystem,
+  HangFault,
+  HostFacts,
+  HostReadings,
+  Lack,
+  MemoryFault,
+} from '../../model/host.ts';
+import { dataFolder } from '../../model/topology/graph.ts';
+import type { Service } from '../../model/topology.ts';
+import { withSample } from '../facts/host-samples.ts';
+
+/** A slope is told from readings that are at least this far apart. */
+const SLOPE_MS = 600_000;
+/** Older readings say little of what happens now. */
+const SLOPE_MAX_MS = 3 * SLOPE_MS;
+const SOON_MS = 2 * 3_600_000;
+const HOUR_MS = 3_600_000;
+/** Older facts say nothing of what a host lacks now. */
+const FRESH_MS = 300_000;
+/** What is left is of no use: btrfs refuses larger writes from there on, and processes fail with less. */
+const NOTHING_SHARE = 1 / 50;
+const NOTHING_KIB = 16 * 1024;
+/** From here on, certificates, leases and the order of log lines suffer. */
+const CLOCK_MS = 5000;
+/** With less, the kernel can hardly keep the programs themselves in memory. */
+const LEAST_MEMORY = 1 / 50;
+/** Little memory is normal where nothing waits for it. A service at a limit of its own waits, too, while much is left. */
+const LITTLE_MEMORY = 1 / 10;
+const WAITS_PERCENT = 40;
+
+/** Some process waits for a processor nearly all the time. */
+const BUSY_PERCENT = 90;
+/** A lack is over when this much less is waited for, or left over. Else it would come and go near its limit. */
+const CLEARLY = 1.5;
+
+type Readings = Pick<HostReadings, 'now' | 'before' | 'between'>;
+type Lacking = Pick<HostReadings, 'now' | 'lacks'>;
+
+/** `by`: how far the limits are exceeded. */
+const LACKS: Readonly<Record<Lack, (host: HostFacts, by: number) => boolean>> = {
+  memory: ({ memoryKib, pressure }, by) => {
+    if (memoryKib === undefined) return false;
+    const left = memoryKib.available / memoryKib.total / by;
+    return left < LEAST_MEMORY || (left < LITTLE_MEMORY && (pressure?.memory ?? 0) * by >= WAITS_PERCENT);
+  },
+  cpu: ({ pressure }, by) => (pressure?.cpu ?? 0) * by >= BUSY_PERCENT,
+};
+
+const lacksOf = (now: HostFacts, before: readonly Lack[] = []): readonly Lack[] =>
+  (['memory', 'cpu'] as const).filter((lack) => LACKS[lack](now, before.includes(lack) ? CLEARLY : 1));
+
+export const isFresh = ({ now }: Pick<HostReadings, 'now'>, nowMs: number): boolean =>
+  nowMs - now.atMs <= FRESH_MS;
+
+/** The readings after the next one. When the old one is too old, one from half that time takes its place. */
+export const withReading = (known: HostReadings | undefined, now: HostFacts): HostReadings => {
+  const hour = withSample(known?.hour ?? [], now);
+  const lacks = lacksOf(now, known && isFresh(known, now.atMs) ? known.lacks : []);
+  const { before = known?.now, between } = known ?? {};
+  const ageMs = now.atMs - (before?.atMs ?? Number.NaN);
+  // Not so, either, if the clock was set back.
+  if (!(ageMs >= 0)) return { now, lacks, hour };
+  if (ageMs >= SLOPE_MAX_MS) return { now, lacks, before: between ?? known?.now, hour };
+  return { now, lacks, before, between: between ?? (ageMs >= SLOPE_MAX_MS / 2 ? now : undefined), hour };
+};
+
+const isWithin = (path: string, mount: string): boolean =>
+  mount === '/' || path === mount || path.startsWith(`${mount}/`);
+
+/** The mount that a path is in by its name alone, whatever links there are: the longest one above it. */
+export const mountAbove = (
+  path: string,
+  { fileSystems, remoteMounts = [] }: Pick<HostFacts, 'fileSystems' | 'remoteMounts'>,
+): string | undefined =>
+  [...fileSystems.flatMap(({ mounts }) => mounts), ...remoteMounts]
+    .filter((mount) => isWithin(path, mount))
+    .toSorted((one, other) => other.length - one.length)[0];
+
+/** The file system that holds a folder. Undefined if another host holds it. */
+const holding = (path: string, host: HostFacts): FileSystem | undefined => {
+  const linked = host.linkedFolders?.find(({ folder }) => folder === path);
+  const mount = linked?.mount ?? mountAbove(path, host) ?? '';
+  // A mount that hangs is missing among the file systems, and the one above it does not hold the folder.
+  if (host.hangingPaths?.some((hanging) => isWithin(path, hanging) && isWithin(hanging, mount)))
+    return undefined;
+  return host.fileSystems.find(({ mounts }) => mounts.includes(mount));
+};
+
+/** By the slope of the last minutes; undefined if it does not fill up soon. */
+const fullInMs = (fileSystem: FileSystem, { now, before }: Readings): number | undefined => {
+  const [mount] = fileSystem.mounts;
+  const old = before?.fileSystems.find(({ mounts }) => mounts[0] === mount);
+  if (before === undefined || old === undefined || now.atMs - before.atMs < SLOPE_MS) return undefined;
+  const perMs = (old.freeKib - fileSystem.freeKib) / (now.atMs - before.atMs);
+  const ms = perMs > 0 ? fileSystem.freeKib / perMs : Number.POSITIVE_INFINITY;
+  if (ms > SOON_MS) return undefined;
+  // In steps, so that the text does not change at each reading.
+  const stepMs = ms < HOUR_MS ? HOUR_MS / 6 : HOUR_MS;
+  return Math.max(1, Math.floor(ms / stepMs)) * stepMs;
+};
+
+const usedUp = ({ freeKib, sizeKib, freeInodes }: FileSystem): 'full' | 'no-inodes' | undefined => {
+  if (freeKib <= Math.min(NOTHING_KIB, sizeKib * NOTHING_SHARE)) return 'full';
+  return freeInodes === 0 ? 'no-inodes' : undefined;
+};
+
+const kindOf = (
+  fileSystem: FileSystem,
+  readings: Readings,
+): Pick<DiskFault, 'kind' | 'ms' | 'isChosen'> | undefined => {
+  if (fileSystem.isReadOnly) return { kind: 'read-only', ...(fileSystem.isChosen && { isChosen: true }) };
+  const kind = usedUp(fileSystem);
+  if (kind !== undefined) return { kind };
+  const ms = fullInMs(fileSystem, readings);
+  return ms === undefined ? undefined : { kind: 'filling', ms };
+};
+
+/** All disks of a node on which nothing more can be written, whoever keeps data there. */
+export const usedUpDisks = ({ fileSystems }: HostFacts): readonly DiskFault[] =>
+  fileSystems.flatMap((fileSystem): DiskFault[] => {
+    const kind = fileSystem.isReadOnly ? undefined : usedUp(fileSystem);
+    return kind === undefined ? [] : [{ kind, mount: fileSystem.mounts[0] ?? '/', services: [] }];
+  });
+
+/**
+ * What most clocks show, as a distance from this host's, which counts as one of them: if all nodes agree against it, its
+ * own clock is wrong. Of two that differ, this host's counts.
+ */
+export const commonClockMs = (hosts: Iterable<Readings>, nowMs: number): number => {
+  const all = [0, ...[...hosts].flatMap((host) => (isFresh(host, nowMs) ? (host.now.clockMs ?? []) : []))];
+  if (all.every((ms) => Math.abs(ms) < CLOCK_MS)) return 0;
+  const sorted = all.toSorted((one, other) => one - other);
+  const middle = [sorted[Math.floor((all.length - 1) / 2)] ?? 0, sorted[Math.floor(all.length / 2)] ?? 0];
+  return middle.toSorted((one, other) => Math.abs(one) - Math.abs(other))[0] ?? 0;
+};
+
+export const clockFaultsOf = (
+  readings: Readings | undefined,
+  commonMs: number,
+  nowMs: number,
+): readonly ClockFault[] => {
+  if (readings === undefined || !isFresh(readings, nowMs)) return [];
+  const ms = Math.round(((readings.now.clockMs ?? commonMs) - commonMs) / 1000) * 1000;
+  return Math.abs(ms) >= CLOCK_MS ? [{ kind: 'clock', ms }] : [];
+};
+
+const isLacking = (lack: Lack, readings: Lacking | undefined, nowMs: number): boolean =>
+  readings?.lacks?.includes(lack) === true && isFresh(readings, nowMs);
+
+export const memoryFaultsOf = (readings: Lacking | undefined, nowMs: number): readonly MemoryFault[] =>
+  isLacking('memory', readings, nowMs) ? [{ kind: 'memory' }] : [];
+
+/** A folder is not named beside the mount that it is on. */
+export const hangFaultsOf = (readings: Readings | undefined, nowMs: number): readonly HangFault[] => {
+  const paths = readings !== undefined && isFresh(readings, nowMs) ? readings.now.hangingPaths : undefined;
+  if (paths?.length === 0) return [{ kind: 'hanging' }];
+  return (paths ?? [])
+    .filter((path) => !paths?.some((other) => other !== path && isWithin(path, other)))
+    .map((path) => ({ kind: 'hanging', path }));
+};
+
+/** No fault by itself: a healthy node may work to capacity. */
+export const isOverloaded = (readings: Lacking | undefined, nowMs: number): boolean =>
+  isLacking('cpu', readings, nowMs);
+
+/** Where any service may write, whatever it keeps elsewhere: its log, its temporary files. */
+const SHARED = /^\/(?:tmp|run|var(?:\/(?:log|tmp))?)?$/u;
+
+/**
+ * The faults of the file systems on which these services keep data, and of those that everything needs. Others, such as
+ * an installation medium, are no matter.
+ */
+export const diskFaultsOf = (
+  readings: Readings | undefined,
+  services: readonly Service[],
+  nowMs: number,
+): readonly DiskFault[] => {
+  if (readings === undefined || !isFresh(readings, nowMs)) return [];
+  const held = Map.groupBy(services, (service) => holding(dataFolder(service), readings.now));
+  const faults = [...held].flatMap(([fileSystem, here]): DiskFault[] => {
+    const found = fileSystem && kindOf(fileSystem, readings);
+    if (fileSystem === undefined || found === undefined) return [];
+    return [{ ...found, mount: fileSystem.mounts[0] ?? '/', services: here.map(({ name }) => name) }];
+  });
+  const shared = usedUpDisks(readings.now).filter(
+    ({ mount }) => SHARED.test(mount) && !faults.some((fault) => fault.mount === mount),
+  );
+  return [...faults, ...shared];
+};

@@ -1,0 +1,360 @@
+/** Judges one instance on its own: combines its checks, and uses systemd's data when they are silent. */
+
+import type { CheckFacts, InstanceState, RaftRole } from '../../model/cluster.ts';
+import { checkId, instanceId } from '../../model/inventory.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import type { Reason } from '../../model/reason.ts';
+import { formatLatency, shownAgeMs } from '../../model/text/durations.ts';
+import { signalsEveryMs } from '../../model/topology/check-schedule.ts';
+import type { Service, ServiceName } from '../../model/topology.ts';
+import { reasonCell } from '../reasons/cell.ts';
+import { readAnswer } from './answer.ts';
+import { type CheckReading, judgeCheck } from './check-verdict.ts';
+import { faultyStep, heldStep } from './failed-steps.ts';
+import { freshPoll, isOnCall, isRecurring, isUp, unitIn } from './inactive-reason.ts';
+import { type InstanceInput, joinChecks, plain, type Words } from './judge-input.ts';
+import { isUnreachable } from './reachability.ts';
+import { withoutStalePass } from './stale-pass.ts';
+import { awaitingFirstPoll, comingUp, provenStart } from './startup-grace.ts';
+import { unitNotes } from './unit-file-notes.ts';
+import { contradiction, elapsedOnNode, isCrashing, isFailing, judgeUnit, stopping } from './unit-verdict.ts';
+import { isVotelessRole } from './votes.ts';
+
+/** An instance judged without its dependencies. What blocks it, and since when it has its verdict, is added later. */
+export type InstanceReading = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
+  Pick<Words, 'explainable' | 'waiting'> & {
+    readonly brokenLinks: readonly ServiceName[];
+    /** When the poll was made that showed the Raft role. */
+    readonly raftSeenMs?: number;
+    /** It says that it leads, but also that it does not work: it may be giving way to another leader. */
+    readonly yields?: true;
+    /** How long its unit has been active, ms; undefined when systemd did not report it. */
+    readonly upMs?: number;
+    /** Its node is unreachable: its verdict is unknown, and its vote does not count. */
+    readonly unreachable: boolean;
+    /** No check of its node is answered in time, though systemd reports its unit as active. */
+    readonly overdue: boolean;
+  };
+
+const fromUnit = (input: InstanceInput, unit: UnitFacts | undefined): Words | undefined =>
+  unit === undefined || input.snapshot === undefined
+    ? undefined
+    : judgeUnit(input.service, unit, input.snapshot, input.nowMs);
+
+/** A service without checks is judged by its unit alone. */
+const unchecked = (input: InstanceInput, unit: UnitFacts | undefined): Words => {
+  if (unit === undefined) return plain('unknown', { kind: 'unchecked' });
+  if (unit.load === 'unreadable') return plain('unknown', { kind: 'unit-note', how: 'unreadable' });
+  return (
+    fromUnit(input, unit) ??
+    (isUp(unit) || isOnCall(unit) || isRecurring(unit)
+      ? plain('ok')
+      : plain('unknown', { kind: 'active-state', state: unit.active }))
+  );
+};
+
+/** A unit that takes longer to stop is reported although it still answers. */
+const LONG_STOP_MS = 10_000;
+
+/** The verdict for an instance that answers for now: its unit keeps crashing, or systemd has been stopping it for long. */
+const notForLong = (
+  { service, snapshot, nowMs }: InstanceInput,
+  readings: readonly CheckReading[],
+): Words | undefined => {
+  const answers = readings.filter(({ status }) => status === 'passing' || status === 'answering');
+  const answeredMs = Math.max(...answers.map(({ readAtMs = 0 }) => readAtMs));
+  // Only a newer answer outdates the snapshot: time alone does not make the instance healthy.
+  const known = answers.length === 0 ? undefined : freshPoll(snapshot, answeredMs);
+  const unit = known && unitIn(known, service.unit);
+  if (known === undefined || unit === undefined) return undefined;
+  if (isCrashing(unit)) return judgeUnit(service, unit, known, nowMs);
+  if (unit.active !== 'deactivating') return undefined;
+  const { elapsedMs = 0 } = stopping(unit, known, known.atMs);
+  return elapsedMs < LONG_STOP_MS ? undefined : plain('degraded', stopping(unit, known, nowMs));
+};
+
+const judgeTogether = (
+  input: InstanceInput,
+  readings: readonly CheckReading[],
+  unit: UnitFacts | undefined,
+): Words => {
+  if (readings.length === 0) return unchecked(input, unit);
+  const soonDown = notForLong(input, readings);
+  if (soonDown !== undefined) return soonDown;
+  const bad = readings.filter((reading) => reading.status === 'answering' || reading.status === 'silent');
+  const silent = readings.filter((reading) => reading.status === 'silent');
+  const passing = readings.filter((reading) => reading.status === 'passing');
+
+  if (passing.length === readings.length) {
+    const against = unit && contradiction(unit);
+    return plain('ok', against ?? readings.find(({ state }) => state.reason !== undefined)?.state.reason);
+  }
+  const excused = awaitingFirstPoll(input, readings) ?? (unit && comingUp(input, unit, readings));
+  if (excused !== undefined) return excused;
+
+  const answers = bad.length > silent.length;
+  if (answers || (silent.length > 0 && passing.length > 0)) {
+    const reason = joinChecks(bad, readings.length);
+    const explainable = answers && bad.every((reading) => reading.explainable);
+    return { verdict: 'degraded', reason, explainable, waiting: false };
+  }
+  const unknown = readings.find((reading) => reading.status === 'unseen' || reading.status === 'stale');
+  if (unknown !== undefined) return plain('unknown', unknown.state.reason);
+
+  if (passing.length === 0) {
+    const why = fromUnit(input, unit);
+    if (why !== undefined) return why;
+  }
+  const pending = readings.find((reading) => reading.status === 'pending');
+  if (pending !== undefined) return plain('unknown', pending.state.reason);
+  const [first] = silent;
+  return {
+    ...plain('down', first?.state.reason),
+    explainable: silent.every((reading) => reading.explainable),
+  };
+};
+
+const certificateEnd = (facts: readonly CheckFacts[]): number | undefined => {
+  let endMs: number | undefined;
+  for (const { last, lastOk } of facts) {
+    const certificate = last?.certificate ?? lastOk?.certificate;
+    if (certificate === undefined || (endMs !== undefined && endMs <= certificate.notAfterMs)) continue;
+    endMs = certificate.notAfterMs;
+  }
+  return endMs;
+};
+
+/** Undefined while the certificate is valid for longer than `warnMs`. */
+const certificateReason = (
+  notAfterMs: number | undefined,
+  warnMs: number,
+  nowMs: number,
+): Reason | undefined => {
+  if (notAfterMs === undefined || notAfterMs - nowMs > warnMs) return undefined;
+  return notAfterMs > nowMs
+    ? { kind: 'certificate-ends', in: 'future', ms: shownAgeMs(notAfterMs - nowMs) }
+    : { kind: 'certificate-ends', in: 'past', ms: shownAgeMs(nowMs - notAfterMs) };
+};
+
+const latencyOf = (facts: readonly CheckFacts[]): number | undefined => {
+  let slowestMs: number | undefined;
+  for (const { last } of facts) {
+    if (last?.ok === true) slowestMs = Math.max(slowestMs ?? 0, Math.round(last.phases.totalMs));
+  }
+  return slowestMs;
+};
+
+const okLabel = ({ checks }: Service, unit: UnitFacts | undefined, latencyMs: number | undefined): string => {
+  if (latencyMs !== undefined) return formatLatency(latencyMs);
+  if (checks.length > 0) return '';
+  if (unit === undefined || isUp(unit)) return 'active';
+  if (unit.active !== 'inactive') return 'running';
+  // Its timer may not have elapsed since the boot.
+  return isRecurring(unit) && unit.inactiveEnterMs ? 'done' : 'on call';
+};
+
+/** Optional fields are set one by one: spreading them costs more than the rest of the judgement. */
+type Draft = { -readonly [K in keyof InstanceReading]: InstanceReading[K] };
+
+const newestSnapshot = (facts: readonly CheckFacts[]): number | undefined => {
+  let newestMs: number | undefined;
+  for (const { last } of facts) {
+    if (last !== undefined && (newestMs === undefined || last.atMs > newestMs)) newestMs = last.atMs;
+  }
+  return newestMs;
+};
+
+const unitOf = (input: InstanceInput): UnitFacts | undefined => {
+  const snapshot = freshPoll(input.snapshot, input.nowMs);
+  return snapshot === undefined ? undefined : unitIn(snapshot, input.service.unit);
+};
+
+/**
+ * A member that never joined its group still answers, but the first-boot step that failed explains more than its
+ * answer.
+ */
+const forWantOfStep = (input: InstanceInput, words: Words, unit: UnitFacts | undefined): Words => {
+  if (words.verdict !== 'degraded' || !words.explainable || !unit || !isUp(unit)) return words;
+  const { steps } = input.nodeContext;
+  const step = faultyStep(steps, input.service.name) ?? heldStep(steps, input.service.name);
+  if (step === undefined) return words;
+  const holder = steps.find((other) => other.unit === step.by);
+  const because: Reason =
+    step.state === 'held'
+      ? { kind: 'waiting', ...(step.by === undefined ? {} : { unit: holder?.name ?? step.by }) }
+      : step.reason;
+  const lacks = input.service.quorum === undefined ? 'setup' : 'join';
+  const reason: Reason = { kind: 'unmet-step', lacks, step: { name: step.name, because } };
+  return { ...words, reason, unmet: step.unit };
+};
+
+/**
+ * A unit that cannot write its data fails with whatever exit code, and a program that goes on without it, such as the
+ * one that runs a database, answers with whatever words: the disk explains more.
+ */
+const forWantOfDisk = (input: InstanceInput, words: Words, unit: UnitFacts | undefined): Words => {
+  const fault = input.nodeContext.hostFaults
+    .filter((one) => 'mount' in one)
+    .find(({ kind, services }) => kind !== 'filling' && services.includes(input.service.name));
+  if (fault === undefined || unit === undefined) return words;
+  const isFailed = words.verdict === 'down' && isFailing(unit);
+  const isUnwell = words.verdict === 'degraded' && words.explainable && fault.isChosen !== true;
+  return isFailed || isUnwell ? { ...words, reason: { kind: 'host', fault } } : words;
+};
+
+/** A warning about a healthy instance, the most urgent one first; usually undefined. */
+const noteOf = (
+  input: InstanceInput,
+  unit: UnitFacts | undefined,
+  notAfterMs: number | undefined,
+): Reason | undefined => {
+  const ending = certificateReason(notAfterMs, input.options.certificateWarnMs, input.nowMs);
+  if (ending !== undefined) return ending;
+  const step = faultyStep(input.nodeContext.steps, input.service.name);
+  if (step !== undefined) return { kind: 'despite-step', step: step.name, because: step.reason };
+  const [note] = unit === undefined ? [] : unitNotes(unit);
+  return note && { kind: 'unit-note', how: note.how };
+};
+
+/** The Raft role in the newest answer, good or bad, of a member that is silent now. */
+const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
+  facts
+    .flatMap(({ target, last, lastOk, lastFailure }) =>
+      [last, lastOk, lastFailure].flatMap((result) =>
+        result?.answer === undefined
+          ? []
+          : [{ atMs: result.atMs, raft: readAnswer(target.spec, result).raft }],
+      ),
+    )
+    .filter(({ raft }) => raft !== undefined)
+    .toSorted((a, b) => b.atMs - a.atMs)[0]?.raft;
+
+/**
+ * When the current Raft role and cluster size were first seen; kept while they stay the same. Never later than the poll
+ * itself: after the clock was set back, the group would otherwise stay unsettled for as long.
+ */
+const raftSince = (
+  { raft, clusterSize, raftSeenMs }: Draft,
+  before: InstanceState | undefined,
+): number | undefined => {
+  const isSame = before?.raft === raft && before?.clusterSize === clusterSize;
+  if (!isSame || before?.raftSinceMs === undefined) return raftSeenMs;
+  return Math.min(before.raftSinceMs, raftSeenMs ?? Infinity);
+};
+
+const isRefused = ({ status, state: { reason } }: CheckReading): boolean =>
+  status === 'silent' && reason?.kind === 'no-answer' && reason.failure === 'refused';
+
+/**
+ * Where something else chooses who leads, a member keeps its role although it says that it does not work: the old leader
+ * until it has given way, and Patroni while it is paused. If its port refuses, too, it leads in name only.
+ */
+const leadsInName = ({ quorum }: Service, { status, state, raft }: CheckReading): boolean =>
+  quorum?.votes !== undefined &&
+  status === 'answering' &&
+  state.reason?.kind === 'answer' &&
+  raft === 'leader';
+
+const addDetails = (
+  draft: Draft,
+  input: InstanceInput,
+  facts: readonly CheckFacts[],
+  readings: readonly CheckReading[],
+): void => {
+  const { snapshot, options, nowMs, nodeContext, before } = input;
+  const seenMs = newestSnapshot(facts);
+  if (seenMs !== undefined) {
+    const everyMs = signalsEveryMs(input.service, options);
+    draft.ageMs = Math.floor(Math.max(0, nowMs - seenMs) / everyMs) * everyMs;
+  }
+  for (const reading of readings) {
+    if (reading.clusterSize !== undefined) draft.clusterSize = reading.clusterSize;
+    // A member that keeps crashing has no vote to count on, even while it answers.
+    if (!nodeContext.reachable || draft.verdict === 'down' || reading.raft === undefined) continue;
+    const isNominal = leadsInName(input.service, reading);
+    if (isNominal && readings.some(isRefused)) continue;
+    if (isNominal) draft.yields = true;
+    draft.raft = reading.raft;
+    if (reading.readAtMs !== undefined) draft.raftSeenMs = reading.readAtMs;
+  }
+  const sinceMs = draft.raft && raftSince(draft, before);
+  if (sinceMs !== undefined) draft.raftSinceMs = sinceMs;
+  const role = input.service.quorum && (draft.raft ?? lastRole(facts));
+  if (role !== undefined && isVotelessRole(role)) draft.voteless = true;
+  if (snapshot === undefined || draft.unit === undefined) return;
+  const provenMs = provenStart(input, draft.unit, draft.verdict === 'ok');
+  if (provenMs !== undefined) draft.provenMs = provenMs;
+  const upMs = elapsedOnNode(snapshot, draft.unit.activeEnterMs, nowMs);
+  if (upMs !== undefined) draft.upMs = upMs;
+};
+
+/** Its last poll brought back a problem: a wrong answer, or a refusal. */
+const answersUnhealthy = ({ checks }: InstanceInput, { status, state }: CheckReading): boolean => {
+  const last = checks.get(state.id)?.last;
+  if (last === undefined) return false;
+  // A first pass after silence is not a problem.
+  return last.ok ? status === 'answering' : status !== 'passing' && !isUnreachable(last.failure.kind);
+};
+
+/** Only silence speaks against it: neither an answer nor systemd's data about its unit shows a problem. */
+const isOnlySilent = (
+  input: InstanceInput,
+  readings: readonly CheckReading[],
+  unit: UnitFacts | undefined,
+): boolean =>
+  !readings.some((reading) => answersUnhealthy(input, reading)) && fromUnit(input, unit) === undefined;
+
+/**
+ * Judges one instance on its own facts. Ages are rounded to whole poll intervals, so that the state of a healthy
+ * instance does not change.
+ */
+export const judgeInstance = (input: InstanceInput): InstanceReading => {
+  const { service, node, nodeContext, options, nowMs } = input;
+  const id = instanceId(service.name, node);
+  const readings: CheckReading[] = [];
+  const facts: CheckFacts[] = [];
+  for (const spec of service.checks) {
+    const check = checkId(id, spec.id);
+    const known = input.checks.get(check);
+    if (known !== undefined) facts.push(known);
+    readings.push(withoutStalePass(input, judgeCheck(check, spec.id, known, options, nowMs)));
+  }
+  const unit = unitOf(input);
+  const found = nodeContext.reachable
+    ? forWantOfStep(input, judgeTogether(input, readings, unit), unit)
+    : plain('unknown', { kind: 'node-unreachable', ...(nodeContext.power && { power: nodeContext.power }) });
+  // While the cause of the silence is undecided, neither the silence nor an older answer counts.
+  const isOpen = nodeContext.reachable && nodeContext.isUndecided && found.verdict !== 'ok';
+  const words =
+    isOpen && isOnlySilent(input, readings, unit)
+      ? plain('unknown', { kind: 'asked-again' })
+      : forWantOfDisk(input, found, unit);
+  const isOk = words.verdict === 'ok';
+  const latencyMs = latencyOf(facts);
+  const notAfterMs = certificateEnd(facts);
+  const looked = readings.filter((reading) => reading.status !== 'unseen');
+
+  const draft: Draft = {
+    id,
+    service: service.name,
+    node,
+    verdict: words.verdict,
+    word: isOk ? okLabel(service, unit, latencyMs) : reasonCell(words.reason),
+    reason: isOk ? (words.reason ?? noteOf(input, unit, notAfterMs)) : words.reason,
+    explainable: words.explainable,
+    waiting: words.waiting,
+    unreachable: !nodeContext.reachable && !nodeContext.isUndecided,
+    overdue: nodeContext.allTimedOut && words.verdict === 'down' && unit !== undefined && isUp(unit),
+    stale: looked.length > 0 && looked.every((reading) => reading.status === 'stale'),
+    checks: readings.map((reading) => reading.state),
+    brokenLinks: readings.flatMap((reading) => reading.brokenLinks),
+    insecure: facts.some((one) => one.last?.insecure === true),
+  };
+  if (latencyMs !== undefined) draft.latencyMs = latencyMs;
+  if (notAfterMs !== undefined) draft.certificateNotAfterMs = notAfterMs;
+  if (unit !== undefined) draft.unit = unit;
+  if (words.left !== undefined) draft.left = words.left;
+  if (words.unmet !== undefined) draft.unmet = words.unmet;
+  addDetails(draft, input, facts, readings);
+  return draft;
+};

@@ -1,0 +1,130 @@
+/** Judges the services in dependency order, so that a failing dependency can explain its dependents. */
+
+import type { ServiceState } from '../../model/cluster.ts';
+import { type DependencyOrder, dependencyOrderOf } from '../../model/topology/dependency-order.ts';
+import { type Placements, placementsIn } from '../../model/topology/placements.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import { endFaultsOf, withEndFault } from '../this-end/end-faults.ts';
+import { endFaultOf } from '../this-end/fault.ts';
+import { blockerOf, ignoredDependency, isServing, type Judged, lackOf } from './blocked.ts';
+import type { JudgeInput, NodeContext } from './judge-input.ts';
+import type { InstanceReading } from './judge-instance.ts';
+import { judgingOrder, lastWorked } from './judging-order.ts';
+import { hasBootGrace } from './power.ts';
+import { judgeQuorum } from './quorum.ts';
+import { recoveryOf } from './recovery.ts';
+import { isOutOfWork } from './refusing.ts';
+import { judgeService } from './rollup.ts';
+
+/** A judged service, with its instances in placement order. */
+export type JudgedService = {
+  readonly state: ServiceState;
+  readonly members: readonly InstanceReading[];
+};
+
+/** The reading after its dependencies are considered. */
+const explained = (
+  reading: InstanceReading,
+  dependencyOrder: DependencyOrder,
+  judged: Judged,
+): InstanceReading => {
+  const blockedBy = blockerOf(reading, dependencyOrder, judged);
+  if (blockedBy !== undefined) {
+    // Such as a program without its cache, as long as it does not turn its callers away.
+    const isOnlyWorse = dependencyOrder.helpful.includes(blockedBy.service) && !isOutOfWork(reading);
+    if (isOnlyWorse) return { ...reading, blockedBy };
+    return {
+      ...reading,
+      verdict: 'blocked',
+      word: 'blocked',
+      reason: { kind: 'blocked', by: blockedBy.service },
+      blockedBy,
+    };
+  }
+  const ignored = ignoredDependency(reading, dependencyOrder, judged);
+  return ignored === undefined
+    ? reading
+    : { ...reading, reason: { kind: 'despite-service', service: ignored } };
+};
+
+/** Judges one service. `judgedSoFar` contains all services that it depends on. */
+const judgeOne = (
+  { facts, options, nowMs, previous }: JudgeInput,
+  dependencyOrder: DependencyOrder,
+  places: Placements,
+  readings: readonly InstanceReading[],
+  judgedSoFar: ReadonlyMap<ServiceName, JudgedService>,
+): JudgedService => {
+  const { service, requires } = dependencyOrder;
+  const here = placementsIn(places, service.name);
+  const own = here.places.flatMap(({ index }) => readings[index] ?? []);
+  const before = previous?.services.get(service.name);
+  const hasGrace = hasBootGrace(options);
+  const quorum =
+    service.quorum === undefined || own.length === 0
+      ? undefined
+      : judgeQuorum(service, own, before?.quorum, nowMs - facts.startedAtMs, hasGrace);
+  const isAnyDown = requires.some((name) =>
+    judgedSoFar.get(name)?.members.some((member) => member.verdict === 'down'),
+  );
+  const members = here.places.flatMap(({ at }, slot): InstanceReading | readonly [] => {
+    const reading = own[slot];
+    if (reading === undefined) return [];
+    // The usual case: nothing needs an explanation, and no dependency is down.
+    if ((!reading.explainable && !isAnyDown) || endFaultOf(reading.reason) !== undefined) return reading;
+    return explained(reading, dependencyOrder, {
+      service: (name) => judgedSoFar.get(name)?.state,
+      neighbour: (name) => judgedSoFar.get(name)?.members[placementsIn(places, name).slots[at] ?? -1],
+    });
+  });
+
+  const lacks = lackOf(dependencyOrder, (name) => judgedSoFar.get(name)?.state);
+  const { verdict, reason, blockedBy, partlyBlockedBy } = judgeService(members, quorum, hasGrace);
+  const recovers = recoveryOf(service, { lacks, blockedBy }, { previous, nowMs }, (name) =>
+    isServing(judgedSoFar.get(name)?.state),
+  );
+  const state = {
+    name: service.name,
+    verdict,
+    reason,
+    blockedBy,
+    partlyBlockedBy,
+    ...(lacks === undefined ? {} : { lacks }),
+    ...(recovers === undefined ? {} : { recovers }),
+    instances: here.ids,
+    quorum,
+    sinceMs: before?.verdict === verdict ? before.sinceMs : nowMs,
+  };
+  return { state, members };
+};
+
+/** Judges every service. `alone`: each instance judged on its own, by placement. The result is in topology order. */
+export const judgeServices = (
+  input: JudgeInput,
+  places: Placements,
+  contexts: readonly NodeContext[],
+  alone: readonly InstanceReading[],
+): readonly JudgedService[] => {
+  const { topology, facts } = input;
+  const faults = endFaultsOf({ topology, facts, places: places.all, readings: alone, contexts });
+  const readings = alone.map((reading, index) => {
+    const fault = faults.get(index);
+    return fault === undefined ? reading : withEndFault(reading, fault);
+  });
+  const silentSince = (name: ServiceName): number | undefined => {
+    const down = placementsIn(places, name).places.flatMap(({ index }) => {
+      const reading = readings[index];
+      return reading?.verdict === 'down' ? lastWorked(reading, facts, input.options) : [];
+    });
+    return down.length === 0 ? undefined : Math.max(...down);
+  };
+  const entries = judgingOrder(topology, silentSince);
+  const judgedSoFar = new Map<ServiceName, JudgedService>();
+  for (const dependencyOrder of dependencyOrderOf(topology, entries)) {
+    judgedSoFar.set(
+      dependencyOrder.service.name,
+      judgeOne(input, dependencyOrder, places, readings, judgedSoFar),
+    );
+  }
+  return topology.services.flatMap(({ name }) => judgedSoFar.get(name) ?? []);
+};

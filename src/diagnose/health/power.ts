@@ -1,0 +1,149 @@
+/** Detects a host that shuts down or boots: it refuses every connection, and its systemd cannot be asked. */
+
+import type { CheckFacts, JudgeOptions, NodeState } from '../../model/cluster.ts';
+import type { LinkState, NodeUnits, SshFailureKind } from '../../model/observation.ts';
+import type { Power, Reason } from '../../model/reason.ts';
+import { scheduleOf } from '../../model/topology/check-schedule.ts';
+import { isAnswer } from './answer.ts';
+import { sshFailureOf } from './first-poll.ts';
+import { isUnreachable } from './reachability.ts';
+
+/** The longest time from the first refusal until sshd accepts logins. A host that refuses for longer is not booting. */
+export const BOOT_MS = 60_000;
+/** How long services may still answer after ssh is gone, while the host shuts down. */
+const STOPPING_MS = 3000;
+/** How long a snapshot that reports a shutdown is valid; after that the host may have booted again. */
+const STOPPING_FRESH_MS = 15_000;
+
+/** How ssh can fail at a host that boots. `auth` is among them because accounts may not exist yet. */
+const BOOTING: ReadonlySet<SshFailureKind> = new Set([
+  'refused',
+  'closed',
+  'busy',
+  'timeout',
+  'unreachable',
+  'auth',
+]);
+
+/**
+ * Why ssh is down, and since when. Undefined when ssh was not tried, and while it is up. After a reconnection it counts
+ * as up from the first new snapshot on.
+ */
+const absent = (
+  link: LinkState | undefined,
+  snapshot: NodeUnits | undefined,
+): { kind?: SshFailureKind; sinceMs?: number } | undefined => {
+  if (link === undefined || link.state === 'none') return undefined;
+  if (link.state === 'up' && (link.goneMs === undefined || (snapshot?.atMs ?? 0) >= link.sinceMs))
+    return undefined;
+  const failure =
+    link.state === 'failed' ? link.failure : link.state === 'connecting' ? link.after : undefined;
+  return {
+    ...(failure === undefined ? {} : { kind: failure.kind }),
+    sinceMs: link.goneMs,
+  };
+};
+
+/**
+ * When the check last had an answer, good or bad, and since when it is refused, if it is. A refusal does not count once
+ * `fall` polls after it had no response: a host that was powered off refuses first and is silent then.
+ */
+const lastOf = (
+  { history }: CheckFacts,
+  fall: number,
+): { readonly answeredMs: number; readonly refusedMs?: number } => {
+  let refusedMs: number | undefined;
+  const isSilent = history
+    .slice(-fall)
+    .every(({ failure }) => failure !== undefined && isUnreachable(failure));
+  for (const { atMs, ok, failure } of history.toReversed()) {
+    if (failure === 'refused' && !isSilent) refusedMs = atMs;
+    else if (ok || isAnswer(failure)) return { answeredMs: atMs, ...(refusedMs && { refusedMs }) };
+    else if (refusedMs !== undefined) break;
+  }
+  return { answeredMs: Number.NEGATIVE_INFINITY, ...(refusedMs && { refusedMs }) };
+};
+
+/** The newest snapshot reports a shutdown, and is recent. */
+const isStopping = (snapshot: NodeUnits | undefined, nowMs: number): boolean =>
+  snapshot?.systemState === 'stopping' && nowMs - snapshot.atMs <= STOPPING_FRESH_MS;
+
+/** Its last poll brought an answer, good or bad: a service that still answers may still vote. */
+export const isAnswering = ({ last }: CheckFacts): boolean =>
+  last !== undefined && (last.ok || isAnswer(last.failure.kind));
+
+/** The instance is on a host that seems to boot. */
+export const isBooting = ({ reason }: { readonly reason: Reason | undefined }): boolean =>
+  reason?.kind === 'node-unreachable' && reason.power === 'booting';
+
+/** ssh has not reported since the host was last away, and nothing says that it will not. */
+export const isSnapshotDue = (link: LinkState | undefined, snapshot: NodeUnits | undefined): boolean => {
+  const gone = absent(link, snapshot);
+  if (gone === undefined) return link?.state === 'up' && snapshot === undefined;
+  return gone.kind === undefined || BOOTING.has(gone.kind);
+};
+
+/** Waiting for a boot needs a judge that goes on watching. One that polls once would wait anew in every run. */
+export const hasBootGrace = ({ firstPollMs }: JudgeOptions): boolean => firstPollMs > 0;
+
+/** `stopping`, or the time since which the host refuses as one that boots; undefined if it does neither. */
+const signOf = (
+  checks: readonly CheckFacts[],
+  snapshot: NodeUnits | undefined,
+  link: LinkState | undefined,
+  common: JudgeOptions,
+  nowMs: number,
+  before: Power | undefined,
+): 'stopping' | number | undefined => {
+  // A failure at the jump host says nothing about the node behind it.
+  if (link !== undefined && sshFailureOf(link)?.atJump === true) return undefined;
+  const isStillBooting = hasBootGrace(common) && before === 'booting' && isSnapshotDue(link, snapshot);
+  const gone = absent(link, snapshot) ?? (isStillBooting ? {} : undefined);
+  if (gone === undefined) {
+    const isOver = link?.state === 'up' && isStopping(snapshot, nowMs) && !checks.some(isAnswering);
+    return isOver ? 'stopping' : undefined;
+  }
+  if (gone.kind !== undefined && !BOOTING.has(gone.kind)) return undefined;
+  // ssh has never worked: the host can only be booting if it has refused ssh, too.
+  if (gone.sinceMs === undefined && gone.kind !== 'refused' && !isStillBooting) return undefined;
+  let refusedMs: number | undefined;
+  for (const facts of checks) {
+    const { fall } = scheduleOf(facts.target.spec, common);
+    const last = lastOf(facts, fall);
+    if (last.answeredMs > (gone.sinceMs ?? Number.NEGATIVE_INFINITY) + STOPPING_MS) return undefined;
+    if (last.refusedMs === undefined || facts.failuresInRow < fall) continue;
+    refusedMs = Math.max(refusedMs ?? 0, last.refusedMs);
+  }
+  return refusedMs;
+};
+
+/** A host that has been silent for longer was without power, and its next refusal is another boot. */
+const hasRefusedLately = ({ history, last }: CheckFacts): boolean =>
+  history.some(({ failure, atMs }) => failure === 'refused' && (last?.atMs ?? atMs) - atMs < BOOT_MS);
+
+/**
+ * `power` is undefined when the host neither shuts down nor boots, as far as can be seen. The start of a boot is taken
+ * over from `before`, because the history of a check may be shorter than a boot.
+ */
+export const powerOf = (
+  checks: readonly CheckFacts[],
+  snapshot: NodeUnits | undefined,
+  link: LinkState | undefined,
+  options: JudgeOptions,
+  nowMs: number,
+  before: NodeState | undefined,
+): Pick<NodeState, 'power' | 'refusingSinceMs'> => {
+  const sign = signOf(checks, snapshot, link, options, nowMs, before?.power);
+  if (sign === 'stopping') return { power: sign };
+  const keptMs = before?.refusingSinceMs;
+  if (sign === undefined) {
+    if (keptMs === undefined) return {};
+    const isBack = checks.some(isAnswering) || (link?.state === 'up' && !isSnapshotDue(link, snapshot));
+    return isBack || !checks.some(hasRefusedLately) ? {} : { refusingSinceMs: keptMs };
+  }
+  const sinceMs = Math.min(sign, keptMs ?? sign);
+  return {
+    ...(nowMs - sinceMs < BOOT_MS && { power: 'booting' }),
+    ...(hasBootGrace(options) && { refusingSinceMs: sinceMs }),
+  };
+};

@@ -1,0 +1,339 @@
+/** Computes the quorum state of a Raft service: who votes, who leads, and where members contradict each other. */
+import { fieldsOf } from '../../model/checks/kinds.ts';
+import type { QuorumFault, QuorumState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { Service } from '../../model/topology.ts';
+import type { InstanceReading } from './judge-instance.ts';
+import { BOOT_MS, isBooting } from './power.ts';
+import { isLed, isVoter, isVoting, votesAmong } from './votes.ts';
+
+/** What the vote count uses of a member. */
+export type Member = Pick<
+  InstanceReading,
+  | 'node'
+  | 'verdict'
+  | 'reason'
+  | 'unreachable'
+  | 'raft'
+  | 'voteless'
+  | 'raftSeenMs'
+  | 'raftSinceMs'
+  | 'clusterSize'
+  | 'upMs'
+  | 'unit'
+  | 'yields'
+>;
+
+/** The votes that a group of `expected` members needs: a majority. */
+export const votesNeeded = (expected: number): number => Math.floor(expected / 2) + 1;
+
+/** Never polled, or not for a while: it may be voting. A member on an unreachable node does not count. */
+const mayVote = (member: Member): boolean =>
+  !isVoting(member) && member.verdict === 'unknown' && !member.unreachable;
+
+/** On its way up, and without a leader: its node boots, it starts, or it is still electing within its start time. */
+const isComing = (member: Member, service: Service, watchedMs: number): boolean =>
+  !isLed(member) &&
+  (isBooting(member) ||
+    member.verdict === 'starting' ||
+    member.verdict === 'late' ||
+    (member.raft === 'candidate' && (member.upMs ?? watchedMs) <= service.startMs));
+
+/**
+ * Each member was polled after the other took its current role and size. Without this, a leader change or a departure
+ * between two polls would look like a contradiction.
+ */
+const isConfirmedPair = (a: Member, b: Member): boolean =>
+  (a.raftSeenMs ?? 0) > (b.raftSinceMs ?? Infinity) && (b.raftSeenMs ?? 0) > (a.raftSinceMs ?? Infinity);
+
+const concurrentLeaders = (leaders: readonly Member[]): readonly Member[] =>
+  leaders.filter((one) => leaders.some((other) => other !== one && isConfirmedPair(one, other)));
+
+const isSizeDispute = (a: Member, b: Member): boolean =>
+  a.clusterSize !== undefined &&
+  b.clusterSize !== undefined &&
+  a.clusterSize !== b.clusterSize &&
+  isConfirmedPair(a, b);
+
+/** How long no role has changed, up to the oldest of the members' latest polls; negative while that is not known. */
+const settledForMs = (voters: readonly Member[]): number =>
+  Math.min(...voters.map((member) => member.raftSeenMs ?? 0)) -
+  Math.max(...voters.map((member) => member.raftSinceMs ?? Infinity));
+
+const isSettled = (voters: readonly Member[]): boolean => settledForMs(voters) > 0;
+
+/** `outside`: how many members are not in the inventory; each of them may vote. */
+type Size = { readonly expected: number; readonly needed: number; readonly outside: number };
+
+/** The size on which more than half of the members that report one agree, else the size that the leader reports. */
+const statedSize = (members: readonly Member[]): number | undefined => {
+  const reportedSizes = members.flatMap(({ clusterSize }) => clusterSize ?? []).filter(Number.isSafeInteger);
+  const agreed = reportedSizes.find(
+    (size) => 2 * reportedSizes.filter((other) => other === size).length > reportedSizes.length,
+  );
+  return agreed ?? newestLeader(members.filter((member) => member.raft === 'leader'))?.clusterSize;
+};
+
+/**
+ * Computes the group's size. It is never smaller than the number of members in the inventory that may vote: a reported
+ * size may count only the members that are up, and a majority of those is not a majority of the group. A member loses
+ * its vote only by its own answer. When more members were reported than are in the inventory, that size is kept until
+ * another one is reported.
+ */
+const sizeOf = (
+  { quorum }: Service,
+  members: readonly Member[],
+  voteless: readonly Member[],
+  previous: QuorumState | undefined,
+): Size => {
+  const before = previous?.faults.find((fault) => fault.kind === 'beyond-inventory')?.size;
+  const stated = statedSize(members.filter(isVoting)) ?? statedSize(voteless) ?? before ?? 0;
+  // At least one member has a vote, even if none of these does.
+  const expected = Math.max(1, members.length, Math.ceil(stated));
+  return { expected, needed: quorum?.votes ?? votesNeeded(expected), outside: expected - members.length };
+};
+
+/** An election is much shorter than this. */
+const ELECTION_MS = 10_000;
+
+/**
+ * All members keep following, so their leader is not in the inventory. This is concluded only while no member reports a
+ * cluster size; once found, it stays true until one does.
+ */
+const isLedFromElsewhere = (
+  { quorum }: Service,
+  members: readonly Member[],
+  previous: QuorumState | undefined,
+): boolean => {
+  if (
+    quorum?.votes !== undefined ||
+    members.length === 0 ||
+    members.some(({ clusterSize }) => clusterSize !== undefined)
+  )
+    return false;
+  if (previous?.faults.some(({ kind }) => kind === 'leader-elsewhere')) return true;
+  return members.every(({ raft }) => raft === 'follower') && settledForMs(members) >= ELECTION_MS;
+};
+
+const newestLeader = (leaders: readonly Member[]): Member | undefined =>
+  leaders.toSorted((a, b) => (b.raftSinceMs ?? 0) - (a.raftSinceMs ?? 0))[0];
+
+const reportsRoles = ({ checks }: Service): boolean =>
+  checks.some((check) => fieldsOf(check).some(({ role }) => role === 'raft'));
+
+/** Something else chooses who leads, as for databases with one writer: without that one, the group does not work. */
+const hasWriter = (service: Service): boolean => service.quorum?.votes !== undefined && reportsRoles(service);
+
+/** Such a group hands its leadership over, and has no leader meanwhile. */
+const HANDOVER_MS = 10_000;
+
+const latestPollMs = (voters: readonly Member[]): number =>
+  Math.max(0, ...voters.map(({ raftSeenMs }) => raftSeenMs ?? 0));
+
+/** When such a group was first seen without a leader; undefined if it has one. */
+const unledSince = (
+  service: Service,
+  members: readonly Member[],
+  { outside }: Size,
+  previous: QuorumState | undefined,
+): number | undefined => {
+  const voters = members.filter(isVoting);
+  if (!hasWriter(service) || outside > 0 || voters.length === 0) return undefined;
+  if (voters.some(({ raft }) => raft === 'leader')) return undefined;
+  // The clock may have been set back.
+  return Math.min(previous?.unledSinceMs ?? Infinity, latestPollMs(voters));
+};
+
+/** The standing of such a group while nobody is seen to lead it. Once lost, it is lost until somebody is. */
+const unledStanding = (
+  service: Service,
+  members: readonly Member[],
+  previous: QuorumState | undefined,
+  watchedMs: number,
+  sinceMs: number,
+): QuorumState['standing'] => {
+  if (previous?.standing === 'lost') return 'lost';
+  const isHandingOver = latestPollMs(members.filter(isVoting)) - sinceMs < HANDOVER_MS;
+  if (isHandingOver && previous?.everHeld === true) return 'held';
+  // The leader may be where nobody sees it.
+  if (members.some((member) => member.unreachable || mayVote(member))) return 'unknown';
+  const isBeginning = members.some((member) => isComing(member, service, watchedMs));
+  return isHandingOver || (isBeginning && previous?.everHeld !== true) ? 'forming' : 'lost';
+};
+
+/**
+ * A leader counts only while enough members lead or follow. If a member is unseen, it may be the leader; if all answer
+ * and none leads, there is no leader.
+ */
+const isLeaderless = (
+  { quorum }: Service,
+  members: readonly Member[],
+  { needed, outside }: Size,
+  standing: QuorumState['standing'],
+): boolean => {
+  if (standing !== 'held') return standing === 'lost';
+  // The leader may be outside the inventory; a follower then proves that there is one.
+  if (outside > 0) return false;
+  const voters = members.filter(isVoting);
+  if (members.filter(isLed).length < needed) return true;
+  // If no size is reported, the members may follow a leader outside the inventory, too.
+  return (
+    quorum?.votes === undefined &&
+    voters.length === members.length &&
+    voters.some(({ clusterSize }) => clusterSize !== undefined) &&
+    voters.every(({ raft }) => raft !== 'leader') &&
+    isSettled(voters)
+  );
+};
+
+const faultsOf = (
+  members: readonly Member[],
+  { expected, outside }: Size,
+  { leaderless, elsewhere }: { readonly leaderless: boolean; readonly elsewhere: boolean },
+): QuorumFault[] => {
+  const faults: QuorumFault[] = [];
+  const voters = members.filter(isVoting);
+  const concurrent = concurrentLeaders(
+    voters.filter(({ raft, yields }) => raft === 'leader' && yields !== true),
+  );
+  if (concurrent.length > 1)
+    faults.push({ kind: 'two-leaders', nodes: concurrent.map((member) => member.node) });
+  if (leaderless) faults.push({ kind: 'no-leader' });
+  const sizes = new Map<NodeName, number>();
+  for (const member of voters) {
+    if (member.clusterSize !== undefined) sizes.set(member.node, member.clusterSize);
+  }
+  // Members are compared in pairs only if the sizes differ: in a large group that agrees, this would be slow.
+  const isDisputed = new Set(sizes.values()).size > 1;
+  if (isDisputed && voters.some((one) => voters.some((other) => isSizeDispute(one, other)))) {
+    faults.push({ kind: 'size-disagreement', sizes });
+  }
+  if (outside > 0) faults.push({ kind: 'beyond-inventory', size: expected, watched: members.length });
+  else if (elsewhere) faults.push({ kind: 'leader-elsewhere' });
+  return faults;
+};
+
+/** A quorum that crashes have cost does not form again with each automatic restart: the verdict would flicker. */
+const comingOf = (
+  service: Service,
+  members: readonly Member[],
+  previous: QuorumState | undefined,
+  watchedMs: number,
+): readonly Member[] =>
+  members.filter(
+    (member) =>
+      isComing(member, service, watchedMs) &&
+      !(previous?.standing === 'lost' && (member.unit?.restarts ?? 0) > 0),
+  );
+
+const standingOf = (
+  service: Service,
+  members: readonly Member[],
+  size: Size,
+  previous: QuorumState | undefined,
+  watchedMs: number,
+  unledSinceMs: number | undefined,
+): QuorumState['standing'] => {
+  const { needed, outside } = size;
+  const voters = members.filter(isVoting);
+  const led = members.filter(isLed).length;
+  if (unledSinceMs !== undefined) return unledStanding(service, members, previous, watchedMs, unledSinceMs);
+  if (led >= needed) return 'held';
+  // The inventory has too few members for a majority. If all of them lead or follow, there is one.
+  if (outside > 0 && led > 0 && led === members.length && led + outside >= needed) return 'held';
+  // An election between two polls is not a loss. If all members were polled again and still too few lead or follow, it
+  // is.
+  if (voters.length >= needed && previous?.standing === 'held' && !isSettled(voters)) return 'held';
+  const unseen = members.filter(mayVote).length + outside;
+  if (led + unseen >= needed) return 'unknown';
+  const coming = comingOf(service, members, previous, watchedMs).length;
+  return previous?.everHeld !== true && led + unseen + coming >= needed ? 'forming' : 'lost';
+};
+
+/**
+ * Hosts are powered on one after the other: the first ones have lost nothing while they start on time. This excuses a
+ * quorum that is `lost` by the count, for as long as one boot takes. The time starts anew once all hosts are dark.
+ */
+const whilePoweringOn = (
+  standing: QuorumState['standing'],
+  members: readonly Member[],
+  coming: readonly Member[],
+  previous: QuorumState | undefined,
+  watchedMs: number,
+): Pick<QuorumState, 'standing' | 'begunAfterMs'> => {
+  const responding = members.filter((member) => !member.unreachable || isBooting(member));
+  if (standing === 'held' || previous?.everHeld === true || responding.length === 0) return { standing };
+  const isExcused =
+    standing === 'lost' &&
+    responding.every((member) => mayVote(member) || (coming.includes(member) && member.verdict !== 'late'));
+  const keptMs = previous?.begunAfterMs;
+  if (!isExcused) return { standing, ...(keptMs !== undefined && { begunAfterMs: keptMs }) };
+  // The clock may have been set back.
+  const begunAfterMs = Math.min(keptMs ?? watchedMs, watchedMs);
+  if (watchedMs - begunAfterMs >= BOOT_MS) return { standing, begunAfterMs };
+  return { standing: coming.length > 0 ? 'forming' : 'unknown', begunAfterMs };
+};
+
+/** Where no answer tells the roles, such a member has a vote. */
+export const isWorking = ({ verdict, reason }: Pick<Member, 'verdict' | 'reason'>): boolean =>
+  verdict === 'ok' || reason?.kind === 'slow';
+
+/** The members with the roles by which they are counted. */
+export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft'>>(
+  service: Service,
+  members: readonly T[],
+): readonly T[] =>
+  reportsRoles(service)
+    ? members
+    : members.map((member) => (isWorking(member) ? { ...member, raft: 'follower' } : member));
+
+/**
+ * Counts the votes of a service. The quorum is held when enough members
+ * lead or follow; `sizeOf` determines how many that is, whether they are up or not. `watchedMs`: how long this
+ * process has been polling. `forming` is only for a quorum that was never seen held; after that, too few votes mean
+ * `lost`. `hasGrace`: see `hasBootGrace`.
+ */
+export const judgeQuorum = (
+  service: Service,
+  readings: readonly Member[],
+  previous: QuorumState | undefined,
+  watchedMs: number,
+  hasGrace: boolean,
+): QuorumState => {
+  const instances = withRoles(service, readings);
+  const members = instances.filter(isVoter);
+  const voteless = instances.filter((member) => !isVoter(member));
+  const size = sizeOf(service, members, voteless, previous);
+  const { expected, needed } = size;
+  const voters = members.filter(isVoting);
+  const unledSinceMs = unledSince(service, members, size, previous);
+  const byCount = standingOf(service, members, size, previous, watchedMs, unledSinceMs);
+  const { standing: counted, begunAfterMs } =
+    hasGrace && unledSinceMs === undefined
+      ? whilePoweringOn(
+          byCount,
+          members,
+          comingOf(service, members, previous, watchedMs),
+          previous,
+          watchedMs,
+        )
+      : { standing: byCount };
+  const elsewhere = isLedFromElsewhere(service, members, previous);
+  const standing = counted === 'lost' && elsewhere ? 'unknown' : counted;
+  const leaderless = isLeaderless(service, members, size, standing);
+  const leader = leaderless ? undefined : newestLeader(voters.filter((member) => member.raft === 'leader'));
+  return {
+    service: service.name,
+    members: members.map((member) => member.node),
+    ...(voteless.length === 0 ? {} : { voteless: voteless.map((member) => member.node) }),
+    expected,
+    needed,
+    votes: votesAmong(members, needed).length,
+    standing,
+    ...(standing === 'held' || previous?.everHeld === true ? { everHeld: true } : {}),
+    ...(leader === undefined ? {} : { leader: leader.node }),
+    ...(unledSinceMs === undefined ? {} : { unledSinceMs }),
+    ...(begunAfterMs === undefined ? {} : { begunAfterMs }),
+    faults: faultsOf(members, size, { leaderless, elsewhere }),
+  };
+};

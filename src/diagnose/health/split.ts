@@ -1,0 +1,89 @@
+/** Finds groups whose members contradict each other, although each is healthy on its own. */
+import type { InstanceState, ServiceState, SplitKind, Verdict } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { Reason } from '../../model/reason.ts';
+import { reasonCell } from '../reasons/cell.ts';
+import { distinctSizes, leadersLabel, SIZES_SHOWN, type Sizes } from '../reasons/group-text.ts';
+
+/**
+ * `nodes`: the members whose answers are in doubt. `sizes`: the group size that each member reports; empty for two
+ * leaders.
+ */
+export type Split = { readonly kind: SplitKind; readonly nodes: readonly NodeName[]; readonly sizes: Sizes };
+
+/** The nodes that claim to lead at the same time; empty unless there are several. */
+export const concurrentLeadersOf = ({ quorum }: Pick<ServiceState, 'quorum'>): readonly NodeName[] =>
+  quorum?.faults.flatMap((fault) => (fault.kind === 'two-leaders' ? fault.nodes : [])) ?? [];
+
+/** The nodes that report another size than the largest group of nodes; all nodes when no group is the largest. */
+const outvoted = (sizes: Sizes): readonly NodeName[] => {
+  const groups = [...Map.groupBy(sizes, ([, size]) => size).values()].toSorted((a, b) => b.length - a.length);
+  const [most = [], next = []] = groups;
+  const minority = most.length > next.length ? groups.slice(1) : groups;
+  return minority.flat().map(([node]) => node);
+};
+
+/** Usually undefined: the members agree, or there is no quorum to compare. */
+export const splitIn = (service: Pick<ServiceState, 'verdict' | 'quorum'>): Split | undefined => {
+  const { verdict, quorum } = service;
+  // Two leaders are a split, whatever the other members answer.
+  const concurrentLeaders = concurrentLeadersOf(service);
+  if (concurrentLeaders.length > 0)
+    return { kind: 'two-leaders', nodes: concurrentLeaders, sizes: new Map() };
+  // While members start, each counts only those that it has met so far.
+  if (quorum?.standing !== 'held' || (verdict !== 'down' && verdict !== 'degraded')) return undefined;
+  const dispute = quorum.faults.find((fault) => fault.kind === 'size-disagreement');
+  if (dispute === undefined) return undefined;
+  const odd = outvoted(dispute.sizes);
+  return {
+    kind: 'sizes',
+    nodes: quorum.members.filter((node) => odd.includes(node)),
+    sizes: dispute.sizes,
+  };
+};
+
+/**
+ * For the result of an action on a group that is still split: "two leaders still: node01, node03". Empty when it is
+ * not.
+ */
+export const stillSplit = (service: ServiceState | undefined): string => {
+  const split = service && splitIn(service);
+  if (split === undefined) return '';
+  switch (split.kind) {
+    case 'two-leaders':
+      return `${leadersLabel(split.nodes)} still: ${split.nodes.join(', ')}`;
+    case 'sizes':
+      return `sizes still differ: ${distinctSizes(split.sizes.values()).slice(0, SIZES_SHOWN).join(', ')}`;
+    default:
+      return split.kind satisfies never;
+  }
+};
+
+type MemberState = Pick<InstanceState, 'node' | 'verdict' | 'word' | 'reason' | 'split'>;
+
+/**
+ * Marks a healthy member as degraded while its group is split over its answer. Its dependents and the vote count use
+ * its own verdict.
+ */
+const atOdds = <T extends MemberState>(member: T, { kind, nodes, sizes }: Split): T => {
+  const reason: Reason =
+    kind === 'two-leaders' ? { kind, nodes } : { kind: 'odd-size', nodes: [member.node], sizes };
+  return { ...member, verdict: 'degraded', word: reasonCell(reason), reason, split: kind };
+};
+
+/** The members with the split applied; the same array when there is no split. */
+export const withSplit = <T extends MemberState>(
+  members: readonly T[],
+  service: ServiceState,
+): readonly T[] => {
+  const split = splitIn(service);
+  return split === undefined
+    ? members
+    : members.map((member) =>
+        member.verdict === 'ok' && split.nodes.includes(member.node) ? atOdds(member, split) : member,
+      );
+};
+
+/** The instance's own verdict, without regard to what the other members of its group answer. */
+export const byItself = ({ verdict, split }: Pick<InstanceState, 'verdict' | 'split'>): Verdict =>
+  split === undefined ? verdict : 'ok';

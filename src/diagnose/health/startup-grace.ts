@@ -1,0 +1,144 @@
+/** Excuses failures of an instance that is starting, as long as its start may take. */
+
+import { checkId, instanceId } from '../../model/inventory.ts';
+import type { ProbeResult, UnitFacts } from '../../model/observation.ts';
+import { isActiveAtOnce } from '../../model/topology.ts';
+import { nodeTimeAt } from '../facts/node-clock.ts';
+import { isAnswer, isSilence } from './answer.ts';
+import type { CheckReading } from './check-verdict.ts';
+import { isUp } from './inactive-reason.ts';
+import { type InstanceInput, joinChecks, plain, type Words } from './judge-input.ts';
+import { elapsedOnNode, isLateStart, isLooping, judgeUnit, startingFor } from './unit-verdict.ts';
+
+/** A check that is not healthy, and its newest result. */
+type Bad = { readonly reading: CheckReading; readonly last: ProbeResult };
+
+const badOf = (input: InstanceInput, readings: readonly CheckReading[]): readonly Bad[] =>
+  readings.flatMap((reading) => {
+    const { status } = reading;
+    if (status !== 'answering' && status !== 'silent' && status !== 'pending') return [];
+    const last = input.checks.get(reading.state.id)?.last;
+    return last === undefined ? [] : [{ reading, last }];
+  });
+
+/** Wrong answers, silence and broken connections can end with the start; a bad certificate does not. */
+const mayPass = ({ last }: Bad): boolean =>
+  last.ok || isAnswer(last.failure.kind) || isSilence(last.failure.kind) || last.failure.kind === 'protocol';
+
+const readingsOf = (bad: readonly Bad[]): readonly CheckReading[] => bad.map(({ reading }) => reading);
+
+const answering = (bad: readonly Bad[]): readonly CheckReading[] =>
+  readingsOf(bad).filter((reading) => reading.status === 'answering');
+
+/** The verdict for an instance whose own answer says why it is not ready yet. */
+const startingText = (answered: readonly CheckReading[], total: number): Words => ({
+  reason: joinChecks(answered, total),
+  verdict: 'starting',
+  explainable: answered.every((reading) => reading.explainable),
+  waiting: true,
+});
+
+/**
+ * Where a poll falls in the current start. `before`: the unit was not active yet, so the result says nothing about now.
+ * `young`: within the time that a start may take. `grown`: later, so a failure counts as one.
+ */
+const phaseOf = (
+  { service, clock }: InstanceInput,
+  unit: UnitFacts,
+  atMs: number,
+): 'before' | 'young' | 'grown' => {
+  const activeMs = unit.activeEnterMs ?? 0;
+  const beganMs = unit.inactiveExitMs ?? activeMs;
+  const onNodeMs = nodeTimeAt(clock, atMs);
+  if (onNodeMs === undefined || beganMs === 0) return 'grown';
+  if (onNodeMs < activeMs) return 'before';
+  return isLateStart(service, unit, onNodeMs - beganMs) ? 'grown' : 'young';
+};
+
+const isProven = ({ before }: InstanceInput, unit: UnitFacts): boolean =>
+  unit.activeEnterMs !== undefined && before?.provenMs === unit.activeEnterMs;
+
+/** The unit is active, but checks fail: their results are from before it was active, or from its first moments. */
+const justActive = (
+  input: InstanceInput,
+  unit: UnitFacts,
+  bad: readonly Bad[],
+  total: number,
+): Words | undefined => {
+  if (input.snapshot === undefined || isLooping(unit) || isProven(input, unit)) return undefined;
+  const phases = bad.map(({ last }) => phaseOf(input, unit, last.atMs));
+  if (phases.includes('grown')) return undefined;
+  const young = bad.filter((_, index) => phases[index] === 'young');
+  if (young.length === 0) return plain('starting', { kind: 'just-active' });
+  const answered = answering(young);
+  if (answered.length > 0) return startingText(answered, total);
+
+  const { service, snapshot, nowMs } = input;
+  const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs ?? unit.activeEnterMs, nowMs) ?? 0;
+  // Until its port opens, failing checks are normal.
+  const isExpected = isActiveAtOnce(unit.type ?? service.type);
+  const because = isExpected ? undefined : joinChecks(readingsOf(young), total);
+  return {
+    verdict: 'starting',
+    reason: { ...startingFor(service, elapsedMs), ...(because === undefined ? {} : { because }) },
+    explainable: true,
+    waiting: true,
+  };
+};
+
+/**
+ * The verdict for an instance whose failures its start explains: systemd starts its unit or has queued it, or the unit
+ * has been active for less than a start may take and was not healthy since. Undefined: the failures count.
+ */
+export const comingUp = (
+  input: InstanceInput,
+  unit: UnitFacts,
+  readings: readonly CheckReading[],
+): Words | undefined => {
+  const bad = badOf(input, readings);
+  if (input.snapshot === undefined || bad.length === 0 || !bad.every(mayPass)) return undefined;
+  if (isUp(unit)) return justActive(input, unit, bad, readings.length);
+
+  const start = judgeUnit(input.service, unit, input.snapshot, input.nowMs);
+  if (start === undefined || start.verdict === 'down') return undefined;
+  const answered = answering(bad);
+  return start.verdict === 'starting' && answered.length > 0
+    ? startingText(answered, readings.length)
+    : start;
+};
+
+/**
+ * `activeEnterMs` of the current start, once the instance was healthy in it: every check passed after the unit was
+ * active.
+ */
+export const provenStart = (
+  input: InstanceInput,
+  unit: UnitFacts,
+  isHealthy: boolean,
+): number | undefined => {
+  const { activeEnterMs } = unit;
+  if (!isUp(unit) || activeEnterMs === undefined) return undefined;
+  if (isProven(input, unit)) return activeEnterMs;
+  const isNewEnough = (passedMs: number | undefined): boolean =>
+    passedMs !== undefined && (nodeTimeAt(input.clock, passedMs) ?? 0) >= activeEnterMs;
+  const { service, node, checks } = input;
+  const passes = service.checks.map(
+    (spec) => checks.get(checkId(instanceId(service.name, node), spec.id))?.lastOk?.atMs,
+  );
+  return isHealthy && passes.every(isNewEnough) ? activeEnterMs : undefined;
+};
+
+/**
+ * The verdict for silence while the node's first systemd snapshot is on its way: its units may be starting. Undefined:
+ * no snapshot is awaited, or it does not explain the failures.
+ */
+export const awaitingFirstPoll = (
+  input: InstanceInput,
+  readings: readonly CheckReading[],
+): Words | undefined => {
+  const bad = badOf(input, readings).filter(({ reading }) => reading.status !== 'pending');
+  if (!input.nodeContext.awaitsFirstPoll || bad.length === 0 || !bad.every(mayPass)) return undefined;
+  if (answering(bad).length > 0) return undefined;
+  const because = joinChecks(readingsOf(bad), readings.length);
+  return plain('unknown', { kind: 'systemd-not-asked', because });
+};

@@ -1,0 +1,116 @@
+/** Describes problems with a unit's file, and the remedy: systemd cannot use it, or the unit's state will not last. */
+import type { UnitFacts } from '../../model/observation.ts';
+import type { LoadFaultKind, UnitNoteKind } from '../../model/reason.ts';
+import { isUserUnit, systemctlText } from '../../model/topology/user-units.ts';
+
+export type LoadFault = {
+  readonly kind: LoadFaultKind;
+  /** For a table cell. */
+  readonly word: string;
+  readonly words: string;
+  /** Short, for a row. */
+  readonly remedy: string;
+  /** For a unit whose endpoint answers all the same. */
+  readonly yet: string;
+  /** The remedy in full; `unit` is the unit's name. */
+  readonly advice: (unit: string) => string;
+};
+
+export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
+  'not-found': {
+    kind: 'not-found',
+    word: 'no unit',
+    words: 'no such unit',
+    remedy: 'deploy it',
+    yet: 'answers, but systemd knows no such unit',
+    advice: (unit) => `deploy ${unit} here, or take the service off this node in the configuration`,
+  },
+  masked: {
+    kind: 'masked',
+    word: 'masked',
+    words: 'unit is masked',
+    remedy: 'unmask it',
+    yet: 'answers, but its unit is masked',
+    advice: (unit) => `${systemctlText('unmask', unit)}, then start it`,
+  },
+  'bad-setting': {
+    kind: 'bad-setting',
+    word: 'bad unit',
+    words: 'unit file has a bad setting',
+    remedy: 'fix it',
+    yet: 'answers, but its unit file has a bad setting',
+    advice: (unit) => `systemd-analyze verify ${unit} shows it; then systemctl daemon-reload`,
+  },
+  error: {
+    kind: 'error',
+    word: 'bad unit',
+    words: 'unit file cannot be read',
+    remedy: 'fix it',
+    yet: 'answers, but its unit file cannot be read',
+    advice: (unit) => `systemd-analyze verify ${unit} shows why; then systemctl daemon-reload`,
+  },
+  'no-manager': {
+    kind: 'no-manager',
+    word: 'no linger',
+    words: 'systemd does not run for its account',
+    remedy: 'loginctl enable-linger',
+    yet: 'answers, but systemd does not run for its account',
+    advice: () => 'loginctl enable-linger starts it, now and at each boot',
+  },
+  frozen: {
+    kind: 'frozen',
+    word: 'frozen',
+    words: 'unit is frozen',
+    remedy: 'thaw it',
+    yet: 'answers, but its unit is frozen',
+    advice: (unit) => systemctlText('thaw', unit),
+  },
+};
+
+const isLoadFault = (load: string): load is LoadFaultKind => Object.hasOwn(LOAD_FAULTS, load);
+
+/** Why systemd cannot run a unit at all; undefined when it can. */
+export const loadFault = ({
+  load,
+  isFrozen,
+}: Pick<UnitFacts, 'load' | 'isFrozen'>): LoadFault | undefined => {
+  if (isFrozen === true) return LOAD_FAULTS.frozen;
+  return isLoadFault(load) ? LOAD_FAULTS[load] : undefined;
+};
+
+/** Something about a unit that runs and needs attention all the same. */
+export type UnitNote = { readonly how: UnitNoteKind; readonly advice: string };
+
+/** Nothing came back about this unit of the account: not even whether its systemd runs. */
+export const isUnanswered = ({ unit, load, account }: UnitFacts): boolean =>
+  load === 'unreadable' && isUserUnit(unit) && account === undefined;
+
+const unreadableAdvice = (facts: UnitFacts): string =>
+  isUnanswered(facts)
+    ? "systemctl --user gives no answer: the account's systemd hangs, or the key may only look (docs/security.md)"
+    : `systemctl cannot show it, because a byte of its command line is not UTF-8: ${systemctlText('cat', facts.unit)}`;
+
+/** What does no harm now but will later, the nearest first. */
+export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => [
+  ...(facts.account?.lingers === false
+    ? [
+        {
+          how: 'until-logout' as const,
+          advice:
+            'this console is logged in, which keeps it running; loginctl enable-linger does so for good',
+        },
+      ]
+    : []),
+  ...(facts.load === 'unreadable' ? [{ how: 'unreadable' as const, advice: unreadableAdvice(facts) }] : []),
+  ...(facts.needsReload === true
+    ? [{ how: 'changed-on-disk' as const, advice: 'its file changed on disk: systemctl daemon-reload' }]
+    : []),
+  ...(facts.unitFile === 'disabled'
+    ? [
+        {
+          how: 'disabled' as const,
+          advice: `it will not start after a reboot: ${systemctlText('enable', facts.unit)}`,
+        },
+      ]
+    : []),
+];

@@ -1,0 +1,265 @@
+/** Judges a unit whose endpoint is silent by systemd's data: why it is silent, since when, and for how much longer. */
+
+import type { LeftBehind, Verdict } from '../../model/cluster.ts';
+import type { NodeUnits, UnitEnd, UnitFacts } from '../../model/observation.ts';
+import type { Reason, ReasonOf, Start, Waiting } from '../../model/reason.ts';
+import type { Service } from '../../model/topology.ts';
+import { shownMemory } from '../facts/memory-limit.ts';
+import {
+  hasJob,
+  inactiveReasonOf,
+  isBootOver,
+  isIdle,
+  isOnCall,
+  isRecurring,
+  isUp,
+} from './inactive-reason.ts';
+import { skippedBy } from './skipped-start.ts';
+import { loadFault } from './unit-file-notes.ts';
+
+export type UnitVerdict = {
+  readonly verdict: Verdict & ('starting' | 'late' | 'degraded' | 'down');
+  readonly reason: Reason;
+  /** The start has not begun: a job waits for the units in After=, and they may take their time. */
+  readonly waiting: boolean;
+  /** A failing dependency may be the cause; a unit that does not exist is a cause itself. */
+  readonly explainable: boolean;
+  readonly left?: LeftBehind;
+};
+
+/** From this many automatic restarts on, another attempt does not count as a start: the verdict would flicker. */
+export const RESTARTS_TO_LOOP = 2;
+
+/** systemd waits before its next attempt to start it. */
+export const isBetweenTries = (unit: UnitFacts): boolean =>
+  unit.active === 'activating' && unit.sub.startsWith('auto-restart');
+
+/** systemd has restarted it repeatedly: being up now is no sign that it stays up. */
+export const isLooping = (unit: UnitFacts): boolean => (unit.restarts ?? 0) >= RESTARTS_TO_LOOP;
+
+/** It comes up and crashes again and again: also while it is up, it counts as down. */
+export const isCrashing = ({ active, crashes }: UnitFacts): boolean =>
+  active !== 'failed' && (crashes?.count ?? 0) >= RESTARTS_TO_LOOP;
+
+const isRetrying = (unit: UnitFacts): boolean =>
+  unit.active === 'activating' && !isBetweenTries(unit) && isLooping(unit);
+
+/** It failed repeatedly, and its next attempt waits for the units in After=, which may fail as well. */
+const isHeldBetweenTries = (unit: UnitFacts): boolean =>
+  unit.active === 'inactive' && hasJob(unit) && isLooping(unit) && !['success', ''].includes(unit.result);
+
+/** It failed, or it is in a series of failing attempts. */
+export const isFailing = (unit: UnitFacts): boolean =>
+  unit.active === 'failed' ||
+  isCrashing(unit) ||
+  isBetweenTries(unit) ||
+  isRetrying(unit) ||
+  isHeldBetweenTries(unit);
+
+/**
+ * Time from `sinceMs` on the node's monotonic clock until `nowMs` on the local clock, ms; undefined when either is
+ * unknown.
+ */
+export const elapsedOnNode = (
+  snapshot: NodeUnits,
+  sinceMs: number | undefined,
+  nowMs: number,
+): number | undefined =>
+  snapshot.monotonicMs === undefined || sinceMs === undefined || sinceMs <= 0
+    ? undefined
+    : Math.max(0, snapshot.monotonicMs + (nowMs - snapshot.atMs) - sinceMs);
+
+const waitsFor = (service: Service, snapshot: NodeUnits): Waiting => {
+  const unit = service.after.find((name) => {
+    const other = snapshot.units.find((candidate) => candidate.unit === name);
+    return other !== undefined && !['not-found', 'unreadable'].includes(other.load) && !isUp(other);
+  });
+  return { kind: 'waiting', unit };
+};
+
+const down = (reason: Reason): UnitVerdict => ({
+  verdict: 'down',
+  reason,
+  waiting: false,
+  explainable: true,
+});
+
+/** As it is shown. */
+const wholeSeconds = (ms: number): number => Math.floor(ms / 1000) * 1000;
+
+const startOf = ({ startMs }: Service, elapsedMs: number | undefined): { readonly start?: Start } =>
+  elapsedMs === undefined ? {} : { start: { elapsedMs: wholeSeconds(elapsedMs), documentedMs: startMs } };
+
+/** The reason for a start that has taken `elapsedMs` so far; undefined: unknown. */
+export const startingFor = (service: Service, elapsedMs: number | undefined): ReasonOf<'starting'> => ({
+  kind: 'starting',
+  ...startOf(service, elapsedMs),
+});
+
+/** A start takes too long after twice its documented time, or after `TimeoutStartSec=`. */
+export const isLateStart = (service: Service, unit: UnitFacts, elapsedMs: number): boolean =>
+  elapsedMs > 2 * service.startMs ||
+  elapsedMs > (unit.timeoutStartMs ?? service.timeoutStartMs ?? Number.POSITIVE_INFINITY);
+
+const starting = (service: Service, unit: UnitFacts, elapsedMs: number | undefined): UnitVerdict => {
+  const isLate = elapsedMs !== undefined && isLateStart(service, unit, elapsedMs);
+  return {
+    verdict: isLate ? 'late' : 'starting',
+    reason: startingFor(service, elapsedMs),
+    waiting: false,
+    explainable: isLate,
+  };
+};
+
+/** Time until systemd's next attempt, ms, in whole seconds; undefined when unknown. */
+export const nextTryMs = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): number | undefined => {
+  const waitedMs = elapsedOnNode(snapshot, unit.stateChangeMs, nowMs);
+  const leftMs = waitedMs === undefined ? 0 : (unit.nextRestartMs ?? unit.restartMs ?? 0) - waitedMs;
+  return leftMs > 0 ? Math.ceil(leftMs / 1000) * 1000 : undefined;
+};
+
+/** How its last run ended, with no more than its text needs: equal texts must be equal values. */
+export const endOf = ({ result, exitCode, exitHow, type, memory, failedCommand }: UnitFacts): UnitEnd => ({
+  result,
+  ...(failedCommand !== undefined && { failedCommand }),
+  exitCode,
+  exitHow: result === 'start-limit-hit' || (result === 'exit-code' && exitHow === 2) ? exitHow : undefined,
+  type: result === 'protocol' ? type : undefined,
+  ...(result === 'oom-kill' && memory !== undefined ? { memory: shownMemory(memory) } : {}),
+});
+
+/** Why a unit is failing: "exit 3, 5 restarts, next in 7 s". */
+export const failureOf = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): ReasonOf<'failed'> => {
+  const isWaiting = isBetweenTries(unit);
+  const common = {
+    kind: 'failed',
+    end: endOf(unit),
+    restarts: unit.restarts ?? 0,
+    nextTryMs: isWaiting ? nextTryMs(unit, snapshot, nowMs) : undefined,
+  } as const;
+  if (unit.active === 'failed') return { ...common, state: 'failed' };
+  if (isCrashing(unit) && unit.crashes !== undefined) {
+    const { count, firstMs, lastMs, end = { result: '' } } = unit.crashes;
+    const withinMs = firstMs === undefined ? undefined : lastMs - firstMs;
+    return { ...common, state: 'crashing', end, crashes: { count, withinMs } };
+  }
+  if (isHeldBetweenTries(unit)) return { ...common, state: 'held' };
+  return { ...common, state: isWaiting ? 'between-tries' : 'restarting' };
+};
+
+/** A job that has to run every minute may take a few. */
+const LEAST_OVERRUN_MS = 300_000;
+
+/** Its timer would have started it again by now. */
+const isOverrun = (
+  { triggers = [], inactiveExitMs }: UnitFacts,
+  snapshot: NodeUnits,
+  nowMs: number,
+): boolean => {
+  const every = triggers.flatMap(({ active, everyMs }) => (active === 'active' ? (everyMs ?? []) : []));
+  const elapsedMs = elapsedOnNode(snapshot, inactiveExitMs, nowMs) ?? 0;
+  return elapsedMs > Math.max(LEAST_OVERRUN_MS, Math.min(...every));
+};
+
+const activating = (
+  service: Service,
+  unit: UnitFacts,
+  snapshot: NodeUnits,
+  nowMs: number,
+): UnitVerdict | undefined => {
+  // It is at work, which says nothing yet of how that ends.
+  if (isRecurring(unit) && !isBetweenTries(unit)) {
+    // It may hang, or honestly take that long.
+    if (isOverrun(unit, snapshot, nowMs))
+      return { verdict: 'degraded', reason: { kind: 'overrun' }, waiting: false, explainable: false };
+    return unit.failedRun && down({ kind: 'failed', state: 'failed', end: unit.failedRun, restarts: 0 });
+  }
+  const failure = failureOf(unit, snapshot, nowMs);
+  if (isBetweenTries(unit)) return down(failure);
+  const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs);
+  return isRetrying(unit)
+    ? down({ ...failure, ...startOf(service, elapsedMs) })
+    : starting(service, unit, elapsedMs);
+};
+
+/** The reason for a unit that systemd is stopping: it waits for the process until `TimeoutStopSec=`. */
+export const stopping = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): ReasonOf<'stopping'> => {
+  // A unit that is stopped during its start was not active before.
+  const isOfRun = (unit.activeExitMs ?? 0) > (unit.inactiveExitMs ?? 0);
+  const ms = isOfRun ? elapsedOnNode(snapshot, unit.activeExitMs, nowMs) : undefined;
+  return { kind: 'stopping', ...(ms === undefined ? {} : { elapsedMs: wholeSeconds(ms) }) };
+};
+
+/**
+ * The boot should have started the unit, and systemd never tried: after an ordering cycle it drops a start. The same holds
+ * for a unit that was enabled since.
+ */
+export const wasDropped = (unit: UnitFacts): boolean =>
+  isIdle(unit) &&
+  unit.unitFile === 'enabled' &&
+  [unit.inactiveExitMs, unit.activeEnterMs, unit.inactiveEnterMs, unit.conditionMs].every((ms) => !ms);
+
+/** Down without a fault of its own. */
+const idle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): UnitVerdict => {
+  const [trigger] = unit.triggers ?? [];
+  if (trigger !== undefined)
+    return { ...down({ kind: 'stopped', how: 'untriggered', by: trigger.unit }), explainable: false };
+  const by = skippedBy(unit);
+  if (by !== undefined) return { ...down({ kind: 'skipped', by }), explainable: false };
+  // A unit that is disabled at boot is not started by the boot target either.
+  if (unit.unitFile === 'disabled') return down({ kind: 'stopped', how: 'disabled' });
+  const isOver = isBootOver(snapshot);
+  const inactive = isOver ? inactiveReasonOf(unit, service.requires, snapshot) : undefined;
+  if (inactive?.kind !== 'left-behind') {
+    if (unit.inactiveEnterMs || unit.load === 'unloaded')
+      return down({ kind: 'stopped', how: 'stopped', end: endOf(unit) });
+    return down({ kind: 'stopped', how: isOver && wasDropped(unit) ? 'dropped' : 'not-since-boot' });
+  }
+  return {
+    ...down({ kind: 'left-behind', of: 'service' }),
+    explainable: false,
+    left: { after: inactive.after },
+  };
+};
+
+/**
+ * Judges a unit whose endpoint is not healthy. Undefined: systemd sees nothing wrong, so the endpoint's verdict counts.
+ */
+export const judgeUnit = (
+  service: Service,
+  unit: UnitFacts,
+  snapshot: NodeUnits,
+  nowMs: number,
+): UnitVerdict | undefined => {
+  const fault = loadFault(unit);
+  if (fault !== undefined) return { ...down({ kind: 'unusable', load: fault.kind }), explainable: false };
+  if (isCrashing(unit)) return down(failureOf(unit, snapshot, nowMs));
+  switch (unit.active) {
+    case 'activating':
+      return activating(service, unit, snapshot, nowMs);
+    case 'failed':
+      return down(failureOf(unit, snapshot, nowMs));
+    case 'deactivating':
+      return down(stopping(unit, snapshot, nowMs));
+    case 'inactive':
+      if (isOnCall(unit)) return undefined;
+      if (isHeldBetweenTries(unit)) {
+        const failure = failureOf(unit, snapshot, nowMs);
+        return down({ ...failure, waits: waitsFor(service, snapshot) });
+      }
+      return isIdle(unit)
+        ? idle(service, unit, snapshot)
+        : { verdict: 'starting', reason: waitsFor(service, snapshot), waiting: true, explainable: true };
+    default:
+      return undefined;
+  }
+};
+
+/** What systemd reports against a healthy endpoint; undefined when they agree. */
+export const contradiction = (unit: UnitFacts): Reason | undefined => {
+  const fault = loadFault(unit);
+  if (fault !== undefined) return { kind: 'contradicted', unit: fault.kind };
+  if (unit.active === 'failed') return { kind: 'contradicted', unit: 'failed' };
+  if (isBetweenTries(unit)) return { kind: 'contradicted', unit: 'restarting' };
+  return isIdle(unit) ? { kind: 'contradicted', unit: 'stopped' } : undefined;
+};

@@ -1,0 +1,92 @@
+/**
+ * Lists the units of a node that are down and should be up: those that a start of the boot target brings back, and the
+ * others. Pure.
+ */
+
+import type { LeftDown } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { ClusterNode, NodeName } from '../../model/inventory.ts';
+import type { NodeUnits, UnitFacts, UnmetConditions } from '../../model/observation.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { serviceByUnit, stepByName, watchedUnits } from '../../model/topology/graph.ts';
+import { topologyOn } from '../../model/topology/same-unit.ts';
+import { isUserUnit } from '../../model/topology/user-units.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
+import { hasJob, isIdle } from './inactive-reason.ts';
+import { isStartDone, unmetNow } from './skipped-start.ts';
+
+export type DeadUnits = { readonly starts: readonly UnitName[]; readonly leftDown: readonly LeftDown[] };
+
+/** Why a start of the boot target does not start this unit; undefined when it does. */
+const obstacle = (
+  topology: Topology,
+  unit: UnitFacts,
+  conditions: UnmetConditions | undefined,
+): string | undefined => {
+  const isStep = stepByName(topology, unit.unit) !== undefined;
+  // Steps are removed from a node that no longer needs them.
+  if (unit.load === 'not-found') return isStep ? undefined : 'does not exist';
+  if (unit.load === 'masked') return 'is masked';
+  if (unit.load === 'error' || unit.load === 'bad-setting') return 'has a broken unit file';
+  if (isIdle(unit) && unit.triggers !== undefined)
+    return `waits for ${unit.triggers[0]?.unit}, which is stopped`;
+  const unmet = unmetNow(unit, conditions);
+  if (unmet !== undefined) return `has an unmet ${unmet}`;
+  // systemd would try to start it, but refuses when the start limit was reached, and it does not report that.
+  return unit.active === 'failed' && !hasJob(unit) ? 'has failed' : undefined;
+};
+
+const requirements = (topology: Topology, name: UnitName): readonly UnitName[] =>
+  (serviceByUnit(topology, name) ?? stepByName(topology, name))?.requires ?? [];
+
+/**
+ * Uses the node's newest snapshot, and the conditions that are not met there. Both lists are empty when everything is up
+ * or starting.
+ */
+export const deadUnits = (
+  whole: Topology,
+  node: ClusterNode,
+  snapshot: NodeUnits,
+  conditions: UnmetConditions | undefined,
+): DeadUnits => {
+  const topology = topologyOn(whole, node);
+  // The boot target starts none of the account's own systemd.
+  const order = watchedUnits(topology, node, snapshot).filter((unit) => !isUserUnit(unit));
+  const known = order.flatMap((name) => snapshot.units.find((unit) => unit.unit === name) ?? []);
+  const satisfied = new Set(known.filter(isStartDone).map(({ unit }) => unit));
+  const units = known.filter(({ unit }) => !satisfied.has(unit) || stepByName(topology, unit) === undefined);
+  const why = new Map<UnitName, string>();
+  for (const unit of units) {
+    const words = obstacle(topology, unit, conditions);
+    if (words !== undefined) why.set(unit.unit, words);
+  }
+  const dead = units.filter((unit) => unit.load === 'loaded' && isIdle(unit));
+  const needed = new Set(dead.flatMap((unit) => requirements(topology, unit.unit)));
+  for (const unit of dead) {
+    if (unit.unitFile === 'disabled' && !needed.has(unit.unit)) why.set(unit.unit, 'is disabled');
+  }
+  const blocked = (name: UnitName, seen: ReadonlySet<UnitName>): UnitName | undefined => {
+    for (const required of requirements(topology, name)) {
+      if (seen.has(required) || satisfied.has(required)) continue;
+      if (why.has(required)) return required;
+      const deeper = blocked(required, new Set([...seen, required]));
+      if (deeper !== undefined) return deeper;
+    }
+    return undefined;
+  };
+  const held = dead.flatMap((unit): LeftDown[] => {
+    const by = why.has(unit.unit) ? undefined : blocked(unit.unit, new Set([unit.unit]));
+    return by === undefined ? [] : [{ unit: unit.unit, why: `requires ${unitLabel(by)}` }];
+  });
+  const isHeld = (name: UnitName): boolean => held.some((one) => one.unit === name);
+  return {
+    starts: dead.map((unit) => unit.unit).filter((name) => !why.has(name) && !isHeld(name)),
+    leftDown: [...[...why].map(([unit, words]) => ({ unit, why: words })), ...held],
+  };
+};
+
+/** "nothing is down on node02", or which units are down and why a start of the boot target does not help. */
+export const nothingToStart = (node: NodeName, leftDown: readonly LeftDown[]): string =>
+  leftDown.length === 0
+    ? `nothing is down on ${node}`
+    : `nothing to start on ${node}: ${sentenceList(leftDown.map(({ unit, why }) => `${unitLabel(unit)} ${why}`))}`;

@@ -1,0 +1,206 @@
+/**
+ * Reuses results of the previous judgement, which only saves time: judging anew gives the same. A result is reused while
+ * everything that it was made from is the same object, and time cannot change it.
+ */
+
+import type {
+  ClusterFacts,
+  ClusterState,
+  InstanceState,
+  JudgeOptions,
+  NodeState,
+} from '../../model/cluster.ts';
+import type { ClusterNode, InstanceId } from '../../model/inventory.ts';
+import type { Placement, Placements } from '../../model/topology/placements.ts';
+import { nodesWithNewFacts } from '../facts/new-facts.ts';
+import { staleAfterMs } from './check-verdict.ts';
+import { freshPoll, SNAPSHOT_FRESH_MS } from './inactive-reason.ts';
+import type { JudgeInput, NodeContext } from './judge-input.ts';
+import type { InstanceReading } from './judge-instance.ts';
+import { NO_CONTEXT } from './node-contexts.ts';
+import { share, shareMap } from './share.ts';
+
+type CachedReading = {
+  readonly reading: InstanceReading;
+  /** From this moment on, time alone may change the reading; -Infinity: it always may. */
+  readonly untilMs: number;
+};
+
+/** The same instances by placement and by id. */
+export type Instances = {
+  readonly list: readonly InstanceState[];
+  readonly byId: ReadonlyMap<InstanceId, InstanceState>;
+};
+
+/** The results of one judgement, by placement or by node. */
+type Results = {
+  readonly contexts: readonly NodeContext[];
+  readonly readings: readonly CachedReading[];
+  /** Each reading after the other instances are considered. */
+  readonly members: readonly InstanceReading[];
+  readonly instances: Instances;
+  readonly nodes: readonly NodeState[];
+};
+
+type Kept = Results & {
+  readonly atMs: number;
+  readonly facts: ClusterFacts;
+  readonly options: JudgeOptions;
+  readonly places: Placements;
+};
+
+const NO_RESULTS: Results = {
+  contexts: [],
+  readings: [],
+  members: [],
+  instances: { list: [], byId: new Map() },
+  nodes: [],
+};
+
+/** The results live as long as the state that was made from them. */
+const kept = new WeakMap<ClusterState, Kept>();
+
+/** True when the context stays the same until its node has new facts, whatever the time. */
+const isLasting = ({ answers, awaitsFirstPoll, power, isUndecided, steps }: NodeContext): boolean =>
+  answers && !awaitsFirstPoll && power === undefined && !isUndecided && steps.length === 0;
+
+/**
+ * True when time alone changes the text of a verdict. A healthy or down instance keeps its text until its data is too
+ * old, except while systemd counts the seconds until its next attempt, or of its stop.
+ */
+const showsTime = ({ verdict, reason, unit }: InstanceReading): boolean => {
+  if (verdict === 'ok') return reason?.kind === 'certificate-ends';
+  return verdict !== 'down' || unit?.active === 'activating' || unit?.active === 'deactivating';
+};
+
+/**
+ * Until when a reading is valid without new facts; -Infinity: it is not. The text of a starting instance counts
+ * seconds; a healthy or down instance depends only on the age of its data.
+ */
+const holdsUntil = (
+  reading: InstanceReading,
+  { node, checks }: Placement,
+  { facts, options, nowMs }: JudgeInput,
+): number => {
+  if (showsTime(reading)) return Number.NEGATIVE_INFINITY;
+  let untilMs = Number.POSITIVE_INFINITY;
+  let newestMs: number | undefined;
+  let everyMs: number | undefined;
+  for (const id of checks) {
+    const known = facts.checks.get(id);
+    const intervalMs = known?.target.spec.intervalMs ?? options.intervalMs;
+    everyMs = Math.min(everyMs ?? intervalMs, intervalMs);
+    const last = known?.last;
+    if (last === undefined) continue;
+    newestMs = Math.max(newestMs ?? last.atMs, last.atMs);
+    untilMs = Math.min(untilMs, last.atMs + staleAfterMs(last, intervalMs, options.lag) + 1);
+  }
+  if (newestMs !== undefined && reading.ageMs !== undefined) {
+    untilMs = Math.min(untilMs, newestMs + reading.ageMs + (everyMs ?? options.intervalMs));
+  }
+  const snapshot = freshPoll(facts.units.get(node), nowMs);
+  if (snapshot !== undefined) untilMs = Math.min(untilMs, snapshot.atMs + SNAPSHOT_FRESH_MS + 1);
+  const { certificateNotAfterMs: endMs } = reading;
+  if (endMs !== undefined) untilMs = Math.min(untilMs, endMs - options.certificateWarnMs);
+  return untilMs;
+};
+
+/** The list with a map by id. The map of `before`, a list of the same instances, is reused where nothing differs. */
+export const listed = (list: readonly InstanceState[], before: Instances): Instances => {
+  let byId: Map<InstanceId, InstanceState> | undefined;
+  list.forEach((instance, index) => {
+    if (instance === before.list[index]) return;
+    byId ??= new Map(before.byId);
+    byId.set(instance.id, instance);
+  });
+  return { list, byId: byId ?? before.byId };
+};
+
+/** One result per item: the old one if it `isValid`, else a new one. */
+const cached = <Item, Result>(
+  items: readonly Item[],
+  old: readonly Result[],
+  isValid: (known: Result, item: Item, index: number) => boolean,
+  make: (item: Item, index: number) => Result,
+): readonly Result[] =>
+  items.map((item, index) => {
+    const known = old[index];
+    return known !== undefined && isValid(known, item, index) ? known : make(item, index);
+  });
+
+/**
+ * Each function returns one result of `judge` per item, and calls it only where the previous result is not valid any
+ * more. Nothing is reused after a change of placements or options, or after the clock was set back.
+ */
+export const cacheFor = (input: JudgeInput, places: Placements) => {
+  const { inventory, facts, options, nowMs, previous } = input;
+  const found = previous && kept.get(previous);
+  const isUsable = found?.places === places && found.options === options && found.atMs <= nowMs;
+  const last = isUsable ? found : { ...NO_RESULTS, facts };
+  const changedNodes = nodesWithNewFacts(inventory, last.facts, facts);
+  const hasNewFacts = ({ node, checks }: Placement): boolean =>
+    changedNodes.has(node) &&
+    (last.facts.units.get(node) !== facts.units.get(node) ||
+      last.facts.clocks.get(node) !== facts.clocks.get(node) ||
+      checks.some((id) => last.facts.checks.get(id) !== facts.checks.get(id)));
+
+  return {
+    contexts: (judge: (node: ClusterNode, at: number) => NodeContext): readonly NodeContext[] =>
+      cached(
+        inventory.nodes,
+        last.contexts,
+        (context, { name }) => isLasting(context) && !changedNodes.has(name),
+        (node, at) => share(last.contexts[at], judge(node, at)),
+      ),
+
+    readings: (
+      contexts: readonly NodeContext[],
+      judge: (place: Placement, nodeContext: NodeContext) => InstanceReading,
+    ): readonly CachedReading[] =>
+      cached(
+        places.all,
+        last.readings,
+        ({ untilMs }, place) =>
+          nowMs < untilMs && last.contexts[place.at] === contexts[place.at] && !hasNewFacts(place),
+        (place) => {
+          const reading = judge(place, contexts[place.at] ?? NO_CONTEXT);
+          return { reading, untilMs: holdsUntil(reading, place, input) };
+        },
+      ),
+
+    instances: (
+      members: readonly InstanceReading[],
+      judge: (member: InstanceReading) => InstanceState,
+    ): Instances => {
+      const isSame = (_: InstanceState, member: InstanceReading, index: number): boolean =>
+        member === last.members[index];
+      const { list, byId } = listed(cached(members, last.instances.list, isSame, judge), last.instances);
+      return { list, byId: isUsable ? byId : shareMap(previous?.instances, byId) };
+    },
+
+    nodes: (
+      contexts: readonly NodeContext[],
+      instances: readonly InstanceState[],
+      judge: (node: ClusterNode, nodeContext: NodeContext, here: readonly InstanceState[]) => NodeState,
+    ): readonly NodeState[] => {
+      const placesAt = (at: number): readonly Placement[] => places.byNode[at] ?? [];
+      return cached(
+        inventory.nodes,
+        last.nodes,
+        (_, { name }, at) =>
+          last.contexts[at] === contexts[at] &&
+          last.facts.links.get(name) === facts.links.get(name) &&
+          placesAt(at).every(({ index }) => last.instances.list[index] === instances[index]),
+        (node, at) => {
+          const here = placesAt(at).flatMap(({ index }) => instances[index] ?? []);
+          return judge(node, contexts[at] ?? NO_CONTEXT, here);
+        },
+      );
+    },
+
+    /** Keeps the results for the judgement after this one. */
+    keep: (state: ClusterState, results: Results): void => {
+      kept.set(state, { ...results, atMs: nowMs, facts, options, places });
+    },
+  };
+};

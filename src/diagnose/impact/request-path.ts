@@ -1,0 +1,187 @@
+/** Follows a request through the cluster on its documented path, hop by hop: how far it gets now, and why. */
+
+import type { Verdict, Wording } from '../../model/cluster.ts';
+import { fitLine } from '../../model/text/fit-line.ts';
+import type { FlowHop, Service, ServiceName, Topology } from '../../model/topology.ts';
+import { reasonText } from '../reasons/text.ts';
+import type { ImpactInput, ServiceImpact } from './service-impact.ts';
+import { serviceImpactsOf } from './service-impacts.ts';
+
+/** `unwatched`: the hop leads out of the cluster, where nothing is monitored. */
+export type HopState = 'passes' | 'slow' | 'uncertain' | 'dead' | 'unwatched';
+
+export type PathHop = Pick<Wording, 'brief' | 'least'> & {
+  readonly hop: FlowHop;
+  readonly state: HopState;
+  /** The verdict behind `state`. A hop is `uncertain` while its receiver starts, fails a check, or is without data. */
+  readonly verdict: Verdict;
+  /** "quorum lost, 1 of 3 votes"; empty if the request passes. */
+  readonly why: string;
+  /** A request gets this far, because no hop before this one is dead. */
+  readonly reached: boolean;
+};
+
+export type RequestPath = {
+  readonly hops: readonly PathHop[];
+  readonly state: HopState;
+  /** The verdict of the hop that decides `state`. */
+  readonly verdict: Verdict;
+  /** "A create-VM request fails at IAM: FlareDB has no quorum." Empty if no hop is monitored. */
+  readonly sentence: string;
+  /** The service at which a request fails; absent if it does not. */
+  readonly diesAt?: ServiceName;
+  /** Later services on the path that work. */
+  readonly behind: readonly ServiceName[];
+  /** What still works without the services that are lost: "Token cache (TTL)" of IAM. */
+  readonly meanwhile: readonly { readonly service: ServiceName; readonly text: string }[];
+};
+
+type Context = {
+  readonly topology: Topology;
+  readonly state: ImpactInput;
+  readonly impacts: ReadonlyMap<ServiceName, ServiceImpact>;
+};
+
+const serviceOf = ({ topology }: Context, name: ServiceName): Service | undefined =>
+  topology.services.find((service) => service.name === name);
+
+const titleOf = (context: Context, name: ServiceName): string => serviceOf(context, name)?.title ?? name;
+
+/** Calls to a Raft service end at its leader, so a slow leader slows down every caller. */
+const slowLeader = ({ state }: Context, name: ServiceName): string | undefined => {
+  const service = state.services.get(name);
+  const leader = service?.instances
+    .flatMap((id) => state.instances.get(id) ?? [])
+    .find((instance) => instance.node === service.quorum?.leader);
+  const reason = leader?.checks.find((check) => check.reason?.kind === 'slow')?.reason;
+  return leader === undefined || reason === undefined
+    ? undefined
+    : `leader ${leader.node} ${reasonText(reason)}`;
+};
+
+type Received = Pick<PathHop, 'state' | 'verdict' | 'why' | 'brief' | 'least'>;
+
+const PASSES: Received = { state: 'passes', verdict: 'ok', why: '', brief: '', least: '' };
+
+/** The receiver decides: a request passes while any of the receiver's instances works. */
+const receive = (context: Context, name: ServiceName): Received => {
+  if (serviceOf(context, name) === undefined)
+    return { state: 'unwatched', verdict: 'unknown', why: '', brief: '', least: '' };
+  const impact = context.impacts.get(name);
+  if (impact === undefined) {
+    const why = 'runs on no watched node';
+    return { state: 'uncertain', verdict: 'unknown', why, brief: why, least: 'not watched' };
+  }
+  const { kind, words: why, brief, least, slow, risk } = impact;
+  switch (kind) {
+    case 'lost': {
+      const isBlocked = context.state.services.get(name)?.verdict === 'blocked';
+      return { state: 'dead', verdict: isBlocked ? 'blocked' : 'down', why, brief, least };
+    }
+    case 'failing':
+      return { state: slow ? 'slow' : 'uncertain', verdict: 'degraded', why, brief, least };
+    case 'starting':
+      return { state: 'uncertain', verdict: 'starting', why, brief, least };
+    case 'unseen':
+      return { state: 'uncertain', verdict: 'unknown', why, brief, least };
+    case 'at-risk':
+      if (risk?.kind === 'split') return { state: 'uncertain', verdict: 'degraded', why, brief, least };
+      break;
+    case 'works':
+      break;
+    default:
+      return kind satisfies never;
+  }
+  const late = slowLeader(context, name);
+  return late === undefined
+    ? PASSES
+    : { state: 'slow', verdict: 'degraded', why: late, brief: late, least: late };
+};
+
+/** The service at the end of a lost service's chain of blockers, as long as these are lost, too. */
+const rootOf = (context: Context, name: ServiceName): ServiceName => {
+  const seen = new Set<ServiceName>();
+  let at = name;
+  while (!seen.has(at)) {
+    seen.add(at);
+    const next = context.state.services.get(at)?.blockedBy?.service;
+    if (next === undefined || context.impacts.get(next)?.kind !== 'lost') return at;
+    at = next;
+  }
+  return name;
+};
+
+const rootText = (context: Context, name: ServiceName, place: ServiceName): string => {
+  const root = rootOf(context, name);
+  const { quorum, verdict } = context.state.services.get(root) ?? {};
+  const title = titleOf(context, root);
+  const subject = root === place ? '' : `${title} `;
+  if (quorum?.standing === 'lost' && verdict !== 'blocked') {
+    const lack = quorum.votes < quorum.needed ? 'no quorum' : 'no leader';
+    return root === place ? lack : `${title} has ${lack}`;
+  }
+  return `${subject}${subject === '' ? '' : 'is '}${context.impacts.get(root)?.words ?? 'lost'}`;
+};
+
+/**
+ * The service at which a request fails: a failed call fails its caller, a forwarded request is lost with the receiver.
+ */
+const placeOf = ({ from, to, kind }: FlowHop): ServiceName => (kind === 'call' ? from : to);
+
+const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
+  const what = context.topology.request ?? 'request';
+  const first = (state: HopState): PathHop | undefined => hops.find((hop) => hop.state === state);
+  const dead = first('dead');
+  if (dead !== undefined) {
+    const place = placeOf(dead.hop);
+    return `A ${what} fails at ${titleOf(context, place)}: ${rootText(context, dead.hop.to, place)}.`;
+  }
+  const unsure = first('uncertain');
+  if (unsure !== undefined) {
+    const title = titleOf(context, unsure.hop.to);
+    if (unsure.verdict === 'starting') return `A ${what} does not succeed yet: ${title} is ${unsure.why}.`;
+    return unsure.verdict === 'degraded'
+      ? `A ${what} may fail at ${title}: ${unsure.why}.`
+      : `It is not known if a ${what} gets past ${title}.`;
+  }
+  const slow = first('slow');
+  if (slow !== undefined) return `A ${what} succeeds slowly: ${titleOf(context, slow.hop.to)}, ${slow.why}.`;
+  return first('passes') === undefined ? '' : `A ${what} succeeds.`;
+};
+
+const WORST: readonly HopState[] = ['dead', 'uncertain', 'slow', 'passes'];
+
+/** What works without the service in general; if there is nothing, what helps only some capabilities. */
+const withoutIt = (service: Service): string | undefined => {
+  const loss = service.mitigations.filter((mitigation) => mitigation.when === 'loss');
+  return (loss.find((mitigation) => mitigation.capabilities === undefined) ?? loss[0])?.text;
+};
+
+const unique = <T>(items: readonly T[]): readonly T[] => [...new Set(items)];
+
+/** Applies the documented path of a request to the judged cluster. */
+export const requestPath = (topology: Topology, state: ImpactInput): RequestPath => {
+  const context: Context = { topology, state, impacts: serviceImpactsOf(topology, state) };
+  const received = topology.flow.map((hop) => ({ hop, ...receive(context, hop.to) }));
+  const died = received.findIndex((one) => one.state === 'dead');
+  const hops = received.map((one, index): PathHop => ({ ...one, reached: died < 0 || index <= died }));
+  const sum = WORST.find((one) => hops.some((hop) => hop.state === one)) ?? 'unwatched';
+  const dead = hops[died];
+  const behind = dead === undefined ? [] : hops.slice(died + 1);
+  const lost = unique(hops.filter((one) => one.state === 'dead').map((one) => one.hop.to));
+  return {
+    hops,
+    state: sum,
+    verdict: sum === 'dead' ? 'down' : (hops.find((hop) => hop.state === sum)?.verdict ?? 'unknown'),
+    sentence: fitLine(sentenceOf(context, hops)),
+    ...(dead === undefined ? {} : { diesAt: placeOf(dead.hop) }),
+    behind: unique(
+      behind.filter((one) => one.state === 'passes' || one.state === 'slow').map((one) => one.hop.to),
+    ),
+    meanwhile: lost.flatMap((name) => {
+      const service = serviceOf(context, name);
+      const text = service === undefined ? undefined : withoutIt(service);
+      return text === undefined ? [] : [{ service: name, text }];
+    }),
+  };
+};

@@ -1,0 +1,172 @@
+/** Judges a whole cluster at one moment: turns facts into verdicts, causes and the headline. */
+
+import type { CauseId } from '../model/cause.ts';
+import type {
+  ClusterFacts,
+  ClusterState,
+  InstanceState,
+  LevelState,
+  NodeState,
+  ServiceState,
+  Verdict,
+} from '../model/cluster.ts';
+import type { InstanceId } from '../model/inventory.ts';
+import { placesOf } from '../model/topology/placements.ts';
+import type { Service, ServiceName, Topology } from '../model/topology.ts';
+import { findContradictions } from './causes/contradictions.ts';
+import { findCauses } from './causes/find-causes.ts';
+import { headlineOf } from './headline/headline.ts';
+import { isStepCause } from './health/failed-steps.ts';
+import { toState } from './health/instance-state.ts';
+import type { JudgeInput } from './health/judge-input.ts';
+import { judgeServices } from './health/judge-services.ts';
+import { contextJudge } from './health/node-contexts.ts';
+import { judgeNode } from './health/node-verdict.ts';
+import { countVerdicts, judgeCluster, worst } from './health/rollup.ts';
+import { judgeUnits } from './health/several-units.ts';
+import { share, shareMap } from './health/share.ts';
+import { withSplit } from './health/split.ts';
+import { cacheFor, listed } from './health/verdict-cache.ts';
+import { judgeCapabilities } from './impact/capabilities.ts';
+
+/** The states of the services that run on at least one node; the others do not affect the cluster's verdict. */
+const placedServices = (
+  services: readonly Service[],
+  states: ReadonlyMap<ServiceName, ServiceState>,
+): readonly ServiceState[] =>
+  services.flatMap((service) => {
+    const state = states.get(service.name);
+    return state === undefined || state.instances.length === 0 ? [] : [state];
+  });
+
+const judgeLevels = (
+  topology: Topology,
+  states: ReadonlyMap<ServiceName, ServiceState>,
+): readonly LevelState[] =>
+  topology.levels.map((level) => {
+    const services = topology.services.filter((service) => service.level === level.number);
+    return {
+      number: level.number,
+      title: level.title,
+      verdict: worst(placedServices(services, states).map(({ verdict }) => verdict)),
+      services: services.map((service) => service.name),
+    };
+  });
+
+const newestFact = (facts: ClusterFacts): number | undefined => {
+  let newest: number | undefined;
+  for (const check of facts.checks.values()) {
+    if (check.last !== undefined && check.last.atMs > (newest ?? -Infinity)) newest = check.last.atMs;
+  }
+  for (const snapshot of facts.units.values())
+    if (snapshot.atMs > (newest ?? -Infinity)) newest = snapshot.atMs;
+  return newest;
+};
+
+/** Attaches its cause to each instance that is not healthy, and removes outdated ones. */
+const withCauses = (
+  instances: readonly InstanceState[],
+  causes: ReadonlyMap<InstanceId, CauseId>,
+): readonly InstanceState[] =>
+  instances.map((instance) => {
+    const because = instance.verdict === 'ok' ? undefined : causes.get(instance.id);
+    if (instance.because === because) return instance;
+    const { because: _because, ...rest } = instance;
+    return because === undefined ? rest : { ...rest, because };
+  });
+
+/**
+ * The best verdict that the cluster can have with this node, whatever its services report. A booting host counts as
+ * starting, as its services do.
+ */
+const clusterWith = ({ reachable, power, steps, reason }: NodeState): Verdict => {
+  if (reason?.kind === 'node-unread') return 'unknown';
+  if (steps.some(isStepCause)) return 'degraded';
+  if (reachable) return 'ok';
+  return power === 'booting' ? 'starting' : 'degraded';
+};
+
+/**
+ * Judges the facts as of `nowMs`. Pure, and never throws. Parts that equal those of the previous state are the same
+ * objects.
+ */
+export const judge = (input: JudgeInput): ClusterState => {
+  const { topology, inventory, facts, nowMs, previous, options } = input;
+  const places = placesOf(topology, inventory);
+  const cache = cacheFor(input, places);
+  const contexts = cache.contexts(contextJudge(input, places));
+  const readings = cache.readings(contexts, ({ id, service, node }, nodeContext) =>
+    judgeUnits({
+      service,
+      node,
+      nodeContext,
+      checks: facts.checks,
+      snapshot: facts.units.get(node),
+      clock: facts.clocks.get(node) ?? [],
+      options,
+      nowMs,
+      before: previous?.instances.get(id),
+    }),
+  );
+  const results = judgeServices(
+    input,
+    places,
+    contexts,
+    readings.map(({ reading }) => reading),
+  );
+  const members = results.flatMap(({ state, members: own }) => withSplit(own, state));
+  const services = new Map(results.map(({ state }) => [state.name, state]));
+  const shown = cache.instances(members, (member) => toState(member, input));
+  const nodeStates = cache.nodes(contexts, shown.list, ({ name }, nodeContext, here) => {
+    const before = previous?.nodes.get(name);
+    const found = judgeNode(here, nodeContext);
+    const sinceMs = before?.verdict === found.verdict ? before.sinceMs : nowMs;
+    const { wokeMs, refusingSinceMs } = nodeContext;
+    const link = facts.links.get(name) ?? { state: 'none' };
+    return {
+      name,
+      ...found,
+      ...(wokeMs !== undefined && { wokeMs }),
+      ...(refusingSinceMs !== undefined && { refusingSinceMs }),
+      sinceMs,
+      link,
+    };
+  });
+  const nodes = shareMap(previous?.nodes, new Map(nodeStates.map((state) => [state.name, state])));
+  const judgedServices = shareMap(previous?.services, services);
+  const verdict = judgeCluster(
+    placedServices(topology.services, services),
+    worst([...nodes.values()].map(clusterWith)),
+  );
+  const capabilities = share(
+    previous?.capabilities,
+    judgeCapabilities(topology, { services: judgedServices, instances: shown.byId, nodes }),
+  );
+  const newestMs = newestFact(facts);
+  const judged = {
+    atMs: nowMs,
+    verdict,
+    levels: share(previous?.levels, judgeLevels(topology, services)),
+    services: judgedServices,
+    instances: shown.byId,
+    nodes,
+    capabilities,
+    counts: share(previous?.counts, countVerdicts(shown.list)),
+    ...(newestMs === undefined ? {} : { dataAgeMs: Math.max(0, nowMs - newestMs) }),
+    insecure: shown.list.some((instance) => instance.insecure),
+  };
+  const found = findCauses({ topology, inventory, facts, options, state: judged });
+  const caused = listed(withCauses(shown.list, found.because), shown);
+  const state = {
+    ...judged,
+    instances: caused.byId,
+    causes: share(previous?.causes, found.causes),
+    contradictions: share(
+      previous?.contradictions,
+      findContradictions({ topology, inventory, facts, state: judged }),
+    ),
+    headline: share(previous?.headline, headlineOf(topology, inventory, judged, found, options.lag)),
+  };
+  cache.keep(state, { contexts, readings, members, instances: caused, nodes: [...nodes.values()] });
+  return state;
+};

@@ -1,0 +1,191 @@
+/** Errors that another start does not mend, as programs and systemd report them, and what mends them. */
+
+import type { LogLine } from '../../model/observation.ts';
+import { isBelowError, isErrorText } from './error-line.ts';
+
+export type Obstacle = {
+  /** "another process holds its port". */
+  readonly why: string;
+  /** What the operator does first: "free its port". */
+  readonly first: string;
+  /** What the node may tell more about: the disk that is full, or the clock by which certificates are refused. */
+  readonly ask?: 'disks' | 'clock';
+};
+
+type Sign = Obstacle & {
+  /** Only words that may be shown to readers who may not see the line. */
+  readonly says: RegExp;
+  /** What the line has to say beside. Its last group may be shown, too, or all that it matches if it has none. */
+  readonly about?: RegExp;
+};
+
+const SIGNS: readonly Sign[] = [
+  {
+    says: /failed to load environment files/iu,
+    why: 'its environment file cannot be read',
+    first: 'restore its EnvironmentFile=',
+  },
+  {
+    says: /address (?:is )?already in use|EADDRINUSE/iu,
+    why: 'another process uses its port',
+    first: 'stop the process on its port (ss -ltnp)',
+  },
+  {
+    says: /can(?:no|')t assign requested address|EADDRNOTAVAIL/iu,
+    about: /\b(?:bind|listen)/iu,
+    why: 'its node lacks the address that it listens on',
+    first: 'correct its address (ip addr)',
+  },
+  {
+    // The kernel reports a full table of watches like a full disk, and one watcher too many like too many open files. But a
+    // watcher may also find the disk full when it writes, and a path may have its name.
+    says: /no space left on device|ENOSPC|too many open files|EMFILE/iu,
+    about: /^(?!.*\bwrit(?:e|ing)\b).*(inotify|(?<![/.-])\bwatch(?:e[rs]s?|ing)?\b)/iu,
+    why: 'it may watch no more files',
+    first: 'raise the limits fs.inotify.* (sysctl)',
+  },
+  {
+    says: /no space left on device|ENOSPC|disk quota exceeded/iu,
+    why: 'its disk is full',
+    first: 'free space on its disk (df -h, df -i)',
+    ask: 'disks',
+  },
+  {
+    // The sandbox of a unit (`ProtectSystem=`) makes folders read-only, too. A faulty disk is known from its node.
+    says: /read-only file ?system|EROFS/iu,
+    why: 'a folder that it writes to is read-only',
+    first: 'make its folder writable (findmnt, unit file)',
+  },
+  {
+    says: /certificate (?:has )?expired|certificate is not yet valid/iu,
+    why: 'a certificate that it needs is refused',
+    first: 'renew the certificate that it needs',
+    ask: 'clock',
+  },
+  {
+    // Many programs make a self-signed certificate at their start, which is no error.
+    says: /certificate verify failed|certificate is not valid|(?:error|failed|problem|reason): self.signed certificate|self.signed certificate in certificate chain|unable to (?:verify the first|get (?:local )?issuer) certificate|x509:|unable to load (?:the )?(?:certificate|private key)/iu,
+    why: 'a certificate that it needs is refused',
+    first: 'replace that certificate, or trust its issuer',
+  },
+  {
+    says: /could not resolve|name or service not known|temporary failure in name resolution|no such host|ENOTFOUND|EAI_AGAIN/iu,
+    why: 'a name that it needs does not resolve there',
+    first: 'fix DNS on its node, or the name in its settings',
+  },
+  {
+    says: /too many open files|EMFILE|ENFILE/iu,
+    why: 'it may open no more files',
+    first: 'raise LimitNOFILE=',
+  },
+  {
+    says: /can't start new thread|cannot fork|unable to create (?:new )?native thread/iu,
+    why: 'it may start no more processes',
+    first: 'raise TasksMax= or LimitNPROC=',
+  },
+  {
+    says: /resource temporarily unavailable|EAGAIN/iu,
+    about: /fork|clone|thread|spawn/iu,
+    why: 'it may start no more processes',
+    first: 'raise TasksMax= or LimitNPROC=',
+  },
+  {
+    says: /cannot allocate memory|ENOMEM|bad_alloc|MemoryError|OutOfMemoryError|out of memory/iu,
+    why: 'it got no more memory',
+    first: 'free memory on its node, or raise its limit',
+  },
+  {
+    // Not for a socket in a folder, which is a matter of its mode.
+    says: /permission denied|EACCES/iu,
+    about: /^(?!.*(?:unix|\.sock\b)).*(\bbind|\blisten|make_sock)/iu,
+    why: 'it has no right to its port',
+    first: 'allow its port (CAP_NET_BIND_SERVICE)',
+  },
+  {
+    says: /permission denied|EACCES/iu,
+    why: 'it has no permission for a file that it needs',
+    first: 'correct owner and mode of its files',
+  },
+  {
+    says: /no such file or directory|ENOENT/iu,
+    why: 'a file that it needs is missing',
+    first: 'restore the missing file',
+  },
+  {
+    says: /(?:unknown|unrecogni[sz]ed|bad|invalid) (?:configuration )?(?:directive|keyword|option|parameter|number of arguments)|directive is (?:not allowed|duplicate)|syntax error (?:in file|on line)|yaml: (?:line|unmarshal)/iu,
+    // Requests have parameters, too.
+    about: /\b(conf|cfg|ya?ml|toml|ini|directive)\b/iu,
+    why: 'its configuration has an error',
+    first: 'correct its configuration',
+  },
+];
+
+/** The last line of a Python traceback says what went wrong, the one before it where. From 3.11 on, it marks the place. */
+const TRACEBACK_END = /^\w+Error: /u;
+const PLACE_MARK = /^[\s~^]+$/u;
+
+/** The program says itself that it can do without: "no such file or directory, using defaults". */
+const GOES_ON =
+  /\b(?:ignor(?:ed|ing)|skipp(?:ed|ing)|continuing|falling back|reverting|using (?:the )?defaults?)\b/iu;
+
+/** `before`: the lines before it. */
+const signIn = (text: string, before: readonly LogLine[] = []): Sign | undefined => {
+  if (GOES_ON.test(text) || isBelowError(text)) return undefined;
+  const place = TRACEBACK_END.test(text) ? before.findLast((line) => !PLACE_MARK.test(line.text)) : undefined;
+  const context = place === undefined ? text : `${place.text} ${text}`;
+  return SIGNS.find(({ says, about }) => says.test(text) && (about === undefined || about.test(context)));
+};
+
+/** The words of a log line by which its obstacle is known; undefined if it names none. `before`: the lines before it. */
+export const knownSign = (text: string, before?: readonly LogLine[]): string | undefined => {
+  const { says, about } = signIn(text, before) ?? {};
+  return says && [about?.exec(text)?.at(-1), says.exec(text)?.[0]].filter(Boolean).join(': ');
+};
+
+/** What follows from the error before it: "could not create any sockets", "aborting", "errors found in configuration". */
+const CONSEQUENCE =
+  /\b(?:abort|bind|clos|exit|initiali[sz]|listen|load|open|quit|set-?up|shut|socket|start|stop|terminat|test failed|found in config)|^(?:npm|make)\b/iu;
+
+/** An error with a reason of its own. */
+export const isOwnError = (text: string): boolean =>
+  isErrorText(text) && !CONSEQUENCE.test(text) && !GOES_ON.test(text);
+
+/**
+ * What the newest of these lines with a known error tells; undefined if none has one, or if the program went on and failed
+ * for another reason.
+ */
+export const knownError = (lines: readonly LogLine[]): Obstacle | undefined => {
+  const signs = lines.map(({ text }, at) => signIn(text, lines.slice(0, at)));
+  const last = signs.findLastIndex((sign) => sign !== undefined);
+  const found = signs[last];
+  if (found === undefined || lines.slice(last + 1).some(({ text }) => isOwnError(text))) return undefined;
+  const { says: _says, about: _about, ...obstacle } = found;
+  return obstacle;
+};
+
+/** systemd's own exit codes: it could not run the program at all (systemd.exec(5)). */
+const SETUP_EXITS: readonly [from: number, to: number] = [200, 243];
+
+const SETUP: Readonly<Record<number, Obstacle>> = {
+  200: { why: 'its working directory cannot be entered', first: 'create its WorkingDirectory=' },
+  203: { why: 'its program is missing, or cannot be executed', first: 'restore its program (ExecStart=)' },
+  209: { why: 'its log file cannot be opened', first: 'correct its StandardOutput=' },
+  216: { why: 'its group does not exist there', first: 'create its group, or correct Group=' },
+  217: { why: 'its user does not exist there', first: 'create its user, or correct User=' },
+  226: {
+    why: 'a folder that its unit file names is missing',
+    first: 'create the folders of its ReadWritePaths= and BindPaths=',
+  },
+  243: { why: 'a credential that it needs cannot be read', first: 'restore its LoadCredential=' },
+};
+
+/** Why systemd could not run the program; undefined for an exit code of the program itself. */
+export const setupError = (exitCode: number): Obstacle | undefined => {
+  if (exitCode < SETUP_EXITS[0] || exitCode > SETUP_EXITS[1]) return undefined;
+  return (
+    SETUP[exitCode] ?? {
+      why: `systemd cannot run it, exit ${exitCode}`,
+      first: 'correct its unit file (systemctl status)',
+    }
+  );
+};

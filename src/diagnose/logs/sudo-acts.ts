@@ -1,0 +1,163 @@
+/**
+ * Reads systemctl commands from a node's sudo log. Pure. All of it is untrusted text, so only messages that parse
+ * completely count.
+ */
+
+import type { ClockReading } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { ourTimeAt } from '../facts/node-clock.ts';
+
+/** The journal fields to request; journalctl always adds the times and the boot id. */
+export const SUDO_FIELDS = ['MESSAGE', 'SYSLOG_IDENTIFIER', '_COMM', '_TRANSPORT'] as const;
+
+/** One command that sudo allowed somebody to run as root. The log does not tell how it ended. */
+export type SudoAct = {
+  readonly node: NodeName;
+  /** On our clock, ms. */
+  readonly atMs: number;
+  /** The account on the node; several people may share it. */
+  readonly user: string;
+  /** Without the path: ['systemctl', 'restart', 'chainfire']. */
+  readonly words: readonly string[];
+  /** The systemctl verb: "restart", "reboot", … */
+  readonly verb: string;
+  /** Full unit names, or patterns with one `*`; empty for the whole node. */
+  readonly units: readonly string[];
+};
+
+/** Readings of the node's clock during its current boot, which correct for a wrong wall clock. */
+export type NodeTime = {
+  /** 32 hex digits. */
+  readonly boot: string;
+  readonly readings: readonly ClockReading[];
+};
+
+const MAX_LINE = 8192;
+const MAX_WORDS = 40;
+const MAX_ACTS = 100;
+
+const USER = /^[A-Za-z0-9_][\w.@+\\-]{0,31}\$?$/u;
+const KEYS: readonly string[] = ['HOST', 'TTY', 'CHROOT', 'PWD', 'TSID', 'USER', 'GROUP', 'ENV', 'COMMAND'];
+const PROGRAM = /^\/(?:[\w.+-]+\/)*(systemctl|reboot|poweroff|halt)$/u;
+const UNIT = /^[\w:.@\\*?[\]!-]{1,255}$/u;
+const SUFFIX = /\.(?:service|target|socket|mount|automount|swap|timer|path|slice|scope|device)$/u;
+/**
+ * The commands that may have written a sudo message: sudo itself, its wrapper on NixOS, or the program that it has
+ * already become when the journal looks.
+ */
+const WRITERS: readonly string[] = ['sudo', '.sudo-wrapped', 'systemctl', 'reboot', 'poweroff', 'halt'];
+
+const OF_UNITS: readonly string[] = [
+  ...['start', 'stop', 'restart', 'try-restart', 'reload', 'reload-or-restart', 'try-reload-or-restart'],
+  ...['kill', 'reset-failed', 'freeze', 'thaw'],
+];
+const OF_THE_NODE: readonly string[] = [
+  ...['isolate', 'default', 'rescue', 'emergency'],
+  ...['reboot', 'soft-reboot', 'kexec', 'poweroff', 'halt', 'suspend', 'hibernate'],
+];
+/** These options take the next word as their value. */
+const VALUED: readonly string[] = [
+  ...['-s', '--signal', '--kill-who', '--kill-whom', '--job-mode', '-t', '--type', '--state'],
+  ...['-p', '--property', '-o', '--output', '-n', '--lines', '--message', '--what'],
+];
+/** With these options the command concerns another system, or changes nothing. */
+const ELSEWHERE =
+  /^(?:-[HM]|--(?:host|machine|user|global|root|image|dry-run|help|version)(?:=|$)|-h$|--show-transaction)/u;
+
+const unitOf = (word: string): string => (SUFFIX.test(word) || word.endsWith('*') ? word : `${word}.service`);
+
+type PreparedAction = Pick<SudoAct, 'words' | 'verb' | 'units'>;
+
+/** What a command changes; undefined when it changes nothing, or when that cannot be told. */
+const prepare = (command: string): PreparedAction | undefined => {
+  const [path = '', ...args] = command.trim().split(/\s+/u);
+  const program = PROGRAM.exec(path)?.[1];
+  if (program === undefined || args.length > MAX_WORDS || args.some((word) => ELSEWHERE.test(word))) return;
+  const words = [program, ...args];
+  if (program !== 'systemctl') return { words, verb: program, units: [] };
+  const plain: string[] = [];
+  for (let at = 0; at < args.length; at += 1) {
+    const word = args[at] ?? '';
+    if (VALUED.includes(word)) at += 1;
+    else if (!word.startsWith('-')) plain.push(word);
+  }
+  const [verb = '', ...named] = plain;
+  if (OF_THE_NODE.includes(verb)) return { words, verb, units: [] };
+  if (!OF_UNITS.includes(verb) || named.some((word) => !UNIT.test(word))) return;
+  // Of these verbs only `reset-failed` works without a unit: it then resets all.
+  if (named.length === 0 && verb !== 'reset-failed') return;
+  const isVague = named.some((word) => /[?[\]!]|\*[^*]*\*/u.test(word));
+  return { words, verb, units: isVague ? [] : named.map(unitOf) };
+};
+
+/**
+ * Parses `alice : TTY=pts/0 ; PWD=/home/alice ; USER=root ; COMMAND=/usr/bin/systemctl restart chainfire` and nothing
+ * else. A refusal has a text in place of the first field. A field that occurs twice may come from a crafted directory
+ * name.
+ */
+export const parseSudoMessage = (
+  message: string,
+): (PreparedAction & { readonly user: string }) | undefined => {
+  if (message.length > MAX_LINE) return;
+  const [, user = '', rest = ''] = /^\s*(\S+) : ([A-Z]+=.*)$/u.exec(message) ?? [];
+  if (!USER.test(user)) return;
+  const fields = new Map<string, string>();
+  for (const part of rest.split(' ; ')) {
+    const at = part.indexOf('=');
+    const key = part.slice(0, Math.max(0, at));
+    if (!KEYS.includes(key) || fields.has(key) || fields.has('COMMAND')) return;
+    fields.set(key, part.slice(at + 1));
+  }
+  if (fields.get('USER') !== 'root' || fields.has('CHROOT')) return;
+  const prepared = prepare(fields.get('COMMAND') ?? '');
+  return prepared && { user, ...prepared };
+};
+
+const parse = (text: string): Readonly<Record<string, unknown>> | undefined => {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === 'object' && value !== null && !Array.isArray(value)
+      ? (value as Readonly<Record<string, unknown>>)
+      : undefined;
+  } catch {
+    return undefined;
+  }
+};
+
+const millis = (value: unknown): number | undefined =>
+  typeof value === 'string' && /^\d{1,17}$/u.test(value) ? Math.floor(Number(value) / 1000) : undefined;
+
+/** The sudo commands in the output of `journalctl -o json`, in its order; all other lines are skipped. */
+export const parseSudoActs = (stdout: string, node: NodeName, time?: NodeTime): readonly SudoAct[] => {
+  const acts: SudoAct[] = [];
+  for (const line of stdout.split('\n')) {
+    if (acts.length >= MAX_ACTS) break;
+    if (line === '' || line.length > MAX_LINE * 2) continue;
+    const fields = parse(line);
+    if (fields?.SYSLOG_IDENTIFIER !== 'sudo' || typeof fields.MESSAGE !== 'string') continue;
+    // The journal sets these two fields itself, so they cannot be forged. sudo logs through syslog; `logger -t sudo` is
+    // not sudo.
+    const { _COMM: writer } = fields;
+    if (fields._TRANSPORT === 'stdout') continue;
+    if (writer !== undefined && !WRITERS.some((name) => name === writer)) continue;
+    const act = parseSudoMessage(fields.MESSAGE);
+    const wallMs = millis(fields.__REALTIME_TIMESTAMP);
+    if (act === undefined || wallMs === undefined) continue;
+    const monotonicMs = millis(fields.__MONOTONIC_TIMESTAMP);
+    const isThisBoot = time !== undefined && monotonicMs !== undefined && fields._BOOT_ID === time.boot;
+    const ourMs = isThisBoot ? ourTimeAt(time.readings, monotonicMs) : undefined;
+    acts.push({ node, atMs: ourMs ?? wallMs, ...act });
+  }
+  return acts;
+};
+
+/** True when `name` matches one of the units; it may contain one `*`. */
+export const namesUnit = (name: string, units: readonly UnitName[]): boolean => {
+  const [before = '', after] = name.split('*');
+  return units.some((unit) =>
+    after === undefined
+      ? unit === name
+      : unit.length >= before.length + after.length && unit.startsWith(before) && unit.endsWith(after),
+  );
+};

@@ -1,0 +1,44 @@
+/** Says what is wrong with a node's own system. */
+import type { HostFault, Lack } from '../../model/host.ts';
+import { formatAge } from '../../model/text/durations.ts';
+
+/** Of a node that does not tell of itself. */
+export const SILENT = {
+  words: 'the node does not tell of its disks and its memory',
+  remedy: 'if its key has a forced command, take the filter anew from docs/security.md',
+} as const;
+
+/** What to do about a `df` that hangs. */
+export const HANG_REMEDY =
+  'a mount hangs: see its server or program (findmnt, dmesg), or detach it with umount -l';
+
+/** "12 s ahead", "3 m behind" */
+const clockText = (ms: number): string => `${formatAge(Math.abs(ms))} ${ms > 0 ? 'ahead' : 'behind'}`;
+
+/** "12 s ahead of this host"; empty if the clocks agree. */
+export const clockHereText = (ms: number): string =>
+  Math.abs(ms) < 1000 ? '' : `${clockText(ms)}${ms > 0 ? ' of' : ''} this host`;
+
+/** What a node lacks that answers nothing in time. */
+export const lackText = (lacks: Lack): string =>
+  lacks === 'memory' ? hostFaultText({ kind: 'memory' }) : 'the CPU is overloaded';
+
+/** "/var/lib/flaredb is full", "its clock is 12 s ahead" */
+export const hostFaultText = (fault: HostFault): string => {
+  if (fault.kind === 'clock') return `its clock is ${clockText(fault.ms)}`;
+  if (fault.kind === 'memory') return 'its memory is used up';
+  if (fault.kind === 'hanging') return `df does not answer${fault.path ? ` for ${fault.path}` : ''}`;
+  const { kind, mount, ms = 0 } = fault;
+  switch (kind) {
+    case 'full':
+      return `${mount} is full`;
+    case 'no-inodes':
+      return `${mount} has no inodes left`;
+    case 'read-only':
+      return `${mount} is read-only`;
+    case 'filling':
+      return `${mount} will be full in ${formatAge(ms)}`;
+    default:
+      return kind satisfies never;
+  }
+};

@@ -1,0 +1,80 @@
+/** Turns the result of a unit's last run into text. */
+import type { UnitEnd } from '../../model/observation.ts';
+import { killedText } from './memory-text.ts';
+
+const SIGNALS: Readonly<Record<number, string>> = {
+  1: 'SIGHUP',
+  2: 'SIGINT',
+  3: 'SIGQUIT',
+  4: 'SIGILL',
+  6: 'SIGABRT',
+  7: 'SIGBUS',
+  8: 'SIGFPE',
+  9: 'SIGKILL',
+  11: 'SIGSEGV',
+  13: 'SIGPIPE',
+  15: 'SIGTERM',
+};
+
+const signalLabel = ({ exitCode }: UnitEnd): string =>
+  exitCode === undefined ? 'a signal' : (SIGNALS[exitCode] ?? `signal ${exitCode}`);
+
+const SIGTERM = 15;
+
+/** How the process failed, whatever systemd made of it; empty when it was only stopped, or when that is not known. */
+const processText = ({ exitHow, ...end }: UnitEnd): string => {
+  if (!end.exitCode || (exitHow === 2 && end.exitCode === SIGTERM)) return '';
+  const results = { 1: 'exit-code', 2: 'signal', 3: 'core-dump' } as const;
+  const result = results[exitHow as keyof typeof results];
+  return result === undefined ? '' : resultText({ ...end, result });
+};
+
+/** `protocol`: the process did not do what the unit's `Type=` requires. */
+const PROTOCOL: Readonly<Record<string, string>> = {
+  // Since systemd 258 its start is refused, too, when the process ignores the signal to reload.
+  'notify-reload': 'never reported ready, or ignores the reload signal',
+  forking: 'never named its main process',
+};
+
+/**
+ * systemd's `Result` as text: "exit 3", "killed by SIGKILL", "exit 3, start limit hit"; empty for success, and if no more
+ * is known than that it failed.
+ */
+export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
+  if (failedCommand !== undefined) {
+    const { setting, program, exitCode, exitHow } = failedCommand;
+    return `${setting}=${program}: ${resultText({ ...unit, exitCode, exitHow })}`;
+  }
+  switch (unit.result) {
+    case 'success':
+    case '':
+      return '';
+    case 'exit-code':
+      // If the main process ended well, or never began, another command failed. Soon the node tells which.
+      return unit.exitCode && unit.exitHow !== 2 ? `exit ${unit.exitCode}` : '';
+    case 'signal':
+      return `killed by ${signalLabel(unit)}`;
+    case 'core-dump':
+      return `crashed, ${signalLabel(unit)}`;
+    case 'timeout':
+      return 'timed out';
+    case 'watchdog':
+      return 'watchdog timed out';
+    case 'oom-kill':
+      return killedText(unit.memory);
+    case 'start-limit-hit':
+      // From systemd 262 on this replaces the result of the last run.
+      return [processText(unit), 'start limit hit'].filter((part) => part !== '').join(', ');
+    case 'protocol':
+      return PROTOCOL[unit.type ?? ''] ?? 'never reported ready';
+    case 'resources':
+      // Such as a missing EnvironmentFile=, hardly ever a lack of anything.
+      return 'systemd could not start it';
+    case 'exec-condition':
+      return 'condition not met';
+    case 'assert':
+      return 'unmet Assert';
+    default:
+      return unit.result;
+  }
+};

@@ -1,0 +1,231 @@
+/**
+ * Finds failing checks that are caused by this end: this host, the network path to the nodes, or the configuration.
+ * Taking these services for down would make an operator restart what runs. This step uses each instance's own reading,
+ * before any dependency is considered.
+ */
+
+import type { ClusterFacts } from '../../model/cluster.ts';
+import type { ProbeFailureKind } from '../../model/observation.ts';
+import type { EndFault } from '../../model/reason.ts';
+import { dependentsOf, isHard } from '../../model/topology/graph.ts';
+import type { Placement } from '../../model/topology/placements.ts';
+import type { ServiceName, Topology } from '../../model/topology.ts';
+import { isUp } from '../health/inactive-reason.ts';
+import type { NodeContext } from '../health/judge-input.ts';
+import type { InstanceReading } from '../health/judge-instance.ts';
+import { loadFault } from '../health/unit-file-notes.ts';
+
+type Input = {
+  readonly topology: Topology;
+  readonly facts: ClusterFacts;
+  readonly places: readonly Placement[];
+  /** By placement index. */
+  readonly readings: readonly InstanceReading[];
+  /** By node index. */
+  readonly contexts: readonly NodeContext[];
+};
+
+/** An instance that fails although systemd, where it could be asked, finds nothing wrong with its unit. */
+type Failing = {
+  readonly place: Placement;
+  readonly reading: InstanceReading;
+  /** How all of its failing checks fail; undefined when they fail differently, or when one answers. */
+  readonly way: ProbeFailureKind | 'slow' | undefined;
+};
+
+/** How long dependents of a failed service may stay healthy on what they have cached, ms. */
+const NOTICED_MS = 10_000;
+/** Fewer slow services than this may be slow for reasons of their own. */
+const LEAST_SLOW_SERVICES = 3;
+
+const isPlausible = ({ unit }: InstanceReading): boolean =>
+  unit === undefined || (isUp(unit) && loadFault(unit) === undefined);
+
+const wayOf = ({ checks }: InstanceReading, facts: ClusterFacts): Failing['way'] => {
+  const ways = new Set(
+    checks.flatMap(({ id, verdict, reason }): readonly Failing['way'][] => {
+      if (verdict === 'ok') return [];
+      if (verdict === 'degraded') return [reason?.kind === 'slow' ? 'slow' : undefined];
+      const last = facts.checks.get(id)?.last;
+      return [last === undefined || last.ok || verdict === 'unknown' ? undefined : last.failure.kind];
+    }),
+  );
+  const [way] = ways;
+  return ways.size === 1 ? way : undefined;
+};
+
+const failingIn = ({ facts, places, readings }: Input): readonly Failing[] =>
+  places.flatMap((place) => {
+    const reading = readings[place.index];
+    if (reading === undefined || (reading.verdict !== 'down' && reading.verdict !== 'degraded')) return [];
+    return isPlausible(reading) ? [{ place, reading, way: wayOf(reading, facts) }] : [];
+  });
+
+const OF_TLS: Readonly<Partial<Record<ProbeFailureKind, EndFault>>> = {
+  'no-tls': 'no-tls',
+  'tls-untrusted': 'authority',
+  'tls-name': 'server-name',
+  protocol: 'handshake',
+};
+
+/** Why its HTTPS checks fail in TLS; undefined when one gets through, or fails for another reason. */
+const tlsFaultOf = ({ service, checks }: Placement, facts: ClusterFacts): EndFault | undefined => {
+  const found = checks.flatMap((id, index): readonly (EndFault | undefined)[] => {
+    if (service.checks[index]?.kind.startsWith('https') !== true) return [];
+    const last = facts.checks.get(id)?.last;
+    return [last === undefined || last.ok ? undefined : OF_TLS[last.failure.kind]];
+  });
+  return found.includes(undefined) ? undefined : found[0];
+};
+
+const usesTls = ({ service }: Placement): boolean =>
+  service.checks.some(({ kind }) => kind.startsWith('https'));
+
+/** No HTTPS check on any node gets through TLS: what the checks have in common is this host. */
+const isTlsEverywhere = ({ places, facts, readings }: Input, failing: readonly Failing[]): boolean => {
+  const isFailing = new Set(failing.map(({ place }) => place.index));
+  const asked = places.filter((place) => {
+    const reading = readings[place.index];
+    return usesTls(place) && reading !== undefined && isPlausible(reading) && !reading.unreachable;
+  });
+  return (
+    new Set(asked.map(({ service }) => service)).size > 1 &&
+    asked.every((place) => isFailing.has(place.index) && tlsFaultOf(place, facts) !== undefined)
+  );
+};
+
+/** Every node with checks is reachable over ssh, and none of its checks gets an answer. */
+const isSilentEverywhere = ({ places, contexts }: Input): boolean => {
+  const asked = new Set(places.flatMap(({ at, checks }) => (checks.length > 0 ? [at] : [])));
+  return (
+    asked.size > 1 &&
+    [...asked].every((at) => contexts[at]?.reachable === true && contexts[at]?.answers === false)
+  );
+};
+
+/**
+ * Every instance with checks refuses connections, across several services, though systemd reports their units as
+ * active.
+ */
+const isRefusedEverywhere = ({ places }: Input, failing: readonly Failing[]): boolean => {
+  const refused = failing.filter(({ way, reading }) => way === 'refused' && reading.unit !== undefined);
+  return (
+    new Set(refused.map(({ place }) => place.service)).size > 1 &&
+    refused.length === places.filter(({ checks }) => checks.length > 0).length
+  );
+};
+
+/** On every node, at least half of the instances with checks answer, but too slowly. */
+const isSlowEverywhere = ({ places }: Input, failing: readonly Failing[]): boolean => {
+  const slow = failing.filter(({ way }) => way === 'slow');
+  if (new Set(slow.map(({ place }) => place.service)).size < LEAST_SLOW_SERVICES) return false;
+  const on = Map.groupBy(
+    places.filter(({ checks }) => checks.length > 0),
+    ({ at }) => at,
+  );
+  return (
+    on.size > 1 &&
+    [...on].every(([at, here]) => 2 * slow.filter(({ place }) => place.at === at).length >= here.length)
+  );
+};
+
+/** When the current failures of these instances began, and whether one of their checks ever passed. */
+const beganAt = (members: readonly Failing[], facts: ClusterFacts) => {
+  const checks = members.flatMap(({ place }) => place.checks.flatMap((id) => facts.checks.get(id) ?? []));
+  return {
+    sinceMs: Math.min(
+      ...checks.flatMap(({ failuresInRow, firstFailure }) =>
+        failuresInRow > 0 ? (firstFailure?.atMs ?? []) : [],
+      ),
+    ),
+    hasPassed: checks.some(({ lastOk }) => lastOk !== undefined),
+  };
+};
+
+/**
+ * True when all instances of a service fail alike, but most instances that require it are healthy and none reports it
+ * as disconnected. If the service passed before, the dependents must have passed NOTICED_MS or more after it began to
+ * fail. An active unit alone proves nothing.
+ */
+const isContradicted = (input: Input, members: readonly Failing[]): boolean => {
+  const { topology, facts, places, readings } = input;
+  const [first] = members;
+  if (first === undefined) return false;
+  const { service } = first.place;
+  const seen = places.filter(
+    (place) => place.service === service && readings[place.index]?.unreachable !== true,
+  );
+  if (members.length !== seen.length) return false;
+  const hard = new Set<ServiceName>(
+    dependentsOf(topology, service.name).flatMap((one) => (isHard(one) ? one.service : [])),
+  );
+  const dependants = places.filter((place) => hard.has(place.service.name));
+  const { sinceMs, hasPassed } = beganAt(members, facts);
+  // A service that answered before and now times out hangs: its port was right.
+  if (hasPassed && first.way === 'timeout') return false;
+  const fromMs = hasPassed ? sinceMs + NOTICED_MS : Number.NEGATIVE_INFINITY;
+  const isHealthy = (place: Placement): boolean =>
+    readings[place.index]?.verdict === 'ok' &&
+    place.checks.every((id) => (facts.checks.get(id)?.lastOk?.atMs ?? Number.NEGATIVE_INFINITY) >= fromMs);
+  const isAgainst = ({ index }: Placement): boolean =>
+    readings[index]?.brokenLinks.includes(service.name) === true;
+  return (
+    dependants.length > 0 &&
+    !dependants.some(isAgainst) &&
+    2 * dependants.filter(isHealthy).length > dependants.length
+  );
+};
+
+/** The fault of a single instance whose request never left this host. */
+const ownFault = ({ way, place }: Failing, { contexts, facts }: Input): EndFault | undefined => {
+  if (way === 'dns') return 'name';
+  // Without its ssh connection, a refusal is that of sshd or of a jump host, and says nothing of the service.
+  const isOverSsh = place.checks.some((id) => facts.checks.get(id)?.last?.fromNode !== undefined);
+  if (way === 'ssh' || (way === 'refused' && isOverSsh && facts.links.get(place.node)?.state !== 'up'))
+    return 'ssh';
+  const nodeContext = contexts[place.at];
+  // The node answers over ssh. If another check got through, there is a route, and a firewall on the node rejects this
+  // one.
+  return way === 'unreachable' && nodeContext?.reachable === true && !nodeContext.answers
+    ? 'route'
+    : undefined;
+};
+
+/** By placement index; usually empty. */
+export const endFaultsOf = (input: Input): ReadonlyMap<number, EndFault> => {
+  const failing = failingIn(input);
+  const found = new Map<number, EndFault>();
+  if (failing.length === 0) return found;
+  const mark = (ones: readonly Failing[], faultOf: (one: Failing) => EndFault | undefined): void => {
+    for (const one of ones) {
+      const fault = found.has(one.place.index) ? undefined : faultOf(one);
+      if (fault !== undefined) found.set(one.place.index, fault);
+    }
+  };
+  const ofTls = ({ way }: Failing): EndFault | undefined =>
+    way === undefined || way === 'slow' ? undefined : OF_TLS[way];
+
+  mark(failing, (one) => ownFault(one, input));
+  if (isSilentEverywhere(input)) mark(failing, ({ way }) => (way === 'timeout' ? 'silence' : undefined));
+  if (isTlsEverywhere(input, failing)) mark(failing, ({ place }) => tlsFaultOf(place, input.facts));
+  if (isRefusedEverywhere(input, failing)) mark(failing, () => 'port');
+  if (isSlowEverywhere(input, failing)) mark(failing, ({ way }) => (way === 'slow' ? 'slow' : undefined));
+  for (const members of Map.groupBy(failing, ({ place }) => place.service).values()) {
+    const [first] = members;
+    const isAlike = first?.way !== undefined && members.every(({ way }) => way === first.way);
+    if (!isAlike || first.way === 'slow' || found.has(first.place.index)) continue;
+    const fault =
+      ofTls(first) ?? (first.way === 'tls-expired' || first.way === 'too-large' ? undefined : 'port');
+    if (fault !== undefined && isContradicted(input, members)) mark(members, () => fault);
+  }
+  return found;
+};
+
+/** The reading corrected for a fault at this end: `ok` when the service is merely slow, else `unknown`. */
+export const withEndFault = (reading: InstanceReading, fault: EndFault): InstanceReading => ({
+  ...reading,
+  verdict: fault === 'slow' ? 'ok' : 'unknown',
+  reason: { kind: 'this-end', fault, because: reading.reason },
+  explainable: false,
+  waiting: false,
+});

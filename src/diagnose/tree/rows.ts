@@ -1,0 +1,238 @@
+/** Builds the rows of the home view: what is shown, in which order, how deep. Services keep their order whatever happens. */
+
+import type { RootCause } from '../../model/cause.ts';
+import type { ClusterState, InstanceState, ServiceState, Verdict } from '../../model/cluster.ts';
+import type { Inventory, NodeName } from '../../model/inventory.ts';
+import type { Service, Topology } from '../../model/topology.ts';
+import { reasonText } from '../reasons/text.ts';
+import { dependencyRows } from './dependency-rows.ts';
+import { type Filter, filterOf } from './filter.ts';
+import { type Candidate, type Guide, serviceRows, type TreeRow } from './tree-row.ts';
+
+export type { Guide, ServiceRow, TreeRow } from './tree-row.ts';
+
+export type TreeInput = {
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly cluster: ClusterState;
+  readonly mode: 'levels' | 'dependencies';
+  /** Ids of unfolded rows; services start folded. */
+  readonly unfolded: ReadonlySet<string>;
+  /** Numbers of folded levels; levels start unfolded. */
+  readonly foldedLevels?: ReadonlySet<number>;
+  /** The node under the cursor. Its row stays when it recovers, or keys would act on a neighbour. */
+  readonly keptNode?: NodeName;
+  /** Filter text, parsed by filter.ts; empty shows all. */
+  readonly filter: string;
+  readonly onlyBroken: boolean;
+};
+
+type Selection = {
+  readonly candidates: readonly Candidate[];
+  /** Healthy services that pass the filter and are hidden by `onlyBroken`. */
+  readonly hidden: number;
+};
+
+const serviceText = (service: Service, state: ServiceState): string =>
+  `${service.name} ${service.title} ${state.verdict} ${reasonText(state.reason)}`;
+
+const instanceText = (service: Service, instance: InstanceState): string =>
+  `${service.name} ${service.title} ${instance.node} ${instance.verdict} ${reasonText(instance.reason)}`;
+
+/** The console writes "chainfire@node02" in many places, and operators copy that. */
+const isNamed = ({ id }: InstanceState, typed: string): boolean =>
+  id.toLowerCase().startsWith(typed.trim().toLowerCase());
+
+/** Among more instances than these, one would have to search for the exceptions. */
+const IN_ORDER_MAX = 12;
+
+const consider = (
+  service: Service,
+  input: TreeInput,
+  tagsOf: ReadonlyMap<NodeName, readonly string[]>,
+  matches: Filter | undefined,
+): Candidate | undefined => {
+  const state = input.cluster.services.get(service.name);
+  if (state === undefined) return undefined;
+  const instances = state.instances.flatMap((id) => input.cluster.instances.get(id) ?? []);
+  const isHit = matches === undefined || matches(serviceText(service, state));
+  const hits = isHit
+    ? instances
+    : instances.filter(
+        (instance) =>
+          matches(instanceText(service, instance), tagsOf.get(instance.node)) ||
+          isNamed(instance, input.filter),
+      );
+  if (!isHit && hits.length === 0) return undefined;
+  const { healthy = [], other = [] } = Object.groupBy(hits, ({ verdict }) =>
+    verdict === 'ok' ? 'healthy' : 'other',
+  );
+  const shown = input.onlyBroken ? other : hits.length > IN_ORDER_MAX ? [...other, ...healthy] : hits;
+  return { service, state, instances, shown, opened: !isHit };
+};
+
+const select = (input: TreeInput): Selection => {
+  const matches = filterOf(input.filter);
+  const tagsOf = new Map(input.inventory.nodes.map(({ name, tags }) => [name, tags]));
+  const candidates: Candidate[] = [];
+  let hidden = 0;
+  for (const service of input.topology.services) {
+    const candidate = consider(service, input, tagsOf, matches);
+    if (candidate === undefined) continue;
+    const isHealthy = candidate.opened ? candidate.shown.length === 0 : candidate.state.verdict === 'ok';
+    if (input.onlyBroken && isHealthy) hidden += 1;
+    else candidates.push(candidate);
+  }
+  return { candidates, hidden };
+};
+
+const levelRows = (input: TreeInput, candidates: readonly Candidate[]): TreeRow[] =>
+  input.cluster.levels.flatMap((level): TreeRow[] => {
+    const here = candidates.filter((candidate) => candidate.service.level === level.number);
+    if (here.length === 0) return [];
+    // What the filter has found is never hidden.
+    const foldable = input.filter === '';
+    const folded = foldable && input.foldedLevels?.has(level.number) === true;
+    const branches = here.flatMap((candidate, index) => {
+      const isLast = index === here.length - 1;
+      const below = (isEnd: boolean): readonly Guide[] => [
+        isLast ? 'blank' : 'line',
+        isEnd ? 'corner' : 'tee',
+      ];
+      return serviceRows(candidate, input.unfolded, 1, [isLast ? 'corner' : 'tee'], below, { also: [] });
+    });
+    return [
+      { kind: 'level', id: `level:${level.number}`, depth: 0, foldable, folded, prefix: [], level },
+      ...(folded ? [] : branches),
+    ];
+  });
+
+const NODE_ROWS_MAX = 3;
+
+/** Where a node is at fault, no row of a service has its page. The first few get a row; all are in the nodes view. */
+const nodeRows = ({ cluster, filter, keptNode }: TreeInput): TreeRow[] => {
+  if (filter !== '') return [];
+  const { causes, headline, nodes } = cluster;
+  const ids = headline.causes?.flatMap((line) => line.ids) ?? [];
+  const subjects = ids.flatMap((id) => causes.find((cause) => cause.id === id)?.subjects ?? []);
+  const first = [...new Set(subjects.filter((name) => nodes.has(name)))].slice(0, NODE_ROWS_MAX);
+  const listed = [...nodes.values()].filter(({ name }) => first.includes(name) || name === keptNode);
+  return listed.map((node) => ({
+    kind: 'node',
+    id: `node:${node.name}`,
+    depth: 0,
+    foldable: false,
+    folded: false,
+    prefix: [],
+    node,
+  }));
+};
+
+/** All rows of the home view, top to bottom. Row ids are unique and do not depend on verdicts. */
+export const treeRows = (input: TreeInput): readonly TreeRow[] => {
+  const { candidates, hidden } = select(input);
+  const services =
+    input.mode === 'levels'
+      ? levelRows(input, candidates)
+      : dependencyRows(input.topology, input.unfolded, candidates);
+  const rows = services.length === 0 ? [] : [...services, ...nodeRows(input)];
+  if (hidden === 0) return rows;
+  return [
+    ...rows,
+    {
+      kind: 'summary',
+      id: 'summary:ok',
+      depth: 0,
+      foldable: false,
+      folded: false,
+      prefix: [],
+      count: hidden,
+      text: rows.length === 0 ? `all ${hidden} ok` : `${hidden} more ok`,
+    },
+  ];
+};
+
+const rowVerdict = (row: TreeRow): Verdict | undefined => {
+  switch (row.kind) {
+    case 'service':
+      return row.state.verdict;
+    case 'instance':
+      return row.instance.verdict;
+    case 'node':
+      return row.node.verdict;
+    case 'level':
+      return row.folded ? row.level.verdict : undefined;
+    case 'summary':
+      return undefined;
+    default: {
+      const never: never = row;
+      return never;
+    }
+  }
+};
+
+/** A place that the selection can jump to; `isCause`: a root cause is there. */
+export type Position = {
+  readonly id: string;
+  readonly verdict: Verdict | undefined;
+  readonly isCause?: boolean;
+};
+
+/**
+ * The next of `places` after `fromId` that has a root cause, wrapping around at the end. If there is none: the next
+ * that is down, late or degraded, then the next that is blocked or unknown. Undefined when all are healthy or starting.
+ */
+export const nextPlace = (places: readonly Position[], fromId: string | undefined): string | undefined => {
+  const at = places.findIndex((place) => place.id === fromId);
+  const onwards = [...places.slice(at + 1), ...places.slice(0, at + 1)];
+  const next = (...verdicts: readonly (Verdict | undefined)[]) =>
+    onwards.find(({ verdict }) => verdict !== undefined && verdicts.includes(verdict));
+  const cause = onwards.find(({ isCause }) => isCause === true);
+  return (cause ?? next('down', 'late', 'degraded') ?? next('blocked', 'unknown'))?.id;
+};
+
+/** True when the row shows a subject of a root cause, or the service of one. */
+const isCauseRow = (row: TreeRow, causes: readonly RootCause[]): boolean => {
+  switch (row.kind) {
+    case 'service':
+      return causes.some(({ services }) => services.includes(row.state.name));
+    case 'instance':
+      return causes.some(({ subjects }) => subjects.includes(row.instance.id));
+    case 'node':
+      return causes.some(({ subjects }) => subjects.includes(row.node.name));
+    case 'level':
+      return (
+        row.folded &&
+        causes.some(({ services }) => services.some((name) => row.level.services.includes(name)))
+      );
+    case 'summary':
+      return false;
+    default: {
+      const never: never = row;
+      return never;
+    }
+  }
+};
+
+/** `nextPlace` among the rows of the home view. */
+export const nextProblem = (
+  rows: readonly TreeRow[],
+  fromId: string | undefined,
+  causes: readonly RootCause[] = [],
+): string | undefined =>
+  nextPlace(
+    rows.map((row) => ({ id: row.id, verdict: rowVerdict(row), isCause: isCauseRow(row, causes) })),
+    fromId,
+  );
+
+/** The row of the cause that the headline names first: its node, or else its service. Undefined if there is none. */
+export const causeRow = (
+  rows: readonly TreeRow[],
+  { causes, headline }: ClusterState,
+): TreeRow | undefined => {
+  // A sentence without a known cause has nothing to do with the other faults.
+  if (headline.cause === undefined) return undefined;
+  const first = causes.filter(({ id }) => id === headline.causes?.[0]?.ids[0]);
+  const found = rows.filter((row) => isCauseRow(row, first));
+  return found.find(({ kind }) => kind === 'node') ?? found[0];
+};

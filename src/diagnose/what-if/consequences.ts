@@ -1,0 +1,203 @@
+/**
+ * Computes the state of the cluster while some units are stopped. The units are stopped in the facts, and those are
+ * judged as usual: so the forecast agrees with what the screen shows during a real stop. Pure.
+ */
+
+import type { CapabilityState, ClusterFacts, ClusterState, QuorumState } from '../../model/cluster.ts';
+import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
+import {
+  type Dependency,
+  dependentsOf,
+  isHard,
+  needsOf,
+  serviceByName,
+  serviceByUnit,
+} from '../../model/topology/graph.ts';
+import { servicesAlike, topologyAt } from '../../model/topology/same-unit.ts';
+import { hasSeveral, hasUnit, unitsOf } from '../../model/topology/service-units.ts';
+import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
+import { isUp } from '../health/inactive-reason.ts';
+import { isFunctionLost } from '../health/rollup.ts';
+import { byItself } from '../health/split.ts';
+import { judgeEffects } from '../impact/capabilities.ts';
+import { judge } from '../judge.ts';
+import { type Stopped, withoutFunction, withStopped } from './hypothesis.ts';
+import type { CapabilityChange, Consequences, Loss, QuorumChange, WhatIfInput } from './model.ts';
+
+/** The stopped units, by node. */
+export type UnitsOut = ReadonlyMap<NodeName, readonly UnitName[]>;
+
+/** True for a node that cannot be reached: no change is forecast for it. */
+export const isUnreachable = (cluster: ClusterState, node: NodeName): boolean =>
+  cluster.nodes.get(node)?.reachable === false;
+
+/** Whether the service ends on this node while these units are stopped: of several, another one may still run. */
+export const isOut = (
+  { facts }: Pick<WhatIfInput, 'facts'>,
+  service: Service,
+  node: NodeName,
+  stopped: readonly UnitName[],
+): boolean =>
+  stopped.some((unit) => hasUnit(service, unit)) &&
+  (!hasSeveral(service) ||
+    unitsOf(service, facts.units.get(node)).every((unit) => !isUp(unit) || stopped.includes(unit.unit)));
+
+/** The units and instances that stop, without those on unreachable nodes. */
+const stoppedOf = (input: WhatIfInput, out: UnitsOut): Stopped => {
+  const { cluster } = input;
+  const seen = [...out].filter(([node, units]) => units.length > 0 && !isUnreachable(cluster, node));
+  return {
+    instances: new Set(
+      seen.flatMap(([node, units]) =>
+        units.flatMap((unit): InstanceId[] => {
+          const service = serviceByUnit(topologyAt(input, node), unit);
+          return service !== undefined && isOut(input, service, node, units)
+            ? [instanceId(service.name, node)]
+            : [];
+        }),
+      ),
+    ),
+    units: new Map(seen.map(([node, units]) => [node, new Set(units)])),
+  };
+};
+
+/** The services that no longer do their work. */
+const lostServices = (cluster: ClusterState): ReadonlySet<ServiceName> =>
+  new Set(
+    [...cluster.services.values()]
+      .filter(({ instances, quorum }) => {
+        const members = instances.flatMap((id) => cluster.instances.get(id) ?? []);
+        return isFunctionLost(
+          members.map((member) => ({ ...member, unreachable: isUnreachable(cluster, member.node) })),
+          quorum,
+        );
+      })
+      .map(({ name }) => name),
+  );
+
+/** A service that needs several others goes on with a part of its work until all of them are lost. */
+const failsWithout = (
+  { topology }: WhatIfInput,
+  dependent: Dependency,
+  during: ClusterState,
+  lost: ReadonlySet<ServiceName>,
+): boolean => {
+  if (dependent.by !== 'needs') return isHard(dependent);
+  const { vital } = needsOf(topology, serviceByName(topology, dependent.service) ?? { needs: [] });
+  const watched = vital.filter((name) => (during.services.get(name)?.instances.length ?? 0) > 0);
+  return watched.length > 0 && watched.every((name) => lost.has(name));
+};
+
+/** The instances that fail without the service. Where its unit is another service, they require that one instead. */
+const failingWithout = (
+  input: WhatIfInput,
+  gone: ServiceName,
+  during: ClusterState,
+  lost: ReadonlySet<ServiceName>,
+): ReadonlySet<InstanceId> => {
+  const { topology } = input;
+  const isAnywhere = !servicesAlike(topology).has(gone);
+  const isThere = (id: InstanceId): boolean =>
+    during.instances.has(instanceId(gone, during.instances.get(id)?.node ?? ''));
+  const failing = dependentsOf(topology, gone).filter((one) => failsWithout(input, one, during, lost));
+  return new Set(
+    failing.flatMap(({ service, by }) =>
+      (during.services.get(service)?.instances ?? []).filter(
+        (id) => by === 'needs' || isAnywhere || isThere(id),
+      ),
+    ),
+  );
+};
+
+/** The cluster once the effects of the stop have spread: each service that fails takes along those that need it. */
+const settled = (input: WhatIfInput, stopped: Stopped): ClusterState => {
+  const { topology, inventory, cluster, options } = input;
+  const judged = (facts: ClusterFacts): ClusterState =>
+    judge({ topology, inventory, facts, options, nowMs: cluster.atMs, previous: cluster, isSupposed: true });
+  const shown = new Set(lostServices(cluster));
+  let facts = withStopped(input, stopped);
+  let during = judged(facts);
+  for (;;) {
+    const lost = lostServices(during);
+    const [gone] = [...lost].filter((name) => !shown.has(name));
+    if (gone === undefined) return during;
+    shown.add(gone);
+    const needs = failingWithout(input, gone, during, lost);
+    const next = withoutFunction(facts, during, gone, needs, options);
+    if (next === facts) continue;
+    facts = next;
+    during = judged(facts);
+  }
+};
+
+const unseenMembers = (cluster: ClusterState, quorum: QuorumState): readonly NodeName[] =>
+  quorum.members.filter((node) => {
+    const member = cluster.instances.get(instanceId(quorum.service, node));
+    return member?.verdict === 'unknown' && member.raft === undefined && !isUnreachable(cluster, node);
+  });
+
+const quorumChanges = (
+  before: ClusterState,
+  during: ClusterState,
+  { instances }: Stopped,
+): readonly QuorumChange[] =>
+  [...before.services.values()].flatMap(({ name, quorum: was }): QuorumChange[] => {
+    const becomes = during.services.get(name)?.quorum;
+    if (was === undefined || becomes === undefined) return [];
+    const isTouched = was.members.some((node) => instances.has(instanceId(name, node)));
+    if (!isTouched && was.standing === becomes.standing) return [];
+    const leads = was.leader !== undefined && instances.has(instanceId(name, was.leader));
+    return [
+      {
+        service: name,
+        expected: becomes.expected,
+        needed: becomes.needed,
+        before: was.votes,
+        during: becomes.votes,
+        was: was.standing,
+        becomes: becomes.standing,
+        ...(leads && was.leader !== undefined ? { leader: was.leader } : {}),
+        unseen: unseenMembers(during, becomes),
+      },
+    ];
+  });
+
+const lossesOf = (before: ClusterState, during: ClusterState, { instances }: Stopped): readonly Loss[] =>
+  [...during.instances.values()].flatMap((instance): Loss[] => {
+    const known = before.instances.get(instance.id);
+    const was = known && byItself(known);
+    const verdict = byItself(instance);
+    const { id, service, node, blockedBy } = instance;
+    if (instances.has(id) || verdict === was || (was !== 'ok' && was !== 'degraded')) return [];
+    if (verdict === 'ok' || (verdict === 'degraded' && instance.raft !== 'candidate')) return [];
+    return [{ instance: id, service, node, without: blockedBy?.service ?? service }];
+  });
+
+const capabilityChanges = (
+  before: readonly CapabilityState[],
+  during: readonly CapabilityState[],
+): readonly CapabilityChange[] =>
+  during.flatMap(({ id, title, state, because }, index): CapabilityChange[] => {
+    const was = before[index]?.state ?? 'works';
+    return was === state ? [] : [{ id, title, before: was, during: state, because }];
+  });
+
+/** What changes while these units are stopped, judged from the current facts. */
+export const whileOut = (input: WhatIfInput, out: UnitsOut): Consequences => {
+  const { topology, cluster, inventory } = input;
+  const stopped = stoppedOf(input, out);
+  const during = stopped.units.size === 0 ? cluster : settled(input, stopped);
+  const lostBefore = lostServices(cluster);
+  const losses = lossesOf(cluster, during, stopped);
+  const stops = [...stopped.instances].flatMap((id) => cluster.instances.get(id)?.service ?? []);
+  return {
+    quorums: quorumChanges(cluster, during, stopped),
+    losses,
+    capabilities: capabilityChanges(cluster.capabilities, during.capabilities),
+    effects: capabilityChanges(judgeEffects(topology, cluster), judgeEffects(topology, during)),
+    touched: [...new Set([...stops, ...losses.map(({ service }) => service)])],
+    gone: [...lostServices(during)].filter((name) => !lostBefore.has(name)),
+    unreachable: inventory.nodes.map((node) => node.name).filter((name) => isUnreachable(cluster, name)),
+    during,
+  };
+};

@@ -1,0 +1,184 @@
+/**
+ * Changes facts to what they would be during a stop, so that they are judged in the same way as those of a real one.
+ * Pure.
+ */
+
+import type { JsonScalar } from '../../model/checks/http.ts';
+import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
+import type { CheckFacts, CheckSchedule, ClusterFacts, ClusterState, Sample } from '../../model/cluster.ts';
+import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
+import type { NodeUnits, ProbeResult, UnitFacts } from '../../model/observation.ts';
+import { scheduleOf } from '../../model/topology/check-schedule.ts';
+import type { ServiceName, UnitName } from '../../model/topology.ts';
+import { isVotelessRole } from '../health/votes.ts';
+import type { WhatIfInput } from './model.ts';
+
+type Failed = Extract<ProbeResult, { readonly ok: false }>;
+
+/** The check as if it had failed like this often enough to count. */
+const failing = (facts: CheckFacts, last: Failed, common: CheckSchedule): CheckFacts => {
+  const sample: Sample = { atMs: last.atMs, ok: false, totalMs: 1, failure: last.failure.kind };
+  const polls = Math.max(1, scheduleOf(facts.target.spec, common).fall);
+  return {
+    ...facts,
+    last,
+    failuresInRow: Math.max(polls, facts.failuresInRow),
+    passesInRow: 0,
+    firstFailure: last,
+    lastFailure: last,
+    history: [...facts.history, ...Array.from({ length: polls }, () => sample)],
+  };
+};
+
+const refusedAt = (atMs: number): Failed => ({
+  ok: false,
+  atMs,
+  phases: { totalMs: 1 },
+  failure: { kind: 'refused', detail: 'refused' },
+});
+
+const jsonOf = ({ last, lastOk }: CheckFacts): Readonly<Record<string, JsonScalar>> =>
+  valuesOf(last?.answer ?? lastOk?.answer) ?? {};
+
+/**
+ * A failed answer with status 503 and the changed body fields; fields that are undefined are left out. Checks without a
+ * JSON body are refused instead.
+ */
+const unavailable = (
+  facts: CheckFacts,
+  changes: Readonly<Record<string, JsonScalar | undefined>>,
+  atMs: number,
+): Failed => {
+  if (!('fields' in facts.target.spec)) return refusedAt(atMs);
+  const failure = { kind: 'status', detail: '503 Service Unavailable' } as const;
+  const json = Object.fromEntries(
+    Object.entries({ ...jsonOf(facts), ...changes }).filter(
+      (entry): entry is [string, JsonScalar] => entry[1] !== undefined,
+    ),
+  );
+  const answer = { kind: 'http', status: 503, body: '', json } as const;
+  return { ok: false, atMs, phases: { totalMs: 1 }, failure, answer };
+};
+
+const stoppedUnit = (unit: UnitFacts, monotonicMs: number | undefined): UnitFacts => {
+  const { job: _job, mainPid: _mainPid, ...rest } = unit;
+  const stamps =
+    monotonicMs === undefined
+      ? {}
+      : { activeExitMs: monotonicMs, inactiveEnterMs: monotonicMs, stateChangeMs: monotonicMs };
+  return { ...rest, active: 'inactive', sub: 'dead', result: 'success', ...stamps };
+};
+
+const stoppedSnapshot = (snapshot: NodeUnits, units: ReadonlySet<UnitName>): NodeUnits => ({
+  ...snapshot,
+  units: snapshot.units.map((unit) =>
+    units.has(unit.unit) ? stoppedUnit(unit, snapshot.monotonicMs) : unit,
+  ),
+  ...(snapshot.jobs === undefined ? {} : { jobs: snapshot.jobs.filter((job) => !units.has(job.unit)) }),
+});
+
+/** A snapshot for a node that has none: these units are down, and none is still starting. */
+const assumedSnapshot = (units: ReadonlySet<UnitName>, atMs: number): NodeUnits => ({
+  atMs,
+  units: [...units].map((unit) => ({
+    unit,
+    load: 'loaded',
+    active: 'inactive',
+    sub: 'dead',
+    result: 'success',
+  })),
+});
+
+/**
+ * Stopping a member does not change the size of its group. Where the size is known only from what the members report,
+ * the remaining ones go on reporting it.
+ */
+const withSize = (facts: CheckFacts, cluster: ClusterState): CheckFacts => {
+  const { spec, service } = facts.target;
+  const quorum = cluster.services.get(service)?.quorum;
+  const { last } = facts;
+  if (quorum === undefined || last?.answer?.kind !== 'http') return facts;
+  const field = fieldsOf(spec).find(({ role }) => role === 'cluster-size')?.name;
+  const reported = field === undefined ? undefined : last.answer.json?.[field];
+  if (field === undefined || typeof reported !== 'number') return facts;
+  if (Math.max(reported, quorum.expected) <= quorum.members.length) return facts;
+  const json = { ...last.answer.json, [field]: quorum.expected };
+  return { ...facts, last: { ...last, answer: { ...last.answer, json } } };
+};
+
+/** What stops: the instances by id, and the units of each node. */
+export type Stopped = {
+  readonly instances: ReadonlySet<InstanceId>;
+  readonly units: ReadonlyMap<NodeName, ReadonlySet<UnitName>>;
+};
+
+/** The facts after everything in `stopped` has stopped. */
+export const withStopped = ({ facts, cluster, options }: WhatIfInput, stopped: Stopped): ClusterFacts => {
+  const { atMs } = cluster;
+  const checks = new Map<CheckId, CheckFacts>();
+  for (const [id, known] of facts.checks) {
+    const isStopped = stopped.instances.has(known.target.instance);
+    checks.set(id, isStopped ? failing(known, refusedAt(atMs), options) : withSize(known, cluster));
+  }
+  const units = new Map(facts.units);
+  const links = new Map(facts.links);
+  for (const [node, names] of stopped.units) {
+    // The node counts as connected, so that it is not taken for one that boots.
+    if (links.get(node)?.state !== 'none') links.set(node, { state: 'up', sinceMs: atMs });
+    const snapshot = facts.units.get(node);
+    units.set(node, snapshot === undefined ? assumedSnapshot(names, atMs) : stoppedSnapshot(snapshot, names));
+  }
+  return { ...facts, checks, units, links };
+};
+
+/** The body fields in which the check reports its connection to `service`. */
+const fieldsTo = (facts: CheckFacts, service: ServiceName): readonly string[] =>
+  fieldsOf(facts.target.spec).flatMap(({ role, service: other, name }) =>
+    role === 'link' && other === service ? [name] : [],
+  );
+
+const raftField = (facts: CheckFacts): string | undefined =>
+  fieldsOf(facts.target.spec).find(({ role }) => role === 'raft')?.name;
+
+/** The instance answers, so its answer can become worse. */
+const isAnswering = (cluster: ClusterState, id: InstanceId): boolean => {
+  const verdict = cluster.instances.get(id)?.verdict;
+  return verdict === 'ok' || verdict === 'degraded';
+};
+
+/**
+ * The facts once `lost` no longer works: its own members try to elect a leader in vain, and the instances that need it
+ * and still answer report the failure. `needs` are the instances that require it; some of them have no field for it in
+ * their answers. Returns the same object when nothing changes.
+ */
+export const withoutFunction = (
+  facts: ClusterFacts,
+  cluster: ClusterState,
+  lost: ServiceName,
+  needs: ReadonlySet<InstanceId>,
+  common: CheckSchedule,
+): ClusterFacts => {
+  const checks = new Map<CheckId, CheckFacts>();
+  const speaking = new Set<InstanceId>();
+  for (const { target, ...known } of facts.checks.values()) {
+    if (fieldsTo({ target, ...known }, lost).length > 0) speaking.add(target.instance);
+  }
+  for (const [id, known] of facts.checks) {
+    const { instance, service } = known.target;
+    if (!isAnswering(cluster, instance)) continue;
+    const field = raftField(known);
+    const role = cluster.instances.get(instance)?.raft;
+    const links = fieldsTo(known, lost);
+    const changes: Record<string, JsonScalar | undefined> = {};
+    // A member that reports no role has no vote and does not take part in an election.
+    const isElecting = service === lost && field !== undefined && role !== undefined;
+    if (field !== undefined) {
+      changes[field] = isElecting && !isVotelessRole(role) ? 'candidate' : role;
+    }
+    for (const name of links) changes[name] = 'disconnected';
+    const isSilentNeed = needs.has(instance) && !speaking.has(instance);
+    if (!isElecting && links.length === 0 && !isSilentNeed) continue;
+    checks.set(id, failing(known, unavailable(known, changes, cluster.atMs), common));
+  }
+  return checks.size === 0 ? facts : { ...facts, checks: new Map([...facts.checks, ...checks]) };
+};

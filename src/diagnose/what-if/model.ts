@@ -1,0 +1,120 @@
+/**
+ * Types for the effects of a stop: the units that systemd stops, the votes, the services that fail elsewhere, and what
+ * users lose.
+ */
+import type {
+  CapabilityState,
+  ClusterFacts,
+  ClusterState,
+  JudgeOptions,
+  QuorumState,
+} from '../../model/cluster.ts';
+import type { InstanceId, Inventory, NodeName } from '../../model/inventory.ts';
+import type { CapabilityId, ServiceName, Topology, UnitName } from '../../model/topology.ts';
+
+/** What is stopped: one instance, a service on all its nodes, or everything on a node. */
+export type Stop =
+  | { readonly kind: 'instance'; readonly service: ServiceName; readonly node: NodeName }
+  | { readonly kind: 'service'; readonly service: ServiceName }
+  | { readonly kind: 'node'; readonly node: NodeName };
+
+export type WhatIfInput = {
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  /** The state judged from `facts`, with which the forecast is compared. */
+  readonly cluster: ClusterState;
+  readonly facts: ClusterFacts;
+  readonly options: JudgeOptions;
+};
+
+/**
+ * `runs`: up, or between two attempts. `coming`: starting, or its job is queued. `unseen`: there is no snapshot of its
+ * node's systemd.
+ */
+export type StopFrom = 'runs' | 'coming' | 'unseen';
+
+export type StoppedUnit = {
+  readonly unit: UnitName;
+  /** The unit without `.service`. */
+  readonly name: string;
+  readonly kind: 'service' | 'step';
+  readonly from: StopFrom;
+  /** The unit whose stop takes this one along, among those stopped here; undefined when it is stopped directly. */
+  readonly under?: UnitName;
+};
+
+/** What systemd stops on one node. */
+export type Cascade = {
+  readonly node: NodeName;
+  /** In the order in which systemd stops them, the reverse of their start. */
+  readonly stops: readonly StoppedUnit[];
+  /** Units that stay up: they name a stopped unit only in Wants= or After=. */
+  readonly stays: readonly UnitName[];
+  /** Those of `stops` that stay down when only the target is started again. */
+  readonly leftDown: readonly UnitName[];
+  /** Units that would stop too, but are already down. */
+  readonly idle: readonly UnitName[];
+};
+
+export type QuorumChange = {
+  readonly service: ServiceName;
+  readonly expected: number;
+  readonly needed: number;
+  readonly before: number;
+  readonly during: number;
+  readonly was: QuorumState['standing'];
+  readonly becomes: QuorumState['standing'];
+  /** The current leader, when it stops: the others then elect a new one. */
+  readonly leader?: NodeName;
+  /** Members that may vote, but whose state is not known. */
+  readonly unseen: readonly NodeName[];
+};
+
+/** An instance that keeps running but no longer does its work. */
+export type Loss = {
+  readonly instance: InstanceId;
+  readonly service: ServiceName;
+  readonly node: NodeName;
+  /** The service whose failure causes this. */
+  readonly without: ServiceName;
+};
+
+export type CapabilityChange = {
+  readonly id: CapabilityId;
+  readonly title: string;
+  readonly before: CapabilityState['state'];
+  readonly during: CapabilityState['state'];
+  readonly because: readonly ServiceName[];
+};
+
+/**
+ * `nothing`: it is already down. `unseen`: the node is unreachable. `risk`: no loss for users is forecast, but a
+ * service fails, or a quorum is already lost or depends on members whose state is not known.
+ */
+export type Weight = 'nothing' | 'unseen' | 'safe' | 'risk' | 'harm';
+
+/** What changes while some units are stopped. */
+export type Consequences = {
+  readonly quorums: readonly QuorumChange[];
+  readonly losses: readonly Loss[];
+  readonly capabilities: readonly CapabilityChange[];
+  /** The same for sentences that belong to no capability: `title` is the sentence. */
+  readonly effects: readonly CapabilityChange[];
+  /** Services of which an instance stops or no longer does its work. */
+  readonly touched: readonly ServiceName[];
+  /** Services that work now and fail during the stop. */
+  readonly gone: readonly ServiceName[];
+  /** Unreachable nodes; instances there do not count as working. */
+  readonly unreachable: readonly NodeName[];
+  /** The judged state of the cluster during the stop. */
+  readonly during: ClusterState;
+};
+
+export type WhatIf = Consequences & {
+  readonly stop: Stop;
+  readonly weight: Weight;
+  /** One or two short sentences. */
+  readonly sentence: string;
+  /** One per node, in the inventory's order; nodes on which nothing stops are left out. */
+  readonly cascades: readonly Cascade[];
+};

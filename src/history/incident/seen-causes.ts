@@ -1,0 +1,314 @@
+/** Gathers the causes of an incident: when each began, with what it is one, and how it ended. */
+import { causeText, groupSize } from '../../diagnose/causes/words.ts';
+import { resultText } from '../../diagnose/reasons/unit-end.ts';
+import type { CauseKind, Changed, RootCause } from '../../model/cause.ts';
+import type { ClusterFacts, ClusterState, InstanceState, JudgeOptions } from '../../model/cluster.ts';
+import type { InstanceId } from '../../model/inventory.ts';
+import { partsOf } from '../../model/resource-ref.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { onNodes } from '../../model/text/fit-line.ts';
+import type { Topology } from '../../model/topology.ts';
+import { type Tally, tallyOf } from './tally.ts';
+import { createTracker, SAME_MS, type Span } from './tracker.ts';
+import { createUnitTimes } from './unit-times.ts';
+
+/** A unit of the cause stopped. */
+type Stop = { readonly atMs: number; readonly subject: string };
+
+/**
+ * How a part of the cause ended.
+ * - `started`: the unit was started. `restarted`: systemd did so by itself, after a failure.
+ * - `booted`: the node has booted.
+ * - `unchanged`: neither, so that something else was mended.
+ * - `unknown`: the node's systemd was out of reach then.
+ */
+export type Ending = {
+  readonly atMs: number;
+  readonly subject: string;
+  readonly how: 'started' | 'restarted' | 'booted' | 'unchanged' | 'unknown';
+  /** When the start began that ended it; absent if there was none. */
+  readonly begunMs?: number;
+};
+
+export type SeenCause = Span & {
+  readonly kind: CauseKind;
+  /** "chainfire on node02, node03". */
+  readonly where: string;
+  /** "failed, exit 3", or "killed by SIGKILL, then failed, exit 3". */
+  readonly why: string;
+  /** The last error in its log. */
+  readonly log?: string;
+  /**
+   * It began between these times, which are the same if systemd has noted it. Absent if it is older than what was
+   * watched.
+   */
+  readonly began?: Changed;
+  /** It was there before anybody watched. */
+  readonly isOld: boolean;
+  /** The instances, nodes or steps at fault. */
+  readonly subjects: readonly string[];
+  /** The other instances that it took with it. */
+  readonly explains: readonly string[];
+  /** As far as systemd has noted them, oldest first. */
+  readonly stops: readonly Stop[];
+  /** Oldest first; empty while it goes on. */
+  readonly endings: readonly Ending[];
+};
+
+/** The part of a moment that is needed. */
+export type Judged = {
+  readonly nowMs: number;
+  readonly cluster: ClusterState;
+  readonly facts: ClusterFacts;
+  readonly topology: Topology;
+  readonly options: Pick<JudgeOptions, 'timeoutMs'>;
+};
+
+type Seen = {
+  readonly kind: CauseKind;
+  readonly where: string;
+  readonly why: string;
+  /** How its process ended when it was first seen to fail: "killed by SIGKILL". */
+  readonly first?: ProcessEnd;
+  readonly log?: string;
+  readonly changed: Changed;
+  readonly subjects: readonly string[];
+  readonly explains: readonly string[];
+  /** It was there before anything was known to be well. */
+  readonly isOld: boolean;
+};
+type Run = Seen & Span & { readonly id: string; readonly isWorst: boolean };
+
+/** Units of these causes are down, and have been since their last stop. */
+const DOWN: readonly CauseKind[] = ['failed', 'stopped', 'skipped', 'left-behind', 'step'];
+/** Our clock and that of a node are compared at polls, and a check takes a moment. */
+const SLACK_MS = 1000;
+/** Until then, nodes still have to answer for the first time: what they tell was there before. */
+const FIRST_MS = 5000;
+
+/** What only starts is being mended. */
+export const isFault = ({ verdict, kind }: RootCause): boolean =>
+  verdict !== 'starting' && verdict !== 'unknown' && kind !== 'starting' && kind !== 'booting';
+
+/** The console's own words for these units say what to do now. */
+const whyOf = (cause: RootCause): string =>
+  cause.kind === 'left-behind' ? 'stopped with another service, and not started again' : causeText(cause);
+
+/** How a process ended: `id` is the same for every such end. */
+type ProcessEnd = { readonly id: string; readonly text: string };
+
+const processEndOf = ({ reason }: RootCause): ProcessEnd | undefined => {
+  if (reason?.kind !== 'failed') return undefined;
+  const { end } = reason;
+  const id = end.exitCode === undefined ? end.result : `${end.exitHow} ${end.exitCode}`;
+  return { id, text: resultText(end) };
+};
+
+const NAMES_MAX = 6;
+
+/** The console shortens a long list to "flaredb +4 on node02, node03", which a document need not. */
+const whereOf = ({ kind, where, subjects, nodes, shared }: RootCause): string => {
+  const parts = subjects.map(partsOf);
+  const names = [...new Set(parts.map(({ name }) => name))];
+  const isShort = names.length > 3 || (names.length > 1 && kind === 'left-behind');
+  if (!isShort || parts.some(({ node }) => node === '')) return where;
+  const rest = names.length - NAMES_MAX;
+  const what = sentenceList(rest > 1 ? [...names.slice(0, NAMES_MAX), `${rest} more`] : names);
+  const place = shared ? `${groupSize(shared, nodes.length)} nodes of ${shared.tag}` : onNodes(nodes, 0);
+  return `${what} on ${place}`;
+};
+
+const sizeOf = ({ subjects, explains }: Pick<Seen, 'subjects' | 'explains'>): number =>
+  subjects.length + explains.length;
+
+const isAtOnce = (one: Span, other: Span): boolean =>
+  one.fromMs <= (other.toMs ?? Number.POSITIVE_INFINITY) + SAME_MS &&
+  other.fromMs <= (one.toMs ?? Number.POSITIVE_INFINITY) + SAME_MS;
+
+const hasAll = (subjects: readonly string[], run: Run): boolean =>
+  run.subjects.every((id) => subjects.includes(id));
+
+/** An effect that was there for a moment longer than its cause looks like a cause of its own then. */
+const isAftermath = (one: Run, whole: Run): boolean =>
+  one.fromMs > whole.fromMs && one.toMs !== undefined && one.toMs - one.fromMs < SAME_MS;
+
+/**
+ * A cause has another id while only some of its parts are known. An effect may be seen before its cause, but does not
+ * begin before it.
+ */
+const isPartOf = (one: Run, whole: Run): boolean =>
+  isAtOnce(one, whole) &&
+  (hasAll(whole.subjects, one) ||
+    ((one.changed.toMs >= whole.changed.fromMs - SLACK_MS || isAftermath(one, whole)) &&
+      hasAll([...whole.subjects, ...whole.explains], one)));
+
+/** On a busy host, the first poll that shows it may come late, and a check that began before tells more. */
+const earliest = (one: Changed, other: Changed): Changed => ({
+  fromMs: Math.min(one.fromMs, other.fromMs),
+  toMs: Math.min(one.toMs, other.toMs),
+});
+
+const withPart = (whole: Run, part: Run): Run => {
+  // An effect may last longer than its cause.
+  const isSame = hasAll(whole.subjects, part);
+  const { toMs, ...rest } = whole;
+  const endMs = !isSame ? toMs : toMs && part.toMs && Math.max(toMs, part.toMs);
+  const [earlier, later] = part.fromMs < whole.fromMs ? [part, whole] : [whole, part];
+  return {
+    ...rest,
+    ...(isSame && { first: earlier.first ?? later.first }),
+    ...(endMs === undefined ? {} : { toMs: endMs }),
+    fromMs: Math.min(whole.fromMs, part.fromMs),
+    isWorst: whole.isWorst || part.isWorst,
+    isOld: whole.isOld || (isSame && part.isOld),
+    changed: isSame ? earliest(whole.changed, part.changed) : whole.changed,
+  };
+};
+
+/** Each cause once: the worst first, then the oldest. */
+const joined = (runs: readonly Run[]): readonly Run[] => {
+  const wholes: Run[] = [];
+  const worstFirst = (one: Run, other: Run): number => Number(other.isWorst) - Number(one.isWorst);
+  for (const run of runs.toSorted((a, b) => sizeOf(b) - sizeOf(a) || worstFirst(a, b))) {
+    const index = wholes.findIndex((whole) => isPartOf(run, whole));
+    const whole = wholes[index];
+    if (whole === undefined) wholes.push(run);
+    else wholes[index] = withPart(whole, run);
+  }
+  return wholes.toSorted((a, b) => worstFirst(a, b) || a.changed.toMs - b.changed.toMs);
+};
+
+export const isFirstLook = ({ nowMs, facts }: Judged): boolean => nowMs - facts.startedAtMs < FIRST_MS;
+
+/**
+ * It does not do its work. Another fault, such as a full disk, may have been there before: it is told later than the
+ * checks.
+ */
+const isOutOfOrder = (instance: InstanceState | undefined): boolean =>
+  instance?.verdict === 'down' || instance?.checks.some(({ verdict }) => verdict !== 'ok') === true;
+
+export const createSeenCauses = () => {
+  const tracker = createTracker<Seen>();
+  const times = createUnitTimes();
+  const subjects = new Set<string>();
+  /** What each cause was said to be, and for how long: a unit that fails also starts, again and again. */
+  const whys = new Map<string, Tally>();
+  /** The end of the process that each of these texts is about. */
+  const ends = new Map<string, ProcessEnd | undefined>();
+  let last: { readonly atMs: number; readonly causes: readonly RootCause[] } | undefined;
+  let wasWell = false;
+  /** The instances that were seen at work in the first moments. */
+  const worked = new Set<string>();
+  /** Since when anybody watched. */
+  let watchedMs = Number.POSITIVE_INFINITY;
+  /** What keeps a check from its answer may happen while it waits. */
+  let waitMs = 0;
+
+  const stopOf = (subject: string, { changed, kind, isOld, toMs }: Run): Stop[] => {
+    const all = times.stopsOf(subject);
+    const meanwhile = all.find(
+      (ms) => ms >= changed.fromMs - SLACK_MS && ms <= (toMs ?? Number.POSITIVE_INFINITY),
+    );
+    const atMs =
+      meanwhile ??
+      (isOld ? all.findLast((ms) => DOWN.includes(kind) && ms <= changed.toMs + SLACK_MS) : undefined);
+    return atMs === undefined ? [] : [{ atMs, subject }];
+  };
+
+  const endOf = (subject: string, fromMs: number, toMs: number): Ending => {
+    const node = partsOf(subject).node || subject;
+    const bootedMs = times.bootAfter(node, fromMs);
+    if (bootedMs !== undefined) return { atMs: bootedMs, subject, how: 'booted' };
+    const starts = times.startsOf(subject).filter(({ atMs }) => atMs >= fromMs);
+    // Of several attempts, the last one worked. It may have gone on while the unit was no longer counted as down.
+    const start = starts.findLast(({ atMs }) => atMs <= toMs + SLACK_MS) ?? starts[0];
+    return start === undefined
+      ? { atMs: toMs, subject, how: times.knownUntilMs(node) >= toMs ? 'unchanged' : 'unknown' }
+      : {
+          ...{ atMs: start.atMs, begunMs: start.begunMs, subject },
+          how: start.isAutomatic ? 'restarted' : 'started',
+        };
+  };
+
+  /** What was true for most of the time. The first failure comes before it if the unit then failed in another way. */
+  const whyIn = ({ id, where, why, first }: Run): string => {
+    const most = whys.get(`${id} ${where}`)?.most() ?? why;
+    const usual = ends.get(most);
+    return first === undefined || usual === undefined || first.id === usual.id
+      ? most
+      : `${first.text}, then ${most}`;
+  };
+
+  const finished = (run: Run): SeenCause => {
+    const { kind, where, log, subjects: own, explains, changed, isOld, fromMs, toMs, isCut } = run;
+    const stops = own
+      .flatMap((subject) => stopOf(subject, run))
+      .toSorted((one, other) => one.atMs - other.atMs);
+    const [first] = stops;
+    // By the node's clock, it may have stopped a moment after it was seen. A stop that came later was a consequence.
+    const stoppedMs =
+      first === undefined || first.atMs > fromMs + SLACK_MS ? undefined : Math.min(first.atMs, fromMs);
+    const began =
+      stoppedMs === undefined
+        ? { fromMs: changed.fromMs, toMs: Math.min(changed.toMs + waitMs, fromMs) }
+        : { fromMs: stoppedMs, toMs: stoppedMs };
+    return {
+      ...{ kind, where, log, subjects: own, explains, fromMs, toMs, isCut, why: whyIn(run) },
+      // systemd may tell that it began just after the console was opened.
+      isOld: isOld && !(stoppedMs !== undefined && stoppedMs > watchedMs),
+      ...(isOld && stoppedMs === undefined ? {} : { began }),
+      stops,
+      endings:
+        toMs === undefined
+          ? []
+          : own
+              .map((subject) => endOf(subject, began.fromMs, toMs))
+              .toSorted((one, other) => one.atMs - other.atMs),
+    };
+  };
+
+  return {
+    add: (moment: Judged): void => {
+      const { nowMs, cluster, facts, options } = moment;
+      waitMs = options.timeoutMs;
+      watchedMs = Math.min(watchedMs, facts.startedAtMs);
+      const found = new Map<string, Seen>();
+      const causes = cluster.causes.filter(isFault);
+      for (const cause of last?.causes ?? [])
+        tallyOf(whys, `${cause.id} ${whereOf(cause)}`).add(whyOf(cause), nowMs - (last?.atMs ?? nowMs));
+      last = { atMs: nowMs, causes };
+      if (isFirstLook(moment))
+        for (const { id, verdict } of cluster.instances.values()) if (verdict === 'ok') worked.add(id);
+      for (const cause of causes) {
+        const { kind, changed, log, explains } = cause;
+        const hasBroken = cause.subjects.every(
+          (id) => worked.has(id) && isOutOfOrder(cluster.instances.get(id as InstanceId)),
+        );
+        for (const id of cause.subjects) subjects.add(id);
+        ends.set(whyOf(cause), processEndOf(cause));
+        found.set(cause.id, {
+          ...{ kind, where: whereOf(cause), changed, explains, subjects: cause.subjects, why: whyOf(cause) },
+          first: processEndOf(cause),
+          isOld: !wasWell && !hasBroken && (isFirstLook(moment) || changed.fromMs <= facts.startedAtMs),
+          ...(log === undefined ? {} : { log }),
+        });
+      }
+      // It is told as it was when it was largest: later, a part of it may be mended.
+      tracker.at(nowMs, found, (old, now) => ({
+        ...(sizeOf(now) >= sizeOf(old) ? now : old),
+        changed: earliest(old.changed, now.changed),
+        isOld: old.isOld,
+        first: old.first ?? now.first,
+      }));
+      times.add(moment, subjects);
+      wasWell ||= cluster.verdict === 'ok' && !isFirstLook(moment);
+    },
+    /** Nothing is known from here on. */
+    end: tracker.end,
+    /** `worst`: the id of the one that comes first. Shorter ones than `leastMs` were guesses while the data came in. */
+    all: (worst: string, leastMs: number, nowMs: number): readonly SeenCause[] =>
+      joined(tracker.all().map((run) => ({ ...run, isWorst: run.id === worst })))
+        .filter(({ isWorst, fromMs, toMs = nowMs }) => isWorst || toMs - fromMs >= leastMs)
+        .map(finished),
+  };
+};

@@ -1,0 +1,295 @@
+/** Reads the lines of a recording: what was known at its start, and what each moment adds. Pure. */
+import * as z from 'zod';
+import { emptyFacts } from '../../diagnose/facts/fold-facts.ts';
+import { judge } from '../../diagnose/judge.ts';
+import type { Job } from '../../model/action.ts';
+import type { CheckFacts, ClusterEvent, ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import type { CheckTarget, Inventory } from '../../model/inventory.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import type { OwnLag } from '../../model/own-load.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { expectedTargets } from '../../model/topology/graph.ts';
+import type { Topology } from '../../model/topology.ts';
+import { FORMAT, VERSION } from './format.ts';
+import { knownSubjects, RESULTS, type Recorded } from './moment.ts';
+import { createObservationReader, type Observed } from './observations.ts';
+import { changed, checked, cleaned, cleanerOf, parsed, Unreadable } from './parse.ts';
+import { withOperations } from './rollouts.ts';
+import { eventSchema, factsSchema, type Memory, memorySchema, type WrittenFacts } from './schema/facts.ts';
+import { jobSchema } from './schema/job.ts';
+import { operationSchema, type WrittenOperation } from './schema/rollout.ts';
+import { inventorySchema, lagSchema, optionsSchema, topologySchema } from './schema/topology.ts';
+
+export const headerSchema = z.object({
+  topology: topologySchema,
+  inventory: inventorySchema,
+  options: optionsSchema,
+  utcOffsetMinutes: z.number(),
+  /** The judgement's memory is written whenever it has changed. Older files have it every 10 seconds. */
+  hasWholeMemory: z.boolean().default(false),
+});
+
+export const startSchema = z.object({
+  atMs: z.number(),
+  facts: factsSchema,
+  memory: memorySchema,
+  events: z.array(eventSchema),
+  jobs: z.array(jobSchema),
+  operations: z.array(operationSchema).default([]),
+});
+
+/** Most of a file is such lists: the schema of an array would take longer than everything else. */
+const numbers = z
+  .custom<readonly number[]>(
+    (value) => Array.isArray(value) && value.every((one) => typeof one === 'number'),
+    'must be a list of numbers',
+  )
+  .default([]);
+
+export const momentSchema = z.object({
+  t: z.number(),
+  r: numbers,
+  u: numbers,
+  l: lagSchema.nullable().optional(),
+  m: z.unknown().optional(),
+  /** Observations, events, jobs and rollouts: cleaned before they are checked. */
+  o: z.array(z.unknown()).default([]),
+  e: z.array(z.unknown()).default([]),
+  j: z.array(z.unknown()).default([]),
+  p: z.array(z.unknown()).default([]),
+});
+
+const eventsOf = (events: readonly z.infer<typeof eventSchema>[]): readonly ClusterEvent[] =>
+  events.map((event) => ({ ...event, from: event.from }));
+
+/** What the first line says. Throws `Unreadable` if the file is not for this reader. */
+const firstOf = (line: string): unknown => {
+  const value = parsed(line);
+  const { format, version } = (value ?? {}) as { readonly format?: unknown; readonly version?: unknown };
+  if (format !== FORMAT) throw new Unreadable('it is no recording of plasmatop');
+  if (version !== VERSION) {
+    throw new Unreadable('another version of plasmatop wrote it: read it with that version, or a newer one');
+  }
+  return value;
+};
+
+export const headerOf = (line: string): z.infer<typeof headerSchema> =>
+  checked(headerSchema, cleaned(firstOf(line)));
+
+const factsOf = (
+  written: WrittenFacts,
+  targets: readonly CheckTarget[],
+  { nodes }: Inventory,
+): ClusterFacts => {
+  if (written.checks.length !== targets.length) throw new Unreadable('its facts belong to other checks');
+  const checks = targets.map((target, place): [CheckTarget['id'], CheckFacts] => {
+    const { results, failuresInRow, passesInRow, history, ...places } = written.checks[place] ?? {
+      ...{ results: [], failuresInRow: 0, passesInRow: 0, history: [] },
+    };
+    const known: Partial<Record<(typeof RESULTS)[number], ProbeResult>> = {};
+    for (const name of RESULTS) {
+      const result = results[places[name] ?? -1];
+      if (result !== undefined) known[name] = result;
+    }
+    return [target.id, { target, ...known, failuresInRow, passesInRow, history }];
+  });
+  const { links } = emptyFacts([], nodes, 0);
+  return { ...written, checks: new Map(checks), links: new Map([...links, ...written.links]) };
+};
+
+/** The state before the first moment, as far as the next judgement reads it. */
+const remembered = ({ instances, services, nodes }: Memory, blank: ClusterState): ClusterState => ({
+  ...blank,
+  instances: new Map(
+    instances.map((one) => [
+      one.id,
+      { ...one, word: '', reason: undefined, stale: false, checks: [], insecure: false },
+    ]),
+  ),
+  services: new Map(services.map((one) => [one.name, { ...one, reason: undefined, instances: [] }])),
+  nodes: new Map(
+    nodes.map((one) => [
+      one.name,
+      {
+        ...one,
+        reason: undefined,
+        steps: one.steps.map((step) => ({ ...step, reason: { kind: 'unseen' } })),
+        hostFaults: [],
+        link: { state: 'none' },
+      },
+    ]),
+  ),
+});
+
+/** The newest observation of each subject at the start, as it is written. `start` fits `startSchema`. */
+export const subjectsIn = (start: unknown, targets: readonly CheckTarget[]): Map<string, unknown> => {
+  const { facts } = start as {
+    readonly facts: {
+      readonly checks: readonly { readonly results: readonly unknown[]; readonly last?: number }[];
+      readonly units: readonly (readonly [string, unknown])[];
+    };
+  };
+  return knownSubjects({
+    checks: targets.map(({ id }, place) => {
+      const { results = [], last } = facts.checks[place] ?? {};
+      return { id, last: last === undefined ? undefined : results[last] };
+    }),
+    units: facts.units,
+  });
+};
+
+type Begin = {
+  readonly state: Recorded;
+  /** A judgement without any node. */
+  readonly blank: ClusterState;
+  /** What is known at the start, as it is written. */
+  readonly raw: Map<string, unknown>;
+  readonly memory: unknown;
+};
+
+const begin = (header: z.infer<typeof headerSchema>, line: string): Begin => {
+  const value = cleanerOf(line)(parsed(line));
+  const start = checked(startSchema, value);
+  const topology: Topology = header.topology;
+  const { inventory, options, utcOffsetMinutes } = header;
+  const targets = expectedTargets(topology, inventory);
+  const facts = factsOf(start.facts, targets, inventory);
+  const nowMs = start.atMs;
+  // The next judgement takes nothing else from the one before, so no node needs to be judged for it.
+  const blank = judge({
+    topology,
+    inventory: { ...inventory, nodes: [] },
+    facts: emptyFacts([], [], nowMs),
+    options,
+    nowMs,
+  });
+  return {
+    blank,
+    memory: (value as { readonly memory: unknown }).memory,
+    state: {
+      ...{ topology, inventory, options, facts, nowMs, utcOffsetMinutes },
+      cluster: remembered(start.memory, blank),
+      events: eventsOf(start.events),
+      jobs: start.jobs,
+      operations: withOperations([], start.operations.toReversed(), start.jobs),
+    },
+    raw: subjectsIn(value, targets),
+  };
+};
+
+/** What is written of one moment. */
+export type Written = Observed & {
+  readonly atMs: number;
+  readonly changes: readonly ClusterEvent[];
+  readonly jobs: readonly Job[];
+  readonly operations: readonly WrittenOperation[];
+  /** Null: this process keeps up again. Undefined: as before. */
+  readonly lag: OwnLag | null | undefined;
+};
+
+export type OpenedFile = {
+  /** The state before the first moment. */
+  readonly start: Recorded;
+  /** Must be called for each moment, oldest first: each is written as the difference to those before. */
+  readonly read: (line: string) => Written;
+  /** Reads moments that need no judgement of their own: the same facts, in a fraction of the time. */
+  readonly readTogether: (lines: readonly string[]) => readonly Written[];
+  /** What the judgement of the last moment that was read has left for the next one, as far as it is written. */
+  readonly remembered: () => ClusterState;
+  /** How many of these lines, which come next, need no judgement, because the memory after them is written. */
+  readonly remembersUntil: (lines: readonly string[]) => number;
+};
+
+/** The memory may be written in a line that has this; a text in it cannot hold a plain quote. */
+const HAS_MEMORY = '"m":';
+
+/** Reads the first two lines. Throws `Unreadable`, as `read` does. */
+export const openFile = ([first = '', second = '']: readonly string[]): OpenedFile => {
+  const header = headerOf(first);
+  const { state, raw, blank, memory } = begin(header, second);
+  const observations = createObservationReader(state.facts, state.inventory, raw);
+  let known = memory;
+
+  const momentOf = (line: string) => {
+    const written = checked(momentSchema, parsed(line));
+    const clean = cleanerOf(line);
+    if (written.m !== undefined) known = clean(changed(known, written.m));
+    return { ...written, clean };
+  };
+  const writtenOf = (
+    { t, l, e, j, p, clean }: ReturnType<typeof momentOf>,
+    observed: Observed = { observations: [] },
+  ): Written => ({
+    ...observed,
+    atMs: t,
+    changes: e.length === 0 ? [] : eventsOf(checked(z.array(eventSchema), clean(e))),
+    jobs: j.length === 0 ? [] : checked(z.array(jobSchema), clean(j)),
+    operations: p.length === 0 ? [] : checked(z.array(operationSchema), clean(p)),
+    lag: l,
+  });
+
+  return {
+    start: state,
+    remembered: () => remembered(checked(memorySchema, known), blank),
+    read: (line) => {
+      const moment = momentOf(line);
+      return writtenOf(moment, observations.read(moment));
+    },
+    readTogether: (lines) => {
+      const moments = lines.map(momentOf);
+      const observed = observations.readTogether(moments);
+      return moments.map((moment, index) => writtenOf(moment, observed[index]));
+    },
+    remembersUntil: (lines) => {
+      if (header.hasWholeMemory) return lines.length;
+      // An answer of a service may have a field of this name, too.
+      const isRemembered = (line: string): boolean =>
+        line.includes(HAS_MEMORY) && checked(momentSchema, parsed(line)).m !== undefined;
+      return lines.findLastIndex(isRemembered) + 1;
+    },
+  };
+};
+
+const ownerSchema = z.object({
+  inventory: z.object({ cluster: z.string(), nodes: z.array(z.unknown()) }),
+});
+
+/** Whose file it is, without reading more of it: many are opened at once. Throws `Unreadable` if it is none. */
+export const ownerOf = ([first = '']: readonly string[]): {
+  readonly cluster: string;
+  readonly nodes: number;
+} => {
+  const { cluster, nodes } = checked(ownerSchema, firstOf(first)).inventory;
+  return { cluster: sanitiseLine(cluster), nodes: nodes.length };
+};
+
+/** The time at the beginning of a line. */
+const TIME = /^\{"t":(\d+(?:\.\d+)?)[,}]/u;
+
+/** The time of a moment, without reading more of it; `NaN` if the line is none. */
+export const timeIn = (line: string): number => Number(TIME.exec(line)?.[1]);
+
+/** The times of all moments. */
+export const timesIn = (lines: readonly string[]): readonly number[] =>
+  lines
+    .slice(2)
+    .map(timeIn)
+    .filter((timeMs) => !Number.isNaN(timeMs));
+
+/** How a line with changes is told from the others without reading it. A text in it cannot hold a plain quote. */
+const HAS_CHANGES = ',"e":[';
+
+/** The changes that were seen while a file was written, oldest first. */
+export function* changesIn(lines: readonly string[]): Generator<ClusterEvent> {
+  for (const line of lines.slice(2)) {
+    if (!line.includes(HAS_CHANGES)) continue;
+    const { e } = checked(momentSchema, parsed(line));
+    yield* eventsOf(checked(z.array(eventSchema), cleaned(e))).toReversed();
+  }
+}
+
+/** When something had changed last before the file began. */
+export const lastChangeBefore = ([, second = '{}']: readonly string[]): number | undefined => {
+  const { events } = checked(z.object({ events: z.array(z.unknown()).default([]) }), parsed(second));
+  return events.length === 0 ? undefined : checked(eventSchema, events[0]).atMs;
+};

@@ -1,0 +1,262 @@
+/**
+ * Writes what a console observes as lines of JSON. Most results of a healthy cluster say the same as the one before, and
+ * need two numbers. Pure.
+ */
+
+import { readAnswer } from '../../diagnose/health/answer.ts';
+import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
+import { share } from '../../diagnose/health/share.ts';
+import { mayExplain } from '../../diagnose/logs/error-line.ts';
+import type { Job } from '../../model/action.ts';
+import type { CheckFacts, ClusterFacts, PushedEvents } from '../../model/cluster.ts';
+import type { CheckTarget } from '../../model/inventory.ts';
+import type { LogLine, NodeUnits, Observation, ProbeResult } from '../../model/observation.ts';
+import { deltaOf } from './delta.ts';
+import { FORMAT, VERSION } from './format.ts';
+import { createMemory } from './memory.ts';
+import { expectedMonotonicMs, knownSubjects, RESULTS, type Recorded, subjectOf } from './moment.ts';
+import { writtenOperation } from './rollouts.ts';
+import type { WrittenCheck } from './schema/facts.ts';
+
+const EVENTS_KEPT = 100;
+const JOBS_KEPT = 20;
+const OPERATIONS_KEPT = 5;
+/** Of a check that has always passed in time, no more results are needed; any other keeps its history. */
+const PASSES_KEPT = 4;
+
+const json = (value: unknown): string =>
+  JSON.stringify(value, (_, inner: unknown) => (inner instanceof Map ? [...inner] : inner));
+
+/** Most of a file is such lists, and `json` calls a function for each number. */
+const numbers = (name: string, list: readonly number[]): string =>
+  list.length === 0 ? '' : `,"${name}":[${list.join(',')}]`;
+
+const checkOf = ({ target, history, ...facts }: CheckFacts) => {
+  const results: ProbeResult[] = [];
+  const places: Partial<Record<(typeof RESULTS)[number], number>> = {};
+  for (const name of RESULTS) {
+    const result = facts[name];
+    if (result === undefined) continue;
+    const place = results.indexOf(result);
+    places[name] = place === -1 ? results.push(result) - 1 : place;
+  }
+  const { failuresInRow, passesInRow } = facts;
+  const limitMs = target.spec.slowMs ?? DEFAULT_SLOW_MS;
+  const isGood = history.every(({ ok, totalMs }) => ok && totalMs <= limitMs);
+  return {
+    ...{ results, ...places, failuresInRow, passesInRow },
+    history: isGood ? history.slice(-PASSES_KEPT) : history,
+  } satisfies Omit<WrittenCheck, 'results' | 'history'> & Record<string, unknown>;
+};
+
+/** Ordinary log lines are left out: they are many, say nothing about a failure, and may hold what is private. */
+const telling = (lines: readonly LogLine[]): readonly LogLine[] => lines.filter(mayExplain);
+
+const pushedOf = (events: PushedEvents) => ({
+  ...events,
+  logs: new Map(
+    [...events.logs].flatMap(([unit, lines]) => {
+      const kept = telling(lines);
+      return kept.length === 0 ? [] : [[unit, kept]];
+    }),
+  ),
+});
+
+const factsOf = (facts: ClusterFacts) => ({
+  ...facts,
+  checks: [...facts.checks.values()].map(checkOf),
+  pushed: new Map([...facts.pushed].map(([node, events]) => [node, pushedOf(events)])),
+});
+
+/**
+ * The latency is recorded again when it is at least twice or half of what is recorded, and that can be seen. Below the
+ * limit it does not matter how long this process was kept from working: on a busy host that always differs.
+ */
+const LATENCY_FACTOR = 2;
+const LATENCY_MS = 20;
+
+const isLikeLatency = (before: ProbeResult, result: ProbeResult, { spec }: CheckTarget): boolean => {
+  const [old, now] = [before.phases.totalMs, result.phases.totalMs];
+  const limitMs = spec.slowMs ?? DEFAULT_SLOW_MS;
+  if (old > limitMs || now > limitMs) return false;
+  return Math.abs(old - now) < LATENCY_MS || Math.max(old, now) < LATENCY_FACTOR * Math.min(old, now);
+};
+
+/** These differ from one result to the next, and are compared on their own. */
+const VARIES: readonly string[] = ['atMs', 'phases', 'answer'] satisfies readonly (keyof ProbeResult)[];
+
+/** All other fields are equal. This runs for every result, so it creates no objects. */
+const isAlike = (before: ProbeResult, result: ProbeResult): boolean => {
+  const old: Readonly<Record<string, unknown>> = before;
+  const now: Readonly<Record<string, unknown>> = result;
+  for (const name in now) {
+    if (!VARIES.includes(name) && old[name] !== now[name] && share(old[name], now[name]) !== old[name]) {
+      return false;
+    }
+  }
+  for (const name in old) if (now[name] === undefined && old[name] !== undefined) return false;
+  return true;
+};
+
+/** The result says what the one before said. Other texts in its answer may differ, as long as it is read the same. */
+const isRepeat = (before: ProbeResult, result: ProbeResult, target: CheckTarget): boolean => {
+  if (!isAlike(before, result) || !isLikeLatency(before, result, target)) return false;
+  const { answer: oldAnswer } = before;
+  const { answer } = result;
+  if (share(oldAnswer, answer) === oldAnswer) return true;
+  if (!result.ok || !before.ok) return false;
+  const reading = readAnswer(target.spec, before);
+  return share(reading, readAnswer(target.spec, result)) === reading;
+};
+
+/** How far the node's clock is from where it is expected, µs; undefined if the snapshot says anything new. */
+const repeatedUnits = (before: NodeUnits, snapshot: NodeUnits): number | undefined => {
+  const { atMs, monotonicMs } = snapshot;
+  if (before.monotonicMs === undefined || monotonicMs === undefined) return undefined;
+  const known = { atMs: before.atMs, monotonicMs: before.monotonicMs };
+  const aheadUs = Math.round((monotonicMs - expectedMonotonicMs(known, atMs, 0)) * 1000);
+  if (expectedMonotonicMs(known, atMs, aheadUs) !== monotonicMs) return undefined;
+  // Equal units are found faster as a whole than field by field.
+  const units = share(before.units, snapshot.units);
+  return deltaOf(before, { ...snapshot, ...known, units }) === undefined ? aheadUs : undefined;
+};
+
+/** True if the job has changed in more than the seconds in its text. */
+const isNews = (job: Job, written: Job | undefined): boolean =>
+  written === undefined ||
+  (job !== written &&
+    (job.stage === undefined ||
+      job.stage !== written.stage ||
+      job.phase !== written.phase ||
+      job.outcome !== written.outcome));
+
+/** True if the clock was set back: the order of all observations then matters. */
+const wasSetBack = ({ checks, units }: ClusterFacts, observations: readonly Observation[]): boolean =>
+  observations.some((one) => {
+    if (one.kind === 'probe') return one.result.atMs < (checks.get(one.check)?.last?.atMs ?? 0);
+    return one.kind === 'units' && one.snapshot.atMs < (units.get(one.node)?.atMs ?? 0);
+  });
+
+export type Encoder = {
+  /** The lines of one moment. `before`: the state to which these observations were added. */
+  readonly moment: (observations: readonly Observation[], before: Recorded, after: Recorded) => string;
+};
+
+export type Begun = { readonly encoder: Encoder; readonly lines: string };
+
+/** Begins a file with everything that is known, so that it can be read without the files before it. */
+export const beginFile = (state: Recorded): Begun => {
+  const { topology, inventory, options, facts, cluster, events, jobs, nowMs, utcOffsetMinutes } = state;
+  const operations = state.operations.slice(0, OPERATIONS_KEPT);
+  /** The place of each check, its result that was last written in full, and in which moment that was. */
+  const checks = new Map(
+    [...facts.checks.values()].map(({ target, last }, place) => [
+      target.id,
+      { place, target, last, writtenIn: 0 },
+    ]),
+  );
+  let moment = 0;
+  const nodes = new Map(inventory.nodes.map(({ name }, place) => [name, place]));
+  const known = knownSubjects({
+    checks: [...facts.checks].map(([id, { last }]) => ({ id, last })),
+    units: facts.units,
+  });
+  const written = new Map(jobs.map((job) => [job.id, job]));
+  const writtenOperations = new Map(operations.map((one) => [one.id, one]));
+  const memoryOf = createMemory();
+  let memory = memoryOf(cluster);
+  let { lag } = options;
+
+  const pack = (observations: readonly Observation[], atMs: number, isInOrder: boolean) => {
+    const results: number[] = [];
+    const snapshots: number[] = [];
+    const others: unknown[] = [];
+    /** What this moment has already written in full: its order must be kept. */
+    const touched = new Set<string>();
+    moment += 1;
+    for (const observation of observations) {
+      const check = observation.kind === 'probe' ? checks.get(observation.check) : undefined;
+      if (observation.kind === 'probe' && check?.last !== undefined && !isInOrder) {
+        if (check.writtenIn !== moment && isRepeat(check.last, observation.result, check.target)) {
+          results.push(check.place, atMs - observation.result.atMs);
+          continue;
+        }
+      }
+      const subject = subjectOf(observation);
+      const before = subject === undefined ? undefined : known.get(subject);
+      if (subject !== undefined && !isInOrder && !touched.has(subject) && before !== undefined) {
+        if (observation.kind === 'units') {
+          const place = nodes.get(observation.node);
+          const { snapshot: old } = before as typeof observation;
+          const aheadUs = repeatedUnits(old, observation.snapshot);
+          if (place !== undefined && aheadUs !== undefined) {
+            snapshots.push(place, atMs - observation.snapshot.atMs, aheadUs);
+            continue;
+          }
+        }
+      }
+      if (subject === undefined) {
+        // A pushed unit may be older or newer than a snapshot in the same moment.
+        if (observation.kind === 'unit') touched.add(`units ${observation.node}`);
+        const kept =
+          observation.kind === 'log' ? { ...observation, lines: telling(observation.lines) } : observation;
+        if (kept.kind !== 'log' || kept.lines.length > 0) others.push(kept);
+        continue;
+      }
+      touched.add(subject);
+      others.push([subject, deltaOf(before, observation) ?? {}]);
+      known.set(subject, observation);
+      if (check !== undefined && observation.kind === 'probe') {
+        Object.assign(check, { last: observation.result, writtenIn: moment });
+      }
+    }
+    return { again: `${numbers('r', results)}${numbers('u', snapshots)}`, others };
+  };
+
+  return {
+    lines: [
+      {
+        ...{ format: FORMAT, version: VERSION, hasWholeMemory: true },
+        ...{ topology, inventory, options, utcOffsetMinutes },
+      },
+      {
+        atMs: nowMs,
+        facts: factsOf(facts),
+        memory,
+        events: events.slice(0, EVENTS_KEPT),
+        jobs: jobs.filter(
+          ({ part }, place) => place < JOBS_KEPT || writtenOperations.has(part?.operation ?? ''),
+        ),
+        operations: operations.map((one) => writtenOperation(one, false)),
+      },
+    ]
+      .map((line) => `${json(line)}\n`)
+      .join(''),
+    encoder: {
+      moment: (observations, before, after) => {
+        const lastSeq = before.events[0]?.seq ?? 0;
+        const fresh = after.events === before.events ? [] : after.events.filter(({ seq }) => seq > lastSeq);
+        const news = after.jobs.filter((job) => isNews(job, written.get(job.id)));
+        for (const job of news) written.set(job.id, job);
+        const rollouts = after.operations.filter((one) => writtenOperations.get(one.id) !== one);
+        const progress = rollouts.map((one) => writtenOperation(one, writtenOperations.has(one.id)));
+        for (const one of rollouts) writtenOperations.set(one.id, one);
+        const hasLag = after.options.lag !== lag;
+        lag = after.options.lag;
+        const forgotten = memory;
+        memory = memoryOf(after.cluster);
+        const learned = deltaOf(forgotten, memory);
+        const { again, others } = pack(observations, after.nowMs, wasSetBack(before.facts, observations));
+        const rest = json({
+          ...(others.length > 0 && { o: others }),
+          ...(learned && { m: learned }),
+          ...(hasLag && { l: lag ?? null }),
+          ...(fresh.length > 0 && { e: fresh }),
+          ...(news.length > 0 && { j: news }),
+          ...(progress.length > 0 && { p: progress.toReversed() }),
+        });
+        return `{"t":${after.nowMs}${again}${rest === '{}' ? '' : ','}${rest.slice(1)}\n`;
+      },
+    },
+  };
+};

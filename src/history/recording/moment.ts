@@ -1,0 +1,81 @@
+/** What a recording holds of one moment, and what the judgement of the next moment needs from it. */
+import type { Job } from '../../model/action.ts';
+import type { ClusterEvent, ClusterFacts, ClusterState, JudgeOptions } from '../../model/cluster.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import type { Observation } from '../../model/observation.ts';
+import type { Operation } from '../../model/rollout.ts';
+import type { Topology } from '../../model/topology.ts';
+
+/** The parts of the console's state that are recorded. */
+export type Recorded = {
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly options: JudgeOptions;
+  readonly facts: ClusterFacts;
+  readonly cluster: ClusterState;
+  /** Newest first. */
+  readonly events: readonly ClusterEvent[];
+  /** Newest first. */
+  readonly jobs: readonly Job[];
+  /** Newest first. */
+  readonly operations: readonly Operation[];
+  readonly nowMs: number;
+  readonly utcOffsetMinutes: number;
+};
+
+/** A moment of a recording, judged again. */
+export type Moment = Recorded & {
+  /** What was observed since the moment before. */
+  readonly observations: readonly Observation[];
+  /** What had changed since the moment before, newest first; `events` has them, too. */
+  readonly changes: readonly ClusterEvent[];
+};
+
+/**
+ * What an observation is about: the next one about the same is written as the difference. Undefined for those that are
+ * always written in full.
+ */
+export const subjectOf = (observation: Observation): string | undefined => {
+  switch (observation.kind) {
+    case 'probe':
+      return `probe ${observation.check}`;
+    case 'units':
+    case 'host':
+    case 'relations':
+    case 'rights':
+      return `${observation.kind} ${observation.node}`;
+    case 'link':
+    case 'conditions':
+    case 'starts':
+    case 'unit':
+    case 'job-end':
+    case 'log':
+    case 'feed':
+      return undefined;
+    default:
+      return observation satisfies never;
+  }
+};
+
+/** The newest observation of each subject in the facts: the first difference of a file refers to it. */
+export const knownSubjects = (facts: {
+  readonly checks: Iterable<{ readonly id: string; readonly last?: unknown }>;
+  readonly units: Iterable<readonly [string, unknown]>;
+}): Map<string, unknown> => {
+  const known = new Map<string, unknown>();
+  for (const { id, last } of facts.checks) {
+    if (last !== undefined) known.set(`probe ${id}`, { kind: 'probe', check: id, result: last });
+  }
+  for (const [node, snapshot] of facts.units) known.set(`units ${node}`, { kind: 'units', node, snapshot });
+  return known;
+};
+
+/** The distinct results of a check, which mostly are one. */
+export const RESULTS = ['last', 'lastOk', 'lastAnswer', 'firstFailure', 'lastFailure'] as const;
+
+/** The node's monotonic clock at `atMs`, if both clocks have gone on evenly since an older snapshot; in whole µs. */
+export const expectedMonotonicMs = (
+  before: { readonly atMs: number; readonly monotonicMs: number },
+  atMs: number,
+  aheadUs: number,
+): number => Math.round((before.monotonicMs + atMs - before.atMs) * 1000 + aheadUs) / 1000;

@@ -1,0 +1,58 @@
+/** Parses the lines of a recording. They may come from anybody: their texts are cleaned, and their shape is checked. Pure. */
+import type * as z from 'zod';
+import { sanitiseBlock, sanitiseLine } from '../../model/text/sanitise.ts';
+import { applyDelta } from './delta.ts';
+
+/** Why a file, or the rest of it, cannot be read: one sentence. */
+export class Unreadable extends Error {}
+
+const TEXT_CHARS = 100_000;
+const PLAIN = /^[\x20-\x7e]*$/u;
+/** Texts of several lines. */
+const BLOCKS = ['body', 'excerpt'];
+
+export const cleaned = (value: unknown, name = ''): unknown => {
+  if (typeof value === 'string') {
+    if (PLAIN.test(value)) return value;
+    return BLOCKS.includes(name) ? sanitiseBlock(value, TEXT_CHARS) : sanitiseLine(value, TEXT_CHARS);
+  }
+  if (Array.isArray(value)) return value.map((one) => cleaned(one, name));
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, inner]) => [
+      PLAIN.test(key) ? key : sanitiseLine(key),
+      cleaned(inner, key),
+    ]),
+  );
+};
+
+/** Without such a character, and without an escape for one, a line has nothing to clean. */
+const SUSPICIOUS = /[^\x20-\x7e]|\\[^"\\/]/u;
+
+/** Cleans what a line says. Most lines say only numbers. */
+export const cleanerOf = (line: string): typeof cleaned =>
+  SUSPICIOUS.test(line) ? cleaned : (value) => value;
+
+export const parsed = (line: string): unknown => {
+  try {
+    return JSON.parse(line);
+  } catch {
+    throw new Unreadable('a line is no JSON');
+  }
+};
+
+export const checked = <T>(schema: z.ZodType<T>, value: unknown): T => {
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  const [issue] = result.error.issues;
+  throw new Unreadable(`${issue?.path.join('.') || 'a line'}: ${issue?.message ?? 'has another shape'}`);
+};
+
+/** The value with a difference that was written. */
+export const changed = (before: unknown, delta: unknown): unknown => {
+  try {
+    return applyDelta(before, delta);
+  } catch (error) {
+    throw new Unreadable(error instanceof Error ? error.message : String(error));
+  }
+};

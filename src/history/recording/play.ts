@@ -1,0 +1,81 @@
+/** Judges the moments of a recording again, as they were judged then. Pure. */
+import { observe } from '../../diagnose/facts/fold-facts.ts';
+import { observeRepeated } from '../../diagnose/facts/repeated.ts';
+import { judge } from '../../diagnose/judge.ts';
+import type { ClusterFacts, JudgeOptions } from '../../model/cluster.ts';
+import type { Observation } from '../../model/observation.ts';
+import { openFile, timeIn, type Written } from './decode.ts';
+import type { Moment, Recorded } from './moment.ts';
+import { withOperations } from './rollouts.ts';
+
+const JOBS_KEPT = 200;
+const EVENTS_KEPT = 1000;
+
+const withJobs = (known: Recorded['jobs'], news: Recorded['jobs']): Recorded['jobs'] =>
+  news.length === 0
+    ? known
+    : [...news, ...known.filter(({ id }) => !news.some((job) => job.id === id))]
+        .toSorted((one, other) => other.startedAtMs - one.startedAtMs)
+        .slice(0, JOBS_KEPT);
+
+const withLag = (options: JudgeOptions, lag: Written['lag']): JudgeOptions => {
+  if (lag === undefined) return options;
+  const { lag: _, ...rest } = options;
+  return lag === null ? rest : { ...rest, lag };
+};
+
+const factsAfter = (before: ClusterFacts, moments: readonly Written[]): ClusterFacts => {
+  let facts = before;
+  let waiting: Observation[] = [];
+  for (const { observations, again } of moments) {
+    waiting.push(...observations);
+    if (again === undefined) continue;
+    facts = observeRepeated(observe(facts, waiting), again);
+    waiting = [];
+  }
+  return observe(facts, waiting);
+};
+
+/** The state with everything of these moments, before the last one is judged. */
+const advance = (state: Recorded, moments: readonly Written[]): Recorded => {
+  const jobs = moments.reduce((known, one) => withJobs(known, one.jobs), state.jobs);
+  const changes = moments.toReversed().flatMap((one) => one.changes);
+  return {
+    ...state,
+    nowMs: moments.at(-1)?.atMs ?? state.nowMs,
+    facts: factsAfter(state.facts, moments),
+    options: moments.reduce((options, { lag }) => withLag(options, lag), state.options),
+    events: changes.length === 0 ? state.events : [...changes, ...state.events].slice(0, EVENTS_KEPT),
+    jobs,
+    operations: moments.reduce((known, one) => withOperations(known, one.operations, jobs), state.operations),
+  };
+};
+
+/**
+ * The moments of one file that are not before `fromMs`, oldest first. Those before are judged only if what their judgement
+ * has left for the next one is not written. Throws `Unreadable` where the file cannot be read any further; the moments
+ * until there are good.
+ */
+export function* momentsOf(
+  lines: readonly string[],
+  fromMs: number = Number.NEGATIVE_INFINITY,
+): Generator<Moment> {
+  const { start, read, readTogether, remembered, remembersUntil } = openFile(lines);
+  const moments = lines.slice(2);
+  const first = moments.findIndex((line) => !(timeIn(line) < fromMs));
+  if (first === -1) return;
+  const before = moments.slice(0, first);
+  const remembers = remembersUntil(before);
+  let state = start;
+  if (remembers > 0) {
+    state = advance(state, readTogether(before.slice(0, remembers)));
+    state = { ...state, cluster: remembered() };
+  }
+  for (const line of moments.slice(remembers)) {
+    const written = read(line);
+    state = advance(state, [written]);
+    state = { ...state, cluster: judge({ ...state, previous: state.cluster }) };
+    if (written.atMs < fromMs) continue;
+    yield { ...state, observations: written.observations, changes: written.changes };
+  }
+}

@@ -1,0 +1,222 @@
+/** Opens the files of a recording and finds its moments. The files may be cut short, damaged, or not ours. */
+import { basename } from 'node:path';
+import type { ClusterEvent } from '../../model/cluster.ts';
+import { changesIn, lastChangeBefore, timesIn } from './decode.ts';
+import { fileName, readFileName } from './format.ts';
+import { filesIn, linesOf } from './lines.ts';
+import type { Moment } from './moment.ts';
+import { Unreadable } from './parse.ts';
+import { momentsOf } from './play.ts';
+import { type Endings, reasonOf, type Span, spansOf, writersOf } from './spans.ts';
+
+export type Range = {
+  readonly fromMs?: number;
+  readonly toMs?: number;
+};
+
+export type Recording = {
+  readonly cluster: string;
+  /** When the first file begins, and the last moment. */
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** What could not be read so far, and why: a sentence for each file. It grows while more files are read. */
+  readonly problems: readonly string[];
+  /** Whether a console watched at this time. */
+  readonly covers: (atMs: number) => boolean;
+  /** The moments of this time, oldest first, each judged again as it was judged then. */
+  readonly moments: (range?: Range) => AsyncGenerator<Moment>;
+  /** What the screen showed at this time: the last moment that is not later. Undefined before the first one. */
+  readonly at: (atMs: number) => Promise<Moment | undefined>;
+  /** When something had changed last at this time, and when it changes next. Undefined if it never did. */
+  readonly lastChange: (atMs: number) => Promise<number | undefined>;
+  readonly nextChange: (atMs: number) => Promise<number | undefined>;
+  /** The changes until this time, newest first. */
+  readonly changesBack: (atMs: number) => AsyncGenerator<ClusterEvent>;
+  /** All changes of this time, oldest first. Much faster than `moments`, because nothing is judged. */
+  readonly changes: (range?: Range) => AsyncGenerator<ClusterEvent>;
+};
+
+const EXAMPLE = fileName({ startMs: Date.UTC(2026, 11, 24, 3), writer: '4711-k2f', number: 1 });
+
+/** The name of a file says when it begins, so a renamed one cannot be read. */
+const missing = (paths: readonly string[]): string => {
+  const renamed = paths.find((path) => path.endsWith('.gz'));
+  return renamed === undefined
+    ? 'there is no recording'
+    : `${basename(renamed)} is not the name of a recording: give the file back its own, such as ${EXAMPLE}`;
+};
+
+export type OpenOptions = {
+  /** Makes it faster to open the same files again. */
+  readonly known?: Endings;
+  /** Later files are left out if there are others: they were written while the clock was wrong. */
+  readonly nowMs?: number;
+};
+
+const isLater = (path: string, nowMs: number): boolean =>
+  (readFileName(basename(path))?.startMs ?? 0) > nowMs;
+
+/**
+ * Opens these files, or all files of these directories. Throws `Unreadable` with the reason if none of them can be read,
+ * or if they belong to several clusters.
+ */
+export const openRecording = async (
+  paths: readonly string[],
+  { known = new Map(), nowMs = Number.POSITIVE_INFINITY }: OpenOptions = {},
+): Promise<Recording> => {
+  const problems: string[] = [];
+  const note = (path: string, reason: string): void => {
+    const text = `${basename(path)}: ${reason}`;
+    if (!problems.includes(text)) problems.push(text);
+  };
+  const files = (await Promise.all(paths.map(filesIn))).flat();
+  const past = files.filter((path) => !isLater(path, nowMs));
+  const hasPast = past.some((path) => readFileName(basename(path)) !== undefined);
+  const writers = await writersOf(hasPast ? past : files, known, note);
+  if (hasPast && past.length < files.length) {
+    problems.push('some files begin later than now: the clock of this host was wrong, or is');
+  }
+  const [cluster, other] = new Set(writers.map((writer) => writer.cluster));
+  if (cluster === undefined) throw new Unreadable(problems[0] ?? missing(paths));
+  if (other !== undefined) {
+    throw new Unreadable(`they belong to several clusters, ${cluster} and ${other}: name the files of one`);
+  }
+  const spans = spansOf(writers);
+
+  let unpacked: { readonly path: string; readonly read: ReturnType<typeof linesOf> } | undefined;
+  /** A journey finds a time in a file, and then shows a moment of the same one: it is unpacked once. */
+  const read = (path: string): ReturnType<typeof linesOf> => {
+    if (unpacked?.path !== path) unpacked = { path, read: linesOf(path) };
+    return unpacked.read;
+  };
+
+  /** The moments of one file that count, as far as it can be read. */
+  async function* momentsIn(
+    { path, afterMs, untilMs }: Span,
+    from: (times: readonly number[]) => number | undefined,
+  ): AsyncGenerator<Moment> {
+    const { lines, problem } = await read(path);
+    const fromMs = from(timesIn(lines));
+    if (fromMs === undefined) return;
+    try {
+      for (const moment of momentsOf(lines, Math.max(fromMs, afterMs))) {
+        if (moment.inventory.cluster !== cluster) throw new Unreadable('it belongs to another cluster');
+        if (moment.nowMs > untilMs) break;
+        if (moment.nowMs > afterMs) yield moment;
+      }
+      if (problem !== undefined) note(path, problem);
+    } catch (error) {
+      note(path, reasonOf(error));
+    }
+  }
+
+  const readLines = async ({ path }: Span): Promise<readonly string[]> => (await read(path)).lines;
+  /** The changes of one file that count, as far as it can be read, oldest first. */
+  const changesOf = (lines: readonly string[], { path, afterMs, untilMs }: Span): readonly ClusterEvent[] => {
+    const found: ClusterEvent[] = [];
+    try {
+      for (const change of changesIn(lines)) {
+        if (change.atMs > afterMs && change.atMs <= untilMs) found.push(change);
+      }
+    } catch (error) {
+      note(path, reasonOf(error));
+    }
+    return found;
+  };
+
+  /** When something had changed last before this file; each file begins with the changes before it. */
+  const changeBefore = (lines: readonly string[], { path }: Span): number | undefined => {
+    try {
+      return lastChangeBefore(lines);
+    } catch (error) {
+      note(path, reasonOf(error));
+      return undefined;
+    }
+  };
+
+  const within = ({ fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY }: Range = {}) => ({
+    spans: spans.filter(({ startMs, untilMs }) => untilMs >= fromMs && startMs <= toMs),
+    has: (atMs: number): boolean => atMs >= fromMs && atMs <= toMs,
+    isOver: (atMs: number): boolean => atMs > toMs,
+  });
+
+  return {
+    cluster,
+    problems,
+    fromMs: Math.min(...writers.flatMap(({ files }) => files.map(({ startMs }) => startMs))),
+    toMs: Math.max(...writers.map(({ endMs }) => endMs)),
+    covers: (atMs) => spans.some(({ afterMs, untilMs }) => atMs > afterMs && atMs <= untilMs),
+    moments: async function* (range) {
+      const { spans: chosen, has, isOver } = within(range);
+      for (const span of chosen) {
+        for await (const moment of momentsIn(span, () => range?.fromMs ?? Number.NEGATIVE_INFINITY)) {
+          if (isOver(moment.nowMs)) break;
+          if (has(moment.nowMs)) yield moment;
+        }
+      }
+    },
+    at: async (atMs) => {
+      for (const span of spans.toReversed()) {
+        if (span.afterMs >= atMs) continue;
+        const toMs = Math.min(atMs, span.untilMs);
+        const newest = (times: readonly number[]) => times.findLast((timeMs) => timeMs <= toMs);
+        for await (const moment of momentsIn(span, newest)) return moment;
+        // If the file is damaged before that, the moment before the damage is the last one that is known.
+        let last: Moment | undefined;
+        for await (const moment of momentsIn(span, () => Number.NEGATIVE_INFINITY)) {
+          if (moment.nowMs > toMs) break;
+          last = moment;
+        }
+        if (last !== undefined) return last;
+      }
+      return undefined;
+    },
+    lastChange: async (atMs) => {
+      for (const span of spans.toReversed()) {
+        if (span.afterMs >= atMs) continue;
+        const lines = await readLines(span);
+        const last = changesOf(lines, span).findLast((change) => change.atMs <= atMs);
+        const lastMs = last?.atMs ?? changeBefore(lines, span);
+        if (lastMs !== undefined) return lastMs;
+      }
+      return undefined;
+    },
+    nextChange: async (atMs) => {
+      const later = spans.filter(({ untilMs }) => untilMs > atMs);
+      let step = 1;
+      for (let at = 0; at < later.length; at += 1) {
+        const span = later[at] as Span;
+        const next = changesOf(await readLines(span), span).find((change) => change.atMs > atMs);
+        if (next !== undefined) return next.atMs;
+        // Leaves out quiet hours: if nothing had changed until a later file, nothing changes before it.
+        for (; step > 0; step = Math.floor(step / 2)) {
+          const ahead = later[at + step];
+          const lastMs = ahead && changeBefore(await readLines(ahead), ahead);
+          if (lastMs !== undefined && lastMs <= atMs) break;
+        }
+        at += Math.max(0, step - 1);
+        step = Math.max(1, 2 * step);
+      }
+      return undefined;
+    },
+    changesBack: async function* (atMs) {
+      let quiet: { readonly writer: string; readonly sinceMs: number | undefined } | undefined;
+      for (const span of spans.toReversed()) {
+        if (span.afterMs >= atMs) continue;
+        // Leaves out quiet hours: each file tells when its console had seen the last change before it.
+        if (span.writer === quiet?.writer && span.afterMs >= (quiet.sinceMs ?? atMs)) continue;
+        const lines = await readLines(span);
+        yield* changesOf(lines, span)
+          .filter((change) => change.atMs <= atMs)
+          .toReversed();
+        quiet = { writer: span.writer, sinceMs: changeBefore(lines, span) };
+      }
+    },
+    changes: async function* (range) {
+      const { spans: chosen, has } = within(range);
+      for (const span of chosen) {
+        yield* changesOf(await readLines(span), span).filter(({ atMs }) => has(atMs));
+      }
+    },
+  };
+};

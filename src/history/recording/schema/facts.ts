@@ -1,0 +1,169 @@
+/** The shape of a snapshot in a recording: all facts, and what the judgement remembers. */
+import * as z from 'zod';
+import type { ClusterEvent, QuorumState } from '../../../model/cluster.ts';
+import {
+  conditionsSchema,
+  failureKindSchema,
+  feedSchema,
+  hostSchema,
+  jobEndSchema,
+  linkSchema,
+  logLineSchema,
+  relationsSchema,
+  resultSchema,
+  rightsSchema,
+  snapshotSchema,
+  startsSchema,
+  wallSchema,
+} from './observation.ts';
+import * as say from './text.ts';
+import { mapOf } from './topology.ts';
+
+const nodes = z.array(say.node);
+const number = z.number();
+const maybe = number.optional();
+
+const verdictSchema = z.enum(['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown']);
+
+/** One check. `results` are its distinct results, and the numbers after them are places in that list. */
+const checkFactsSchema = z.object({
+  results: z.array(resultSchema),
+  last: maybe,
+  lastOk: maybe,
+  lastAnswer: maybe,
+  firstFailure: maybe,
+  lastFailure: maybe,
+  failuresInRow: number,
+  passesInRow: number,
+  history: z.array(
+    z.object({
+      atMs: number,
+      ok: z.boolean(),
+      totalMs: number,
+      lateMs: maybe,
+      failure: failureKindSchema.optional(),
+    }),
+  ),
+});
+
+export const factsSchema = z.object({
+  startedAtMs: number,
+  /** In the order of the topology and its nodes. */
+  checks: z.array(checkFactsSchema),
+  units: mapOf(say.node, snapshotSchema),
+  clocks: mapOf(say.node, z.array(z.object({ atMs: number, monotonicMs: number }))),
+  links: mapOf(say.node, linkSchema),
+  pushed: mapOf(
+    say.node,
+    z.object({
+      feeds: z.object({ bus: feedSchema.optional(), journal: feedSchema.optional() }),
+      logs: mapOf(say.unit, z.array(logLineSchema)),
+      logsDropped: number,
+      wall: wallSchema.optional(),
+      jobEnds: mapOf(say.unit, jobEndSchema),
+    }),
+  ),
+  relations: mapOf(say.node, z.array(relationsSchema)),
+  conditions: mapOf(say.node, conditionsSchema),
+  starts: mapOf(say.node, startsSchema),
+  hosts: mapOf(
+    say.node,
+    z.object({
+      now: hostSchema,
+      lacks: z.array(z.enum(['memory', 'cpu'])).optional(),
+      before: hostSchema.optional(),
+      between: hostSchema.optional(),
+      hour: z.array(z.object({ minute: number, load: maybe, memory: maybe, disk: maybe })),
+    }),
+  ),
+  rights: mapOf(say.node, rightsSchema),
+});
+
+const quorumSchema = z.object({
+  service: say.service,
+  members: nodes,
+  voteless: nodes.optional(),
+  expected: number,
+  needed: number,
+  votes: number,
+  standing: z.enum(['held', 'lost', 'forming', 'unknown']),
+  everHeld: z.boolean().optional(),
+  leader: say.node.optional(),
+  unledSinceMs: maybe,
+  begunAfterMs: maybe,
+  faults: z.array(
+    z.discriminatedUnion('kind', [
+      z.object({ kind: z.literal('no-leader') }),
+      z.object({ kind: z.literal('two-leaders'), nodes }),
+      z.object({ kind: z.literal('size-disagreement'), sizes: mapOf(say.node, number) }),
+      z.object({ kind: z.literal('beyond-inventory'), size: number, watched: number }),
+      z.object({ kind: z.literal('leader-elsewhere') }),
+    ]),
+  ),
+}) satisfies z.ZodType<QuorumState>;
+
+const judged = { verdict: verdictSchema, sinceMs: number };
+
+/** What the next judgement takes from the one before. Everything else follows from the facts. */
+export const memorySchema = z.object({
+  instances: z.array(
+    z.object({
+      ...judged,
+      id: say.instanceId,
+      service: say.service,
+      node: say.node,
+      downSinceMs: maybe,
+      raft: z.enum(['leader', 'follower', 'candidate', 'learner', 'removed']).optional(),
+      raftSinceMs: maybe,
+      clusterSize: maybe,
+      provenMs: maybe,
+    }),
+  ),
+  services: z.array(
+    z.object({
+      ...judged,
+      name: say.service,
+      quorum: quorumSchema.optional(),
+      lacks: say.service.optional(),
+      blockedBy: z.object({ service: say.service, node: say.node.optional() }).optional(),
+      recovers: z.object({ after: say.service, sinceMs: maybe }).optional(),
+    }),
+  ),
+  nodes: z.array(
+    z.object({
+      ...judged,
+      name: say.node,
+      reachable: z.boolean(),
+      power: z.enum(['stopping', 'booting']).optional(),
+      wokeMs: maybe,
+      refusingSinceMs: maybe,
+      steps: z.array(
+        z.object({
+          name: say.name('step'),
+          unit: say.unit,
+          state: z.enum(['failed', 'left-behind', 'held']),
+          sinceMs: number,
+        }),
+      ),
+    }),
+  ),
+});
+
+export const eventSchema = z.object({
+  seq: number,
+  atMs: number,
+  subject: z.discriminatedUnion('kind', [
+    z.object({ kind: z.literal('instance'), id: say.instanceId }),
+    z.object({ kind: z.literal('node'), name: say.node }),
+    z.object({ kind: z.literal('service'), name: say.service }),
+    z.object({ kind: z.literal('cluster') }),
+  ]),
+  from: verdictSchema.optional(),
+  to: verdictSchema,
+  reason: say.unsaid,
+});
+
+export type WrittenFacts = z.infer<typeof factsSchema>;
+export type WrittenCheck = z.infer<typeof checkFactsSchema>;
+export type Memory = z.infer<typeof memorySchema>;
+export type WrittenEvent = z.infer<typeof eventSchema> & Pick<ClusterEvent, 'seq'>;

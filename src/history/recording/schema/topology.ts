@@ -1,0 +1,203 @@
+/** The shape of a topology and of the nodes in a recording, which may come from anybody. */
+
+import * as z from 'zod';
+import { DNS_ERRORS } from '../../../model/checks/dns.ts';
+import type { AnyCheck } from '../../../model/checks/kinds.ts';
+import type { JudgeOptions } from '../../../model/cluster.ts';
+import type { Inventory } from '../../../model/inventory.ts';
+import { type Topology, UNIT_TYPES } from '../../../model/topology.ts';
+import * as say from './text.ts';
+
+const units = z.array(say.unit);
+const number = z.number();
+const severity = z.enum(['lost', 'degraded', 'works']);
+const unitType = z.enum(UNIT_TYPES);
+const dependencies = { after: units, requires: units, wants: units };
+const capability = say.name('function');
+/** Documented words about the cluster. */
+const text = say.name('text');
+
+/** A map, which JSON holds as a list of pairs. */
+export const mapOf = <K, V>(key: z.ZodType<K>, value: z.ZodType<V>) =>
+  z.array(z.tuple([key, value])).transform((pairs): ReadonlyMap<K, V> => new Map(pairs as [K, V][]));
+
+const check = {
+  id: say.name('check'),
+  port: number,
+  host: say.host.optional(),
+  slowMs: number.optional(),
+  intervalMs: number.optional(),
+  timeoutMs: number.optional(),
+  fall: number.optional(),
+  rise: number.optional(),
+};
+const fields = z.array(
+  z.object({
+    name: say.field,
+    role: z.enum(['status', 'link', 'raft', 'cluster-size', 'info']),
+    equals: say.value.optional(),
+    oneOf: z.array(say.value).optional(),
+    otherwise: say.value.optional(),
+    roles: z.record(say.value, say.value).optional(),
+    service: say.service.optional(),
+    unit: say.value.optional(),
+    example: z.union([say.value, number]).optional(),
+  }),
+);
+const body = z
+  .discriminatedUnion('kind', [
+    z.object({ kind: z.literal('json') }),
+    z.object({ kind: z.literal('text'), text }),
+    z.object({ kind: z.literal('pattern'), pattern: text }),
+    z.object({
+      kind: z.literal('samples'),
+      name: text,
+      by: text,
+      equals: text,
+      any: z.literal(true).optional(),
+      otherwise: text,
+    }),
+  ])
+  .optional();
+const http = {
+  ...check,
+  path: say.path,
+  status: z.array(number),
+  body,
+  fields,
+};
+const checkSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('http'), ...http }),
+  z.object({ kind: z.literal('https'), ...http }),
+  z.object({
+    kind: z.literal('dns'),
+    ...check,
+    query: say.host,
+    type: z.literal('A'),
+    address: say.host.optional(),
+    rcode: z.enum(DNS_ERRORS).optional(),
+  }),
+  z.object({ kind: z.literal('tcp'), ...check, tls: z.boolean().optional() }),
+  z.object({ kind: z.literal('grpc'), ...check, service: say.service, tls: z.boolean() }),
+  z.object({ kind: z.literal('line'), ...check, send: z.array(text), body, fields }),
+  z.object({ kind: z.literal('mongodb'), ...check, fields }),
+  z.object({ kind: z.enum(['mariadb', 'mysql']), ...check, fields }),
+  z.object({ kind: z.enum(['ldap', 'mqtt']), ...check }),
+  z.object({ kind: z.literal('postgresql'), ...check }),
+]) satisfies z.ZodType<AnyCheck>;
+
+const serviceSchema = z.object({
+  ...dependencies,
+  name: say.service,
+  needs: z.array(say.service),
+  title: text,
+  longName: text.optional(),
+  level: number,
+  purpose: text,
+  critical: z.object({ value: z.boolean(), why: text.optional() }),
+  unit: say.unit,
+  moreUnits: z.array(say.unit).optional(),
+  type: unitType.optional(),
+  ports: z.array(z.object({ port: number, name: text, protocol: z.enum(['tcp', 'udp']) })),
+  dataDir: say.path.optional(),
+  startMs: number,
+  startAfter: say.service.optional(),
+  timeoutStartMs: number.optional(),
+  restartSec: number.optional(),
+  backend: z.object({ service: say.service, stores: text }).optional(),
+  quorum: z
+    .object({ check: say.name('check').optional(), documented: text.optional(), votes: number.optional() })
+    .optional(),
+  checks: z.array(checkSchema),
+  impact: z.array(
+    z.object({ severity, text, capabilities: z.array(capability), perNode: z.boolean().optional() }),
+  ),
+  mitigations: z.array(
+    z.object({
+      text,
+      when: z.enum(['quorum', 'instances', 'loss']),
+      capabilities: z.array(capability).optional(),
+    }),
+  ),
+  excerpt: text.optional(),
+});
+
+const stepSchema = z.object({
+  ...dependencies,
+  name: say.name('step'),
+  title: text,
+  unit: say.unit,
+  type: unitType,
+  before: units,
+  does: z.array(text),
+  service: say.service.optional(),
+  remainAfterExit: z.boolean(),
+  startMs: number.optional(),
+  restartSec: number.optional(),
+  excerpt: text.optional(),
+});
+
+export const topologySchema = z.object({
+  name: say.name('topology'),
+  title: text,
+  levels: z.array(z.object({ number, title: text, description: text })),
+  capabilities: z.array(z.object({ id: capability, title: text })),
+  services: z.array(serviceSchema),
+  bootTargets: z.array(z.object({ unit: say.unit, after: say.unit.optional(), does: z.array(text) })),
+  firstBoot: z.object({
+    chain: units,
+    steps: z.array(stepSchema),
+    ready: z.object({ unit: say.unit, title: text }),
+  }),
+  request: text.optional(),
+  isFound: z.literal(true).optional(),
+  isAsking: z.literal(true).optional(),
+  unreadNodes: z.array(say.node).optional(),
+  missing: text.optional(),
+  flow: z.array(
+    z.object({
+      from: say.service,
+      to: say.service,
+      label: text,
+      kind: z.enum(['forward', 'call']),
+      role: text.optional(),
+      returns: text.optional(),
+      port: number.optional(),
+    }),
+  ),
+}) satisfies z.ZodType<Topology>;
+
+export const inventorySchema = z.object({
+  cluster: say.cluster,
+  nodes: z.array(
+    z.object({
+      name: say.node,
+      address: say.host,
+      ssh: say.host.optional(),
+      services: z.array(say.service),
+      ports: mapOf(number, number),
+      serverName: say.host.optional(),
+      tags: z.array(say.tag),
+      via: z.enum(['direct', 'ssh']).optional(),
+    }),
+  ),
+}) satisfies z.ZodType<Inventory>;
+
+export const lagSchema = z.object({
+  slackMs: number,
+  stretch: number,
+  everyMs: number.optional(),
+  tookMs: number.optional(),
+  isOwnWork: z.boolean(),
+});
+
+export const optionsSchema = z.object({
+  fall: number,
+  rise: number,
+  intervalMs: number,
+  timeoutMs: number,
+  firstPollMs: number,
+  certificateWarnMs: number,
+  ignoredUnits: units.optional(),
+  lag: lagSchema.optional(),
+}) satisfies z.ZodType<JudgeOptions>;

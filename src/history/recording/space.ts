@@ -1,0 +1,94 @@
+/**
+ * Keeps the recordings within their limits, and deletes the oldest of them when the disk is full. Which are the oldest,
+ * and how old they are, is told by the recordings themselves: a wrong clock would delete them all.
+ */
+import { mkdir, readdir, stat, statfs, unlink } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { Clock } from '../../lib/clock.ts';
+import { codeOf } from '../../lib/error-code.ts';
+import { type FileName, readFileName } from './format.ts';
+
+const HOUR_MS = 3_600_000;
+/** What is deleted at once on a full disk, and what must be free before writing goes on: enough for some minutes. */
+const ROOM = 1_000_000;
+
+export type Limits = { readonly hours: number; readonly bytes: number };
+
+type Stored = FileName & { readonly path: string; readonly size: number; readonly mtimeMs: number };
+
+const namesIn = async (directory: string): Promise<readonly (FileName & { readonly path: string })[]> =>
+  (await readdir(directory)).flatMap((name) => {
+    const known = readFileName(name);
+    return known === undefined ? [] : [{ ...known, path: join(directory, name) }];
+  });
+
+/** The number of the file that was begun last; 0 if there is none. */
+export const newestNumber = async (directory: string): Promise<number> =>
+  (await namesIn(directory)).reduce((newest, { number }) => Math.max(newest, number), 0);
+
+/** With its parents. Node's own recursion says "no such file" where the disk is read-only. */
+export const createDirectory = async (directory: string): Promise<void> => {
+  const create = (): Promise<void> =>
+    mkdir(directory, { mode: 0o700 }).catch((error: unknown) => {
+      if (codeOf(error) !== 'EEXIST') throw error;
+    });
+  try {
+    await create();
+  } catch (error) {
+    if (codeOf(error) !== 'ENOENT') throw error;
+    await createDirectory(dirname(directory));
+    await create();
+  }
+};
+
+/** Newest first. Another console may delete the same old files at the same time. */
+const stored = async (directory: string): Promise<readonly Stored[]> => {
+  const found = await Promise.all(
+    (await namesIn(directory)).map(async (file) => {
+      const { size, mtimeMs } = (await stat(file.path).catch(() => undefined)) ?? {};
+      return size === undefined || mtimeMs === undefined ? [] : [{ ...file, size, mtimeMs }];
+    }),
+  );
+  return found.flat().toSorted((one, other) => other.number - one.number || other.startMs - one.startMs);
+};
+
+/** It may be gone already. */
+export const remove = (path: string): Promise<void> => unlink(path).catch(() => {});
+
+/**
+ * Keeps the last `hours` in which something was recorded, and deletes the oldest files if all take too much. `current`
+ * may still grow to `reserved`.
+ */
+export const prune = async (
+  directory: string,
+  { hours, bytes }: Limits,
+  current: string,
+  reserved: number,
+): Promise<void> => {
+  const recorded = new Set<number>();
+  let total = reserved;
+  for (const { path, size, startMs } of await stored(directory)) {
+    total += size;
+    recorded.add(Math.floor(startMs / HOUR_MS));
+    // The hour that goes on comes on top.
+    if (path !== current && (total > bytes || recorded.size > hours + 1)) await remove(path);
+  }
+};
+
+export const isFullDisk = (error: unknown): boolean => ['ENOSPC', 'EDQUOT'].includes(codeOf(error));
+
+/** Makes room by deleting the oldest files, but none of the last hour. False if that frees nothing. */
+export const deleteOldest = async (directory: string, clock: Clock): Promise<boolean> => {
+  let freed = 0;
+  for (const { path, size, mtimeMs } of (await stored(directory)).toReversed()) {
+    if (freed >= 2 * ROOM || Math.abs(clock.now() - mtimeMs) < HOUR_MS) break;
+    await remove(path);
+    freed += size;
+  }
+  return freed > 0;
+};
+
+export const hasRoom = async (directory: string): Promise<boolean> => {
+  const { bavail, bsize } = await statfs(directory);
+  return bavail * bsize >= ROOM;
+};

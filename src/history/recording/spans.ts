@@ -1,0 +1,118 @@
+/** Finds which consoles have written a recording, and which of their files counts for which time. */
+import { stat } from 'node:fs/promises';
+import { basename } from 'node:path';
+import { reasonIn } from '../../lib/error-code.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { ownerOf, timesIn } from './decode.ts';
+import { FILE_MS, type FileName, readFileName } from './format.ts';
+import { someLinesOf } from './lines.ts';
+
+type File = FileName & { readonly path: string };
+
+/** A file, and the time for which it counts: where two consoles wrote at once, only one of them is read. */
+export type Span = {
+  readonly path: string;
+  /** The console that wrote it. */
+  readonly writer: string;
+  readonly startMs: number;
+  readonly afterMs: number;
+  readonly untilMs: number;
+};
+
+/** What the last file of a console says of all of them. */
+type Ending = {
+  readonly size: number;
+  readonly cluster: string;
+  readonly endMs: number;
+  readonly nodes: number;
+};
+
+/**
+ * The last files that were read before, by their path. On a host with many operators they are hundreds, and most of them
+ * never change again.
+ */
+export type Endings = Map<string, Ending>;
+
+/** One console, and its files in the order in which it wrote them. */
+export type Writer = Omit<Ending, 'size'> & { readonly files: readonly File[] };
+
+const endingOf = async ({ path, startMs }: File, known: Endings): Promise<Ending> => {
+  const { size } = await stat(path);
+  const before = known.get(path);
+  if (before?.size === size) return before;
+  const lines = await someLinesOf(path);
+  const { cluster, nodes } = ownerOf(lines);
+  const ending = { size, cluster, endMs: timesIn(lines).at(-1) ?? startMs, nodes };
+  known.set(path, ending);
+  return ending;
+};
+
+export const reasonOf = (error: unknown): string => sanitiseLine(reasonIn(error));
+
+/** Finds the consoles that wrote these files. `note` is called for each file that cannot be read. */
+export const writersOf = async (
+  paths: readonly string[],
+  known: Endings,
+  note: (path: string, reason: string) => void,
+): Promise<readonly Writer[]> => {
+  const files = paths.flatMap((path): readonly File[] => {
+    const name = readFileName(basename(path));
+    return name === undefined ? [] : [{ ...name, path }];
+  });
+  const writers: Writer[] = [];
+  for (const own of Map.groupBy(files, ({ writer }) => writer).values()) {
+    const sorted = own.toSorted((one, other) => one.number - other.number);
+    // Usually the last file is good. If the console was killed as it began, it holds nothing yet.
+    for (let last = sorted.at(-1); last !== undefined; last = sorted.at(-1)) {
+      try {
+        const { cluster, endMs, nodes } = await endingOf(last, known);
+        writers.push({ files: sorted, endMs, cluster, nodes });
+        break;
+      } catch (error) {
+        note(last.path, reasonOf(error));
+        sorted.pop();
+      }
+    }
+  }
+  return writers;
+};
+
+/** The parts of a time that no other one covers. */
+const without = (span: Span, covered: readonly Span[]): readonly Span[] =>
+  covered.reduce<readonly Span[]>(
+    (parts, { afterMs, untilMs }) =>
+      parts.flatMap((part) =>
+        untilMs <= part.afterMs || afterMs >= part.untilMs
+          ? [part]
+          : [
+              { ...part, untilMs: afterMs },
+              { ...part, afterMs: untilMs },
+            ].filter((rest) => rest.untilMs > rest.afterMs),
+      ),
+    [span],
+  );
+
+/**
+ * Decides which file counts for which time, where several consoles wrote at once: that of the console that watched the
+ * most nodes, and of those the oldest. A console that was suspended wrote nothing meanwhile.
+ */
+export const spansOf = (writers: readonly Writer[]): readonly Span[] => {
+  const startOf = ({ files }: Writer): number => files[0]?.startMs ?? 0;
+  const spans: Span[] = [];
+  const inOrder = writers.toSorted((one, other) => other.nodes - one.nodes || startOf(one) - startOf(other));
+  for (const { files, endMs } of inOrder) {
+    const own = files.map(({ path, writer, startMs }, index): Span => {
+      // If the clock was set back, the next file seems to be older.
+      const next = files[index + 1]?.startMs ?? endMs;
+      const longest = startMs + FILE_MS;
+      return {
+        ...{ path, writer, startMs },
+        afterMs: startMs - 1,
+        untilMs: next < startMs ? longest : Math.min(next, longest),
+      };
+    });
+    const covered = [...spans];
+    spans.push(...own.flatMap((span) => without(span, covered)));
+  }
+  return spans.toSorted((one, other) => one.afterMs - other.afterMs);
+};

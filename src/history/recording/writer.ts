@@ -1,0 +1,213 @@
+/** Writes a recording to disk, in compressed files of some minutes, and deletes the oldest ones. */
+import { createWriteStream, type WriteStream } from 'node:fs';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { constants, createGzip, type Gzip } from 'node:zlib';
+import type { Clock } from '../../lib/clock.ts';
+import { reasonIn } from '../../lib/error-code.ts';
+import type { ClusterState } from '../../model/cluster.ts';
+import type { Observation } from '../../model/observation.ts';
+import { beginFile, type Encoder } from './encode.ts';
+import { FILE_MS, fileName } from './format.ts';
+import type { Recorded } from './moment.ts';
+import { createDirectory, deleteOldest, hasRoom, isFullDisk, newestNumber, prune, remove } from './space.ts';
+
+/** No file takes more than this share of the space. */
+const FILE_SHARE = 1 / 20;
+/** How long moments without news are collected: to hand them to other threads costs more than what they say. */
+const COLLECT_MS = 1000;
+/** What may wait for a slow disk, in characters. */
+const WAITING_CHARS = 32 * 1024 * 1024;
+/** How often a full disk is looked at again, and how long a file must have been written until it counts as mended. */
+const LOOK_MS = 10_000;
+const MEGABYTE = 1_000_000;
+
+export type RecorderOptions = {
+  /** For this cluster alone; it is created if need be. */
+  readonly directory: string;
+  /** The last hours in which something was recorded are kept, unless they take more space. Read again for each file. */
+  readonly limits: () => { readonly hours: number; readonly megabytes: number };
+  readonly clock: Clock;
+  /** Identifies this process. */
+  readonly pid: number;
+  /** Called once if nothing more can be written, with the reason. */
+  readonly onStopped: (reason: string) => void;
+  /** Called when the disk is full, and when recording goes on, with a sentence. */
+  readonly onNews: (text: string) => void;
+};
+
+export type Recorder = {
+  /** Records one moment. `before`: the state to which these observations were added. */
+  readonly record: (observations: readonly Observation[], before: Recorded, after: Recorded) => void;
+  /** Resolves when everything is written. Never rejects. */
+  readonly close: () => Promise<void>;
+};
+
+type OpenFile = {
+  readonly gzip: Gzip;
+  readonly encoder: Encoder;
+  readonly startMs: number;
+  /** Lines that were not handed on yet, and when the last ones were. */
+  waiting: string;
+  writtenMs: number;
+  /** Set once the file exists. */
+  out?: WriteStream;
+};
+
+/** What is done while the disk is full. */
+type Full = {
+  /** Nothing was deleted, or it did not help. */
+  isWaiting: boolean;
+  hasRoom: boolean;
+  /** When the disk is looked at again, by the monotonic clock. */
+  lookAtMs: number;
+};
+
+const handOn = (file: OpenFile, nowMs: number): void => {
+  if (file.waiting !== '') file.gzip.write(file.waiting);
+  Object.assign(file, { waiting: '', writtenMs: nowMs });
+};
+
+/** Writes what is left, and ends the file. */
+const finish = (file: OpenFile | undefined): void => {
+  file?.gzip.end(file.waiting);
+};
+
+/** Creates a recorder that writes nothing before the first moment. */
+export const createRecorder = (options: RecorderOptions): Recorder => {
+  const { directory, limits, clock, pid, onStopped, onNews } = options;
+  const writer = `${pid}-${Math.floor(clock.now()).toString(36)}`;
+  let number = Promise.resolve(0);
+  let file: OpenFile | undefined;
+  let isStopped = false;
+  let full: Full | undefined;
+  /** Files that are still being written. */
+  const unfinished = new Set<Promise<void>>();
+
+  const stop = (reason: string): void => {
+    if (isStopped) return;
+    isStopped = true;
+    file?.gzip.destroy();
+    file = undefined;
+    onStopped(reason);
+  };
+
+  const keepLimits = (current: string): Promise<void> => {
+    const { hours, megabytes } = limits();
+    const bytes = megabytes * MEGABYTE;
+    return prune(directory, { hours, bytes }, current, bytes * FILE_SHARE);
+  };
+
+  /** One more than all files that are there, and than those that this writer has begun before. */
+  const nextNumber = (): Promise<number> => {
+    const [before, newest] = [number, newestNumber(directory).catch(() => 0)];
+    number = Promise.all([before, newest]).then((known) => Math.max(...known) + 1);
+    return number;
+  };
+
+  /** Old recordings are given up once. If the disk is full again at once, something else takes the space. */
+  const giveUpOldest = async (): Promise<void> => {
+    const isFirst = full === undefined;
+    full ??= { isWaiting: false, hasRoom: false, lookAtMs: 0 };
+    Object.assign(full, { hasRoom: false, lookAtMs: clock.monotonic() + LOOK_MS });
+    if (isFirst && (await deleteOldest(directory, clock)) && (await hasRoom(directory))) {
+      full.hasRoom = true;
+      onNews('the disk is full: the oldest recordings were deleted');
+    } else if (!full.isWaiting) {
+      full.isWaiting = true;
+      onNews('the disk is full: recording waits until there is space');
+    }
+  };
+  /** Two files may meet the full disk at once: one that ends, and the next. */
+  let making: Promise<void> | undefined;
+  const makeRoom = (): Promise<void> => {
+    making ??= giveUpOldest().finally(() => {
+      making = undefined;
+    });
+    return making;
+  };
+
+  /** True if nothing can be written now. */
+  const isFull = (): boolean => {
+    if (full === undefined) return false;
+    if (file !== undefined) {
+      if (clock.now() - file.startMs < LOOK_MS) return false;
+      if (full.isWaiting) onNews('there is space again: recording goes on');
+      full = undefined;
+      return false;
+    }
+    const waiting = full;
+    if (!waiting.hasRoom && clock.monotonic() >= waiting.lookAtMs) {
+      waiting.lookAtMs = clock.monotonic() + LOOK_MS;
+      void hasRoom(directory).then(
+        (room) => {
+          waiting.hasRoom = room;
+        },
+        () => {},
+      );
+    }
+    return !waiting.hasRoom;
+  };
+
+  const write = async (opened: OpenFile): Promise<void> => {
+    const path = join(directory, fileName({ startMs: opened.startMs, writer, number: await nextNumber() }));
+    try {
+      await createDirectory(directory);
+      const out = createWriteStream(path, { flags: 'wx', mode: 0o600 });
+      opened.out = out;
+      out.once('open', () => void keepLimits(path).catch(() => {}));
+      await pipeline(opened.gzip, out);
+    } catch (error) {
+      if (!isFullDisk(error)) return stop(reasonIn(error));
+      if (file === opened) file = undefined;
+      if (opened.out?.bytesWritten === 0) await remove(path);
+      if (!isStopped) await makeRoom().catch((reason: unknown) => stop(reasonIn(reason)));
+    }
+  };
+
+  /** `startMs`: the time of its first moment, which is a little earlier than now. */
+  const open = (state: Recorded, startMs: number): OpenFile => {
+    finish(file);
+    // Each line can be read as soon as it is written, also after the process was killed.
+    const gzip = createGzip({ flush: constants.Z_SYNC_FLUSH });
+    const { encoder, lines } = beginFile(state);
+    const opened: OpenFile = { gzip, encoder, startMs, waiting: lines, writtenMs: Number.NEGATIVE_INFINITY };
+    const written = write(opened).finally(() => unfinished.delete(written));
+    unfinished.add(written);
+    return opened;
+  };
+
+  let last: ClusterState | undefined;
+  /** The file is long enough. Or it cannot go on, because the configuration has changed, or moments were left out. */
+  const isOver = ({ startMs, out }: OpenFile, { cluster }: Recorded): boolean => {
+    const ageMs = clock.now() - startMs;
+    return (
+      cluster !== last ||
+      ageMs < 0 ||
+      ageMs >= FILE_MS ||
+      (out?.bytesWritten ?? 0) > limits().megabytes * MEGABYTE * FILE_SHARE
+    );
+  };
+
+  return {
+    record: (observations, before, after) => {
+      if (isStopped || isFull()) return;
+      if (file === undefined || isOver(file, before)) file = open(before, after.nowMs);
+      last = after.cluster;
+      file.waiting += file.encoder.moment(observations, before, after);
+      const hasNews =
+        after.events !== before.events ||
+        after.jobs !== before.jobs ||
+        after.operations !== before.operations;
+      const nowMs = clock.monotonic();
+      if (hasNews || nowMs - file.writtenMs >= COLLECT_MS) handOn(file, nowMs);
+      if (file.gzip.writableLength > WAITING_CHARS) stop('the disk is too slow');
+    },
+    close: async () => {
+      isStopped = true;
+      finish(file);
+      file = undefined;
+      await Promise.all(unfinished);
+    },
+  };
+};

@@ -1,0 +1,123 @@
+/**
+ * Reads the operator's keyboard: passes keys to the key table, and tells the store when no key was pressed for a while.
+ */
+
+import { createQuietTimer } from '../lib/quiet-timer.ts';
+import { createDecoder, type Keys } from '../state/keys/decode.ts';
+import { paste, press } from '../state/keys/resolve.ts';
+import { awaitedQuiet } from '../state/quiet.ts';
+import type { AppState } from '../state/state.ts';
+import type { AppStore } from '../state/store.ts';
+
+export type Keyboard = {
+  /** Starts to read the terminal's keys in raw mode; pasted text arrives apart from them. */
+  readonly take: () => void;
+  /** Stops reading keys, and puts the terminal back into cooked mode. */
+  readonly release: () => void;
+};
+
+type KeyboardOptions = {
+  readonly store: AppStore;
+  readonly stdin: NodeJS.ReadStream;
+  readonly stdout: NodeJS.WritableStream;
+  /** Resolves when the screen shows the store's current state. */
+  readonly drawn: () => Promise<void>;
+  /** False for a terminal that prints escape codes as text. */
+  readonly hasCodes: boolean;
+};
+
+const PASTE_ON = '\u001b[?2004h';
+const PASTE_OFF = '\u001b[?2004l';
+/** How long to wait for the rest of a key's sequence before an Esc counts as the Esc key. */
+const ESC_MS = 20;
+
+/**
+ * Tells the store when no key was pressed for as long as the store waits, counted from when the screen shows its state.
+ * `onKey` is to be called at each key.
+ */
+const createQuietDetector = (store: AppStore, drawn: () => Promise<void>) => {
+  const timer = createQuietTimer();
+  let awaited: unknown;
+  let isDrawn = false;
+  const restart = (): void => {
+    const wait = awaitedQuiet(store.getState());
+    if (wait !== undefined && isDrawn) timer.start(wait.ms, () => store.dispatch({ kind: 'quiet' }));
+  };
+  const onChange = (): void => {
+    const wait = awaitedQuiet(store.getState());
+    if (wait?.of === awaited) return;
+    timer.stop();
+    awaited = wait?.of;
+    isDrawn = false;
+    if (wait === undefined) return;
+    drawn().then(
+      () => {
+        if (awaited !== wait.of) return;
+        isDrawn = true;
+        restart();
+      },
+      // The screen has crashed and is closing.
+      () => {},
+    );
+  };
+  const unsubscribe = store.subscribe(onChange);
+  onChange();
+  return {
+    onKey: restart,
+    end: () => {
+      unsubscribe();
+      timer.stop();
+    },
+  };
+};
+
+export const createKeyboard = ({ store, stdin, stdout, drawn, hasCodes }: KeyboardOptions): Keyboard => {
+  let stop: (() => void) | undefined;
+  const listen = (): (() => void) => {
+    const decoder = createDecoder();
+    const escTimer = createQuietTimer();
+    const quiet = createQuietDetector(store, drawn);
+    /** The state before the last Esc, as long as that Esc may turn out to be the start of another key. */
+    let beforeEsc: AppState | undefined;
+    const give = ({ keys, isEscUndone }: Keys): void => {
+      if (isEscUndone && beforeEsc !== undefined) store.dispatch({ kind: 'esc-undone', before: beforeEsc });
+      const chords = keys.filter((key) => typeof key === 'string');
+      if (chords.length === keys.length) press(store, chords);
+      else for (const key of keys) typeof key === 'string' ? press(store, [key]) : paste(store, key.pasted);
+      quiet.onKey();
+    };
+    const onData = (chunk: string): void => {
+      escTimer.stop();
+      give(decoder.read(chunk, performance.now()));
+      if (!decoder.endsInEsc()) return;
+      escTimer.start(ESC_MS, () => {
+        beforeEsc = store.getState();
+        give(decoder.takeEsc(performance.now()));
+      });
+    };
+    stdin.setEncoding('utf8');
+    stdin.on('data', onData);
+    return () => {
+      stdin.off('data', onData);
+      escTimer.stop();
+      quiet.end();
+    };
+  };
+  return {
+    take: () => {
+      if (stop !== undefined) return;
+      stdin.setRawMode(true);
+      if (hasCodes) stdout.write(PASTE_ON);
+      stop = listen();
+      stdin.resume();
+    },
+    release: () => {
+      if (stop === undefined) return;
+      stop();
+      stop = undefined;
+      if (hasCodes) stdout.write(PASTE_OFF);
+      stdin.setRawMode(false);
+      stdin.pause();
+    },
+  };
+};

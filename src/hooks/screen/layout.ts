@@ -1,0 +1,66 @@
+/** Computes how many rows and columns each part of the screen gets. Pure, and the same for every renderer. */
+
+import type { Room } from '../../state/state.ts';
+
+export type Size = { readonly columns: number; readonly rows: number };
+
+/** The space that a component has. `compact`: the whole terminal is small, and views leave out their headings. */
+export type Viewport = Size & { readonly compact: boolean };
+
+/** A smaller terminal shows only the verdict. */
+export const MIN_COLUMNS = 40;
+export const MIN_ROWS = 15;
+/** From this height on, a narrow frame has space for the effect on users and for the cause. */
+const TALL_ROWS = 24;
+/** From this width on, the selected row's page is beside the tree. */
+const PANE_FROM_COLUMNS = 120;
+
+export type Frame = Size & {
+  readonly kind: 'tiny' | 'compact' | 'full';
+  readonly headerRows: number;
+  /** Rows between the header's rule and the footer. */
+  readonly bodyRows: number;
+  /** Rows of the body that scroll. In a full frame, the first row of the body is the column heading. */
+  readonly listRows: number;
+};
+
+/** The title, the sentence, the effect on users, and rows for the causes, which wrap in few columns, and the next steps. */
+const outageRows = ({ columns, rows }: Size): number =>
+  rows < TALL_ROWS ? 6 : rows >= 32 && columns < PANE_FROM_COLUMNS ? 8 : 7;
+
+/**
+ * The frame for a terminal. The header has one height for an outage and one for all other times, so that nothing moves
+ * when texts become longer or shorter. A full frame has a rule above and below the body, a compact one only above.
+ */
+export const frameFor = ({ columns, rows }: Size, showsCauses = false): Frame => {
+  if (columns < MIN_COLUMNS || rows < MIN_ROWS) {
+    return { kind: 'tiny', columns, rows, headerRows: rows, bodyRows: 0, listRows: 0 };
+  }
+  const kind = columns < 60 || rows < 20 ? 'compact' : 'full';
+  // A narrow terminal has to wrap the sentences; with enough rows, none is cut.
+  const usual = columns < 60 && rows >= TALL_ROWS ? 6 : 4;
+  const headerRows = kind === 'full' && showsCauses ? outageRows({ columns, rows }) : usual;
+  const bodyRows = rows - headerRows - (kind === 'compact' ? 2 : 3);
+  return {
+    kind,
+    columns,
+    rows,
+    headerRows,
+    bodyRows,
+    listRows: kind === 'compact' ? bodyRows : bodyRows - 1,
+  };
+};
+
+/** From this size on, unhealthy services unfold by themselves. */
+const ROOMY = { columns: 140, rows: 45 } as const;
+
+/** What the state has to know of the frame. */
+export const roomOf = ({ kind, columns, rows, listRows }: Frame): Room => ({
+  bodyRows: listRows,
+  compact: kind !== 'full',
+  roomy: columns >= ROOMY.columns && rows >= ROOMY.rows,
+});
+
+/** Columns of the page beside the tree, without its border; 0 if there is none. */
+export const paneColumns = (columns: number): number =>
+  columns < PANE_FROM_COLUMNS ? 0 : Math.min(80, Math.floor((columns - PANE_FROM_COLUMNS) * 0.4) + 43);

@@ -1,0 +1,260 @@
+/** Defines glyphs and tones (text styles). A verdict always has a glyph and a word; colour only repeats them. */
+import type { BoxProps, TextProps } from 'ink';
+import type { BannerColor, ThemeName } from '../../model/appearance.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import {
+  BANNERS,
+  type Color,
+  type Ground,
+  type Hue,
+  PALETTES,
+  PAST,
+  type Palette,
+  SELECTED,
+} from './palettes.ts';
+
+/** `mono`: bold, dim and inverse but no colour (NO_COLOR). `none`: no attribute at all (a terminal not known to have any). */
+export type ColorMode = 'truecolor' | '256' | '16' | 'mono' | 'none';
+
+export type ThemeOptions = {
+  readonly ascii: boolean;
+  /** False if the terminal can show only ASCII, also in names and log lines. */
+  readonly isUtf8?: boolean;
+  readonly color: ColorMode;
+  readonly name?: ThemeName;
+};
+
+type BannerTone = `banner-${BannerColor}`;
+
+/** What can fill a whole row: the cursor, or a colour that is seen from across the room. */
+export type BarTone = 'cursor' | BannerTone;
+
+export type TextStyle = Pick<
+  TextProps,
+  'color' | 'backgroundColor' | 'bold' | 'dimColor' | 'inverse' | 'underline'
+>;
+
+export type Tone =
+  | Verdict
+  | BannerTone
+  | 'plain'
+  | 'strong'
+  | 'faint'
+  | 'key'
+  | 'flag'
+  | 'alarm'
+  | 'past'
+  | 'cursor'
+  | 'cursor-match'
+  | 'column';
+
+type Symbols = {
+  readonly folded: string;
+  readonly unfolded: string;
+  readonly cursor: string;
+  /** Marks the targets of the next action. */
+  readonly mark: string;
+  readonly rule: string;
+  readonly bar: string;
+  readonly dot: string;
+  readonly none: string;
+  readonly cut: string;
+  readonly caret: string;
+  readonly spark: readonly string[];
+  readonly sparkFailure: string;
+  readonly corners: readonly [string, string, string, string];
+  readonly branch: Readonly<Record<'tee' | 'end' | 'down' | 'hard' | 'soft', string>>;
+  readonly arrow: string;
+  /** Points from a symptom back to its cause. */
+  readonly because: string;
+  readonly into: string;
+  /** Bars of a timeline: the elapsed and the expected time. */
+  readonly passed: string;
+  readonly rest: string;
+};
+
+export type Theme = {
+  readonly ascii: boolean;
+  readonly isUtf8: boolean;
+  /** The terminal can draw a coloured or inverse background. */
+  readonly hasGrounds: boolean;
+  readonly symbols: Symbols;
+  readonly glyph: (verdict: Verdict) => string;
+  readonly border: NonNullable<BoxProps['borderStyle']>;
+  /** The props of Ink's `<Text>` for each tone. */
+  readonly styles: Styles;
+  /** The same theme for text that stands on a bar. Its plain style is that of the bar itself. */
+  readonly onBar: (tone: BarTone) => Theme;
+};
+
+type Styles = Readonly<Record<Tone, TextStyle>>;
+
+const GLYPHS: Readonly<Record<Verdict, readonly [string, string]>> = {
+  ok: ['●', '+'],
+  degraded: ['◐', '~'],
+  starting: ['◌', 'o'],
+  late: ['◔', '!'],
+  down: ['✖', 'X'],
+  blocked: ['⊘', '#'],
+  unknown: ['?', '?'],
+};
+
+const UNICODE: Symbols = {
+  folded: '▸',
+  unfolded: '▾',
+  cursor: '❯',
+  mark: '◆',
+  rule: '─',
+  bar: '│',
+  dot: '·',
+  none: '–',
+  cut: '…',
+  caret: '▏',
+  spark: ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'],
+  sparkFailure: '✖',
+  corners: ['┌', '┐', '└', '┘'],
+  branch: { tee: '├', end: '└', down: '│', hard: '━', soft: '┄' },
+  arrow: '→',
+  because: '←',
+  into: '›',
+  passed: '█',
+  rest: '░',
+};
+
+const ASCII: Symbols = {
+  folded: '>',
+  unfolded: 'v',
+  cursor: '*',
+  mark: '=',
+  rule: '-',
+  bar: '|',
+  dot: '.',
+  none: '-',
+  cut: '~',
+  caret: '_',
+  spark: ['_', '_', '.', '.', '-', '-', '=', '#'],
+  sparkFailure: 'X',
+  corners: ['+', '+', '+', '+'],
+  branch: { tee: '|', end: '`', down: '|', hard: '=', soft: '-' },
+  arrow: '->',
+  because: '<-',
+  into: '>',
+  passed: '#',
+  rest: '=',
+};
+
+/** How a tone looks, whatever colours the terminal has. */
+type Look = {
+  /** A colour of the theme's palette. */
+  readonly hue?: Hue;
+  /** Less important than other text. */
+  readonly muted?: true;
+  /** Its own background and text colour, which are the same in every theme. */
+  readonly ground?: Ground;
+  readonly bold?: true;
+  readonly inverse?: true;
+  readonly underline?: true;
+};
+
+const LOOKS: Readonly<Record<Tone, Look>> = {
+  plain: {},
+  strong: { bold: true },
+  faint: { muted: true },
+  key: { hue: 'starting', bold: true },
+  flag: { bold: true },
+  alarm: { hue: 'down', bold: true, inverse: true },
+  past: { ground: PAST },
+  cursor: { inverse: true },
+  'cursor-match': { inverse: true, bold: true, underline: true },
+  column: { muted: true },
+  ok: { hue: 'ok' },
+  degraded: { hue: 'degraded' },
+  starting: { hue: 'starting' },
+  late: { hue: 'late', bold: true },
+  down: { hue: 'down', bold: true },
+  blocked: { muted: true },
+  unknown: { muted: true },
+  'banner-red': { ground: BANNERS.red },
+  'banner-orange': { ground: BANNERS.orange },
+  'banner-yellow': { ground: BANNERS.yellow },
+  'banner-green': { ground: BANNERS.green },
+  'banner-blue': { ground: BANNERS.blue },
+  'banner-magenta': { ground: BANNERS.magenta },
+  'banner-grey': { ground: BANNERS.grey },
+};
+
+const hasOwnColors = (mode: ColorMode): boolean => mode === 'truecolor' || mode === '256';
+
+/** A colour as Ink takes it. `basic` is its name on a terminal with 16 colours. */
+const colorIn = (mode: ColorMode, [hex, index]: Color, basic?: string): string | undefined =>
+  ({ truecolor: hex, '256': `ansi256(${index})`, '16': basic, mono: undefined, none: undefined })[mode];
+
+/** With 16 colours, grounds are inverse: only the terminal knows which of its colours are readable together. */
+const onGround = (mode: ColorMode, { ground, text, basic }: Ground): TextStyle =>
+  hasOwnColors(mode)
+    ? { backgroundColor: colorIn(mode, ground), color: colorIn(mode, text), bold: true }
+    : { color: colorIn(mode, ground, basic), inverse: true, bold: true };
+
+const styleOf = (mode: ColorMode, palette: Palette, { hue, muted, ground, ...rest }: Look): TextStyle => {
+  if (mode === 'none') return {};
+  if (ground !== undefined) return onGround(mode, ground);
+  if (muted !== true) return { ...rest, color: hue && colorIn(mode, palette.hues[hue], palette.basic[hue]) };
+  return palette.muted !== undefined && hasOwnColors(mode)
+    ? { color: colorIn(mode, palette.muted) }
+    : { dimColor: palette.noFaint !== true };
+};
+
+const stylesBy = (style: (look: Look) => TextStyle): Styles =>
+  Object.fromEntries(Object.entries(LOOKS).map(([tone, look]) => [tone, style(look)])) as Styles;
+
+/** The selected row keeps the colours of its verdicts where the terminal has enough of them. */
+const barStyles = (mode: ColorMode, palette: Palette, tone: BarTone): Styles => {
+  if (tone !== 'cursor' || !hasOwnColors(mode)) {
+    const bar = styleOf(mode, palette, LOOKS[tone]);
+    // Without colours, a bar in a bar is what stands out.
+    return stylesBy((look) => (look.inverse && mode !== 'none' ? { ...bar, inverse: !bar.inverse } : bar));
+  }
+  const { ground, text, hues = palette.hues, muted } = palette.selected ?? SELECTED;
+  const plain = { backgroundColor: colorIn(mode, ground), color: colorIn(mode, text) };
+  return stylesBy((look) => {
+    const own = styleOf(mode, { ...palette, hues, muted }, look);
+    return { ...plain, ...own, color: own.color ?? plain.color };
+  });
+};
+
+/** Creates the glyphs and tones of a named theme for a terminal. */
+export const createTheme = ({ ascii, isUtf8 = true, color, name = 'default' }: ThemeOptions): Theme => {
+  const palette = PALETTES[name];
+  // Components are drawn again when they get another theme, so each is made once.
+  const onBars = new Map<BarTone, Theme>();
+  const theme: Theme = {
+    ascii,
+    isUtf8,
+    hasGrounds: color !== 'none',
+    symbols: ascii ? ASCII : UNICODE,
+    glyph: (verdict) => GLYPHS[verdict][ascii ? 1 : 0],
+    border: ascii ? 'classic' : 'round',
+    styles: stylesBy((look) => styleOf(color, palette, look)),
+    onBar: (tone) => {
+      const found = onBars.get(tone) ?? { ...theme, styles: barStyles(color, palette, tone) };
+      onBars.set(tone, found);
+      return found;
+    },
+  };
+  return theme;
+};
+
+/**
+ * The colour mode for a terminal. `wanted` is the configured value; `depth` is what the terminal supports, in bits
+ * (`tty.WriteStream.getColorDepth()`); `noColor` is true when NO_COLOR is set to anything.
+ */
+export const colorModeFor = (options: {
+  readonly wanted: boolean | 'auto';
+  readonly noColor: boolean;
+  readonly depth: number;
+}): ColorMode => {
+  if (options.depth <= 1) return options.wanted === true ? '16' : options.noColor ? 'mono' : 'none';
+  if (options.wanted === false || (options.wanted === 'auto' && options.noColor)) return 'mono';
+  if (options.depth >= 24) return 'truecolor';
+  return options.depth >= 8 ? '256' : '16';
+};

@@ -1,0 +1,55 @@
+/** Names actions and their targets. Every view, notice and outcome uses these texts. */
+import type { ActionRequest, ActionTarget, Verb } from '../action.ts';
+import { verbs } from './verbs.ts';
+
+/** "chainfire@node02", "flaredb-cluster-join@node03", "node02". */
+export const targetName = (target: ActionTarget): string => {
+  switch (target.kind) {
+    case 'instance':
+      return `${target.service}@${target.node}`;
+    case 'step':
+      return `${target.step}@${target.node}`;
+    case 'node':
+      return target.node;
+    default:
+      return target satisfies never;
+  }
+};
+
+/**
+ * The target without its node, as the operator types it to confirm a risky action: the service, the step or the node.
+ */
+export const targetWord = (target: ActionTarget): string => {
+  switch (target.kind) {
+    case 'instance':
+      return target.service;
+    case 'step':
+      return target.step;
+    case 'node':
+      return target.node;
+    default:
+      return target satisfies never;
+  }
+};
+
+/** "chainfire on node02", "node02". */
+export const targetPhrase = (target: ActionTarget): string =>
+  target.kind === 'node' ? target.node : `${targetWord(target)} on ${target.node}`;
+
+/** "restart", "reset failed", "bring up". */
+export const verbPhrase = (verb: Verb): string => verb.replace('-', ' ');
+
+/** "restart chainfire@node02". */
+export const actionName = ({ verb, target }: ActionRequest): string => `${verb} ${targetName(target)}`;
+
+/** What a whole node stands for: a node itself is not started or stopped, but the services on it are. */
+const ON_NODE = { services: 'all services on ', units: 'all on ', 'boot-target': '' } as const;
+
+/** "Restart chainfire on node02", "Stop all services on node02", "Bring up node02". */
+export const actionTitle = ({ verb, target }: ActionRequest): string => {
+  const { title, onNode } = verbs[verb];
+  return `${title} ${target.kind === 'node' ? ON_NODE[onNode] : ''}${targetPhrase(target)}`;
+};
+
+/** A unit's name without the suffix `.service`. */
+export const unitLabel = (unit: string): string => unit.replace(/\.service$/u, '');

@@ -1,0 +1,200 @@
+/**
+ * Tells which systemctl commands the account may run on a node, from the rights that were checked beforehand, and
+ * explains refusals. Pure.
+ */
+
+import type { NodeName } from '../inventory.ts';
+import type { NodeRights, Privilege } from '../observation.ts';
+import { sentenceList } from '../text/durations.ts';
+import { isUserUnit } from '../topology/user-units.ts';
+import type { UnitName } from '../topology.ts';
+import { rulesOf } from './sudo-rule.ts';
+import { VERBS, type Verb, verbs } from './verbs.ts';
+
+/** A unit that no node has: an account that may act on this one may act on any unit. */
+export const ANY_UNIT: UnitName = 'plasmatop-any.service';
+
+/** Stands for every job: a sudo rule cannot name the jobs of one unit. */
+const ANY_JOB = '1';
+
+/** The command behind `sudo -n`, exactly as an action sends it. */
+export const rightsQuestion = (verb: Verb, unit: UnitName): readonly string[] => [
+  'systemctl',
+  ...verbs[verb].systemctl,
+  '--',
+  verbs[verb].namesJobs ? ANY_JOB : unit,
+];
+
+export const rightsKey = (words: readonly string[]): string => words.join(' ');
+
+/** None of the commands that the console uses is allowed. */
+export const isPowerless = (rights: NodeRights): boolean => {
+  switch (rights.by) {
+    case 'sudo':
+      return rights.may.size > 0 && [...rights.may.values()].every((allowed) => !allowed);
+    case 'account':
+      return rights.privilege === 'none';
+    case 'unknown':
+      return false;
+    default:
+      return rights satisfies never;
+  }
+};
+
+type SudoRights = Extract<NodeRights, { readonly by: 'sudo' }>;
+
+/** Whether sudo allows `words` (without `sudo -n`). Undefined when this command was not checked: then it is tried. */
+const mayRun = (rights: SudoRights, words: readonly string[]): boolean | undefined => {
+  const known = rights.may.get(rightsKey(words));
+  if (known !== undefined) return known;
+  const isJob = /^\d+$/u.test(words.at(-1) ?? '');
+  const any = [...words.slice(0, words.indexOf('--') + 1), isJob ? ANY_JOB : ANY_UNIT];
+  const ofAny = rights.may.get(rightsKey(any));
+  return ofAny === true || isJob ? ofAny : isPowerless(rights) ? false : undefined;
+};
+
+/**
+ * The units whose start limit the account may clear, in groups of one command each. An account without this right may
+ * still start and restart. A sudo rule for single units does not match a command that names several.
+ */
+export const clearable = (
+  rights: NodeRights | undefined,
+  units: readonly UnitName[],
+): readonly (readonly UnitName[])[] => {
+  if (units.length === 0) return [];
+  const may = (unit: UnitName): boolean | undefined =>
+    rights?.by === 'sudo' ? mayRun(rights, rightsQuestion('reset-failed', unit)) : undefined;
+  if (may(ANY_UNIT) !== false) return [units];
+  return units.filter((unit) => may(unit) === true).map((unit) => [unit]);
+};
+
+const remedyFor = (node: NodeName, rights: NodeRights): string => {
+  const rules = rulesOf(node, rights.by === 'sudo' ? rights.systemctl : undefined);
+  // An account that may run everything with a password looks like one that may run nothing.
+  const asks = isPowerless(rights) ? ', or set ssh.sudoAsks: true if sudo asks for your password' : '';
+  return `allow it in ${rules}${asks}, see docs/rights.md`;
+};
+
+const isRefused = (rights: NodeRights, command: readonly string[]): boolean => {
+  const [sudo, , ...words] = command;
+  switch (rights.by) {
+    case 'sudo':
+      return sudo === 'sudo' && mayRun(rights, words) === false;
+    case 'account':
+      return sudo !== 'sudo' && isPowerless(rights);
+    case 'unknown':
+      return false;
+    default:
+      return rights satisfies never;
+  }
+};
+
+/**
+ * Why the node would refuse what the last of these commands does; empty when it is allowed, or when the rights are not
+ * known. The others only prepare it.
+ */
+export const rightsRefusals = (
+  node: NodeName,
+  rights: NodeRights | undefined,
+  commands: readonly (readonly string[])[],
+): string[] => {
+  const command = commands.at(-1);
+  if (rights === undefined || command === undefined || !isRefused(rights, command)) return [];
+  const remedy =
+    command[0] === 'sudo'
+      ? remedyFor(node, rights)
+      : 'without polkit only root can do it: set ssh.sudo: true, or let ssh log in as root, see docs/rights.md';
+  return [`no right to \`${command.join(' ')}\` on ${node}: ${remedy}`];
+};
+
+/** A warning in the confirmation, for accounts whose rights only a try can show. */
+export const rightsDoubt = (node: NodeName, rights: NodeRights | undefined): string | undefined =>
+  rights?.by === 'account' && rights.privilege === 'untold'
+    ? `polkit on ${node} may refuse it: only a try shows`
+    : undefined;
+
+/**
+ * Whether the verb is allowed on this unit, or on any unit of the node when none is given. Undefined when not known:
+ * then it is tried.
+ */
+const mayUse = (rights: SudoRights, verb: Verb, unit?: UnitName): boolean | undefined => {
+  if (unit !== undefined) return mayRun(rights, rightsQuestion(verb, unit));
+  const start = rightsKey(rightsQuestion(verb, ''));
+  const answers = [...rights.may].flatMap(([key, allowed]) => (key.startsWith(start) ? [allowed] : []));
+  return answers.length === 0 ? undefined : answers.some(Boolean);
+};
+
+/** Why a verb is not offered, short enough for the footer and the help. Undefined when nothing is known against it. */
+export const verbBarred = (
+  node: NodeName,
+  rights: NodeRights | undefined,
+  verb: Verb,
+  unit?: UnitName,
+): string | undefined => {
+  if (unit !== undefined && isUserUnit(unit)) return undefined;
+  const systemctl = `systemctl ${verbs[verb].systemctl.join(' ')}`;
+  switch (rights?.by) {
+    case 'sudo': {
+      if (mayUse(rights, verb, unit) !== false) return undefined;
+      const what = isPowerless(rights) ? 'anything with sudo' : `sudo ${systemctl}`;
+      return `this account may not run ${what} on ${node}: see docs/rights.md`;
+    }
+    case 'account':
+      return isPowerless(rights)
+        ? `only root may run ${systemctl} on ${node}, there is no polkit: see docs/rights.md`
+        : undefined;
+    case 'unknown':
+    case undefined:
+      return undefined;
+    default:
+      return rights satisfies never;
+  }
+};
+
+const ACCOUNT_WORDS: Readonly<Record<Privilege, string>> = {
+  root: '',
+  polkit: '',
+  untold: 'polkit does not allow this account to control every unit; it may allow some',
+  none: 'no polkit: only root can control units, and this account is not root',
+};
+
+/** "sudo: restart ok; start, stop, reset-failed no"; empty when everything is allowed, or nothing is known. */
+export const rightsText = (rights: NodeRights): string => {
+  switch (rights.by) {
+    case 'sudo':
+      return sudoText(rights);
+    case 'account':
+      return ACCOUNT_WORDS[rights.privilege];
+    case 'unknown':
+      return '';
+    default:
+      return rights satisfies never;
+  }
+};
+
+const sudoText = (rights: SudoRights): string => {
+  if (isPowerless(rights)) return 'sudo runs nothing for this account without a password';
+  const of = (wanted: (answers: readonly boolean[]) => boolean): string => {
+    const verbs = VERBS.filter((verb) => {
+      const start = rightsKey(rightsQuestion(verb, ''));
+      const any = rights.may.get(`${start}${ANY_UNIT}`);
+      const answers = [...rights.may].flatMap(([key, allowed]) =>
+        key.startsWith(start) && key !== `${start}${ANY_UNIT}` ? [allowed] : [],
+      );
+      return wanted(any === true ? [true] : answers);
+    });
+    return sentenceList(verbs);
+  };
+  const isAll = (answers: readonly boolean[]): boolean => answers.length > 0 && answers.every(Boolean);
+  const isNone = (answers: readonly boolean[]): boolean => answers.length > 0 && !answers.some(Boolean);
+  const some = of((answers) => answers.some(Boolean) && !answers.every(Boolean));
+  const none = of(isNone);
+  if (some === '' && none === '') return '';
+  const all = of(isAll);
+  const parts = [
+    all === '' ? '' : `${all} ok`,
+    some === '' ? '' : `${some} for some units`,
+    none === '' ? '' : `${none} no`,
+  ];
+  return `sudo: ${parts.filter((part) => part !== '').join('; ')}`;
+};

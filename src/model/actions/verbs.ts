@@ -1,0 +1,190 @@
+/** Defines each verb: its systemctl commands, its targets, its effects and its words. */
+import type { AccountSystemd } from '../observation.ts';
+import { systemdName } from '../topology/user-units.ts';
+import type { UnitName } from '../topology.ts';
+
+export type VerbSpec = {
+  readonly targets: readonly ('instance' | 'step' | 'node')[];
+  /** What the verb acts on when its target is a whole node. `units`: services and first-boot steps. */
+  readonly onNode: 'services' | 'units' | 'boot-target';
+  /** The state of a unit in which the verb applies; absent if that is not decided by one state. */
+  readonly fits?: 'down' | 'up' | 'failed';
+  /** The systemctl command, without its units. */
+  readonly systemctl: readonly string[];
+  /** Begins the title of an action: "Restart" chainfire on node02. */
+  readonly title: string;
+  /** "alice has been restarting …" */
+  readonly doing: string;
+  /** "alice restarted …" */
+  readonly did: string;
+  /** "found: run again 3 s after the command"; absent if `did` says it. */
+  readonly done?: string;
+  /** How the end of the action is found: see actions/outcome/track.ts. */
+  readonly tracking: 'start' | 'rerun' | 'bring-up' | 'stop' | 'reset' | 'cancel';
+  /** The command names the systemd jobs of the units, by id, in place of the units. */
+  readonly namesJobs?: true;
+  /** Units that require the named ones go down with them. */
+  readonly takesAlong?: true;
+  /** Units that the named ones require or want are started as well if they are down. */
+  readonly pullsIn?: true;
+  /** The units do not answer and have no vote, during the action or from then on. */
+  readonly interrupts?: true;
+  /** The units stay down: nothing starts them again. */
+  readonly leavesDown?: true;
+  /** The action starts its units, and ends only when they are healthy and stay so. */
+  readonly needsHealth?: true;
+};
+
+/**
+ * Rerun and bring-up only hand their job to systemd (`--no-block`). While a node boots, the job may wait for minutes; a
+ * command that waits with it would be lost with the connection, and the result shows in the unit anyway.
+ */
+const specs = {
+  restart: {
+    targets: ['instance', 'node'],
+    onNode: 'services',
+    systemctl: ['restart'],
+    title: 'Restart',
+    doing: 'restarting',
+    did: 'restarted',
+    tracking: 'start',
+    takesAlong: true,
+    interrupts: true,
+    needsHealth: true,
+  },
+  start: {
+    targets: ['instance', 'step', 'node'],
+    onNode: 'services',
+    fits: 'down',
+    systemctl: ['start'],
+    title: 'Start',
+    doing: 'starting',
+    did: 'started',
+    tracking: 'start',
+    pullsIn: true,
+    needsHealth: true,
+  },
+  /** The unit does not come back by itself. */
+  stop: {
+    targets: ['instance', 'node'],
+    onNode: 'services',
+    fits: 'up',
+    systemctl: ['stop'],
+    title: 'Stop',
+    doing: 'stopping',
+    did: 'stopped',
+    tracking: 'stop',
+    takesAlong: true,
+    interrupts: true,
+    leavesDown: true,
+  },
+  'reset-failed': {
+    targets: ['instance', 'step', 'node'],
+    onNode: 'units',
+    fits: 'failed',
+    systemctl: ['reset-failed'],
+    title: 'Clear the failed state of',
+    doing: 'resetting',
+    did: 'reset',
+    done: 'failed state cleared',
+    tracking: 'reset',
+  },
+  /** Restarts what failed, after resetting its failed state. */
+  rerun: {
+    targets: ['instance', 'step'],
+    onNode: 'boot-target',
+    systemctl: ['restart', '--no-block'],
+    title: 'Rerun',
+    doing: 'rerunning',
+    did: 'reran',
+    done: 'run again',
+    tracking: 'rerun',
+    takesAlong: true,
+    interrupts: true,
+    needsHealth: true,
+  },
+  /** Starts everything on a node that is down and should run. */
+  'bring-up': {
+    targets: ['node'],
+    onNode: 'boot-target',
+    systemctl: ['start', '--no-block'],
+    title: 'Bring up',
+    doing: 'bringing up',
+    did: 'brought up',
+    tracking: 'bring-up',
+    needsHealth: true,
+  },
+  /** Removes a unit's job from systemd's queue. What already runs for it goes on. */
+  cancel: {
+    targets: ['instance', 'step'],
+    onNode: 'units',
+    systemctl: ['cancel'],
+    title: 'Cancel the systemd job of',
+    doing: 'cancelling the job of',
+    did: 'cancelled the job of',
+    done: 'job cancelled',
+    tracking: 'cancel',
+    namesJobs: true,
+  },
+} as const satisfies Readonly<Record<string, VerbSpec>>;
+
+export type Verb = keyof typeof specs;
+
+export const verbs: Readonly<Record<Verb, VerbSpec>> = specs;
+
+export const isVerb = (word: string): word is Verb => Object.hasOwn(verbs, word);
+
+export const VERBS: readonly Verb[] = Object.keys(verbs).filter(isVerb);
+
+/** The command returns before systemd has finished the job. */
+export const isHandedOver = (verb: Verb): boolean => verbs[verb].systemctl.includes('--no-block');
+
+/**
+ * `silent`: sudo never asks, and fails at once when the right is missing. `asks`: sudo reads a password from its input.
+ */
+export type SudoMode = 'none' | 'silent' | 'asks';
+
+const LEAD: Readonly<Record<SudoMode, readonly string[]>> = {
+  none: [],
+  silent: ['sudo', '-n'],
+  asks: ['sudo', '-S', '--prompt='],
+};
+
+type Named = {
+  /** Units, or the ids of their jobs. */
+  readonly names: readonly string[];
+  /** The units whose start limit is cleared first, one group for each command. */
+  readonly cleared: readonly (readonly UnitName[])[];
+  readonly sudo: SudoMode;
+  /** Present for units of the account's own systemd, which needs no sudo. */
+  readonly account?: AccountSystemd;
+};
+
+/** The words that reach the systemd of these units. */
+const leadOf = ({ sudo, account }: Pick<Named, 'sudo' | 'account'>): readonly string[] => {
+  if (account === undefined) return [...LEAD[sudo], 'systemctl'];
+  const { runtimeDir } = account;
+  return [
+    ...(runtimeDir === undefined ? [] : ['env', `XDG_RUNTIME_DIR=${runtimeDir}`]),
+    ...['systemctl', '--user'],
+  ];
+};
+
+/**
+ * The commands to run on the node. One systemctl call names all units, so that systemd orders them.
+ *
+ * systemd counts every start towards the start limit, also those by hand. Beyond it, a restart stops a healthy unit and
+ * systemd refuses to start it again. The count cannot be read, so `reset-failed` always clears it first.
+ */
+export const verbCommands = (
+  { systemctl }: VerbSpec,
+  { names, cleared, ...to }: Named,
+): readonly (readonly string[])[] => {
+  // `systemctl cancel` without an id would cancel every job of the node.
+  if (names.length === 0) return [];
+  const lead = leadOf(to);
+  return [
+    ...cleared.map((group) => [...lead, 'reset-failed', '--', ...group.map(systemdName)]),
+    [...lead, ...systemctl, '--', ...names.map(systemdName)],
+  ];
+};

@@ -1,0 +1,34 @@
+/** Fits text into one line: short lists of nodes, and truncation with an ellipsis. */
+
+import type { NodeName } from '../inventory.ts';
+import { plural, sentenceList } from './durations.ts';
+import { nodeRanges } from './node-ranges.ts';
+
+/** "both nodes", "all 3 nodes" */
+export const allNodes = (total: number): string =>
+  total === 2 ? 'both nodes' : `all ${plural(total, 'node')}`;
+
+/** "node02", "node02 and node03", "all 3 nodes", "17 nodes". */
+export const onNodes = (nodes: readonly NodeName[], total: number): string => {
+  if (nodes.length > 1 && nodes.length === total) return allNodes(total);
+  return nodes.length <= 3 ? sentenceList(nodes) : `${nodes.length} nodes`;
+};
+
+/** "node02, node03"; from four on "node[062-065]" or, where that is longer, "ash, birch, cedar +14". */
+export const listNodes = (nodes: readonly NodeName[]): string => {
+  if (nodes.length <= 3) return nodes.join(', ');
+  const listed =
+    nodes.length === 4 ? nodes.join(', ') : `${nodes.slice(0, 3).join(', ')} +${nodes.length - 3}`;
+  const ranges = nodeRanges(nodes);
+  return ranges.length <= listed.length ? ranges : listed;
+};
+
+export const LINE_CHARS = 76;
+
+/** Truncates a line that is too long, and marks the cut with an ellipsis. */
+export const fitLine = (text: string, maxChars = LINE_CHARS): string =>
+  text.length <= maxChars ? text : `${text.slice(0, Math.max(0, maxChars - 1)).trimEnd()}…`;
+
+/** The first of these lines that fits; if none does, the last one, truncated. */
+export const firstThatFits = (lines: readonly string[]): string =>
+  lines.find((line) => line.length <= LINE_CHARS) ?? fitLine(lines.at(-1) ?? '');

@@ -1,0 +1,90 @@
+/** Computes the schedule of a check: its own settings where it has them, else the common ones. */
+import type { CheckFacts, CheckSchedule, ClusterFacts } from '../cluster.ts';
+import type { CheckId } from '../inventory.ts';
+import type { CheckSpec, Service, ServiceName, Topology } from '../topology.ts';
+
+/** Returns `common` itself when the check has no settings of its own: this runs for every check at every judgement. */
+export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedule => {
+  const { fall, rise, intervalMs, timeoutMs } = spec;
+  if ((fall ?? rise ?? intervalMs ?? timeoutMs) === undefined) return common;
+  return {
+    fall: fall ?? common.fall,
+    rise: rise ?? common.rise,
+    intervalMs: intervalMs ?? common.intervalMs,
+    timeoutMs: timeoutMs ?? common.timeoutMs,
+  };
+};
+
+/** True when the check has passed or failed as many times in a row as its schedule requires. */
+export const isSure = (
+  { target, passesInRow, failuresInRow }: CheckFacts,
+  common: CheckSchedule,
+): boolean => {
+  const { fall, rise } = scheduleOf(target.spec, common);
+  return passesInRow >= rise || failuresInRow >= fall;
+};
+
+/** How often a service can show something new: the interval of its most frequent check, ms. */
+export const signalsEveryMs = (
+  { checks }: Pick<Service, 'checks'>,
+  { intervalMs }: CheckSchedule,
+): number => {
+  let leastMs: number | undefined;
+  for (const spec of checks) {
+    const ownMs = spec.intervalMs ?? intervalMs;
+    if (leastMs === undefined || ownMs < leastMs) leastMs = ownMs;
+  }
+  return leastMs ?? intervalMs;
+};
+
+/** How often the cluster can show something new, ms. `ssh`: systemd snapshots are taken as well. */
+export const anySignalEveryMs = ({ services }: Topology, common: CheckSchedule, ssh: boolean): number => {
+  const paced = services.filter(({ checks }) => checks.length > 0);
+  if (ssh || paced.length === 0)
+    return Math.min(common.intervalMs, ...paced.map((one) => signalsEveryMs(one, common)));
+  return Math.min(...paced.map((one) => signalsEveryMs(one, common)));
+};
+
+/** The longest poll interval of any of these checks, ms. */
+export const slowestMs = (
+  checks: readonly { readonly id: CheckId }[],
+  facts: ClusterFacts,
+  { intervalMs }: CheckSchedule,
+): number =>
+  checks.reduce(
+    (mostMs, { id }) => Math.max(mostMs, facts.checks.get(id)?.target.spec.intervalMs ?? intervalMs),
+    checks.length === 0 ? intervalMs : 0,
+  );
+
+/** The shortest timeout of any of these checks, ms: if all timed out, none answered within this time. */
+export const leastTimeoutMs = (
+  checks: readonly { readonly id: CheckId }[],
+  facts: ClusterFacts,
+  { timeoutMs }: CheckSchedule,
+): number =>
+  checks.length === 0
+    ? timeoutMs
+    : Math.min(...checks.map(({ id }) => facts.checks.get(id)?.target.spec.timeoutMs ?? timeoutMs));
+
+/** A recovered service must stay healthy for at least this many polls. */
+const MIN_STABLE_POLLS = 2;
+
+/**
+ * How long these services must stay healthy to count as stable, ms: as long as it takes to detect a failure, and at
+ * least two polls. Checks with a longer interval than the common one count with the common one, because a caller that
+ * waits for them requests extra polls.
+ */
+export const stableMs = (
+  topology: Topology,
+  common: CheckSchedule,
+  services: readonly ServiceName[],
+): number => {
+  const checks = topology.services.flatMap((one) => (services.includes(one.name) ? one.checks : []));
+  const paces = checks.length === 0 ? [common] : checks.map((spec) => scheduleOf(spec, common));
+  return Math.max(
+    ...paces.map(
+      ({ fall, rise, intervalMs }) =>
+        Math.max(MIN_STABLE_POLLS, fall, rise) * Math.min(intervalMs, common.intervalMs),
+    ),
+  );
+};

@@ -1,0 +1,252 @@
+/**
+ * Looks up dependencies between services, and lists the checks and units that an inventory calls for. Pure; computes no
+ * verdicts.
+ */
+import type { CheckTarget, ClusterNode, Inventory } from '../inventory.ts';
+import { checkId, instanceId } from '../inventory.ts';
+import type { NodeUnits } from '../observation.ts';
+import type { CheckSpec, Service, ServiceName, Step, Topology, UnitName } from '../topology.ts';
+import { fits, hasUnit, unitNames, unitsThere } from './service-units.ts';
+
+/**
+ * A direct dependency between services: on the same node by Requires= or Wants=, or `needs` on any node. After= alone
+ * only orders.
+ */
+export type Dependency = { readonly service: ServiceName; readonly by: 'requires' | 'needs' | 'wants' };
+
+/**
+ * Those that need it work without it, only worse, as without a cache: the topology names what its loss degrades, and
+ * nothing that it takes away.
+ */
+const isDispensable = ({ impact }: Service): boolean =>
+  impact.some(({ severity }) => severity === 'degraded') &&
+  impact.every(({ severity }) => severity !== 'lost');
+
+/** What it needs on any node, in two parts: what it cannot work without, and what it only works better with. */
+export const needsOf = (
+  topology: Topology,
+  { needs }: Pick<Service, 'needs'>,
+): { readonly vital: readonly ServiceName[]; readonly helpful: readonly ServiceName[] } => {
+  const isHelpful = (name: ServiceName): boolean => {
+    const service = serviceByName(topology, name);
+    return service !== undefined && isDispensable(service);
+  };
+  return { vital: needs.filter((name) => !isHelpful(name)), helpful: needs.filter(isHelpful) };
+};
+
+/** The service fails without the other one. */
+export const isHard = ({ by }: Pick<Dependency, 'by'>): boolean => by !== 'wants';
+
+/** A service in the tree of dependencies, drawn once, under its strongest dependency. */
+export type DependencyNode = {
+  readonly service: ServiceName;
+  /** How it depends on the service above; absent at a root. */
+  readonly edge?: Dependency['by'];
+  /** Its other dependencies, which the tree does not draw. */
+  readonly also: readonly Dependency[];
+  readonly children: readonly DependencyNode[];
+};
+
+export const serviceByName = (topology: Topology, name: ServiceName): Service | undefined =>
+  topology.services.find((service) => service.name === name);
+
+/** Where a node is known, `topologyOn` must tell which of several services with this unit runs there. */
+export const serviceByUnit = (topology: Topology, unit: UnitName): Service | undefined =>
+  topology.services.find((service) => hasUnit(service, unit));
+
+/** The first-boot step with this unit or this short name. */
+export const stepByName = (topology: Topology, name: string): Step | undefined =>
+  topology.firstBoot.steps.find((step) => step.unit === name || step.name === name);
+
+/**
+ * Every unit that systemd stops and restarts together with `unit`, because it requires it directly or through others:
+ * nearest first, services before first-boot steps at the same distance. `unit` itself is not included. `isThere`:
+ * whether the node has a unit; a missing one passes nothing on to its dependents.
+ */
+export const requiredBy = (
+  topology: Topology,
+  unit: UnitName,
+  isThere: (unit: UnitName) => boolean = () => true,
+): UnitName[] => {
+  // One unit of a service may require another one of it.
+  const units = [...topology.services, ...topology.firstBoot.steps].flatMap((of) =>
+    unitNames(of).map((name) => ({ name, requires: of.requires })),
+  );
+  const found: UnitName[] = [];
+  const seen = new Set([unit]);
+  let front = [unit];
+  while (front.length > 0) {
+    const next = units.filter(
+      ({ name, requires }) =>
+        !seen.has(name) &&
+        isThere(name) &&
+        requires.some((required) => front.some((other) => fits(other, required))),
+    );
+    front = [...new Set(next.map(({ name }) => name))];
+    for (const name of front) {
+      seen.add(name);
+      found.push(name);
+    }
+  }
+  return found;
+};
+
+/** The services that this one depends on, hard ones first; an unknown name has none. */
+export const dependenciesOf = (topology: Topology, name: ServiceName): Dependency[] => {
+  const service = serviceByName(topology, name);
+  if (service === undefined) return [];
+  const found = new Map<ServiceName, Dependency>();
+  const add = (names: readonly ServiceName[], by: Dependency['by']): void => {
+    for (const other of names)
+      if (other !== name && !found.has(other)) found.set(other, { service: other, by });
+  };
+  // Several services may have the unit: which of them is meant depends on the node.
+  const named = (units: readonly UnitName[]) =>
+    units
+      .filter((unit) => !hasUnit(service, unit))
+      .flatMap((unit) => topology.services.filter((one) => hasUnit(one, unit)))
+      .map((one) => one.name);
+  add(named(service.requires), 'requires');
+  add(service.needs, 'needs');
+  add(named(service.wants), 'wants');
+  return [...found.values()];
+};
+
+/** The services that depend on this one directly, in topology order. */
+export const dependentsOf = (topology: Topology, name: ServiceName): Dependency[] =>
+  topology.services.flatMap((service) => {
+    const dependency = dependenciesOf(topology, service.name).find((entry) => entry.service === name);
+    return dependency === undefined ? [] : [{ service: service.name, by: dependency.by }];
+  });
+
+/** Every service without which this one cannot run: hard dependencies followed to the end, nearest first, itself excluded. */
+export const hardClosure = (topology: Topology, name: ServiceName): ServiceName[] => {
+  const found = new Set<ServiceName>([name]);
+  for (const current of found) {
+    for (const dependency of dependenciesOf(topology, current)) {
+      if (isHard(dependency)) found.add(dependency.service);
+    }
+  }
+  found.delete(name);
+  return [...found];
+};
+
+/** Every service whose unit systemd starts only after this one's, directly or through others, itself excluded. */
+export const startedAfter = (topology: Topology, name: ServiceName): ReadonlySet<ServiceName> => {
+  const own = serviceByName(topology, name);
+  const found = new Set<UnitName>(own === undefined ? [] : unitNames(own));
+  for (const before of found) {
+    for (const service of topology.services) {
+      if (!service.after.some((unit) => fits(before, unit))) continue;
+      for (const unit of unitNames(service)) found.add(unit);
+    }
+  }
+  return new Set(
+    topology.services
+      .filter((service) => found.has(service.unit) && own !== undefined && !hasUnit(own, service.unit))
+      .map((service) => service.name),
+  );
+};
+
+type Placed = {
+  readonly depth: number;
+  readonly parent?: Dependency;
+  readonly also: readonly Dependency[];
+};
+
+/**
+ * The dependencies as trees for drawing. Each service appears exactly once: under a service that it requires if there
+ * is one, else under one that it wants; among several, under the deepest. Siblings and roots keep the topology's order.
+ */
+export const dependencyForest = (topology: Topology): DependencyNode[] => {
+  const placed = new Map<ServiceName, Placed>();
+  const place = (name: ServiceName): void => {
+    const dependencies = dependenciesOf(topology, name);
+    const depthOf = (dependency: Dependency): number => placed.get(dependency.service)?.depth ?? -1;
+    // A dependency that is not placed yet closes a cycle; it cannot be a parent.
+    const [parent] = dependencies
+      .filter((dependency) => depthOf(dependency) >= 0)
+      .sort((a, b) => Number(isHard(b)) - Number(isHard(a)) || depthOf(b) - depthOf(a));
+    placed.set(name, {
+      depth: parent === undefined ? 0 : depthOf(parent) + 1,
+      parent,
+      also: dependencies.filter((dependency) => dependency !== parent),
+    });
+  };
+
+  const names = topology.services.map((service) => service.name);
+  const isReady = (name: ServiceName): boolean =>
+    !placed.has(name) && dependenciesOf(topology, name).every((entry) => placed.has(entry.service));
+  while (placed.size < names.length) {
+    const ready = names.filter(isReady);
+    const forced = names.find((name) => !placed.has(name));
+    if (ready.length > 0) ready.forEach(place);
+    else if (forced !== undefined) place(forced);
+    else break;
+  }
+
+  const childrenOf = (name: ServiceName | undefined): DependencyNode[] =>
+    names.flatMap((child) => {
+      const entry = placed.get(child);
+      if (entry === undefined || entry.parent?.service !== name) return [];
+      return [
+        {
+          service: child,
+          edge: entry.parent?.by,
+          also: entry.also,
+          children: childrenOf(child),
+        },
+      ];
+    });
+  return childrenOf(undefined);
+};
+
+const targetOf = (node: ClusterNode, service: Service, spec: CheckSpec): CheckTarget => {
+  const instance = instanceId(service.name, node.name);
+  const via = spec.host === undefined ? node.via : 'ssh';
+  return {
+    id: checkId(instance, spec.id),
+    instance,
+    service: service.name,
+    node: node.name,
+    spec,
+    host: spec.host?.replace('{address}', node.address) ?? node.address,
+    port: node.ports.get(spec.port) ?? spec.port,
+    ...(via && { via }),
+    serverName: node.serverName ?? node.address,
+  };
+};
+
+/** Every probe that the inventory calls for: node by node, its services in topology order, their checks in order. */
+export const expectedTargets = (topology: Topology, inventory: Inventory): CheckTarget[] =>
+  inventory.nodes.flatMap((node) =>
+    topology.services
+      .filter((service) => node.services.includes(service.name))
+      .flatMap((service) => service.checks.map((spec) => targetOf(node, service, spec))),
+  );
+
+/** Where systemd's `StateDirectory=` puts it, unless the topology says otherwise. */
+export const dataFolder = ({ name, dataDir }: Pick<Service, 'name' | 'dataDir'>): string =>
+  dataDir ?? `/var/lib/${name}`;
+
+export const dataFolders = (topology: Topology, node: ClusterNode): readonly string[] => [
+  ...new Set(topology.services.filter(({ name }) => node.services.includes(name)).map(dataFolder)),
+];
+
+/**
+ * The units to ask a node's systemd about: those of its services, then its first-boot steps. `snapshot`: the units that
+ * the node has are named in place of patterns.
+ */
+export const watchedUnits = (
+  topology: Topology,
+  node: ClusterNode,
+  snapshot?: Pick<NodeUnits, 'units'>,
+): readonly UnitName[] => {
+  const names = [
+    ...topology.services.filter((service) => node.services.includes(service.name)).flatMap(unitNames),
+    ...topology.firstBoot.steps
+      .filter((step) => step.service === undefined || node.services.includes(step.service))
+      .map((step) => step.unit),
+  ];
+  return snapshot === undefined ? names : unitsThere(names, snapshot);
+};

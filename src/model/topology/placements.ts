@@ -1,0 +1,78 @@
+/**
+ * Indexes which service runs on which node, once per topology and inventory, so that judging uses numbers, not names.
+ */
+import {
+  type CheckId,
+  checkId,
+  type InstanceId,
+  type Inventory,
+  instanceId,
+  type NodeName,
+} from '../inventory.ts';
+import type { Service, ServiceName, Topology } from '../topology.ts';
+
+/** One service on one node, with the ids of its checks. */
+export type Placement = {
+  readonly id: InstanceId;
+  readonly service: Service;
+  readonly node: NodeName;
+  readonly checks: readonly CheckId[];
+  /** Its index in `Placements.all`. */
+  readonly index: number;
+  /** The index of its node in the inventory. */
+  readonly at: number;
+};
+
+export type ServicePlaces = {
+  readonly places: readonly Placement[];
+  readonly ids: readonly InstanceId[];
+  /** By node index: the index in `places` of the instance on that node. */
+  readonly slots: readonly (number | undefined)[];
+};
+
+export type Placements = {
+  /** Service by service in the topology's order, node by node in the inventory's. */
+  readonly all: readonly Placement[];
+  readonly byService: ReadonlyMap<ServiceName, ServicePlaces>;
+  /** By node index; within a node in the node's own order of services. */
+  readonly byNode: readonly (readonly Placement[])[];
+};
+
+const placesBy = new WeakMap<Inventory, { readonly topology: Topology; readonly places: Placements }>();
+
+const layOut = (topology: Topology, inventory: Inventory): Placements => {
+  const all: Placement[] = [];
+  const byService = new Map<ServiceName, ServicePlaces>();
+  for (const service of topology.services) {
+    const places: Placement[] = [];
+    const slots = inventory.nodes.map(({ name: node, services }, at) => {
+      if (!services.includes(service.name)) return undefined;
+      const id = instanceId(service.name, node);
+      const checks = service.checks.map((spec) => checkId(id, spec.id));
+      return places.push({ id, service, node, checks, index: all.length + places.length, at }) - 1;
+    });
+    all.push(...places);
+    byService.set(service.name, { places, ids: places.map(({ id }) => id), slots });
+  }
+  const onNode = Map.groupBy(all, ({ at }) => at);
+  const byNode = inventory.nodes.map(({ services }, at) => {
+    const order = new Map(services.map((name, index) => [name, index]));
+    const here = onNode.get(at) ?? [];
+    return here.toSorted((a, b) => (order.get(a.service.name) ?? 0) - (order.get(b.service.name) ?? 0));
+  });
+  return { all, byService, byNode };
+};
+
+/** Returns the same object for the same topology and inventory. */
+export const placesOf = (topology: Topology, inventory: Inventory): Placements => {
+  const known = placesBy.get(inventory);
+  if (known?.topology === topology) return known.places;
+  const places = layOut(topology, inventory);
+  placesBy.set(inventory, { topology, places });
+  return places;
+};
+
+const NOWHERE: ServicePlaces = { places: [], ids: [], slots: [] };
+
+export const placementsIn = ({ byService }: Placements, name: ServiceName): ServicePlaces =>
+  byService.get(name) ?? NOWHERE;

@@ -1,0 +1,73 @@
+/**
+ * Tells services with the same unit apart: two clusters of one program may both run as `patroni.service`, but on
+ * different nodes. Pure.
+ */
+import type { ClusterNode, Inventory, NodeName } from '../inventory.ts';
+import type { Service, ServiceName, Topology, UnitName } from '../topology.ts';
+import { serviceByUnit } from './graph.ts';
+import { unitNames } from './service-units.ts';
+
+/** The first unit, or pattern, that both services have. */
+export const unitInBoth = (one: Service, other: Service): UnitName | undefined =>
+  unitNames(one).find((unit) => unitNames(other).includes(unit));
+
+type Alike = ReadonlyMap<ServiceName, readonly ServiceName[]>;
+
+const known = new WeakMap<Topology, { readonly alike: Alike; readonly byNode: Map<string, Topology> }>();
+
+const lookedAt = (topology: Topology) => {
+  const before = known.get(topology);
+  if (before !== undefined) return before;
+  const { services } = topology;
+  const alike = new Map(
+    services.flatMap((service): [ServiceName, readonly ServiceName[]][] => {
+      const others = services.filter((other) => other !== service && unitInBoth(service, other));
+      return others.length === 0 ? [] : [[service.name, others.map(({ name }) => name)]];
+    }),
+  );
+  const found = { alike, byNode: new Map() };
+  known.set(topology, found);
+  return found;
+};
+
+/** For each service that shares a unit with others: the others. */
+export const servicesAlike = (topology: Topology): Alike => lookedAt(topology).alike;
+
+/**
+ * The topology without those services whose unit is another service on this node. What is looked up in it by a unit is
+ * the service that the node runs.
+ */
+export const topologyOn = (topology: Topology, node: Pick<ClusterNode, 'services'> | undefined): Topology => {
+  const { alike, byNode } = lookedAt(topology);
+  if (alike.size === 0 || node === undefined) return topology;
+  const runs = new Set(node.services);
+  const absent = new Set(
+    [...alike].flatMap(([name, others]) =>
+      !runs.has(name) && others.some((other) => runs.has(other)) ? [name] : [],
+    ),
+  );
+  if (absent.size === 0) return topology;
+  const key = [...absent].join(' ');
+  const here = byNode.get(key) ?? {
+    ...topology,
+    services: topology.services.filter(({ name }) => !absent.has(name)),
+  };
+  byNode.set(key, here);
+  return here;
+};
+
+type Placed = { readonly topology: Topology; readonly inventory: Inventory };
+
+/** The same for the name of a node. */
+export const topologyAt = ({ topology, inventory }: Placed, node: NodeName): Topology =>
+  servicesAlike(topology).size === 0
+    ? topology
+    : topologyOn(
+        topology,
+        inventory.nodes.find(({ name }) => name === node),
+      );
+
+/** Whether a unit belongs to the same service on both nodes, or to none on either. */
+export const isSameService = (placed: Placed, unit: UnitName, one: NodeName, other: NodeName): boolean =>
+  one === other ||
+  serviceByUnit(topologyAt(placed, one), unit)?.name === serviceByUnit(topologyAt(placed, other), unit)?.name;

@@ -1,0 +1,74 @@
+/** Tells which units belong to a service: one, several, or all of a node that fit `ceph-osd@*.service`. Pure. */
+import type { NodeUnits, UnitFacts } from '../observation.ts';
+import type { Service, Step, UnitName } from '../topology.ts';
+
+/** A unit name, or a pattern for the instances of a template. */
+type Named = { readonly unit: UnitName; readonly moreUnits?: readonly UnitName[] };
+
+/** What may stand for the `*`. The names come from nodes and are used in commands. */
+const INSTANCE = /^[\w:.@\\-]{1,200}$/u;
+
+export const isPattern = (name: UnitName): boolean => name.includes('*');
+
+/** Whether the name is this one, or fits this pattern. */
+export const fits = (pattern: UnitName, unit: UnitName): boolean => {
+  if (pattern === unit) return true;
+  const star = pattern.indexOf('*');
+  if (star === -1) return false;
+  const [before, after] = [pattern.slice(0, star), pattern.slice(star + 1)];
+  return (
+    unit.length >= pattern.length &&
+    unit.startsWith(before) &&
+    unit.endsWith(after) &&
+    INSTANCE.test(unit.slice(before.length, unit.length - after.length))
+  );
+};
+
+/** The names and patterns of its units, as the topology has them. */
+export const unitNames = ({ unit, moreUnits = [] }: Named): readonly UnitName[] => [unit, ...moreUnits];
+
+export const hasUnit = ({ unit, moreUnits }: Named, name: UnitName): boolean =>
+  fits(unit, name) || moreUnits?.some((other) => fits(other, name)) === true;
+
+/** It may consist of more than one unit on a node. */
+export const hasSeveral = ({ unit, moreUnits }: Named): boolean => moreUnits !== undefined || isPattern(unit);
+
+/** Some of these names, as a set that also knows patterns. */
+export type UnitSet = Pick<ReadonlySet<UnitName>, 'has'>;
+
+export const unitSet = (names: readonly UnitName[]): UnitSet => {
+  const exact = new Set(names);
+  const patterns = names.filter(isPattern);
+  return patterns.length === 0
+    ? exact
+    : { has: (name) => exact.has(name) || patterns.some((pattern) => fits(pattern, name)) };
+};
+
+/** `ceph-osd@2` comes before `ceph-osd@10`. */
+export const byUnitName = new Intl.Collator('en', { numeric: true }).compare;
+
+/**
+ * Puts the units of a node in the place of each pattern. A pattern that no unit fits stays: systemctl and journalctl
+ * understand it, too.
+ */
+export const unitsThere = (
+  names: readonly UnitName[],
+  snapshot: Pick<NodeUnits, 'units'> | undefined,
+): readonly UnitName[] => {
+  if (!names.some(isPattern)) return names;
+  const known = (snapshot?.units ?? []).map(({ unit }) => unit);
+  const there = names.flatMap((name) => {
+    const found = isPattern(name) ? known.filter((unit) => fits(name, unit)) : [];
+    return found.length === 0 ? [name] : found.toSorted(byUnitName);
+  });
+  return [...new Set(there)];
+};
+
+/** The facts of all units of a service on a node, in the order of their names. */
+export const unitsOf = (
+  service: Service | Step,
+  snapshot: Pick<NodeUnits, 'units'> | undefined,
+): readonly UnitFacts[] =>
+  unitsThere(unitNames(service), snapshot).flatMap(
+    (name) => snapshot?.units.find(({ unit }) => unit === name) ?? [],
+  );

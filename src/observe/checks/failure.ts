@@ -1,0 +1,192 @@
+/** Maps errors of Node, undici and OpenSSL to the kinds of probe failures. All error codes are listed here. */
+import { unreadText } from '../../diagnose/facts/readable.ts';
+import { codeOf } from '../../lib/error-code.ts';
+import { tryRead } from '../../lib/try-read.ts';
+import type { ProbeFailureKind } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+
+export type ProbeFailure = { readonly kind: ProbeFailureKind; readonly detail: string };
+
+/** Code of plasmatop's own error for a configured authority, certificate or key that OpenSSL cannot use. */
+export const TLS_MATERIAL_CODE = 'PLASMATOP_TLS_MATERIAL';
+
+/** Code of plasmatop's own error for a check that ssh does not carry to the node. */
+export const NO_WAY_CODE = 'PLASMATOP_NO_WAY';
+
+const DETAIL_CHARS = 200;
+
+/** Creates a failure with one line of detail that is safe to show. */
+export const probeFailure = (kind: ProbeFailureKind, detail: string): ProbeFailure => ({
+  kind,
+  detail: sanitiseLine(detail, DETAIL_CHARS),
+});
+
+/**
+ * What `read` makes of an answer; the failure `unread` if it throws, or if it `mayBeSlow` and takes too long. `read` must
+ * have no effects.
+ */
+export const readOrFail = <T>(
+  read: () => T,
+  mayBeSlow: boolean,
+): T | { readonly answer?: undefined; readonly failure: ProbeFailure } => {
+  const tried = tryRead(read, mayBeSlow);
+  return tried.ok ? tried.value : { failure: probeFailure('unread', unreadText(tried.why)) };
+};
+
+type Entry = readonly [kind: ProbeFailureKind, words?: string];
+
+/** For each code the kind and, where the library's own message does not help an operator, a better text. */
+const CODES: Readonly<Record<string, Entry>> = {
+  ECONNREFUSED: ['refused'],
+
+  ETIMEDOUT: ['timeout'],
+  UND_ERR_CONNECT_TIMEOUT: ['timeout'],
+  UND_ERR_HEADERS_TIMEOUT: ['timeout'],
+  UND_ERR_BODY_TIMEOUT: ['timeout'],
+
+  EHOSTUNREACH: ['unreachable'],
+  ENETUNREACH: ['unreachable'],
+  EHOSTDOWN: ['unreachable'],
+  ENETDOWN: ['unreachable'],
+  EADDRNOTAVAIL: ['unreachable'],
+  EAFNOSUPPORT: ['unreachable'],
+  // The next four are faults of the machine that the console runs on, so their texts must not blame the node.
+  EACCES: ['unreachable', 'not sent: this host forbids it (EACCES), see its firewall'],
+  EPERM: ['unreachable', 'not sent: this host forbids it (EPERM), see its firewall'],
+  EMFILE: ['unreachable', 'not sent: this host has no file descriptors left (EMFILE), raise ulimit -n'],
+  ENFILE: ['unreachable', 'not sent: this host has no file descriptors left (ENFILE)'],
+
+  [NO_WAY_CODE]: ['ssh'],
+
+  ENOTFOUND: ['dns'],
+  EAI_AGAIN: ['dns'],
+  EAI_FAIL: ['dns'],
+  EAI_NODATA: ['dns'],
+  EAI_NONAME: ['dns'],
+
+  CERT_HAS_EXPIRED: ['tls-expired', 'certificate has expired'],
+  CERT_NOT_YET_VALID: ['tls-expired', 'certificate is not yet valid'],
+
+  ERR_TLS_CERT_ALTNAME_INVALID: ['tls-name'],
+  HOSTNAME_MISMATCH: ['tls-name'],
+
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: ['tls-untrusted', 'certificate of an unknown authority'],
+  UNABLE_TO_GET_ISSUER_CERT: ['tls-untrusted', 'certificate of an unknown authority'],
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: ['tls-untrusted', 'certificate of an unknown authority'],
+  SELF_SIGNED_CERT_IN_CHAIN: ['tls-untrusted', 'certificate of an unknown authority (self-signed in chain)'],
+  DEPTH_ZERO_SELF_SIGNED_CERT: ['tls-untrusted', 'self-signed certificate'],
+  CERT_SIGNATURE_FAILURE: ['tls-untrusted'],
+  CERT_UNTRUSTED: ['tls-untrusted'],
+  CERT_REJECTED: ['tls-untrusted'],
+  CERT_REVOKED: ['tls-untrusted', 'certificate is revoked'],
+  CERT_CHAIN_TOO_LONG: ['tls-untrusted'],
+  INVALID_CA: ['tls-untrusted'],
+  INVALID_PURPOSE: ['tls-untrusted'],
+  PATH_LENGTH_EXCEEDED: ['tls-untrusted'],
+  [TLS_MATERIAL_CODE]: ['tls-untrusted'],
+  // Here the node does not trust the console: the client certificate is missing or from the wrong authority.
+  ALERT_CERTIFICATE_REQUIRED: ['tls-untrusted', 'the node asks for a client certificate'],
+  ALERT_UNKNOWN_CA: ['tls-untrusted', 'the node does not trust our client certificate'],
+  ALERT_BAD_CERTIFICATE: ['tls-untrusted', 'the node rejects our client certificate'],
+  ALERT_CERTIFICATE_UNKNOWN: ['tls-untrusted', 'the node rejects our client certificate'],
+  ALERT_CERTIFICATE_EXPIRED: ['tls-untrusted', 'the node rejects our client certificate: expired'],
+  // TLS 1.2 has no specific alert for a missing client certificate.
+  ALERT_HANDSHAKE_FAILURE: [
+    'protocol',
+    'the node breaks off the TLS handshake: no client certificate, or no common cipher',
+  ],
+
+  ALERT_NO_APPLICATION_PROTOCOL: ['protocol', 'answers, but not with HTTP/2, which gRPC needs'],
+  ERR_HTTP2_ERROR: ['protocol', 'answers, but not with HTTP/2, which gRPC needs'],
+  ALERT_PROTOCOL_VERSION: ['protocol', 'offers no version of TLS that is accepted here'],
+  ERR_SSL_UNSUPPORTED_PROTOCOL: ['protocol', 'offers no version of TLS that is accepted here'],
+  ERR_SSL_WRONG_VERSION_NUMBER: ['no-tls', 'answers, but not with TLS'],
+  ERR_SSL_PACKET_LENGTH_TOO_LONG: ['no-tls', 'answers, but not with TLS'],
+  ERR_SSL_HTTP_REQUEST: ['no-tls', 'answers, but not with TLS'],
+  EPROTO: ['protocol'],
+  ECONNRESET: ['protocol', 'connection reset or closed without an answer'],
+  EPIPE: ['protocol', 'connection reset or closed without an answer'],
+  UND_ERR_SOCKET: ['protocol', 'connection reset or closed without an answer'],
+  UND_ERR_RES_CONTENT_LENGTH_MISMATCH: ['protocol'],
+
+  UND_ERR_HEADERS_OVERFLOW: ['too-large', 'header larger than 16 KiB'],
+  UND_ERR_RES_EXCEEDED_MAX_SIZE: ['too-large'],
+};
+
+/** The key in the table. OpenSSL puts the name of an SSL version into the codes of TLS alerts, and that name varies. */
+const keyOf = (code: string): string => code.replace(/^ERR_SSL_.*_ALERT_/, 'ALERT_');
+
+const messageOf = (error: unknown): string => {
+  // When several addresses were tried, the aggregate has no message of its own, so the first error is used.
+  if (error instanceof AggregateError && error.errors.length > 0) return messageOf(error.errors[0]);
+  // OpenSSL's full message contains an address, a file and a line; only its reason is readable.
+  if (codeOf(error).startsWith('ERR_SSL_') && 'reason' in (error as object)) {
+    return `broken TLS: ${wordsOf((error as { reason: unknown }).reason)}`;
+  }
+  // undici 8 gives parser errors no code: they are recognised by name, and the fault is in the brackets.
+  if (error instanceof Error && error.name === 'HTTPParserError') {
+    return `not HTTP: ${error.message.replace(/^Response does not match the HTTP\/1\.1 protocol \((.*)\)$/u, '$1')}`;
+  }
+  return error instanceof Error ? error.message : wordsOf(error);
+};
+
+/** Any value can be thrown, even one that cannot be converted to text, such as an object without a prototype. */
+const wordsOf = (thrown: unknown): string => {
+  try {
+    return String(thrown);
+  } catch {
+    return 'failed without a reason';
+  }
+};
+
+/**
+ * undici reports an unrequested status 100 or 101 with the same code as a closed connection; only the message differs.
+ */
+const isUnrequestedReply = (error: unknown): string | undefined =>
+  error instanceof Error && /^bad (?:response|upgrade)$/u.test(error.message)
+    ? 'answers with 100 or 101, which was not asked for'
+    : undefined;
+
+/**
+ * Converts an error to a failure. An error that is not in the table becomes a `protocol` failure with its own message.
+ */
+export const failureOf = (error: unknown): ProbeFailure => {
+  const code = keyOf(codeOf(error) || (error instanceof AggregateError ? codeOf(error.errors[0]) : ''));
+  const entry = Object.hasOwn(CODES, code) ? CODES[code] : undefined;
+  const [kind, words] = entry ?? (['protocol'] as const);
+  const text = isUnrequestedReply(error) ?? words;
+  return probeFailure(kind, text ?? (messageOf(error) || code || 'failed without a reason'));
+};
+
+/** The part of a probe that was in progress. */
+export type Stage = 'name' | 'connect' | 'tls' | 'answer' | 'body';
+
+/**
+ * The failure of a probe that ended before its answer, by timeout or because it was stopped. `refusal` is the error of
+ * an address that refused, while others stayed silent.
+ */
+export const overdueFailure = (
+  why: 'timeout' | 'aborted',
+  stage: Stage,
+  timeoutMs: number,
+  refusal?: unknown,
+): ProbeFailure => {
+  if (why === 'aborted') return probeFailure('timeout', 'stopped before it was answered');
+  if (refusal !== undefined) return failureOf(refusal);
+  switch (stage) {
+    case 'name':
+      return probeFailure('dns', `no answer from the resolver within ${timeoutMs} ms`);
+    case 'connect':
+      return probeFailure('timeout', `no connection within ${timeoutMs} ms`);
+    case 'tls':
+      return probeFailure('timeout', `connected, but no TLS within ${timeoutMs} ms`);
+    case 'answer':
+      return probeFailure('timeout', `no answer within ${timeoutMs} ms`);
+    case 'body':
+      return probeFailure('timeout', `answer begun, but unfinished after ${timeoutMs} ms`);
+    default: {
+      const never: never = stage;
+      return never;
+    }
+  }
+};

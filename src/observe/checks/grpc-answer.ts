@@ -1,0 +1,70 @@
+/**
+ * The request and the answer of the gRPC health service. Both are single messages with one field, and the connection is
+ * that of the other HTTP checks: a gRPC library would bring its own, which knows neither our deadlines nor ssh.
+ */
+import { GRPC_STATES, type GrpcAnswer, type GrpcCheck } from '../../model/checks/grpc.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { type ProbeFailure, probeFailure } from './failure.ts';
+import type { HttpReply } from './http-answer.ts';
+
+/** A flag for compression and four bytes of length come before each message. */
+const PREFIX_BYTES = 5;
+/** Field 1 as a string, and as a number. */
+const [STRING_1, NUMBER_1] = [0x0a, 0x08];
+
+const UNIMPLEMENTED = '12';
+const NOT_FOUND = '5';
+
+/** `HealthCheckRequest { string service = 1; }` */
+export const grpcRequest = ({ service }: GrpcCheck) => {
+  const name = Buffer.from(service);
+  const { length } = name;
+  const size = length < 0x80 ? [length] : [(length & 0x7f) | 0x80, length >> 7];
+  const message = length === 0 ? name : Buffer.concat([Buffer.from([STRING_1, ...size]), name]);
+  const prefix = Buffer.alloc(PREFIX_BYTES);
+  prefix.writeUInt32BE(message.length, 1);
+  return {
+    method: 'POST',
+    path: '/grpc.health.v1.Health/Check',
+    headers: { 'content-type': 'application/grpc', te: 'trailers' },
+    body: Buffer.concat([prefix, message]),
+  } as const;
+};
+
+/** `HealthCheckResponse { ServingStatus status = 1; }`; a field with the value 0 is left out. */
+const stateOf = (body: Uint8Array): GrpcAnswer['state'] | undefined => {
+  if (body.length < PREFIX_BYTES || body[0] !== 0) return undefined;
+  const [field, state = 0] = body.subarray(PREFIX_BYTES);
+  return field === undefined || field === NUMBER_1 ? GRPC_STATES[state] : undefined;
+};
+
+/** What the health service says, and the reason if that is not SERVING. */
+export const readGrpcReply = (
+  { service }: GrpcCheck,
+  { status, body, fields = {}, broken }: HttpReply,
+): { readonly answer?: GrpcAnswer; readonly failure?: ProbeFailure } => {
+  if (status !== 200 || fields['content-type']?.startsWith('application/grpc') !== true) {
+    return { failure: probeFailure('protocol', `answers with HTTP ${status}, but not with gRPC`) };
+  }
+  if (broken !== undefined) return { failure: broken };
+  const code = fields['grpc-status'];
+  switch (code) {
+    case '0': {
+      const state = stateOf(body);
+      if (state === undefined)
+        return { failure: probeFailure('protocol', 'an answer that is no health status') };
+      const answer: GrpcAnswer = { kind: 'grpc', state };
+      return state === 'SERVING' ? { answer } : { answer, failure: probeFailure('status', `says ${state}`) };
+    }
+    case UNIMPLEMENTED:
+      return { failure: probeFailure('status', 'has no gRPC health service (UNIMPLEMENTED)') };
+    case NOT_FOUND:
+      return { failure: probeFailure('status', `its health service does not know "${service}" (NOT_FOUND)`) };
+    default: {
+      const message = sanitiseLine(fields['grpc-message'] ?? '', 100);
+      return {
+        failure: probeFailure('status', `gRPC status ${code ?? 'missing'}: ${message}`.replace(/: $/u, '')),
+      };
+    }
+  }
+};

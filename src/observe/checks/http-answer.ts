@@ -1,0 +1,237 @@
+/** Compares an HTTP reply with what the check expects and selects the part to keep. Pure. */
+import { query } from 'jsonpath-rfc9535';
+import type { HttpAnswer, HttpCheck, JsonScalar, SamplesRule } from '../../model/checks/http.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { sanitiseBlock, sanitiseLine } from '../../model/text/sanitise.ts';
+import type { OwnSchedule } from '../../model/topology.ts';
+import { type ProbeFailure, probeFailure } from './failure.ts';
+import { type Sample, sampleOf, samplesOf, shownSamples } from './metrics-text.ts';
+
+/**
+ * Not imported, because an import evaluates all exports of node:http. One of them, WebSocket, loads Node's own copy of
+ * undici in addition to ours.
+ */
+const { STATUS_CODES } = process.getBuiltinModule('node:http');
+
+/** How much of a body is kept, in characters. */
+export const BODY_KEPT_CHARS = 2048;
+const FIELDS_KEPT = 32;
+const FIELD_CHARS = 200;
+const NAME_CHARS = 64;
+const EXCERPT_CHARS = 60;
+
+export type HttpSpec = HttpCheck & OwnSchedule;
+
+/** The reply as received; none of it is trusted. */
+export type HttpReply = {
+  readonly status: number;
+  readonly statusText: string;
+  readonly location?: string;
+  readonly contentEncoding?: string;
+  /** What gRPC says in headers or trailers. */
+  readonly fields?: Readonly<Record<string, string>>;
+  readonly body: Uint8Array;
+  /** Why the body is incomplete; absent when it is complete. */
+  readonly broken?: ProbeFailure;
+};
+
+const lenient = new TextDecoder('utf-8');
+const strict = new TextDecoder('utf-8', { fatal: true });
+
+const decodeStrictly = (body: Uint8Array): string | undefined => {
+  try {
+    return strict.decode(body);
+  } catch {
+    return undefined;
+  }
+};
+
+const parse = (text: string): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+};
+
+const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+const scalar = (value: unknown): JsonScalar | undefined => {
+  if (typeof value === 'string') return sanitiseLine(value, FIELD_CHARS);
+  // 1e999 parses to Infinity, which JSON cannot represent.
+  if (typeof value === 'number') return Number.isFinite(value) ? value : String(value);
+  return typeof value === 'boolean' || value === null ? value : undefined;
+};
+
+/** The top-level scalars of a JSON object, at most 32: the fields that the check names first, then the others. */
+export const scalarFields = (
+  value: Record<string, unknown>,
+  wanted: readonly string[] = [],
+): Readonly<Record<string, JsonScalar>> => {
+  // Without a prototype, `__proto__` is an ordinary field name.
+  const fields: Record<string, JsonScalar> = Object.create(null);
+  let kept = 0;
+  for (const name of [...wanted.filter((one) => Object.hasOwn(value, one)), ...Object.keys(value)]) {
+    if (kept === FIELDS_KEPT) break;
+    const safeName = sanitiseLine(name, NAME_CHARS);
+    const field = scalar(value[name]);
+    if (field === undefined || Object.hasOwn(fields, safeName)) continue;
+    fields[safeName] = field;
+    kept += 1;
+  }
+  return fields;
+};
+
+const statusSummary = (spec: HttpSpec, reply: HttpReply): string => {
+  const reason = STATUS_CODES[reply.status] ?? sanitiseLine(reply.statusText, EXCERPT_CHARS);
+  const moved = reply.status >= 300 && reply.status < 400 && reply.location;
+  return [
+    `${reply.status} ${reason}`.trim(),
+    ...(moved ? [`redirects to ${sanitiseLine(moved, FIELD_CHARS / 2)}`] : []),
+    // A server error is unexpected whatever the check accepts.
+    ...(reply.status >= 500 || spec.status.join() === '200' ? [] : [`expected ${spec.status.join(' or ')}`]),
+  ].join(', ');
+};
+
+const excerpt = (text: string): string => sanitiseLine(text, EXCERPT_CHARS);
+
+/** What the check expects of a body, however it was asked for. */
+export type BodySpec = Pick<HttpSpec, 'body' | 'fields'>;
+
+/** The status alone decides; the body is only shown. */
+export const isBodyIgnored = ({ body, fields }: BodySpec): boolean =>
+  body === undefined && fields.length === 0;
+
+/** A pattern or a JSONPath of the topology can be slow even on a short answer. */
+export const hasOwnPattern = ({ body, fields }: BodySpec): boolean =>
+  body?.kind === 'pattern' || fields.some(({ name }) => name.startsWith('$') && /\.\.|\?/u.test(name));
+
+/** The values that the fields of the check name, from JSON or from metrics; undefined when the body is neither. */
+export const valuesIn = (
+  { body, fields }: BodySpec,
+  text: string,
+  value: unknown,
+): Readonly<Record<string, JsonScalar>> | undefined => {
+  const names = fields.map(({ name }) => name);
+  const paths = names.filter((name) => name.startsWith('$'));
+  const sizes = fields.flatMap(({ name, role }) => (role === 'cluster-size' ? [name] : []));
+  if (value !== undefined) {
+    const own = isObject(value) ? scalarFields(value, names) : {};
+    const found = paths.flatMap((path) => {
+      const scalars = query(value as Parameters<typeof query>[0], path).map(scalar);
+      // A program may list its members instead of counting them.
+      const isList = sizes.includes(path) && scalars.length > 0 && typeof scalars[0] !== 'number';
+      const found = isList ? scalars.length : scalars[0];
+      return found === undefined ? [] : [[path, found] as const];
+    });
+    return isObject(value) || found.length > 0 ? { ...own, ...Object.fromEntries(found) } : undefined;
+  }
+  if (body !== undefined && body.kind !== 'samples') return undefined;
+  const samples = [...names, ...(body === undefined ? [] : [body.name])].flatMap((name) => {
+    const sample = sampleOf(text, name);
+    return sample === undefined ? [] : [[name, sample] as const];
+  });
+  return samples.length === 0 ? undefined : Object.fromEntries(samples);
+};
+
+const wrongSamples = (text: string, { name, by, equals, any }: SamplesRule): readonly Sample[] => {
+  const samples = [...samplesOf(text, name)];
+  const isRight = ({ value }: Sample): boolean => value === equals;
+  const enough = new Set(any ? samples.filter(isRight).map(({ labels }) => labels.get(by)) : []);
+  return samples.filter((sample) => !isRight(sample) && !enough.has(sample.labels.get(by)));
+};
+
+/** The lines about what is wrong come first: the end of a long text is cut. */
+const ruledLines = (text: string, rule: SamplesRule): readonly string[] => {
+  const wrong = new Set(wrongSamples(text, rule).map(({ labels }) => labels.get(rule.by)));
+  const rank = ({ labels }: Sample): number => (wrong.has(labels.get(rule.by)) ? 0 : 1);
+  return shownSamples(text, rule.name)
+    .toSorted((a, b) => rank(a) - rank(b))
+    .map(({ line }) => line);
+};
+
+/** The samples that the check reads: a program reports thousands of others before them. */
+const samplesText = ({ body, fields }: BodySpec, text: string): string => {
+  const lines = fields.flatMap(({ name }) => samplesOf(text, name).next().value?.line ?? []);
+  return [...lines, ...(body?.kind === 'samples' ? ruledLines(text, body) : [])].join('\n');
+};
+
+/** How many labels a failure names. */
+const NAMED = 3;
+
+const samplesFailure = (text: string, rule: SamplesRule): ProbeFailure | undefined => {
+  const { name, by, otherwise } = rule;
+  if (sampleOf(text, name) === undefined) return probeFailure('body', `no ${name} in "${excerpt(text)}"`);
+  const wrong = [...new Set(wrongSamples(text, rule).map(({ labels }) => labels.get(by) ?? name))];
+  if (wrong.length === 0) return undefined;
+  const named = wrong.slice(0, NAMED).map((one) => sanitiseLine(one, NAME_CHARS));
+  const more = wrong.length > NAMED ? [`${wrong.length - NAMED} more`] : [];
+  return probeFailure('body', `${otherwise} ${sentenceList([...named, ...more])}`);
+};
+
+export const bodyFailure = (
+  spec: BodySpec,
+  text: string | undefined,
+  value: unknown,
+  values: HttpAnswer['json'],
+): ProbeFailure | undefined => {
+  if (text === undefined) return probeFailure('body', 'not valid UTF-8');
+  if (text.trim() === '') return probeFailure('body', 'empty body');
+  const { body, fields } = spec;
+  switch (body?.kind) {
+    case 'text':
+      return text.trim() === body.text
+        ? undefined
+        : probeFailure('body', `expected "${body.text}", got "${excerpt(text)}"`);
+    case 'pattern':
+      // The body comes from the node: a pattern that is slow on long texts must not stop the console.
+      return new RegExp(body.pattern, 'u').test(text.slice(0, BODY_KEPT_CHARS))
+        ? undefined
+        : probeFailure('body', `no match of /${body.pattern}/ in "${excerpt(text)}"`);
+    case 'samples':
+      return samplesFailure(text, body);
+    case 'json':
+      if (value === undefined) return probeFailure('body', `not JSON: ${excerpt(text)}`);
+      return isObject(value) ? undefined : probeFailure('body', `JSON, but not an object: ${excerpt(text)}`);
+    case undefined:
+      return fields.some(({ name }) => values !== undefined && Object.hasOwn(values, name))
+        ? undefined
+        : probeFailure('body', `no ${fields.map(({ name }) => name).join(', ')} in "${excerpt(text)}"`);
+    default:
+      return body satisfies never;
+  }
+};
+
+/** Returns the answer to keep and, when it is not the expected one, the reason. */
+export const readReply = (
+  spec: HttpSpec,
+  reply: HttpReply,
+): { readonly answer: HttpAnswer; readonly failure?: ProbeFailure } => {
+  const encoding = reply.contentEncoding?.trim().toLowerCase();
+  const compressed = encoding !== undefined && encoding !== '' && encoding !== 'identity';
+  const text = compressed ? '' : decodeStrictly(reply.body);
+  const value = text === undefined ? undefined : parse(text);
+  const values = text === undefined ? undefined : valuesIn(spec, text, value);
+  const told = text ?? lenient.decode(reply.body);
+  const isMetrics = value === undefined && values !== undefined;
+  const answer: HttpAnswer = {
+    kind: 'http',
+    status: reply.status,
+    body: sanitiseBlock(isMetrics ? samplesText(spec, told) : told, BODY_KEPT_CHARS),
+    ...(values !== undefined && { json: values }),
+  };
+  const wrongBody = (): ProbeFailure | undefined =>
+    reply.broken ??
+    (compressed
+      ? probeFailure('body', `compressed with ${excerpt(encoding)}, which was not asked for`)
+      : bodyFailure(spec, text, value, values));
+  // A wrong status is more useful than any fault of the body.
+  const isExpected = spec.status.includes(reply.status);
+  const failure = isExpected
+    ? isBodyIgnored(spec)
+      ? undefined
+      : wrongBody()
+    : probeFailure('status', statusSummary(spec, reply));
+  return failure === undefined ? { answer } : { answer, failure };
+};

@@ -1,0 +1,276 @@
+/**
+ * Probes HTTP, HTTPS and gRPC health checks, with one kept-alive connection per target, one deadline for the whole probe and a
+ * limited body size.
+ */
+import { Client, type Dispatcher } from 'undici';
+import { codeOf } from '../../lib/error-code.ts';
+import { SHORT_BYTES } from '../../lib/try-read.ts';
+import type { CheckTarget } from '../../model/inventory.ts';
+import type { Phases, ProbeResult } from '../../model/observation.ts';
+import { hostPort } from '../../model/text/host-port.ts';
+import { withCertificate } from './certificate.ts';
+import { startDeadline } from './deadline.ts';
+import { type ExchangeSpec, exchangeOf } from './exchange.ts';
+import {
+  failureOf,
+  overdueFailure,
+  type ProbeFailure,
+  probeFailure,
+  readOrFail,
+  type Stage,
+} from './failure.ts';
+import type { HttpReply } from './http-answer.ts';
+import { hasOwnPattern } from './http-answer.ts';
+import {
+  type Connection,
+  createDialler,
+  type DiallerOptions,
+  isOutdated,
+  keyOf,
+  usesTls,
+} from './http-connect.ts';
+import { createMask } from './mask.ts';
+import { startStopwatch } from './stopwatch.ts';
+
+/** The limit for everything received in one probe, against interim answers, status lines or chunks without end. */
+const ANSWER_SHARE = 4;
+
+/** Longer than usual poll intervals; the server's own Keep-Alive hint may shorten it. */
+const KEEP_ALIVE_MS = 120_000;
+/** How long before the end of the server's hint a connection is closed. */
+const KEEP_ALIVE_MARGIN_MS = 500;
+
+/** gRPC escapes its messages like a URL. */
+const unescapeText = (text: string): string => {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+};
+
+/** What gRPC says in headers or trailers. */
+const GRPC_FIELDS = ['content-type', 'grpc-status', 'grpc-message'];
+
+export type HttpProbe = {
+  readonly probe: (target: CheckTarget, spec: ExchangeSpec, signal: AbortSignal) => Promise<ProbeResult>;
+  /** Closes all connections, including those of running probes. */
+  readonly close: () => Promise<void>;
+};
+
+type Line = { readonly client: Client; readonly connection: Connection };
+type Head = Pick<HttpReply, 'status' | 'statusText' | 'location' | 'contentEncoding'>;
+
+const first = (value: string | string[] | undefined): string | undefined =>
+  Array.isArray(value) ? value.join(', ') : value;
+
+/** Front ends refuse a request whose Host header is not the name in TLS; the dialler connects to the host as configured. */
+const originOf = ({ spec, serverName, port }: CheckTarget): string =>
+  // A URL cannot contain the zone of a link-local address.
+  `${usesTls(spec) ? 'https' : 'http'}://${hostPort(serverName.replace(/%.*/, ''), port)}`;
+
+/** Converts an error after the status line to a failure of the body. */
+const brokenBody = (error: unknown, bytes: number): ProbeFailure =>
+  // undici 8 gives parser errors no code, only a name and llhttp's reason.
+  error instanceof Error && error.name === 'HTTPParserError' && !error.message.includes('EOF')
+    ? failureOf(error)
+    : probeFailure('body', `cut short after ${bytes} ${bytes === 1 ? 'byte' : 'bytes'}`);
+
+const STALE_CODES = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
+const isStale = (error: unknown): boolean => STALE_CODES.has(codeOf(error));
+
+/** Opens nothing before the first probe. */
+export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: number }): HttpProbe => {
+  const { tls, credentials, clock } = options;
+  const connectorFor = createDialler(options);
+  /** Holds connections between probes only, so that two probes of one target never share one. */
+  const idle = new Map<string, Line>();
+  const open = new Set<Line>();
+
+  const openLine = (target: CheckTarget): Line => {
+    const connection: Connection = { dials: 0, stage: 'connect', verifiedAtMs: 0 };
+    const client = new Client(originOf(target), {
+      connect: connectorFor(target, connection),
+      allowH2: false,
+      keepAliveTimeout: KEEP_ALIVE_MS,
+      keepAliveTimeoutThreshold: KEEP_ALIVE_MARGIN_MS,
+      // The probe's own deadline replaces these timeouts, which slowly arriving bytes would extend.
+      headersTimeout: 0,
+      bodyTimeout: 0,
+    });
+    const line: Line = { client, connection };
+    open.add(line);
+    return line;
+  };
+
+  const drop = async (line: Line): Promise<void> => {
+    open.delete(line);
+    // While connecting, the client does not know its socket yet and would not close it.
+    line.connection.reaching?.stop();
+    line.connection.socket?.destroy();
+    await line.client.destroy();
+  };
+
+  const take = (target: CheckTarget): Line => {
+    const key = keyOf(target);
+    const line = idle.get(key);
+    if (line === undefined) return openLine(target);
+    idle.delete(key);
+    if (!isOutdated(line.connection, clock, tls.insecure)) return line;
+    void drop(line);
+    return openLine(target);
+  };
+
+  const giveBack = (target: CheckTarget, line: Line): void => {
+    if (!open.has(line)) return;
+    const key = keyOf(target);
+    if (idle.has(key)) void drop(line);
+    else idle.set(key, line);
+  };
+
+  const probe = (target: CheckTarget, spec: ExchangeSpec, signal: AbortSignal): Promise<ProbeResult> =>
+    new Promise((resolve) => {
+      const atMs = clock.now();
+      const watch = startStopwatch(clock);
+      const { headers: own = {} } = credentials?.get(target.service) ?? {};
+      const mask = createMask(own);
+      let line = take(target);
+      const dialsBefore = line.connection.dials;
+      let retried = false;
+      let ended = false;
+      let sentMs: number | undefined;
+      let headMs: number | undefined;
+      let head: Head | undefined;
+      const fields: Record<string, string> = {};
+      const keepFields = (from: Readonly<Record<string, string | string[] | undefined>>): void => {
+        for (const name of GRPC_FIELDS) {
+          const value = first(from[name]);
+          if (value !== undefined) fields[name] = mask.text(unescapeText(value));
+        }
+      };
+      const { request, maxBytes, read } = exchangeOf(spec);
+      const chunks: Uint8Array[] = [];
+      let bytes = 0;
+
+      const dialled = (): boolean => retried || line.connection.dials > dialsBefore;
+      const stage = (): Stage => {
+        if (headMs !== undefined) return 'body';
+        return sentMs === undefined ? line.connection.stage : 'answer';
+      };
+
+      const phases = (): Phases => {
+        const nowMs = watch.now();
+        const { dnsMs, connectMs, tlsMs } = dialled() ? line.connection : {};
+        return {
+          ...(dnsMs !== undefined && { dnsMs }),
+          ...(connectMs !== undefined && { connectMs }),
+          ...(tlsMs !== undefined && { tlsMs }),
+          ...(headMs !== undefined && sentMs !== undefined && { firstByteMs: headMs - sentMs }),
+          ...(headMs !== undefined && { bodyMs: nowMs - headMs }),
+          ...watch.total(),
+        };
+      };
+
+      /** Ends the probe. `broken` means that the reply is incomplete; then the connection is not reused. */
+      const end = (broken?: ProbeFailure): void => {
+        if (ended) return;
+        ended = true;
+        endDeadline();
+        line.connection.onData = undefined;
+        const { certificate } = line.connection;
+        const common = {
+          atMs,
+          phases: phases(),
+          ...(certificate !== undefined && { certificate }),
+          ...(tls.insecure && usesTls(spec) && { insecure: true }),
+        };
+        if (broken === undefined) giveBack(target, line);
+        else void drop(line);
+
+        const reply = head && { ...head, fields, ...(broken && { broken }) };
+        const mayBeSlow = bytes > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
+        const reading =
+          reply && readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.concat(chunks)) }), mayBeSlow);
+        const failure = reading === undefined ? broken : reading.failure;
+        if (failure !== undefined) {
+          resolve({
+            ...common,
+            ok: false,
+            ...(reading?.answer && { answer: reading.answer }),
+            failure: withCertificate(failure, certificate, target.serverName, clock.now()),
+          });
+        } else if (reading?.answer !== undefined) resolve({ ...common, ok: true, answer: reading.answer });
+      };
+
+      /** Stops an endless reply that is neither header nor body; otherwise it would be read until the deadline. */
+      const watchSize = (): void => {
+        const { connection } = line;
+        const fromBytes = connection.socket?.bytesRead ?? 0;
+        connection.onData = () => {
+          if ((connection.socket?.bytesRead ?? 0) - fromBytes > ANSWER_SHARE * maxBytes) {
+            end(probeFailure('too-large', `answer larger than ${(ANSWER_SHARE * maxBytes) / 1024} KiB`));
+          }
+        };
+      };
+
+      const handler: Dispatcher.DispatchHandler = {
+        onRequestStart: () => {
+          sentMs = watch.now();
+          watchSize();
+        },
+        onResponseStart: (_controller, status, headers, statusText = '') => {
+          if (status < 200) return;
+          headMs = watch.now();
+          keepFields(headers);
+          const location = first(headers.location);
+          const contentEncoding = first(headers['content-encoding']);
+          head = {
+            status,
+            statusText: mask.text(statusText),
+            ...(location !== undefined && { location: mask.text(location) }),
+            ...(contentEncoding !== undefined && { contentEncoding: mask.text(contentEncoding) }),
+          };
+        },
+        onResponseData: (_controller, chunk) => {
+          const free = maxBytes - bytes;
+          chunks.push(chunk.length <= free ? chunk : chunk.subarray(0, free));
+          bytes += Math.min(chunk.length, free);
+          if (chunk.length > free) end(probeFailure('too-large', `body larger than ${maxBytes / 1024} KiB`));
+        },
+        onResponseEnd: (_controller, trailers) => {
+          keepFields(trailers);
+          end();
+        },
+        onResponseError: (_controller, reported) => {
+          const error = line.connection.error ?? reported;
+          // The node may close an idle connection just as the request is sent. That says nothing about its health, so
+          // the request is repeated once on a new connection.
+          if (!ended && open.has(line) && !dialled() && head === undefined && isStale(error)) {
+            retried = true;
+            sentMs = undefined;
+            void drop(line);
+            line = openLine(target);
+            ask();
+          } else end(head === undefined ? failureOf(error) : brokenBody(error, bytes));
+        },
+      };
+      const ask = (): void => {
+        const headers = { 'user-agent': 'plasmatop', ...request.headers, ...own };
+        line.client.dispatch({ ...request, headers }, handler);
+      };
+
+      const { timeoutMs = options.timeoutMs } = spec;
+      const endDeadline = startDeadline(timeoutMs, signal, (why) =>
+        end(overdueFailure(why, stage(), timeoutMs, line.connection.reaching?.refusal())),
+      );
+      ask();
+    });
+
+  return {
+    probe,
+    close: async () => {
+      idle.clear();
+      await Promise.all([...open].map(drop));
+    },
+  };
+};

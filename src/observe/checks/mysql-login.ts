@@ -1,0 +1,141 @@
+/**
+ * Logs in to MariaDB or MySQL as `plasmatop`, without a password, and reads variables. After 100 connections in a row
+ * without a login, the server refuses everything from the host that made them.
+ */
+import type { MysqlCheck } from '../../model/checks/mysql.ts';
+
+/** Each message has its length in three bytes, its number, and the rest. */
+const message = (number: number, body: Buffer): Buffer => {
+  const head = Buffer.alloc(4);
+  head.writeUIntLE(body.length, 0, 3);
+  head.writeUInt8(number, 3);
+  return Buffer.concat([head, body]);
+};
+
+/** CLIENT_LONG_PASSWORD, _PROTOCOL_41, _TRANSACTIONS, _SECURE_CONNECTION and _PLUGIN_AUTH. */
+const CAPABILITIES = 0x0008_a201;
+const UTF8 = 33;
+
+/** How the server checks passwords by default. Otherwise it first asks to do it in another way. */
+const PLUGINS = { mariadb: 'mysql_native_password', mysql: 'caching_sha2_password' } as const;
+
+/**
+ * Sent before the greeting of the server: if it hangs, and the connection is given up, it still finds a login there
+ * later and does not count the connection as broken.
+ */
+export const mysqlLogin = (kind: MysqlCheck['kind']): Buffer => {
+  const head = Buffer.alloc(32);
+  head.writeUInt32LE(CAPABILITIES, 0);
+  head.writeUInt32LE(0xff_ffff, 4);
+  head.writeUInt8(UTF8, 8);
+  return message(1, Buffer.concat([head, Buffer.from(`plasmatop\0\0${PLUGINS[kind]}\0`)]));
+};
+
+const QUERY = '\x03';
+const QUIT = message(0, Buffer.from([1]));
+
+/** What `role` follows from. */
+const ROLE_VARIABLES = ['read_only', 'wsrep_on', 'slave_running', 'slave_heartbeat_period'];
+
+/** Neither question needs a right. */
+const questions = (names: readonly string[]): readonly Buffer[] => {
+  const wanted = [...new Set([...ROLE_VARIABLES, ...names.filter((name) => /^\w{1,64}$/u.test(name))])];
+  const list = wanted.map((name) => `'${name}'`).join(', ');
+  return ['variables', 'status'].map((which) =>
+    message(0, Buffer.from(`${QUERY}show global ${which} where variable_name in (${list})`)),
+  );
+};
+
+type Message = { readonly number: number; readonly body: Buffer };
+
+/** The answer has about 20. Thousands of tiny ones would keep this process from its work. */
+const MESSAGES_MAX = 200;
+
+const messagesIn = (received: Buffer): readonly Message[] => {
+  const messages: Message[] = [];
+  let at = 0;
+  while (at + 4 <= received.length && messages.length < MESSAGES_MAX) {
+    const end = at + 4 + received.readUIntLE(at, 3);
+    if (end > received.length) break;
+    messages.push({ number: received.readUInt8(at + 3), body: received.subarray(at + 4, end) });
+    at = end;
+  }
+  return messages;
+};
+
+const isOk = ({ body }: Message): boolean => body[0] === 0;
+const isError = ({ body }: Message): boolean => body[0] === 0xff;
+/** Ends the columns of a table, and its rows. Before the login, it asks for another way to check the password. */
+const isEnd = ({ body }: Message): boolean => body[0] === 0xfe;
+
+/** The messages before the login, and those after it. */
+const parts = (received: Buffer): readonly [readonly Message[], readonly Message[] | undefined] => {
+  const messages = messagesIn(received);
+  const at = messages.findIndex(isOk);
+  return at === -1 ? [messages, undefined] : [messages.slice(0, at), messages.slice(at + 1)];
+};
+
+/** All that the server should have got by now, after the login. */
+export const mysqlReplies = (received: Buffer, names: readonly string[]): readonly Buffer[] => {
+  const [before, after] = parts(received);
+  const empty = before.filter(isEnd).map(({ number }) => message((number + 1) % 256, Buffer.alloc(0)));
+  return after === undefined ? empty : [...empty, ...questions(names), QUIT];
+};
+
+/** Two tables with two ends each. */
+const ENDS = 4;
+
+export const isWholeMysql = (received: Buffer): boolean => {
+  const [before, after = []] = parts(received);
+  return [...before, ...after].some(isError) || after.filter(isEnd).length >= ENDS;
+};
+
+export type MysqlError = { readonly text: string; readonly isForAll: boolean };
+
+/** Too many connections, shutdown, no memory, no thread. */
+const FOR_ALL = new Set([1040, 1053, 1037, 1038, 1041, 1135]);
+
+/** The error that it reports, such as "Too many connections"; undefined after a login. */
+export const mysqlError = (received: Buffer): MysqlError | undefined => {
+  const [before, after] = parts(received);
+  const error = [...before, ...(after ?? [])].find(isError);
+  if (error === undefined)
+    return after === undefined ? { text: 'no answer of MariaDB or MySQL', isForAll: false } : undefined;
+  if (error.body.length < 3) return { text: 'an error without a message', isForAll: false };
+  // Once it knows the client, it adds a code of five characters.
+  const text = error.body.toString('utf8', 3).replace(/^#.{5}/u, '');
+  return { text, isForAll: FOR_ALL.has(error.body.readUInt16LE(1)) };
+};
+
+/** A text of less than 251 bytes follows its length. */
+const cellsOf = ({ body }: Message): readonly [string, string] => {
+  const split = 1 + (body[0] ?? 0);
+  return [body.toString('utf8', 1, split), body.toString('utf8', split + 1, split + 1 + (body[split] ?? 0))];
+};
+
+/** A member of a Galera cluster has no role: all are equal. */
+const roleOf = (values: ReadonlyMap<string, string>): string | undefined => {
+  if (values.get('wsrep_on') === 'ON') return undefined;
+  if (values.get('slave_running') === 'ON') return 'replica';
+  const isReadOnly = values.get('read_only') !== 'OFF';
+  // MariaDB: it has followed another server. The one that took over for it is no longer read-only.
+  if (Number(values.get('slave_heartbeat_period') ?? 0) > 0) return isReadOnly ? 'cut off' : 'unknown';
+  return isReadOnly ? 'replica' : 'primary';
+};
+
+/**
+ * The variables by their names in lower case, and the `role` of a server that is not in a Galera cluster. MariaDB has
+ * the variables of Galera without a cluster, too, and then they say that it is disconnected.
+ */
+export const mysqlValues = (received: Buffer): ReadonlyMap<string, string> => {
+  const [, after = []] = parts(received);
+  let ends = 0;
+  const rows = after.filter((one) => {
+    if (isEnd(one)) ends += 1;
+    return ends % 2 === 1 && !isEnd(one);
+  });
+  const values = new Map(rows.map(cellsOf).map(([name, value]) => [name.toLowerCase(), value]));
+  const role = roleOf(values);
+  if (role === undefined) return values;
+  return new Map([...values, ['role', role] as const].filter(([name]) => !name.startsWith('wsrep_')));
+};

@@ -1,0 +1,140 @@
+/**
+ * Probes a target with the method that its check requires. Each method's code is loaded at its first use, not at
+ * start-up.
+ */
+import { unreadResult } from '../../diagnose/facts/readable.ts';
+import { readAnswer } from '../../diagnose/health/answer.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { tryRead } from '../../lib/try-read.ts';
+import type { CheckTarget, NodeName } from '../../model/inventory.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import { failureOf } from './failure.ts';
+import type { HttpProbe } from './http.ts';
+import type { Credentials, ProbeTls } from './http-connect.ts';
+import type { Way } from './reach.ts';
+import { startStopwatch } from './stopwatch.ts';
+import type { TlsProbe } from './tls.ts';
+import { createWays, type KnownWays } from './ways.ts';
+
+export type ProberOptions = {
+  readonly tls: ProbeTls;
+  readonly credentials?: ReadonlyMap<ServiceName, Credentials>;
+  /** Default timeout for a whole probe, including the name lookup. */
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+  /** In [0, 1). */
+  readonly random: () => number;
+  /** The ssh connection of a node; undefined without ssh. */
+  readonly link?: (node: NodeName) => Way | undefined;
+  /** Given when it is to outlive this prober. */
+  readonly knownWays?: KnownWays;
+};
+
+export type Prober = {
+  /**
+   * Polls a target once; never rejects. Takes at most its timeout, and as long again where it also has to try ssh. When
+   * the signal aborts, it resolves at once with a `timeout` failure; that result says nothing about the node and must be
+   * discarded.
+   */
+  readonly probe: (target: CheckTarget, signal: AbortSignal) => Promise<ProbeResult>;
+  /** Closes all connections. No probe may follow. */
+  readonly close: () => Promise<void>;
+};
+
+const NO_SSH: Way = {
+  state: () => ({ state: 'none' }),
+  isIndirect: async () => false,
+  forward: async () => ({
+    ok: false,
+    failure: {
+      kind: 'config',
+      detail: 'this check goes over ssh, which is off for the node',
+      remedy: 'remove "ssh: false" or "enabled: false" from the configuration',
+    },
+  }),
+};
+
+/** Opens and loads nothing yet. */
+export const createProber = (options: ProberOptions): Prober => {
+  const { clock } = options;
+  const wayTo = ({ via, node }: CheckTarget): Way | undefined =>
+    via === 'ssh' ? (options.link?.(node) ?? NO_SSH) : undefined;
+  let http: Promise<HttpProbe> | undefined;
+  const loadHttp = (): Promise<HttpProbe> => {
+    http ??= import('./http.ts').then(({ createHttpProbe }) => createHttpProbe({ ...options, wayTo }));
+    return http;
+  };
+
+  let tls: Promise<TlsProbe> | undefined;
+  const loadTls = (): Promise<TlsProbe> => {
+    tls ??= import('./tls.ts').then(({ createTlsProbe }) => createTlsProbe({ ...options, wayTo }));
+    return tls;
+  };
+
+  const dispatch = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
+    const { spec } = target;
+    const { timeoutMs = options.timeoutMs } = spec;
+    switch (spec.kind) {
+      case 'http':
+      case 'https':
+      case 'grpc':
+        return (await loadHttp()).probe(target, spec, signal);
+      case 'dns':
+        return (await import('./dns.ts')).probeDns(
+          target,
+          spec,
+          { ...options, timeoutMs, way: wayTo(target) },
+          signal,
+        );
+      case 'tcp':
+        if (spec.tls) return (await loadTls())(target, timeoutMs, signal);
+        return (await import('./tcp.ts')).probeTcp(target, { timeoutMs, clock, way: wayTo(target) }, signal);
+      case 'ldap':
+      case 'line':
+      case 'mongodb':
+      case 'mariadb':
+      case 'mqtt':
+      case 'mysql':
+      case 'postgresql': {
+        const [{ probeTcp }, { talkOf }] = await Promise.all([import('./tcp.ts'), import('./talk.ts')]);
+        const talk = talkOf(spec);
+        return probeTcp(target, { timeoutMs, clock, way: wayTo(target), talk }, signal);
+      }
+      default: {
+        const never: never = spec;
+        return never;
+      }
+    }
+  };
+
+  const attempt = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
+    const atMs = clock.now();
+    const watch = startStopwatch(clock);
+    try {
+      const result = await dispatch(target, signal);
+      // Whoever gets the result can rely on it: the judge, the poller, the search for services.
+      const read = tryRead(() => result.answer && readAnswer(target.spec, result));
+      return read.ok ? result : unreadResult(result, read.why);
+    } catch (error) {
+      // A host or path that cannot be requested at all: the target is wrong, and the console must go on.
+      return {
+        ok: false,
+        atMs,
+        phases: watch.total(),
+        failure: failureOf(error),
+      };
+    }
+  };
+  const byWay = createWays({
+    link: ({ node }) => options.link?.(node),
+    known: options.knownWays ?? new WeakMap(),
+  });
+
+  return {
+    probe: (target, signal) => byWay(target, (to) => attempt(to, signal), signal),
+    close: async () => {
+      await (await http)?.close();
+    },
+  };
+};

@@ -1,0 +1,139 @@
+/** Checks that a TCP port accepts connections, and if the check has something to say, what the service answers. */
+import { isIP, type Socket } from 'node:net';
+import type { Clock } from '../../lib/clock.ts';
+import { SHORT_BYTES } from '../../lib/try-read.ts';
+import type { CheckTarget } from '../../model/inventory.ts';
+import type { Phases, ProbeResult } from '../../model/observation.ts';
+import { startDeadline } from './deadline.ts';
+import {
+  failureOf,
+  overdueFailure,
+  type ProbeFailure,
+  probeFailure,
+  readOrFail,
+  type Stage,
+} from './failure.ts';
+import { reachTcp, type Way } from './reach.ts';
+import { startStopwatch } from './stopwatch.ts';
+import type { Talk } from './talk.ts';
+
+const ANSWER_MAX_BYTES = 65_536;
+/** All that has come is looked at with each piece. An honest answer comes in a few. */
+const PIECES_MAX = 1000;
+
+type Options = {
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+  readonly way?: Way | undefined;
+  readonly talk?: Talk;
+};
+
+const closedEarly = (): ProbeFailure =>
+  failureOf(Object.assign(new Error('closed without an answer'), { code: 'ECONNRESET' }));
+
+/** Sends the request and collects the answer. */
+const converse = (
+  socket: Socket,
+  { request, replies, isWhole }: Talk,
+  onFirstByte: () => void,
+  onOver: (received: Buffer, failure?: ProbeFailure) => void,
+): void => {
+  let received: Buffer = Buffer.alloc(0);
+  let replied = 0;
+  let pieces = 0;
+  const end = (failure?: ProbeFailure): void => onOver(received, failure);
+  const nextStep = (): { readonly failure?: ProbeFailure; readonly due?: readonly Buffer[] } => {
+    if (received.length > ANSWER_MAX_BYTES)
+      return { failure: probeFailure('too-large', `answer larger than ${ANSWER_MAX_BYTES / 1024} KiB`) };
+    if (pieces > PIECES_MAX)
+      return { failure: probeFailure('too-large', `answer in more than ${PIECES_MAX} pieces`) };
+    return isWhole?.(received) ? {} : { due: replies?.(received).slice(replied) ?? [] };
+  };
+  socket
+    .on('data', (chunk: Buffer) => {
+      if (received.length === 0) onFirstByte();
+      received = Buffer.concat([received, chunk]);
+      pieces += 1;
+      const step: ReturnType<typeof nextStep> = readOrFail(nextStep, false);
+      if (step.due === undefined) end(step.failure);
+      for (const reply of step.due ?? []) socket.write(reply);
+      replied += step.due?.length ?? 0;
+    })
+    // A service that refuses its clients often cuts the connection right after it has said why: the close follows.
+    .on('error', () => {})
+    .on('close', () => end(received.length === 0 || isWhole !== undefined ? closedEarly() : undefined));
+  // Not every protocol has a word for goodbye, but all services close a connection on which no more will come.
+  if (isWhole === undefined) socket.end(request);
+  else socket.write(request);
+};
+
+/** Connects to the target's host and port, and closes the connection in the end; never rejects. */
+export const probeTcp = (
+  target: CheckTarget,
+  { timeoutMs, clock, way, talk }: Options,
+  signal: AbortSignal,
+): Promise<ProbeResult> =>
+  new Promise((resolve) => {
+    const atMs = clock.now();
+    const watch = startStopwatch(clock);
+    const startedMs = watch.now();
+    let stage: Stage = isIP(target.host) === 0 ? 'name' : 'connect';
+    let resolvedMs: number | undefined;
+    let connectedMs: number | undefined;
+    let firstByteMs: number | undefined;
+    let socket: Socket | undefined;
+
+    const phases = (): Phases => ({
+      ...(resolvedMs !== undefined && { dnsMs: resolvedMs - startedMs }),
+      ...(connectedMs !== undefined && { connectMs: connectedMs - (resolvedMs ?? startedMs) }),
+      ...(connectedMs !== undefined &&
+        firstByteMs !== undefined && { firstByteMs: firstByteMs - connectedMs }),
+      ...watch.total(),
+    });
+    const end = (result: Pick<ProbeResult, 'answer'> & { readonly failure?: ProbeFailure }): void => {
+      endDeadline();
+      reaching.stop();
+      socket?.destroy();
+      const { answer, failure } = result;
+      const common = { atMs, phases: phases() };
+      if (failure !== undefined) resolve({ ...common, ok: false, failure, ...(answer && { answer }) });
+      else resolve({ ...common, ok: true, answer: answer ?? { kind: 'tcp' } });
+    };
+    const endDeadline = startDeadline(timeoutMs, signal, (why) =>
+      end({ failure: overdueFailure(why, stage, timeoutMs, reaching.refusal()) }),
+    );
+
+    const reaching = reachTcp({
+      host: target.host,
+      port: target.port,
+      way,
+      onResolved: () => {
+        resolvedMs = watch.now();
+        stage = 'connect';
+      },
+      onReached: (reached) => {
+        connectedMs = watch.now();
+        socket = reached;
+        if (talk === undefined) {
+          end({});
+          return;
+        }
+        stage = 'answer';
+        const onFirstByte = (): void => {
+          firstByteMs = watch.now();
+          stage = 'body';
+        };
+        converse(reached, talk, onFirstByte, (received, failure) =>
+          end(
+            failure === undefined
+              ? readOrFail(
+                  () => talk.read(received),
+                  talk.hasOwnPattern === true || received.length > SHORT_BYTES,
+                )
+              : { failure },
+          ),
+        );
+      },
+      onFailed: (error) => end({ failure: failureOf(error) }),
+    });
+  });

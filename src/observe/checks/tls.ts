@@ -1,0 +1,54 @@
+/** Checks that a port accepts TLS connections, with a certificate that is valid for the node. */
+import type { CheckTarget } from '../../model/inventory.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import { withCertificate } from './certificate.ts';
+import { startDeadline } from './deadline.ts';
+import { failureOf, overdueFailure, type ProbeFailure } from './failure.ts';
+import { type Connection, createDialler, type DiallerOptions } from './http-connect.ts';
+import { startStopwatch } from './stopwatch.ts';
+
+/** Makes the handshake and closes the connection. Rejects only if the configured certificates cannot be used. */
+export type TlsProbe = (target: CheckTarget, timeoutMs: number, signal: AbortSignal) => Promise<ProbeResult>;
+
+export const createTlsProbe = (options: DiallerOptions): TlsProbe => {
+  const { clock, tls } = options;
+  const connectorFor = createDialler(options);
+  return (target, timeoutMs, signal) =>
+    new Promise((resolve) => {
+      const atMs = clock.now();
+      const watch = startStopwatch(clock);
+      const connection: Connection = { dials: 0, stage: 'connect', verifiedAtMs: 0 };
+
+      const end = (failure?: ProbeFailure): void => {
+        endDeadline();
+        connection.reaching?.stop();
+        const { dnsMs, connectMs, tlsMs, certificate } = connection;
+        const common = {
+          atMs,
+          phases: {
+            ...(dnsMs !== undefined && { dnsMs }),
+            ...(connectMs !== undefined && { connectMs }),
+            ...(tlsMs !== undefined && { tlsMs }),
+            ...watch.total(),
+          },
+          ...(certificate !== undefined && { certificate }),
+          ...(tls.insecure && { insecure: true }),
+        };
+        if (failure === undefined) resolve({ ...common, ok: true, answer: { kind: 'tcp' } });
+        else {
+          const described = withCertificate(failure, certificate, target.serverName, clock.now());
+          resolve({ ...common, ok: false, failure: described });
+        }
+      };
+      const endDeadline = startDeadline(timeoutMs, signal, (why) => {
+        end(overdueFailure(why, connection.stage, timeoutMs, connection.reaching?.refusal()));
+        connection.socket?.destroy();
+      });
+
+      connectorFor(target, connection)({ hostname: '', protocol: '', port: '' }, (error, socket) => {
+        end(error === null ? undefined : failureOf(error));
+        // A service may log a connection that is not closed properly.
+        socket?.end(() => socket.destroy());
+      });
+    });
+};

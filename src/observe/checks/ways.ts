@@ -1,0 +1,119 @@
+/**
+ * Sends each check by the way that leads to its node: from this host, or from the node itself over its ssh connection.
+ * Where the configuration does not say which, it is found out.
+ */
+import { isUnreachable } from '../../diagnose/health/reachability.ts';
+import type { CheckId, CheckTarget } from '../../model/inventory.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import type { Way } from './reach.ts';
+
+/**
+ * How the ports of each node are reached, by its ssh connection. `direct`: one of them has accepted a connection from
+ * this host. `ssh`: they are closed to it. This holds as long as the node keeps its address.
+ */
+export type KnownWays = WeakMap<Way, { readonly address: string; readonly via: 'direct' | 'ssh' }>;
+
+type Probe = (target: CheckTarget) => Promise<ProbeResult>;
+
+export type WaysOptions = {
+  readonly link: (target: CheckTarget) => Way | undefined;
+  readonly known: KnownWays;
+};
+
+const LOOPBACK = '127.0.0.1';
+
+const isRefused = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'refused';
+
+/** The port has accepted a connection, even if its service hangs. A refusal may be that of a firewall. */
+const isAccepted = (result: ProbeResult): boolean =>
+  result.ok ||
+  result.phases.connectMs !== undefined ||
+  !(isRefused(result) || isUnreachable(result.failure.kind));
+
+const withRemark = (result: ProbeResult, remark: string): ProbeResult => {
+  if (result.ok) return result;
+  const { kind, detail } = result.failure;
+  return { ...result, failure: { kind, detail: `${detail}; ${remark}` } };
+};
+
+/** Returns a function that makes one check, with `probe` for each attempt. */
+export const createWays = ({ link, known }: WaysOptions) => {
+  /** Where on its node each port was found last. */
+  const accepted = new Map<string, string>();
+  /** How the last attempt of each check from this host ended. */
+  const attempts = new Map<CheckId, { readonly way: Way; readonly isAccepted: boolean }>();
+
+  /**
+   * Whether a port behind a jump host accepted a connection from this host when it was last tried, however long ago:
+   * some are checked less often than others.
+   */
+  const isNetworkOpen = async (): Promise<boolean> => {
+    for (const last of attempts.values()) if (last.isAccepted && (await last.way.isIndirect())) return true;
+    return false;
+  };
+
+  /** Some services listen only on the address of their node, and not on loopback. */
+  const overSsh = async (target: CheckTarget, probe: Probe): Promise<ProbeResult> => {
+    const key = `${target.node} ${target.port}`;
+    const attempt = async (host: string): Promise<ProbeResult> => ({
+      ...(await probe({ ...target, host, via: 'ssh' })),
+      fromNode: host,
+    });
+    if (target.spec.host !== undefined || target.host === LOOPBACK) return attempt(target.host);
+    const [likely, other] =
+      accepted.get(key) === target.host ? [target.host, LOOPBACK] : [LOOPBACK, target.host];
+    const first = await attempt(likely);
+    if (!isRefused(first)) return first;
+    const second = await attempt(other);
+    if (!isAccepted(second)) return first;
+    accepted.set(key, other);
+    return second;
+  };
+
+  /**
+   * Where ssh leads through a jump host, this host is no client like others: ports that are closed to it may be open to
+   * them. So a check that fails from here is made from the node, too. If it gets through there, the network is taken for
+   * closed, from the beginning or since a VPN ended. But as long as other ports behind a jump host accept connections
+   * from here, a port that no longer does is a fault to be shown: its clients may meet it, too.
+   */
+  const byItself = async (
+    target: CheckTarget,
+    way: Way,
+    probe: Probe,
+    signal: AbortSignal,
+  ): Promise<ProbeResult> => {
+    const { host: address, id, node } = target;
+    /** Asked again after each wait: another check of the node may have found it out meanwhile. */
+    const via = (): 'direct' | 'ssh' | undefined => {
+      const found = known.get(way);
+      return found?.address === address ? found.via : undefined;
+    };
+    if (via() === 'ssh') return overSsh(target, probe);
+    const direct = await probe(target);
+    if (signal.aborted) return direct;
+    const before = attempts.get(id);
+    attempts.set(id, { way, isAccepted: isAccepted(direct) });
+    if (isAccepted(direct)) {
+      known.set(way, { address, via: 'direct' });
+      return direct;
+    }
+    if (way.state().state === 'failed' || !(await way.isIndirect())) return direct;
+    // A single failure may be a lost packet or a restart.
+    if (via() === 'direct' && before?.isAccepted !== false) return direct;
+    const carried = await overSsh(target, probe);
+    if (via() === 'direct' && (await isNetworkOpen()))
+      return carried.ok ? withRemark(direct, `it answers on ${node} itself`) : direct;
+    if (isAccepted(carried) && via() === undefined) known.set(way, { address, via: 'ssh' });
+    if (isAccepted(carried) || via() === 'ssh') return carried;
+    // Such as an sshd that forbids it.
+    return way.state().state === 'up' && !carried.ok && carried.failure.kind === 'ssh'
+      ? withRemark(direct, `over ssh: ${carried.failure.detail}`)
+      : direct;
+  };
+
+  return (target: CheckTarget, probe: Probe, signal: AbortSignal): Promise<ProbeResult> => {
+    if (target.via === 'ssh') return overSsh(target, probe);
+    const way = target.via === undefined ? link(target) : undefined;
+    return way === undefined ? probe(target) : byItself(target, way, probe, signal);
+  };
+};

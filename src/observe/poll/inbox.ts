@@ -1,0 +1,99 @@
+/**
+ * Batches observations, so that a poll round is drawn as one frame, while events that a node pushes are delivered
+ * almost at once.
+ */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { Observation, UnitFacts } from '../../model/observation.ts';
+import type { UnitName } from '../../model/topology.ts';
+
+/** Delay for poll results, which come in rounds: one frame for each round. */
+const BATCH_MS = 100;
+/** Delay for pushed events, which come in bursts and should show at once. */
+const PUSH_MS = 20;
+/** Minimum time between two deliveries of pushed events. */
+const PUSH_PACE_MS = 50;
+
+export type InboxOptions = {
+  readonly clock: Clock;
+  readonly deliver: (observations: readonly Observation[]) => void;
+};
+
+export type Inbox = {
+  /** For poll results. `isRoutine`: the result holds nothing new and can wait for the next delivery. */
+  readonly observe: (observation: Observation, isRoutine?: boolean) => void;
+  /** For events that a node pushed. */
+  readonly push: (observation: Observation) => void;
+  /** The newest undelivered facts of a unit; undefined when there are none. */
+  readonly waiting: (node: NodeName, unit: UnitName) => UnitFacts | undefined;
+  /** Delivers what is waiting now; returns false when there is nothing, or before the start. */
+  readonly flush: () => boolean;
+  /** Delivers everything received so far, and from then on whatever arrives. */
+  readonly start: () => void;
+  /** Discards what is waiting and delivers nothing more. */
+  readonly stop: () => void;
+};
+
+const factsIn = (observation: Observation, node: NodeName, unit: UnitName): UnitFacts | undefined => {
+  if (observation.kind === 'unit' && observation.node === node && observation.unit.unit === unit) {
+    return observation.unit;
+  }
+  if (observation.kind !== 'units' || observation.node !== node) return undefined;
+  return observation.snapshot.units.find((facts) => facts.unit === unit);
+};
+
+/** Creates an inbox that keeps everything until it is started. */
+export const createInbox = ({ clock, deliver }: InboxOptions): Inbox => {
+  let held: Observation[] = [];
+  let state: 'new' | 'going' | 'stopped' = 'new';
+  let timer: NodeJS.Timeout | undefined;
+  let dueMs = Number.POSITIVE_INFINITY;
+  let deliveredMs = Number.NEGATIVE_INFINITY;
+
+  const flush = (): void => {
+    const observations = held;
+    held = [];
+    dueMs = Number.POSITIVE_INFINITY;
+    deliveredMs = clock.monotonic();
+    deliver(observations);
+  };
+  const take = (observation: Observation, waitMs: number): void => {
+    if (state === 'stopped') return;
+    held.push(observation);
+    const nowMs = clock.monotonic();
+    if (state !== 'going' || nowMs + waitMs >= dueMs) return;
+    clearTimeout(timer);
+    dueMs = nowMs + waitMs;
+    timer = setTimeout(flush, waitMs);
+  };
+
+  return {
+    observe: (observation, isRoutine = false) =>
+      take(observation, isRoutine ? Number.POSITIVE_INFINITY : BATCH_MS),
+    push: (observation) =>
+      take(observation, Math.max(PUSH_MS, deliveredMs + PUSH_PACE_MS - clock.monotonic())),
+    waiting: (node, unit) => {
+      for (const observation of held.toReversed()) {
+        const facts = factsIn(observation, node, unit);
+        if (facts !== undefined) return facts;
+      }
+      return undefined;
+    },
+    flush: () => {
+      if (state !== 'going' || held.length === 0) return false;
+      clearTimeout(timer);
+      flush();
+      return true;
+    },
+    start: () => {
+      state = 'going';
+      flush();
+    },
+    stop: () => {
+      state = 'stopped';
+      clearTimeout(timer);
+      held = [];
+    },
+  };
+};

@@ -1,0 +1,202 @@
+/**
+ * Runs tasks repeatedly, each on its own schedule, until stopped. Never throws, never gives up on a task, and never
+ * runs a task twice at once.
+ */
+import type { Clock } from '../../lib/clock.ts';
+import { begin, FIRST_CONTACT_SPACING_MS, finish, firstSchedule, nudge, type Schedule } from './schedule.ts';
+
+export type PollTask = {
+  readonly id: string;
+  readonly intervalMs: number;
+  /** How many failures in a row pass before the interval grows. */
+  readonly patience?: number;
+  /** Called after each run: returns the next interval, for tasks whose interval changes. */
+  readonly paceMs?: () => number;
+  /**
+   * Runs one poll; resolves to true on success, and a throw counts as a failure. The task must set its own deadline and
+   * obey the signal.
+   */
+  readonly run: (signal: AbortSignal) => Promise<boolean>;
+};
+
+export type PollerOptions = {
+  readonly tasks: readonly PollTask[];
+  readonly clock: Clock;
+  /** In [0, 1). */
+  readonly random: () => number;
+  /** A factor ≥ 1 for the interval of successful tasks, to reduce the load when this process cannot keep up. */
+  readonly stretch?: () => number;
+  /**
+   * How many tasks may run at once; more wait in a queue. No limit by default: with one, unreachable nodes can delay
+   * the others.
+   */
+  readonly maxInFlight?: number;
+};
+
+export type Poller = {
+  readonly start: () => void;
+  /**
+   * Aborts running tasks; resolves when they have ended, at the latest after STOP_GRACE_MS. The poller cannot be
+   * started again.
+   */
+  readonly stop: () => Promise<void>;
+  /** Starts no more runs; running ones end by themselves. */
+  readonly pause: () => void;
+  /** Continues; tasks that became due meanwhile run now, spaced like first contacts. */
+  readonly resume: () => void;
+  /** The largest delay among tasks whose last run succeeded, ms; normally 0, also when paused. */
+  readonly behindMs: () => number;
+  /** Runs these tasks now (all by default); when paused, at resume. */
+  readonly nudge: (ids?: Iterable<string>) => void;
+};
+
+/** A task is late only after two intervals: one for the wait with its jitter, and one for the run itself. */
+const INTERVALS_IN_TIME = 2;
+
+/** How long stop() waits for tasks that ignore their signal. */
+export const STOP_GRACE_MS = 500;
+
+type Entry = {
+  readonly task: PollTask;
+  schedule: Schedule;
+  /** When the last finished run began; undefined before it, and after a failed run. */
+  polledMs?: number | undefined;
+  timer?: NodeJS.Timeout | undefined;
+};
+
+/** Creates a poller that does nothing until `start()`. */
+export const createPoller = (options: PollerOptions): Poller => {
+  const { clock, random, stretch = () => 1, maxInFlight = Number.POSITIVE_INFINITY } = options;
+  const entries = new Map<string, Entry>();
+  const running = new Map<Entry, { readonly controller: AbortController; readonly done: Promise<void> }>();
+  const queue = new Set<Entry>();
+  let state: 'new' | 'going' | 'paused' | 'stopped' = 'new';
+  let stopping: Promise<void> | undefined;
+
+  const disarm = (entry: Entry): void => {
+    clearTimeout(entry.timer);
+    entry.timer = undefined;
+    queue.delete(entry);
+  };
+
+  const arm = (entry: Entry): void => {
+    disarm(entry);
+    if (state !== 'going' || running.has(entry)) return;
+    // Rounded up: setTimeout only has whole ms, and waking before the due time would need a second timer.
+    const delayMs = Math.max(0, Math.ceil(entry.schedule.dueMs - clock.monotonic()));
+    entry.timer = setTimeout(() => onDue(entry), delayMs);
+  };
+
+  const onDue = (entry: Entry): void => {
+    entry.timer = undefined;
+    if (running.size < maxInFlight) launch(entry);
+    else queue.add(entry);
+  };
+
+  const launch = (entry: Entry): void => {
+    const begun = begin(entry.schedule, clock.monotonic());
+    if (begun === undefined) {
+      // A timer may fire a moment before the monotonic clock agrees.
+      arm(entry);
+      return;
+    }
+    entry.schedule = begun;
+    const controller = new AbortController();
+    running.set(entry, { controller, done: pollOnce(entry, controller.signal) });
+  };
+
+  const pollOnce = async (entry: Entry, signal: AbortSignal): Promise<void> => {
+    let ok = false;
+    try {
+      // Yields first, so that launch() has recorded the run before a task that never yields can end.
+      await Promise.resolve();
+      ok = await entry.task.run(signal);
+    } catch {
+      // A task reports its own errors; for the schedule it is one more failure.
+    }
+    running.delete(entry);
+    entry.polledMs = ok ? entry.schedule.runningSinceMs : undefined;
+    const plainMs = entry.task.paceMs?.() ?? entry.task.intervalMs;
+    // The interval is not stretched after a failure, so that faults are confirmed as fast as usual.
+    const intervalMs = ok ? plainMs * stretch() : plainMs;
+    entry.schedule = finish({ ...entry.schedule, intervalMs }, ok, clock.monotonic(), random());
+    arm(entry);
+    launchQueued();
+  };
+
+  const launchQueued = (): void => {
+    for (const next of queue) {
+      if (state !== 'going' || running.size >= maxInFlight) return;
+      queue.delete(next);
+      launch(next);
+    }
+  };
+
+  const stop = async (): Promise<void> => {
+    state = 'stopped';
+    for (const entry of entries.values()) disarm(entry);
+    const inFlight = [...running.values()];
+    for (const { controller } of inFlight) controller.abort();
+    let grace: NodeJS.Timeout | undefined;
+    const graceOver = new Promise<void>((resolve) => {
+      grace = setTimeout(resolve, STOP_GRACE_MS);
+    });
+    await Promise.race([Promise.all(inFlight.map(({ done }) => done)), graceOver]);
+    clearTimeout(grace);
+  };
+
+  return {
+    start: () => {
+      if (state !== 'new') return;
+      state = 'going';
+      for (const [index, task] of options.tasks.entries()) {
+        const schedule = firstSchedule(task.intervalMs, index, clock.monotonic(), task.patience);
+        entries.set(task.id, { task, schedule });
+      }
+      for (const entry of entries.values()) arm(entry);
+    },
+    stop: () => {
+      stopping ??= stop();
+      return stopping;
+    },
+    pause: () => {
+      if (state !== 'going') return;
+      state = 'paused';
+      for (const entry of entries.values()) disarm(entry);
+    },
+    resume: () => {
+      if (state !== 'paused') return;
+      state = 'going';
+      const nowMs = clock.monotonic();
+      let overdue = 0;
+      for (const entry of entries.values()) {
+        if (entry.schedule.dueMs <= nowMs && entry.schedule.runningSinceMs === undefined) {
+          // After a long pause kept-alive connections may be closed, so these runs are spaced like first contacts.
+          entry.schedule = { ...entry.schedule, dueMs: nowMs + overdue * FIRST_CONTACT_SPACING_MS };
+          overdue += 1;
+        }
+        arm(entry);
+      }
+    },
+    behindMs: () => {
+      if (state !== 'going') return 0;
+      const nowMs = clock.monotonic();
+      let behindMs = 0;
+      for (const { polledMs = nowMs, schedule } of entries.values()) {
+        behindMs = Math.max(behindMs, nowMs - polledMs - INTERVALS_IN_TIME * schedule.intervalMs);
+      }
+      return behindMs;
+    },
+    nudge: (ids = entries.keys()) => {
+      const nowMs = clock.monotonic();
+      let position = 0;
+      for (const id of ids) {
+        const entry = entries.get(id);
+        if (entry === undefined) continue;
+        entry.schedule = nudge(entry.schedule, nowMs + position * FIRST_CONTACT_SPACING_MS);
+        position += 1;
+        if (!queue.has(entry)) arm(entry);
+      }
+    },
+  };
+};

@@ -1,0 +1,245 @@
+/** Asks Prometheus, or what answers like it, over its HTTP API. Never throws. */
+import { promisify } from 'node:util';
+import { gunzip } from 'node:zlib';
+import { Agent, request } from 'undici';
+import type { Answers, QuestionName, Sample } from '../../diagnose/fleet/model.ts';
+import { hostIn } from '../../diagnose/fleet/read.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { failureOf } from '../checks/failure.ts';
+import { createMask, type Mask } from '../checks/mask.ts';
+import type { PrometheusConfig } from './questions.ts';
+import {
+  ageQuestion,
+  probesQuestion,
+  questionOfSeries,
+  questionsOf,
+  recordedQuestion,
+  statesQuestion,
+  type Watched,
+} from './questions.ts';
+
+/** A busy Prometheus may need long for thousands of nodes without recorded series. */
+const TIMEOUT_MS = 60_000;
+/** A megabyte is enough for 5000 names; what is far more is refused, not read. */
+const MAX_BYTES = 64 * 1024 ** 2;
+/** With more names than these, only numbers are asked. */
+const NAMES_MAX = 5000;
+/** Thanos and VictoriaMetrics would otherwise leave out what one of their stores did not tell. */
+const COMPLETE = { partial_response: 'false', deny_partial_response: '1' };
+/** So many nodes are asked for the exact state of their units. */
+const STATES_MAX = 300;
+const LABEL_CHARS = 200;
+/** Longer than any header, so that a token that is repeated there is whole when it is masked. */
+const ERROR_CHARS = 256 * 1024;
+
+export type Trouble = { readonly problem: string; readonly remedy: string };
+
+type Asked = { readonly ok: true; readonly samples: readonly Sample[] } | ({ readonly ok: false } & Trouble);
+
+export type Looked =
+  | {
+      readonly ok: true;
+      readonly answers: Answers;
+      /** Age of the newest data, ms. */
+      readonly ageMs: number;
+      /** The rules of `plasmatop prometheus-rules` are in use. */
+      readonly isRecorded: boolean;
+    }
+  | ({ readonly ok: false } & Trouble);
+
+export type PrometheusClient = {
+  /** One question in PromQL. */
+  readonly ask: (question: string) => Promise<Asked>;
+  /** Everything that a fleet is judged by. */
+  readonly look: (watched: Watched) => Promise<Looked>;
+  readonly close: () => Promise<void>;
+};
+
+const unzip = promisify(gunzip);
+
+const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+const clean = (text: unknown): string => sanitiseLine(String(text), LABEL_CHARS);
+
+/** Undefined for anything that is not an instant vector. */
+const samplesIn = (body: unknown): readonly Sample[] | undefined => {
+  const data = isObject(body) && isObject(body.data) ? body.data : {};
+  if (data.resultType !== 'vector' || !Array.isArray(data.result)) return undefined;
+  return data.result.flatMap((series): Sample[] => {
+    if (!isObject(series) || !isObject(series.metric) || !Array.isArray(series.value)) return [];
+    const labels = Object.entries(series.metric).map(([name, value]) => [clean(name), clean(value)] as const);
+    return [{ labels: Object.fromEntries(labels), value: Number(series.value[1]) }];
+  });
+};
+
+const REMEDIES: Readonly<Record<number, string>> = {
+  401: 'give it a token or password: prometheus.headers names a file with "Authorization: …"',
+  403: 'give it a token or password: prometheus.headers names a file with "Authorization: …"',
+  404: 'check prometheus.url: Mimir has the API under /prometheus, VictoriaMetrics under /select/0/prometheus',
+  422: 'Prometheus refuses questions of this size: load the rules of "plasmatop prometheus-rules"',
+};
+
+const refusal = (status: number, body: unknown, mask: Mask): Trouble => {
+  const error =
+    isObject(body) && typeof body.error === 'string'
+      ? `: ${clean(mask.text(body.error.slice(0, ERROR_CHARS)))}`
+      : '';
+  return {
+    problem: `Prometheus answers ${status}${error}`,
+    remedy: REMEDIES[status] ?? 'look into the log of Prometheus, and check prometheus.select',
+  };
+};
+
+const parse = (text: string): unknown => {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+};
+
+const LISTS: readonly QuestionName[] = [
+  'silentNodeList',
+  'lostNodeList',
+  'staleNodeList',
+  'inactiveUnitList',
+  'lostUnitList',
+  'staleUnitList',
+  'failedProbeList',
+];
+const TOTALS: readonly QuestionName[] = ['nodes', 'units', 'probes'];
+
+export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): PrometheusClient => {
+  const agent = new Agent({ connect: ca === undefined ? {} : { ca }, bodyTimeout: TIMEOUT_MS });
+  const mask = createMask(headers);
+
+  const ask: PrometheusClient['ask'] = async (question) => {
+    try {
+      const response = await request(`${url}/api/v1/query`, {
+        method: 'POST',
+        dispatcher: agent,
+        headersTimeout: TIMEOUT_MS,
+        headers: {
+          ...headers,
+          'accept-encoding': 'gzip',
+          'content-type': 'application/x-www-form-urlencoded',
+        },
+        body: new URLSearchParams({ query: question, ...COMPLETE }).toString(),
+      });
+      const chunks: Uint8Array[] = [];
+      let bytes = 0;
+      for await (const chunk of response.body) {
+        chunks.push(chunk);
+        bytes += chunk.length;
+        if (bytes > MAX_BYTES) throw new Error('the answer is too large');
+      }
+      const raw = Buffer.concat(chunks);
+      const isZipped = response.headers['content-encoding'] === 'gzip';
+      const body = parse(String(isZipped ? await unzip(raw, { maxOutputLength: MAX_BYTES }) : raw));
+      if (response.statusCode !== 200) return { ok: false, ...refusal(response.statusCode, body, mask) };
+      if (isObject(body) && body.isPartial === true) {
+        const problem = 'a part of the stores behind Prometheus does not answer';
+        return { ok: false, problem, remedy: 'look into the log of VictoriaMetrics' };
+      }
+      const samples = samplesIn(body);
+      return samples === undefined
+        ? {
+            ok: false,
+            problem: `${clean(url)} does not answer like Prometheus`,
+            remedy: 'check prometheus.url',
+          }
+        : { ok: true, samples };
+    } catch (error) {
+      return {
+        ok: false,
+        problem: `Prometheus does not answer: ${failureOf(error).detail}`,
+        remedy: 'check that it runs, and that prometheus.url and prometheus.ca are right',
+      };
+    }
+  };
+
+  /** Sorts recorded series by the question that they answer. */
+  const sorted = (samples: readonly Sample[]): Partial<Record<QuestionName, readonly Sample[]>> =>
+    Object.fromEntries(
+      Map.groupBy(samples, ({ labels: { __name__ = '' } }) => questionOfSeries(__name__) ?? 'none'),
+    );
+
+  const askAll = async (
+    questions: readonly string[],
+  ): Promise<
+    { readonly ok: true; readonly all: readonly (readonly Sample[])[] } | ({ ok: false } & Trouble)
+  > => {
+    const all: (readonly Sample[])[] = [];
+    // One at a time: together they would only compete for the CPU of the server.
+    for (const question of questions) {
+      const asked = await ask(question);
+      if (!asked.ok) return asked;
+      all.push(asked.samples);
+    }
+    return { ok: true, all };
+  };
+
+  /** The recorded series; undefined if there are none. */
+  const recorded = async (watched: Watched) => {
+    const first = await askAll([
+      recordedQuestion(watched, TOTALS),
+      `count (${recordedQuestion(watched, LISTS)})`,
+    ]);
+    if (!first.ok) return first;
+    const [totals = [], [names] = []] = first.all;
+    if (totals.length === 0) return undefined;
+    const { group } = watched.prometheus;
+    const labels = ['__name__', ...(group === undefined ? [] : [group]), 'name', 'service', 'port'];
+    const list = recordedQuestion(watched, LISTS);
+    const isCounted = (names?.value ?? 0) > NAMES_MAX;
+    const second = await ask(isCounted ? `count by (${labels.join(', ')}) (${list})` : list);
+    return second.ok
+      ? { ok: true as const, isCounted, found: sorted([...totals, ...second.samples]) }
+      : second;
+  };
+
+  const fromSeries = async (watched: Watched) => {
+    const questions = Object.entries(questionsOf(watched));
+    const asked = await askAll(questions.map(([, question]) => question));
+    if (!asked.ok) return asked;
+    return {
+      ok: true as const,
+      isCounted: false,
+      found: Object.fromEntries(questions.map(([name], index) => [name, asked.all[index] ?? []])),
+    };
+  };
+
+  const look: PrometheusClient['look'] = async (watched) => {
+    const { node } = watched.prometheus;
+    const kept = await recorded(watched);
+    const read = kept ?? (await fromSeries(watched));
+    if (!read.ok) return read;
+    const found = { ...Object.fromEntries([...TOTALS, ...LISTS].map((name) => [name, []])), ...read.found };
+    const inactive = (found as Answers).inactiveUnitList.flatMap(({ labels }) => labels[node] ?? []);
+    const asked = new Set([...new Set(inactive)].slice(0, STATES_MAX));
+    const silent = (found as Answers).silentNodeList.flatMap(
+      ({ labels }) => hostIn(labels[node] ?? '') || [],
+    );
+    const rest = await askAll([
+      ageQuestion(watched, kept !== undefined),
+      // Nothing matches an empty list, so an answer without series costs almost nothing.
+      statesQuestion(watched, [...asked]),
+      probesQuestion(watched, silent.slice(0, STATES_MAX), 1),
+    ]);
+    if (!rest.ok) return rest;
+    const [[age] = [], states = [], answeringProbeList = []] = rest.all;
+    return {
+      ok: true,
+      answers: {
+        ...(found as Answers),
+        ...{ states, asked, answeringProbeList },
+        isCounted: read.isCounted,
+      },
+      ageMs: (age?.value ?? 0) * 1000,
+      isRecorded: kept !== undefined,
+    };
+  };
+
+  return { ask, look, close: () => agent.close() };
+};

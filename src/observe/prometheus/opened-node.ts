@@ -1,0 +1,75 @@
+/** Finds out from Prometheus how a node has to be watched directly: with which services, and with which other nodes. */
+
+import type { Sample } from '../../diagnose/fleet/model.ts';
+import { hostIn, probedService } from '../../diagnose/fleet/read.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { hasUnit } from '../../model/topology/service-units.ts';
+import type { Service, ServiceName } from '../../model/topology.ts';
+import type { PrometheusClient, Trouble } from './client.ts';
+import { membersQuestion, probesQuestion, unitsQuestion, type Watched } from './questions.ts';
+
+export type OpenedNodes =
+  | {
+      readonly ok: true;
+      /** The node and the other members of its groups, each with its services. */
+      readonly nodes: ReadonlyMap<NodeName, readonly ServiceName[]>;
+      /** Services with a quorum that are left out: votes could not be counted, because not all members are known. */
+      readonly leftOut: readonly ServiceName[];
+    }
+  | ({ readonly ok: false } & Trouble);
+
+/** A quorum is judged only if all members of its group are watched. */
+export const openedNodes = async (
+  node: NodeName,
+  watched: Watched,
+  ask: PrometheusClient['ask'],
+): Promise<OpenedNodes> => {
+  const { topology, prometheus } = watched;
+  const nodes = new Map<NodeName, readonly ServiceName[]>();
+  const leftOut = new Set<ServiceName>();
+  const asked = new Set<ServiceName>();
+  const waiting = [node];
+  for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
+    if (nodes.has(name)) continue;
+    const [units, probes] = [
+      await ask(unitsQuestion(watched, name)),
+      await ask(probesQuestion(watched, [name])),
+    ];
+    if (!units.ok) return units;
+    if (!probes.ok) return probes;
+    const isThere = (samples: readonly Sample[], service: Service): boolean =>
+      samples.some(
+        ({ labels }) =>
+          hasUnit(service, labels.name ?? '') || probedService(topology.services, labels) === service.name,
+      );
+    const here = topology.services.filter((one) => isThere([...units.samples, ...probes.samples], one));
+    nodes.set(
+      name,
+      here.map((one) => one.name),
+    );
+    for (const service of here) {
+      if (service.quorum === undefined || asked.has(service.name)) continue;
+      asked.add(service.name);
+      const members = await ask(membersQuestion(watched, service));
+      if (!members.ok) return members;
+      if (members.samples.length === 0) leftOut.add(service.name);
+      waiting.push(...members.samples.flatMap(({ labels }) => hostIn(labels[prometheus.node] ?? '') || []));
+    }
+  }
+  if (nodes.get(node)?.length === 0) {
+    return {
+      ok: false,
+      problem: `Prometheus knows no service on ${node}`,
+      remedy: `check the name, or watch the node alone: plasmatop --nodes ${node}`,
+    };
+  }
+  const watchable = [...nodes]
+    .map(([name, services]) => [name, services.filter((service) => !leftOut.has(service))] as const)
+    .filter(([, services]) => services.length > 0);
+  if (!watchable.some(([name]) => name === node)) {
+    const problem = `${node} runs only ${sentenceList([...leftOut])}, whose members are too many to watch`;
+    return { ok: false, problem, remedy: 'give those that matter: plasmatop --nodes A,B,C' };
+  }
+  return { ok: true, nodes: new Map(watchable), leftOut: [...leftOut] };
+};

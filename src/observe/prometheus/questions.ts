@@ -1,0 +1,200 @@
+/** Writes the questions to Prometheus in PromQL, and the rules that record the same. Pure. */
+import { stringify } from 'yaml';
+import type { QuestionName } from '../../diagnose/fleet/model.ts';
+import { unitNames } from '../../model/topology/service-units.ts';
+import type { Service, Topology, UnitName } from '../../model/topology.ts';
+
+/** How a Prometheus names the series of the nodes. */
+export type SeriesNames = {
+  /** PromQL matchers for every question: `cluster="prod"`; may be empty. */
+  readonly select: string;
+  readonly job: string;
+  /** The labels that name a node and its group. */
+  readonly node: string;
+  readonly group?: string;
+  readonly scrapeMs: number;
+};
+
+/** An existing Prometheus that watches the nodes. */
+export type PrometheusConfig = SeriesNames & {
+  /** Without a slash at the end. */
+  readonly url: string;
+  /** HTTP headers, by their names in lower case. Not shown or written anywhere. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** The authority of its certificate, as PEM text. */
+  readonly ca?: string;
+};
+
+export type Watched = {
+  readonly prometheus: SeriesNames;
+  readonly topology: Topology;
+  /** Tells the recorded series of this cluster from those of others. */
+  readonly cluster: string;
+};
+
+/** The names of the recorded series, without `plasmatop:`. */
+const RECORDED: Readonly<Record<QuestionName, string>> = {
+  nodes: 'nodes',
+  silentNodeList: 'silent_node',
+  lostNodeList: 'lost_node',
+  staleNodeList: 'stale_node',
+  units: 'units',
+  inactiveUnitList: 'inactive_unit',
+  lostUnitList: 'lost_unit',
+  staleUnitList: 'stale_unit',
+  probes: 'probes',
+  failedProbeList: 'failed_probe',
+};
+
+/** How long after it was last seen a node or unit is still missed. */
+const MISSED = '1h';
+/** Data are stale when so many scrapes have failed to renew them. */
+const SCRAPES_TO_STALE = 3;
+const RULES_EVERY = '30s';
+
+const escapePattern = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/gu, '\\$&');
+
+/** A PromQL matcher for any of these values. */
+const anyOf = (label: string, values: Iterable<string>): string =>
+  `${label}=~${JSON.stringify([...values].map(escapePattern).join('|'))}`;
+
+const selector = (name: string, matchers: readonly string[]): string =>
+  `${name}{${matchers.filter((one) => one !== '').join(',')}}`;
+
+const unitMatcher = ({ topology }: Watched): string =>
+  anyOf(
+    'name',
+    topology.services.map(({ unit }) => unit),
+  );
+
+/** A matcher for these units, and for all that fit a pattern such as `ceph-mon@*.service`. */
+const unitsMatcher = (names: readonly UnitName[]): string =>
+  `name=~${JSON.stringify(names.map((name) => escapePattern(name).replace('\\*', '.+')).join('|'))}`;
+
+/** The port in the address that a probe checks, as a label. */
+const withPort = (probes: string): string =>
+  `label_replace(${probes}, "port", "$1", "instance", ".*:([0-9]+)(?:/.*)?")`;
+
+/** The host in an address such as `https://node07:8080/health`, as a label. */
+const withHost = (series: string, label: string): string =>
+  `label_replace(${series}, "host", "$1", "${label}", "(?:[a-z][a-z0-9+.-]*://)?(\\\\[[^]]+\\\\]|[^/:]+).*")`;
+
+const nodesOf = ({ prometheus: { job, select } }: Watched, matcher = ''): string =>
+  selector('up', [`job=${JSON.stringify(job)}`, select, matcher]);
+
+/** Every question that can be recorded. */
+export const questionsOf = (watched: Watched): Readonly<Record<QuestionName, string>> => {
+  const { select, node, group, scrapeMs } = watched.prometheus;
+  const nodes = nodesOf(watched);
+  const units = selector('node_systemd_unit_state', ['state="active"', unitMatcher(watched), select]);
+  const probes = withPort(selector('probe_success', [select]));
+  const countBy = (labels: readonly string[], of: string): string =>
+    `count by (${[...(group === undefined ? [] : [group]), ...labels].join(', ')}) (${of})`;
+  const staleAfter = (SCRAPES_TO_STALE * scrapeMs) / 1000;
+  return {
+    nodes: countBy([], nodes),
+    silentNodeList: `${nodes} == 0`,
+    lostNodeList: `last_over_time(${nodes}[${MISSED}]) unless on (${node}) ${nodes}`,
+    staleNodeList: `time() - timestamp(${nodes}) > ${staleAfter}`,
+    units: countBy(['name'], units),
+    inactiveUnitList: `${units} == 0`,
+    lostUnitList: `last_over_time(${units}[${MISSED}]) unless on (${node}, name) ${units}`,
+    staleUnitList: `time() - timestamp(${units}) > ${staleAfter}`,
+    // Two probes of one service on a node, such as of two addresses, count once.
+    probes: countBy(
+      ['service', 'port'],
+      countBy(['service', 'port', 'host'], withHost(withHost(probes, 'instance'), node)),
+    ),
+    failedProbeList: `${probes} == 0`,
+  };
+};
+
+/** Asks for the present state of the watched units of these nodes. */
+export const statesQuestion = (watched: Watched, nodes: readonly string[]): string => {
+  const { node, select } = watched.prometheus;
+  return `${selector('node_systemd_unit_state', [unitMatcher(watched), anyOf(node, nodes), select])} == 1`;
+};
+
+/** Seconds between two scrapes of a node, from those of the last ten minutes. */
+export const scrapeQuestion = (watched: Watched): string => {
+  const nodes = nodesOf(watched);
+  return `max((time() - min_over_time(timestamp(${nodes})[10m:5s])) / count_over_time(${nodes}[10m]))`;
+};
+
+/** How many nodes lack the label that should name them. */
+export const namelessQuestion = (watched: Watched): string =>
+  `count(${nodesOf(watched, `${watched.prometheus.node}=""`)})`;
+
+/** Probes whose address names no node that has an exporter. */
+export const strangersQuestion = (watched: Watched): string => {
+  const { node, select } = watched.prometheus;
+  return `${withHost(selector('probe_success', [select]), 'instance')} unless on (host) ${withHost(nodesOf(watched), node)}`;
+};
+
+/** A matcher for all addresses on these hosts. */
+const onHosts = (label: string, hosts: readonly string[]): string =>
+  `${label}=~${JSON.stringify(`(?:[a-z][a-z0-9+.-]*://)?\\[?(?:${hosts.map(escapePattern).join('|')})\\]?(?:[:/].*)?`)}`;
+
+/** Asks for the probes of these hosts; with `value`, only for those that have it. */
+export const probesQuestion = (
+  { prometheus: { node, select } }: Watched,
+  hosts: readonly string[],
+  value?: 1,
+): string => {
+  const wanted = value === undefined ? '' : ` == ${value}`;
+  return [...new Set(['instance', node])]
+    .map((label) => withPort(selector('probe_success', [onHosts(label, hosts), select])) + wanted)
+    .join(' or ');
+};
+
+const activeUnits = (watched: Watched, matchers: readonly string[]): string =>
+  selector('node_systemd_unit_state', ['state="active"', ...matchers, watched.prometheus.select]);
+
+/** Asks which of the topology's units a node reports. */
+export const unitsQuestion = (watched: Watched, node: string): string =>
+  activeUnits(watched, [
+    unitsMatcher(watched.topology.services.flatMap(unitNames)),
+    onHosts(watched.prometheus.node, [node]),
+  ]);
+
+/** More members are no group that one host could watch beside the console's own work. */
+const MEMBERS_MAX = 7;
+
+/** Asks on which nodes a service runs; no answer if there are too many. */
+export const membersQuestion = (watched: Watched, service: Pick<Service, 'unit' | 'moreUnits'>): string => {
+  const units = activeUnits(watched, [unitsMatcher(unitNames(service))]);
+  return `${units} and on () (count(${units}) <= ${MEMBERS_MAX})`;
+};
+
+const PREFIX = 'plasmatop:';
+
+/** Asks for recorded series. */
+export const recordedQuestion = ({ cluster }: Watched, names: readonly QuestionName[]): string =>
+  `{__name__=~"${PREFIX}(${names.map((name) => RECORDED[name]).join('|')})",fleet=${JSON.stringify(cluster)}}`;
+
+/** The question that a recorded series answers. */
+export const questionOfSeries = (series: string): QuestionName | undefined =>
+  (Object.keys(RECORDED) as QuestionName[]).find((name) => `${PREFIX}${RECORDED[name]}` === series);
+
+/** How old the newest data are, in seconds. */
+export const ageQuestion = (watched: Watched, isRecorded: boolean): string =>
+  `time() - max(timestamp(${isRecorded ? recordedQuestion(watched, ['nodes']) : nodesOf(watched)}))`;
+
+/** The rules file for Prometheus, as YAML. */
+export const recordingRules = (watched: Watched): string =>
+  stringify(
+    {
+      groups: [
+        {
+          name: `plasmatop ${watched.cluster}`,
+          interval: RULES_EVERY,
+          rules: Object.entries(questionsOf(watched)).map(([name, expr]) => ({
+            record: `${PREFIX}${RECORDED[name as QuestionName]}`,
+            expr,
+            labels: { fleet: watched.cluster },
+          })),
+        },
+      ],
+    },
+    { lineWidth: 0 },
+  );

@@ -1,0 +1,132 @@
+/** Builds the command line of the OpenSSH client. Pure. */
+import { remoteCommand } from '../../model/text/shell-quote.ts';
+
+export type Destination = {
+  /** An alias of ssh_config, a host name or an address. */
+  readonly target: string;
+  readonly configFile?: string;
+  readonly user?: string;
+  /** `Key=value`, each passed with -o. */
+  readonly options?: readonly string[];
+};
+
+/** How to reach one node. */
+export type SshEndpoint = {
+  /** An alias of ssh_config, a host name or an address. */
+  readonly target: string;
+  readonly configFile?: string;
+  readonly user?: string;
+  /** `Key=value`, each passed with -o. They cannot override the settings that the console depends on. */
+  readonly options: readonly string[];
+  readonly connectTimeoutMs: number;
+  readonly controlPath: string;
+  /** The client is older than OpenSSH 8.7. */
+  readonly isOldClient?: boolean;
+  /** Replaces the way through a jump host. `openFailure`: why that host has last failed to connect onwards. */
+  readonly proxy?: { readonly command: string; readonly openFailure?: () => string };
+  /** What keeps a ProxyCommand from asking while nobody can answer: a program for SSH_ASKPASS, and another command. */
+  readonly unattended?: { readonly askpass: string; readonly proxyCommand?: string | undefined };
+};
+
+/**
+ * `master` connects and keeps the connection; if it `isPatient`, it waits two minutes for a login to be approved.
+ * `command` runs one line over an existing master, `shell` a login with a
+ * terminal. `forward` connects its input and output to a port that the node reaches. `login-test` opens a connection of its own: it runs only `true` and logs on stderr how it connected.
+ */
+export type SshRole =
+  | { readonly kind: 'master'; readonly batch: boolean; readonly isPatient?: boolean }
+  | { readonly kind: 'login-test' }
+  | { readonly kind: 'shell' }
+  | { readonly kind: 'forward'; readonly to: string }
+  | { readonly kind: 'command'; readonly line: string };
+
+/** Printed on stderr by a command that found no master connection. */
+export const NO_MASTER_WORDS = 'plasmatop: no connection to share';
+
+/**
+ * Override what ssh_config may hold for the operator's own logins: a client in the background, without input or with
+ * debug messages would be lost to the console. An older client does not know them, and refuses them.
+ */
+export const SETTINGS_OF_8_7 = ['ForkAfterAuthentication=no', 'StdinNull=no', 'LogVerbose=none'] as const;
+
+/** Printed on stderr in place of a question that nobody could have answered. */
+export const ASKED_WORDS = 'plasmatop: the ProxyCommand asks a question';
+
+/** The settings of a destination, as arguments of `ssh`. */
+export const destinationArgv = ({ configFile, user, options = [] }: Destination): string[] => [
+  ...(configFile === undefined ? [] : ['-F', configFile]),
+  ...(user === undefined ? [] : ['-l', user]),
+  ...options.flatMap((option) => ['-o', option]),
+];
+
+/**
+ * A ProxyCommand that uses an open connection to a jump host, and asks nothing. Without `controlPath` it
+ * is the operator's own connection, which ssh_config names.
+ */
+export const proxyThrough = (hop: Destination, controlPath?: string): string => {
+  // A ProxyJump is part of the name of the operator's socket, so it has to stay.
+  const own = controlPath === undefined ? [] : ['ProxyCommand=false'];
+  const settings = ['BatchMode=yes', 'ControlMaster=no', 'LogLevel=ERROR', ...own];
+  const words = [
+    'ssh',
+    ...(controlPath === undefined ? [] : ['-S', controlPath.replaceAll('%', '%%')]),
+    ...settings.flatMap((setting) => ['-o', setting]),
+    ...destinationArgv(hop),
+  ];
+  const literal = (some: readonly string[]): string => remoteCommand(some).replaceAll('%', '%%');
+  return `${literal(words)} -W '[%h]:%p' -- ${literal([hop.target])}`;
+};
+
+/** The environment of an ssh that logs in while nobody can answer. Clients before 8.4 use SSH_ASKPASS only with a DISPLAY. */
+export const unattendedEnvironment = ({ unattended }: SshEndpoint): Readonly<Record<string, string>> =>
+  unattended === undefined
+    ? {}
+    : { SSH_ASKPASS: unattended.askpass, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: 'none' };
+
+/** The arguments of `ssh`, without `ssh` itself. When an option is given twice, ssh uses the first value. */
+export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
+  const master = role.kind === 'master';
+  const isLoginTest = role.kind === 'login-test';
+  const asks = master && !role.batch;
+  const proxy = endpoint.proxy?.command ?? (asks ? undefined : endpoint.unattended?.proxyCommand);
+  const seconds = Math.max(1, Math.ceil(endpoint.connectTimeoutMs / 1000));
+  const settings = [
+    `BatchMode=${asks ? 'no' : 'yes'}`,
+    `ControlMaster=${master ? 'yes' : 'no'}`,
+    'ControlPersist=no',
+    `ConnectTimeout=${seconds}`,
+    // The console tries again by itself.
+    'ConnectionAttempts=1',
+    'ClearAllForwardings=yes',
+    'PermitLocalCommand=no',
+    'RemoteCommand=none',
+    // A forward says only in its debug messages that the port has accepted. Below INFO, a master prints neither the
+    // banner nor why a connection from the node was not opened.
+    `LogLevel=${isLoginTest || role.kind === 'forward' ? 'DEBUG1' : master ? 'INFO' : 'ERROR'}`,
+    ...(isLoginTest ? ['FingerprintHash=sha256'] : []),
+    ...(endpoint.isOldClient ? [] : SETTINGS_OF_8_7),
+    ...(endpoint.isOldClient || master ? [] : ['SessionType=default']),
+    // Without a master, a command would open a connection of its own. This makes it fail at once with a message,
+    // because ssh itself may print none.
+    ...(master || isLoginTest ? [] : [`ProxyCommand=sh -c 'echo ${NO_MASTER_WORDS} >&2'`]),
+    ...((master || isLoginTest) && proxy !== undefined ? [`ProxyCommand=${proxy}`] : []),
+    ...endpoint.options,
+    'ServerAliveInterval=5',
+    // During the login, ssh waits for the server only for the interval times this count.
+    `ServerAliveCountMax=${master && role.isPatient ? 24 : 2}`,
+  ];
+  return [
+    ...(endpoint.configFile === undefined ? [] : ['-F', endpoint.configFile]),
+    ...(endpoint.user === undefined ? [] : ['-l', endpoint.user]),
+    '-S',
+    isLoginTest ? 'none' : endpoint.controlPath.replaceAll('%', '%%'),
+    role.kind === 'shell' ? '-tt' : '-T',
+    '-a',
+    '-x',
+    ...settings.flatMap((setting) => ['-o', setting]),
+    ...(master ? ['-N'] : role.kind === 'forward' ? ['-W', role.to] : []),
+    '--',
+    endpoint.target,
+    ...(role.kind === 'command' ? [role.line] : isLoginTest ? ['true'] : []),
+  ];
+};

@@ -1,0 +1,181 @@
+/** Classifies a failure from the stderr of the OpenSSH client and suggests a remedy. Pure. */
+import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { ASKED_WORDS, NO_MASTER_WORDS, type SshEndpoint } from './argv.ts';
+
+type Rule = {
+  readonly kind: SshFailureKind;
+  /** Tested on each line; the last line that matches becomes the detail. */
+  readonly says: RegExp;
+  readonly remedy: string;
+};
+
+export const noClient = (detail: string): SshFailure => ({
+  kind: 'no-client',
+  detail: sanitiseLine(detail, 200),
+  remedy: 'install the OpenSSH client and have `ssh` on PATH',
+});
+
+/** The first rule that matches any line wins, so the more specific rules come first. */
+const RULES: readonly Rule[] = [
+  {
+    kind: 'host-key-changed',
+    says: /REMOTE HOST IDENTIFICATION HAS CHANGED|^Host key for .* has changed|REVOKED HOST KEY|marked as revoked|differs from the key for the IP address/u,
+    remedy: 'find out why its key changed; if the node was rebuilt, remove the old key with ssh-keygen -R',
+  },
+  {
+    kind: 'config',
+    says: /Bad configuration option|bad configuration options|Bad owner or permissions|Can't open user config file|no argument after keyword|extra arguments at end|^command-line.*line \d|(?:unknown|illegal|invalid) option|ControlPath too long|too long for Unix domain socket|unix_listener:|muxserver_listen|jumphost loop/u,
+    remedy:
+      'correct ssh_config or the ssh section of the configuration; `ssh -G NODE` shows what ssh makes of it',
+  },
+  {
+    kind: 'config',
+    says: /Unable to negotiate with|no matching .{1,100} found|banner line contains invalid|No SSH version received|invalid format|Bad remote protocol|Protocol major versions differ/u,
+    remedy: 'check that the port is an SSH server and that it shares an algorithm with this client',
+  },
+  {
+    kind: 'host-key-unknown',
+    says: /host key is known for|Host key verification failed/u,
+    remedy: 'connect once by hand and check the fingerprint, or add its key to known_hosts',
+  },
+  {
+    // No key is among the ways that are left.
+    kind: 'asks',
+    says: new RegExp(`Permission denied \\((?:keyboard-interactive|password|,)+\\)|^${ASKED_WORDS}$`, 'u'),
+    remedy: 'it wants a code or a password: the console asks for it at its start, and with its key "log in"',
+  },
+  {
+    kind: 'auth',
+    says: /Permission denied \(|Permission denied, please try again|Too many authentication failures|No supported authentication methods|UNPROTECTED PRIVATE KEY/u,
+    remedy:
+      'check user and key: `ssh-add -l` lists the keys offered, ssh_config names the user; sshd also refuses keys while others may write to the home there',
+  },
+  {
+    kind: 'expired',
+    says: /account has expired/u,
+    remedy: 'an administrator must renew it: `chage -l USER` on the node shows which date has passed',
+  },
+  {
+    kind: 'expired',
+    says: /password has expired/u,
+    remedy: 'log in to the node by hand, which asks for a new password',
+  },
+  {
+    kind: 'closed',
+    says: /not permitted to log in|^"?System is (?:booting up|going down)/u,
+    remedy: 'wait until it has booted; if it stays like this, remove /run/nologin there as root',
+  },
+  {
+    kind: 'dns',
+    says: /Could not resolve hostname|Name or service not known|nodename nor servname/u,
+    remedy: 'correct the ssh name in the configuration, or add the host to ssh_config or DNS',
+  },
+  {
+    kind: 'busy',
+    says: /Session open refused by peer|session request failed/u,
+    remedy: 'raise MaxSessions on the node, or lower ssh.maxChannels',
+  },
+  {
+    kind: 'refused',
+    says: /Connection refused|administratively prohibited/u,
+    remedy: 'the host is up but its sshd does not answer: check that sshd runs and on which port',
+  },
+  {
+    kind: 'timeout',
+    says: /timed out|^Timeout, server .* not responding/u,
+    remedy: 'check power, network and firewall between here and the node',
+  },
+  {
+    kind: 'unreachable',
+    says: /No route to host|Network is unreachable|Host is down|Network is down|jump host does not reach it/u,
+    remedy: 'check the address and the route from here to the node',
+  },
+  {
+    kind: 'busy',
+    says: /kex_exchange_identification|ssh_exchange_identification|MaxStartups/u,
+    remedy: 'its sshd turns new connections away (MaxStartups): it is tried again',
+  },
+];
+
+const JUMP_REMEDY = 'look at the jump host that ssh_config names (ProxyJump), not at the node';
+
+/**
+ * True when the failure lies at the jump host. A connection through a jump host always ends with "Connection closed",
+ * whatever the cause. If the jump host does not reach the node, it reports that for a channel; any other message
+ * concerns the way to the jump host itself.
+ */
+const isAtJump = (lines: readonly string[], detail: string): boolean =>
+  lines.some((line) => /^kex_exchange_identification: Connection closed/u.test(line)) &&
+  !/^(?:kex_exchange_identification|channel \d|stdio forwarding)/u.test(detail);
+
+/** The failure of a jump host, as that of a host behind it. */
+export const atJump = (failure: SshFailure, jump: string): SshFailure => {
+  if (failure.atJump === true) return failure;
+  const { kind, detail, remedy } = failure;
+  const isOfNetwork = ['refused', 'timeout', 'unreachable', 'dns'].includes(kind);
+  return { kind, detail: `${jump}: ${detail}`, remedy: isOfNetwork ? JUMP_REMEDY : remedy, atJump: true };
+};
+
+/** Why a jump host did not connect onwards is told only to the master there. Puts it into the stderr of a login. */
+export const withJumpReason = (stderr: string, { proxy }: SshEndpoint): string =>
+  stderr
+    .replace(
+      /^Stdio forwarding request failed: .*$/mu,
+      () => `channel 0: open failed: ${proxy?.openFailure?.() || 'the jump host does not reach it'}`,
+    )
+    .replace(/^Connection to UNKNOWN port \d+ timed out/mu, 'the connection from the jump host timed out');
+
+/** The remedy of a connection that has ended for no known reason. */
+export const CLOSED_REMEDY = 'the connection ended and is opened again by itself';
+
+const linesOf = (stderr: string): string[] =>
+  stderr
+    .split(/\r?\n/u)
+    .map((line) => sanitiseLine(line, 200))
+    .filter((line) => line !== '' && !/^[@\s]+$/u.test(line));
+
+/** Why a connection, or an attempt to connect, ended; `stderr` is the output of that ssh process. */
+export const classifyConnection = (stderr: string): SshFailure => {
+  // This line only sums up the one before it.
+  const lines = linesOf(stderr).filter((line, at) => at === 0 || !line.startsWith('banner exchange: '));
+  // Whatever went wrong before it, such as a key that cannot be read: the host has counted a refused login.
+  const last = lines.findLast((line) => !/^(?:kex_exchange_identification|Connection closed by)/u.test(line));
+  const isDenied = last?.includes('Permission denied (') === true;
+  for (const { kind, says, remedy } of RULES) {
+    if (isDenied && kind !== 'asks' && kind !== 'auth') continue;
+    const detail = lines.findLast((line) => says.test(line));
+    if (detail === undefined) continue;
+    return isAtJump(lines, detail)
+      ? { kind, detail, remedy: kind === 'asks' ? remedy : JUMP_REMEDY, atJump: true }
+      : { kind, detail, remedy };
+  }
+  // What the node says before it closes the connection is the reason.
+  const errorText = lines.filter((line) => !/^(?:Connection closed by|Disconnected from) /u.test(line));
+  const detail =
+    errorText.findLast((line) => !line.startsWith('Received disconnect from ')) ??
+    errorText.at(-1) ??
+    lines.at(-1);
+  return { kind: 'closed', detail: detail ?? 'the connection ended', remedy: CLOSED_REMEDY };
+};
+
+/** The node runs no command until the password is changed; undefined for any other end of a command. */
+export const expiredPassword = (stderr: string): SshFailure | undefined =>
+  /^Password change required but no TTY available/mu.test(stderr) ? classifyConnection(stderr) : undefined;
+
+/**
+ * Why a command over a master ended with 255; undefined when 255 is the remote command's own exit code. The client
+ * returns 255 for its own failures, when its master ended, and when a signal ended the remote command.
+ */
+export const classifyCommand = (stderr: string, masterAlive: boolean): SshFailure | undefined => {
+  const lines = linesOf(stderr);
+  if (lines.some((line) => /Session open refused by peer|session request failed/u.test(line))) {
+    return classifyConnection(stderr);
+  }
+  const unmastered = lines.find(
+    (line) =>
+      line === NO_MASTER_WORDS || /^(?:kex_exchange_identification|mux_client|Control socket)/u.test(line),
+  );
+  if (masterAlive && unmastered === undefined) return undefined;
+  return { kind: 'closed', detail: 'the connection ended under the command', remedy: CLOSED_REMEDY };
+};

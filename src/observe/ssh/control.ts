@@ -1,0 +1,259 @@
+/**
+ * Manages the ssh connections to all nodes: one ControlMaster each, with a limit on simultaneous connects. Closing
+ * removes all of them.
+ */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import PQueue from 'p-queue';
+import type { Clock } from '../../lib/clock.ts';
+import { makeProcessDirectory } from '../../lib/process-directory.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { LinkState, SshFailure } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { Destination, SshEndpoint } from './argv.ts';
+import { askAll } from './ask.ts';
+import { isOldClient } from './client.ts';
+import { NO_MASTER } from './connection.ts';
+import { directHost, isIndirect } from './effective.ts';
+import { createJumps } from './jumps.ts';
+import { createLink, type ManagedLink } from './link.ts';
+import type { Login, LoginDeps, Person } from './login.ts';
+import { type LoginResult, testLogin } from './login-test.ts';
+import { guardConnections, sweepConnections } from './sweep.ts';
+import type { Link, ShellWay } from './types.ts';
+import { waitAtMost } from './wait.ts';
+
+/** With the default `MaxStartups 10:30:100`, a bastion starts to drop connections beyond ten at once. */
+const COLD_CONNECTS = 8;
+/**
+ * The path of a Unix socket is limited to 104 bytes on some systems, and ssh first binds a temporary name that is 17
+ * bytes longer.
+ */
+const CONTROL_PATH_BYTES = 86;
+const DIRECTORY_PREFIX = 'plasmatop';
+const PREFLIGHT_MS = 10_000;
+const CLOSE_MS = 900;
+
+export type SshSettings = {
+  readonly configFile?: string;
+  readonly user?: string;
+  /** `Key=value`, passed to ssh with -o. */
+  readonly options: readonly string[];
+  readonly connectTimeoutMs: number;
+  /** How many commands may run at once over one connection. */
+  readonly maxChannels: number;
+};
+
+export type LinkNode = { readonly name: NodeName; readonly target: string };
+
+export type LinksOptions = {
+  readonly nodes: readonly LinkNode[];
+  readonly ssh: SshSettings;
+  /** Parent of the private directory for the control sockets. */
+  readonly runtimeDir: string;
+  readonly clock: Clock;
+  readonly onState: (node: NodeName, state: LinkState) => void;
+  /** Called when a node's journal or signals are given up because its sshd allows too few sessions. */
+  readonly onFewSessions?: (node: NodeName) => void;
+};
+
+export type Preflight = {
+  /** True when ssh can use the terminal to ask for a password or to confirm a host key. */
+  readonly interactive: boolean;
+  readonly write: (line: string) => void;
+  /** Limit for all connects without questions together, ms. */
+  readonly timeoutMs?: number;
+  /** Cancels the running attempts and questions, and asks no more. */
+  readonly signal?: AbortSignal;
+};
+
+export type Links = {
+  /** Undefined for a node without ssh. */
+  readonly link: (node: NodeName) => Link | undefined;
+  readonly shell: (node: NodeName) => ShellWay;
+  readonly states: () => ReadonlyMap<NodeName, LinkState>;
+  /** Every login was refused, and none is tried again without a person. */
+  readonly hasGivenUp: () => boolean;
+  /**
+   * Connects to every node. Nodes that need a password or the confirmation of a host key then ask for it, one at a
+   * time.
+   */
+  readonly preflight: (options: Preflight) => Promise<ReadonlyMap<NodeName, LinkState>>;
+  /** Tries the logins again that wait for a person. ssh asks on the terminal, once for all nodes behind a jump host. */
+  readonly logIn: (person: Person) => Promise<void>;
+  /** Logs in over a connection of its own, by the same way, and tells how; asks no questions. */
+  readonly testLogin: (node: NodeName, signal: AbortSignal) => Promise<LoginResult>;
+  /**
+   * Changes the set of nodes: known ones keep their connection, removed ones are disconnected, and new ones connect
+   * when first used.
+   */
+  readonly update: (nodes: readonly LinkNode[]) => void;
+  /** Calls `noteResponse` of the node's link. */
+  readonly noteResponse: (node: NodeName) => void;
+  /** Ends every command and connection within a second. What already runs on a node continues there. */
+  readonly close: () => Promise<void>;
+};
+
+const noSocket = (detail: string): SshFailure => ({
+  kind: 'config',
+  detail,
+  remedy: 'set TMPDIR or XDG_RUNTIME_DIR to a short directory that you may write to',
+});
+
+/** Creates one link per node. Nothing connects before the first command or the preflight. */
+export const createLinks = ({
+  nodes,
+  ssh,
+  runtimeDir,
+  clock,
+  onState,
+  onFewSessions,
+}: LinksOptions): Links => {
+  const cold = new PQueue({ concurrency: COLD_CONNECTS });
+  let directory: string | undefined;
+  let stopGuard = (): void => {};
+
+  const socketPath = (index: number): string => {
+    if (directory === undefined) {
+      directory = makeProcessDirectory(runtimeDir, DIRECTORY_PREFIX);
+      stopGuard = guardConnections(directory);
+      void sweepConnections(runtimeDir, DIRECTORY_PREFIX);
+    }
+    return join(directory, String(index));
+  };
+
+  let isOld: Promise<boolean> | undefined;
+  /** Counts the logins, so that each has its own socket path: one that is closing may still use its old one. */
+  let opened = 0;
+  const endpointFor = ({ options = [], ...to }: Destination): (() => Promise<SshEndpoint | SshFailure>) => {
+    const index = opened;
+    opened += 1;
+    return async () => {
+      try {
+        const controlPath = socketPath(index);
+        if (Buffer.byteLength(controlPath) > CONTROL_PATH_BYTES)
+          return noSocket(`the path of the ssh socket is too long: ${controlPath}`);
+        isOld ??= isOldClient(clock);
+        return {
+          ...to,
+          options,
+          connectTimeoutMs: ssh.connectTimeoutMs,
+          controlPath,
+          isOldClient: await isOld,
+        };
+      } catch (error) {
+        return noSocket(sanitiseLine(`no place for the ssh sockets: ${String(error)}`, 200));
+      }
+    };
+  };
+  const jumps = createJumps({ endpointFor, clock });
+
+  const links = new Map<NodeName, ManagedLink>();
+  const targets = new Map<NodeName, string>();
+  const leaving = new Set<Promise<unknown>>();
+  const endpoints = new WeakMap<ManagedLink, LoginDeps['endpoint']>();
+
+  const add = ({ name, target }: LinkNode): void => {
+    const to = { target, configFile: ssh.configFile, user: ssh.user, options: ssh.options };
+    const direct = endpointFor(to);
+    const endpoint: LoginDeps['endpoint'] = async (signal, onWaiting) => {
+      const found = await direct();
+      return 'remedy' in found ? found : jumps.route(link.login, found, signal, onWaiting);
+    };
+    const link: ManagedLink = createLink({
+      node: name,
+      endpoint,
+      isIndirect: (signal) => isIndirect(to, clock, signal),
+      directHost: (signal) => directHost(to, clock, signal),
+      maxChannels: ssh.maxChannels,
+      limit: (start, isThere) => void cold.add(start, { priority: isThere ? 1 : 0 }),
+      clock,
+      onFewSessions: () => onFewSessions?.(name),
+      // State changes of a removed node are ignored.
+      onState: (state) => {
+        if (links.get(name) === link) onState(name, state);
+      },
+    });
+    endpoints.set(link, endpoint);
+    links.set(name, link);
+    targets.set(name, target);
+  };
+  const remove = (name: NodeName): void => {
+    const link = links.get(name);
+    links.delete(name);
+    targets.delete(name);
+    if (link === undefined) return;
+    const left: Promise<unknown> = link.close().finally(() => leaving.delete(left));
+    leaving.add(left);
+  };
+  for (const node of nodes) add(node);
+
+  const logins = (): readonly Login[] => [
+    ...[...links.values()].map(({ login }) => login),
+    ...jumps.logins(),
+  ];
+
+  const isOpenJump = (login: Login): boolean =>
+    jumps.logins().includes(login) && login.connection() !== undefined;
+
+  /** Runs `work`; the signal cancels the attempts to connect that are under way meanwhile. */
+  const untilAborted = async (signal: AbortSignal | undefined, work: () => Promise<void>): Promise<void> => {
+    const interrupt = (): void => {
+      for (const login of logins()) login.interrupt();
+    };
+    if (signal?.aborted) return;
+    signal?.addEventListener('abort', interrupt, { once: true });
+    await work().finally(() => signal?.removeEventListener('abort', interrupt));
+  };
+
+  const ask = (person: Person): Promise<void> =>
+    askAll(
+      [...links].map(([name, { login }]) => ({ name, login })),
+      jumps.before,
+      person,
+    );
+
+  const states = (): ReadonlyMap<NodeName, LinkState> =>
+    new Map([...links].map(([name, link]) => [name, link.state()]));
+
+  return {
+    link: (node) => links.get(node),
+    shell: (node) =>
+      links.get(node)?.shell() ?? { ok: false, reason: 'it has no ssh name in the configuration' },
+    states,
+    hasGivenUp: () => links.size > 0 && logins().every((one) => one.hasGivenUp() || isOpenJump(one)),
+    preflight: async ({ interactive, write, timeoutMs = PREFLIGHT_MS, signal }) => {
+      await untilAborted(signal, async () => {
+        const all = Promise.all([...links.values()].map(({ login }) => login.ready()));
+        await waitAtMost(all, timeoutMs, signal);
+        if (interactive) await ask({ onLine: write, signal });
+      });
+      return states();
+    },
+    logIn: (person) => untilAborted(person.signal, () => ask(person)),
+    testLogin: async (node, signal) => {
+      const link = links.get(node);
+      const endpoint = (await (link && endpoints.get(link))?.(signal)) ?? NO_MASTER;
+      return 'remedy' in endpoint
+        ? { failure: endpoint, certified: false, durationMs: 0 }
+        : testLogin(endpoint, clock, signal);
+    },
+    update: (wanted) => {
+      const known = [...targets];
+      for (const [name, target] of known) {
+        if (!wanted.some((node) => node.name === name && node.target === target)) remove(name);
+      }
+      for (const node of wanted) if (!links.has(node.name)) add(node);
+    },
+    noteResponse: (node) => links.get(node)?.login.noteResponse(),
+    close: async () => {
+      // Does not wait for a client that ignores TERM and is killed a little later.
+      await waitAtMost(
+        Promise.all([...leaving, ...[...links.values(), ...jumps.logins()].map((one) => one.close())]),
+        CLOSE_MS,
+      );
+      stopGuard();
+      if (directory !== undefined) await rm(directory, { recursive: true, force: true });
+    },
+  };
+};

@@ -1,0 +1,129 @@
+/** Reads ssh's effective configuration for one destination with `ssh -G`, which does not connect. */
+import { homedir } from 'node:os';
+import type { Clock } from '../../lib/clock.ts';
+import type { SshFailure } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { type Destination, destinationArgv } from './argv.ts';
+import { classifyConnection, noClient } from './classify.ts';
+import { runProcess } from './run.ts';
+
+const TIMEOUT_MS = 5000;
+const MAX_BYTES = 64 * 1024;
+
+export type EffectiveSsh = {
+  readonly hostName: string;
+  readonly user: string;
+  readonly port: number;
+  /** As in ssh_config: `user@host:port,host`. */
+  readonly jump?: string;
+  /** The connection goes through another host, by a ProxyCommand. */
+  readonly proxied: boolean;
+  /** As in ssh_config; not sanitised, and not to be shown. */
+  readonly proxyCommand?: string;
+  /** The name under which the host key is stored, when it differs from the host name. */
+  readonly hostKeyAlias?: string;
+  /** The socket of the agent; absent if ssh uses that of the environment. */
+  readonly identityAgent?: string;
+  /** Where ssh looks for certificates; not all of them exist. */
+  readonly certificateFiles: readonly string[];
+  /** The known_hosts files: the user's, then the system's. */
+  readonly knownHosts: readonly string[];
+};
+
+export type Effective =
+  | { readonly ok: true; readonly ssh: EffectiveSsh }
+  | { readonly ok: false; readonly reason: string; readonly failure: SshFailure };
+
+/** It looks up host keys in a directory server, and connects by itself, without a host between. */
+const DIRECT_PROXY = /(?:^|\/)sss_ssh_knownhostsproxy\b/u;
+
+/** The arguments of `ssh`, without `ssh` itself. */
+export const effectiveArgv = (to: Destination): string[] => [...destinationArgv(to), '-G', '--', to.target];
+
+/** ssh looks for the certificate of `id_ed25519` in `id_ed25519-cert.pub`. */
+const certificateFilesOf = (stdout: string): readonly string[] =>
+  [...stdout.matchAll(/^(identity|certificate)file (.+)$/gmu)]
+    .map(([, kind, file = '']) => (kind === 'identity' ? `${file}-cert.pub` : file))
+    .map((file) => file.replace(/^~(?=\/)/u, homedir()));
+
+/** Parses the output of `ssh -G`; undefined when it is not valid. */
+export const parseEffective = (stdout: string): EffectiveSsh | undefined => {
+  const output = new Map(
+    stdout.split('\n').flatMap((line) => {
+      const [, key = '', value = ''] = /^([a-z]+) (.+)$/u.exec(line) ?? [];
+      return key === '' ? [] : [[key, sanitiseLine(value, 400)] as const];
+    }),
+  );
+  const value = (key: string): string | undefined => {
+    const found = output.get(key);
+    return found === 'none' ? undefined : found;
+  };
+  const hostName = value('hostname');
+  const proxy = /^proxycommand (?!none$)(.+)$/mu.exec(stdout)?.[1];
+  const port = Number(value('port'));
+  if (hostName === undefined || !Number.isInteger(port)) return undefined;
+  const [jump, hostKeyAlias, agent] = ['proxyjump', 'hostkeyalias', 'identityagent'].map(value);
+  return {
+    hostName,
+    user: value('user') ?? '',
+    port,
+    proxied: proxy !== undefined && !DIRECT_PROXY.test(proxy),
+    proxyCommand: proxy,
+    jump,
+    hostKeyAlias,
+    identityAgent: agent === 'SSH_AUTH_SOCK' ? undefined : agent?.replace(/^~(?=\/)/u, homedir()),
+    certificateFiles: certificateFilesOf(stdout),
+    knownHosts: ['userknownhostsfile', 'globalknownhostsfile'].flatMap(
+      (key) => value(key)?.split(' ').filter(Boolean) ?? [],
+    ),
+  };
+};
+
+/** Whether ssh leads there through a jump host or a ProxyCommand; false when that is not known. */
+export const isIndirect = async (
+  destination: Destination,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const effective = await effectiveSsh(destination, clock, signal);
+  return effective.ok && (effective.ssh.jump !== undefined || effective.ssh.proxied);
+};
+
+/** The name or address to which ssh connects; undefined if it goes through another host, or when that is not known. */
+export const directHost = async (
+  destination: Destination,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<string | undefined> => {
+  const effective = await effectiveSsh(destination, clock, signal);
+  if (!effective.ok) return undefined;
+  const { jump, proxied, hostName } = effective.ssh;
+  return jump === undefined && !proxied ? hostName : undefined;
+};
+
+/** Runs `ssh -G`; never rejects. */
+export const effectiveSsh = async (
+  destination: Destination,
+  clock: Clock,
+  signal?: AbortSignal,
+): Promise<Effective> => {
+  const ran = await runProcess('ssh', effectiveArgv(destination), {
+    timeoutMs: TIMEOUT_MS,
+    maxBytes: MAX_BYTES,
+    clock,
+    signal,
+  });
+  const ssh = ran.exitCode === 0 ? parseEffective(ran.stdout) : undefined;
+  if (ssh !== undefined) return { ok: true, ssh };
+  const output = ran.stderr.trim().split('\n').at(-1) ?? '';
+  const reason = sanitiseLine(output || ran.reason || 'ssh -G said nothing', 200);
+  const failure = ran.end === 'not-started' ? noClient(reason) : classifyConnection(ran.stderr || reason);
+  return { ok: false, reason, failure };
+};
+
+/** Whether the operator has an open connection there that ssh_config lets others share; never rejects. */
+export const hasOwnMaster = async (to: Destination, clock: Clock, signal: AbortSignal): Promise<boolean> => {
+  const argv = [...destinationArgv(to), '-O', 'check', '--', to.target];
+  const ran = await runProcess('ssh', argv, { timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, clock, signal });
+  return ran.exitCode === 0;
+};

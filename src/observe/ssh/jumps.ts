@@ -1,0 +1,162 @@
+/**
+ * Logs in to each jump host once, for all hosts behind it. Left to itself, ssh starts another ssh for each of them, to
+ * which BatchMode does not apply: without a terminal it answers every question with an empty word, until the account is
+ * locked.
+ */
+import { access, constants, writeFile } from 'node:fs/promises';
+import type { Clock } from '../../lib/clock.ts';
+import type { SshFailure } from '../../model/observation.ts';
+import { ASKED_WORDS, type Destination, proxyThrough, type SshEndpoint } from './argv.ts';
+import { atJump } from './classify.ts';
+import { CLOSING, NO_MASTER } from './connection.ts';
+import { effectiveSsh, hasOwnMaster } from './effective.ts';
+import { hopOf, inBatchMode } from './hop.ts';
+import { createLogin, LOGIN_GRACE_MS, type Login } from './login.ts';
+import { waitAtMost } from './wait.ts';
+
+export type Jump = { readonly name: string; readonly login: Login };
+
+export type Jumps = {
+  /**
+   * Adds the way to an endpoint of `login`, and waits for the jump host on it. `onWaiting` is called if the login
+   * there seems to wait for its approval. Never rejects.
+   */
+  readonly route: (
+    login: Login,
+    to: SshEndpoint,
+    signal: AbortSignal,
+    onWaiting?: (why: SshFailure) => void,
+  ) => Promise<SshEndpoint | SshFailure>;
+  /** The jump hosts of its last attempt, the one nearest to this host first. */
+  readonly before: (login: Login) => readonly Jump[];
+  readonly logins: () => readonly Login[];
+};
+
+export type JumpsOptions = {
+  /** Returns the function that gives the settings of a new login, with a socket of its own. */
+  readonly endpointFor: (to: Destination) => () => Promise<SshEndpoint | SshFailure>;
+  readonly clock: Clock;
+};
+
+const LOOP: SshFailure = {
+  kind: 'config',
+  detail: 'the jump hosts lead to each other in a circle',
+  remedy: 'correct ProxyJump in ssh_config',
+};
+
+/** Stands in for the person whom an ssh within a ProxyCommand would ask, and ends that ssh before it answers. */
+const NO_PERSON = `#!/bin/sh
+[ "$SSH_ASKPASS_PROMPT" != none ] || exit 0
+echo "${ASKED_WORDS}" >&2
+kill "$PPID"
+`;
+
+const NO_ASKPASS: SshFailure = {
+  kind: 'config',
+  detail: 'the script that keeps a ProxyCommand from sending empty passwords cannot run',
+  remedy: 'set TMPDIR to a directory that you may write to, and that is not mounted noexec',
+};
+
+/** For a ProxyCommand that cannot be shared. Undefined if the script cannot run: ssh takes that for an empty answer. */
+const withoutQuestions = async (to: SshEndpoint, command: string): Promise<SshEndpoint | undefined> => {
+  const askpass = `${to.controlPath}.ask`;
+  try {
+    await writeFile(askpass, NO_PERSON, { mode: 0o700 });
+    await access(askpass, constants.X_OK);
+  } catch {
+    return undefined;
+  }
+  return { ...to, unattended: { askpass, proxyCommand: inBatchMode(command) } };
+};
+
+export const createJumps = ({ endpointFor, clock }: JumpsOptions): Jumps => {
+  const jumps = new Map<string, Jump>();
+  const through = new WeakMap<Login, Jump>();
+  /** Called at the next change of a jump host's state. */
+  const waiting = new Map<Login, Set<() => void>>();
+  /** The logins that have failed because of a jump host, by its login. */
+  const held = new Map<Login, Set<Login>>();
+
+  const before = (login: Login): readonly Jump[] => {
+    const jump = through.get(login);
+    return jump === undefined ? [] : [...before(jump.login), jump];
+  };
+
+  const open = (hop: Destination): Jump => {
+    const endpoint = endpointFor(hop);
+    const login: Login = createLogin({
+      endpoint: async (signal, onWaiting) => {
+        const to = await endpoint();
+        return 'remedy' in to ? to : route(login, to, signal, onWaiting);
+      },
+      limit: (start) => void start(),
+      clock,
+      onFewSessions: () => {},
+      onState: ({ state }) => {
+        if (state === 'connecting') return;
+        for (const wake of waiting.get(login) ?? []) wake();
+        if (state !== 'up') return;
+        login.noteUse();
+        for (const behind of held.get(login) ?? []) void behind.connect();
+        held.delete(login);
+      },
+    });
+    waiting.set(login, new Set());
+    return { name: hop.target, login };
+  };
+
+  /** Unlike `ready`, it does not wait for the approval of a login: that has to be shown meanwhile. */
+  const settled = (login: Login, signal: AbortSignal): Promise<void> =>
+    new Promise((resolve) => {
+      const wake = (): void => {
+        waiting.get(login)?.delete(wake);
+        signal.removeEventListener('abort', wake);
+        resolve();
+      };
+      waiting.get(login)?.add(wake);
+      signal.addEventListener('abort', wake);
+      const { state } = login.state();
+      if (state === 'none') void login.connect();
+      else if (state !== 'connecting') wake();
+    });
+
+  const route: Jumps['route'] = async (login, to, signal, onWaiting) => {
+    const effective = await effectiveSsh(to, clock, signal);
+    through.delete(login);
+    // Without its configuration, ssh might go through a jump host all the same.
+    if (!effective.ok) return signal.aborted ? CLOSING : effective.failure;
+    const hop = hopOf(effective.ssh, to.configFile);
+    const { proxyCommand, proxied } = effective.ssh;
+    if (hop === undefined) {
+      if (proxyCommand === undefined) return to;
+      // The proxy of SSSD logs in nowhere.
+      return (await withoutQuestions(to, proxyCommand)) ?? (proxied ? NO_ASKPASS : to);
+    }
+
+    const key = JSON.stringify(hop);
+    if (jumps.get(key)?.login.connection() === undefined && (await hasOwnMaster(hop, clock, signal)))
+      return { ...to, proxy: { command: proxyThrough(hop) } };
+    if (signal.aborted) return CLOSING;
+    const jump = jumps.get(key) ?? open(hop);
+    jumps.set(key, jump);
+    if ([...before(jump.login), jump].some((one) => one.login === login)) return LOOP;
+    through.set(login, jump);
+    await settled(jump.login, signal);
+    const why = jump.login.problem();
+    if (why?.kind === 'approval' && !signal.aborted) {
+      // It may be only a slow login after an ordinary banner with a link.
+      onWaiting?.(atJump(why, jump.name));
+      await waitAtMost(jump.login.ready(), to.connectTimeoutMs + LOGIN_GRACE_MS, signal);
+    }
+    if (signal.aborted) return CLOSING;
+    const connection = jump.login.connection();
+    if (connection !== undefined) {
+      const command = proxyThrough(hop, connection.endpoint.controlPath);
+      return { ...to, proxy: { command, openFailure: connection.openFailure } };
+    }
+    held.set(jump.login, (held.get(jump.login) ?? new Set<Login>()).add(login));
+    return atJump(jump.login.problem() ?? NO_MASTER, jump.name);
+  };
+
+  return { route, before, logins: () => [...jumps.values()].map(({ login }) => login) };
+};

@@ -1,0 +1,288 @@
+/** Runs a limited number of commands over the login to one node. */
+import { existsSync } from 'node:fs';
+import PQueue from 'p-queue';
+import { debugNote } from '../../lib/debug-channel.ts';
+import { afterServed } from '../../lib/served.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { SshFailure } from '../../model/observation.ts';
+import { remoteCommand } from '../../model/text/shell-quote.ts';
+import { sshArgv } from './argv.ts';
+import { classifyCommand, expiredPassword, noClient } from './classify.ts';
+import { CANCELLED, CLOSING, NO_MASTER } from './connection.ts';
+import { createLogin, type Login, type LoginDeps } from './login.ts';
+import { runProcess } from './run.ts';
+import { createNoiseFilter } from './said.ts';
+import type { Link, RunOptions, RunResult, ShellWay } from './types.ts';
+import { waitAtMost } from './wait.ts';
+
+/** After this many commands in a row without an answer, the connection is closed. */
+const SILENCES_TO_END = 2;
+/** A command that sshd had no session for is not sent again if less than this is left of its time. */
+const LEAST_MS = 500;
+/** The marker with which questions end. */
+const END = 'plasmatop:end';
+const DEFAULT_MAX_BYTES = 1024 * 1024;
+/** A look at the units of a node is long, and the same every time. */
+const NOTED_CHARS = 500;
+
+export type ManagedLink = Link & {
+  /** The command for a login over the current connection. It uses one of the sessions that the node's sshd allows. */
+  readonly shell: () => ShellWay;
+  readonly login: Login;
+  readonly close: () => Promise<void>;
+};
+
+export type LinkDeps = LoginDeps & {
+  readonly node: NodeName;
+  readonly maxChannels: number;
+  readonly isIndirect: (signal: AbortSignal) => Promise<boolean>;
+  readonly directHost: (signal: AbortSignal) => Promise<string | undefined>;
+};
+
+/** How a command ended, without what it printed. */
+const endOf = (ran: RunResult): Readonly<Record<string, string | number | undefined>> => ({
+  ms: Math.round(ran.durationMs),
+  ...(ran.ok ? { exit: ran.exitCode } : { failure: ran.failure.kind, detail: ran.failure.detail }),
+});
+
+const seconds = (ms: number): string => `${Number((ms / 1000).toFixed(1))} s`;
+
+export const createLink = (deps: LinkDeps): ManagedLink => {
+  const { node, clock } = deps;
+  const channels = new PQueue({ concurrency: deps.maxChannels });
+  const closing = new AbortController();
+  const withoutNoise = createNoiseFilter();
+  let lastResponseMs = 0;
+  let silences = 0;
+  let indirect: Promise<boolean> | undefined;
+  let host: Promise<string | undefined> | undefined;
+  const login = createLogin({
+    ...deps,
+    onState: (state) => {
+      const { kind, detail }: Partial<SshFailure> = state.state === 'failed' ? state.failure : {};
+      debugNote(() => ({ what: 'ssh', node, state: state.state, kind, detail }));
+      if (state.state === 'up') {
+        // Its configuration may have changed since the last connection.
+        indirect = undefined;
+        host = undefined;
+        silences = 0;
+      }
+      deps.onState(state);
+    },
+  });
+
+  /** True when no other command is running; called by a command as it ends. */
+  const isOnlyCommand = (): boolean => channels.pending <= 1;
+
+  const runOnce = async (line: string, timeoutMs: number, options: RunOptions): Promise<RunResult> => {
+    const startedAt = clock.monotonic();
+    const failed = (failure: SshFailure, sent: boolean): RunResult & { readonly ok: false } => ({
+      ok: false,
+      failure,
+      sent,
+      durationMs: clock.monotonic() - startedAt,
+    });
+    const over = login.connection();
+    if (over === undefined) return failed(NO_MASTER, false);
+    const { endpoint, repeater, room } = over;
+    const processOptions = {
+      maxBytes: options.maxBytes ?? DEFAULT_MAX_BYTES,
+      clock,
+      input: options.input,
+      signal: options.signal ? AbortSignal.any([options.signal, closing.signal]) : closing.signal,
+    };
+    // An open session does not notice that the connection's socket is gone: only a new command does.
+    const canRepeat =
+      options.isRepeated &&
+      deps.maxChannels > 1 &&
+      !room.isClosedTo('repeated') &&
+      existsSync(endpoint.controlPath);
+    const ran =
+      (canRepeat && (await repeater.run(line, { timeoutMs, ...processOptions }))) ||
+      (await runProcess('ssh', sshArgv(endpoint, { kind: 'command', line }), {
+        timeoutMs: Math.max(1, timeoutMs - (clock.monotonic() - startedAt)),
+        lastLine: line.endsWith(`echo ${END}`) ? END : undefined,
+        ...processOptions,
+      }));
+    switch (ran.end) {
+      case 'cancelled':
+        return failed(closing.signal.aborted ? CLOSING : CANCELLED, true);
+      case 'not-started':
+        return failed(noClient(ran.reason), false);
+      case 'timeout': {
+        const failure: SshFailure = {
+          kind: 'timeout',
+          detail: `no answer in ${seconds(options.timeoutMs)}`,
+          remedy: 'the node or its network hangs: check its load and its network',
+        };
+        // For the second time nothing came back over this connection: it may be dead without having noticed. A single
+        // slow answer is no proof and must not end a running restart, so while other commands are running, ServerAlive
+        // decides.
+        if (ran.stdout === '' && lastResponseMs < startedAt && isOnlyCommand()) {
+          silences += 1;
+          if (silences >= SILENCES_TO_END) over.kill(failure);
+        }
+        return { ...failed(failure, true), printed: ran.stdout };
+      }
+      case 'exited': {
+        if (ran.exitCode === undefined || ran.exitCode === 255) {
+          const died = (await over.death()) !== undefined;
+          const failure = classifyCommand(ran.stderr, !died);
+          // The master lives, but its socket is gone, so no command reaches it. Commands that already run over it may
+          // finish first.
+          if (failure?.kind === 'closed' && !died && isOnlyCommand()) over.kill(failure);
+          // A refused session never reached the node. When the connection ended, the command may have been sent before.
+          if (failure !== undefined) return failed(failure, failure.kind !== 'busy');
+          if (ran.exitCode === undefined) return failed(NO_MASTER, true);
+        }
+        const expired = ran.exitCode === 1 ? expiredPassword(ran.stderr) : undefined;
+        if (expired !== undefined) {
+          // sshd notices a new password only at the next login.
+          over.kill(expired);
+          return failed(expired, false);
+        }
+        lastResponseMs = clock.monotonic();
+        silences = 0;
+        login.noteUse();
+        return {
+          ok: true,
+          exitCode: ran.exitCode,
+          stdout: withoutNoise(line, ran.stdout),
+          stderr: ran.stderr,
+          truncated: ran.truncated,
+          durationMs: ran.durationMs,
+        };
+      }
+      default: {
+        const unknown: never = ran.end;
+        return unknown;
+      }
+    }
+  };
+
+  /** Sends the command until sshd has a session for it. A refused one has not reached the node. */
+  const runWithRoom = async (
+    line: string,
+    remainingMs: () => number,
+    options: RunOptions,
+  ): Promise<RunResult> => {
+    for (;;) {
+      const room = login.connection()?.room;
+      const ran = await runOnce(line, remainingMs(), options);
+      debugNote(() => ({ what: 'command', node, line: line.slice(0, NOTED_CHARS), ...endOf(ran) }));
+      const isRefused = !ran.ok && ran.failure.kind === 'busy';
+      if (!isRefused) room?.ended();
+      const isOver = closing.signal.aborted || options.signal?.aborted === true;
+      if (!isRefused || isOver) return ran;
+      room?.refused();
+      await room?.free();
+      if (remainingMs() < LEAST_MS) return ran;
+    }
+  };
+
+  const runLine: Link['runLine'] = async (line, options) => {
+    const { timeoutMs, signal } = options;
+    const startedAt = clock.monotonic();
+    const startedServedAt = clock.served();
+    const remainingMs = (): number => Math.max(0, timeoutMs - (clock.served() - startedServedAt));
+    const unsent = (failure: SshFailure): RunResult => ({
+      ok: false,
+      failure,
+      sent: false,
+      durationMs: clock.monotonic() - startedAt,
+    });
+    if (closing.signal.aborted) return unsent(CLOSING);
+    if (signal?.aborted) return unsent(CANCELLED);
+
+    const up = await waitAtMost(login.ready(), timeoutMs, signal);
+    if (up.kind === 'aborted') return unsent(CANCELLED);
+    if (up.kind === 'late') {
+      const state = login.state();
+      // It waits for its approval.
+      if (state.state === 'failed') return unsent(state.failure);
+      return unsent({
+        kind: 'timeout',
+        detail: `not connected within ${seconds(timeoutMs)}`,
+        remedy: 'it is still being tried; check the network between here and the node',
+      });
+    }
+    if (up.value !== undefined) return unsent(up.value);
+
+    const waiting = new AbortController();
+    const leave = (): void => waiting.abort();
+    const endDeadline = afterServed(remainingMs(), leave);
+    signal?.addEventListener('abort', leave, { once: true });
+    closing.signal.addEventListener('abort', leave, { once: true });
+    const stopWaiting = (): void => {
+      endDeadline();
+      signal?.removeEventListener('abort', leave);
+      closing.signal.removeEventListener('abort', leave);
+    };
+    try {
+      return await channels.add(
+        () => {
+          stopWaiting();
+          return runWithRoom(line, remainingMs, options);
+        },
+        { signal: waiting.signal },
+      );
+    } catch {
+      if (closing.signal.aborted) return unsent(CLOSING);
+      if (signal?.aborted) return unsent(CANCELLED);
+      return unsent({
+        kind: 'busy',
+        detail: `${deps.maxChannels} commands are running already, none ended within ${seconds(timeoutMs)}`,
+        remedy: 'wait for them, or raise ssh.maxChannels (sshd allows MaxSessions, 10 by default)',
+      });
+    } finally {
+      stopWaiting();
+    }
+  };
+
+  const open: Link['open'] = async (command, use) => {
+    if (closing.signal.aborted) return { ok: false, failure: CLOSING };
+    return login.connection()?.open(command, use) ?? { ok: false, failure: NO_MASTER };
+  };
+
+  const forward: Link['forward'] = async (to, signal) => {
+    // A further attempt to connect may take longer than the caller can wait.
+    const failure = login.connection() ? undefined : (login.problem() ?? (await login.ready()));
+    if (failure !== undefined) return { ok: false, failure };
+    if (closing.signal.aborted || signal.aborted) return { ok: false, failure: CANCELLED };
+    return login.connection()?.forward(to, signal) ?? { ok: false, failure: NO_MASTER };
+  };
+
+  const shell = (): ShellWay => {
+    const connection = login.connection();
+    if (connection !== undefined) return connection.shell();
+    const state = login.state();
+    const { detail, remedy } = state.state === 'failed' ? state.failure : NO_MASTER;
+    return {
+      ok: false,
+      reason: state.state === 'connecting' ? 'ssh is still connecting' : `${detail} – ${remedy}`,
+    };
+  };
+
+  return {
+    node,
+    login,
+    state: login.state,
+    isIndirect: () => {
+      indirect ??= deps.isIndirect(closing.signal);
+      return indirect;
+    },
+    directHost: () => {
+      host ??= deps.directHost(closing.signal);
+      return host;
+    },
+    shell,
+    open,
+    forward,
+    run: (command, options) => runLine(remoteCommand(command), options),
+    runLine,
+    close: async () => {
+      closing.abort();
+      await Promise.all([login.close(), channels.onIdle()]);
+    },
+  };
+};

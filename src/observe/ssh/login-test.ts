@@ -1,0 +1,161 @@
+/**
+ * Tests one separate login to find out how ssh authenticates: the key, the host key and where that is known from.
+ * Changes nothing.
+ */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { SshFailure } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { type SshEndpoint, sshArgv, unattendedEnvironment } from './argv.ts';
+import { withExpiredCertificate } from './certificates.ts';
+import { CLOSED_REMEDY, classifyConnection, noClient, withJumpReason } from './classify.ts';
+import { isOldClient } from './client.ts';
+import { runProcess } from './run.ts';
+import { quoted, withBanner } from './said.ts';
+
+/** The client logs a line for each key, and there may be many. */
+const MAX_CHARS = 64 * 1024;
+/** Time for the login, after the connection is made. */
+const LOGIN_MS = 10_000;
+
+export type LoginTest = {
+  /** `publickey`, `password`, `hostbased`; undefined when the login failed. */
+  readonly method?: string;
+  /** `ED25519 SHA256:…`, and the file or the agent's comment for it. */
+  readonly key?: { readonly print: string; readonly from: string };
+  readonly hostKey?: string;
+  /** `/home/ops/.ssh/known_hosts:3`. */
+  readonly knownFrom?: string;
+  /** The host key is signed by a known certificate authority. */
+  readonly certified: boolean;
+};
+
+export type LoginResult = LoginTest & { readonly failure?: SshFailure; readonly durationMs: number };
+
+const first = (lines: readonly string[], says: RegExp): RegExpExecArray | undefined => {
+  for (const line of lines) {
+    const found = says.exec(line);
+    if (found !== null) return found;
+  }
+  return undefined;
+};
+
+/**
+ * Parses the client's DEBUG1 output of a login. The node's banner appears among these lines, so facts about the host
+ * are read only from the lines before it: a forged banner cannot change them.
+ */
+export const parseLogin = (stderr: string): LoginTest => {
+  const lines = stderr.split(/\r?\n/u).map((line) => sanitiseLine(line, 400));
+  const at = lines.findIndex((line) => /^Authenticated to .* using "[a-z-]+"\.$/u.test(line));
+  const before = at < 0 ? lines : lines.slice(0, at);
+  const accepted = before
+    .map((line) => /^debug1: Server accepts key: (.+) ([A-Za-z0-9-]+ SHA256:\S+)/u.exec(line))
+    .findLast((found) => found !== null);
+  const method = at < 0 ? undefined : /using "([a-z-]+)"/u.exec(lines[at] ?? '')?.[1];
+  const hostKey = first(before, /^debug1: Server host (?:key|certificate): (\S+ SHA256:[^\s,]+)/u)?.[1];
+  const known = first(before, /^debug1: Found (?:key|CA key|certificate) in (.+)$/u)?.[1];
+  const [, from, print] = accepted ?? [];
+  return {
+    method,
+    ...(from === undefined || print === undefined || method === undefined ? {} : { key: { print, from } }),
+    hostKey,
+    knownFrom: known,
+    certified:
+      first(before, /^debug1: Host '.*' is known and matches the \S+-CERT host certificate/u) !== undefined,
+  };
+};
+
+/**
+ * `own`: the lines that name the failure, without debug lines, and without the node's banner, which they follow. What the node
+ * says about a refused login stands after the last of them.
+ */
+const splitLog = (stderr: string): { readonly own: string; readonly banner: string } => {
+  const lines = stderr.split('\n');
+  const isDebug = (line: string): boolean => /^(?:debug\d: |Transferred: |Bytes per second: )/u.test(line);
+  const banner = lines.findIndex((line) => line.startsWith('debug1: SSH2_MSG_SERVICE_ACCEPT received'));
+  const end = lines.findLastIndex(isDebug);
+  const isOwn = (at: number): boolean => banner < 0 || at < banner || at > end;
+  const part = (own: boolean): string =>
+    lines.filter((line, at) => !isDebug(line) && isOwn(at) === own).join('\n');
+  return { own: part(true), banner: quoted(part(false)) };
+};
+
+/** sshd ends the connection like this when PAM does not let the account in, whatever the rule is. */
+const asRefusal = (failure: SshFailure, stderr: string): SshFailure =>
+  failure.remedy === CLOSED_REMEDY && /^debug1: (?:Server accepts key|Offering public key): /mu.test(stderr)
+    ? {
+        ...failure,
+        kind: 'auth',
+        remedy: 'the node does not let this account in: its journal of sshd says why',
+      }
+    : failure;
+
+const CANCELLED: SshFailure = { kind: 'cancelled', detail: 'stopped before it was through', remedy: '' };
+
+/** Logs in once, runs `true` and reports how; never rejects and asks no questions. */
+export const testLogin = async (
+  endpoint: SshEndpoint,
+  clock: Clock,
+  signal?: AbortSignal,
+): Promise<LoginResult> => {
+  const timeoutMs = endpoint.connectTimeoutMs + LOGIN_MS;
+  const own = { ...endpoint, isOldClient: endpoint.isOldClient ?? (await isOldClient(clock, signal)) };
+  const ran = await runProcess('ssh', sshArgv(own, { kind: 'login-test' }), {
+    timeoutMs,
+    maxBytes: MAX_CHARS,
+    maxStderrChars: MAX_CHARS,
+    env: unattendedEnvironment(own),
+    clock,
+    signal,
+  });
+  const { durationMs } = ran;
+  const { own: log, banner } = splitLog(ran.stderr);
+  const failureIn = async (stderr: string): Promise<SshFailure> => {
+    const failure = withBanner(classifyConnection(withJumpReason(log, endpoint)), banner);
+    return asRefusal(await withExpiredCertificate(failure, endpoint, clock, signal), stderr);
+  };
+  const login = parseLogin(ran.stderr);
+  switch (ran.end) {
+    case 'cancelled':
+      return { ...login, failure: CANCELLED, durationMs };
+    case 'not-started':
+      return { ...login, failure: noClient(ran.reason), durationMs };
+    case 'timeout': {
+      // What hangs is the command.
+      if (login.method !== undefined) return { ...login, durationMs };
+      const detail = `no login within ${Math.round(timeoutMs / 1000)} s`;
+      const remedy = 'check the load of the node and its sshd';
+      const failure = withBanner({ kind: 'timeout', detail, remedy }, banner);
+      return { ...login, failure, durationMs };
+    }
+    case 'exited':
+      return login.method === undefined
+        ? { ...login, failure: await failureIn(ran.stderr), durationMs }
+        : { ...login, durationMs };
+    default:
+      return ran.end satisfies never;
+  }
+};
+
+/**
+ * Finds out more about a failed login where ssh's own message does not name the reason; never rejects. `wasUp`: the
+ * attempt before this one has led to a connection.
+ */
+export const explainLogin = async (
+  failure: SshFailure,
+  endpoint: SshEndpoint,
+  clock: Clock,
+  signal: AbortSignal,
+  wasUp: boolean,
+): Promise<SshFailure> => {
+  if (failure.kind === 'auth') return withExpiredCertificate(failure, endpoint, clock, signal);
+  if (failure.kind !== 'closed') return failure;
+  // Only the debug messages tell how far the login came, and which words are not part of the banner.
+  const test = async (): Promise<SshFailure> => {
+    const { failure: found = failure } = await testLogin(endpoint, clock, signal);
+    return found.kind === 'cancelled' ? failure : found;
+  };
+  const found = await test();
+  // A refusal is final. But a node that goes down during a login ends it in the same way, once.
+  return found.kind === 'auth' && wasUp ? test() : found;
+};

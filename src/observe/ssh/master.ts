@@ -1,0 +1,184 @@
+/** Runs one ControlMaster: an ssh process that connects and keeps the connection until it is killed. */
+import { access, rm } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterServed } from '../../lib/served.ts';
+import type { SshFailure } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { type SshEndpoint, unattendedEnvironment } from './argv.ts';
+import { classifyConnection, noClient, withJumpReason } from './classify.ts';
+import { DETACHED, endWithUs } from './detached.ts';
+import { SSH_ENVIRONMENT } from './run.ts';
+import { awaitedApproval, splitBanner, withBanner } from './said.ts';
+
+const KILL_AFTER_MS = 500;
+/** The last output of ssh may arrive a moment after its end. */
+const LAST_WORDS_MS = 50;
+const STDERR_KEPT_CHARS = 8192;
+/** What ssh logs about a connection that could not be opened from the host. */
+const OPEN_FAILURES = /^channel \d+: open failed: (.*)\r?\n/gmu;
+/** A login that takes this long after a banner with a link waits for somebody to follow it. */
+const APPROVAL_AFTER_MS = 1500;
+/** As long as sshd waits by default. The next attempt may bring another link. */
+const APPROVAL_MS = 120_000;
+const FIRST_POLL_MS = 15;
+const SLOWEST_POLL_MS = 100;
+
+export type Master = {
+  /** Resolves with the reason when the process has ended. */
+  readonly ended: Promise<SshFailure>;
+  readonly alive: () => boolean;
+  /**
+   * Why the last connection that could not be opened from the node failed, in the words of sshd; empty if none did.
+   * After several failures at the same moment it may be the reason of another one.
+   */
+  readonly openFailure: () => string;
+  /** Ends the process; `ended` then resolves with `failure`. */
+  readonly kill: (failure: SshFailure) => void;
+};
+
+export type MasterStart =
+  | { readonly ok: true; readonly master: Master }
+  | { readonly ok: false; readonly failure: SshFailure };
+
+export type MasterOptions = {
+  readonly argv: readonly string[];
+  readonly endpoint: SshEndpoint;
+  /** Time limit for the login, ms; undefined waits until the operator has answered. */
+  readonly timeoutMs: number | undefined;
+  readonly signal: AbortSignal;
+  /** Given if ssh may ask on the terminal. Receives its output until the login is through, by lines and sanitised. */
+  readonly onLine?: ((line: string) => void) | undefined;
+  /** Called when a login without questions turns out to wait for a step in the browser. It then gets more time. */
+  readonly onApproval: (why: SshFailure) => void;
+};
+
+/** ssh shares the terminal here, so Ctrl-C at its question ends it directly. */
+const INTERRUPTED: SshFailure = { kind: 'cancelled', detail: 'interrupted on the terminal', remedy: '' };
+
+const exists = (path: string): Promise<boolean> =>
+  access(path).then(
+    () => true,
+    () => false,
+  );
+
+type Spawned = Master & {
+  /** What the host has said to people so far. */
+  readonly banner: () => string;
+  /** To call after the login, whose output says nothing about the end of the connection. */
+  readonly loggedIn: () => void;
+};
+
+const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions): Promise<Spawned> => {
+  const { execa } = await import('execa');
+  const child = execa('ssh', argv, {
+    stdin: 'ignore',
+    stdout: 'ignore',
+    stderr: 'pipe',
+    buffer: false,
+    reject: false,
+    env: { ...SSH_ENVIRONMENT, ...(onLine ? {} : unattendedEnvironment(endpoint)) },
+    ...(onLine ? {} : DETACHED),
+    forceKillAfterDelay: KILL_AFTER_MS,
+  });
+  endWithUs(child, child);
+  let errorText = '';
+  let openFailure = '';
+  let alive = true;
+  let isIn = false;
+  let reason: SshFailure | undefined;
+  let endedBy: NodeJS.Signals | null = null;
+  child.stderr.setEncoding('utf8');
+  child.stderr.on('data', (output: string) => {
+    const chunk = output.replace(OPEN_FAILURES, (all, reason: string) => {
+      // Before the login it is that of a jump host.
+      if (!isIn) return all;
+      openFailure = sanitiseLine(reason, 200);
+      return '';
+    });
+    errorText = (errorText + chunk).slice(-STDERR_KEPT_CHARS);
+    if (isIn) return;
+    for (const line of chunk.split(/\r?\n/u)) if (line.trim() !== '') onLine?.(sanitiseLine(line, 200));
+  });
+  // Waits for the end of the process, not of the pipe: a ProxyCommand that outlives ssh keeps the pipe open.
+  const exited = new Promise<void>((resolve) => {
+    child.nodeChildProcess.once('exit', (_code, signal) => {
+      endedBy = signal;
+      setTimeout(resolve, LAST_WORDS_MS);
+    });
+  });
+  const ended = Promise.race([child, exited]).then((result) => {
+    alive = false;
+    child.stderr.destroy();
+    if (result?.code === 'ENOENT' || result?.code === 'EACCES') return noClient(result.originalMessage ?? '');
+    if (endedBy === 'SIGINT') return reason ?? INTERRUPTED;
+    const { own, banner } = splitBanner(errorText, reason === undefined);
+    const failure = reason ?? classifyConnection(withJumpReason(own, endpoint));
+    return isIn ? failure : withBanner(failure, banner);
+  });
+  return {
+    ended,
+    alive: () => alive,
+    openFailure: () => openFailure,
+    banner: () => splitBanner(errorText, false).banner,
+    loggedIn: () => {
+      isIn = true;
+      errorText = '';
+    },
+    kill: (failure) => {
+      reason ??= failure;
+      child.kill();
+    },
+  };
+};
+
+/**
+ * Connects; resolves when commands can run or the attempt has failed, and never rejects. ssh creates the control socket
+ * only after the login, so the socket shows that the connection is ready.
+ */
+export const startMaster = async (options: MasterOptions): Promise<MasterStart> => {
+  const { timeoutMs, signal } = options;
+  const { controlPath } = options.endpoint;
+  const cancelled: SshFailure = { kind: 'cancelled', detail: 'the console is closing', remedy: '' };
+  if (signal.aborted) return { ok: false, failure: cancelled };
+  // A master that was killed outright leaves its socket behind. It would be mistaken for the new one, and ssh would not
+  // replace it.
+  await rm(controlPath, { force: true }).catch(() => {});
+  const master = await spawnMaster(options);
+  const cancel = (): void => master.kill(cancelled);
+  signal.addEventListener('abort', cancel, { once: true });
+  const giveUpAfter = (ms: number): (() => void) =>
+    afterServed(ms, () =>
+      master.kill({
+        kind: 'timeout',
+        detail: `no login within ${Math.round(ms / 1000)} s`,
+        remedy: 'the node accepts connections but does not let anybody in: check its load and its sshd',
+      }),
+    );
+  let endDeadline = timeoutMs === undefined ? undefined : giveUpAfter(timeoutMs);
+  let endPatience: (() => void) | undefined;
+  const awaitApproval = (): void => {
+    const why = awaitedApproval(master.banner());
+    if (why === undefined) return;
+    endDeadline?.();
+    endDeadline = giveUpAfter(APPROVAL_MS);
+    options.onApproval(why);
+  };
+  try {
+    // The signal may have been aborted while execa was loading, before there was a process to kill.
+    if (signal.aborted) cancel();
+    for (let pauseMs = FIRST_POLL_MS; master.alive(); pauseMs = Math.min(SLOWEST_POLL_MS, pauseMs * 1.5)) {
+      if (!signal.aborted && (await exists(controlPath)) && master.alive()) {
+        master.loggedIn();
+        return { ok: true, master };
+      }
+      if (timeoutMs !== undefined && endPatience === undefined && awaitedApproval(master.banner()))
+        endPatience = afterServed(APPROVAL_AFTER_MS, awaitApproval);
+      await Promise.race([sleep(pauseMs), master.ended]);
+    }
+    return { ok: false, failure: await master.ended };
+  } finally {
+    endDeadline?.();
+    endPatience?.();
+    signal.removeEventListener('abort', cancel);
+  }
+};

@@ -1,0 +1,72 @@
+/** Computes the delay before the next attempt to connect, from the reasons of the last failures. Pure. */
+import type { SshFailureKind } from '../../model/observation.ts';
+
+const FIRST_RETRY_MS = 1000;
+const SLOWEST_RETRY_MS = 15_000;
+/**
+ * A booting host refuses connections until its sshd listens, and accepts logins some time later. For this long it is
+ * tried more often.
+ */
+const BOOT_MS = 60_000;
+const SLOWEST_BOOT_RETRY_MS = 3000;
+/**
+ * The waits after each refusal of the key by a host that has just booted: its accounts or keys may come late. No
+ * password is sent, and with the first refusal these stay below the five that fail2ban allows by default.
+ */
+const LATE_ACCOUNT_MS = [15_000, 60_000, 300_000];
+const OF_NETWORK: readonly SshFailureKind[] = ['timeout', 'unreachable', 'refused', 'closed', 'dns'];
+
+/** The failed attempts in a row. */
+export type Tries = {
+  readonly kind: SshFailureKind;
+  /**
+   * The number of failures in a row. It restarts at 1 when a host that is coming up fails in a new way, and at 0 when
+   * it was heard of.
+   */
+  readonly count: number;
+  /** When the host last appeared to come up, or began to refuse connections after another failure; monotonic, ms. */
+  readonly upSinceMs?: number;
+  /** One of the failures was of the network, so the host may have booted since. */
+  readonly wasAway?: boolean;
+  /** How many of the failures were refusals of the key. It never restarts: a ban looks like a boot. */
+  readonly refusals?: number;
+};
+
+const isRefusedLogin = (kind: SshFailureKind): boolean =>
+  kind === 'auth' || kind === 'asks' || kind === 'expired';
+
+/** True for failures that somebody must fix: that the host is up does not help. */
+const isLasting = (kind: SshFailureKind): boolean =>
+  isRefusedLogin(kind) ||
+  kind === 'host-key-changed' ||
+  kind === 'host-key-unknown' ||
+  kind === 'config' ||
+  kind === 'no-client';
+
+/** Adds one more failure. */
+export const failedAgain = (before: Tries | undefined, kind: SshFailureKind, nowMs: number): Tries => {
+  const isNew = before?.kind !== kind;
+  const upSinceMs = isNew && kind === 'refused' ? nowMs : before?.upSinceMs;
+  // A new kind of failure on a host that is coming up is progress, so the count restarts.
+  const count = isNew && upSinceMs !== undefined ? 1 : (before?.count ?? 0) + 1;
+  const wasAway = before?.wasAway === true || OF_NETWORK.includes(kind);
+  const refusals = (before?.refusals ?? 0) + (kind === 'auth' ? 1 : 0);
+  return { kind, count, upSinceMs, wasAway, refusals };
+};
+
+/** The host answered in another way; undefined when that is no reason to retry at once. */
+export const retryNow = (tries: Tries, nowMs: number): Tries | undefined =>
+  isLasting(tries.kind) ? undefined : { ...tries, count: 0, upSinceMs: nowMs };
+
+/**
+ * Time from the end of the last attempt to the next, ms. Undefined after a refused login: fail2ban and pam_faillock count
+ * those, and lock the operator out. Only a host that was away gets a few more tries with the key.
+ */
+export const retryDelayMs = (tries: Tries, nowMs: number): number | undefined => {
+  const { kind, count, upSinceMs, wasAway, refusals = 0 } = tries;
+  const isBooting = upSinceMs !== undefined && nowMs - upSinceMs < BOOT_MS;
+  if (isRefusedLogin(kind)) return kind === 'auth' && wasAway ? LATE_ACCOUNT_MS[refusals - 1] : undefined;
+  if (isBooting && kind === 'refused') return FIRST_RETRY_MS;
+  const slowestMs = isBooting && !isLasting(kind) ? SLOWEST_BOOT_RETRY_MS : SLOWEST_RETRY_MS;
+  return Math.min(slowestMs, FIRST_RETRY_MS * 2 ** Math.min(Math.max(0, count - 1), 10));
+};

@@ -1,0 +1,72 @@
+/** Keeps a session free for commands where sshd allows only few of them over one connection (`MaxSessions`). */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { SshFailure } from '../../model/observation.ts';
+import { waitAtMost } from './wait.ts';
+
+/**
+ * What a session is kept open for, in the order in which they give way: the journal and the signals of the node, the
+ * repeated snapshot, and what the operator has opened, such as the log view.
+ */
+const USES = ['journal', 'bus', 'repeated', 'view'] as const;
+export type Use = (typeof USES)[number];
+
+/** sshd frees a session only when its command has ended. Until then a further refusal does not close another one. */
+const SETTLE_MS = 1000;
+
+export const FEW_SESSIONS: SshFailure = {
+  kind: 'busy',
+  detail: 'its sshd allows too few sessions at once',
+  remedy: 'set MaxSessions 10 in its sshd_config, then restart sshd and this console',
+};
+
+export type Room = {
+  /** Closed for good, until the next connection: there is no session for it. */
+  readonly isClosedTo: (use: Use) => boolean;
+  /** Registers an open session; the returned function is called when it has ended. */
+  readonly hold: (use: Use, close: () => void) => () => void;
+  /** sshd has refused a session, for a command or for `use`: closes the first that gives way. */
+  readonly refused: (use?: Use) => void;
+  /** Must be called when a command has ended. */
+  readonly ended: () => void;
+  /** Resolves when a session may be free: one has ended, or some time has passed. */
+  readonly free: () => Promise<void>;
+};
+
+/** `onClosed` is called when the journal or the signals give way. */
+export const createRoom = (clock: Clock, onClosed: () => void): Room => {
+  const held = new Set<{ readonly use: Use; readonly close: () => void }>();
+  const closed = new Set<Use>();
+  let madeMs = Number.NEGATIVE_INFINITY;
+  let waiting = Promise.withResolvers<void>();
+  const ended = (): void => {
+    waiting.resolve();
+    waiting = Promise.withResolvers();
+  };
+  return {
+    isClosedTo: (use) => closed.has(use),
+    hold: (use, close) => {
+      const session = { use, close };
+      held.add(session);
+      return () => {
+        held.delete(session);
+        ended();
+      };
+    },
+    refused: (refused) => {
+      if (clock.monotonic() - madeMs < SETTLE_MS) return;
+      const isThere = (use: Use): boolean => use === refused || [...held].some((one) => one.use === use);
+      const next = USES.find((use) => !closed.has(use) && isThere(use));
+      if (next === undefined) return;
+      madeMs = clock.monotonic();
+      // The operator's own sessions are opened again as soon as there is room.
+      if (next !== 'view') closed.add(next);
+      if (next === 'journal' || next === 'bus') onClosed();
+      for (const { use, close } of held) if (use === next) close();
+    },
+    ended,
+    free: async () => {
+      await waitAtMost(waiting.promise, SETTLE_MS);
+    },
+  };
+};

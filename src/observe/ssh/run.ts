@@ -1,0 +1,139 @@
+/** Runs one process to its end: reads and limits both pipes, and at the deadline sends TERM, then KILL. */
+
+import type { Clock } from '../../lib/clock.ts';
+import { afterServed } from '../../lib/served.ts';
+import { sanitiseBlock } from '../../model/text/sanitise.ts';
+import { DETACHED, endWithUs } from './detached.ts';
+
+export const KILL_AFTER_MS = 2000;
+const LINGER_MS = 1000;
+export const STDERR_KEPT_CHARS = 8192;
+
+export type ProcessOptions = {
+  /** Counts only the time in which this process could run, see lib/served.ts. */
+  readonly timeoutMs: number;
+  /**
+   * Limit per pipe; output beyond it is read and dropped, so that the process can finish and its exit code is right.
+   */
+  readonly maxBytes: number;
+  /** Limit for stderr in characters; default 8192. */
+  readonly maxStderrChars?: number;
+  readonly clock: Clock;
+  readonly signal?: AbortSignal;
+  readonly input?: string;
+  /** The answer is complete with this last line, even if a process that hangs on the node keeps its pipe open. */
+  readonly lastLine?: string | undefined;
+  /** Added to the environment. */
+  readonly env?: Readonly<Record<string, string>>;
+};
+
+export type ProcessResult = {
+  /** Undefined when the process was killed here, or did not start. */
+  readonly exitCode: number | undefined;
+  readonly stdout: string;
+  readonly stderr: string;
+  readonly truncated: boolean;
+  readonly end: 'exited' | 'timeout' | 'cancelled' | 'not-started';
+  /** Why the process did not start: `spawn ssh ENOENT`. */
+  readonly reason: string;
+  readonly durationMs: number;
+};
+
+/** English messages, because the program parses them: here, and on the node when its sshd accepts LC_*. */
+export const SSH_ENVIRONMENT = { LC_ALL: 'C' } as const;
+
+type Collector = {
+  readonly take: (chunk: Uint8Array) => void;
+  readonly text: () => string;
+  readonly full: () => boolean;
+};
+
+/** Keeps the first `maxBytes` of a pipe and drops the rest. */
+export const createCollector = (maxBytes: number): Collector => {
+  const chunks: Uint8Array[] = [];
+  let kept = 0;
+  let full = false;
+  return {
+    take: (chunk) => {
+      const free = maxBytes - kept;
+      if (chunk.length > free) full = true;
+      if (free <= 0) return;
+      const part = chunk.length > free ? chunk.subarray(0, free) : chunk;
+      chunks.push(part);
+      kept += part.length;
+    },
+    // The limit may cut a character in half: streaming mode omits it instead of garbling it.
+    text: () => new TextDecoder('utf-8', { ignoreBOM: true }).decode(Buffer.concat(chunks), { stream: full }),
+    full: () => full,
+  };
+};
+
+/** Runs `file` with `argv`; never rejects. Times in ms. */
+export const runProcess = async (
+  file: string,
+  argv: readonly string[],
+  {
+    timeoutMs,
+    maxBytes,
+    maxStderrChars = STDERR_KEPT_CHARS,
+    clock,
+    signal,
+    input,
+    env,
+    lastLine,
+  }: ProcessOptions,
+): Promise<ProcessResult> => {
+  const { execa } = await import('execa');
+  const startedAt = clock.monotonic();
+  const subprocess = execa(file, argv, {
+    stdin: input === undefined ? 'ignore' : 'pipe',
+    stdout: 'pipe',
+    stderr: 'pipe',
+    buffer: false,
+    encoding: 'buffer',
+    reject: false,
+    env: { ...SSH_ENVIRONMENT, ...env },
+    ...DETACHED,
+    forceKillAfterDelay: KILL_AFTER_MS,
+    ...(signal === undefined ? {} : { cancelSignal: signal }),
+  });
+  endWithUs(subprocess, subprocess);
+  // The process may end before it has read its input.
+  subprocess.stdin?.on('error', () => {}).end(input);
+  const out = createCollector(maxBytes);
+  const err = createCollector(maxBytes);
+  let tail = '';
+  let isComplete = false;
+  let endLingering: (() => void) | undefined;
+  subprocess.stdout.on('data', (chunk: Buffer) => {
+    out.take(chunk);
+    if (lastLine === undefined) return;
+    tail = (tail + chunk.toString('latin1')).slice(-lastLine.length - 2);
+    endLingering?.();
+    if (tail !== `\n${lastLine}\n`) return;
+    endLingering = afterServed(LINGER_MS, () => {
+      isComplete = true;
+      subprocess.kill();
+    });
+  });
+  subprocess.stderr.on('data', err.take);
+  let isOver = false;
+  const endDeadline = afterServed(timeoutMs, () => {
+    isOver = true;
+    subprocess.kill();
+  });
+  const result = await subprocess;
+  endDeadline();
+  endLingering?.();
+  const ended = result.exitCode !== undefined || result.signal !== undefined;
+  return {
+    exitCode: isComplete ? 0 : result.exitCode,
+    stdout: out.text(),
+    stderr: sanitiseBlock(err.text(), maxStderrChars),
+    truncated: out.full() || err.full(),
+    end:
+      isOver && !isComplete ? 'timeout' : result.isCanceled ? 'cancelled' : ended ? 'exited' : 'not-started',
+    reason: ended ? '' : sanitiseBlock(result.originalMessage ?? '', 200),
+    durationMs: clock.monotonic() - startedAt,
+  };
+};

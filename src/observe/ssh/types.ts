@@ -1,0 +1,99 @@
+/** Types of ssh connections, and of the commands that run over them. */
+import type { Readable, Writable } from 'node:stream';
+import type { NodeName } from '../../model/inventory.ts';
+import type { LinkState, SshFailure } from '../../model/observation.ts';
+import type { Destination, Forwarded } from './forward.ts';
+import type { Use } from './room.ts';
+
+export type RunResult =
+  | {
+      readonly ok: true;
+      /** The exit code of the remote command; 255 when a signal ended it. */
+      readonly exitCode: number;
+      /** Decoded as UTF-8 but not sanitised: the parser must do that after splitting it. */
+      readonly stdout: string;
+      /** Sanitised, several lines. */
+      readonly stderr: string;
+      /** Some output exceeded `maxBytes` and was dropped. */
+      readonly truncated: boolean;
+      readonly durationMs: number;
+    }
+  | {
+      readonly ok: false;
+      readonly failure: SshFailure;
+      /** The command may have reached the node and may still be running there. */
+      readonly sent: boolean;
+      /** What had come on stdout when the time was over; not sanitised. */
+      readonly printed?: string;
+      readonly durationMs: number;
+    };
+
+export type RunOptions = {
+  /** Total limit, ms: waiting for the connection, for a free channel, and the command itself. */
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal;
+  /** Limit per pipe; the rest is read and dropped. Default 1 MiB. */
+  readonly maxBytes?: number;
+  /** Written to the command's stdin, which is empty by default. For secrets: it appears in no argument. */
+  readonly input?: string;
+  /** The same line is run every few seconds: where the node allows it, one session is reused for it. */
+  readonly isRepeated?: boolean;
+};
+
+/** How a command started with `open` ended. */
+export type OpenEnd =
+  /** The command ended by itself; `stderr` is sanitised, several lines. */
+  | { readonly kind: 'exited'; readonly exitCode: number; readonly stderr: string }
+  | { readonly kind: 'failed'; readonly failure: SshFailure };
+
+/** A command that runs until it is closed, its connection ends or it ends by itself. */
+export type OpenCommand = {
+  /** Write errors are not reported here, but through `ended`. */
+  readonly stdin: Writable;
+  /** Not sanitised. While it is not read, the node cannot send more. */
+  readonly stdout: Readable;
+  /** Live and not sanitised; `ended` also contains the beginning of it. */
+  readonly stderr: Readable;
+  /** Never rejects. */
+  readonly ended: Promise<OpenEnd>;
+  readonly close: () => void;
+};
+
+export type Opened =
+  | { readonly ok: true; readonly command: OpenCommand }
+  | { readonly ok: false; readonly failure: SshFailure };
+
+/** The command for a shell on the node over its connection, to run on the operator's own terminal. */
+export type ShellWay =
+  | {
+      readonly ok: true;
+      readonly words: readonly [string, ...string[]];
+      /** To call after an exit with 255: resolves to the reason when the connection has ended. */
+      readonly lost: () => Promise<SshFailure | undefined>;
+    }
+  | { readonly ok: false; readonly reason: string };
+
+/** One node's connection, as used by probes and actions. Nothing here rejects. */
+export type Link = {
+  readonly node: NodeName;
+  readonly state: () => LinkState;
+  /** Whether ssh reaches the node through a jump host or a ProxyCommand. */
+  readonly isIndirect: () => Promise<boolean>;
+  /** The name or address to which ssh connects from this host; undefined if it is indirect, or not known. */
+  readonly directHost: () => Promise<string | undefined>;
+  /** Runs one command; each word is quoted and arrives unchanged. */
+  readonly run: (command: readonly string[], options: RunOptions) => Promise<RunResult>;
+  /** Runs a shell line that is already quoted. */
+  readonly runLine: (line: string, options: RunOptions) => Promise<RunResult>;
+  /**
+   * Starts one command over the current connection and leaves it running. It does not wait for a connection and does
+   * not count towards `maxChannels`, but uses one of the sessions that the node's sshd allows: when they do not suffice,
+   * it is closed, depending on `use`.
+   */
+  readonly open: (command: readonly string[], use?: Use) => Promise<Opened>;
+  /**
+   * Opens a TCP connection from the node to a port. It uses none of the sessions that the node's sshd allows. The signal
+   * ends an attempt, not an open connection.
+   */
+  readonly forward: (to: Destination, signal: AbortSignal) => Promise<Forwarded>;
+};

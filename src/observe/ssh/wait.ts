@@ -1,0 +1,34 @@
+/** Waits for a promise with a time limit and an abort signal. */
+import { afterServed } from '../../lib/served.ts';
+
+export type WaitResult<T> =
+  | { readonly kind: 'value'; readonly value: T }
+  | { readonly kind: 'late' }
+  | { readonly kind: 'aborted' };
+
+/**
+ * The value of `promise` if it settles within `ms`, not counting time in which this process could not run. Passes a
+ * rejection on, and leaves no timer or listener behind.
+ */
+export const waitAtMost = async <T>(
+  promise: Promise<T>,
+  ms: number,
+  signal?: AbortSignal,
+): Promise<WaitResult<T>> => {
+  let endDeadline: (() => void) | undefined;
+  let onAbort: (() => void) | undefined;
+  const late = new Promise<WaitResult<T>>((resolve) => {
+    endDeadline = afterServed(ms, () => resolve({ kind: 'late' }));
+  });
+  const aborted = new Promise<WaitResult<T>>((resolve) => {
+    onAbort = () => resolve({ kind: 'aborted' });
+    if (signal?.aborted) onAbort();
+    else signal?.addEventListener('abort', onAbort, { once: true });
+  });
+  try {
+    return await Promise.race([promise.then((value) => ({ kind: 'value' as const, value })), late, aborted]);
+  } finally {
+    endDeadline?.();
+    if (onAbort !== undefined) signal?.removeEventListener('abort', onAbort);
+  }
+};

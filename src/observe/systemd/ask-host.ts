@@ -1,0 +1,111 @@
+/** Asks a node about its disks, memory and load, and takes care not to pile up questions that hang there. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isSilent } from '../../diagnose/facts/host-samples.ts';
+import type { Clock } from '../../lib/clock.ts';
+import type { HostFacts } from '../../model/host.ts';
+import { remoteSequence } from '../../model/text/shell-quote.ts';
+import type { Link } from '../ssh/types.ts';
+import { type Hanging, hangingAfter, planDisks, QUESTION_S, unanswered } from './disk-questions.ts';
+import { hostCommand, lateQuestions, MARK, mountsToAsk, parseHost, within } from './host.ts';
+import { linesOf } from './show.ts';
+
+const TIMEOUT_MS = 5000;
+const QUESTION_MS = QUESTION_S * 1000;
+/** Enough to find out that `df` is that of busybox, that it hangs, and where. */
+const ROUNDS = 3;
+const PROCESSES_KEPT = 500;
+
+/** Lists the questions about disks that are running, and all mounts. Neither touches a mount. */
+export const LOOK_COMMAND = remoteSequence([
+  ['echo', MARK.begin],
+  within('pgrep', '-a', '-x', 'df'),
+  within('pgrep', '-a', '-x', 'stat'),
+  ['echo', MARK.mounts],
+  ['cat', '/proc/self/mountinfo'],
+  ['echo', MARK.end],
+]);
+
+/** `processes`: each with its number and its command line. */
+type Look = { readonly processes: readonly string[]; readonly mounts: readonly string[] };
+
+const NOTHING: Look = { processes: [], mounts: [] };
+
+/** Undefined if the node could not be asked. */
+const look = async (link: Link, signal: AbortSignal): Promise<Look | undefined> => {
+  const ran = await link.runLine(LOOK_COMMAND, { timeoutMs: TIMEOUT_MS, signal, isRepeated: true });
+  if (!ran.ok) return undefined;
+  const lines = linesOf(ran.stdout);
+  const at = lines.indexOf(MARK.mounts);
+  if (at < 0) return NOTHING;
+  const processes = lines
+    .slice(0, at)
+    .filter((line) => /^\d+ /u.test(line))
+    .slice(0, PROCESSES_KEPT);
+  return { processes, mounts: mountsToAsk(lines.slice(at + 1)) };
+};
+
+/** Another console may be asking at this very moment: a process hangs only if it was seen a while before, too. */
+const lookTwice = async (link: Link, before: Look, signal: AbortSignal): Promise<Look | undefined> => {
+  const first = await look(link, signal);
+  if (first === undefined || first.processes.every((line) => before.processes.includes(line))) return first;
+  await sleep(QUESTION_MS, undefined, { signal }).catch(() => {});
+  const second = await look(link, signal);
+  return (
+    second && { ...second, processes: second.processes.filter((line) => first.processes.includes(line)) }
+  );
+};
+
+type AskHost = (
+  link: Link,
+  folders: readonly string[],
+  clock: Clock,
+  signal: AbortSignal,
+) => Promise<HostFacts | undefined>;
+
+/** Remembers how the `df` of the node wants to be asked, and what hangs. Undefined if the node could not be asked. */
+export const createHostQuestion = (): AskHost => {
+  let isBusybox = false;
+  let hanging: Hanging = new Map();
+  let seen = NOTHING;
+  /** False at first, too: an earlier console or command may have left a process behind. */
+  let isAllWell = false;
+
+  const round = async (...[link, folders, clock, signal]: Parameters<AskHost>) => {
+    const found = isAllWell ? NOTHING : await lookTwice(link, seen, signal);
+    if (found === undefined) return undefined;
+    seen = found;
+    isAllWell = false;
+    const plan = planDisks({ ...seen, folders, isBusybox, hanging, nowMs: clock.monotonic() });
+    const atMs = clock.now();
+    const timeoutMs = TIMEOUT_MS + plan.ask.length * QUESTION_MS;
+    const ran = await link.runLine(hostCommand(plan.ask), { timeoutMs, signal, isRepeated: true });
+    if (!ran.ok) return undefined;
+    const late = lateQuestions(ran.stdout, plan.ask);
+    hanging = hangingAfter(hanging, plan, late, clock.monotonic());
+    const host = parseHost(ran.stdout, atMs, clock.now());
+    const silent = [...plan.held, ...late];
+    const isOtherDf =
+      host.fileSystems.length === 0 && !isSilent(host) && !silent.some(({ part }) => part === 'disks');
+    if (isOtherDf) isBusybox = !isBusybox;
+    else isAllWell = silent.length === 0;
+    const faulty = unanswered(plan, late);
+    const hangingPaths = [...new Set(faulty.flatMap(({ path }) => path ?? []))];
+    return {
+      host: faulty.length === 0 ? host : { ...host, hangingPaths },
+      isComplete: !isOtherDf && late.every(({ path }) => path !== undefined),
+    };
+  };
+
+  return async (...question) => {
+    let last: Awaited<ReturnType<typeof round>>;
+    for (let count = 0; count < ROUNDS && last?.isComplete !== true; count += 1) {
+      const next = await round(...question);
+      if (next === undefined) break;
+      last = next;
+    }
+    return last?.host;
+  };
+};
+
+/** Asks once. */
+export const askHost: AskHost = (...node) => createHostQuestion()(...node);

@@ -1,0 +1,141 @@
+/**
+ * A D-Bus client for a node's system bus, independent of the transport: takes bytes, returns bytes to send and
+ * systemd's signals.
+ */
+import { Auth } from './dbus/auth.ts';
+import { DbusError, Frames } from './dbus/frames.ts';
+import { decodeMessage, encodeMessage, MESSAGE_TYPE, type Message } from './dbus/message.ts';
+
+const BUS = 'org.freedesktop.DBus';
+const BUS_PATH = '/org/freedesktop/DBus';
+const SYSTEMD = 'org.freedesktop.systemd1';
+const SYSTEMD_PATH = '/org/freedesktop/systemd1';
+export const MANAGER = `${SYSTEMD}.Manager`;
+export const PROPERTIES = 'org.freedesktop.DBus.Properties';
+export const UNIT_PATH = `${SYSTEMD_PATH}/unit`;
+
+const manager = (member: string): string =>
+  `type='signal',sender='${SYSTEMD}',path='${SYSTEMD_PATH}',interface='${MANAGER}',member='${member}'`;
+
+/** The signals to receive. */
+const RULES = [
+  manager('JobNew'),
+  manager('JobRemoved'),
+  `type='signal',sender='${SYSTEMD}',interface='${PROPERTIES}',member='PropertiesChanged',path_namespace='${UNIT_PATH}'`,
+  // A systemd that re-executes itself gets a new name on the bus, and needs a new subscription.
+  `type='signal',sender='${BUS}',path='${BUS_PATH}',interface='${BUS}',member='NameOwnerChanged',arg0='${SYSTEMD}'`,
+];
+
+/** Subscriptions survive a re-execution of systemd, so this error counts as success. */
+const SUBSCRIBED = `${SYSTEMD}.AlreadySubscribed`;
+const DENIED: ReadonlySet<string | undefined> = new Set([
+  `${BUS}.Error.AccessDenied`,
+  `${BUS}.Error.AuthFailed`,
+]);
+
+/** The bus answers, but denies access. */
+export class BusRefusal extends DbusError {}
+
+export type BusEvents = {
+  readonly write: (bytes: Buffer) => void;
+  /** Signals arrive from now on. Also called after systemd has re-executed itself. Earlier changes are not reported. */
+  readonly onLive: () => void;
+  /** A signal from systemd. */
+  readonly onSignal: (message: Message) => void;
+};
+
+type Call = {
+  readonly path: string;
+  readonly interface: string;
+  readonly member: string;
+  readonly destination: string;
+};
+
+export class BusClient {
+  readonly #events: BusEvents;
+  readonly #frames = new Frames();
+  readonly #auth = new Auth();
+  /** Member names of unanswered calls, by serial. */
+  readonly #calls = new Map<number, string>();
+  #isLoggedIn = false;
+  #serial = 0;
+  /** systemd's unique name on the bus; signals from any other sender are ignored. */
+  #systemd: string | undefined;
+
+  constructor(events: BusEvents) {
+    this.#events = events;
+    events.write(Buffer.from(Auth.hello));
+  }
+
+  /** Processes bytes from the bus. Throws a DbusError when the session cannot continue. */
+  feed(chunk: Buffer): void {
+    let bytes = chunk;
+    if (!this.#isLoggedIn) {
+      const { send, rest } = this.#auth.feed(chunk);
+      if (send !== '') this.#events.write(Buffer.from(send));
+      if (rest === undefined) return;
+      this.#isLoggedIn = true;
+      this.#greet();
+      bytes = rest;
+    }
+    for (const frame of this.#frames.feed(bytes)) this.#take(decodeMessage(frame));
+  }
+
+  #greet(): void {
+    const bus = { path: BUS_PATH, interface: BUS, destination: BUS };
+    this.#call({ ...bus, member: 'Hello' });
+    for (const rule of RULES) this.#call({ ...bus, member: 'AddMatch' }, rule);
+    this.#subscribe();
+    // Sent last because nothing waits for it: a reload that ends before this match is active is covered by the poll
+    // that follows the subscription.
+    this.#call({ ...bus, member: 'AddMatch' }, manager('Reloading'));
+  }
+
+  #subscribe(): void {
+    this.#call({ path: SYSTEMD_PATH, interface: MANAGER, destination: SYSTEMD, member: 'Subscribe' });
+  }
+
+  #call(call: Call, argument?: string): void {
+    this.#serial += 1;
+    this.#calls.set(this.#serial, call.member);
+    this.#events.write(
+      encodeMessage({
+        type: MESSAGE_TYPE.call,
+        serial: this.#serial,
+        ...call,
+        ...(argument === undefined ? {} : { signature: 's', body: [argument] }),
+      }),
+    );
+  }
+
+  #take(message: Message): void {
+    if (message.type === MESSAGE_TYPE.signal) {
+      if (message.sender === BUS && message.member === 'NameOwnerChanged') this.#newOwner(message);
+      else if (message.sender === this.#systemd && this.#systemd !== undefined)
+        this.#events.onSignal(message);
+      return;
+    }
+    const serial = message.replySerial ?? 0;
+    const member = this.#calls.get(serial);
+    if (member === undefined) return;
+    this.#calls.delete(serial);
+    const { errorName } = message;
+    if (message.type === MESSAGE_TYPE.error && errorName !== SUBSCRIBED) {
+      const says = `${member}: ${errorName ?? 'refused'}`;
+      // Other errors are temporary: systemd was not on the bus yet, or was just leaving it.
+      throw DENIED.has(errorName) ? new BusRefusal(says) : new DbusError(says);
+    }
+    if (message.type !== MESSAGE_TYPE.reply && message.type !== MESSAGE_TYPE.error) return;
+    if (member !== 'Subscribe') return;
+    this.#systemd = message.sender;
+    this.#events.onLive();
+  }
+
+  #newOwner(message: Message): void {
+    const [name, , owner] = message.body();
+    if (name !== SYSTEMD) return;
+    this.#systemd = undefined;
+    // One subscription call at a time, however often systemd's name disappears and returns.
+    if (owner !== '' && ![...this.#calls.values()].includes('Subscribe')) this.#subscribe();
+  }
+}

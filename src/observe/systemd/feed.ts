@@ -1,0 +1,196 @@
+/**
+ * Keeps a long-running command open on a node, such as `journalctl --follow`: opens it, passes its output to a reader,
+ * and reopens it when it ends.
+ */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { FeedName, FeedState, LinkState, Observation } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { Use } from '../ssh/room.ts';
+import type { Link, OpenCommand, OpenEnd } from '../ssh/types.ts';
+
+const FIRST_RETRY_MS = 1000;
+const SLOWEST_RETRY_MS = 60_000;
+/** A missing program or right changes only when an administrator acts, so retries are rare. */
+const REFUSED_RETRY_MS = 300_000;
+/** After a command has run this long, its failure counts as new and the next retry comes soon. */
+const STABLE_MS = 30_000;
+const DETAIL_CHARS = 200;
+
+export type FeedTrouble = {
+  /**
+   * `refused`: the program is missing or not allowed. The next of `commands` is tried; after the last one, all are
+   * retried much later.
+   */
+  readonly kind: 'ended' | 'refused';
+  /** One line; sanitised in this file. */
+  readonly detail: string;
+  readonly remedy: string;
+};
+
+/** One run of the command, as its reader sees it. */
+export type FeedSession = {
+  readonly command: OpenCommand;
+  /** Reports that the command works and sends the expected data. */
+  readonly live: () => void;
+  /** Closes the command and reports why; its further output is ignored. */
+  readonly fail: (trouble: FeedTrouble) => void;
+};
+
+export type FeedOptions = {
+  readonly node: NodeName;
+  readonly feed: FeedName;
+  readonly link: Pick<Link, 'open' | 'state'>;
+  /** Decides which feed gives way when sshd allows too few sessions; the name of the feed if absent. */
+  readonly use?: Use;
+  /** Alternative commands for the same data, the one that needs the fewest rights first. */
+  readonly commands: readonly (readonly string[])[];
+  /** Starts reading stdout; the returned function ends that and is called once, when this run is over. */
+  readonly read: (session: FeedSession) => () => void;
+  /** Recognises an end with a specific reason; undefined selects the general description. */
+  readonly explain?: (end: OpenEnd) => FeedTrouble | undefined;
+  /** Advice for when the command is not installed. */
+  readonly missing: string;
+  readonly clock: Clock;
+  readonly observe: (observation: Observation) => void;
+};
+
+export type Feed = {
+  /** Must be called for each new state of the node's connection; opens the command when the connection is up. */
+  readonly onLink: (link: LinkState) => void;
+  /** Runs the command anew if it is open. */
+  readonly reopen: () => void;
+  /** Closes the feed for good; nothing is reported any more. */
+  readonly close: () => void;
+};
+
+/** Delay before the next attempt, ms, after `tries` failures in a row. */
+export const feedRetryMs = (kind: FeedTrouble['kind'], tries: number): number =>
+  kind === 'refused'
+    ? REFUSED_RETRY_MS
+    : Math.min(SLOWEST_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.min(Math.max(0, tries - 1), 10));
+
+/** Describes why a command ended that should have kept running. */
+export const troubleOf = (end: OpenEnd, program: string, missing: string): FeedTrouble => {
+  if (end.kind === 'failed') {
+    return { kind: 'ended', detail: end.failure.detail, remedy: end.failure.remedy };
+  }
+  // The shell exits with 126 when a program may not be run and with 127 when it does not exist.
+  if (end.exitCode === 127) return { kind: 'refused', detail: `${program} is not there`, remedy: missing };
+  if (end.exitCode === 126) return { kind: 'refused', detail: `${program} may not be run`, remedy: missing };
+  const errorText = end.stderr.trim().split('\n').at(-1) ?? '';
+  const ended = `${program} ended with ${end.exitCode}`;
+  return {
+    kind: 'ended',
+    detail: errorText === '' ? ended : `${ended}: ${errorText}`,
+    remedy: 'it is opened again by itself',
+  };
+};
+
+/** Creates an idle feed; it opens as soon as `onLink` reports that the connection is up. */
+export const createFeed = (options: FeedOptions): Feed => {
+  const { node, feed, link, commands, clock, observe } = options;
+  let reported: FeedState | undefined;
+  /** Ends the present run, if there is one. */
+  let end: (() => void) | undefined;
+  let retryTimer: NodeJS.Timeout | undefined;
+  let tries = 0;
+  let way = 0;
+  let closed = false;
+
+  const report = (state: FeedState): void => {
+    if (closed) return;
+    const isSame =
+      reported?.state === state.state &&
+      (reported.state !== 'failed' || state.state !== 'failed' || reported.detail === state.detail);
+    if (isSame) return;
+    reported = state;
+    observe({ kind: 'feed', node, feed, state });
+  };
+
+  const retry = (trouble: FeedTrouble): void => {
+    if (closed) return;
+    if (trouble.kind === 'refused' && way + 1 < commands.length) {
+      way += 1;
+      void open();
+      return;
+    }
+    way = 0;
+    tries += 1;
+    report({
+      state: 'failed',
+      sinceMs: clock.now(),
+      detail: sanitiseLine(trouble.detail, DETAIL_CHARS),
+      remedy: sanitiseLine(trouble.remedy, DETAIL_CHARS),
+    });
+    // Without a connection there is no retry; `onLink` opens the command when the connection is back.
+    if (link.state().state !== 'up') return;
+    retryTimer = setTimeout(() => void open(), feedRetryMs(trouble.kind, tries));
+  };
+
+  const open = async (): Promise<void> => {
+    const words = commands[way] ?? [];
+    const program = words.find((word) => word !== 'sudo' && !word.startsWith('-')) ?? '';
+    const startedMs = clock.monotonic();
+    let cleanUp: (() => void) | undefined;
+    let command: OpenCommand | undefined;
+    let over = false;
+    const finish = (trouble?: FeedTrouble): void => {
+      if (over) return;
+      over = true;
+      end = undefined;
+      cleanUp?.();
+      command?.close();
+      if (trouble === undefined) return;
+      if (clock.monotonic() - startedMs >= STABLE_MS) tries = 0;
+      retry(trouble);
+    };
+    end = finish;
+    // A failure stays visible during a retry and is replaced only when the retry succeeds.
+    if (reported?.state !== 'failed') report({ state: 'opening', sinceMs: clock.now() });
+    const opened = await link.open(words, options.use ?? feed);
+    if (!opened.ok) {
+      finish(troubleOf({ kind: 'failed', failure: opened.failure }, program, options.missing));
+      return;
+    }
+    command = opened.command;
+    if (over) {
+      command.close();
+      return;
+    }
+    void command.ended.then((how) =>
+      finish(options.explain?.(how) ?? troubleOf(how, program, options.missing)),
+    );
+    cleanUp = options.read({
+      command,
+      live: () => {
+        if (!over) report({ state: 'live', sinceMs: clock.now() });
+      },
+      fail: finish,
+    });
+    // The reader may have failed at once, before `cleanUp` was set.
+    if (over) cleanUp();
+  };
+
+  return {
+    onLink: ({ state }) => {
+      clearTimeout(retryTimer);
+      if (closed || end !== undefined || state !== 'up') return;
+      // A new connection is a new login, and the account may have got more rights meanwhile.
+      way = 0;
+      tries = 0;
+      void open();
+    },
+    reopen: () => {
+      if (closed || end === undefined) return;
+      end();
+      void open();
+    },
+    close: () => {
+      closed = true;
+      clearTimeout(retryTimer);
+      end?.();
+    },
+  };
+};

@@ -1,0 +1,320 @@
+/** The command that asks a node about its disks, memory and load, which needs no rights, and its answer. Pure. */
+import { mountAbove } from '../../diagnose/health/host-faults.ts';
+import { FAILED_UNITS_KEPT, type FileSystem, type HostFacts } from '../../model/host.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { remoteSequence } from '../../model/text/shell-quote.ts';
+import { type DiskQuestion, QUESTION_S } from './disk-questions.ts';
+import { linesOf } from './show.ts';
+
+const MOUNTS_ASKED = 32;
+const PATH_CHARS = 200;
+
+export const MARK = {
+  begin: 'plasmatop:begin',
+  time: 'plasmatop:time',
+  disks: 'plasmatop:disks',
+  inodes: 'plasmatop:inodes',
+  devices: 'plasmatop:devices',
+  folders: 'plasmatop:folders',
+  mounts: 'plasmatop:mounts',
+  units: 'plasmatop:failed',
+  end: 'plasmatop:end',
+} as const;
+
+/** What the lines contain that count. Only those about the load have a slash. */
+const NUMBERS = ['/', 'MemTotal', 'MemAvailable', 'SwapTotal', 'SwapFree', 'some', 'oom_kill'] as const;
+
+/** File systems that other hosts hold. `df -l` leaves them out, because they may hang. */
+const REMOTE_TYPES = ['nfs', 'cifs', 'ceph', 'fuse'] as const;
+const REMOTE = /^(?:nfs4?|cifs|ceph|fuse\..+)$/u;
+
+type Commands = readonly (readonly string[])[];
+
+/** Kills the command if it hangs and can be killed. The rest of the answer does not wait for it in either case. */
+export const within = (...command: readonly string[]): readonly string[] => [
+  'timeout',
+  ...['-s', 'KILL', String(QUESTION_S)],
+  ...command,
+];
+
+const NOW = ['date', '+%s.%N'] as const;
+
+/** The time before and after each question shows which of them hang: a filter on the node allows no exit codes. */
+const diskCommands = (questions: readonly DiskQuestion[]): Commands => [
+  ...questions.flatMap(({ part, words }) => [
+    ['echo', MARK.time],
+    NOW,
+    ['echo', MARK[part]],
+    within(...words),
+  ]),
+  ['echo', MARK.time],
+  NOW,
+];
+
+/** Each part may be missing on a node. Read by `grep`, so that files with hundreds of lines give only those that count. */
+export const hostCommand = (questions: readonly DiskQuestion[]): string =>
+  remoteSequence([
+    ['echo', MARK.begin],
+    // First, so that the time of the answer says the most.
+    NOW,
+    [
+      ...['grep', '-s', ...NUMBERS.flatMap((word) => ['-e', word]), '/proc/loadavg', '/proc/meminfo'],
+      ...['/proc/pressure/cpu', '/proc/pressure/memory', '/proc/pressure/io', '/proc/vmstat'],
+    ],
+    ['systemctl', 'show', '-p', 'SoftRebootsCount'],
+    ...diskCommands(questions),
+    ['echo', MARK.mounts],
+    // Not the mounts of containers, of which there may be hundreds.
+    ['grep', '-s', ...REMOTE_TYPES.flatMap((type) => ['-e', type]), '-e', '/dev/', '/proc/self/mountinfo'],
+    ['echo', MARK.units],
+    ['systemctl', 'list-units', '--failed', '--plain', '--no-legend', '--no-pager', '--full'],
+    ['echo', MARK.end],
+  ]);
+
+const numberIn = (lines: readonly string[], pattern: RegExp): number | undefined => {
+  const [found] = lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
+  return found === undefined ? undefined : Number(found);
+};
+
+/** In `/proc/self/mountinfo`, a blank in a path is written as \040. */
+const unescapeMount = (text: string): string =>
+  text.replace(/\\([0-7]{3})/gu, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
+
+const WRITABLE = /^(?:ext[234]|xfs|btrfs|f2fs)$/u;
+/** An image of one of these formats is always full. */
+const IMAGE = /^(?:squashfs|iso9660|udf|erofs|cramfs)$/u;
+
+const OF_PROGRAMS = /^\/(?:proc|sys|run|var\/lib\/(?:kubelet|docker|containers))\//u;
+
+type Mount = {
+  /** The same for all mounts of a file system. */
+  readonly device: string;
+  readonly target: string;
+  /** It is no view of the kernel, and belongs to no container. */
+  readonly holdsData: boolean;
+  readonly isImage: boolean;
+  readonly isRemote: boolean;
+  readonly readOnly?: 'error' | 'chosen';
+};
+
+/** Whoever mounts something read-only sets the option of the mount. After an error, only the file system has it. */
+const readOnlyOf = (type: string, mount: string, fileSystem: string): Mount['readOnly'] => {
+  const has = (options: string, word: string): boolean => options.split(',').includes(word);
+  if (!WRITABLE.test(type)) return undefined;
+  if (has(fileSystem, 'emergency_ro')) return 'error';
+  if (has(mount, 'ro')) return 'chosen';
+  return has(fileSystem, 'ro') ? 'error' : undefined;
+};
+
+const mountsIn = (lines: readonly string[]): readonly Mount[] =>
+  lines.flatMap((line): Mount[] => {
+    const fields = line.split(' ');
+    const end = fields.indexOf('-', 6);
+    const [, , device, , target, mount = ''] = fields;
+    const [type = '', source = '', fileSystem = ''] = end < 0 ? [] : fields.slice(end + 1);
+    if (device === undefined || target === undefined || type === '') return [];
+    const readOnly = readOnlyOf(type, mount, fileSystem);
+    return [
+      {
+        device,
+        target: sanitiseLine(unescapeMount(target), PATH_CHARS),
+        holdsData:
+          target === '/' ||
+          source.startsWith('/dev/') ||
+          REMOTE.test(type) ||
+          (type === 'tmpfs' ? !OF_PROGRAMS.test(target) : type === 'zfs' || type === 'fuse'),
+        isImage: IMAGE.test(type),
+        isRemote: REMOTE.test(type),
+        ...(readOnly !== undefined && { readOnly }),
+      },
+    ];
+  });
+
+/** It becomes part of a command, and a filter on the node refuses a whole line for one odd character. */
+const PLAIN_PATH = /^\/[\w ./:,@%+=-]*$/u;
+
+/** One place of each file system in `/proc/self/mountinfo` that may hold data; those nearest to the root first. */
+export const mountsToAsk = (lines: readonly string[]): readonly string[] => {
+  const mounts = mountsIn(lines)
+    .filter(({ holdsData, isImage, target }) => holdsData && !isImage && PLAIN_PATH.test(target))
+    .toSorted((one, other) => one.target.length - other.target.length);
+  const places = [...Map.groupBy(mounts, ({ device }) => device).values()].flatMap(
+    ([one]) => one?.target ?? [],
+  );
+  return [...new Set(places)].slice(0, MOUNTS_ASKED);
+};
+
+/**
+ * A line of `df` about a local disk, in the columns asked for or, with a share in percent, in those of POSIX. The remote
+ * ones, such as `nas:/srv` and `//nas/srv`, are known from the list of mounts.
+ */
+const DISK = /^(?!\S*:|\/\/)\S+ +(\d+) +(?:\d+ +(\d+) +\d+%|(\d+) +(\d+|-) +(\d+|-)) +(\/.*)$/u;
+
+/**
+ * `df` names most file systems once; their other mount points come from the list of mounts. Some of those may be
+ * read-only although the others are not. `inodeLines`: the same table about inodes, where one table cannot have both.
+ */
+const fileSystemsIn = (
+  lines: readonly string[],
+  inodeLines: readonly string[],
+  mounts: readonly Mount[],
+): readonly FileSystem[] => {
+  const seen = new Set<string>();
+  const inodesAt = new Map(
+    inodeLines.flatMap((line) => {
+      const [, all, free, , , , target] = DISK.exec(line) ?? [];
+      return target === undefined ? [] : [[target, { all, free }] as const];
+    }),
+  );
+  return lines.flatMap((line): FileSystem[] => {
+    const [, size, plainAvail, avail = plainAvail, ownInodes, ownFree, target] = DISK.exec(line) ?? [];
+    if (target === undefined || Number(size) === 0) return [];
+    const { all: inodes = ownInodes, free: freeInodes = ownFree } = inodesAt.get(target) ?? {};
+    const first = sanitiseLine(target, PATH_CHARS);
+    const here = mounts.findLast((mount) => mount.target === first);
+    const use = {
+      ...{ sizeKib: Number(size), freeKib: Number(avail) },
+      ...(Number(inodes) > 0 && { freeInodes: Number(freeInodes) }),
+    };
+    if (here === undefined) return [{ mounts: [first], ...use }];
+    // btrfs has a line for each subvolume.
+    if (here.isImage || seen.has(here.device)) return [];
+    seen.add(here.device);
+    const all = [here, ...mounts.filter(({ device }) => device === here.device)];
+    return [...Map.groupBy(all, ({ readOnly }) => readOnly)].map(([readOnly, same]) => ({
+      mounts: [...new Set(same.map((mount) => mount.target))],
+      ...use,
+      ...(readOnly !== undefined && { isReadOnly: true }),
+      ...(readOnly === 'chosen' && { isChosen: true }),
+    }));
+  });
+};
+
+const FOLDER = /^(\/.*?)(?<! ) +(\/.*)$/su;
+const ON_DEVICE = /^(\d{1,10}),(\/.*)$/u;
+
+/** As in the list of mounts: "254:17". */
+const deviceText = (device: number): string =>
+  `${Math.floor(device / 2 ** 8) % 2 ** 12}:${(device % 2 ** 8) + Math.floor(device / 2 ** 20) * 2 ** 8}`;
+
+type Folder = readonly [folder: string, mount: string];
+
+const foldersIn = (lines: readonly string[]): readonly Folder[] =>
+  lines.flatMap((line) => {
+    const [, folder, mount] = FOLDER.exec(line) ?? [];
+    return folder === undefined || mount === undefined ? [] : [[folder, sanitiseLine(mount, PATH_CHARS)]];
+  });
+
+type Mounts = Pick<HostFacts, 'fileSystems' | 'remoteMounts'>;
+
+const foldersOnDevices = (
+  lines: readonly string[],
+  mounts: readonly Mount[],
+  host: Mounts,
+): readonly Folder[] =>
+  lines.flatMap((line) => {
+    const [, device, folder = ''] = ON_DEVICE.exec(line) ?? [];
+    const places = mounts.filter((one) => one.device === deviceText(Number(device)));
+    const above = mountAbove(folder, host);
+    const mount = places.find(({ target }) => target === above) ?? places[0];
+    return mount === undefined ? [] : [[folder, mount.target]];
+  });
+
+/** Only those of which the path does not tell the mount. */
+const linkedIn = (folders: readonly Folder[], host: Mounts): NonNullable<HostFacts['linkedFolders']> =>
+  folders.flatMap(([path, mount]) => {
+    const folder = sanitiseLine(path, PATH_CHARS);
+    return mount === mountAbove(folder, host) ? [] : [{ folder, mount }];
+  });
+
+const UNIT = /^(?:\S+ )?([\w:.\\@-]+\.[a-z]+) /u;
+
+/** busybox prints no fraction. */
+const DATE = /^(\d{9,11})(?:\.(\d{3})\d{6}|\.?(?:%?N)?)$/u;
+
+/**
+ * How far the node's clock is at least ahead of ours. It was read at some time between the question and the answer, so
+ * that a slow link never looks like a wrong clock.
+ */
+const clockIn = (lines: readonly string[], ours: readonly [asked: number, answered: number]) => {
+  const [, seconds, millis] = lines.map((line) => DATE.exec(line)).find((found) => found !== null) ?? [];
+  if (seconds === undefined) return undefined;
+  const fromMs = Number(seconds) * 1000 + Number(millis ?? 0);
+  const toMs = millis === undefined ? fromMs + 999 : fromMs;
+  if (fromMs > Math.max(...ours)) return fromMs - Math.max(...ours);
+  return toMs < Math.min(...ours) ? toMs - Math.min(...ours) : 0;
+};
+
+/** The lines from each mark to the next one. */
+const partsOf = (stdout: string): readonly { readonly mark: string; readonly lines: readonly string[] }[] => {
+  const marks: readonly string[] = Object.values(MARK);
+  const parts = [{ mark: MARK.begin as string, lines: [] as string[] }];
+  for (const line of linesOf(stdout)) {
+    if (marks.includes(line)) parts.push({ mark: line, lines: [] });
+    else parts.at(-1)?.lines.push(line);
+  }
+  return parts;
+};
+
+/** Those of the questions of `hostCommand` that have used up their time without a word. */
+export const lateQuestions = (stdout: string, asked: readonly DiskQuestion[]): readonly DiskQuestion[] => {
+  const parts = partsOf(stdout);
+  const first = parts.findIndex(({ mark }) => mark === MARK.time);
+  const secondsAt = (at: number): number => Number.parseInt(parts[at]?.lines[0] ?? '', 10);
+  return asked.filter((_, index) => {
+    const at = first + 2 * index;
+    return parts[at + 1]?.lines.length === 0 && secondsAt(at + 2) - secondsAt(at) >= QUESTION_S;
+  });
+};
+
+/** Parses the answer to `hostCommand`, which came at `answeredMs`. What is missing in it is left out. */
+export const parseHost = (stdout: string, atMs: number, answeredMs: number): HostFacts => {
+  const parts = partsOf(stdout);
+  /** The lines behind this mark, wherever it stands; undefined without it. */
+  const after = (mark: string): readonly string[] | undefined => {
+    const found = parts.filter((part) => part.mark === mark);
+    return found.length === 0 ? undefined : found.flatMap(({ lines }) => lines);
+  };
+  const head = after(MARK.begin) ?? [];
+  const kib = (name: string): number | undefined =>
+    numberIn(head, new RegExp(`^/proc/meminfo:${name}: +(\\d+) kB$`, 'u'));
+  const waits = (of: string): number | undefined =>
+    numberIn(head, new RegExp(`^/proc/pressure/${of}:some avg10=(\\d+(?:\\.\\d+)?)`, 'u'));
+  const [total, available] = [kib('MemTotal'), kib('MemAvailable')];
+  const [swap, freeSwap] = [kib('SwapTotal'), kib('SwapFree')];
+  const load = numberIn(head, /^\/proc\/loadavg:(\d+\.\d+) /u);
+  const oomKills = numberIn(head, /^\/proc\/vmstat:oom_kill (\d+)$/u);
+  const softReboots = numberIn(head, /^SoftRebootsCount=(\d{1,9})$/u);
+  const clockMs = clockIn(head, [atMs, answeredMs]);
+  const [cpu, memory, io] = [waits('cpu'), waits('memory'), waits('io')];
+  const pressure = {
+    ...(cpu !== undefined && { cpu }),
+    ...(memory !== undefined && { memory }),
+    ...(io !== undefined && { io }),
+  };
+  const mounted = mountsIn(after(MARK.mounts) ?? []);
+  const fileSystems = fileSystemsIn(after(MARK.disks) ?? [], after(MARK.inodes) ?? [], mounted);
+  const known = new Set(fileSystems.flatMap((fileSystem) => fileSystem.mounts));
+  const remote = mounted.flatMap(({ isRemote, target }) => (isRemote && !known.has(target) ? [target] : []));
+  const places = { fileSystems, remoteMounts: remote };
+  const folders = [
+    ...foldersIn(after(MARK.folders) ?? []),
+    ...foldersOnDevices(after(MARK.devices) ?? [], mounted, places),
+  ];
+  const linked = linkedIn(folders, places);
+  const failed = after(MARK.units)?.flatMap((line) => UNIT.exec(line)?.[1] ?? []);
+  return {
+    atMs,
+    fileSystems,
+    ...(remote.length > 0 && { remoteMounts: remote }),
+    ...(linked.length > 0 && { linkedFolders: linked }),
+    ...(total !== undefined && available !== undefined && { memoryKib: { total, available } }),
+    ...(swap !== undefined && freeSwap !== undefined && { swapKib: { total: swap, free: freeSwap } }),
+    ...(load !== undefined && { load }),
+    ...(Object.keys(pressure).length > 0 && { pressure }),
+    ...(oomKills !== undefined && { oomKills }),
+    ...(softReboots !== undefined && { softReboots }),
+    ...(clockMs !== undefined && { clockMs }),
+    ...(failed !== undefined && { failedUnits: failed.slice(0, FAILED_UNITS_KEPT) }),
+  };
+};

@@ -1,0 +1,240 @@
+/** Follows a node's journal for the watched units. */
+import { wallReading } from '../../diagnose/logs/align-clocks.ts';
+import type { Clock } from '../../lib/clock.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { Observation } from '../../model/observation.ts';
+import { unitSet } from '../../model/topology/service-units.ts';
+import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { Use } from '../ssh/room.ts';
+import type { Link, OpenEnd } from '../ssh/types.ts';
+import { createFeed, type Feed, type FeedSession, type FeedTrouble } from './feed.ts';
+import { createJournalIntake, type JournalIntake, type SeenLines } from './journal-intake.ts';
+import { JOURNAL_FIELDS } from './journal-line.ts';
+
+/** Old lines at the beginning of a session; they show how the present state came about. */
+const BACKLOG = 200;
+/** Shortest time between two batches, ms, so that a flood does not overload the store. */
+const DRAIN_MS = 100;
+/**
+ * A journal without new lines sends nothing, while a refusal is reported at once: after this silence the feed counts as
+ * live.
+ */
+const QUIET_IS_LIVE_MS = 2000;
+const STDERR_CHARS = 4096;
+export const MISSING = 'install systemd there; its units are polled all the same';
+const BRACE = 0x7b;
+
+/** A journal query. */
+export type JournalAsk = {
+  readonly units: readonly UnitName[];
+  readonly follow: boolean;
+  /**
+   * How many of the newest lines to read. With `since` journalctl sends all of them, and the intake keeps the newest.
+   */
+  readonly lines: number;
+  /** 0 is the present boot, -1 the previous one; undefined means all. */
+  readonly boot?: number;
+  /** Only lines of these runs, and systemd's messages about them: InvocationIDs of 32 hex digits. */
+  readonly invocations?: readonly string[];
+  /** In journalctl's format for times. */
+  readonly since?: string;
+  /** Only this priority and more severe ones, 0 to 7. */
+  readonly priority?: number;
+};
+
+/** The journalctl command for a query. All its options exist since systemd 236. */
+const journalText = (ask: JournalAsk): string[] => {
+  const { units, follow, lines, boot, invocations = [], since, priority } = ask;
+  const own = invocations.map((id) => `_SYSTEMD_INVOCATION_ID=${id}`);
+  const byInvocation = invocations.map((id) => `INVOCATION_ID=${id}`);
+  return [
+    'journalctl',
+    ...(follow ? ['--follow'] : []),
+    ...(boot === undefined ? [] : [boot === 0 ? '--boot' : `--boot=${boot}`]),
+    '--output=json',
+    '--no-pager',
+    // Before 2023, journalctl combined `--lines` with `--since` by returning the oldest lines instead of the newest.
+    `--lines=${since === undefined ? lines : 'all'}`,
+    `--output-fields=${JOURNAL_FIELDS.join(',')}`,
+    ...(since === undefined ? [] : [`--since=${since}`]),
+    ...(priority === undefined ? [] : [`--priority=${priority}`]),
+    ...units.map((unit) => `--${isUserUnit(unit) ? 'user-' : ''}unit=${systemdName(unit)}`),
+    ...(own.length === 0 ? [] : [...own, '+', ...byInvocation]),
+  ];
+};
+
+/** The command that the console's facts come from. */
+export const journalCommand = (units: readonly UnitName[]): string[] =>
+  journalText({ units, follow: true, boot: 0, lines: BACKLOG });
+
+type Rule = { readonly says: RegExp; readonly detail: string; readonly remedy: string };
+
+const NO_RIGHT = 'no right to read the journal';
+const GROUPS = 'add the user to group adm or systemd-journal';
+
+/**
+ * stderr texts that mean the journal cannot be read. journalctl then either goes on and shows nothing, or exits with 0.
+ */
+const RULES: readonly Rule[] = [
+  {
+    says: /not seeing messages from other users|insufficient permissions|Permission denied/iu,
+    detail: NO_RIGHT,
+    remedy: GROUPS,
+  },
+  {
+    // Not every message of sudo is a refusal: it may complain about the host name and still work.
+    says: /^sudo: .*(?:password|terminal|not found)|not allowed to execute|may not run sudo|not in the sudoers/imu,
+    detail: NO_RIGHT,
+    remedy: `${GROUPS}, or let it sudo journalctl`,
+  },
+  {
+    says: /No journal files were (?:found|opened)/iu,
+    detail: 'no journal is kept there',
+    remedy: 'set Storage= in journald.conf, or start systemd-journald',
+  },
+  {
+    says: /no persistent journal was found|no such boot|boot entry found|look up boot|no such boot ID/iu,
+    detail: 'no journal of the boot before is kept',
+    remedy: 'Storage=persistent in journald.conf keeps it from the next boot on',
+  },
+  {
+    says: /unrecognized option|unknown option|invalid option/iu,
+    detail: 'its journalctl is too old',
+    remedy: 'systemd 236 or newer is needed',
+  },
+];
+
+/** Interprets stderr text of journalctl or sudo; undefined when it does not mean a refusal. */
+export const refusalOf = (stderr: string): FeedTrouble | undefined => {
+  const rule = RULES.find(({ says }) => says.test(stderr));
+  return rule && { kind: 'refused', detail: rule.detail, remedy: rule.remedy };
+};
+
+/** Also recognises a refusal by sudo in another language, from its exit code and the `sudo` prefix. */
+export const refusalAtEnd = (end: OpenEnd): FeedTrouble | undefined => {
+  if (end.kind !== 'exited') return undefined;
+  const bySudo = end.exitCode === 1 && /^sudo\b/mu.test(end.stderr) ? 'sudo: a password is required' : '';
+  return refusalOf(end.stderr) ?? refusalOf(bySudo);
+};
+
+export type JournalOptions = {
+  readonly node: NodeName;
+  readonly link: Pick<Link, 'open' | 'state'>;
+  readonly units: readonly UnitName[];
+  /** `sudo -n` may be tried where the user may not read the journal. */
+  readonly sudo: boolean;
+  /** Lines that earlier feeds have reported; they are not reported again. */
+  readonly seen?: SeenLines;
+  readonly clock: Clock;
+  readonly observe: (observation: Observation) => void;
+};
+
+/** Reads one session until the returned function is called, which also reports the last lines. */
+const readSession = (
+  { command, live, fail }: FeedSession,
+  intake: JournalIntake,
+  backlog: number,
+  report: () => void,
+): (() => void) => {
+  let draining: NodeJS.Timeout | undefined;
+  let errorText = '';
+  intake.restart(backlog);
+  const quiet = setTimeout(live, QUIET_IS_LIVE_MS);
+  const drain = (): void => {
+    draining = undefined;
+    report();
+  };
+  const onOut = (chunk: Uint8Array): void => {
+    // A brace means a JSON entry. Text such as "-- No entries --" may come before the reason for a refusal.
+    if (chunk.includes(BRACE)) live();
+    intake.take(chunk);
+    draining ??= setTimeout(drain, DRAIN_MS);
+  };
+  const onErr = (chunk: Uint8Array): void => {
+    if (errorText.length >= STDERR_CHARS) return;
+    errorText = `${errorText}${new TextDecoder().decode(chunk)}`.slice(0, STDERR_CHARS);
+    const refusal = refusalOf(errorText);
+    if (refusal !== undefined) fail(refusal);
+  };
+  command.stdout.on('data', onOut);
+  command.stderr.on('data', onErr);
+  return () => {
+    clearTimeout(quiet);
+    clearTimeout(draining);
+    command.stdout.off('data', onOut);
+    command.stderr.off('data', onErr);
+    // Drains the pipe, so that unread output does not keep the process from ending.
+    command.stdout.resume();
+    report();
+  };
+};
+
+export type FollowOptions = {
+  readonly node: NodeName;
+  readonly link: Pick<Link, 'open' | 'state'>;
+  readonly ask: JournalAsk;
+  readonly sudo: boolean;
+  readonly use?: Use;
+  readonly clock: Clock;
+  /** Receives the output. */
+  readonly intake: JournalIntake;
+  /** Called when the intake may have new lines to drain. */
+  readonly report: () => void;
+  readonly observe: (observation: Observation) => void;
+};
+
+/** The commands to try, in order: without sudo first, then with `sudo -n` if that is allowed. */
+export const journalWays = (ask: JournalAsk, sudo: boolean): readonly (readonly string[])[] => {
+  const words = journalText(ask);
+  return sudo ? [words, ['sudo', '-n', ...words]] : [words];
+};
+
+/** Follows a node's journal until it is closed. `observe` receives the state of the feed. */
+export const followJournal = ({
+  node,
+  link,
+  ask,
+  sudo,
+  use,
+  clock,
+  intake,
+  report,
+  observe,
+}: FollowOptions): Feed =>
+  createFeed({
+    node,
+    feed: 'journal',
+    link,
+    use,
+    commands: journalWays(ask, sudo),
+    read: (session) => readSession(session, intake, ask.lines, report),
+    explain: refusalAtEnd,
+    missing: MISSING,
+    clock,
+    observe,
+  });
+
+/** Follows one node's journal and reports `log` observations, and `job-end` where systemd logs the end of a job. */
+export const journalFeed = (options: JournalOptions): Feed => {
+  const { node, link, units, clock, observe } = options;
+  const intake = createJournalIntake(unitSet(units), undefined, options.seen);
+  const report = (): void => {
+    const { entries, dropped } = intake.drain();
+    if (entries.length === 0 && dropped === 0) return;
+    const wall = wallReading(entries);
+    observe({
+      ...{ kind: 'log', node, lines: entries.map(({ line }) => line), dropped },
+      wall,
+    });
+    const nowMs = clock.now();
+    for (const { line, job } of entries) {
+      if (job === undefined) continue;
+      // Lines from before this session have only the node's own time, which may be ahead of ours.
+      const atMs = Math.min(nowMs, line.atMs);
+      observe({ kind: 'job-end', node, end: { atMs, unit: line.unit, ...job } });
+    }
+  };
+  const ask: JournalAsk = { units, follow: true, boot: 0, lines: BACKLOG };
+  return followJournal({ node, link, ask, sudo: options.sudo, clock, intake, report, observe });
+};

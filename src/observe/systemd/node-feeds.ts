@@ -1,0 +1,104 @@
+/** Runs the feeds (system bus and journal) of every node that has ssh. */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { FeedName, FeedState, LinkState, Observation, UnitFacts } from '../../model/observation.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { Link } from '../ssh/types.ts';
+import type { Feed } from './feed.ts';
+import { journalFeed } from './journal.ts';
+import type { SeenLines } from './journal-intake.ts';
+
+export type NodeFeedsOptions = {
+  readonly nodes: readonly { readonly link: Link; readonly units: readonly UnitName[] }[];
+  /** When false, no feed is opened, and each reports that the configuration says so. */
+  readonly follow: boolean;
+  /** Commands may be run with `sudo -n`. */
+  readonly sudo: boolean;
+  /** The lines of each node's journal that were already reported. */
+  readonly seen: (node: NodeName) => SeenLines;
+  readonly clock: Clock;
+  readonly observe: (observation: Observation) => void;
+  /** Takes observations that must be shown at once. */
+  readonly push: (observation: Observation) => void;
+  /** The newest facts of a unit, including those not delivered yet. */
+  readonly known: (node: NodeName, unit: UnitName) => UnitFacts | undefined;
+  /** These units have started, stopped or changed their state. */
+  readonly onMoved: (node: NodeName, units: ReadonlySet<UnitName>) => void;
+  /** Something has changed: requests a new snapshot of the node. */
+  readonly takeSnapshot: (node: NodeName) => void;
+  /** systemd has reloaded its unit files. */
+  readonly onReloaded: (node: NodeName) => void;
+};
+
+export type NodeFeeds = {
+  /** Must be called for each new state of a node's connection. */
+  readonly onLink: (node: NodeName, link: LinkState) => void;
+  /** Must be called when a node has new units: journalctl looks for those that fit a pattern only when it starts. */
+  readonly onNewUnits: (node: NodeName) => void;
+  /** Opens all feeds whose connection is up; before this call none is open. */
+  readonly start: () => void;
+  readonly close: () => void;
+};
+
+const FEEDS: readonly FeedName[] = ['bus', 'journal'];
+
+export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
+  const { sudo, clock, observe, push } = options;
+  const nodes = options.nodes.filter(({ units }) => units.length > 0);
+  const feeds = new Map<NodeName, readonly Feed[]>();
+  const journals = new Map<NodeName, Feed>();
+  let closed = false;
+  const report = (node: NodeName, link: LinkState): void => {
+    for (const feed of feeds.get(node) ?? []) feed.onLink(link);
+  };
+  const add = (link: Link, feed: Feed): void => {
+    feeds.set(link.node, [...(feeds.get(link.node) ?? []), feed]);
+    feed.onLink(link.state());
+  };
+  /** The D-Bus code is imported on demand, so that it does not delay the first frame. */
+  const addBuses = async (): Promise<void> => {
+    const { busFeed } = await import('./signals.ts');
+    if (closed) return;
+    for (const { link, units } of nodes) {
+      const { node } = link;
+      const feed = busFeed({
+        ...{ node, link, units, clock, observe: push },
+        known: (unit) => options.known(node, unit),
+        onMoved: (moved) => options.onMoved(node, moved),
+        takeSnapshot: () => options.takeSnapshot(node),
+        onReloaded: () => options.onReloaded(node),
+      });
+      add(link, feed);
+    }
+  };
+  return {
+    onLink: report,
+    onNewUnits: (node) => journals.get(node)?.reopen(),
+    start: () => {
+      if (!options.follow) {
+        const state: FeedState = {
+          state: 'failed',
+          sinceMs: clock.now(),
+          detail: 'not followed, as the configuration says',
+          remedy: 'ssh.follow: true follows it',
+        };
+        for (const { link } of nodes) {
+          for (const feed of FEEDS) observe({ kind: 'feed', node: link.node, feed, state });
+        }
+        return;
+      }
+      for (const { link, units } of nodes) {
+        const { node } = link;
+        const journal = journalFeed({ node, link, units, sudo, seen: options.seen(node), clock, observe });
+        journals.set(node, journal);
+        add(link, journal);
+      }
+      void addBuses();
+    },
+    close: () => {
+      closed = true;
+      for (const feed of [...feeds.values()].flat()) feed.close();
+    },
+  };
+};

@@ -1,0 +1,188 @@
+/** Parses the output of `systemctl show`. Pure. Invalid or incomplete text gives fewer facts, never wrong ones. */
+import type { Trigger, UnitFacts } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+
+/** The requested properties. Older systemd versions leave out those they do not know. */
+export const UNIT_PROPERTIES = [
+  'Id',
+  'LoadState',
+  'ActiveState',
+  'SubState',
+  'Result',
+  'Type',
+  'UnitFileState',
+  'NRestarts',
+  'ExecMainStatus',
+  'ExecMainCode',
+  'MainPID',
+  'StatusText',
+  'InvocationID',
+  'NeedDaemonReload',
+  'FreezerState',
+  'Job',
+  'InactiveExitTimestampMonotonic',
+  'ActiveEnterTimestampMonotonic',
+  'ActiveExitTimestampMonotonic',
+  'InactiveEnterTimestampMonotonic',
+  'StateChangeTimestampMonotonic',
+  'TimeoutStartUSec',
+  'RestartUSec',
+  'RestartUSecNext',
+  'ConditionResult',
+  'ConditionTimestampMonotonic',
+  'AssertResult',
+  'TriggeredBy',
+] as const;
+
+export type Properties = ReadonlyMap<string, string>;
+
+const WORD_CHARS = 120;
+const STATUS_TEXT_CHARS = 200;
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  us: 0.001,
+  µs: 0.001,
+  ms: 1,
+  s: 1000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 604_800_000,
+  month: 2_629_800_000,
+  y: 31_557_600_000,
+};
+
+/** Converts a systemd time span such as `1min 30s` or `500ms` to ms; undefined for `infinity` and invalid text. */
+export const parseSpan = (text: string): number | undefined => {
+  const parts = text.trim().split(/\s+/u);
+  let total = 0;
+  for (const part of parts) {
+    const [, number, unit] = /^(\d+(?:\.\d+)?)([a-zµ]+)$/u.exec(part) ?? [];
+    const factor = unit === undefined ? undefined : UNIT_MS[unit];
+    if (number === undefined || factor === undefined) return undefined;
+    total += Number(number) * factor;
+  }
+  return Number.isFinite(total) ? total : undefined;
+};
+
+/** Parses `Key=value` lines; a value may contain `=`, and other lines are ignored. The last value of a key wins. */
+export const parseProperties = (lines: readonly string[]): Properties => {
+  const properties = new Map<string, string>();
+  for (const line of lines) {
+    const [, key, value] = /^([A-Za-z][A-Za-z0-9]*)=(.*)$/u.exec(line) ?? [];
+    if (key !== undefined && value !== undefined) properties.set(key, value);
+  }
+  return properties;
+};
+
+const ASKED: ReadonlySet<string> = new Set(UNIT_PROPERTIES);
+
+/**
+ * The properties of one unit. A property with two different values is dropped. When two blocks have run together, that
+ * includes the unit's name, so the whole block is ignored.
+ */
+const blockProperties = (lines: readonly string[]): Properties => {
+  const properties = new Map<string, string>();
+  const clashing = new Set<string>();
+  for (const [key, value] of lines.flatMap((line) => [...parseProperties([line])])) {
+    if (!ASKED.has(key)) continue;
+    if ((properties.get(key) ?? value) !== value) clashing.add(key);
+    properties.set(key, value);
+  }
+  for (const key of clashing) properties.delete(key);
+  return properties;
+};
+
+/** A million empty lines fit into one answer, and would take every parser a second. */
+const LINES_MAX = 100_000;
+
+/** Splits also at CRLF, which a terminal or a proxy may have inserted. An answer with too many lines lacks its end. */
+export const linesOf = (text: string): string[] => text.split(/\r?\n/u, LINES_MAX);
+
+const word = (value: string | undefined): string | undefined => {
+  const text = value === undefined ? '' : sanitiseLine(value, WORD_CHARS);
+  return text === '' || text === '[not set]' ? undefined : text;
+};
+
+const count = (value: string | undefined): number | undefined => {
+  if (value === undefined || !/^\d{1,15}$/u.test(value)) return undefined;
+  return Number(value);
+};
+
+/** A number, where systemd writes 0 for "none". */
+const positive = (value: string | undefined): number | undefined => count(value) || undefined;
+
+const monotonicMs = (value: string | undefined): number | undefined => {
+  const us = positive(value);
+  return us === undefined ? undefined : us / 1000;
+};
+
+/** A boolean, which systemd writes as `yes` or `no`. */
+const flag = (value: string | undefined): boolean | undefined => (value ? value === 'yes' : undefined);
+
+export const spanMs = (value: string | undefined): number | undefined =>
+  value === undefined ? undefined : parseSpan(value);
+
+const TRIGGER = /^[\w:.\\@-]+\.(?:timer|socket|path)$/u;
+
+/** What triggers a unit, by name; the state of each is asked separately. */
+const triggersOf = (value = ''): readonly Trigger[] | undefined => {
+  const names = value.split(' ').filter((name) => TRIGGER.test(name));
+  return names.length === 0 ? undefined : names.map((unit) => ({ unit }));
+};
+
+/** The facts of one unit; undefined without Id, ActiveState or SubState. */
+export const factsOf = (properties: Properties): UnitFacts | undefined => {
+  const get = (key: (typeof UNIT_PROPERTIES)[number]): string | undefined => properties.get(key);
+  const [unit, active, sub] = [word(get('Id')), word(get('ActiveState')), word(get('SubState'))];
+  if (unit === undefined || active === undefined || sub === undefined) return undefined;
+  // 0 means that no main process has ended yet; then ExecMainStatus is meaningless.
+  const exitHow = positive(get('ExecMainCode'));
+  const statusText = get('StatusText');
+  return {
+    unit,
+    active,
+    sub,
+    load: word(get('LoadState')) ?? '',
+    result: word(get('Result')) ?? '',
+    type: word(get('Type')),
+    unitFile: word(get('UnitFileState')),
+    restarts: count(get('NRestarts')),
+    exitHow,
+    exitCode: exitHow === undefined ? undefined : count(get('ExecMainStatus')),
+    mainPid: positive(get('MainPID')),
+    statusText: statusText ? sanitiseLine(statusText, STATUS_TEXT_CHARS) : undefined,
+    invocation: word(get('InvocationID')),
+    needsReload: flag(get('NeedDaemonReload')),
+    // From systemd 256 on, also `frozen-by-parent`.
+    isFrozen: get('FreezerState')?.startsWith('frozen') || undefined,
+    job: positive(get('Job')),
+    inactiveExitMs: monotonicMs(get('InactiveExitTimestampMonotonic')),
+    activeEnterMs: monotonicMs(get('ActiveEnterTimestampMonotonic')),
+    activeExitMs: monotonicMs(get('ActiveExitTimestampMonotonic')),
+    inactiveEnterMs: monotonicMs(get('InactiveEnterTimestampMonotonic')),
+    stateChangeMs: monotonicMs(get('StateChangeTimestampMonotonic')),
+    timeoutStartMs: spanMs(get('TimeoutStartUSec')),
+    restartMs: spanMs(get('RestartUSec')),
+    nextRestartMs: spanMs(get('RestartUSecNext')),
+    condition: flag(get('ConditionResult')),
+    conditionMs: monotonicMs(get('ConditionTimestampMonotonic')),
+    assertion: flag(get('AssertResult')),
+    triggers: triggersOf(get('TriggeredBy')),
+  };
+};
+
+/**
+ * The units of one `systemctl show`, in the requested order. Blocks without Id, ActiveState or SubState are left out,
+ * and so is a last block without a line end, because it was cut off.
+ */
+export const parseShow = (text: string): UnitFacts[] => {
+  const blocks: string[][] = [[]];
+  for (const line of linesOf(text)) {
+    if (line === '') blocks.push([]);
+    else blocks.at(-1)?.push(line);
+  }
+  // Complete output ends with a line end, so the part after the last one is empty or cut off.
+  const whole = blocks.slice(0, -1);
+  return whole.flatMap((lines) => factsOf(blockProperties(lines)) ?? []);
+};

@@ -1,0 +1,145 @@
+/** Receives systemd's signals from a node's system bus, over ssh through `systemd-stdio-bridge`. Needs no rights. */
+import { unreadText } from '../../diagnose/facts/readable.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { tryRead } from '../../lib/try-read.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { Observation, UnitFacts } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { Link } from '../ssh/types.ts';
+import { BusClient, BusRefusal } from './bus-client.ts';
+import { DbusError } from './dbus/frames.ts';
+import { createFeed, type Feed, type FeedSession, type FeedTrouble } from './feed.ts';
+import { isReloaded, UnitSignals } from './unit-signals.ts';
+
+/** systemd sends the properties of a unit in two signals in a row; this delay combines them. */
+const COLLECT_MS = 10;
+/** After the first change, further ones are reported at most this often, ms. */
+const PACE_MS = 100;
+/** How much is read per PACE_MS; the rest waits on the node. Stopping a whole node sends about half of this. */
+const BYTES_PER_PACE = 128 * 1024;
+/** Timeout from the start of the bridge until the subscription is confirmed. */
+const HANDSHAKE_MS = 10_000;
+/** Changes come in bursts; one snapshot covers all of them. */
+const SNAPSHOT_AFTER_MS = 400;
+
+const POLLED = 'changes are seen by polling meanwhile';
+
+export type BusOptions = {
+  readonly node: NodeName;
+  readonly link: Pick<Link, 'open' | 'state'>;
+  readonly units: readonly UnitName[];
+  readonly clock: Clock;
+  readonly observe: (observation: Observation) => void;
+  /** The newest facts of a unit, including those not delivered yet. */
+  readonly known: (unit: UnitName) => UnitFacts | undefined;
+  /** These units have started, stopped or changed their state. */
+  readonly onMoved: (units: ReadonlySet<UnitName>) => void;
+  /** Something has changed: requests a new snapshot. */
+  readonly takeSnapshot: () => void;
+  /** systemd has reloaded its unit files. */
+  readonly onReloaded: () => void;
+};
+
+const troubleOf = (error: unknown): FeedTrouble => {
+  // An unexpected error in parsing a node's data must end only that node's feed, not the console.
+  if (!(error instanceof DbusError)) {
+    return {
+      kind: 'refused',
+      detail: sanitiseLine(`system bus not understood: ${String(error)}`, 200),
+      remedy: POLLED,
+    };
+  }
+  const kind = error instanceof BusRefusal ? 'refused' : 'ended';
+  return { kind, detail: `system bus: ${error.message}`, remedy: POLLED };
+};
+
+/** Reads one run of the bridge. */
+const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (() => void) => {
+  const { clock, known, observe } = options;
+  const signals = new UnitSignals(options.node, options.units);
+  let handshake: NodeJS.Timeout | undefined;
+  let drainTimer: NodeJS.Timeout | undefined;
+  let pollTimer: NodeJS.Timeout | undefined;
+  let paceTimer: NodeJS.Timeout | undefined;
+  let drainedMs = Number.NEGATIVE_INFINITY;
+  let bytesRead = 0;
+  let isLive = false;
+
+  const drain = (): void => {
+    drainTimer = undefined;
+    drainedMs = clock.monotonic();
+    const read = tryRead(() => signals.drain(clock.now(), known));
+    if (!read.ok) {
+      fail({ kind: 'ended', detail: unreadText(read.why), remedy: POLLED });
+      return;
+    }
+    const { observations, moved } = read.value;
+    for (const observation of observations) observe(observation);
+    if (moved.size > 0) options.onMoved(moved);
+  };
+  const requestSnapshot = (): void => {
+    pollTimer ??= setTimeout(() => {
+      pollTimer = undefined;
+      options.takeSnapshot();
+    }, SNAPSHOT_AFTER_MS);
+  };
+  const breathe = (): void => {
+    paceTimer = undefined;
+    bytesRead = 0;
+    command.stdout.resume();
+  };
+
+  const client = new BusClient({
+    write: (bytes) => command.stdin.write(bytes),
+    onLive: () => {
+      isLive = true;
+      live();
+      // Changes between the last snapshot and the subscription were not signalled.
+      options.takeSnapshot();
+    },
+    onSignal: (message) => {
+      if (isReloaded(message)) options.onReloaded();
+      if (!signals.take(message)) return;
+      drainTimer ??= setTimeout(drain, Math.max(COLLECT_MS, drainedMs + PACE_MS - clock.monotonic()));
+      requestSnapshot();
+    },
+  });
+  const onData = (chunk: Buffer): void => {
+    try {
+      client.feed(chunk);
+    } catch (error) {
+      fail(troubleOf(error));
+      return;
+    }
+    bytesRead += chunk.length;
+    paceTimer ??= setTimeout(breathe, PACE_MS);
+    if (bytesRead >= BYTES_PER_PACE) command.stdout.pause();
+  };
+  const giveUp = (): void => {
+    if (!isLive) fail({ kind: 'ended', detail: 'the system bus does not answer', remedy: POLLED });
+  };
+  // Data that arrived while this process slept is read before the timeout counts.
+  handshake = setTimeout(() => setImmediate(giveUp), HANDSHAKE_MS);
+  command.stdout.on('data', onData);
+
+  return () => {
+    command.stdout.off('data', onData);
+    // Drains further output, so that the process can end.
+    command.stdout.resume();
+    for (const timer of [handshake, drainTimer, pollTimer, paceTimer]) clearTimeout(timer);
+  };
+};
+
+/** The `bus` feed of one node; idle until its connection is up. */
+export const busFeed = (options: BusOptions): Feed =>
+  createFeed({
+    node: options.node,
+    feed: 'bus',
+    link: options.link,
+    commands: [['systemd-stdio-bridge']],
+    read: (session) => readBus(session, options),
+    missing: 'install systemd-stdio-bridge (it comes with systemd); changes are seen by polling meanwhile',
+    clock: options.clock,
+    observe: options.observe,
+  });

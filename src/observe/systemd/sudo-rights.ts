@@ -1,0 +1,109 @@
+/**
+ * Asks a node's sudo which commands the account may run. `sudo -l` with a command does not run it, but answers with its
+ * exit code.
+ */
+
+import { ANY_UNIT, rightsKey, rightsQuestion } from '../../model/actions/permissions.ts';
+import { isSudoRefusal, refusesAll } from '../../model/actions/sudo-refusal.ts';
+import { VERBS, verbs } from '../../model/actions/verbs.ts';
+import { remoteCommand } from '../../model/text/shell-quote.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import { isPattern } from '../../model/topology/service-units.ts';
+import { isUserUnit } from '../../model/topology/user-units.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
+import type { Link } from '../ssh/types.ts';
+
+const TIMEOUT_MS = 20_000;
+
+const MISSING = /sudo.{0,200}not found/iu;
+/** A warning that does not keep sudo from working. */
+const HARMLESS = /^sudo: unable to resolve host /iu;
+
+type Question = readonly string[];
+
+/** The shell's `command` is called in sh, because csh has none. */
+const WHERE = remoteCommand(['sh', '-c', 'command -v systemctl']);
+const PATH = /^(?:\/[\w.+-]{1,100}){1,10}\/systemctl$/mu;
+
+/** What sudo allows, by `rightsKey`, and the path of systemctl that its rules must contain. */
+export type SudoRights = { readonly may: ReadonlyMap<string, boolean>; readonly systemctl?: string };
+
+/**
+ * One line for the node's shell that prints each answer on its own line. It contains only fixed text and names from the
+ * topology.
+ */
+export const rightsLine = (questions: readonly Question[]): string =>
+  questions
+    .map(
+      (words, index) =>
+        `${remoteCommand(['sudo', '-n', '-l', '--', ...words])} >/dev/null && echo plasmatop:may ${index} || echo plasmatop:not ${index}`,
+    )
+    .join('; ');
+
+const ANSWER = /^plasmatop:(may|not) (\d{1,4})$/u;
+
+/** Parses the output of `rightsLine(questions)`; unanswered questions are missing from the result. */
+export const parseRights = (stdout: string, questions: readonly Question[]): ReadonlyMap<string, boolean> => {
+  const found = new Map<string, boolean>();
+  for (const line of stdout.split('\n')) {
+    const [, answer, index] = ANSWER.exec(line) ?? [];
+    const words = index === undefined ? undefined : questions[Number(index)];
+    if (words !== undefined) found.set(rightsKey(words), answer === 'may');
+  }
+  return found;
+};
+
+const ask = async (
+  link: Link,
+  questions: readonly Question[],
+  signal: AbortSignal,
+): Promise<(SudoRights & { readonly nothing: boolean }) | undefined> => {
+  if (questions.length === 0) return { may: new Map(), nothing: false };
+  const line = `${rightsLine(questions)}; ${WHERE}`;
+  const ran = await link.runLine(line, { timeoutMs: TIMEOUT_MS, signal });
+  if (!ran.ok || ran.truncated) return undefined;
+  const may = parseRights(ran.stdout, questions);
+  const lines = ran.stderr.split('\n').filter((line) => line.trim() !== '' && !HARMLESS.test(line));
+  // sudo needs a password even for the question, is missing, or does not know the account: then nothing is allowed.
+  const nothing = lines.some((line) => refusesAll(line) || MISSING.test(line));
+  // A broken sudo refuses everything and prints an error; that is not an answer.
+  const isOdd = !nothing && !lines.every(isSudoRefusal);
+  return may.size < questions.length || (isOdd && [...may.values()].includes(false))
+    ? undefined
+    : { may, nothing, systemctl: PATH.exec(ran.stdout)?.[0] };
+};
+
+/**
+ * Asks first about a unit name that no node has: where every unit is allowed, one
+ * question for each verb is enough. Only the verbs refused there are asked for each unit. Undefined when the rights cannot be
+ * determined. Never rejects.
+ */
+export const askRights = async (
+  link: Link,
+  topology: Topology,
+  units: readonly UnitName[],
+  signal: AbortSignal,
+): Promise<SudoRights | undefined> => {
+  const first = await ask(
+    link,
+    VERBS.map((verb) => rightsQuestion(verb, ANY_UNIT)),
+    signal,
+  );
+  if (first === undefined) return undefined;
+  const { may, nothing, systemctl } = first;
+  if (nothing) return { may, systemctl };
+  const refused = VERBS.filter((verb) => may.get(rightsKey(rightsQuestion(verb, ANY_UNIT))) !== true);
+  const questions = refused.flatMap((verb) => {
+    if (verbs[verb].namesJobs) return [];
+    return verbs[verb].targets.every((kind) => kind === 'node')
+      ? [rightsQuestion(verb, topology.firstBoot.ready.unit)]
+      : units
+          .filter((unit) => !isPattern(unit) && !isUserUnit(unit))
+          .filter(
+            (unit) => serviceByUnit(topology, unit) !== undefined || verbs[verb].targets.includes('step'),
+          )
+          .map((unit) => rightsQuestion(verb, unit));
+  });
+  const each = await ask(link, questions, signal);
+  return each && { may: new Map([...may, ...each.may]), systemctl };
+};

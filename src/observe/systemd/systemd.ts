@@ -1,0 +1,355 @@
+/** Takes a snapshot of a node's systemd: everything the console needs, with one command over ssh. */
+import { unreadFailure } from '../../diagnose/facts/readable.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { tryRead } from '../../lib/try-read.ts';
+import type { NodeUnits, SshFailure, UnitFacts } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { remoteSequence } from '../../model/text/shell-quote.ts';
+import { isPattern } from '../../model/topology/service-units.ts';
+import { isUserUnit } from '../../model/topology/user-units.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { saidInstead } from '../ssh/said.ts';
+import type { Link, RunOptions } from '../ssh/types.ts';
+import { askSingly } from './ask-singly.ts';
+import {
+  instancesCommand,
+  parseInstances,
+  sampleOf,
+  standIn,
+  unmetPatterns,
+  withUnloaded,
+} from './instances.ts';
+import { parseJobs } from './jobs.ts';
+import { linesOf, parseProperties, parseShow, UNIT_PROPERTIES } from './show.ts';
+import { parseTriggers, triggerNames, triggersCommand, withTriggers } from './triggers.ts';
+import { askUserUnits } from './user-units.ts';
+
+const SNAPSHOT_TIMEOUT_MS = 5000;
+/** The answer about a hundred units. */
+const LONG_CHARS = 65_536;
+
+/** Marker lines between the parts of the answer; login scripts may print anything before the first one. */
+const MARK = {
+  begin: 'plasmatop:begin',
+  manager: 'plasmatop:manager',
+  instances: 'plasmatop:instances',
+  units: 'plasmatop:units',
+  triggers: 'plasmatop:triggers',
+  jobs: 'plasmatop:jobs',
+  end: 'plasmatop:end',
+} as const;
+
+const CUT_SHORT = 'the answer was cut short';
+const MUTE = 'systemctl did not answer';
+const MUTE_REMEDY =
+  'the node must run systemd and let this user call systemctl: try `ssh NODE systemctl show`';
+/** The exit code of a filter that refuses a command, as the one of docs/security.md does. */
+const REFUSED = 126;
+const REFUSED_REMEDY =
+  'the forced command of this key is older than this console: take the filter anew from docs/security.md';
+const CUT_REMEDY =
+  'it is asked again by itself; if that does not help, see what its login scripts print and what ends commands there';
+
+const UPTIME = /^(\d{1,12}(?:\.\d+)?) \d+(?:\.\d+)?$/u;
+const BOOT_ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
+
+/** The `systemctl show` command for these units; needs no rights. */
+export const showCommand = (units: readonly UnitName[]): string[] => [
+  'systemctl',
+  'show',
+  '-p',
+  UNIT_PROPERTIES.join(','),
+  '--',
+  ...units,
+];
+
+/**
+ * The shell line that takes one snapshot. `triggers`: the known timers, sockets and paths that start these units.
+ * `patterns`: those whose units are listed.
+ */
+export const snapshotCommand = (
+  units: readonly UnitName[],
+  triggers: readonly UnitName[] = [],
+  patterns: readonly UnitName[] = [],
+): string =>
+  remoteSequence([
+    ['echo', MARK.begin],
+    ['cat', '/proc/uptime'],
+    ['cat', '/proc/sys/kernel/random/boot_id'],
+    ['echo', MARK.manager],
+    ['systemctl', 'show', '-p', 'Version,SystemState,Progress'],
+    ...(patterns.length === 0 ? [] : [['echo', MARK.instances], instancesCommand(patterns)]),
+    ['echo', MARK.units],
+    // Without units, `show` would print the properties of the manager again.
+    ...(units.length === 0 ? [] : [showCommand(units)]),
+    ...(triggers.length === 0 ? [] : [['echo', MARK.triggers], triggersCommand(triggers)]),
+    ['echo', MARK.jobs],
+    // With the legend, which contains the number of jobs: so an empty answer is not mistaken for an empty queue.
+    ['systemctl', 'list-jobs', '--full', '--no-pager'],
+    ['echo', MARK.end],
+  ]);
+
+export type ParsedSnapshot =
+  | {
+      readonly ok: true;
+      readonly snapshot: NodeUnits;
+      /** The lines about the units that fit the patterns. */
+      readonly listed: readonly string[];
+    }
+  | { readonly ok: false; readonly detail: string };
+
+/**
+ * An alias is answered with the name of the unit behind it. If every unit was answered, the order tells which is which.
+ * No more is kept than was asked for.
+ */
+const named = (facts: readonly UnitFacts[], units: readonly UnitName[]): UnitFacts[] =>
+  facts.length === units.length
+    ? facts.map((fact, index) => ({ ...fact, unit: units[index] ?? fact.unit }))
+    : facts.filter(({ unit }) => facts.length < units.length || units.includes(unit)).slice(0, units.length);
+
+const splitAt = (lines: readonly string[], mark: string): readonly (readonly string[])[] => {
+  const at = lines.indexOf(mark);
+  return at === -1 ? [lines] : [lines.slice(0, at), lines.slice(at + 1)];
+};
+
+/** Parses the answer to `snapshotCommand(units)`; `atMs` is when the snapshot was requested. */
+export const parseSnapshot = (stdout: string, units: readonly UnitName[], atMs: number): ParsedSnapshot => {
+  const lines = linesOf(stdout);
+  const begin = lines.indexOf(MARK.begin);
+  const manager = lines.indexOf(MARK.manager, begin);
+  const show = lines.indexOf(MARK.units, manager);
+  const queue = lines.indexOf(MARK.jobs, show);
+  const end = lines.indexOf(MARK.end, queue);
+  if (begin === -1) return { ok: false, detail: 'the node did not run the command' };
+  if (manager === -1 || show === -1 || queue === -1 || end === -1) return { ok: false, detail: CUT_SHORT };
+
+  const [shown = [], triggers = []] = splitAt(lines.slice(show + 1, queue), MARK.triggers);
+  const facts = named(parseShow(`${shown.join('\n')}\n`), units);
+  const [about = [], listed = []] = splitAt(lines.slice(manager + 1, show), MARK.instances);
+  const properties = parseProperties(about);
+  if (properties.size === 0) return { ok: false, detail: MUTE };
+
+  const head = lines.slice(begin + 1, manager);
+  const uptime = head.map((line) => UPTIME.exec(line)?.[1]).find((text) => text !== undefined);
+  const bootId = head.find((line) => BOOT_ID.test(line));
+  const newestMs = Math.max(0, ...facts.map((fact) => fact.stateChangeMs ?? 0));
+  const uptimeMs = uptime === undefined ? undefined : Number(uptime) * 1000;
+  // A container's uptime may count from its own start while systemd's times count from the host's. Then the uptime
+  // cannot serve as the monotonic clock.
+  const monotonicMs = uptimeMs !== undefined && uptimeMs + 1000 >= newestMs ? uptimeMs : undefined;
+  const [version, state] = [properties.get('Version'), properties.get('SystemState')];
+  const jobs = parseJobs(lines.slice(queue + 1, end));
+  const progress = Number.parseFloat(properties.get('Progress') ?? '');
+  return {
+    ok: true,
+    listed,
+    snapshot: {
+      atMs,
+      units: withTriggers(facts, parseTriggers(triggers.join('\n'))),
+      jobs,
+      bootId,
+      monotonicMs,
+      ...(version ? { systemdVersion: sanitiseLine(version, 80) } : {}),
+      ...(state ? { systemState: sanitiseLine(state, 80) } : {}),
+      ...(progress >= 0 && progress <= 1 ? { progress } : {}),
+    },
+  };
+};
+
+export type SnapshotResult =
+  | { readonly ok: true; readonly snapshot: NodeUnits }
+  | { readonly ok: false; readonly failure: SshFailure };
+
+export type SnapshotOptions = {
+  readonly clock: Clock;
+  /** Default SNAPSHOT_TIMEOUT_MS. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+  /** The same snapshot is taken every few seconds: ssh then keeps a session open for it where the node allows that. */
+  readonly isRepeated?: boolean;
+  /** The timers, sockets and paths that the last snapshot named. Others are asked for with a second command. */
+  readonly triggers?: readonly UnitName[];
+  /** The units that the last snapshot had found by patterns. Others are asked for with a second command. */
+  readonly instances?: readonly UnitName[];
+};
+
+/** In these modes the bus is stopped, so only a file tells: the link to the unit's present run. */
+const specialMode = async (link: Link, options: RunOptions): Promise<string | undefined> => {
+  const ran = await link.run(['ls', '/run/systemd/units'], options);
+  return ran.ok ? /^invocation:(rescue|emergency)\.service$/mu.exec(ran.stdout)?.[1] : undefined;
+};
+
+const withError = (problem: string, stderr: string): string => {
+  const errorText = sanitiseLine(stderr.trim().split('\n').at(-1) ?? '', 200);
+  return errorText === '' ? problem : `${problem}: ${errorText}`;
+};
+
+/** The node runs commands, but systemctl gives no facts. */
+const muteFailure = async (
+  link: Link,
+  options: RunOptions,
+  problem: string,
+  stderr: string,
+): Promise<SnapshotResult> => {
+  const mode = await specialMode(link, options);
+  if (mode !== undefined) {
+    const detail = `the node is in ${mode} mode`;
+    const remedy = 'bring up the node; until then this connection may be the last way in';
+    return { ok: false, failure: { kind: 'no-systemd', detail, remedy } };
+  }
+  return {
+    ok: false,
+    failure: { kind: 'no-systemd', detail: withError(problem, stderr), remedy: MUTE_REMEDY },
+  };
+};
+
+/** The console itself has failed at the answer. */
+const unread = (why: unknown): SnapshotResult => ({ ok: false, failure: unreadFailure(why) });
+
+/** The facts of a unit that `systemctl show` cannot print. */
+const unreadable = (unit: UnitName): UnitFacts => ({
+  unit,
+  load: 'unreadable',
+  active: 'unknown',
+  sub: 'unknown',
+  result: '',
+});
+
+type Asking = Pick<RunOptions, 'timeoutMs' | 'signal'>;
+
+/** Asks for the units that were listed for the first time, with one command: there may be hundreds. */
+const withNewInstances = async (
+  link: Link,
+  snapshot: NodeUnits,
+  listed: readonly UnitName[],
+  options: Asking,
+): Promise<SnapshotResult> => {
+  const names = listed.filter((name) => !snapshot.units.some(({ unit }) => unit === name));
+  if (names.length === 0) return { ok: true, snapshot };
+  const ran = await link.run(showCommand(names), options);
+  if (!ran.ok) return ran;
+  const found = named(parseShow(ran.stdout), names).filter(({ unit }) => names.includes(unit));
+  return { ok: true, snapshot: { ...snapshot, units: [...snapshot.units, ...found] } };
+};
+
+/** Asks for the units that are missing in the snapshot, each by itself. */
+const withMissing = async (
+  link: Link,
+  snapshot: NodeUnits,
+  units: readonly UnitName[],
+  options: Asking,
+): Promise<SnapshotResult> => {
+  const missing = units.filter((unit) => !snapshot.units.some((known) => known.unit === unit));
+  if (missing.length === 0) return { ok: true, snapshot };
+  const singly = await askSingly(link, missing, (unit) => showCommand([unit]), options);
+  if (!singly.ok) return singly;
+  const found = missing.map((unit): UnitFacts => {
+    const [facts] = parseShow(singly.answers.get(unit) ?? '');
+    return facts === undefined ? unreadable(unit) : { ...facts, unit };
+  });
+  // A single unit may be at fault, but not all of them.
+  const isRefused = snapshot.units.length === 0 && found.every(({ load }) => load === 'unreadable');
+  return isRefused && found.length > 1
+    ? muteFailure(link, options, 'systemctl shows no unit', singly.stderr)
+    : { ok: true, snapshot: { ...snapshot, units: [...snapshot.units, ...found] } };
+};
+
+/** Adds a fact for each pattern that no unit fits: whether its template exists. */
+const withStandIns = async (
+  link: Link,
+  snapshot: NodeUnits,
+  patterns: readonly UnitName[],
+  options: Asking,
+): Promise<SnapshotResult> => {
+  const unmet = unmetPatterns(snapshot, patterns);
+  if (unmet.length === 0) return { ok: true, snapshot };
+  const ran = await link.run(showCommand(unmet.map(sampleOf)), options);
+  if (!ran.ok) return ran;
+  const samples = parseShow(ran.stdout);
+  const added = unmet.map((pattern) =>
+    standIn(
+      pattern,
+      samples.find(({ unit }) => unit === sampleOf(pattern)),
+    ),
+  );
+  return { ok: true, snapshot: { ...snapshot, units: [...snapshot.units, ...added] } };
+};
+
+/** Asks for the triggers that no earlier snapshot had named. Without an answer, they count as active. */
+const withNewTriggers = async (link: Link, snapshot: NodeUnits, options: Asking): Promise<NodeUnits> => {
+  const unknown = triggerNames(snapshot.units, ({ active }) => active === undefined);
+  if (unknown.length === 0) return snapshot;
+  const ran = await link.run(triggersCommand(unknown), options);
+  return ran.ok ? { ...snapshot, units: withTriggers(snapshot.units, parseTriggers(ran.stdout)) } : snapshot;
+};
+
+/** Takes a snapshot of units of the node's own systemd. */
+const takeSystemSnapshot = async (
+  link: Link,
+  units: readonly UnitName[],
+  {
+    clock,
+    timeoutMs = SNAPSHOT_TIMEOUT_MS,
+    signal,
+    isRepeated = false,
+    triggers,
+    instances = [],
+  }: SnapshotOptions,
+): Promise<SnapshotResult> => {
+  const atMs = clock.now();
+  const patterns = units.filter(isPattern);
+  const names = [...new Set([...units.filter((unit) => !isPattern(unit)), ...instances])];
+  const ran = await link.runLine(snapshotCommand(names, triggers, patterns), {
+    timeoutMs,
+    isRepeated,
+    signal,
+  });
+  if (!ran.ok) return { ok: false, failure: saidInstead(ran.printed ?? '') ?? ran.failure };
+  const read = tryRead(() => parseSnapshot(ran.stdout, names, atMs), ran.stdout.length > LONG_CHARS);
+  if (!read.ok) return unread(read.why);
+  const parsed = read.value;
+  if (parsed.ok) {
+    const options = { timeoutMs, signal };
+    const listed = parseInstances(parsed.listed, patterns);
+    const more = await withNewInstances(link, parsed.snapshot, listed, options);
+    if (!more.ok) return more;
+    const whole = await withMissing(link, more.snapshot, [...new Set([...names, ...listed])], options);
+    if (!whole.ok) return whole;
+    const complete = await withStandIns(
+      link,
+      withUnloaded(whole.snapshot, patterns, listed),
+      patterns,
+      options,
+    );
+    if (!complete.ok) return complete;
+    return { ok: true, snapshot: await withNewTriggers(link, complete.snapshot, options) };
+  }
+  if (ran.truncated || parsed.detail === CUT_SHORT) {
+    const detail = ran.truncated ? 'more came than is kept of an answer' : parsed.detail;
+    return { ok: false, failure: { kind: 'closed', detail, remedy: CUT_REMEDY } };
+  }
+  if (parsed.detail === MUTE) return muteFailure(link, { timeoutMs, signal }, MUTE, ran.stderr);
+  const said = ran.exitCode === REFUSED ? undefined : saidInstead(`${ran.stdout}\n${ran.stderr}`);
+  if (said !== undefined) return { ok: false, failure: said };
+  const detail = withError(parsed.detail, ran.stderr);
+  const remedy = ran.exitCode === REFUSED ? REFUSED_REMEDY : MUTE_REMEDY;
+  return { ok: false, failure: { kind: 'config', detail, remedy } };
+};
+
+/**
+ * Takes a snapshot of `units` over `link`; never rejects. Its time is when it was requested. `units` may contain patterns,
+ * in whose place the snapshot has the units that fit, and units of the account's own systemd.
+ */
+export const takeSnapshot = async (
+  link: Link,
+  units: readonly UnitName[],
+  options: SnapshotOptions,
+): Promise<SnapshotResult> => {
+  const { timeoutMs = SNAPSHOT_TIMEOUT_MS, signal, isRepeated } = options;
+  const system = units.filter((unit) => !isUserUnit(unit));
+  const taken = await takeSystemSnapshot(link, system, options).catch(unread);
+  if (!taken.ok || system.length === units.length) return taken;
+  // Afterwards, so that both use the same session.
+  const ofAccount = await askUserUnits(link, units.filter(isUserUnit), { timeoutMs, signal, isRepeated });
+  return { ok: true, snapshot: { ...taken.snapshot, units: [...taken.snapshot.units, ...ofAccount] } };
+};

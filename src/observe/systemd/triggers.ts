@@ -1,0 +1,83 @@
+/** Asks for the timers, sockets and paths that start other units: whether they are active, and when a timer elapses. */
+import type { Trigger, UnitFacts } from '../../model/observation.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { linesOf, parseProperties, spanMs } from './show.ts';
+
+const DATE_CHARS = 40;
+
+const PROPERTIES = [
+  ...['Id', 'ActiveState', 'LastTriggerUSecMonotonic'],
+  ...['NextElapseUSecMonotonic', 'NextElapseUSecRealtime', 'TimersCalendar', 'TimersMonotonic'],
+];
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
+
+/** As systemd writes it: `Mon..Fri *-*-* 06:00:00`, `*-*-* *:00/15:00 UTC`. */
+const CALENDAR = /^TimersCalendar=\{ OnCalendar=(?:([A-Z]\S*) )?\*-\*-\* ([^\s:]+):([^\s:]+):/u;
+const AFTER_START = /^TimersMonotonic=\{ OnUnitActiveUSec=(.+?) ; /u;
+
+/** The longest time between two runs by this setting of a timer, ms. */
+const everyOf = (line: string): readonly number[] => {
+  const ms = spanMs(AFTER_START.exec(line)?.[1]);
+  if (ms !== undefined) return [ms];
+  const [, weekdays, hours, minutes] = CALENDAR.exec(line) ?? [];
+  if (hours === undefined || minutes === undefined) return [];
+  if (weekdays !== undefined) return [7 * DAY_MS];
+  if (hours !== '*') return [DAY_MS];
+  return [minutes === '*' ? MINUTE_MS : HOUR_MS];
+};
+
+/** The `systemctl show` command for these triggers; needs no rights. */
+export const triggersCommand = (triggers: readonly UnitName[]): string[] => [
+  'systemctl',
+  'show',
+  '-p',
+  PROPERTIES.join(','),
+  '--',
+  ...triggers,
+];
+
+const triggerOf = (lines: readonly string[]): Trigger | undefined => {
+  const properties = parseProperties(lines);
+  const [unit, active] = [properties.get('Id'), properties.get('ActiveState')];
+  if (!unit || !active) return undefined;
+  const every = lines.flatMap(everyOf);
+  const date = sanitiseLine(properties.get('NextElapseUSecRealtime') ?? '', DATE_CHARS);
+  return {
+    unit,
+    active: sanitiseLine(active, DATE_CHARS),
+    // 0 and `infinity` mean never.
+    lastMs: spanMs(properties.get('LastTriggerUSecMonotonic')) || undefined,
+    nextMs: spanMs(properties.get('NextElapseUSecMonotonic')) || undefined,
+    nextDate: /\d/u.test(date) ? date : undefined,
+    ...(every.length > 0 && { everyMs: Math.min(...every) }),
+  };
+};
+
+/** Parses the answer to `triggersCommand`. */
+export const parseTriggers = (text: string): readonly Trigger[] =>
+  text.split(/(?:\r?\n){2,}/u).flatMap((block) => triggerOf(linesOf(block)) ?? []);
+
+/** The names of the triggers of these units, all or those for which `isWanted` holds. */
+export const triggerNames = (
+  units: readonly UnitFacts[],
+  isWanted: (trigger: Trigger) => boolean = () => true,
+): readonly UnitName[] => [
+  ...new Set(units.flatMap(({ triggers = [] }) => triggers.filter(isWanted).map(({ unit }) => unit))),
+];
+
+/** The units with what is known of their triggers. */
+export const withTriggers = (
+  units: readonly UnitFacts[],
+  known: readonly Trigger[],
+): readonly UnitFacts[] => {
+  const byName = new Map(known.map((trigger) => [trigger.unit, trigger]));
+  return units.map((unit) =>
+    unit.triggers === undefined
+      ? unit
+      : { ...unit, triggers: unit.triggers.map((trigger) => byName.get(trigger.unit) ?? trigger) },
+  );
+};

@@ -1,0 +1,76 @@
+/** Asks the systemd of the account that logs in (`systemctl --user`) about its units. */
+import type { UnitFacts } from '../../model/observation.ts';
+import { remoteCommand } from '../../model/text/shell-quote.ts';
+import { systemdName } from '../../model/topology/user-units.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { Link, RunOptions } from '../ssh/types.ts';
+import { linesOf, parseShow, UNIT_PROPERTIES } from './show.ts';
+
+const MARK = {
+  lingers: 'plasmatop:lingers',
+  unset: 'plasmatop:runtime ',
+  none: 'plasmatop:none',
+  unit: 'plasmatop:unit',
+  end: 'plasmatop:end',
+} as const;
+
+/**
+ * Fixed text for the node's sh, on one line because csh allows no line feed in quotes. A login without PAM does not set
+ * XDG_RUNTIME_DIR, which systemctl needs. The systemd of an account listens there while it runs.
+ */
+const SCRIPT = [
+  `if [ -e "/var/lib/systemd/linger/$(id -un)" ]; then echo ${MARK.lingers}; fi`,
+  `if [ -z "$XDG_RUNTIME_DIR" ]; then export XDG_RUNTIME_DIR="/run/user/$(id -u)"; echo "${MARK.unset}$XDG_RUNTIME_DIR"; fi`,
+  `if [ -S "$XDG_RUNTIME_DIR/systemd/private" ]; then :; else echo ${MARK.none}; fi`,
+  `for unit; do echo ${MARK.unit}; systemctl --user show -p ${UNIT_PROPERTIES.join(',')} -- "$unit"; done`,
+  `echo ${MARK.end}`,
+].join('; ');
+
+/** Needs no rights. */
+const userUnitsCommand = (units: readonly UnitName[]): readonly string[] => [
+  ...['sh', '-c', SCRIPT, 'sh'],
+  ...units.map(systemdName),
+];
+
+const RUNTIME_DIR = /^\/run\/user\/\d{1,10}$/u;
+
+/** What is known of a unit that was not shown. */
+const withoutFacts = (unit: UnitName, load: 'unreadable' | 'no-manager'): UnitFacts => ({
+  ...{ unit, load, result: '' },
+  ...(load === 'unreadable' ? { active: 'unknown', sub: 'unknown' } : { active: 'inactive', sub: 'dead' }),
+});
+
+/** Parses the answer to `userUnitsCommand(units)`. */
+export const parseUserUnits = (stdout: string, units: readonly UnitName[]): readonly UnitFacts[] => {
+  const lines = linesOf(stdout);
+  if (!lines.includes(MARK.end)) return units.map((unit) => withoutFacts(unit, 'unreadable'));
+  const runtimeDir = lines.find((line) => line.startsWith(MARK.unset))?.slice(MARK.unset.length) ?? '';
+  const account = {
+    lingers: lines.includes(MARK.lingers),
+    ...(RUNTIME_DIR.test(runtimeDir) ? { runtimeDir } : {}),
+  };
+  if (lines.includes(MARK.none))
+    return units.map((unit) => ({ ...withoutFacts(unit, 'no-manager'), account }));
+  const parts: string[][] = [];
+  for (const line of lines.slice(0, lines.indexOf(MARK.end))) {
+    if (line === MARK.unit) parts.push([]);
+    else parts.at(-1)?.push(line);
+  }
+  return units.map((unit, index) => {
+    const [facts] = parseShow(`${(parts[index] ?? []).join('\n')}\n`);
+    return { ...(facts ?? withoutFacts(unit, 'unreadable')), unit, account };
+  });
+};
+
+/**
+ * The facts of these units of the account. Never rejects: without an answer nothing is known of them, and the node's own
+ * units do not suffer from it.
+ */
+export const askUserUnits = async (
+  link: Link,
+  units: readonly UnitName[],
+  options: RunOptions,
+): Promise<readonly UnitFacts[]> => {
+  const ran = await link.runLine(remoteCommand(userUnitsCommand(units)), options);
+  return parseUserUnits(ran.ok ? ran.stdout : '', units);
+};

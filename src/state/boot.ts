@@ -1,0 +1,184 @@
+/** Provides the rows of the first-boot view, and which node is unfolded in it. */
+
+import type { BootEntry, BootProgress, BootState, DriftRow, NodeBoot } from '../diagnose/first-boot/model.ts';
+import { bootProgress } from '../diagnose/first-boot/progress.ts';
+import type { ClusterState } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { formatTook } from '../model/text/durations.ts';
+import { nodeRanges } from '../model/text/node-ranges.ts';
+import { type AppState, type ResourceId, shown } from './state.ts';
+import { targetOf, unitSubject } from './subjects.ts';
+
+/** Cached per cluster state, because the view, its cursor and the keys all need it. */
+const cache = new WeakMap<ClusterState, BootProgress>();
+
+/** The boot progress that the screen shows now. */
+export const bootOf = (state: AppState): BootProgress => {
+  const { facts, cluster, nowMs } = shown(state);
+  const known = cache.get(cluster);
+  if (known !== undefined) return known;
+  const { topology, inventory } = state;
+  const progress = bootProgress({ topology, inventory, facts, cluster, nowMs });
+  cache.set(cluster, progress);
+  return progress;
+};
+
+export const bootNodeId = (node: NodeName): ResourceId => `node:${node}`;
+export const driftId = (row: DriftRow): ResourceId => `drift:${row.unit}`;
+
+/** With at least this many rows, services outside the boot chain get a line each, too. */
+const ALL_FROM_ROWS = 30;
+/** So do those of a node with so few in all, and those that hold it up or have a fault. */
+const FEW_LINES = 8;
+/** Worst first. */
+const FAULTS: readonly BootState[] = ['failed', 'left-behind', 'late'];
+
+/** A service or step with a row of its own. */
+export type BootLine = { readonly id: ResourceId; readonly entry: BootEntry };
+
+/** The rows of a node's chart. A small terminal has none, and neither have the targets at both ends of the chain. */
+export const bootLines = (state: AppState, { node, entries, at }: NodeBoot): readonly BootLine[] => {
+  if (state.ui.compact) return [];
+  const all = entries.flatMap((entry) => {
+    const id = unitSubject(state, entry.unit, node);
+    return id === undefined ? [] : [{ id, entry }];
+  });
+  if (state.ui.bodyRows >= ALL_FROM_ROWS || all.length <= FEW_LINES) return all;
+  const hasChain = all.some(({ entry }) => entry.inChain);
+  return all.filter(
+    ({ entry }) => !hasChain || entry.inChain || entry === at || FAULTS.includes(entry.state),
+  );
+};
+
+const CHOSEN = 'boot:';
+/** The operator has folded the chart. No node has an empty name. */
+const NO_NODE = '';
+
+const chosenNode = ({ ui }: AppState): NodeName | undefined =>
+  [...ui.unfolded].find((id) => id.startsWith(CHOSEN))?.slice(CHOSEN.length);
+
+const anchoredRow = ({ ui }: AppState): ResourceId | undefined =>
+  ui.stack.find(({ view }) => view === 'first-boot')?.anchor?.id;
+
+/** The row of the node that holds things up; undefined if none does, or the boot is long past. */
+export const holderRow = (state: AppState): ResourceId | undefined => {
+  const { past, heldBy } = bootOf(state);
+  return past || heldBy === undefined ? undefined : bootNodeId(heldBy.node);
+};
+
+/** The node whose chart is shown: the operator's choice, else the one under the cursor's step, else the holder. */
+export const unfoldedBoot = (state: AppState): NodeBoot | undefined => {
+  const { nodes, heldBy } = bootOf(state);
+  const target = targetOf(anchoredRow(state));
+  const name = chosenNode(state) ?? (target?.kind === 'node' ? undefined : target?.node) ?? heldBy?.node;
+  return nodes.find(({ node }) => node === name);
+};
+
+/** The set of unfolded rows with the chart of this node, and of no other. */
+export const unfoldBoot = ({ ui }: AppState, node: NodeName): ReadonlySet<ResourceId> =>
+  new Set([...[...ui.unfolded].filter((id) => !id.startsWith(CHOSEN)), `${CHOSEN}${node}`]);
+
+/** A row of the matrix: one node, or several that are folded into it. */
+export type MatrixRow = {
+  readonly id: ResourceId;
+  readonly nodes: readonly [NodeBoot, ...NodeBoot[]];
+  /** `alike`: nodes with the same problem. `rest`: the nodes without one. */
+  readonly kind: 'node' | 'alike' | 'rest';
+};
+
+const REST = 'boot-group:rest';
+/** So many nodes always get a row each. More do if they take at most a third of the rows. */
+const FEW_NODES = 5;
+
+const nodeRow = (boot: NodeBoot): MatrixRow => ({ id: bootNodeId(boot.node), nodes: [boot], kind: 'node' });
+
+const PROBLEMS: readonly BootState[] = [...FAULTS, 'unknown'];
+
+/** The node's first entry with the gravest problem. */
+export const problemOf = ({ entries }: NodeBoot): BootEntry | undefined =>
+  PROBLEMS.flatMap((problem) => entries.find(({ state }) => state === problem) ?? [])[0];
+
+/** The id of the row that the node is folded into, which sorts by the gravity of its problem. */
+const groupId = (boot: NodeBoot): ResourceId => {
+  const entry = problemOf(boot);
+  return entry === undefined
+    ? REST
+    : `boot-group:${PROBLEMS.indexOf(entry.state)}:${boot.seen ? entry.name : ''}`;
+};
+
+/** Few nodes keep their order. Of many, the holder and the unfolded one come first, then problems, then the rest. */
+export const matrixRows = (state: AppState): readonly MatrixRow[] => {
+  const { nodes, heldBy } = bootOf(state);
+  if (nodes.length <= Math.max(FEW_NODES, state.ui.bodyRows / 3)) return nodes.map(nodeRow);
+  const unfolded = unfoldedBoot(state);
+  const isApart = (boot: NodeBoot): boolean => boot === unfolded || boot.node === heldBy?.node;
+  const groups = [
+    ...Map.groupBy(
+      nodes.filter((boot) => !isApart(boot)),
+      groupId,
+    ),
+  ]
+    .toSorted(([one], [other]) => (one < other ? -1 : 1))
+    .flatMap(([id, members]): readonly MatrixRow[] => {
+      const [first, ...others] = members;
+      if (first === undefined || others.length === 0) return members.map(nodeRow);
+      const row: MatrixRow = { id, nodes: [first, ...others], kind: id === REST ? 'rest' : 'alike' };
+      // The node under the cursor keeps its row, or the next action would apply to another node.
+      const isListed = (one: MatrixRow): boolean =>
+        state.ui.unfolded.has(id) || one.id === anchoredRow(state);
+      return [row, ...members.map(nodeRow).filter(isListed)];
+    });
+  return [...nodes.filter(isApart).map(nodeRow), ...groups];
+};
+
+/** The matrix, then the steps of the unfolded node; or one row per step when the boot is long past. */
+export const bootRowIds = (state: AppState): readonly ResourceId[] => {
+  const { past, drift } = bootOf(state);
+  if (past) return drift.map(driftId);
+  const boot = unfoldedBoot(state);
+  return [...matrixRows(state), ...(boot === undefined ? [] : bootLines(state, boot))].map(({ id }) => id);
+};
+
+/** The node's chart is shown, or the group's nodes are listed. */
+export const isUnfolded = (state: AppState, { id, kind, nodes }: MatrixRow): boolean =>
+  kind === 'node' ? nodes[0] === unfoldedBoot(state) : state.ui.unfolded.has(id);
+
+/** The set of unfolded rows after this row of the matrix is toggled; undefined for other rows. */
+export const toggledBoot = (
+  state: AppState,
+  id: ResourceId | undefined,
+): ReadonlySet<ResourceId> | undefined => {
+  const row = matrixRows(state).find((one) => one.id === id);
+  if (row === undefined) return undefined;
+  if (row.kind !== 'node') return state.ui.unfolded.symmetricDifference(new Set([row.id]));
+  return unfoldBoot(state, isUnfolded(state, row) ? NO_NODE : row.nodes[0].node);
+};
+
+const nodeText = ({ node, done, entries, at }: NodeBoot): string =>
+  `${node} boot: ${done} of ${entries.length} steps done${at === undefined ? '' : `, ${at.name} ${at.words}`}`;
+
+const stepText = ({ name, documentedMs, slowest }: DriftRow): string =>
+  [
+    name,
+    documentedMs === undefined ? '' : `documented ${formatTook(documentedMs)}`,
+    slowest === undefined ? '' : `slowest ${formatTook(slowest.tookMs)} on ${slowest.node}`,
+  ]
+    .filter((part) => part !== '')
+    .join(', ');
+
+/** The row as one line of plain text. */
+export const bootText = (state: AppState, id: ResourceId | undefined): string | undefined => {
+  const { nodes, drift } = bootOf(state);
+  const node = nodes.find((one) => bootNodeId(one.node) === id);
+  if (node !== undefined) return nodeText(node);
+  const group = matrixRows(state).find((one) => one.id === id)?.nodes;
+  if (group !== undefined) {
+    const ready = group.filter(({ done, entries }) => done === entries.length);
+    return `${nodeRanges(group.map((one) => one.node))} boot: ${ready.length} of ${group.length} ready`;
+  }
+  const boot = unfoldedBoot(state);
+  const entry = boot && bootLines(state, boot).find((line) => line.id === id)?.entry;
+  if (entry !== undefined) return `${entry.name} on ${boot?.node}: ${entry.words || entry.state}`;
+  const row = drift.find((one) => driftId(one) === id);
+  return row === undefined ? undefined : stepText(row);
+};

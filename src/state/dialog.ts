@@ -1,0 +1,136 @@
+/** Handles the open question (dialog): what it asks for, the text typed into it, and the effect of the answer. */
+
+import { operationName } from '../act/plan/rollout-text.ts';
+import type { Plan } from '../model/action.ts';
+import { actionName } from '../model/actions/action-name.ts';
+import type { OperationPlan } from '../model/rollout.ts';
+import { sanitiseLine } from '../model/text/sanitise.ts';
+import type { Effect } from './events.ts';
+import { dropMarks } from './marks.ts';
+import { type Outcome, withoutEffects, withUi } from './outcome.ts';
+import type { AppState, Dialog, PlainDialog, Why } from './state.ts';
+
+const TYPED_MAX = 80;
+const REASON_MAX = 200;
+
+/** Control characters and invisible characters: neither an audit line nor a search text may contain them. */
+export const UNSEEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
+
+/** A dialog asks for a reason first if one is required, then for the name if one must be typed, otherwise for a yes. */
+export const questionOf = (dialog: Dialog): 'reason' | 'typed' | 'yes' => {
+  if (dialog.why?.given === false) return 'reason';
+  const plan = planOf(dialog);
+  // A refused plan can only be closed, by any key that says no.
+  return plan?.typed === undefined || plan.refusals.length > 0 ? 'yes' : 'typed';
+};
+
+/** True for a dialog without a plan: it asks only for a yes. */
+export const isPlain = (dialog: Dialog): dialog is PlainDialog =>
+  dialog.kind === 'shell' || dialog.kind === 'steer';
+
+/** The plan that a yes would run; undefined for a dialog without one. */
+export const planOf = (dialog: Dialog): Plan | OperationPlan | undefined =>
+  isPlain(dialog) ? undefined : dialog.plan;
+
+/** Names what was asked for: the same for every version of the plan. */
+export const requestName = (plan: Plan | OperationPlan): string =>
+  'targets' in plan ? operationName(plan) : actionName(plan);
+
+/** What a yes would confirm. A new plan in the same dialog is a new question. */
+export const askedOf = (dialog: Dialog): unknown => planOf(dialog) ?? dialog.kind;
+
+/** True once the keyboard was quiet while this question was shown, so that a yes is meant for it. */
+export const isSeen = (dialog: Dialog): boolean => dialog.seen === askedOf(dialog);
+
+/** The reason to ask for, where the configuration requires one and the plan is not refused. */
+export const whyOf = ({ mode }: AppState, refusals: readonly string[] = []): { readonly why?: Why } =>
+  mode.needsReason === true && refusals.length === 0 ? { why: { text: '', given: false } } : {};
+
+/**
+ * Replaces a refused plan in the dialog by its new version. This is a new question: text typed before, or being typed
+ * now, does not answer it.
+ */
+export const replanned = (
+  state: AppState,
+  { of, plan }: { readonly of: Plan | OperationPlan; readonly plan: Plan | OperationPlan },
+): Dialog | undefined => {
+  const { dialog } = state.ui;
+  if (dialog === undefined || isPlain(dialog) || dialog.plan !== of) return dialog;
+  const { why: _why, ...rest } = dialog;
+  const isPossible = plan.refusals.length === 0;
+  return {
+    ...rest,
+    plan,
+    typed: '',
+    ...whyOf(state, plan.refusals),
+    ...(isPossible && dialog.plan.refusals.length > 0 ? { wasRefused: true } : {}),
+  } as Dialog;
+};
+
+/** True once a reason is typed, otherwise why the dialog cannot go on. */
+export const reasonGiven = ({ ui: { dialog } }: AppState): true | string =>
+  dialog?.why !== undefined && dialog.why.text.trim() === '' ? 'a reason is required (audit.reason)' : true;
+
+/** Edits the text typed into the dialog. A yes-or-no question takes no text. */
+export const editDialog = (dialog: Dialog, edit: (text: string) => string): Dialog => {
+  if (dialog.why?.given === false) {
+    const text = edit(dialog.why.text).replace(UNSEEN, '');
+    return { ...dialog, why: { text: [...text].slice(0, REASON_MAX).join(''), given: false } };
+  }
+  if (isPlain(dialog) || questionOf(dialog) !== 'typed') return dialog;
+  return { ...dialog, typed: [...edit(dialog.typed)].slice(0, TYPED_MAX).join('') };
+};
+
+/** Turns the pages of a long dialog. */
+export const turnDialog = (state: AppState, by: 1 | -1): AppState => {
+  const { dialog } = state.ui;
+  return dialog === undefined || isPlain(dialog)
+    ? state
+    : withUi(state, { dialog: { ...dialog, page: (dialog.page ?? 0) + by } });
+};
+
+const reasonOf = ({ why }: Dialog): { readonly reason?: string } =>
+  why === undefined ? {} : { reason: why.text };
+
+/** Accepts the reason and goes on to the question itself. */
+export const giveReason = (state: AppState): Outcome => {
+  const { dialog } = state.ui;
+  // The key table already refuses this. The check is repeated here so that nothing can go on without a reason.
+  if (dialog?.why === undefined || reasonGiven(state) !== true) return withoutEffects(state);
+  const why: Why = { text: sanitiseLine(dialog.why.text, REASON_MAX), given: true };
+  return withoutEffects(withUi(state, { dialog: { ...dialog, why } }));
+};
+
+/** True once the question has everything that it asks for, otherwise what is missing. */
+export const isAnswerable = (dialog: Dialog | undefined): true | string => {
+  if (dialog === undefined || questionOf(dialog) === 'reason') return 'nothing to confirm';
+  if (!isPlain(dialog)) {
+    const { plan, typed } = dialog;
+    const [refusal] = plan.refusals;
+    if (refusal !== undefined) return `refused: ${refusal}`;
+    if (plan.typed !== undefined && plan.typed !== typed) return `type ${plan.typed} to go on`;
+  }
+  return isSeen(dialog) ? true : 'too fast: read the question first';
+};
+
+/** Runs what the dialog shows, once everything that it asks for is given. */
+export const confirm = (state: AppState): Outcome => {
+  const { dialog } = state.ui;
+  // The key table already refuses this. The check is repeated here so that nothing can run unconfirmed.
+  if (dialog === undefined || isAnswerable(dialog) !== true) return withoutEffects(state);
+  if (dialog.kind === 'shell') {
+    const effect: Effect = { kind: 'shell', node: dialog.node, ...reasonOf(dialog) };
+    return { state: withUi(state, { dialog: undefined, away: true }), effects: [effect] };
+  }
+  if (dialog.kind === 'steer') {
+    const { id, how } = dialog;
+    const effect: Effect =
+      how === 'resume' || how === 'abort' ? { kind: 'steer-operation', id, how } : { kind: 'cancel-job', id };
+    return { state: withUi(state, { dialog: undefined }), effects: [effect] };
+  }
+  const effect: Effect =
+    dialog.kind === 'operation'
+      ? { kind: 'run-operation', plan: dialog.plan, ...reasonOf(dialog) }
+      : { kind: 'run-plan', plan: dialog.plan, ...reasonOf(dialog) };
+  return { state: dropMarks(withUi(state, { dialog: undefined })), effects: [effect] };
+};

@@ -1,0 +1,283 @@
+/** Defines the events that change the state, and the effects that the state requests from the rest of the program. */
+
+import type { CutOffRollout } from '../act/audit/cut-off.ts';
+import type { FleetReport } from '../diagnose/fleet/headline.ts';
+import type { LogBatches, LogRequest, LogRow } from '../diagnose/logs/model.ts';
+import type { JournalEvent } from '../diagnose/logs/unit-records.ts';
+import type { Act } from '../history/incident/acts.ts';
+import type { OverTrouble } from '../history/incident/troubled-times.ts';
+import type { ActionRequest, Job, Plan, Verb } from '../model/action.ts';
+import type { ClusterEvent, JudgeOptions } from '../model/cluster.ts';
+import type { Inventory, NodeName } from '../model/inventory.ts';
+import type { Observation } from '../model/observation.ts';
+import type { OwnLoad } from '../model/own-load.ts';
+import type { Operation, OperationPlan, OperationRequest } from '../model/rollout.ts';
+import type { Topology } from '../model/topology.ts';
+import type { MainView } from './main-views.ts';
+import type {
+  AppState,
+  ConfigStatus,
+  Ignored,
+  Mode,
+  Notice,
+  NoticeTone,
+  Present,
+  ResourceId,
+  Room,
+  Ui,
+} from './state.ts';
+
+/** Commands of the logs view, and the one that opens it. */
+export type LogsCommand =
+  | 'logs'
+  | 'logs-follow'
+  | 'logs-level'
+  | 'logs-search'
+  | 'search-keep'
+  | 'search-drop'
+  | 'logs-older'
+  | 'logs-newer'
+  | 'logs-only'
+  | 'logs-previous'
+  | 'logs-run'
+  | 'logs-wrap'
+  | 'logs-save'
+  | 'logs-page';
+
+/** Commands of the palette, and the one that opens it. */
+export type PaletteCommand =
+  | 'palette'
+  | 'palette-up'
+  | 'palette-down'
+  | 'palette-page-up'
+  | 'palette-page-down'
+  | 'palette-choose'
+  | 'palette-close';
+
+/** What choosing a palette entry does. */
+export type Choice =
+  /** Runs the command as its key would; with `on`, as if that row were selected. */
+  | { readonly kind: 'command'; readonly command: Command; readonly on?: ResourceId }
+  /** Moves the cursor to this row. */
+  | { readonly kind: 'go'; readonly to: ResourceId }
+  /** Shows the moment at this time of day, ms since midnight. */
+  | { readonly kind: 'travel'; readonly ofDayMs: number };
+
+/** The command of a key. The key table in src/state/keys maps chords to these. */
+export type Command =
+  | 'move-up'
+  | 'move-down'
+  | 'move-first'
+  | 'move-last'
+  | 'page-up'
+  | 'page-down'
+  | 'half-page-up'
+  | 'half-page-down'
+  | 'next-view'
+  | 'previous-view'
+  | 'open'
+  | 'back'
+  | 'fold'
+  | 'unfold'
+  | 'column-left'
+  | 'column-right'
+  | `view-${MainView}`
+  | 'toggle'
+  | 'help'
+  | 'help-in-full'
+  | 'help-search'
+  | PaletteCommand
+  | 'filter'
+  | 'only-broken'
+  | 'next-problem'
+  | 'tree-mode'
+  | 'by-tag'
+  | 'what-if'
+  | 'next-steps'
+  | 'take-step'
+  | Verb
+  | 'cancel-job'
+  | 'cancel-queued'
+  | 'shell'
+  | 'log-in'
+  | 'page-job'
+  | 'hold-operation'
+  | 'continue-rollout'
+  | 'mark'
+  | 'copy'
+  | 'pause'
+  | 'change-before'
+  | 'change-after'
+  | 'beginning'
+  | 'now'
+  | 'reload'
+  | 'quit'
+  | 'suspend'
+  | 'confirm'
+  | 'give-reason'
+  | 'cancel'
+  | 'dialog-more'
+  | 'dialog-less'
+  | 'text-keep'
+  | 'text-drop'
+  | 'text-erase'
+  | 'text-clear'
+  | LogsCommand;
+
+/** What a recording holds of one moment. */
+export type RecordedMoment = Pick<
+  AppState,
+  | 'topology'
+  | 'inventory'
+  | 'options'
+  | 'facts'
+  | 'cluster'
+  | 'events'
+  | 'jobs'
+  | 'operations'
+  | 'nowMs'
+  | 'utcOffsetMinutes'
+>;
+
+/** The time, and this process's own load by then: both decide how old data may be before it counts as stale. */
+type Now = { readonly nowMs: number; readonly load?: OwnLoad };
+
+export type AppEvent =
+  /** One batch of facts. A poll round is one event, so that the screen is drawn once for it. */
+  | ({ readonly kind: 'observed'; readonly observations: readonly Observation[] } & Now)
+  /** Time has passed: staleness, start-up times and notices are updated. */
+  | ({ readonly kind: 'tick' } & Now)
+  /** A moment of a recording replaces everything that is known. `isHeld`: it stays until the operator continues. */
+  | { readonly kind: 'moment'; readonly moment: RecordedMoment; readonly isHeld: boolean }
+  /** What changed soon after the shown moment of the past, newest first, and what operators did, oldest first. */
+  | { readonly kind: 'later'; readonly events: readonly ClusterEvent[]; readonly acts: readonly Act[] }
+  /** As `journals` in the state. */
+  | { readonly kind: 'journals'; readonly events: readonly JournalEvent[] }
+  /** As `earlierActs` in the state. */
+  | { readonly kind: 'cut-off'; readonly rollout: CutOffRollout | undefined }
+  | { readonly kind: 'earlier-acts'; readonly acts: readonly Act[] }
+  /** As `actsByHand` in the state. */
+  | { readonly kind: 'acts-by-hand'; readonly acts: readonly Act[] }
+  /** As `earlier` in the state. */
+  | { readonly kind: 'earlier'; readonly trouble: OverTrouble | undefined }
+  /** What is told of now while this store shows the past. */
+  | { readonly kind: 'now'; readonly now: Present }
+  /** The operator comes from the past or goes there, and looks at the same place as before, which is in `ui`. */
+  | { readonly kind: 'look-as'; readonly ui: Ui }
+  /** What Prometheus reports now. */
+  | { readonly kind: 'fleet'; readonly report: FleetReport }
+  | { readonly kind: 'job'; readonly job: Job }
+  | { readonly kind: 'operation'; readonly operation: Operation }
+  /** The answer to the effect `plan-operation`: opens the confirmation. */
+  | {
+      readonly kind: 'planned-operation';
+      readonly plan: OperationPlan;
+      /** As in `planned`. */
+      readonly recent?: readonly string[];
+    }
+  /** The answer to the effect `plan`: opens the confirmation. */
+  | {
+      readonly kind: 'planned';
+      readonly plan: Plan;
+      /** What others recently did to the same targets, as sentences. */
+      readonly recent?: readonly string[];
+    }
+  /** A new plan in place of one that no longer holds; `of` is the plan that the dialog shows. */
+  | { readonly kind: 'replanned'; readonly of: Plan | OperationPlan; readonly plan: Plan | OperationPlan }
+  /** As `recent` in `planned`, now including what the nodes of the dialog's plan report. */
+  | { readonly kind: 'recent'; readonly plan: Plan | OperationPlan; readonly recent: readonly string[] }
+  /** Lines for the logs view, and the status of their nodes. */
+  | { readonly kind: 'logs'; readonly update: LogBatches }
+  /** The result of the effect `save-logs`. */
+  | { readonly kind: 'logs-saved'; readonly session: number; readonly words: string }
+  /** A new configuration applies from now on. */
+  | {
+      readonly kind: 'configured';
+      readonly topology: Topology;
+      readonly inventory: Inventory;
+      readonly options: JudgeOptions;
+      readonly mode: Mode;
+    }
+  /** As `config` in the state. */
+  | { readonly kind: 'config'; readonly update: ConfigStatus | undefined }
+  | { readonly kind: 'notice'; readonly text: string; readonly tone: NoticeTone }
+  /** This notice was shown for long enough. Needed where time stands still; else `tick` removes it. */
+  | { readonly kind: 'notice-over'; readonly notice: Notice }
+  /**
+   * The effect `shell`, `log-in`, `page` or `suspend` has ended, and the screen has the terminal again. `isSudden`: the user may
+   * still be typing into the program that ended.
+   */
+  | { readonly kind: 'returned'; readonly isSudden?: boolean }
+  /** The keyboard has been quiet for as long as the state requires (quiet.ts), counted from the last draw. */
+  | { readonly kind: 'quiet' }
+  /** The previous Esc was the first byte of another key; `before` is the state before that Esc. */
+  | { readonly kind: 'esc-undone'; readonly before: AppState }
+  /** The question was answered with no, or by a key that is no answer; in that case `notice` says so. */
+  | { readonly kind: 'declined'; readonly ignored: Ignored | undefined; readonly notice?: string }
+  /** The terminal was resized. */
+  | ({ readonly kind: 'resized' } & Room)
+  /** The number of lines of the open page, for scrolling. */
+  | { readonly kind: 'measured'; readonly lines: number }
+  /** As `hint` in the state. */
+  | { readonly kind: 'hint'; readonly isShown: boolean }
+  | { readonly kind: 'command'; readonly command: Command }
+  /** Moves the palette's cursor to this entry. */
+  | { readonly kind: 'palette-at'; readonly id: string }
+  /** A palette entry was chosen. */
+  | { readonly kind: 'chosen'; readonly choice: Choice }
+  /** A key was pressed that is off now; `reason` says why. */
+  | { readonly kind: 'refused'; readonly reason: string }
+  /** Typed text for the open input or dialog, without control characters. */
+  | { readonly kind: 'text'; readonly text: string };
+
+/**
+ * `beginning`: when the trouble of the shown moment began, or the last one before it. `beforeMs`: the moment before this
+ * time, ms since the epoch. `ofDayMs`: a time of day, ms since midnight.
+ */
+export type Destination =
+  | 'change-before'
+  | 'change-after'
+  | 'beginning'
+  | 'now'
+  | { readonly beforeMs: number }
+  | { readonly ofDayMs: number };
+
+export type Effect =
+  /** Shows another moment of the recording, or now; a moment is answered with `moment`. */
+  | { readonly kind: 'travel'; readonly to: Destination }
+  /** Reads what happened before the console was opened from the nodes' journals; answered with `journals`. */
+  | { readonly kind: 'read-journals' }
+  /** Watches this node directly from now on; answered with `configured`. */
+  | { readonly kind: 'watch-node'; readonly node: NodeName }
+  | { readonly kind: 'quit' }
+  /** Stops the process, and gives the terminal to the shell until the shell continues it; answered with `returned`. */
+  | { readonly kind: 'suspend' }
+  /** Makes a plan from the live cluster; answered with the event `planned`. */
+  | { readonly kind: 'plan'; readonly request: ActionRequest }
+  /** `reason`: typed by the operator, where one is required. */
+  | { readonly kind: 'run-plan'; readonly plan: Plan; readonly reason?: string }
+  | { readonly kind: 'cancel-job'; readonly id: string }
+  /** As `plan`, answered with `planned-operation`. */
+  | { readonly kind: 'plan-operation'; readonly request: OperationRequest }
+  | { readonly kind: 'run-operation'; readonly plan: OperationPlan; readonly reason?: string }
+  | { readonly kind: 'steer-operation'; readonly id: string; readonly how: 'pause' | 'resume' | 'abort' }
+  /** Reads these journals instead of the previous ones; answered with repeated `logs` events. */
+  | { readonly kind: 'open-logs'; readonly request: LogRequest }
+  | { readonly kind: 'close-logs' }
+  /** Writes the rows to a new file; answered with the event `logs-saved`. */
+  | {
+      readonly kind: 'save-logs';
+      readonly session: number;
+      readonly title: string;
+      readonly rows: readonly LogRow[];
+    }
+  /** Opens a login shell on this node in the console's terminal; answered with the event `returned`. */
+  | { readonly kind: 'shell'; readonly node: NodeName; readonly reason?: string }
+  /** Lets ssh ask in the console's terminal for what logins lack; answered with the event `returned`. */
+  | { readonly kind: 'log-in' }
+  /** Shows plain text without control characters in the operator's pager; answered with the event `returned`. */
+  | { readonly kind: 'page'; readonly title: string; readonly text: string }
+  /** Reads the configuration now, and applies it or keeps the old one; the event `notice` says which. */
+  | { readonly kind: 'reload' }
+  /** Copies one line to the operator's clipboard (OSC 52). */
+  | { readonly kind: 'copy'; readonly text: string };

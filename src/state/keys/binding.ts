@@ -1,0 +1,40 @@
+/** Type of one row in the key table. */
+import type { Command } from '../events.ts';
+import type { AppState, ViewId } from '../state.ts';
+import type { Chord } from './chords.ts';
+
+/** Where a key works. `view` means every view; an open input or dialog hides the view's keys. */
+export type Scope =
+  | 'view'
+  | ViewId
+  | 'filter'
+  | 'palette'
+  | 'logs-search'
+  | 'help-search'
+  | 'confirm'
+  | 'confirm-typed'
+  | 'confirm-reason';
+
+export type Binding = {
+  readonly chords: readonly Chord[];
+  readonly command: Command;
+  readonly scopes: readonly Scope[];
+  /** Label in the footer: two words. Of keys with the same title, the first screen of the help lists only the first. */
+  readonly title: string;
+  /** Label in the footer of a narrow terminal: one word. */
+  readonly short?: string;
+  /** Text in the help: one sentence; `{restart}` is replaced by the key of that command. */
+  readonly help: string;
+  /** The command changes the cluster: it is off in read-only mode. */
+  readonly risk?: true;
+  /** The key works only while the past is shown. */
+  readonly past?: true;
+  /** The key exists only while this holds; otherwise the help and the palette leave it out. */
+  readonly when?: (state: AppState) => boolean;
+  /** Shown in the footer, in the table's order. `live`: only while the key may act. `past`: only in the past. */
+  readonly footer?: true | 'live' | 'past';
+  /** True, or why the key is off now; the text may name keys as in `help`. */
+  readonly enabled?: (state: AppState) => true | string;
+};
+
+export const LISTS = ['tree', 'nodes', 'events', 'jobs'] as const;

@@ -1,0 +1,208 @@
+/** Checks whether a key may act now: true, or the reason why not, for the help, the footer and the refusal. */
+
+import { nodeEligibility } from '../../act/plan/eligibility.ts';
+import { operationName } from '../../act/plan/rollout-text.ts';
+import { isConnected, isMute, needsPerson } from '../../diagnose/health/first-poll.ts';
+import { deadUnits } from '../../diagnose/health/units-to-start.ts';
+import type { ActionTarget, Verb } from '../../model/action.ts';
+import { actionName } from '../../model/actions/action-name.ts';
+import { verbBarred } from '../../model/actions/permissions.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { refOf } from '../../model/resource-ref.ts';
+import { serviceByName, stepByName } from '../../model/topology/graph.ts';
+import { isTagged } from '../../model/topology/tags.ts';
+import { bootOf } from '../boot.ts';
+import { askedOf, isAnswerable } from '../dialog.ts';
+import { selectedJob } from '../job-page.ts';
+import { runningEntries } from '../jobs.ts';
+import { canMark } from '../marks.ts';
+import type { ResolvedTarget } from '../offer-kinds.ts';
+import { hasEnded, markedFor, restOfCutOff, selectedOperation, severalOf } from '../operations.ts';
+import { resolveTarget } from '../resolve-target.ts';
+import { selectedGroup, selectedQueued, selectedRow, selectedStep, selectedSubject } from '../rows.ts';
+import { resolveShellNode } from '../shell-offer.ts';
+import { type AppState, showsHelpCard, topFrame } from '../state.ts';
+import { stopOf } from '../what-if.ts';
+
+const unitOf = ({ topology }: AppState, target: ActionTarget): string | undefined => {
+  switch (target.kind) {
+    case 'instance':
+      return serviceByName(topology, target.service)?.unit;
+    case 'step':
+      return stepByName(topology, target.step)?.unit;
+    case 'node':
+      return undefined;
+    default:
+      return target satisfies never;
+  }
+};
+
+/** Why the selected row names no target. */
+const whyNoTarget = (
+  state: AppState,
+  verb: Verb,
+  resolved: Extract<ResolvedTarget, { kind: 'several' | 'none' }>,
+): string => {
+  if (selectedGroup(state) !== undefined) return 'choose one node: {open} shows those of this row';
+  const subject = selectedSubject(state);
+  const several = resolved.kind === 'several' ? `${resolved.words}; choose one` : undefined;
+  if (verb !== 'restart') {
+    const choose = verb === 'rerun' ? 'choose a step, a service or a node' : 'choose a service or a node';
+    return several ?? resolved.words ?? (subject === undefined ? 'nothing is selected' : choose);
+  }
+  if (subject === undefined) return 'nothing is selected';
+  if (refOf(subject)?.kind === 'step') return 'a first-boot step cannot be restarted: {rerun} runs it again';
+  switch (topFrame(state.ui).view) {
+    case 'tree':
+      return several === undefined ? 'choose a service first' : `${several}: {unfold} shows them`;
+    case 'nodes':
+      return `${several ?? 'choose a service'}: {column-right} moves to its cell`;
+    default:
+      return several === undefined ? 'select one service on one node first' : `${several} in the tree`;
+  }
+};
+
+const mayBringUp = ({ inventory, facts, topology }: AppState, node: NodeName): true | string => {
+  const known = inventory.nodes.find((one) => one.name === node);
+  const snapshot = facts.units.get(node);
+  // The last snapshot is from before systemd fell silent.
+  if (known === undefined || snapshot === undefined || isMute(facts.links.get(node))) return true;
+  const { starts, leftDown } = deadUnits(topology, known, snapshot, facts.conditions.get(node));
+  return nodeEligibility('bring-up', node, starts, leftDown);
+};
+
+/** The verb has a target here, and the node's user is not known to lack the rights for it. */
+export const needsTarget =
+  (verb: Verb) =>
+  (state: AppState): true | string => {
+    // The action would apply to the marked rows, or to everything that the selected row covers.
+    if (markedFor(state, verb).length > 0 || severalOf(state, verb) !== undefined) return true;
+    const resolved = resolveTarget(state, verb);
+    if (resolved.kind === 'several' || resolved.kind === 'none') return whyNoTarget(state, verb, resolved);
+    const { node } = resolved.target;
+    const answer = verb === 'bring-up' ? mayBringUp(state, node) : true;
+    if (answer !== true) return answer;
+    return verbBarred(node, state.facts.rights.get(node), verb, unitOf(state, resolved.target)) ?? true;
+  };
+
+/** Levels, summaries and the cluster as a whole have no unit that systemd could stop. */
+export const needsStop = (state: AppState): true | string =>
+  stopOf(state, selectedSubject(state)) === undefined ? 'choose a service or a node first' : true;
+
+/** A step that a person does by hand has nothing to confirm here. */
+export const needsOwnStep = (state: AppState): true | string => {
+  const step = selectedStep(state);
+  if (step === undefined) return 'there are no next steps';
+  return step.action === undefined ? 'this step must be done by hand' : true;
+};
+
+export const needsRow = (state: AppState): true | string =>
+  (selectedSubject(state) ?? selectedGroup(state)) === undefined ? 'nothing is selected' : true;
+
+/** A small terminal shows one line per node, and a boot long past one line per step: neither line can unfold. */
+export const needsTimeline = (state: AppState): true | string => {
+  if (bootOf(state).past) return 'this boot ended long ago: only its durations are kept';
+  const isNode = refOf(selectedRow(state))?.kind === 'node';
+  return state.ui.compact && isNode ? 'a larger terminal shows the steps of a node' : true;
+};
+
+/** Only services and nodes can be marked, not the rows below them. */
+export const needsMarkable = (state: AppState): true | string =>
+  canMark(state) ? true : 'choose a service or a node first';
+
+export const needsRunningOperation = (state: AppState): true | string => {
+  const operation = selectedOperation(state);
+  if (operation === undefined) return 'only an action on several nodes can be paused';
+  if (hasEnded(operation)) return 'this has ended';
+  return operation.asked === 'abort' ? 'it ends after the present step' : true;
+};
+
+/** The verb `cancel` can name a unit of the topology only. */
+export const needsQueuedJob = (state: AppState): true | string => {
+  const queued = selectedQueued(state);
+  if (queued === undefined) return 'no job of systemd is selected';
+  const { node, job, target } = queued;
+  if (target === undefined)
+    return `${job.unit} is not in the topology: systemctl cancel ${job.id} on ${node} does it`;
+  return verbBarred(node, state.facts.rights.get(node), 'cancel') ?? true;
+};
+
+export const needsRunningJob = (state: AppState): true | string => {
+  if (selectedOperation(state) !== undefined) return needsRunningOperation(state);
+  const job = state.jobs.find((other) => `job:${other.id}` === selectedRow(state));
+  if (job === undefined) return 'no action is selected';
+  if (job.outcome !== undefined) return 'this action has ended';
+  return job.from === undefined ? true : 'another console sent this action';
+};
+
+/** A shell uses the existing ssh connection. */
+export const needsShell = (state: AppState): true | string => {
+  const resolved = resolveShellNode(state);
+  if (resolved.kind === 'none') return resolved.why;
+  const link = state.cluster.nodes.get(resolved.node)?.link ?? { state: 'none' };
+  if (isConnected(link)) return true;
+  switch (link.state) {
+    case 'up':
+      return true;
+    case 'failed':
+      return `no shell on ${resolved.node}: ${link.failure.detail}`;
+    case 'connecting':
+      return `ssh to ${resolved.node} is still connecting`;
+    case 'none':
+      return `there is no ssh connection to ${resolved.node}`;
+    default:
+      return link satisfies never;
+  }
+};
+
+export const hasRefusedLogin = ({ mode, cluster }: AppState): boolean =>
+  mode.source !== 'past' && [...cluster.nodes.values()].some(({ link }) => needsPerson(link));
+
+export const needsJob = (state: AppState): true | string =>
+  selectedJob(state) === undefined ? 'no action is selected' : true;
+
+export const needsTags = ({ inventory }: AppState): true | string =>
+  isTagged(inventory) ? true : 'no node has a tag: add tags or groups to the configuration';
+
+/** A log that is read goes on in the present. */
+export const needsRecording = ({ mode, logs }: AppState): true | string => {
+  if (mode.source === 'past') return true;
+  return mode.unrecorded ?? (logs === undefined || 'a log has no past here: {back} closes it first');
+};
+
+export const needsPast = ({ mode }: AppState): true | string =>
+  mode.source === 'past' || 'this is now: {change-before} shows the past';
+
+/** The demo generates its own configuration for each run. */
+export const needsConfigFile = ({ mode }: AppState): true | string => {
+  if (mode.source === 'demo') return 'the demo has no configuration to edit';
+  if (mode.source === 'past') return 'a recording has its own configuration';
+  return mode.isFileless === true ? 'there is no configuration file, only flags' : true;
+};
+
+/** After quitting, the outcome of a running action would not be seen. */
+export const needsNoRunningJob = (state: AppState): true | string => {
+  // What ran in the past is not waited for, but what runs now behind it.
+  const [entry] = state.mode.source === 'past' ? (state.now?.running ?? []) : runningEntries(state);
+  if (entry === undefined) return true;
+  const name = entry.kind === 'job' ? actionName(entry.job.plan) : operationName(entry.operation.plan);
+  return entry.kind === 'job' && entry.job.phase === 'waiting'
+    ? `${name} is waiting and was not sent; Ctrl-C quits without it`
+    : `${name} is still running; Ctrl-C quits anyway`;
+};
+
+export const confirmable = ({ ui: { dialog } }: AppState): true | string => isAnswerable(dialog);
+
+/** A key that may be part of typed text never confirms. The message names the key that does. */
+export const textIsNoYes = ({ ui: { dialog } }: AppState): string => {
+  const answer = isAnswerable(dialog && { ...dialog, seen: askedOf(dialog) });
+  return answer === true ? '{confirm} is yes: this key may be part of a text' : answer;
+};
+
+export const needsHelpCard = ({ ui }: AppState): true | string =>
+  showsHelpCard(ui) || 'every key is explained already';
+
+export const needsCutOff = (state: AppState): true | string => {
+  const rest = restOfCutOff(state);
+  return typeof rest === 'string' ? rest : true;
+};

@@ -1,0 +1,283 @@
+/** Builds the entries of the command palette: what the keys can do here, and the places to go to. */
+
+import type { ActionTarget, Verb } from '../../model/action.ts';
+import { actionTitle, targetPhrase, verbPhrase } from '../../model/actions/action-name.ts';
+import { isVerb } from '../../model/actions/verbs.ts';
+import { refOf } from '../../model/resource-ref.ts';
+import { parseClock } from '../../model/text/clock-time.ts';
+import { type Hit, search } from '../../model/text/fuzzy.ts';
+import type { AppEvent, Choice, Command } from '../events.ts';
+import { markedFor, severalOf } from '../operations.ts';
+import { withUi } from '../outcome.ts';
+import { withDetailOf } from '../palette.ts';
+import { resolveTarget } from '../resolve-target.ts';
+import { selectedSubject } from '../rows.ts';
+import { resolveShellNode } from '../shell-offer.ts';
+import type { AppState, ResourceId } from '../state.ts';
+import { subjectOf } from '../subjects.ts';
+import { availability } from './availability.ts';
+import type { Binding } from './binding.ts';
+import { BINDINGS, bindingsOf, hiddenBy, liveBindings, liveScopes } from './bindings.ts';
+import type { Chord } from './chords.ts';
+import { needsRecording } from './conditions.ts';
+import { titleOf } from './titles.ts';
+
+export type PaletteEntry = {
+  /** Stays the same as long as the entry's text does. */
+  readonly id: string;
+  readonly words: string;
+  /** Kind of the entry, such as "view" or "service"; empty for an action. */
+  readonly kind: string;
+  /** The key that does the same here. */
+  readonly chord: Chord | undefined;
+  readonly choice: Choice;
+  /** True, or why the entry is off now; evaluated only for entries on screen. */
+  readonly available: () => true | string;
+};
+
+export type PaletteHit = Hit<PaletteEntry>;
+
+/** Commands that move a cursor or step through the views, and those of the palette itself, are not listed. */
+const isMove = (command: Command): boolean =>
+  /^(?:move|page|half-page|column|change)-(?!job)|^palette|-view$/u.test(command);
+
+/** "chainfire on node02", "node02", "level 1"; undefined for rows without a name. */
+const subjectLabel = (id: ResourceId | undefined): string | undefined => {
+  const ref = refOf(id);
+  switch (ref?.kind) {
+    case 'instance':
+    case 'step':
+    case 'node':
+      return targetPhrase(ref);
+    case 'service':
+      return ref.service;
+    case 'drift':
+      return ref.unit;
+    case 'level':
+      return `level ${ref.level}`;
+    default:
+      return undefined;
+  }
+};
+
+const lowerFirst = (text: string): string => `${text.slice(0, 1).toLowerCase()}${text.slice(1)}`;
+
+/** "restart chainfire on node02", "restart chainfire on 3 nodes"; undefined without a target. */
+const actionText = (state: AppState, verb: Verb): string | undefined => {
+  const several = severalOf(state, verb);
+  if (several !== undefined) return `${verbPhrase(several.verb)} ${several.name}`;
+  const resolved = resolveTarget(state, verb);
+  const offered = resolved.kind === 'selected' || resolved.kind === 'only' ? resolved.target : undefined;
+  const target = markedFor(state, verb)[0] ?? offered;
+  return target && lowerFirst(actionTitle({ verb, target }));
+};
+
+const wordsOf = (state: AppState, binding: Binding): string => {
+  const { command } = binding;
+  const title = titleOf(state, binding);
+  if (isVerb(command)) return actionText(state, command) ?? title;
+  const about = subjectLabel(selectedSubject(state));
+  switch (command) {
+    case 'open':
+    case 'mark':
+    case 'copy':
+    case 'logs':
+    case 'fold':
+    case 'unfold':
+      return about === undefined ? title : `${title} ${command === 'logs' ? 'of ' : ''}${about}`;
+    case 'what-if':
+      return about === undefined ? title : `what if ${about} stops`;
+    case 'shell': {
+      const resolved = resolveShellNode(state);
+      return resolved.kind === 'node' ? `shell on ${resolved.node}` : title;
+    }
+    default:
+      return title;
+  }
+};
+
+const isView = (command: Command): boolean => command.startsWith('view-') || command === 'next-steps';
+
+/** Commands that work here but whose keys were removed by the configuration: they can still be found by name. */
+const keyless = (state: AppState): readonly Binding[] => {
+  const keyed = new Set(bindingsOf(state).map(({ command }) => command));
+  const scopes = liveScopes(state);
+  return BINDINGS.filter(
+    (binding) => !keyed.has(binding.command) && binding.scopes.some((scope) => scopes.includes(scope)),
+  ).map((binding) => ({ ...binding, chords: [] }));
+};
+
+/** Entries for the keys that work here. */
+const keyEntries = (state: AppState): readonly PaletteEntry[] => {
+  const live = [...liveBindings(state), ...keyless(state)];
+  const near = live.filter(({ scopes }) => !scopes.includes('view'));
+  const shown = live.filter(
+    (binding) => !isMove(binding.command) && (near.includes(binding) || !hiddenBy(near, binding)),
+  );
+  const entries = shown
+    .filter(({ command }, index) => shown.findIndex((other) => other.command === command) === index)
+    .map((binding): PaletteEntry => {
+      const words = wordsOf(state, binding);
+      return {
+        id: `${binding.command} ${words}`,
+        words,
+        kind: isView(binding.command) ? 'view' : '',
+        chord: binding.chords[0],
+        choice: { kind: 'command', command: binding.command },
+        available: () => availability(state, binding),
+      };
+    });
+  return [...entries.filter(({ kind }) => kind === ''), ...entries.filter(({ kind }) => kind !== '')];
+};
+
+/** Every possible target of an action or a log: instances, steps and nodes. */
+const targets = ({ topology, inventory }: AppState): readonly ActionTarget[] => [
+  ...topology.services.flatMap(({ name: service }) =>
+    inventory.nodes
+      .filter(({ services }) => services.includes(service))
+      .map(({ name: node }): ActionTarget => ({ kind: 'instance', service, node })),
+  ),
+  ...topology.firstBoot.steps.flatMap(({ name: step, service }) =>
+    inventory.nodes
+      .filter(({ services }) => service === undefined || services.includes(service))
+      .map(({ name: node }): ActionTarget => ({ kind: 'step', step, node })),
+  ),
+  ...inventory.nodes.map(({ name: node }): ActionTarget => ({ kind: 'node', node })),
+];
+
+const placeEntry = (to: ResourceId, words: string, kind: string): PaletteEntry => ({
+  id: `go ${to}`,
+  words,
+  kind,
+  chord: undefined,
+  choice: { kind: 'go', to },
+  available: () => true,
+});
+
+const KINDS = { instance: 'service', step: 'step', node: 'node' } as const;
+
+/** Entries for places to go to: services and nodes first, then instances and steps. */
+const placeEntries = (state: AppState): readonly PaletteEntry[] => {
+  const all = targets(state);
+  const places = (some: readonly ActionTarget[]): readonly PaletteEntry[] =>
+    some.map((target) => placeEntry(subjectOf(target), targetPhrase(target), KINDS[target.kind]));
+  return [
+    ...state.topology.services.map(({ name }) => placeEntry(`service:${name}`, name, 'service')),
+    ...places(all.filter(({ kind }) => kind === 'node')),
+    ...places(all.filter(({ kind }) => kind !== 'node')),
+  ];
+};
+
+/** Commands offered for targets other than the selected row. */
+const ELSEWHERE: Readonly<Record<ActionTarget['kind'], readonly Command[]>> = {
+  instance: ['restart', 'logs', 'start', 'stop', 'reset-failed', 'rerun', 'what-if'],
+  step: ['rerun', 'logs'],
+  node: ['logs', 'shell', 'bring-up', 'restart', 'start', 'stop', 'reset-failed', 'what-if'],
+};
+
+const elsewhereText = (command: Command, title: string, target: ActionTarget): string => {
+  const about = targetPhrase(target);
+  if (isVerb(command)) return lowerFirst(actionTitle({ verb: command, target }));
+  if (command === 'what-if') return `what if ${about} stops`;
+  return `${title} ${command === 'logs' ? 'of' : 'on'} ${about}`;
+};
+
+const elsewhereEntries = (state: AppState): readonly PaletteEntry[] => {
+  const bindings = new Map(
+    BINDINGS.filter(({ scopes }) => scopes.includes('detail')).map((one) => [one.command, one] as const),
+  );
+  const keyed = new Map(bindingsOf(state).map(({ command, chords }) => [command, chords[0]] as const));
+  return targets(state).flatMap((target) =>
+    ELSEWHERE[target.kind].flatMap((command) => {
+      const binding = bindings.get(command);
+      if (binding === undefined) return [];
+      const on = subjectOf(target);
+      const words = elsewhereText(command, binding.title, target);
+      return {
+        id: `${command} ${words}`,
+        words,
+        kind: '',
+        chord: keyed.get(command),
+        choice: { kind: 'command', command, on } as const,
+        available: () => availability(withDetailOf(state, on), binding),
+      };
+    }),
+  );
+};
+
+/** Ranks equal matches: commands for the selected row first, then places, then commands for other targets. */
+const weightOf = ({ choice }: PaletteEntry): number =>
+  choice.kind === 'command' ? (choice.on === undefined ? 1 : 0.7) : 0.85;
+
+/** The state as it would be without the palette. */
+const beneath = (state: AppState): AppState => withUi(state, { palette: undefined });
+
+const found = new WeakMap<AppState, readonly PaletteHit[]>();
+
+/** "@03:10" goes to that time of a recording. */
+const timeHits = (state: AppState, text: string): readonly PaletteHit[] => {
+  const ofDayMs = text.startsWith('@') ? parseClock(text.slice(1)) : undefined;
+  if (ofDayMs === undefined) return [];
+  const item: PaletteEntry = {
+    id: text,
+    words: `show ${text.slice(1)}`,
+    kind: 'time',
+    chord: undefined,
+    choice: { kind: 'travel', ofDayMs },
+    available: () => needsRecording(state),
+  };
+  return [{ item, at: [] }];
+};
+
+/** The entries that match the typed text, best first; empty while the palette is closed. */
+export const paletteHits = (state: AppState): readonly PaletteHit[] => {
+  const { palette } = state.ui;
+  if (palette === undefined) return [];
+  const known = found.get(state);
+  if (known !== undefined) return known;
+  const under = beneath(state);
+  const near = [...keyEntries(under), ...placeEntries(under)];
+  // Without a search text, the list would contain every command for every target.
+  const far = palette.text.trim() === '' ? [] : elsewhereEntries(under);
+  const shown = new Set(near.map(({ id }) => id));
+  const entries = [...near, ...far.filter(({ id }) => !shown.has(id))];
+  const hits = [
+    ...timeHits(state, palette.text.trim()),
+    ...search(palette.text, entries, ({ words }) => words, weightOf),
+  ];
+  found.set(state, hits);
+  return hits;
+};
+
+/** Index of the selected entry: the first until the cursor moves. */
+export const paletteIndex = (state: AppState): number =>
+  Math.max(
+    0,
+    paletteHits(state).findIndex(({ item }) => item.id === state.ui.palette?.at),
+  );
+
+const PAGE = 8;
+const STEPS: Partial<Readonly<Record<Command, number>>> = {
+  'palette-up': -1,
+  'palette-down': 1,
+  'palette-page-up': -PAGE,
+  'palette-page-down': PAGE,
+};
+
+/** The event of a palette key; undefined for a command that does not need the list. */
+export const paletteEvent = (state: AppState, command: Command): AppEvent | undefined => {
+  const hits = paletteHits(state);
+  const index = paletteIndex(state);
+  const step = STEPS[command];
+  if (step !== undefined) {
+    const next = hits[Math.min(Math.max(index + step, 0), hits.length - 1)];
+    return next && { kind: 'palette-at', id: next.item.id };
+  }
+  if (command !== 'palette-choose') return undefined;
+  const entry = hits[index]?.item;
+  if (entry === undefined) return { kind: 'refused', reason: 'nothing found: type fewer or other letters' };
+  const available = entry.available();
+  return available === true
+    ? { kind: 'chosen', choice: entry.choice }
+    : { kind: 'refused', reason: available };
+};

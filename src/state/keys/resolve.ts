@@ -1,0 +1,154 @@
+/** Resolves a chord to its meaning in the current state. No other code decides this. */
+import { planOf, questionOf } from '../dialog.ts';
+import type { AppEvent, Command } from '../events.ts';
+import type { AppState, Dialog } from '../state.ts';
+import { availability } from './availability.ts';
+import { bindingsOf, liveScopes, withKeyLabels } from './bindings.ts';
+import { type Chord, chordLabel, isAlt, textOf } from './chords.ts';
+import { paletteEvent } from './palette.ts';
+
+export type Resolution =
+  | { readonly kind: 'command'; readonly command: Command }
+  | { readonly kind: 'refused'; readonly command: Command; readonly reason: string }
+  | { readonly kind: 'text'; readonly text: string }
+  /** The key is no answer to the open question; this counts as a no. */
+  | { readonly kind: 'stray' }
+  | { readonly kind: 'none' };
+
+/** True for characters, and for the keys that end or correct typed text. */
+const isOfText = (chord: Chord): boolean =>
+  textOf(chord) !== undefined || chord === 'enter' || chord === 'tab' || chord === 'backspace';
+
+/** True for a no given with a letter or enter: pressed once more, the key would act on the view behind the question. */
+const isSecondNo = (state: AppState, chord: Chord): boolean =>
+  isOfText(chord) &&
+  bindingsOf(state).some(
+    ({ command, scopes, chords }) =>
+      command === 'cancel' && scopes.includes('confirm') && chords.includes(chord),
+  );
+
+/** Handles keys that are ignored until the keyboard has been quiet for a moment. */
+const whileIgnored = (state: AppState, chord: Chord): Resolution | undefined => {
+  switch (state.ui.ignored) {
+    case 'all':
+      return { kind: 'none' };
+    case 'text':
+      return isOfText(chord) ? { kind: 'none' } : undefined;
+    case 'answers':
+      return isSecondNo(state, chord)
+        ? {
+            kind: 'refused',
+            command: 'cancel',
+            reason: `the question is closed; ${chordLabel(chord)} counts again in a moment`,
+          }
+        : undefined;
+    default:
+      return undefined;
+  }
+};
+
+/** Returns what the chord means now. */
+export const resolve = (state: AppState, chord: Chord): Resolution => {
+  if (state.ui.away) return { kind: 'none' };
+  const ignored = whileIgnored(state, chord);
+  if (ignored !== undefined) return ignored;
+  const table = bindingsOf(state);
+  const scopes = liveScopes(state);
+  for (const scope of scopes) {
+    const binding = table.find((one) => one.scopes.includes(scope) && one.chords.includes(chord));
+    if (binding === undefined) continue;
+    const available = availability(state, binding);
+    return available === true
+      ? { kind: 'command', command: binding.command }
+      : { kind: 'refused', command: binding.command, reason: available };
+  }
+  if (scopes.includes('confirm')) return { kind: 'stray' };
+  const text = textOf(chord);
+  return text !== undefined && takesText(state) ? { kind: 'text', text } : { kind: 'none' };
+};
+
+/** True while typed characters go into an input. */
+const takesText = (state: AppState): boolean =>
+  liveScopes(state).some(
+    (scope) =>
+      scope === 'filter' ||
+      scope === 'palette' ||
+      scope === 'logs-search' ||
+      scope === 'help-search' ||
+      scope === 'confirm-typed' ||
+      scope === 'confirm-reason',
+  );
+
+const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEvent | undefined => {
+  switch (resolution.kind) {
+    case 'command':
+      if (resolution.command === 'cancel') {
+        return { kind: 'declined', ignored: isSecondNo(state, chord) ? 'answers' : undefined };
+      }
+      return paletteEvent(state, resolution.command) ?? { kind: 'command', command: resolution.command };
+    case 'stray':
+      return {
+        kind: 'declined',
+        ignored: isOfText(chord) ? 'text' : undefined,
+        notice: withKeyLabels(state, `Nothing runs: ${chordLabel(chord)} is no answer, {confirm} is yes`),
+      };
+    case 'refused':
+      return { kind: 'refused', reason: resolution.reason };
+    case 'text':
+      return { kind: 'text', text: resolution.text };
+    case 'none':
+      return undefined;
+    default:
+      return resolution satisfies never;
+  }
+};
+
+/** A new question has opened: keys typed before it appeared must not answer it. */
+const isNewQuestion = (now: Dialog | undefined, before: Dialog | undefined): boolean =>
+  now !== undefined &&
+  (before === undefined || planOf(now) !== planOf(before) || questionOf(now) !== questionOf(before));
+
+type Target = { readonly getState: () => AppState; readonly dispatch: (event: AppEvent) => void };
+
+/** Terminals send Esc and a key soon after it like Alt and that key: two keys, unless a command uses the Alt chord. */
+const apart = (state: AppState, chord: Chord): readonly Chord[] =>
+  isAlt(chord) && ['stray', 'none'].includes(resolve(state, chord).kind)
+    ? ['esc', chord.slice('alt-'.length)]
+    : [chord];
+
+/** Presses one key. Returns false if the remaining keys of the chunk must be dropped. */
+const pressOne = (target: Target, chord: Chord, isFirst: boolean, isAlone: boolean): boolean => {
+  const state = target.getState();
+  const resolution = resolve(state, chord);
+  const command = resolution.kind === 'command' ? resolution.command : undefined;
+  if (command === 'palette-choose' && !isFirst) return false;
+  const event: AppEvent | undefined =
+    command === 'confirm' && !isAlone
+      ? { kind: 'refused', reason: withKeyLabels(state, 'other keys came with it: {confirm} alone is yes') }
+      : eventOf(state, chord, resolution);
+  if (event !== undefined) target.dispatch(event);
+  return command !== 'palette-choose' && !isNewQuestion(target.getState().ui.dialog, state.ui.dialog);
+};
+
+/**
+ * Presses the chords of one chunk of input in turn, and drops the rest once a new question opens. A yes counts only if
+ * it is the chunk's only key: keys that arrive together were typed or pasted at an earlier screen. For the same reason,
+ * only the first key of a chunk chooses a palette entry: the list must have been on screen.
+ */
+export const press = (target: Target, chords: readonly Chord[]): void => {
+  // Any key hides the hint, even one that does nothing.
+  if (target.getState().ui.hint && chords.length > 0) target.dispatch({ kind: 'hint', isShown: false });
+  for (const [index, chord] of chords.entries()) {
+    for (const one of apart(target.getState(), chord)) {
+      if (!pressOne(target, one, index === 0, chords.length === 1)) return;
+    }
+  }
+};
+
+/** Puts the first line of pasted text into the open input, without control characters, or ignores the paste. */
+export const paste = (target: Target, pasted: string): void => {
+  if (!takesText(target.getState())) return;
+  const line = pasted.split(/[\r\n]/u)[0] ?? '';
+  const text = line.replace(/\p{Control}/gu, '');
+  if (text !== '') target.dispatch({ kind: 'text', text });
+};

@@ -1,0 +1,112 @@
+/** Keys that change the cluster, after a confirmation. */
+import { MAIN_VIEWS } from '../../main-views.ts';
+import { type Binding, LISTS } from '../binding.ts';
+import { needsCutOff, needsOwnStep, needsShell, needsTarget } from '../conditions.ts';
+
+export const ACTING_KEYS: readonly Binding[] = [
+  {
+    chords: ['r'],
+    command: 'restart',
+    scopes: [...LISTS, 'detail'],
+    title: 'restart',
+    help: 'Restart the selected service. On the row of a service: its failing nodes, or all of them, one at a time. On the row of a node: its failing service, or all its services. Asks first.',
+    risk: true,
+    footer: true,
+    enabled: needsTarget('restart'),
+  },
+  {
+    chords: ['r'],
+    command: 'restart',
+    scopes: ['first-boot'],
+    title: 'restart',
+    help: 'Restart the selected service. On the row of a node: its failing service. Asks first.',
+    risk: true,
+    footer: 'live',
+    enabled: needsTarget('restart'),
+  },
+  {
+    chords: ['R'],
+    command: 'rerun',
+    scopes: [...LISTS, 'first-boot', 'detail'],
+    title: 'rerun',
+    help: 'Run a failed first-boot step or service again. Asks first.',
+    risk: true,
+    footer: 'live',
+    enabled: needsTarget('rerun'),
+  },
+  {
+    chords: ['u'],
+    command: 'bring-up',
+    scopes: [...LISTS, 'first-boot', 'detail'],
+    title: 'bring up',
+    short: 'bring up',
+    help: 'Start every service that should run on this node and is down. Asks first.',
+    risk: true,
+    footer: 'live',
+    enabled: needsTarget('bring-up'),
+  },
+  {
+    chords: ['S'],
+    command: 'shell',
+    scopes: [...LISTS, 'first-boot', 'steps', 'detail', 'what-if'],
+    title: 'shell',
+    help: 'Open a shell on this node; exit returns here. Asks first.',
+    risk: true,
+    enabled: needsShell,
+  },
+  {
+    chords: ['enter'],
+    command: 'take-step',
+    scopes: ['steps'],
+    title: 'do it',
+    help: 'Show the commands of the selected step and ask whether to run them.',
+    risk: true,
+    footer: 'live',
+    enabled: needsOwnStep,
+  },
+];
+
+/** Less frequent actions: the footer shows them only where space is left. */
+export const SELDOM_KEYS: readonly Binding[] = [
+  {
+    chords: ['s'],
+    command: 'start',
+    scopes: [...LISTS, 'first-boot', 'detail'],
+    title: 'start',
+    help: 'Start the selected service or step, or all services of the node that are down. Clears their failed state first. Asks first.',
+    risk: true,
+    footer: 'live',
+    enabled: needsTarget('start'),
+  },
+  {
+    chords: ['x'],
+    command: 'stop',
+    scopes: [...LISTS, 'first-boot', 'detail'],
+    title: 'stop',
+    help: 'Stop the selected service, or all services of the node, and every service that requires them. Asks first.',
+    risk: true,
+    footer: 'live',
+    enabled: needsTarget('stop'),
+  },
+  {
+    chords: ['c'],
+    command: 'reset-failed',
+    scopes: ['tree', 'nodes', 'events', 'first-boot', 'detail'],
+    title: 'reset failed',
+    short: 'reset',
+    help: 'Clear the failed state of the selected service or step, or of the whole node (systemctl reset-failed). Asks first.',
+    risk: true,
+    footer: 'live',
+    enabled: needsTarget('reset-failed'),
+  },
+  {
+    chords: ['C'],
+    command: 'continue-rollout',
+    scopes: [...MAIN_VIEWS, 'steps'],
+    title: 'continue',
+    help: 'Go on with a rolling action whose console ended before it did. Asks first.',
+    risk: true,
+    when: ({ cutOff }) => cutOff !== undefined,
+    enabled: needsCutOff,
+  },
+];

@@ -1,0 +1,215 @@
+/** Keys that work in every view. */
+import { MAIN_VIEW_SPECS, MAIN_VIEWS } from '../../main-views.ts';
+import type { Binding } from '../binding.ts';
+import {
+  hasRefusedLogin,
+  needsConfigFile,
+  needsNoRunningJob,
+  needsPast,
+  needsRecording,
+} from '../conditions.ts';
+
+const EVERY_SCOPE = [
+  'view',
+  'filter',
+  'palette',
+  'logs-search',
+  'help-search',
+  'confirm',
+  'confirm-typed',
+  'confirm-reason',
+] as const;
+
+/** The views that show the cluster, now or in the past. */
+const CLUSTER_VIEWS = [...MAIN_VIEWS, 'steps', 'detail', 'what-if'] as const;
+
+/** While it exists, it comes first in the footer: nothing can be done on a node without a login. */
+export const LOG_IN_KEY: Binding = {
+  chords: ['A'],
+  command: 'log-in',
+  scopes: ['view'],
+  title: 'log in',
+  help: 'Try the refused logins again. ssh asks for a code or a password, once for all nodes behind a jump host.',
+  footer: true,
+  when: hasRefusedLogin,
+};
+
+export const EVERYWHERE_KEYS: readonly Binding[] = [
+  {
+    chords: [':'],
+    command: 'palette',
+    scopes: ['view'],
+    title: 'palette',
+    help: 'Find any action, view, service, node or step by a few letters, and run it or go there.',
+    footer: true,
+  },
+  {
+    chords: ['p'],
+    command: 'pause',
+    scopes: ['view'],
+    title: 'pause',
+    help: 'Freeze the screen, or continue. Data are still collected.',
+    footer: true,
+  },
+  {
+    chords: ['<'],
+    command: 'change-before',
+    scopes: CLUSTER_VIEWS,
+    title: 'change before',
+    help: 'Show the past: the moment before the last change, or before the selected event. Again: before the change before. In the palette, @03:10 goes to that time.',
+    footer: 'past',
+    enabled: needsRecording,
+  },
+  {
+    chords: ['>'],
+    command: 'change-after',
+    scopes: CLUSTER_VIEWS,
+    title: 'change after',
+    help: 'In the past: go to the next change. {pause} plays on from there.',
+    footer: 'past',
+    past: true,
+    enabled: needsPast,
+  },
+  {
+    chords: ['b'],
+    command: 'beginning',
+    scopes: CLUSTER_VIEWS,
+    title: 'how it began',
+    short: 'began',
+    help: 'Show what came first: the moment when the present trouble began, or the last one. {change-after} then shows what followed, change by change.',
+    footer: 'past',
+    enabled: needsRecording,
+  },
+  {
+    chords: ['0'],
+    command: 'now',
+    scopes: CLUSTER_VIEWS,
+    title: 'now',
+    help: 'Return from the past to now. In a replay: go to the end.',
+    footer: 'past',
+    past: true,
+    enabled: needsPast,
+  },
+  {
+    chords: ['y'],
+    command: 'copy',
+    scopes: CLUSTER_VIEWS,
+    title: 'copy',
+    help: 'Copy the text of the selected row to the clipboard; works through ssh and tmux (OSC 52).',
+    footer: true,
+  },
+  {
+    chords: ['N'],
+    command: 'next-steps',
+    scopes: ['view'],
+    title: 'next steps',
+    help: 'Open the next steps: the actions that would fix the cluster, in the best order.',
+  },
+  ...MAIN_VIEWS.map((view, index): Binding => {
+    const { title, help } = MAIN_VIEW_SPECS[view];
+    return { chords: [String(index + 1)], command: `view-${view}`, scopes: ['view'], title, help };
+  }),
+  {
+    chords: ['tab'],
+    command: 'next-view',
+    scopes: ['view'],
+    title: 'switch view',
+    help: 'Open the next view that has a tab; after the last, the first.',
+  },
+  {
+    chords: ['shift-tab'],
+    command: 'previous-view',
+    scopes: ['view'],
+    title: 'switch view',
+    help: 'Open the previous view that has a tab.',
+  },
+  {
+    chords: ['j', 'down'],
+    command: 'move-down',
+    scopes: ['view'],
+    title: 'down',
+    help: 'Move down one row.',
+  },
+  { chords: ['k', 'up'], command: 'move-up', scopes: ['view'], title: 'up', help: 'Move up one row.' },
+  {
+    chords: ['g', 'home'],
+    command: 'move-first',
+    scopes: ['view'],
+    title: 'first',
+    help: 'Go to the first row. In the events: follow new ones.',
+  },
+  {
+    chords: ['G', 'end'],
+    command: 'move-last',
+    scopes: ['view'],
+    title: 'last',
+    help: 'Go to the last row.',
+  },
+  {
+    chords: ['pagedown'],
+    command: 'page-down',
+    scopes: ['view'],
+    title: 'turn page',
+    help: 'Move down one page.',
+  },
+  {
+    chords: ['pageup'],
+    command: 'page-up',
+    scopes: ['view'],
+    title: 'turn page',
+    help: 'Move up one page.',
+  },
+  {
+    chords: ['ctrl-d'],
+    command: 'half-page-down',
+    scopes: ['view'],
+    title: 'turn page',
+    help: 'Move down half a page.',
+  },
+  {
+    chords: ['ctrl-u'],
+    command: 'half-page-up',
+    scopes: ['view'],
+    title: 'turn page',
+    help: 'Move up half a page.',
+  },
+  {
+    chords: ['?', 'f1'],
+    command: 'help',
+    scopes: ['view'],
+    title: 'help',
+    help: 'List all keys, and why some are off now.',
+    footer: true,
+  },
+  {
+    // Configuration files are watched anyway. This is for where file watching fails, or to get a message.
+    chords: [],
+    command: 'reload',
+    scopes: ['view'],
+    title: 'reload configuration',
+    help: 'Read the configuration file again and say whether it is valid. It has no key of its own: find it in the palette ({palette}).',
+    enabled: needsConfigFile,
+  },
+  {
+    chords: ['q'],
+    command: 'quit',
+    scopes: ['view'],
+    title: 'quit',
+    help: 'Quit from the home view, unless an action is running.',
+    enabled: needsNoRunningJob,
+  },
+  {
+    chords: ['ctrl-c'],
+    command: 'quit',
+    scopes: EVERY_SCOPE,
+    title: 'quit',
+    help: 'Quit from anywhere. Actions that were sent continue on the node.',
+  },
+  {
+    chords: ['ctrl-z'],
+    command: 'suspend',
+    scopes: EVERY_SCOPE,
+    title: 'suspend',
+    help: 'Suspend the console and return to the shell; `fg` continues it. Nothing is watched meanwhile.',
+  },
+];

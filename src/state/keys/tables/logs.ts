@@ -1,0 +1,152 @@
+/** Keys of the logs view, and the key that opens it. */
+import { canReadRuns, hasLines } from '../../logs/reduce.ts';
+import { logSubjectOf } from '../../logs/subject.ts';
+import type { AppState } from '../../state.ts';
+import { type Binding, LISTS } from '../binding.ts';
+
+const needsLog = (state: AppState): true | string => {
+  const subject = logSubjectOf(state);
+  return typeof subject === 'string' ? subject : true;
+};
+
+const needsSearch = (state: AppState): true | string =>
+  state.logs === undefined || state.logs.search.text !== '' ? true : 'search for something first';
+
+export const LOGS_KEYS: readonly Binding[] = [
+  {
+    chords: ['L'],
+    command: 'logs',
+    scopes: [...LISTS, 'first-boot', 'steps', 'detail', 'what-if'],
+    title: 'logs',
+    help: 'Follow the journal of the selected service, step or node. On the row of a service: of all its nodes together.',
+    footer: 'live',
+    enabled: needsLog,
+  },
+  {
+    chords: ['f', 'p'],
+    command: 'logs-follow',
+    scopes: ['logs'],
+    title: 'pause',
+    help: 'Pause the log, or follow it again. Lines that arrive meanwhile are kept.',
+    footer: true,
+  },
+  {
+    chords: ['l'],
+    command: 'logs-level',
+    scopes: ['logs'],
+    title: 'level',
+    help: 'Change the lowest level shown: all, info, notice, warning, error; then all again.',
+    footer: true,
+  },
+  {
+    chords: ['/'],
+    command: 'logs-search',
+    scopes: ['logs'],
+    title: 'search',
+    help: 'Search: highlight a text and go to the last line that contains it.',
+    footer: true,
+  },
+  {
+    chords: ['n'],
+    command: 'logs-older',
+    scopes: ['logs'],
+    title: 'older match',
+    short: 'older',
+    help: 'Go to the next match above (older).',
+    footer: 'live',
+    enabled: needsSearch,
+  },
+  {
+    chords: ['N'],
+    command: 'logs-newer',
+    scopes: ['logs'],
+    title: 'newer match',
+    short: 'newer',
+    help: 'Go to the next match below (newer).',
+    enabled: needsSearch,
+  },
+  {
+    chords: ['&'],
+    command: 'logs-only',
+    scopes: ['logs'],
+    title: 'only matches',
+    short: 'only',
+    help: 'Show only the lines that match the search, or all lines again.',
+    footer: 'live',
+    enabled: needsSearch,
+  },
+  {
+    chords: ['b'],
+    command: 'logs-previous',
+    scopes: ['logs'],
+    title: 'prior boot',
+    short: 'boot',
+    help: 'Show the end of the previous boot, or follow this boot again.',
+    footer: true,
+  },
+  {
+    chords: ['i'],
+    command: 'logs-run',
+    scopes: ['logs'],
+    title: 'this run',
+    short: 'run',
+    help: "Show only the present run of each unit, with systemd's messages about it, or the whole boot again.",
+    footer: true,
+    enabled: canReadRuns,
+  },
+  {
+    chords: ['w'],
+    command: 'logs-wrap',
+    scopes: ['logs'],
+    title: 'wrap',
+    help: 'Wrap long lines, or cut them.',
+    footer: true,
+  },
+  {
+    chords: ['s'],
+    command: 'logs-save',
+    scopes: ['logs'],
+    title: 'save',
+    help: 'Save the shown lines to a new file. Its name appears above them.',
+    footer: true,
+  },
+  {
+    chords: ['o'],
+    command: 'logs-page',
+    scopes: ['logs'],
+    title: 'in pager',
+    help: 'Open the shown lines, uncut, in $PAGER.',
+    footer: 'live',
+    enabled: hasLines,
+  },
+  {
+    chords: ['G', 'end'],
+    command: 'move-last',
+    scopes: ['logs'],
+    title: 'newest',
+    help: 'Go to the newest line and follow.',
+  },
+  {
+    chords: ['g', 'home'],
+    command: 'move-first',
+    scopes: ['logs'],
+    title: 'oldest',
+    help: 'Go to the oldest line that is kept.',
+  },
+  {
+    chords: ['enter'],
+    command: 'search-keep',
+    scopes: ['logs-search'],
+    title: 'find',
+    help: 'Go to the last line that matches.',
+    footer: true,
+  },
+  {
+    chords: ['esc'],
+    command: 'search-drop',
+    scopes: ['logs-search'],
+    title: 'clear',
+    help: 'Clear the search.',
+    footer: true,
+  },
+];

@@ -1,0 +1,64 @@
+/** Defines the state of the logs view: what it reads, what it shows, and its scroll position. */
+import { inOrder } from '../../diagnose/logs/buffer.ts';
+import { filterRows } from '../../diagnose/logs/filter-rows.ts';
+import type { LogBuffer, LogMode, LogPart, LogRow, LogSource } from '../../diagnose/logs/model.ts';
+import type { NodeName } from '../../model/inventory.ts';
+
+export type LogSubject = {
+  /** `chainfire on node02`, `node02`, `chainfire`. */
+  readonly title: string;
+  readonly parts: readonly LogPart[];
+  /** Nodes that are not read; `why` gives the reason. */
+  readonly without: readonly NodeName[];
+  readonly why: string;
+  /** The log consists of an action's runs, which do not change with later facts. */
+  readonly isOfRun: boolean;
+};
+
+export type LogsState = {
+  readonly session: number;
+  readonly subject: LogSubject;
+  readonly mode: LogMode;
+  readonly sources: ReadonlyMap<NodeName, LogSource>;
+  /** All received lines; it also grows while the view is paused. */
+  readonly buffer: LogBuffer;
+  /** Set while the view is paused: the lines that it shows. */
+  readonly held: LogBuffer | undefined;
+  /** While paused: the last visible row. */
+  readonly foot: number | undefined;
+  /** The row of the last match. */
+  readonly found: number | undefined;
+  /** The least severe priority that is shown. */
+  readonly priority: number;
+  readonly search: { readonly text: string; readonly typing: boolean };
+  /** Show only lines that match the search. */
+  readonly onlyFound: boolean;
+  readonly wrap: boolean;
+  /** The result of the last save. */
+  readonly saved: string | undefined;
+};
+
+const rowsAsTheyCame = ({ held, buffer }: LogsState): readonly LogRow[] => (held ?? buffer).rows;
+
+/** The rows that pass the level and the search. */
+export const logRows = (logs: LogsState): readonly LogRow[] =>
+  filterRows(rowsAsTheyCame(logs), {
+    priority: logs.priority,
+    only: logs.onlyFound ? logs.search.text : '',
+  });
+
+/** Number of `logRows` up to the lower edge of the view, including the last visible one. */
+export const footIndex = (logs: LogsState): number => {
+  const rows = logRows(logs);
+  if (logs.foot === undefined) return rows.length;
+  const foot = rowsAsTheyCame(logs).find(({ seq }) => seq === logs.foot);
+  return foot === undefined ? rows.length : rows.findLastIndex((row) => inOrder(row, foot) <= 0) + 1;
+};
+
+/** Number of lines received since the view was paused. */
+export const newSince = ({ held, buffer }: LogsState): number => {
+  if (held === undefined) return 0;
+  const came = ({ tallies }: LogBuffer): number =>
+    [...tallies.values()].reduce((sum, tally) => sum + tally.came, 0);
+  return came(buffer) - came(held);
+};

@@ -1,0 +1,129 @@
+/** Determines which units' logs, on which nodes, belong to the selected row. */
+
+import type { LogPart } from '../../diagnose/logs/model.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { ClusterNode, NodeName } from '../../model/inventory.ts';
+import { refOf } from '../../model/resource-ref.ts';
+import { serviceByName, serviceByUnit, stepByName, watchedUnits } from '../../model/topology/graph.ts';
+import { topologyAt } from '../../model/topology/same-unit.ts';
+import { unitNames, unitsThere } from '../../model/topology/service-units.ts';
+import type { Step, UnitName } from '../../model/topology.ts';
+import { jobRowId, selectedRow, selectedSubject } from '../rows.ts';
+import { type AppState, shown, topFrame } from '../state.ts';
+import { targetOf } from '../subjects.ts';
+import type { LogSubject } from './state.ts';
+
+/** Most nodes read at once: each takes another ssh session and another process here. */
+const NODES_MAX = 32;
+const RUN_ID = /^[0-9a-f]{32}$/u;
+
+/** Ids of the units' current runs. Other text than a well-formed id must not get into a command. */
+export const runsOf = (
+  { facts }: Pick<AppState, 'facts'>,
+  node: NodeName,
+  units: readonly UnitName[],
+): string[] =>
+  (facts.units.get(node)?.units ?? []).flatMap(({ unit, invocation }) =>
+    units.includes(unit) && invocation !== undefined && RUN_ID.test(invocation) ? [invocation] : [],
+  );
+
+const isHealthy = (state: AppState, node: NodeName, units: readonly UnitName[]): boolean =>
+  units.every((unit) => {
+    const service = serviceByUnit(topologyAt(state, node), unit)?.name;
+    const instance = service && shown(state).cluster.instances.get(`${service}@${node}`);
+    return !instance || instance.verdict === 'ok';
+  });
+
+/** Selects the nodes to read: those with ssh, and at most NODES_MAX. If there are more, unhealthy ones come first. */
+const subject = (
+  state: AppState,
+  title: string,
+  nodes: readonly ClusterNode[],
+  unitsOf: (node: ClusterNode) => readonly UnitName[],
+): LogSubject => {
+  const parts: readonly LogPart[] = nodes
+    .filter(({ ssh }) => ssh !== undefined)
+    .map((node) => ({
+      node: node.name,
+      units: unitsThere(unitsOf(node), shown(state).facts.units.get(node.name)),
+    }))
+    .filter(({ units }) => units.length > 0);
+  const isTooMany = parts.length > NODES_MAX;
+  const sorted = isTooMany
+    ? parts.toSorted(
+        (a, b) => Number(isHealthy(state, a.node, a.units)) - Number(isHealthy(state, b.node, b.units)),
+      )
+    : parts;
+  const read = new Set(sorted.slice(0, NODES_MAX).map(({ node }) => node));
+  const without = nodes.map(({ name }) => name).filter((name) => !read.has(name));
+  const why = isTooMany ? `more than ${NODES_MAX} at once are not followed` : 'no ssh';
+  return { title, parts: parts.filter(({ node }) => read.has(node)), without, why, isOfRun: false };
+};
+
+/** The log of the selected action: the runs that it started where they are known, otherwise the logs of its units. */
+const jobSubject = (state: AppState): LogSubject | undefined => {
+  const job = state.jobs.find((other) => jobRowId(other) === selectedRow(state));
+  if (job === undefined) return undefined;
+  const { node } = job.plan.target;
+  const on = state.inventory.nodes.filter(({ name }) => name === node);
+  const began = [...(job.runs ?? [])].filter(([, id]) => RUN_ID.test(id));
+  const units =
+    began.length > 0
+      ? began.map(([unit]) => unit)
+      : job.plan.target.kind === 'node'
+        ? on.flatMap((one) => watchedUnits(state.topology, one))
+        : [...new Set([job.plan.unit, ...job.plan.units])];
+  const names =
+    units.length > 2 ? `${job.plan.verb} of ${node}` : `${units.map(unitLabel).join(', ')} on ${node}`;
+  const all = subject(state, names, on, () => units);
+  const runs = began.map(([, id]) => id);
+  return { ...all, parts: all.parts.map((part) => ({ ...part, runs })), isOfRun: runs.length > 0 };
+};
+
+const stepNodes = (state: AppState, step: Step): readonly ClusterNode[] =>
+  state.inventory.nodes.filter((node) => step.service === undefined || node.services.includes(step.service));
+
+/** The log of the selected row, or why it has none. */
+export const logSubjectOf = (state: AppState): LogSubject | string => {
+  const found = rowSubject(state);
+  if (found === undefined) return 'choose a service, a step or a node first';
+  if (found.parts.length > 0) return found;
+  const [node] = found.without;
+  return node === undefined ? 'it runs on no node' : `no ssh to ${node}: its log is not seen from here`;
+};
+
+const rowSubject = (state: AppState): LogSubject | undefined => {
+  const { topology, inventory } = state;
+  if (topFrame(state.ui).view === 'jobs') return jobSubject(state);
+  const id = selectedSubject(state);
+  const target = targetOf(id);
+  const on = inventory.nodes.filter(({ name }) => name === target?.node);
+  switch (target?.kind) {
+    case 'instance': {
+      const service = serviceByName(topology, target.service);
+      return service === undefined
+        ? undefined
+        : subject(state, `${target.service} on ${target.node}`, on, () => unitNames(service));
+    }
+    case 'step': {
+      const unit = stepByName(topology, target.step)?.unit;
+      return unit === undefined
+        ? undefined
+        : subject(state, `${target.step} on ${target.node}`, on, () => [unit]);
+    }
+    case 'node':
+      return subject(state, target.node, on, (node) => watchedUnits(topology, node));
+    case undefined:
+      break;
+    default:
+      return target satisfies never;
+  }
+  const ref = refOf(id);
+  const service = ref?.kind === 'service' ? serviceByName(topology, ref.service) : undefined;
+  if (service !== undefined) {
+    const nodes = inventory.nodes.filter(({ services }) => services.includes(service.name));
+    return subject(state, service.name, nodes, () => unitNames(service));
+  }
+  const step = ref?.kind === 'drift' ? stepByName(topology, ref.unit) : undefined;
+  return step && subject(state, step.name, stepNodes(state, step), () => [step.unit]);
+};

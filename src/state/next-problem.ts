@@ -1,0 +1,87 @@
+/** Moves to the next unhealthy row: in the tree, among the nodes, or in a boot, even inside folded nodes. */
+import type { BootEntry, BootState } from '../diagnose/first-boot/model.ts';
+import { worst } from '../diagnose/health/rollup.ts';
+import { nextPlace, nextProblem, type Position } from '../diagnose/tree/rows.ts';
+import type { Verdict } from '../model/cluster.ts';
+import { bootLines, bootNodeId, bootOf, driftId, unfoldBoot } from './boot.ts';
+import { move, selectId } from './move.ts';
+import { type Outcome, withoutEffects, withUi } from './outcome.ts';
+import { nodeRowsOf, selectedRow, treeRowsOf } from './rows.ts';
+import { type AppState, shown, topFrame } from './state.ts';
+
+const VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {
+  failed: 'down',
+  late: 'late',
+  'left-behind': 'blocked',
+  unknown: 'unknown',
+  waiting: undefined,
+  starting: undefined,
+  done: undefined,
+};
+
+const placeOf = (id: string, entries: readonly Pick<BootEntry, 'state'>[]): Position => {
+  const verdicts = entries.flatMap(({ state }) => VERDICTS[state] ?? []);
+  return {
+    id,
+    verdict: verdicts.length === 0 ? undefined : worst(verdicts),
+    isCause: entries.some(({ state }) => state === 'failed'),
+  };
+};
+
+/** Puts the cursor on the next boot problem. Undefined if there is none: waiting or starting is no problem. */
+const atBootProblem = (state: AppState, from: string | undefined): AppState | undefined => {
+  const { past, drift, nodes } = bootOf(state);
+  if (past) {
+    const id = nextPlace(
+      drift.map((row) => placeOf(driftId(row), row.undone === undefined ? [] : [row.undone])),
+      from,
+    );
+    return id === undefined ? undefined : selectId(state, id);
+  }
+  const places = nodes.flatMap((boot) => {
+    const lines = bootLines(state, boot);
+    // An entry without a line of its own counts towards its node's line.
+    const rest = boot.entries.filter((entry) => !lines.some((line) => line.entry === entry));
+    const own = [placeOf(bootNodeId(boot.node), rest), ...lines.map(({ entry, id }) => placeOf(id, [entry]))];
+    return own.map((place) => ({ ...place, node: boot.node }));
+  });
+  const id = nextPlace(places, from);
+  const node = places.find((place) => place.id === id)?.node;
+  if (id === undefined || node === undefined) return undefined;
+  return selectId(withUi(state, { unfolded: unfoldBoot(state, node) }), id);
+};
+
+const at = (state: AppState, id: string | undefined): AppState | undefined =>
+  id === undefined ? undefined : selectId(state, id);
+
+const atBrokenNode = (state: AppState, from: string | undefined): AppState | undefined =>
+  at(
+    state,
+    nextPlace(
+      nodeRowsOf(state).flatMap((row) => {
+        if (row.kind === 'tag') return [];
+        const here = row.kind === 'group' ? row.nodes : [row.node];
+        const isCause = shown(state).cluster.causes.some(({ nodes }) =>
+          here.some(({ name }) => nodes.includes(name)),
+        );
+        return { id: row.id, verdict: here[0]?.verdict, isCause };
+      }),
+      from,
+    ),
+  );
+
+export const goToNextProblem = (state: AppState): Outcome => {
+  // Here, every row is a problem.
+  if (state.fleet !== undefined && topFrame(state.ui).view === 'tree') return withoutEffects(move(state, 1));
+  const from = selectedRow(state);
+  const { view } = topFrame(state.ui);
+  const there =
+    view === 'nodes'
+      ? atBrokenNode(state, from)
+      : view === 'first-boot'
+        ? atBootProblem(state, from)
+        : at(state, nextProblem(treeRowsOf(state), from, shown(state).cluster.causes));
+  return there === undefined
+    ? { ...withoutEffects(state), notice: 'nothing is broken here' }
+    : withoutEffects(there);
+};

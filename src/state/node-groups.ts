@@ -1,0 +1,68 @@
+/** Groups many nodes by their trouble, so that the exceptions fit on one screen. Pure. */
+import { isWorse } from '../diagnose/health/rollup.ts';
+import { reasonText } from '../diagnose/reasons/text.ts';
+import type { ClusterState, NodeState, Verdict } from '../model/cluster.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { plural } from '../model/text/durations.ts';
+import { nodeRanges } from '../model/text/node-ranges.ts';
+import type { ResourceId } from './state.ts';
+
+export type NodeGroup = {
+  /** It stays the same while nodes join and leave. */
+  readonly id: ResourceId;
+  /** "node[062-065]", "196 others". */
+  readonly name: string;
+  readonly verdict: Verdict;
+  /** What the nodes have in common: "flashdns: timeout". */
+  readonly words: string;
+  readonly nodes: readonly NodeState[];
+  /** These are the nodes without any trouble. */
+  readonly isRest: boolean;
+};
+
+/** The trouble of each node, without numbers that differ from node to node or from poll to poll; empty if it has none. */
+const troubleFinder = ({ instances }: ClusterState): ((node: NodeState) => string) => {
+  const unwell = Map.groupBy(
+    [...instances.values()].filter(({ verdict }) => verdict !== 'ok'),
+    ({ node }): NodeName => node,
+  );
+  return ({ name, reachable, link, steps, hostFaults, failedUnits = [] }) =>
+    reachable
+      ? [
+          ...(unwell.get(name) ?? []).map(({ service, verdict }) => `${service} ${verdict}`),
+          ...steps.map((step) => `${step.name} not done`),
+          ...hostFaults.map(({ kind }) => `host: ${kind}`),
+          ...failedUnits.map((unit) => `${unit} failed`),
+          ...(link.state === 'failed' ? ['ssh fails'] : []),
+        ].join(', ')
+      : 'unreachable';
+};
+
+/** The worst trouble comes first, and the healthy rest last. Each group keeps the order of `nodes`. */
+export const groupNodes = (nodes: readonly NodeState[], cluster: ClusterState): readonly NodeGroup[] => {
+  const troubleAt = troubleFinder(cluster);
+  const alike = Map.groupBy(nodes, (node) => `nodes:${node.verdict} ${troubleAt(node)}`);
+  const groups = [...alike].flatMap(([id, members]): NodeGroup | [] => {
+    const [first] = members;
+    if (first === undefined) return [];
+    const { verdict } = first;
+    const trouble = troubleAt(first);
+    const isRest = verdict === 'ok' && trouble === '';
+    const reason = reasonText(first.reason);
+    const isShared = verdict !== 'ok' && members.every((node) => reasonText(node.reason) === reason);
+    const ranges = nodeRanges(members.map(({ name }) => name));
+    return {
+      id,
+      name: isRest ? plural(members.length, alike.size === 1 ? 'node' : 'other') : ranges,
+      verdict,
+      words: isRest ? ranges : isShared ? reason : trouble,
+      nodes: members,
+      isRest,
+    };
+  });
+  return groups.toSorted(
+    (one, other) =>
+      Number(one.isRest) - Number(other.isRest) ||
+      Number(isWorse(other.verdict, one.verdict)) - Number(isWorse(one.verdict, other.verdict)),
+  );
+};

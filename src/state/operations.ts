@@ -1,0 +1,139 @@
+/** Handles rollouts on the screen: the targets that a key would cover, and rollouts that run or have ended. */
+
+import { type CutOffRollout, serviceLeft } from '../act/audit/cut-off.ts';
+import { operationName } from '../act/plan/rollout-text.ts';
+import type { NextStep } from '../diagnose/next-steps/model.ts';
+import type { ActionTarget, Job, Verb } from '../model/action.ts';
+import { verbs } from '../model/actions/verbs.ts';
+import { partsOf } from '../model/resource-ref.ts';
+import type { Operation, OperationRequest, OperationStep } from '../model/rollout.ts';
+import { plural } from '../model/text/durations.ts';
+import { serviceByName, stepByName } from '../model/topology/graph.ts';
+import { markedTargets } from './marks.ts';
+import { nextStepsOf } from './next-steps.ts';
+import { type Outcome, withoutEffects, withUi } from './outcome.ts';
+import { resolveTarget } from './resolve-target.ts';
+import { operationRowId, selectedRow } from './rows.ts';
+import type { AppState } from './state.ts';
+import { subjectOf } from './subjects.ts';
+
+/** Services and nodes can be marked. A rerun and a bring-up apply to the selected row only. */
+const usesMarks = (verb: Verb): boolean =>
+  verbs[verb].targets.includes('instance') && verbs[verb].targets.includes('node');
+
+/** The marked targets, for verbs that use marks. */
+export const markedFor = (state: AppState, verb: Verb): readonly ActionTarget[] =>
+  usesMarks(verb) ? markedTargets(state) : [];
+
+const ONE_AT_A_TIME = 1;
+
+/** The rollout that the verb would start: over the marks, otherwise over the instances that the selected row covers. */
+export const severalOf = (state: AppState, verb: Verb): OperationRequest | undefined => {
+  if (!usesMarks(verb)) return undefined;
+  const { batch = ONE_AT_A_TIME } = state.mode;
+  const marked = markedFor(state, verb);
+  if (marked.length > 1) {
+    return { verb, targets: marked, name: `${marked.length} marked`, batch };
+  }
+  const resolved = marked.length === 0 ? resolveTarget(state, verb) : undefined;
+  if (resolved?.kind !== 'several' || resolved.of === undefined) return undefined;
+  const { service, nodes } = resolved.of;
+  return {
+    verb,
+    targets: nodes.map((node) => ({ kind: 'instance', service, node })),
+    name: `${service} on ${nodes.length} nodes`,
+    batch,
+  };
+};
+
+/** What a step acts on, without its node: the same service on another node, or another whole node. */
+const kindOf = (target: ActionTarget): string => {
+  switch (target.kind) {
+    case 'instance':
+      return target.service;
+    case 'step':
+      return `step ${target.step}`;
+    case 'node':
+      return '';
+    default:
+      return target satisfies never;
+  }
+};
+
+/** One rollout for all steps that repair the same cause, with the same reason, in the same way; undefined if there is only one. */
+export const stepsLike = (
+  state: AppState,
+  { cause, why, action }: NextStep,
+): OperationRequest | undefined => {
+  if (action === undefined) return undefined;
+  const { verb, target } = action;
+  const targets = nextStepsOf(state).flatMap((step): ActionTarget[] => {
+    const isSame = step.cause === cause && step.why === why && step.action?.verb === verb;
+    const other = isSame ? step.action?.target : undefined;
+    return other !== undefined && kindOf(other) === kindOf(target) ? [other] : [];
+  });
+  if (targets.length < 2) return undefined;
+  const { batch = ONE_AT_A_TIME } = state.mode;
+  const what = kindOf(target);
+  return { verb, targets, name: `${what === '' ? '' : `${what} on `}${targets.length} nodes`, batch };
+};
+
+/** The rollout that was cut off, until the operator has closed the line about it. */
+export const unreadCutOff = ({ cutOff, ui }: AppState): CutOffRollout | undefined =>
+  cutOff === undefined || ui.noted.has(cutOff.id) ? undefined : cutOff;
+
+/** A rollout over what is left of the one that was cut off, or why there is none. */
+export const restOfCutOff = ({ cutOff, topology }: AppState): OperationRequest | string => {
+  if (cutOff === undefined) return 'no rolling action was cut off';
+  const { verb, batch, left } = cutOff;
+  const targets: ActionTarget[] = [];
+  for (const target of left) {
+    const { name, node } = partsOf(target);
+    if (node === '') targets.push({ kind: 'node', node: name });
+    else if (serviceByName(topology, name) !== undefined)
+      targets.push({ kind: 'instance', service: name, node });
+    else if (stepByName(topology, name) !== undefined) targets.push({ kind: 'step', step: name, node });
+    else return `${name} has not been found on the nodes`;
+  }
+  const service = serviceLeft(cutOff);
+  const name =
+    service === undefined ? plural(left.length, 'target') : `${service} on ${plural(left.length, 'node')}`;
+  return { verb, targets, name, batch };
+};
+
+export const selectedOperation = (state: AppState): Operation | undefined => {
+  const id = selectedRow(state);
+  return state.operations.find((operation) => operationRowId(operation) === id);
+};
+
+/** The job of a step that runs or has ended. */
+export const jobOfStep = ({ jobs }: AppState, { id }: Operation, step: OperationStep): Job | undefined =>
+  step.state === 'ended'
+    ? step.job
+    : jobs.find(
+        ({ part, plan }) => part?.operation === id && subjectOf(plan.target) === subjectOf(step.plan.target),
+      );
+
+export const hasEnded = ({ endedAtMs }: Operation): boolean => endedAtMs !== undefined;
+
+/** Pauses the selected rollout before its next batch. If it is paused, asks first, because resuming sends commands. */
+export const holdOperation = (state: AppState): Outcome => {
+  const operation = selectedOperation(state);
+  if (operation === undefined || hasEnded(operation)) return withoutEffects(state);
+  const { id, plan, asked } = operation;
+  return asked === 'pause'
+    ? withoutEffects(
+        withUi(state, { dialog: { kind: 'steer', how: 'resume', id, name: operationName(plan) } }),
+      )
+    : { state, effects: [{ kind: 'steer-operation', id, how: 'pause' }] };
+};
+
+export const withOperation = (state: AppState, operation: Operation, kept: number): AppState => {
+  const isKnown = state.operations.some(({ id }) => id === operation.id);
+  return {
+    ...state,
+    operations: isKnown
+      ? state.operations.map((other) => (other.id === operation.id ? operation : other))
+      : [operation, ...state.operations].slice(0, kept),
+  };
+};

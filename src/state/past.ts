@@ -1,0 +1,63 @@
+/** Lets a live console show the past: a state of its own, beside the one that goes on. Pure. */
+
+import type { ClusterEvent } from '../model/cluster.ts';
+import { runningEntries } from './jobs.ts';
+import { withUi } from './outcome.ts';
+import { eventRowId } from './rows.ts';
+import { type AppState, frameOf, type Present, shown, type Ui, type ViewState } from './state.ts';
+
+/** What is told of now while the past is shown. */
+export const presentOf = (state: AppState): Present => {
+  const { verdict, headline } = state.cluster;
+  return { verdict, sentence: headline.sentence, running: runningEntries(state) };
+};
+
+/** Puts the cursor of the events view on this event, wherever the view is. */
+const withEventsAt = ({ stack, remembered }: Ui, event: ClusterEvent | undefined, index: number) => {
+  const anchor = event && { id: eventRowId(event), index };
+  const at = (frame: ViewState): ViewState =>
+    frame.view === 'events' ? { ...frame, anchor, scroll: 0 } : frame;
+  const [first, ...rest] = stack;
+  return {
+    stack: [at(first), ...rest.map(at)] as const,
+    remembered: new Map(remembered).set('events', at(frameOf('events'))),
+  };
+};
+
+/** The state with what changed after the shown moment. The cursor stays at this moment, between before and after. */
+export const withLater = (state: AppState, later: readonly ClusterEvent[]): AppState =>
+  withUi({ ...state, later }, withEventsAt(state.ui, shown(state).events[0], later.length));
+
+/** How the operator looks at the cluster: this stays the same on the way into the past and back. */
+const viewOf = ({
+  stack,
+  remembered,
+  unfolded,
+  filter,
+  helpSearch,
+  helpInFull,
+  onlyBroken,
+  treeMode,
+  byTag,
+  palette,
+}: Ui): Partial<Ui> => ({
+  ...{ stack, remembered, unfolded, filter, helpSearch, helpInFull, onlyBroken, treeMode, byTag },
+  // Now may come by itself while the operator types: the letters must not become keys.
+  palette,
+});
+
+/** A state for moments of the past. Until the first one comes, it is a copy of now. */
+export const pastOf = (state: AppState): AppState => ({
+  ...state,
+  ...shown(state),
+  mode: { ...state.mode, readOnly: true, source: 'past' },
+  ...{ operations: [], config: undefined, held: undefined, earlier: undefined },
+  cutOff: undefined,
+  now: presentOf(state),
+  ui: { ...state.ui, marks: new Set(), notice: undefined, hint: false },
+});
+
+/** The state, seen as in `ui`. */
+export const lookAs = (state: AppState, ui: Ui): AppState =>
+  // The past has other events than now.
+  withUi(state, { ...viewOf(ui), ...withEventsAt(ui, undefined, 0) });

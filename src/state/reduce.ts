@@ -1,0 +1,238 @@
+/** Applies events to the state. The commands of keys are in ui-reduce.ts. */
+
+import { observe } from '../diagnose/facts/fold-facts.ts';
+import { lagOf } from '../diagnose/facts/own-lag.ts';
+import type { Job } from '../model/action.ts';
+import { targetName } from '../model/actions/action-name.ts';
+import { followBoot, keepView } from './auto-boot.ts';
+import { configured } from './configured.ts';
+import { isPlain, replanned, requestName, whyOf } from './dialog.ts';
+import { evaluate } from './evaluate.ts';
+import type { AppEvent } from './events.ts';
+import { closeLogs, takeBatches, takeSaved } from './logs/reduce.ts';
+import { pinned } from './move.ts';
+import { withOperation } from './operations.ts';
+import { type Outcome, replaceTop, withoutEffects, withUi } from './outcome.ts';
+import { runChoice } from './palette.ts';
+import { lookAs, withLater } from './past.ts';
+import { afterQuiet } from './quiet.ts';
+import { resolveTarget } from './resolve-target.ts';
+import { withRoom } from './room.ts';
+import { rowIds } from './rows.ts';
+import { follow, locate } from './selection.ts';
+import { type AppState, type Dialog, type Notice, type NoticeTone, topFrame } from './state.ts';
+import { runCommand, typeText } from './ui-reduce.ts';
+import { undoEsc } from './undo.ts';
+
+const JOBS_KEPT = 200;
+export const NOTICE_MS = 6000;
+
+/** Computes the next state and the requested effects. Pure. */
+export const reduce = (state: AppState, event: AppEvent): Outcome => {
+  switch (event.kind) {
+    case 'observed':
+      return withoutEffects(
+        followBoot(
+          steady(
+            state,
+            expireNotice(
+              evaluate({ ...asOf(state, event), facts: observe(state.facts, event.observations) }),
+            ),
+          ),
+        ),
+      );
+    case 'tick':
+      return withoutEffects(steady(state, expireNotice(evaluate(asOf(state, event)))));
+    case 'moment':
+      return withoutEffects(steady(state, atMoment(state, event)));
+    case 'later':
+      return withoutEffects(withLater({ ...state, laterActs: event.acts }, event.events));
+    case 'journals':
+      return withoutEffects(steady(state, { ...state, journals: event.events }));
+    case 'now':
+      return withoutEffects({ ...state, now: event.now });
+    case 'look-as':
+      return withoutEffects(lookAs(state, event.ui));
+    case 'fleet':
+      return withoutEffects(steady(state, evaluate({ ...state, fleet: event.report })));
+    case 'job':
+      return withoutEffects(withJob(state, event.job));
+    case 'operation':
+      return withoutEffects(withOperation(state, event.operation, JOBS_KEPT));
+    case 'planned-operation':
+      return withoutEffects(
+        state.ui.dialog === undefined
+          ? withUi(state, {
+              dialog: {
+                kind: 'operation',
+                plan: event.plan,
+                typed: '',
+                ...whyOf(state, event.plan.refusals),
+                ...(event.recent === undefined || event.recent.length === 0 ? {} : { recent: event.recent }),
+              },
+            })
+          : state,
+      );
+    case 'planned':
+      return withoutEffects(
+        state.ui.dialog === undefined ? withUi(state, { dialog: dialogOf(state, event) }) : state,
+      );
+    case 'replanned':
+      return withoutEffects(withUi(state, { dialog: replanned(state, event) }));
+    case 'recent': {
+      const { dialog } = state.ui;
+      // The question may have been answered or replaced in the meantime.
+      const isOpen =
+        dialog !== undefined && !isPlain(dialog) && requestName(dialog.plan) === requestName(event.plan);
+      return withoutEffects(
+        isOpen && event.recent.length > 0
+          ? withUi(state, { dialog: { ...dialog, recent: event.recent } })
+          : state,
+      );
+    }
+    case 'logs':
+      return withoutEffects(takeBatches(state, event.update));
+    case 'logs-saved':
+      return withoutEffects(takeSaved(state, event.session, event.words));
+    case 'configured':
+      return withoutEffects(steady(state, configured(state, event)));
+    case 'config':
+      return withoutEffects({ ...state, config: event.update });
+    case 'cut-off':
+      return withoutEffects(event.rollout === state.cutOff ? state : { ...state, cutOff: event.rollout });
+    case 'earlier-acts':
+      return withoutEffects(steady(state, { ...state, earlierActs: event.acts }));
+    case 'acts-by-hand':
+      return withoutEffects(steady(state, { ...state, actsByHand: event.acts }));
+    case 'earlier':
+      return withoutEffects({ ...state, earlier: event.trouble });
+    case 'notice':
+      return withoutEffects(withNotice(state, event.text, event.tone));
+    case 'notice-over':
+      return withoutEffects(state.ui.notice === event.notice ? withUi(state, { notice: undefined }) : state);
+    case 'returned':
+      return withoutEffects(
+        withUi(state, { away: false, ...(event.isSudden === true ? { ignored: 'all' } : {}) }),
+      );
+    case 'quiet':
+      return withoutEffects(afterQuiet(state));
+    case 'esc-undone':
+      return undoEsc(state, event.before);
+    case 'declined': {
+      const closed = withUi(state, { dialog: undefined, ignored: event.ignored, notice: undefined });
+      return withoutEffects(event.notice === undefined ? closed : withNotice(closed, event.notice, 'info'));
+    }
+    case 'refused':
+      return withoutEffects(withNotice(keepView(state), event.reason, 'refused'));
+    case 'resized':
+      return withoutEffects(withRoom(state, event));
+    case 'measured':
+      return withoutEffects(measured(state, event.lines));
+    case 'hint':
+      return withoutEffects(withUi(state, { hint: event.isShown }));
+    case 'text':
+      return withoutEffects(typeText(state, event.text));
+    case 'palette-at': {
+      const { palette } = state.ui;
+      return withoutEffects(
+        palette === undefined
+          ? state
+          : withUi(state, { palette: { ...palette, at: event.id }, notice: undefined }),
+      );
+    }
+    case 'command':
+      return pressed(state, (now) => runCommand(now, event.command));
+    case 'chosen':
+      return pressed(state, (now) => runChoice(now, event.choice));
+    default:
+      return event satisfies never;
+  }
+};
+
+const asOf = (
+  state: AppState,
+  { nowMs, load }: Extract<AppEvent, { readonly kind: 'observed' | 'tick' }>,
+): AppState => {
+  const { lag: before, ...options } = state.options;
+  const lag = load && lagOf(load, state.facts, state.options);
+  if (lag === before) return { ...state, nowMs };
+  return { ...state, nowMs, options: lag === undefined ? options : { ...options, lag } };
+};
+
+const atMoment = (
+  state: AppState,
+  { moment, isHeld }: Extract<AppEvent, { readonly kind: 'moment' }>,
+): AppState => {
+  const { topology, inventory, options, facts, cluster, events, nowMs, utcOffsetMinutes } = moment;
+  const { jobs, operations } = moment;
+  return expireNotice({
+    ...state,
+    ...{ topology, inventory, options, facts, cluster, events, jobs, operations, nowMs, utcOffsetMinutes },
+    later: [],
+    laterActs: [],
+    held: isHeld ? { facts, cluster, events, nowMs, fleet: undefined } : undefined,
+  });
+};
+
+/** Any key removes the notice, because it covers the line that lists the keys. */
+const pressed = (state: AppState, run: (state: AppState) => Outcome): Outcome => {
+  const outcome = closeLogs(run(withUi(keepView(state), { notice: undefined, ignored: undefined })));
+  const next = pinned(state, outcome);
+  return {
+    ...outcome,
+    state: outcome.notice === undefined ? next : withNotice(next, outcome.notice, 'info'),
+  };
+};
+
+const dialogOf = (
+  state: AppState,
+  { plan, recent = [] }: Extract<AppEvent, { readonly kind: 'planned' }>,
+): Dialog => {
+  const resolved = resolveTarget(state, plan.verb);
+  const isOffered = resolved.kind === 'only' && targetName(resolved.target) === targetName(plan.target);
+  return {
+    kind: 'confirm',
+    plan,
+    typed: '',
+    ...whyOf(state, plan.refusals),
+    ...(recent.length === 0 ? {} : { recent }),
+    ...(isOffered ? { chosen: resolved.why } : {}),
+  };
+};
+
+/** Keeps the selected row at the same place on the screen when rows appear or disappear above it. */
+const steady = (before: AppState, after: AppState): AppState => {
+  const frame = topFrame(after.ui);
+  if (frame.anchor === undefined || after.held !== undefined) return after;
+  const ids = rowIds(after, frame);
+  const index = locate(ids, frame.anchor);
+  const moved = index - locate(rowIds(before, frame), frame.anchor);
+  if (moved === 0) return after;
+  const scroll = follow(frame.scroll + moved, index, after.ui.bodyRows, ids.length);
+  return withUi(after, { stack: replaceTop(after.ui, { ...frame, scroll }) });
+};
+
+const withNotice = (state: AppState, text: string, tone: NoticeTone): AppState => {
+  const notice: Notice = { text, tone, untilMs: state.nowMs + NOTICE_MS };
+  return withUi(state, { notice });
+};
+
+const expireNotice = (state: AppState): AppState =>
+  state.ui.notice !== undefined && state.ui.notice.untilMs <= state.nowMs
+    ? withUi(state, { notice: undefined })
+    : state;
+
+const withJob = (state: AppState, job: Job): AppState => {
+  const known = state.jobs.find((other) => other.id === job.id);
+  const jobs = known
+    ? state.jobs.map((other) => (other.id === job.id ? job : other))
+    : // An action from another console may be older than the latest one here.
+      [job, ...state.jobs].toSorted((one, other) => other.startedAtMs - one.startedAtMs).slice(0, JOBS_KEPT);
+  return { ...state, jobs };
+};
+
+const measured = (state: AppState, lines: number): AppState => {
+  const frame = topFrame(state.ui);
+  const scroll = Math.min(frame.scroll, lines);
+  return withUi(state, { pageLines: lines, stack: replaceTop(state.ui, { ...frame, scroll }) });
+};

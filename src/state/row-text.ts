@@ -1,0 +1,115 @@
+/** Renders the selected row as one line of plain text, for the clipboard. */
+
+import { pendingText } from '../act/plan/pending-jobs.ts';
+import { operationName } from '../act/plan/rollout-text.ts';
+import { isFromJournal } from '../diagnose/logs/unit-records.ts';
+import { reasonText } from '../diagnose/reasons/text.ts';
+import { isAct } from '../history/incident/act-events.ts';
+import { targetName } from '../model/actions/action-name.ts';
+import { instanceId } from '../model/inventory.ts';
+import { refOf } from '../model/resource-ref.ts';
+import { formatClock } from '../model/text/durations.ts';
+import { bootText } from './boot.ts';
+import { impactText } from './impact.ts';
+import { selectedOperation } from './operations.ts';
+import {
+  eventRowId,
+  eventRowsOf,
+  eventSubject,
+  fleetRowsOf,
+  jobRowId,
+  selectedGroup,
+  selectedQueued,
+  selectedRow,
+  selectedStep,
+  selectedSubject,
+} from './rows.ts';
+import { type AppState, shown, topFrame } from './state.ts';
+import { stopOf, whatIfOf } from './what-if.ts';
+
+const joined = (...words: readonly (string | undefined)[]): string =>
+  words.filter((word) => word !== undefined && word !== '').join(' ');
+
+/** "chainfire@node02 down exit 3, 5 restarts"; undefined when nothing is selected. */
+export const rowText = (state: AppState): string | undefined => {
+  const id = selectedRow(state);
+  const { view } = topFrame(state.ui);
+  switch (view) {
+    case 'events': {
+      const event = eventRowsOf(state).find((other) => eventRowId(other) === id);
+      if (event === undefined) return undefined;
+      const clock = formatClock(event.atMs, state.utcOffsetMinutes);
+      return isAct(event)
+        ? joined(clock, event.act.what, event.reason)
+        : joined(
+            clock,
+            eventSubject(event),
+            event.from,
+            event.from === undefined ? undefined : '→',
+            isFromJournal(event) ? undefined : event.to,
+            event.reason,
+          );
+    }
+    case 'jobs': {
+      const job = state.jobs.find((other) => jobRowId(other) === id);
+      if (job !== undefined) return `${job.plan.commandLines.join('; ')}  # ${job.words}`;
+      const queued = selectedQueued(state);
+      if (queued !== undefined) return `${pendingText(queued.job)} on ${queued.node}`;
+      const operation = selectedOperation(state);
+      return operation && joined(operationName(operation.plan), '#', operation.words);
+    }
+    case 'nodes': {
+      const group = selectedGroup(state);
+      return group
+        ? joined(group.name, group.verdict, group.words)
+        : subjectText(state, selectedSubject(state));
+    }
+    case 'first-boot':
+      return bootText(state, id);
+    case 'impact':
+      return impactText(state);
+    case 'steps': {
+      const step = selectedStep(state);
+      return step && joined(step.words, ' # ', step.why);
+    }
+    case 'what-if': {
+      const subject = selectedSubject(state);
+      const stop = stopOf(state, subject);
+      if (stop === undefined) return undefined;
+      const name = stop.kind === 'service' ? stop.service : targetName(stop);
+      return `if ${name} stops: ${whatIfOf(state, stop).sentence}`;
+    }
+    default:
+      return subjectText(state, selectedSubject(state));
+  }
+};
+
+const subjectText = (state: AppState, id: string | undefined): string | undefined => {
+  const { cluster } = shown(state);
+  const ref = refOf(id);
+  switch (ref?.kind) {
+    case 'step':
+      return bootText(state, id);
+    case 'instance': {
+      const instance = cluster.instances.get(instanceId(ref.service, ref.node));
+      return instance && joined(instance.id, instance.verdict, reasonText(instance.reason));
+    }
+    case 'service': {
+      const service = cluster.services.get(ref.service);
+      return service && joined(service.name, service.verdict, reasonText(service.reason));
+    }
+    case 'node': {
+      const node = cluster.nodes.get(ref.node);
+      const row = fleetRowsOf(state).find((one) => one.node === ref.node);
+      return node === undefined
+        ? row && joined(row.node, row.verdict, row.words)
+        : joined(node.name, node.verdict, reasonText(node.reason));
+    }
+    case 'level': {
+      const level = cluster.levels.find(({ number }) => number === ref.level);
+      return level && joined(`level ${level.number}`, level.title, level.verdict);
+    }
+    default:
+      return undefined;
+  }
+};

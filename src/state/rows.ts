@@ -1,0 +1,324 @@
+/** Computes the rows of each view as the screen shows them now. Pure. */
+
+import { type FleetRow, filteredRows, fleetRows } from '../diagnose/fleet/rows.ts';
+import { countVerdicts } from '../diagnose/health/rollup.ts';
+import type { NextStep } from '../diagnose/next-steps/model.ts';
+import { reasonText } from '../diagnose/reasons/text.ts';
+import { filterOf } from '../diagnose/tree/filter.ts';
+import { causeRow, type TreeRow, treeRows } from '../diagnose/tree/rows.ts';
+import { inOrderOfTime, isAct } from '../history/incident/act-events.ts';
+import type { ActionTarget, Job } from '../model/action.ts';
+import type { ClusterEvent, InstanceState, NodeState, Verdict } from '../model/cluster.ts';
+import { type ClusterNode, instanceId, type NodeName } from '../model/inventory.ts';
+import { partsOf, refOf } from '../model/resource-ref.ts';
+import type { Operation } from '../model/rollout.ts';
+import { serviceByName, stepByName } from '../model/topology/graph.ts';
+import { isTagged, nodesByTag } from '../model/topology/tags.ts';
+import { actEventsOf } from './acts.ts';
+import { bootRowIds, holderRow } from './boot.ts';
+import { jobEntries } from './jobs.ts';
+import { nextStepId, nextStepsOf } from './next-steps.ts';
+import { groupNodes, type NodeGroup } from './node-groups.ts';
+import { type QueueRow, queueRowsOf } from './queue.ts';
+import { locate } from './selection.ts';
+import {
+  type AppState,
+  type Entry,
+  type ResourceId,
+  type Shown,
+  shown,
+  topFrame,
+  type ViewState,
+} from './state.ts';
+import { subjectOf } from './subjects.ts';
+import { foldedLevelsOf, unfoldedOf } from './unfolded.ts';
+
+/** Computes a value once for each state: a single frame needs the same rows many times. */
+const oncePerState = <Value extends object>(compute: (state: AppState) => Value) => {
+  const known = new WeakMap<AppState, Value>();
+  return (state: AppState): Value => {
+    const value = known.get(state) ?? compute(state);
+    known.set(state, value);
+    return value;
+  };
+};
+
+/** Rows of the tree view. */
+export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
+  if (state.fleet !== undefined) return [];
+  const anchored = refOf(state.ui.stack[0].anchor?.id);
+  const rows = treeRows({
+    topology: state.topology,
+    inventory: state.inventory,
+    cluster: shown(state).cluster,
+    mode: state.ui.treeMode,
+    unfolded: unfoldedOf(state),
+    keptNode: anchored?.kind === 'node' ? anchored.node : undefined,
+    foldedLevels: foldedLevelsOf(state),
+    filter: state.ui.filter.text,
+    onlyBroken: state.ui.onlyBroken,
+  });
+  return state.ui.compact ? rows.filter((row) => row.kind !== 'level') : rows;
+});
+
+/** Rows of the home view if only Prometheus knows the nodes: those that are not healthy. */
+export const fleetRowsOf = oncePerState((state): readonly FleetRow[] => {
+  const fleet = shown(state).fleet?.fleet;
+  return fleet === undefined ? [] : filteredRows(fleetRows(fleet, state.topology), state.ui.filter.text);
+});
+
+/** The nodes that pass the filter. */
+const nodesShown = (state: AppState, nodes: readonly ClusterNode[]): readonly NodeState[] => {
+  const { cluster } = shown(state);
+  const matches = filterOf(state.ui.filter.text);
+  const titles = new Map(state.topology.services.map(({ name, title }) => [name, title]));
+  return nodes.flatMap((node) => {
+    const found = cluster.nodes.get(node.name);
+    if (found === undefined) return [];
+    if (state.ui.onlyBroken && found.verdict === 'ok') return [];
+    const services = node.services.map((name) => `${name} ${titles.get(name)}`);
+    const text = [node.name, ...node.tags, found.verdict, reasonText(found.reason), ...services].join(' ');
+    return (matches?.(text, node.tags) ?? true) ? [found] : [];
+  });
+};
+
+/** Heading above the nodes of one tag, or above those without a tag. */
+export type TagRow = {
+  readonly kind: 'tag';
+  readonly id: ResourceId;
+  readonly words: string;
+  readonly nodes: number;
+  /** Counts all nodes of the tag, even those that the filter hides. */
+  readonly counts: Readonly<Record<Verdict, number>>;
+};
+
+type GroupRow = NodeGroup & { readonly kind: 'group'; readonly isFolded: boolean };
+
+export type NodeRow =
+  | TagRow
+  | GroupRow
+  | { readonly kind: 'node'; readonly id: ResourceId; readonly node: NodeState };
+
+const nodeRow = (node: NodeState): NodeRow => ({ kind: 'node', id: nodeRowId(node.name), node });
+
+/** Up to this many nodes, each has a row of its own. */
+const UNGROUPED_MAX = 20;
+
+/**
+ * The node under the cursor keeps its row even in a folded group. Otherwise a recovery would move the cursor, and the
+ * next action would apply to another node.
+ */
+const groupedRows = (state: AppState, nodes: readonly NodeState[]): readonly NodeRow[] => {
+  const held = state.ui.stack.find(({ view }) => view === 'nodes')?.anchor?.id;
+  return groupNodes(nodes, shown(state).cluster).flatMap((group): readonly NodeRow[] => {
+    const rows = group.nodes.map(nodeRow);
+    if (rows.length === 1) return rows;
+    const isFolded = !state.ui.unfolded.has(group.id);
+    return [{ ...group, kind: 'group', isFolded }, ...rows.filter(({ id }) => !isFolded || id === held)];
+  });
+};
+
+/** Rows of the nodes view: few nodes in the inventory's order, many by their trouble; by tag on request. */
+export const nodeRowsOf = oncePerState((state): readonly NodeRow[] => {
+  const { inventory, ui } = state;
+  if (!ui.byTag || !isTagged(inventory)) {
+    const nodes = nodesShown(state, inventory.nodes);
+    return nodes.length > UNGROUPED_MAX ? groupedRows(state, nodes) : nodes.map(nodeRow);
+  }
+  const { cluster } = shown(state);
+  return nodesByTag(inventory.nodes).flatMap(({ tag, nodes }): readonly NodeRow[] => {
+    const rows = nodesShown(state, nodes).map(nodeRow);
+    if (rows.length === 0) return [];
+    const counts = countVerdicts(nodes.flatMap(({ name }) => cluster.nodes.get(name) ?? []));
+    const words = tag === undefined ? 'no tag' : `@${tag}`;
+    return [{ kind: 'tag', id: `tag:${tag ?? ''}`, words, nodes: nodes.length, counts }, ...rows];
+  });
+});
+
+/** The name of an event's subject. */
+export const eventSubject = (event: ClusterEvent): string => {
+  const { subject } = event;
+  switch (subject.kind) {
+    case 'instance':
+      return subject.id;
+    case 'node':
+    case 'service':
+      return subject.name;
+    case 'cluster':
+      return 'cluster';
+    default:
+      return subject satisfies never;
+  }
+};
+
+/** The tags of the event's node; empty if the event is not about one node. */
+const eventTags = ({ inventory }: AppState, { subject }: ClusterEvent): readonly string[] => {
+  if (subject.kind !== 'instance' && subject.kind !== 'node') return [];
+  const name = subject.kind === 'node' ? subject.name : partsOf(subject.id).node;
+  return inventory.nodes.find((node) => node.name === name)?.tags ?? [];
+};
+
+/**
+ * Rows of the events view, newest first, with what operators did. For the time before the console was opened, the
+ * journals tell.
+ */
+export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
+  const matches = filterOf(state.ui.filter.text);
+  const isWanted = (event: ClusterEvent): boolean =>
+    matches?.(
+      isAct(event)
+        ? `${event.act.what} ${event.reason}`
+        : `${eventSubject(event)} ${event.from ?? ''} ${event.to} ${event.reason}`,
+      eventTags(state, event),
+    ) ?? true;
+  const { events, facts } = shown(state);
+  const older = state.journals.filter(({ atMs }) => atMs < facts.startedAtMs);
+  return inOrderOfTime([...state.later, ...events, ...older], actEventsOf(state)).filter(
+    (event) => !(state.ui.onlyBroken && event.to === 'ok') && isWanted(event),
+  );
+});
+
+export const eventRowId = (event: ClusterEvent): ResourceId =>
+  isAct(event) ? `act:${event.act.id}` : `event:${event.seq}`;
+export const jobRowId = (job: Job): ResourceId => `job:${job.id}`;
+export const operationRowId = ({ id }: Operation): ResourceId => `operation:${id}`;
+export const entryRowId = (entry: Entry): ResourceId =>
+  entry.kind === 'job' ? jobRowId(entry.job) : operationRowId(entry.operation);
+export const nodeRowId = (node: string): ResourceId => `node:${node}`;
+
+/** Ids of the rows that the cursor can reach in this view, top to bottom; empty for pages that only scroll. */
+export const rowIds = (state: AppState, frame: ViewState): readonly ResourceId[] => {
+  switch (frame.view) {
+    case 'tree':
+      return state.fleet === undefined
+        ? treeRowsOf(state).map((row) => row.id)
+        : fleetRowsOf(state).map(({ node }) => nodeRowId(node));
+    case 'nodes':
+      return nodeRowsOf(state).map((row) => row.id);
+    case 'events':
+      return eventRowsOf(state).map(eventRowId);
+    case 'jobs':
+      return [...jobEntries(state).map(entryRowId), ...queueRowsOf(state).map((row) => row.id)];
+    case 'steps':
+      return nextStepsOf(state).map(nextStepId);
+    case 'first-boot':
+      return bootRowIds(state);
+    default:
+      return [];
+  }
+};
+
+/**
+ * The id of the row under the cursor. Until the operator moves it, it follows the cause in the unfiltered tree, and the
+ * node that holds things up in a boot.
+ */
+export const selectedRow = (state: AppState): ResourceId | undefined => {
+  const frame = topFrame(state.ui);
+  const ids = rowIds(state, frame);
+  const isFollowing = frame.view === 'tree' && frame.anchor === undefined && state.ui.filter.text === '';
+  const cause = isFollowing ? causeRow(treeRowsOf(state), shown(state).cluster) : undefined;
+  const holder = frame.view === 'first-boot' && frame.anchor === undefined ? holderRow(state) : undefined;
+  return cause?.id ?? holder ?? ids[locate(ids, frame.anchor)];
+};
+
+/** The group under the cursor of the nodes view. */
+export const selectedGroup = (state: AppState): GroupRow | undefined => {
+  if (topFrame(state.ui).view !== 'nodes') return undefined;
+  const id = selectedRow(state);
+  return nodeRowsOf(state).find((row): row is GroupRow => row.kind === 'group' && row.id === id);
+};
+
+/** The change under the cursor of the events view. */
+export const selectedEvent = (state: AppState): ClusterEvent | undefined => {
+  if (topFrame(state.ui).view !== 'events') return undefined;
+  const id = selectedRow(state);
+  return eventRowsOf(state).find((event) => eventRowId(event) === id);
+};
+
+/** The systemd job under the cursor of the jobs view. */
+export const selectedQueued = (state: AppState): QueueRow | undefined => {
+  const id = selectedRow(state);
+  return queueRowsOf(state).find((row) => row.id === id);
+};
+
+/** The selected node, if only Prometheus knows it so far. */
+export const nodeToWatch = (state: AppState): NodeName | undefined => {
+  const ref = refOf(selectedSubject(state));
+  const isKnown = ref?.kind !== 'node' || state.cluster.nodes.has(ref.node);
+  return state.fleet === undefined || isKnown ? undefined : ref.node;
+};
+
+/** The proposed step under the cursor of the next-steps view. */
+export const selectedStep = (state: AppState): NextStep | undefined => {
+  const id = selectedRow(state);
+  return nextStepsOf(state).find((step) => nextStepId(step) === id);
+};
+
+/**
+ * The subject that `enter` opens and `r` acts on: that of the selected row, cell, event or action, or of the open page.
+ */
+export const selectedSubject = (state: AppState): ResourceId | undefined => {
+  const frame = topFrame(state.ui);
+  const id = frame.view === 'detail' || frame.view === 'what-if' ? frame.subject : selectedRow(state);
+  if (id === undefined) return undefined;
+  switch (frame.view) {
+    case 'nodes':
+      if (refOf(id)?.kind !== 'node') return undefined;
+      return frame.column === undefined ? id : `instance:${frame.column}@${id.slice('node:'.length)}`;
+    case 'events':
+      return eventTarget(state, selectedEvent(state));
+    case 'jobs': {
+      const job = state.jobs.find((other) => jobRowId(other) === id);
+      const target =
+        job?.plan.target ??
+        selectedQueued(state)?.target ??
+        presentTarget(state.operations.find((one) => operationRowId(one) === id));
+      return target && subjectOf(target);
+    }
+    case 'steps': {
+      const step = selectedStep(state);
+      const target = step?.action?.target ?? step?.about;
+      return target && subjectOf(target);
+    }
+    default:
+      return id;
+  }
+};
+
+/** The target of the rollout's running step; otherwise of the next, the last or the first one. */
+const presentTarget = (operation: Operation | undefined): ActionTarget | undefined => {
+  const steps = operation?.steps ?? [];
+  const step =
+    steps.find(({ state }) => state === 'running') ??
+    steps.find(({ state }) => state === 'waiting') ??
+    steps.findLast(({ state }) => state === 'ended') ??
+    steps[0];
+  return step?.plan.target;
+};
+
+const eventTarget = ({ topology }: AppState, event: ClusterEvent | undefined): ResourceId | undefined => {
+  if (event === undefined) return undefined;
+  const { subject } = event;
+  switch (subject.kind) {
+    case 'instance': {
+      const { name, node } = partsOf(subject.id);
+      // An action may be on a step, or on a unit that has no page.
+      if (!isAct(event) || serviceByName(topology, name) !== undefined) return `instance:${subject.id}`;
+      return stepByName(topology, name) === undefined ? nodeRowId(node) : `step:${subject.id}`;
+    }
+    case 'node':
+      return nodeRowId(subject.name);
+    case 'service':
+      return `service:${subject.name}`;
+    case 'cluster':
+      return undefined;
+    default:
+      return subject satisfies never;
+  }
+};
+
+/** The instance that a subject names, if it exists. */
+export const instanceOfSubject = (from: Shown, id: ResourceId | undefined): InstanceState | undefined => {
+  const ref = refOf(id);
+  return ref?.kind === 'instance' ? from.cluster.instances.get(instanceId(ref.service, ref.node)) : undefined;
+};

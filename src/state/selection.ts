@@ -1,0 +1,50 @@
+/** Locates the cursor in a list whose rows appear and disappear. Pure arithmetic on ids. */
+import { type ResourceRef, refOf } from '../model/resource-ref.ts';
+import type { Anchor, ResourceId } from './state.ts';
+
+const clamp = (value: number, low: number, high: number): number => Math.min(Math.max(value, low), high);
+
+/** The parent row: an instance's service. Undefined for rows without a parent. */
+export const parentOf = (id: ResourceId): ResourceId | undefined => {
+  const ref = refOf(id);
+  return ref?.kind === 'instance' ? `service:${ref.service}` : undefined;
+};
+
+const isHeading = (ref: ResourceRef | undefined): boolean => ref?.kind === 'level' || ref?.kind === 'tag';
+
+/** The row that the cursor starts on: the first one that is not a heading. */
+const firstOf = (ids: readonly ResourceId[]): number =>
+  Math.max(
+    0,
+    ids.findIndex((id) => !isHeading(refOf(id))),
+  );
+
+/** Moves off a tag's heading, which has no details and no actions. Below each heading is a node. */
+export const offHeading = (ids: readonly ResourceId[], index: number, by = 1): number => {
+  if (refOf(ids[index])?.kind !== 'tag') return index;
+  return by < 0 && index > 0 ? index - 1 : index + 1;
+};
+
+/**
+ * Index of the row under the cursor: the anchored row, otherwise its parent, otherwise the row that took its place. -1
+ * only if there are no rows.
+ */
+export const locate = (ids: readonly ResourceId[], anchor: Anchor | undefined): number => {
+  if (ids.length === 0) return -1;
+  if (anchor === undefined) return firstOf(ids);
+  const exact = ids.indexOf(anchor.id);
+  if (exact >= 0) return exact;
+  const parent = parentOf(anchor.id);
+  const held = parent === undefined ? -1 : ids.indexOf(parent);
+  return held >= 0 ? held : offHeading(ids, clamp(anchor.index, 0, ids.length - 1));
+};
+
+/** The first visible row, chosen so that row `index` is visible with as little scrolling as possible. */
+export const follow = (scroll: number, index: number, height: number, count: number): number => {
+  const last = Math.max(0, count - height);
+  if (height <= 0) return 0;
+  const top = clamp(scroll, 0, last);
+  if (index < 0) return top;
+  if (index < top) return index;
+  return index >= top + height ? Math.min(last, index - height + 1) : top;
+};

@@ -1,0 +1,102 @@
+/** Manages the stack of views: opens and closes them, and remembers the cursor in each. */
+import { refOf } from '../model/resource-ref.ts';
+import { toggledBoot } from './boot.ts';
+import { noteEnds } from './jobs.ts';
+import { dropMarks } from './marks.ts';
+import { moveColumn } from './move.ts';
+import { replaceTop, withUi } from './outcome.ts';
+import { selectedGroup, selectedRow, selectedSubject } from './rows.ts';
+import { type AppState, frameOf, isPage, topFrame, type Ui, type ViewId, type ViewState } from './state.ts';
+import { stopOf } from './what-if.ts';
+
+export const push = (state: AppState, frame: ViewState): AppState => {
+  const [first, ...rest] = state.ui.stack;
+  return withUi(state, { stack: [first, ...rest, frame], pageLines: 0 });
+};
+
+export const open = (state: AppState): AppState => {
+  const group = selectedGroup(state);
+  if (group !== undefined) return moveColumn(state, group.isFolded ? 1 : -1);
+  const subject = selectedSubject(state);
+  if (refOf(subject)?.kind === 'summary') return withUi(state, { onlyBroken: false });
+  return subject === undefined ? state : push(state, frameOf('detail', subject));
+};
+
+export const openWhatIf = (state: AppState): AppState => {
+  const subject = selectedSubject(state);
+  return stopOf(state, subject) === undefined ? state : push(state, frameOf('what-if', subject));
+};
+
+/** In the first-boot view nodes unfold; services and steps open as a page. */
+export const toggle = (state: AppState): AppState => {
+  const unfolded = toggledBoot(state, selectedRow(state));
+  return unfolded === undefined ? open(state) : withUi(state, { unfolded });
+};
+
+/** Opens or closes the help, and clears its search. */
+export const toggleHelp = (state: AppState): AppState =>
+  topFrame(state.ui).view === 'help'
+    ? back(withHelpSearch(state, '', false))
+    : push(withUi(withHelpSearch(state, '', false), { helpInFull: false }), frameOf('help'));
+
+/** Changes from the card of keys to a sentence for each, from its top. */
+export const explainKeys = (state: AppState): AppState =>
+  withUi(state, {
+    helpInFull: true,
+    stack: replaceTop(state.ui, { ...topFrame(state.ui), scroll: 0 }),
+  });
+
+/** Sets the search of the help. A new text matches other lines, so the page starts at its top again. */
+export const withHelpSearch = (state: AppState, text: string, editing: boolean): AppState => {
+  const { stack, helpSearch } = state.ui;
+  const top = topFrame(state.ui);
+  const isAsBefore = text === helpSearch.text || top.view !== 'help';
+  return withUi(state, {
+    helpSearch: { text, editing },
+    stack: isAsBefore ? stack : replaceTop(state.ui, { ...top, scroll: 0 }),
+  });
+};
+
+/**
+ * Goes one step back. In the help, clears the search first. Otherwise closes the top view. On the home view,
+ * acknowledges ended actions, or else clears the marks, the filter, or the switch that hides healthy rows. At last,
+ * it lets the cursor follow the cause again.
+ */
+export const back = (before: AppState): AppState => {
+  const [first, ...rest] = before.ui.stack;
+  const top = rest.at(-1);
+  const state = top === undefined || top.view === 'jobs' ? noteEnds(before) : before;
+  if (top?.view === 'help' && state.ui.helpSearch.text !== '') return withHelpSearch(state, '', false);
+  if (top !== undefined) {
+    return withUi(state, {
+      stack: [first, ...rest.slice(0, -1)],
+      remembered: rememberedRows(state.ui),
+      pageLines: 0,
+    });
+  }
+  if (state !== before) return state;
+  if (state.ui.marks.size > 0) return dropMarks(state);
+  if (state.ui.filter.text !== '') return withUi(state, { filter: { text: '', editing: false } });
+  if (state.ui.onlyBroken) return withUi(state, { onlyBroken: false });
+  // In the past, the key returns to now instead.
+  if (first.anchor === undefined || state.mode.source === 'past') return state;
+  return withUi(state, { stack: [{ ...first, anchor: undefined }] });
+};
+
+const rememberedRows = (ui: Ui): Ui['remembered'] => {
+  const kept = new Map(ui.remembered);
+  for (const frame of ui.stack) {
+    if (!isPage(frame.view)) kept.set(frame.view, frame);
+  }
+  return kept;
+};
+
+export const show = (before: AppState, view: ViewId): AppState => {
+  // The jobs view shows how each action ended, so opening or leaving it acknowledges those ends.
+  const isRead = view === 'jobs' || topFrame(before.ui).view === 'jobs';
+  const state = isRead ? noteEnds(before) : before;
+  const remembered = rememberedRows(state.ui);
+  const home = state.ui.stack[0];
+  const frame = remembered.get(view) ?? frameOf(view);
+  return withUi(state, { remembered, stack: view === 'tree' ? [home] : [home, frame], pageLines: 0 });
+};

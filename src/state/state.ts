@@ -1,0 +1,275 @@
+/** Defines the application state: facts, the verdicts from them, events, actions, and the user interface. */
+
+import type { CutOffRollout } from '../act/audit/cut-off.ts';
+import type { FleetReport } from '../diagnose/fleet/headline.ts';
+import type { JournalEvent } from '../diagnose/logs/unit-records.ts';
+import type { Act } from '../history/incident/acts.ts';
+import type { OverTrouble } from '../history/incident/troubled-times.ts';
+import type { Job, Plan } from '../model/action.ts';
+import type { Banner } from '../model/appearance.ts';
+import type { ClusterEvent, ClusterFacts, ClusterState, JudgeOptions, Verdict } from '../model/cluster.ts';
+import type { InstanceId, Inventory, NodeName } from '../model/inventory.ts';
+import type { Problem } from '../model/problem.ts';
+import type { Operation, OperationPlan } from '../model/rollout.ts';
+import type { ServiceName, Topology } from '../model/topology.ts';
+import type { LogsState } from './logs/state.ts';
+import { MAIN_VIEW_SPECS, MAIN_VIEWS, type MainView } from './main-views.ts';
+
+export type ViewId = MainView | 'detail' | 'what-if' | 'steps' | 'logs' | 'help';
+
+/**
+ * Names what a row or a detail page is about: `level:1`, `service:chainfire`, `instance:chainfire@node02`,
+ * `node:node02`, `event:17`, `job:3`.
+ */
+export type ResourceId = string;
+
+/** The row under the cursor: its id, and its index for when that row is gone. */
+export type Anchor = { readonly id: ResourceId; readonly index: number };
+
+/** One view on the stack, with its own cursor and scroll position. */
+export type ViewState = {
+  readonly view: ViewId;
+  /** Undefined: the first row, whichever it is; in the tree, the row of the cause. */
+  readonly anchor: Anchor | undefined;
+  /** The first visible line. Renderers clamp it, because only they know the number of lines. */
+  readonly scroll: number;
+  /** Nodes view: the service under the cursor; undefined: the node itself. */
+  readonly column: ServiceName | undefined;
+  /** Detail and what-if pages: their subject. */
+  readonly subject: ResourceId | undefined;
+};
+
+export type NoticeTone = 'info' | 'refused' | 'good' | 'bad';
+export type Notice = { readonly text: string; readonly tone: NoticeTone; readonly untilMs: number };
+
+/** The operator's reason. Where the configuration requires one, it is asked for before anything else. */
+export type Why = { readonly text: string; readonly given: boolean };
+
+type Question = {
+  readonly why?: Why;
+  /** The question that was on screen while the keyboard was quiet: only that one accepts a yes. */
+  readonly seen?: unknown;
+};
+
+/** Holds the plan as it was shown: rows may change while the dialog is open, the plan does not. */
+export type ActionDialog = Question & {
+  readonly kind: 'confirm';
+  readonly plan: Plan;
+  /** Why this instance is the target although it was not the selected row: "the only one of 3 that is down". */
+  readonly chosen?: string;
+  /** What others recently did to the same targets, as sentences. */
+  readonly recent?: readonly string[];
+  /** The plan was refused at first, and became possible while the dialog was open. */
+  readonly wasRefused?: true;
+  /** The page shown when the dialog has more lines than fit. Any integer; it wraps around at the last page. */
+  readonly page?: number;
+  readonly typed: string;
+};
+
+export type OperationDialog = Question & {
+  readonly kind: 'operation';
+  readonly plan: OperationPlan;
+  /** As in `ActionDialog`. */
+  readonly recent?: readonly string[];
+  readonly wasRefused?: true;
+  readonly page?: number;
+  readonly typed: string;
+};
+
+/** Asks before a shell opens on a node: what is typed there runs there. */
+type ShellDialog = Question & { readonly kind: 'shell'; readonly node: NodeName };
+
+/** Asks before a rollout is resumed or ended, a waiting job is taken back, or a job is no longer watched. */
+export type SteerDialog = Question & {
+  readonly kind: 'steer';
+  readonly how: 'resume' | 'abort' | 'take-back' | 'unwatch';
+  readonly id: string;
+  readonly name: string;
+};
+
+/** A question without a plan: it has no text to type, and no pages. */
+export type PlainDialog = ShellDialog | SteerDialog;
+
+export type Dialog = ActionDialog | OperationDialog | PlainDialog;
+
+/**
+ * Keys that are ignored until the keyboard is quiet. `all`: every key, because it was typed for another program.
+ * `text`: characters that continue a text which closed a question. `answers`: a second no after the question.
+ */
+export type Ignored = 'all' | 'text' | 'answers';
+
+/** The search of the command palette. */
+type Palette = {
+  readonly text: string;
+  /** The entry under the cursor; undefined: the first, whichever it is. */
+  readonly at: string | undefined;
+};
+
+type TreeMode = 'levels' | 'dependencies';
+
+export type Ui = {
+  /** Never empty; the last view is on screen. */
+  readonly stack: readonly [ViewState, ...ViewState[]];
+  /** Cursor and scroll position of views that are not on the stack. */
+  readonly remembered: ReadonlyMap<ViewId, ViewState>;
+  readonly unfolded: ReadonlySet<ResourceId>;
+  readonly filter: { readonly text: string; readonly editing: boolean };
+  /** The search in the help. */
+  readonly helpSearch: { readonly text: string; readonly editing: boolean };
+  /** The help explains each key; otherwise it shows the card of keys. */
+  readonly helpInFull: boolean;
+  readonly onlyBroken: boolean;
+  /** Targets of the next action, instead of the selected row. */
+  readonly marks: ReadonlySet<InstanceId>;
+  readonly treeMode: TreeMode;
+  /** The first-boot view opens by itself at most once. `open`: it has, and no key was pressed since. */
+  readonly autoBoot: 'due' | 'open' | 'over';
+  /** The nodes view groups the nodes by their first tag. */
+  readonly byTag: boolean;
+  readonly dialog: Dialog | undefined;
+  /** Set while the palette is open. */
+  readonly palette: Palette | undefined;
+  readonly notice: Notice | undefined;
+  /** A hint for new users is shown, until a key is pressed. */
+  readonly hint: boolean;
+  /** Ids of ended actions whose end the operator has acknowledged. */
+  readonly noted: ReadonlySet<string>;
+  /** Another program has the terminal, or is about to get it: keys typed now are not for the console. */
+  readonly away: boolean;
+  readonly ignored: Ignored | undefined;
+  /** Rows of the body, for paging and for keeping the cursor visible. */
+  readonly bodyRows: number;
+  /** The terminal is small: headings of levels are left out. */
+  readonly compact: boolean;
+  /** The terminal is large: broken services unfold by themselves. */
+  readonly roomy: boolean;
+  /** As the open view has measured: by how many lines a page can scroll, or how many lines of a log fill the screen. */
+  readonly pageLines: number;
+};
+
+/** What the size of the terminal decides. A terminal is not large unless `roomy` is set. */
+export type Room = Pick<Ui, 'bodyRows' | 'compact'> & Partial<Pick<Ui, 'roomy'>>;
+
+/** Configured keys by command name, in the notation of src/state/keys. An empty list leaves the command without a key. */
+export type KeyMap = ReadonlyMap<string, readonly string[]>;
+
+/** How the console runs. */
+export type Mode = {
+  readonly readOnly: boolean;
+  /** `past`: a recording is played, and nothing can be changed. */
+  readonly source: 'live' | 'demo' | 'past';
+  /** Every action requires a reason. */
+  readonly needsReason?: boolean;
+  /** How many targets of a rollout are handled at a time; 1 by default. */
+  readonly batch?: number;
+  /** The operator's own keys. */
+  readonly keys?: KeyMap;
+  readonly banner?: Banner;
+  /** Only Prometheus knows the nodes. */
+  readonly isFleet?: true;
+  /** The configuration comes from command-line flags alone: there is no file to read again. */
+  readonly isFileless?: true;
+  /** Why there is no past to look at: "recording is off: …". */
+  readonly unrecorded?: string;
+};
+
+/** An action that is a step of a rollout is reported with the rollout. */
+export type Entry =
+  | { readonly kind: 'job'; readonly job: Job }
+  | { readonly kind: 'operation'; readonly operation: Operation };
+
+/** What is told of now while a live console shows the past. */
+export type Present = {
+  readonly verdict: Verdict;
+  readonly sentence: string;
+  /** Actions of this console that still run. */
+  readonly running: readonly Entry[];
+};
+
+/** What the screen shows: the live state, or the copy made when the operator paused. */
+export type Shown = {
+  readonly facts: ClusterFacts;
+  readonly cluster: ClusterState;
+  /** Set if only Prometheus knows the nodes. The inventory then holds those that were opened. */
+  readonly fleet: FleetReport | undefined;
+  /** Newest first. */
+  readonly events: readonly ClusterEvent[];
+  readonly nowMs: number;
+};
+
+/** The status of the last configuration change, while there is something to report. */
+export type ConfigStatus =
+  /** The new configuration is invalid, and the previous one stays active. Problems are in the order of the file. */
+  | { readonly kind: 'bad'; readonly problems: readonly Problem[] }
+  /** The new configuration is applied when this action has ended: "restart chainfire@node01". */
+  | { readonly kind: 'waiting'; readonly until: string };
+
+/** The result of reading the configuration again. */
+export type Reloaded = 'holds' | 'waits' | 'unchanged' | 'bad';
+
+export type AppState = Shown & {
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly options: JudgeOptions;
+  /** Newest first. */
+  readonly jobs: readonly Job[];
+  /** Newest first. */
+  readonly operations: readonly Operation[];
+  /** A rollout whose console ended before it did, as the audit tells. */
+  readonly cutOff?: CutOffRollout;
+  /** Set while the logs view is open. */
+  readonly logs: LogsState | undefined;
+  /** Number of logs opened so far. */
+  readonly logSessions: number;
+  readonly ui: Ui;
+  readonly mode: Mode;
+  readonly config: ConfigStatus | undefined;
+  /** Minutes east of UTC, for clock times. */
+  readonly utcOffsetMinutes: number;
+  /** Set while paused: what the screen shows. The rest of the state is still updated. */
+  readonly held: Shown | undefined;
+  /** What the nodes' journals tell, newest first; empty until the operator wants to know. */
+  readonly journals: readonly JournalEvent[];
+  /** What was done in the hours before the console was opened, newest first, as the audit tells. */
+  readonly earlierActs: readonly Act[];
+  /** What people did with sudo on the nodes themselves; empty until the operator wants to know. */
+  readonly actsByHand: readonly Act[];
+  /** The last trouble before the console was opened, until the operator has looked at the past. */
+  readonly earlier: OverTrouble | undefined;
+  /** In the past: what changed soon after the shown moment, newest first. */
+  readonly later: readonly ClusterEvent[];
+  /** What operators did then, oldest first. */
+  readonly laterActs: readonly Act[];
+  /** Set if this state is a moment of the past, and a live console goes on behind it. */
+  readonly now: Present | undefined;
+};
+
+export const frameOf = (view: ViewId, subject?: ResourceId): ViewState => ({
+  view,
+  anchor: undefined,
+  scroll: 0,
+  column: undefined,
+  subject,
+});
+
+/** True for pages that open on top of another view: they scroll, and have no rows. */
+export const isPage = (view: ViewId): boolean =>
+  view === 'detail' || view === 'what-if' || view === 'logs' || view === 'help';
+
+/** True for views without rows, whose keys scroll. */
+export const scrolls = (view: ViewId): boolean =>
+  isPage(view) || MAIN_VIEWS.some((one) => one === view && MAIN_VIEW_SPECS[one].scrolls);
+
+/** The view on screen. */
+export const topFrame = (ui: Ui): ViewState => ui.stack.at(-1) ?? ui.stack[0];
+
+/** True while the help shows only its card of keys. */
+export const showsHelpCard = ({ helpInFull, helpSearch }: Ui): boolean =>
+  !helpInFull && !helpSearch.editing && helpSearch.text === '';
+
+/** True while the search input of the help is open and on screen. */
+export const searchesHelp = ({ ui }: AppState): boolean =>
+  ui.helpSearch.editing && topFrame(ui).view === 'help';
+
+/** What the screen shows: the copy held while paused, otherwise the live state. */
+export const shown = (state: AppState): Shown => state.held ?? state;

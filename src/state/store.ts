@@ -1,0 +1,62 @@
+/** Creates the store: events go in, effects come out. No React, no clock, no I/O. */
+import { createStore } from 'zustand/vanilla';
+import { readable } from '../diagnose/facts/readable.ts';
+import type { Observation } from '../model/observation.ts';
+import type { AppEvent, Effect } from './events.ts';
+import { type AppInit, initialState } from './initial.ts';
+import { reduce } from './reduce.ts';
+import type { AppState } from './state.ts';
+
+export type AppStore = {
+  readonly getState: () => AppState;
+  /** Applies the event, notifies subscribers, then calls the effect handlers, in that order. */
+  readonly dispatch: (event: AppEvent) => void;
+  /** Calls the listener after every change; returns a function that unsubscribes it. */
+  readonly subscribe: (listener: (state: AppState, previous: AppState) => void) => () => void;
+  /** Adds a handler, which may dispatch events; returns a function that removes it. */
+  readonly onEffect: (handler: (effect: Effect) => void) => () => void;
+};
+
+/** Creates the store for one cluster. Its first state has no facts, so every verdict is unknown. */
+export const createAppStore = (init: AppInit): AppStore => createStoreFrom(initialState(init));
+
+/** Creates a store that begins with this state. */
+export const createStoreFrom = (first: AppState): AppStore => {
+  const store = createStore<AppState>(() => first);
+  const handlers = new Set<(effect: Effect) => void>();
+  return {
+    getState: store.getState,
+    subscribe: store.subscribe,
+    onEffect: (handler) => {
+      handlers.add(handler);
+      return () => handlers.delete(handler);
+    },
+    dispatch: (event) => {
+      const { state, effects } = reduce(store.getState(), event);
+      store.setState(state, true);
+      for (const effect of effects) for (const handler of handlers) handler(effect);
+    },
+  };
+};
+
+/** Has the store judge the observations, or only the time if there are none. Returns them as they could be judged. */
+export const dispatchObserved = (
+  store: AppStore,
+  all: readonly Observation[],
+  moment: Omit<Extract<AppEvent, { readonly kind: 'tick' }>, 'kind'>,
+): readonly Observation[] => {
+  const before = store.getState();
+  const eventOf = (observations: readonly Observation[]): AppEvent =>
+    observations.length === 0 ? { kind: 'tick', ...moment } : { kind: 'observed', observations, ...moment };
+  try {
+    store.dispatch(eventOf(all));
+    return all;
+  } catch (error) {
+    // They were judged: a subscriber has failed.
+    if (store.getState() !== before) throw error;
+  }
+  const { observations, faults } = readable(all, (some) => reduce(before, eventOf(some)));
+  store.dispatch(eventOf(observations));
+  for (const text of new Set(faults)) store.dispatch({ kind: 'notice', text, tone: 'bad' });
+  return observations;
+};

@@ -1,0 +1,282 @@
+/** Applies the commands of keys to the state; whatever reaches beyond the state is returned as an effect. */
+
+import { operationName } from '../act/plan/rollout-text.ts';
+import { actionName } from '../model/actions/action-name.ts';
+import { isVerb, type Verb } from '../model/actions/verbs.ts';
+import { confirm, editDialog, giveReason, turnDialog, UNSEEN, whyOf } from './dialog.ts';
+import type { Command, Destination } from './events.ts';
+import { jobPage, selectedJob } from './job-page.ts';
+import { editSearch, runLogsCommand } from './logs/reduce.ts';
+import { MAIN_VIEWS, type MainView } from './main-views.ts';
+import { toggleMarks } from './marks.ts';
+import { fold, move, moveColumn, pageStep, toFirst, unfold } from './move.ts';
+import { goToNextProblem } from './next-problem.ts';
+import {
+  hasEnded,
+  holdOperation,
+  markedFor,
+  restOfCutOff,
+  selectedOperation,
+  severalOf,
+  stepsLike,
+} from './operations.ts';
+import { type Outcome, withoutEffects, withUi } from './outcome.ts';
+import { resolveTarget } from './resolve-target.ts';
+import { rowText } from './row-text.ts';
+import { nodeToWatch, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
+import { resolveShellNode } from './shell-offer.ts';
+import { back, explainKeys, open, openWhatIf, show, toggle, toggleHelp, withHelpSearch } from './stack.ts';
+import { type AppState, type SteerDialog, searchesHelp, type ViewId } from './state.ts';
+import { visibleViews } from './visible-views.ts';
+
+/** Longest text of a filter or a search. */
+const TEXT_MAX = 80;
+
+/** Runs one command. A command that does not apply changes nothing; src/state/keys tells the user why. */
+export const runCommand = (state: AppState, command: Command): Outcome => {
+  const view = MAIN_VIEWS.find((one) => command === `view-${one}`);
+  if (view === undefined) return run(state, command as OtherCommand);
+  return { state: show(state, view), effects: view === 'events' ? [{ kind: 'read-journals' }] : [] };
+};
+
+/** The visible view that follows the open one in this order, round and round. A page counts as the view beneath it. */
+const viewAfter = (state: AppState, order: readonly ViewId[]): MainView => {
+  const now = state.ui.stack.map(({ view }) => order.indexOf(view)).findLast((place) => place >= 0) ?? 0;
+  const visible = visibleViews(state).toSorted((one, other) => order.indexOf(one) - order.indexOf(other));
+  return visible.find((view) => order.indexOf(view) > now) ?? visible[0] ?? 'tree';
+};
+
+type OtherCommand = Exclude<Command, `view-${string}`>;
+
+const run = (state: AppState, command: OtherCommand): Outcome => {
+  switch (command) {
+    case 'move-up':
+      return withoutEffects(move(state, -1));
+    case 'move-down':
+      return withoutEffects(move(state, 1));
+    case 'page-up':
+      return withoutEffects(move(state, -pageStep(state)));
+    case 'page-down':
+      return withoutEffects(move(state, pageStep(state)));
+    case 'half-page-up':
+      return withoutEffects(move(state, -Math.ceil(pageStep(state) / 2)));
+    case 'half-page-down':
+      return withoutEffects(move(state, Math.ceil(pageStep(state) / 2)));
+    case 'next-view':
+      return runCommand(state, `view-${viewAfter(state, MAIN_VIEWS)}`);
+    case 'previous-view':
+      return runCommand(state, `view-${viewAfter(state, MAIN_VIEWS.toReversed())}`);
+    case 'move-first':
+      return withoutEffects(toFirst(state));
+    case 'move-last':
+      return withoutEffects(move(state, Number.POSITIVE_INFINITY));
+    case 'open': {
+      const node = nodeToWatch(state);
+      return {
+        state: open(state),
+        effects: node === undefined ? [] : [{ kind: 'watch-node', node }],
+      };
+    }
+    case 'what-if':
+      return withoutEffects(openWhatIf(state));
+    case 'back': {
+      const after = back(state);
+      // Nothing is left to close but the past itself.
+      const isLeaving = after === state && state.now !== undefined;
+      return isLeaving ? { state, effects: [{ kind: 'travel', to: 'now' }] } : withoutEffects(after);
+    }
+    case 'fold':
+      return withoutEffects(fold(state));
+    case 'unfold':
+      return withoutEffects(unfold(state));
+    case 'column-left':
+      return withoutEffects(moveColumn(state, -1));
+    case 'column-right':
+      return withoutEffects(moveColumn(state, 1));
+    case 'next-steps':
+      return withoutEffects(show(state, 'steps'));
+    case 'take-step': {
+      const step = selectedStep(state);
+      if (step?.action === undefined) return withoutEffects(state);
+      const all = stepsLike(state, step);
+      return {
+        state,
+        effects: [
+          all === undefined
+            ? { kind: 'plan', request: step.action }
+            : { kind: 'plan-operation', request: all },
+        ],
+      };
+    }
+    case 'toggle':
+      return withoutEffects(toggle(state));
+    case 'help':
+      return withoutEffects(toggleHelp(state));
+    case 'help-in-full':
+      return withoutEffects(explainKeys(state));
+    case 'help-search':
+      return withoutEffects(withHelpSearch(state, state.ui.helpSearch.text, true));
+    case 'palette':
+      return withoutEffects(withUi(state, { palette: { text: '', at: undefined } }));
+    case 'palette-close':
+      return withoutEffects(withUi(state, { palette: undefined }));
+    case 'palette-up':
+    case 'palette-down':
+    case 'palette-page-up':
+    case 'palette-page-down':
+    case 'palette-choose':
+      // Only src/state/keys knows the list of entries: it sends the events `palette-at` and `chosen` instead.
+      return withoutEffects(state);
+    case 'filter':
+      return withoutEffects(withUi(state, { filter: { ...state.ui.filter, editing: true } }));
+    case 'only-broken':
+      return withoutEffects(withUi(state, { onlyBroken: !state.ui.onlyBroken }));
+    case 'next-problem':
+      return goToNextProblem(state);
+    case 'tree-mode':
+      return withoutEffects(
+        withUi(state, { treeMode: state.ui.treeMode === 'levels' ? 'dependencies' : 'levels' }),
+      );
+    case 'by-tag':
+      return withoutEffects(withUi(state, { byTag: !state.ui.byTag }));
+    case 'shell': {
+      const resolved = resolveShellNode(state);
+      if (resolved.kind !== 'node') return withoutEffects(state);
+      return withoutEffects(
+        withUi(state, { dialog: { kind: 'shell', node: resolved.node, ...whyOf(state) } }),
+      );
+    }
+    case 'log-in':
+      return { state: withUi(state, { away: true }), effects: [{ kind: 'log-in' }] };
+    case 'page-job': {
+      const page = jobPage(state);
+      return page === undefined
+        ? withoutEffects(state)
+        : { state: withUi(state, { away: true }), effects: [{ kind: 'page', ...page }] };
+    }
+    case 'cancel-job':
+      return cancelJob(state);
+    case 'cancel-queued': {
+      const target = selectedQueued(state)?.target;
+      return target === undefined
+        ? withoutEffects(state)
+        : { state, effects: [{ kind: 'plan', request: { verb: 'cancel', target } }] };
+    }
+    case 'hold-operation':
+      return holdOperation(state);
+    case 'continue-rollout': {
+      const request = restOfCutOff(state);
+      return { state, effects: typeof request === 'string' ? [] : [{ kind: 'plan-operation', request }] };
+    }
+    case 'mark':
+      return withoutEffects(toggleMarks(state));
+    case 'copy': {
+      const text = rowText(state);
+      return text === undefined
+        ? withoutEffects(state)
+        : { state, effects: [{ kind: 'copy', text }], notice: `copied: ${text}` };
+    }
+    case 'pause':
+      return withoutEffects({ ...state, held: state.held === undefined ? holdNow(state) : undefined });
+    case 'change-before':
+      return { state, effects: [{ kind: 'travel', to: changeBefore(state) }] };
+    case 'change-after':
+    case 'beginning':
+    case 'now':
+      return { state, effects: [{ kind: 'travel', to: command }] };
+    case 'reload':
+      return { state, effects: [{ kind: 'reload' }] };
+    case 'quit':
+      return { state, effects: [{ kind: 'quit' }] };
+    case 'suspend':
+      return { state: withUi(state, { away: true }), effects: [{ kind: 'suspend' }] };
+    case 'give-reason':
+      return giveReason(state);
+    case 'confirm':
+      return confirm(state);
+    case 'cancel':
+      return withoutEffects(withUi(state, { dialog: undefined }));
+    case 'dialog-more':
+      return withoutEffects(turnDialog(state, 1));
+    case 'dialog-less':
+      return withoutEffects(turnDialog(state, -1));
+    case 'text-keep':
+      return withoutEffects(endText(state, (text) => text));
+    case 'text-drop':
+      return withoutEffects(endText(state, () => ''));
+    case 'text-erase':
+      return withoutEffects(editText(state, (text) => [...text].slice(0, -1).join('')));
+    case 'text-clear':
+      return withoutEffects(editText(state, () => ''));
+    default:
+      return isVerb(command) ? act(state, command) : runLogsCommand(state, command);
+  }
+};
+
+/** Asks for a plan for the marked rows, or for what the selected row covers or names. */
+const act = (state: AppState, verb: Verb): Outcome => {
+  const several = severalOf(state, verb);
+  if (several !== undefined) return { state, effects: [{ kind: 'plan-operation', request: several }] };
+  const resolved = resolveTarget(state, verb);
+  const offered = resolved.kind === 'selected' || resolved.kind === 'only' ? resolved.target : undefined;
+  const target = markedFor(state, verb)[0] ?? offered;
+  return target === undefined
+    ? withoutEffects(state)
+    : { state, effects: [{ kind: 'plan', request: { verb, target } }] };
+};
+
+/** Adds typed text to the open input; without one the text is dropped. */
+export const typeText = (state: AppState, text: string): AppState =>
+  state.ui.dialog === undefined
+    ? editText(state, (before) => [...before, ...text].slice(0, TEXT_MAX).join(''))
+    : editText(state, (before) => `${before}${text}`);
+
+const editText = (state: AppState, edit: (text: string) => string): AppState => {
+  const { dialog, filter, helpSearch, palette } = state.ui;
+  if (dialog !== undefined) return withUi(state, { dialog: editDialog(dialog, edit) });
+  if (palette !== undefined) {
+    const text = edit(palette.text).replace(UNSEEN, '');
+    return withUi(state, { palette: { text, at: undefined }, notice: undefined });
+  }
+  if (state.logs?.search.typing === true) return editSearch(state, edit);
+  if (searchesHelp(state)) return withHelpSearch(state, edit(helpSearch.text), true);
+  if (!filter.editing) return state;
+  return withUi(state, { filter: { ...filter, text: edit(filter.text) } });
+};
+
+/** Closes the search input of the help, or the filter's. */
+const endText = (state: AppState, keep: (text: string) => string): AppState => {
+  const { filter, helpSearch } = state.ui;
+  return searchesHelp(state)
+    ? withHelpSearch(state, keep(helpSearch.text), false)
+    : withUi(state, { filter: { text: keep(filter.text), editing: false } });
+};
+
+/** Among the events, the selected one is meant; otherwise the last one. */
+const changeBefore = (state: AppState): Destination => {
+  const event = selectedEvent(state);
+  return event === undefined ? 'change-before' : { beforeMs: event.atMs };
+};
+
+const holdNow = ({ facts, cluster, fleet, events, nowMs }: AppState): AppState['held'] => ({
+  facts,
+  cluster,
+  fleet,
+  events,
+  nowMs,
+});
+
+/** Asks before a rollout is ended, a waiting job is taken back, or a job is no longer watched. Pausing never asks. */
+const cancelJob = (state: AppState): Outcome => {
+  const ask = (how: SteerDialog['how'], id: string, name: string): Outcome =>
+    withoutEffects(withUi(state, { dialog: { kind: 'steer', how, id, name } }));
+  const operation = selectedOperation(state);
+  if (operation !== undefined) {
+    return hasEnded(operation)
+      ? withoutEffects(state)
+      : ask('abort', operation.id, operationName(operation.plan));
+  }
+  const job = selectedJob(state);
+  if (job === undefined || job.outcome !== undefined) return withoutEffects(state);
+  return ask(job.phase === 'waiting' ? 'take-back' : 'unwatch', job.id, actionName(job.plan));
+};

@@ -1,0 +1,68 @@
+/** Decides which levels and services of the tree are unfolded. */
+import type { Verdict } from '../model/cluster.ts';
+import { partsOf } from '../model/resource-ref.ts';
+import type { ServiceName } from '../model/topology.ts';
+import { type AppState, type ResourceId, shown } from './state.ts';
+
+const BROKEN: readonly Verdict[] = ['down', 'late', 'degraded'];
+
+const shutId = (id: ResourceId): ResourceId => `shut:${id}`;
+
+/** The operator's choices after one more. */
+export const withFold = (
+  choices: ReadonlySet<ResourceId>,
+  id: ResourceId,
+  isOpen: boolean,
+): ReadonlySet<ResourceId> => {
+  const next = new Set(choices);
+  next.delete(isOpen ? shutId(id) : id);
+  next.add(isOpen ? id : shutId(id));
+  return next;
+};
+
+/** The levels that the operator has folded. A small terminal has no rows for levels, so none is folded there. */
+export const foldedLevelsOf = ({ topology, ui }: AppState): ReadonlySet<number> =>
+  new Set(
+    topology.levels.flatMap(({ number }) =>
+      !ui.compact && ui.unfolded.has(shutId(`level:${number}`)) ? [number] : [],
+    ),
+  );
+
+/** On a large screen, half of the services have space for this many instances each. */
+const instancesWithSpace = ({ topology, ui }: AppState): number => {
+  const { levels, services } = topology;
+  const free = ui.bodyRows - levels.length - services.length;
+  return ui.roomy ? Math.floor(free / Math.ceil(Math.max(1, services.length) / 2)) : 0;
+};
+
+/** A service that has just recovered stays unfolded, so that one that fails again and again does not move the rows. */
+const CALM_MS = 120_000;
+
+/** The services of which an instance is broken, or was until a moment ago. If a whole node fails, that is one failure. */
+const brokenServices = (state: AppState): ReadonlySet<ServiceName> => {
+  const { cluster, events, nowMs } = shown(state);
+  const found = new Set<ServiceName>();
+  for (const { service, node, verdict } of cluster.instances.values()) {
+    const at = cluster.nodes.get(node);
+    if (BROKEN.includes(verdict) && at?.reachable && at.overdue === undefined) found.add(service);
+  }
+  for (const { atMs, subject, from } of events) {
+    if (nowMs - atMs > CALM_MS) break;
+    if (subject.kind === 'instance' && from !== undefined && BROKEN.includes(from))
+      found.add(partsOf(subject.id).name);
+  }
+  return found;
+};
+
+/** The services that the operator has unfolded and, if there is space, the broken ones that nobody has folded. */
+export const unfoldedOf = (state: AppState): ReadonlySet<ResourceId> => {
+  const { unfolded } = state.ui;
+  const space = instancesWithSpace(state);
+  if (space <= 0) return unfolded;
+  const { services } = shown(state).cluster;
+  const broken = [...brokenServices(state)]
+    .filter((name) => (services.get(name)?.instances.length ?? 0) <= space)
+    .map((name) => `service:${name}`)
+    .filter((id) => !unfolded.has(shutId(id)));
+  return broken.length === 0 ? unfolded : new Set([...unfolded, ...broken]);
+};

@@ -1,0 +1,215 @@
+/** Tests bring-ups over real ssh: one command, then every unit that it starts is tracked until it is back. */
+import { describe, expect, it } from 'vitest';
+import type { ActionRequest } from '../../../../src/model/action.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { answer } from '../../../helpers/ssh-server.ts';
+import { waitFor } from '../../../helpers/wait-for.ts';
+import { type Bench, bench } from '../bench.ts';
+
+const COMMAND = 'sudo -n systemctl start --no-block -- multi-user.target';
+const bringUp: ActionRequest = { verb: 'bring-up', target: { kind: 'node', node: 'node02' } };
+const JOIN = 'flaredb-cluster-join.service';
+const DEAD: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
+const UP: Partial<UnitFacts> = { invocation: 'after' };
+const ALL = ['flaredb.service', 'iam.service', JOIN];
+const RESET = `sudo -n systemctl reset-failed -- ${ALL.join(' ')}`;
+
+const all = (facts: Partial<UnitFacts>): Record<string, Partial<UnitFacts>> =>
+  Object.fromEntries(ALL.map((unit) => [unit, facts]));
+
+/** On node02, flaredb, iam and a first-boot step are down. */
+const halfDead = async (changes: Parameters<typeof bench>[0] = {}): Promise<Bench> => {
+  const made = await bench({ units: all(DEAD), ...changes });
+  made.poller.down = ['flaredb@node02', 'iam@node02'];
+  return made;
+};
+
+describe('the plan of a bring-up', () => {
+  it('clears the start limits and starts the boot target, without a quorum forecast', async () => {
+    const { planOf } = await halfDead();
+    expect(planOf(bringUp)).toMatchObject({
+      unit: 'multi-user.target',
+      commands: [RESET.split(' '), COMMAND.split(' ')],
+      commandLines: [`ssh node02 -- ${RESET}`, `ssh node02 -- ${COMMAND}`],
+      starts: ALL,
+      leftDown: [],
+      takesAlong: [],
+      quorum: [],
+      users: [],
+      refusals: [],
+    });
+    expect(planOf(bringUp)).not.toHaveProperty('typed');
+  });
+
+  it('is refused when nothing is down', async () => {
+    const { server, runner, planOf } = await bench();
+    expect(planOf(bringUp).refusals).toEqual(['nothing is down on node02']);
+    expect(await runner.execute(planOf(bringUp))).toMatchObject({ outcome: 'refused' });
+    expect(server.commands()).toEqual([]);
+  });
+});
+
+describe('a bring-up', () => {
+  it('ends when every unit is active and every service is healthy', async () => {
+    const { server, runner, planOf, poller, jobs, audited } = await halfDead();
+    server.handle((_command, channel) => {
+      poller.units = all({ ...DEAD, job: 3 });
+      answer(channel, 0);
+      poller.later(() => {
+        poller.units = all(UP);
+      });
+      poller.later(() => {
+        poller.down = ['iam@node02'];
+      });
+      poller.later(() => {
+        poller.down = [];
+      });
+    });
+    const job = await runner.execute(planOf(bringUp));
+    expect(job).toMatchObject({
+      outcome: 'succeeded',
+      words: expect.stringMatching(/^brought back flaredb, iam and 1 step in \d+ s$/u),
+    });
+    expect([...(job.runs ?? [])]).toEqual(ALL.map((unit) => [unit, 'after']));
+    const said = jobs.map(({ words }) => words);
+    expect(said).toContain('0 of 3 are back; flaredb queued by systemd');
+    expect(said.some((words) => words.startsWith('2 of 3 are back; iam active, '))).toBe(true);
+    expect(audited()).toMatchObject([
+      {
+        phase: 'intent',
+        verb: 'bring-up',
+        target: 'node02',
+        commands: [RESET.split(' '), COMMAND.split(' ')],
+      },
+      { phase: 'outcome', outcome: 'succeeded', exitCode: 0 },
+    ]);
+  });
+
+  it('succeeds when a restored member is a second leader, and reports both leaders', async () => {
+    const { server, runner, planOf, poller, world } = await halfDead();
+    server.handle((_command, channel) => {
+      world.lead('node01', 'node02');
+      poller.units = all(UP);
+      poller.down = [];
+      answer(channel, 0);
+    });
+    expect(await runner.execute(planOf(bringUp))).toMatchObject({
+      outcome: 'succeeded',
+      words: expect.stringMatching(/^brought back .* s; flaredb: two leaders still: node01, node02$/u),
+    });
+  });
+
+  it('counts a unit that came back by itself before the operator confirmed', async () => {
+    const { server, runner, planOf, poller, world } = await halfDead();
+    const plan = planOf(bringUp);
+    const early = { 'flaredb.service': { invocation: 'early' } };
+    poller.units = { ...all(DEAD), ...early };
+    poller.down = ['iam@node02'];
+    await waitFor(() => {
+      const units = world.facts().units.get('node02')?.units;
+      expect(units?.find(({ unit }) => unit === 'flaredb.service')?.active).toBe('active');
+    });
+    server.handle((_command, channel) => {
+      poller.units = { ...all(UP), ...early };
+      poller.down = [];
+      answer(channel, 0);
+    });
+    expect(await runner.execute(plan)).toMatchObject({ outcome: 'succeeded' });
+  });
+
+  it('is refused when it would start a unit that the plan did not show', async () => {
+    const { server, runner, planOf, poller, world } = await halfDead({
+      units: { ...all(DEAD), 'flaredb.service': {} },
+    });
+    const plan = planOf(bringUp);
+    poller.units = all(DEAD);
+    await waitFor(() => {
+      const units = world.facts().units.get('node02')?.units;
+      expect(units?.find(({ unit }) => unit === 'flaredb.service')?.active).toBe('inactive');
+    });
+    expect(await runner.execute(plan)).toMatchObject({
+      outcome: 'refused',
+      words: 'it would start flaredb as well now: check the plan again',
+    });
+    expect(server.commands()).toEqual([]);
+  });
+
+  it('ends at once when no missing unit can start, and says why', async () => {
+    const { server, runner, planOf, poller } = await halfDead({ minWatchMs: 60_000 });
+    server.handle((_command, channel) => {
+      poller.units = {
+        ...all(DEAD),
+        'flaredb.service': { ...UP, active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 },
+      };
+      answer(channel, 0);
+    });
+    expect(await runner.execute(planOf(bringUp))).toMatchObject({
+      outcome: 'not-healthy',
+      words:
+        'not back: flaredb failed, exit 3, iam not started: a unit that it requires did not start, flaredb-cluster-join not started: a unit that it requires did not start',
+    });
+  });
+
+  it('waits for a unit that systemd keeps restarting, and names it at the timeout', async () => {
+    const { server, runner, planOf, poller } = await halfDead({ minWatchMs: 1500 });
+    server.handle((_command, channel) => {
+      poller.units = {
+        ...all(UP),
+        'iam.service': { ...UP, active: 'activating', sub: 'auto-restart', result: 'exit-code', exitCode: 3 },
+      };
+      poller.down = ['iam@node02'];
+      answer(channel, 0);
+    });
+    expect(await runner.execute(planOf(bringUp))).toMatchObject({
+      outcome: 'not-healthy',
+      words: 'brought back flaredb and 1 step; not back: iam exit 3, tried again',
+    });
+  });
+
+  it('names the sudoers line for exactly its command', async () => {
+    const { server, runner, planOf } = await halfDead();
+    server.handle((_command, channel) => answer(channel, 1, '', 'sudo: a password is required\n'));
+    expect((await runner.execute(planOf(bringUp))).words).toBe(
+      'exit 1: sudo: a password is required – allow it in sudoers: NOPASSWD: /usr/bin/systemctl start --no-block -- multi-user.target',
+    );
+  });
+
+  it('is still tracked by its units after the ssh connection was lost', async () => {
+    const { server, runner, planOf, poller } = await halfDead();
+    server.handle(() => {
+      server.drop();
+      poller.later(() => {
+        poller.units = all(UP);
+        poller.down = [];
+      });
+    });
+    expect(await runner.execute(planOf(bringUp))).toMatchObject({ outcome: 'succeeded' });
+  });
+
+  it('has an unknown outcome when ssh was lost and no unit changed', async () => {
+    const { server, runner, planOf } = await halfDead({ minWatchMs: 1500 });
+    server.handle(() => server.drop());
+    expect(await runner.execute(planOf(bringUp))).toMatchObject({
+      outcome: 'unknown',
+      words: expect.stringMatching(/; no sign that anything was started$/u),
+    });
+  });
+
+  it('blocks other actions on its node', async () => {
+    const { server, runner, planOf, plan, poller } = await halfDead();
+    server.handle((_command, channel) => {
+      poller.units = all({ ...DEAD, job: 3 });
+      answer(channel, 0);
+    });
+    const running = runner.execute(planOf(bringUp));
+    await waitFor(() => expect(server.commands()).toEqual([RESET, COMMAND]));
+    expect(plan().refusals).toEqual([]);
+    expect(await runner.execute(plan())).toMatchObject({
+      outcome: 'refused',
+      words: 'bring-up node02 is still running',
+    });
+    poller.units = all(UP);
+    poller.down = [];
+    await running;
+  });
+});

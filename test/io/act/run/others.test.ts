@@ -1,0 +1,178 @@
+/** Tests two consoles that act at once, each with its own ssh and audit file. Nodes run this machine's tools. */
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { ServerChannel } from 'ssh2';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Writer } from '../../../../src/act/audit/model.ts';
+import { readNotes } from '../../../../src/act/run/lease.ts';
+import { createOthers, type Others } from '../../../../src/act/run/others.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { createLinks } from '../../../../src/observe/ssh/control.ts';
+import { answer, realShell, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
+import { waitFor } from '../../../helpers/wait-for.ts';
+import { inventoryOf, topology } from '../../../unit/act/world.ts';
+import { type Bench, bench } from '../bench.ts';
+
+/** Creates a stand-in for /dev/shm, which all accounts of a node share. */
+const sharedMemory = (): string => {
+  const directory = mkdtempSync(join(tmpdir(), 'pt-shm-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+};
+
+/** Starts a node that keeps notes in `shm`. Without `shm` it refuses to write any. */
+const nodeWith = async (shm: string | undefined): Promise<SshServer> => {
+  const server = await startSshServer({
+    exec: (command, channel) => {
+      if (shm === undefined && command !== 'true') answer(channel, 126, '', 'only looking is allowed here');
+      else realShell(command.replaceAll('/dev/shm', shm ?? ''), channel);
+    },
+  });
+  onTestFinished(() => server.close());
+  return server;
+};
+
+const inventory = inventoryOf(3);
+
+const othersBy = async (
+  server: SshServer,
+  self: Writer,
+  user: string,
+  auditFile = '/nowhere/audit.jsonl',
+): Promise<Others> => {
+  const runtimeDir = sharedMemory();
+  const links = createLinks({
+    nodes: inventory.nodes.map(({ name }) => ({ name, target: 'node01' })),
+    ssh: { configFile: server.configFile, options: [], connectTimeoutMs: 30_000, maxChannels: 4 },
+    runtimeDir,
+    clock: systemClock,
+    onState: () => {},
+  });
+  onTestFinished(() => links.close());
+  // Opens the connection, as the polls of a console do.
+  expect(await links.link('node01')?.run(['true'], { timeoutMs: 30_000 })).toMatchObject({ ok: true });
+  const others = createOthers({
+    ...{ topology, inventory, self, user, auditFile },
+    // All nodes are one server, so only node01 has a link.
+    link: (node) => (node === 'node01' ? links.link(node) : undefined),
+    clock: systemClock,
+  });
+  onTestFinished(others.close);
+  return others;
+};
+
+type Desk = Bench & { readonly restarts: ServerChannel[]; readonly others: Others };
+
+/** Starts a console. The restarts that it sends run until the test answers them. */
+const desk = async (
+  shm: string | undefined,
+  self: Writer,
+  user: string,
+  auditFile?: string,
+): Promise<Desk> => {
+  const others = await othersBy(await nodeWith(shm), self, user, auditFile);
+  const made = await bench({ others, auditFile });
+  const restarts: ServerChannel[] = [];
+  made.server.handle((_command, channel) => restarts.push(channel));
+  return { ...made, restarts, others };
+};
+
+const ALICE: Writer = { host: 'jump1', pid: 101 };
+const BOB: Writer = { host: 'jump2', pid: 101 };
+
+describe('two concurrent restarts from two hosts', () => {
+  it('end with one refused, which names the operator of the other', async () => {
+    const shm = sharedMemory();
+    const [alice, bob] = await Promise.all([desk(shm, ALICE, 'alice'), desk(shm, BOB, 'bob')]);
+    // Both dialogs are open, and both operators confirm.
+    const [one, other] = [alice.plan('chainfire@node01'), bob.plan('chainfire@node02')];
+    expect([one.risk, other.risk]).toEqual([undefined, undefined]);
+    const jobs = [alice.runner.execute(one), bob.runner.execute(other)];
+    const refused = await Promise.race(jobs);
+    expect(refused).toMatchObject({ outcome: 'refused' });
+    expect(refused.words).toMatch(
+      /^(?:alice on jump1|bob on jump2) has been restarting chainfire@node0[12] for \d+ s, and this would break a quorum now: wait until it ends, or check the plan again$/u,
+    );
+    await waitFor(() => expect(alice.restarts.length + bob.restarts.length).toBe(1));
+    // The refused restart is not audited.
+    await waitFor(() => expect([alice.audited().length, bob.audited().length].toSorted()).toEqual([0, 1]));
+    for (const channel of [...alice.restarts, ...bob.restarts]) answer(channel, 1, '', 'Job failed');
+    expect((await Promise.all(jobs)).map(({ outcome }) => outcome).toSorted()).toEqual(['failed', 'refused']);
+    // The notes are removed when the restarts have ended.
+    expect(readdirSync(shm)).toEqual([]);
+  });
+});
+
+it('names the operator of the other restart, even when polls already show its member as down', async () => {
+  const shm = sharedMemory();
+  const [alice, bob] = await Promise.all([desk(shm, ALICE, 'alice'), desk(shm, BOB, 'bob')]);
+  const plan = bob.plan('chainfire@node02');
+  const first = alice.runner.execute(alice.plan('chainfire@node01'));
+  await waitFor(() => expect(alice.restarts.length).toBe(1));
+  bob.poller.down = ['chainfire@node01'];
+  await waitFor(() => expect(bob.plan('chainfire@node02').risk).toEqual({ kind: 'quorum' }));
+  expect(await bob.runner.execute(plan)).toMatchObject({
+    outcome: 'refused',
+    words: expect.stringMatching(/^alice on jump1 has been restarting chainfire@node01 for /u),
+  });
+  for (const channel of alice.restarts) answer(channel, 1, '', 'Job failed');
+  await first;
+});
+
+it('allows only one of two restarts through a shared audit file when the node refuses notes', async () => {
+  const auditFile = join(sharedMemory(), 'audit.jsonl');
+  const [alice, bob] = await Promise.all([
+    desk(undefined, ALICE, 'alice', auditFile),
+    desk(undefined, BOB, 'bob', auditFile),
+  ]);
+  const jobs = [
+    alice.runner.execute(alice.plan('chainfire@node01')),
+    bob.runner.execute(bob.plan('chainfire@node02')),
+  ];
+  const refused = await Promise.race(jobs);
+  expect(refused).toMatchObject({
+    outcome: 'refused',
+    words: expect.stringMatching(/^tester.* has been restarting chainfire@node0[12] for /u),
+  });
+  await waitFor(() => expect(alice.restarts.length + bob.restarts.length).toBe(1));
+  for (const channel of [...alice.restarts, ...bob.restarts]) answer(channel, 1, '', 'Job failed');
+  await Promise.all(jobs);
+  expect(alice.audited().map(({ phase }) => phase)).toEqual(['intent', 'outcome']);
+});
+
+describe('a note on a node', () => {
+  const NOW = 1_800_000_000_000;
+  const note = (atS: number, fields: string): string => `${atS}.5000000000 plasmatop-jump2-7-1 ${fields}`;
+  const RESTART =
+    'verb=restart&target=chainfire%40node01&node=node01&user=bob&host=jump2&for=40&id=x&unit=chainfire.service';
+  const read = (...lines: readonly string[]) =>
+    readNotes(['1000', ...lines, ''].join('\n'), topology, 'jump1', NOW);
+
+  it('shows who is acting and since when, even when the clocks of the hosts differ', () => {
+    const [found] = read(note(990, RESTART));
+    expect(found?.job).toMatchObject({
+      from: 'bob on jump2',
+      startedAtMs: NOW - 50_000,
+      plan: {
+        verb: 'restart',
+        target: { service: 'chainfire', node: 'node01' },
+        units: ['chainfire.service'],
+      },
+    });
+  });
+
+  it('expires when it is not renewed, even when the clock of the node was set back', () => {
+    expect(read(note(900, RESTART), note(2000, RESTART))).toEqual([]);
+  });
+
+  it('is untrusted text: invalid notes are ignored, and control characters are replaced', () => {
+    expect(
+      read('', 'x', '990 plasmatop-a b', note(990, 'verb=constructor&node=node01&user=a&unit=b')),
+    ).toEqual([]);
+    expect(read(note(990, RESTART.replace('for=40', 'for=x')))).toEqual([]);
+    const [found] = read(note(990, RESTART.replace('user=bob', 'user=%1b%5b2Jbob%0a')));
+    expect(found?.job.from).toBe('·bob on jump2');
+    expect(readNotes('sh: flock: not found', topology, 'jump1', NOW)).toEqual([]);
+  });
+});

@@ -1,0 +1,262 @@
+/** Tests reruns over real ssh: two commands, then the unit alone decides the outcome. */
+import { describe, expect, it } from 'vitest';
+import type { ActionRequest } from '../../../../src/model/action.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { answer } from '../../../helpers/ssh-server.ts';
+import { waitFor } from '../../../helpers/wait-for.ts';
+import { bench } from '../bench.ts';
+
+const STEP = 'flaredb-cluster-join.service';
+const RESET = `sudo -n systemctl reset-failed -- ${STEP}`;
+const RESTART = `sudo -n systemctl restart --no-block -- ${STEP}`;
+const rerun: ActionRequest = {
+  verb: 'rerun',
+  target: { kind: 'step', step: 'flaredb-cluster-join', node: 'node02' },
+};
+
+const step = (changes: Partial<UnitFacts>): Partial<UnitFacts> => ({
+  type: 'oneshot',
+  sub: 'exited',
+  exitHow: 1,
+  exitCode: 0,
+  ...changes,
+});
+const FAILED = step({ active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 });
+const DONE = step({ invocation: 'after', inactiveExitMs: 1000, activeEnterMs: 4000 });
+
+const failedBench = (changes: Parameters<typeof bench>[0] = {}) =>
+  bench({ units: { [STEP]: FAILED }, ...changes });
+
+describe('a rerun that works', () => {
+  it('resets the failed state, restarts the step, tracks the new run and audits every command', async () => {
+    const { server, runner, planOf, poller, audited, jobs } = await failedBench();
+    server.handle((command, channel) => {
+      answer(channel, 0);
+      if (command !== RESTART) return;
+      poller.units = { [STEP]: { ...FAILED, active: 'inactive', sub: 'dead', job: 7 } };
+      poller.later(() => {
+        poller.units = { [STEP]: step({ active: 'activating', sub: 'start', invocation: 'after', job: 7 }) };
+      });
+      poller.later(() => {
+        poller.units = { [STEP]: DONE };
+      });
+    });
+    const job = await runner.execute(planOf(rerun));
+    expect(job).toMatchObject({ outcome: 'succeeded', words: 'done in 3 s, exit 0' });
+    expect(job.runs).toEqual(new Map([[STEP, 'after']]));
+    expect(server.commands()).toEqual([RESET, RESTART]);
+    // The text also has the elapsed time; the stage does not change with it.
+    const stages = jobs.map(({ stage }) => stage);
+    expect(stages).toContain('queued by systemd');
+    expect(stages).toContain('runs');
+    expect(audited()).toMatchObject([
+      {
+        phase: 'intent',
+        verb: 'rerun',
+        target: 'flaredb-cluster-join@node02',
+        node: 'node02',
+        unit: STEP,
+        commands: [RESET.split(' '), RESTART.split(' ')],
+        commandLines: [`ssh node02 -- ${RESET}`, `ssh node02 -- ${RESTART}`],
+      },
+      { phase: 'outcome', id: job.id, outcome: 'succeeded', words: job.words, exitCode: 0 },
+    ]);
+  });
+
+  it.each([
+    ['systemd has no failed state to reset', `Unit ${STEP} not loaded.`],
+    ['sudo does not allow reset-failed', 'sudo: a password is required'],
+  ])('continues when %s', async (_name, refusal) => {
+    const { server, handleAll, runner, planOf, poller } = await failedBench();
+    handleAll((command, channel) => {
+      if (command === RESET) return answer(channel, 1, '', `${refusal}\n`);
+      poller.units = { [STEP]: DONE };
+      return answer(channel, 0);
+    });
+    expect(await runner.execute(planOf(rerun))).toMatchObject({ outcome: 'succeeded' });
+    expect(server.commands()).toEqual([RESET, RESTART]);
+  });
+
+  it('names a dependent that stays stopped', async () => {
+    const CHAIN = 'chainfire-cluster-join.service';
+    const dead = step({ active: 'inactive', sub: 'dead', activeEnterMs: 500 });
+    const { server, runner, planOf, poller } = await bench({
+      units: { [CHAIN]: FAILED, [STEP]: dead, 'iam-initial-setup.service': dead },
+    });
+    server.handle((_command, channel) => {
+      poller.units = { [CHAIN]: DONE, [STEP]: dead, 'iam-initial-setup.service': dead };
+      answer(channel, 0);
+    });
+    const plan = planOf({
+      ...rerun,
+      target: { kind: 'step', step: 'chainfire-cluster-join', node: 'node02' },
+    });
+    expect(plan.leavesStopped).toEqual([STEP]);
+    expect(await runner.execute(plan)).toMatchObject({
+      words: 'done in 3 s, exit 0; flaredb-cluster-join stays stopped: bring up the node to start it',
+    });
+  });
+
+  it('ends for a service instance when the instance is healthy', async () => {
+    const UNIT = 'fiberlb.service';
+    const failed: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
+    const { server, runner, planOf, poller } = await bench({ units: { [UNIT]: failed } });
+    poller.down = ['fiberlb@node02'];
+    server.handle((command, channel) => {
+      if (command.includes('restart')) {
+        poller.units = { [UNIT]: { invocation: 'after' } };
+        poller.later(() => {
+          poller.down = [];
+        });
+      }
+      answer(channel, 0);
+    });
+    const plan = planOf({ verb: 'rerun', target: { kind: 'instance', service: 'fiberlb', node: 'node02' } });
+    expect(await runner.execute(plan)).toMatchObject({
+      outcome: 'succeeded',
+      words: expect.stringMatching(/^recovered in /u),
+    });
+    expect(server.commands()).toEqual([
+      `sudo -n systemctl reset-failed -- ${UNIT}`,
+      `sudo -n systemctl restart --no-block -- ${UNIT}`,
+    ]);
+  });
+});
+
+describe('a rerun that fails', () => {
+  it.each<[string, Partial<UnitFacts>, RegExp]>([
+    [
+      'fails for good',
+      { ...FAILED, invocation: 'after' },
+      /^failed: exit 1 after 0:0\d; systemd does not try again$/u,
+    ],
+    [
+      'fails, and is tried again',
+      { ...FAILED, active: 'activating', sub: 'auto-restart', invocation: 'after' },
+      /^failed: exit 1 after 0:0\d; systemd tries again$/u,
+    ],
+    ['is killed', { ...FAILED, result: 'timeout', invocation: 'after' }, /^failed: timed out after/u],
+    [
+      'never starts, for its job is given up',
+      step({ active: 'inactive', sub: 'dead' }),
+      /^systemd did not start it: a unit that it requires did not start, or its job was cancelled$/u,
+    ],
+    [
+      'is refused by the start limit',
+      FAILED,
+      /^systemd did not start it: it failed too often, or a unit that it requires did not start$/u,
+    ],
+  ])('reports that it %s', async (_name, now, words) => {
+    const { server, runner, planOf, poller, audited } = await failedBench();
+    server.handle((_command, channel) => {
+      poller.units = { [STEP]: now };
+      answer(channel, 0);
+    });
+    expect(await runner.execute(planOf(rerun))).toMatchObject({
+      outcome: 'failed',
+      words: expect.stringMatching(words),
+    });
+    expect(audited().at(-1)).toMatchObject({ outcome: 'failed', exitCode: 0 });
+  });
+
+  it('reports the last log line of the failed run', async () => {
+    const { server, runner, planOf, poller, world } = await failedBench();
+    world.observe(
+      [{ kind: 'feed', node: 'node02', feed: 'journal', state: { state: 'live', sinceMs: 0 } }],
+      Date.now(),
+    );
+    const line = (text: string, from: 'unit' | 'systemd', invocation: string) => ({
+      unit: STEP,
+      atMs: Date.now(),
+      priority: 3,
+      text,
+      from,
+      invocation,
+    });
+    server.handle((command, channel) => {
+      answer(channel, 0);
+      if (command !== RESTART) return;
+      poller.units = { [STEP]: { ...FAILED, invocation: 'after' } };
+      // The journal is a little behind the unit.
+      poller.later(() => {
+        const lines = [
+          line('an older run', 'unit', 'before'),
+          line('join refused', 'unit', 'after'),
+          line('Failed to start', 'systemd', 'after'),
+        ];
+        world.observe([{ kind: 'log', node: 'node02', lines, dropped: 0 }], Date.now());
+      });
+    });
+    expect((await runner.execute(planOf(rerun))).words).toMatch(
+      /^failed: exit 1 after 0:0\d; systemd does not try again; last log: join refused$/u,
+    );
+  });
+
+  it('times out when no new run starts', async () => {
+    const { server, runner, planOf } = await bench({ units: { [STEP]: step({}) }, minCommandMs: 3000 });
+    server.handle((_command, channel) => answer(channel, 0));
+    expect(await runner.execute(planOf(rerun))).toMatchObject({
+      outcome: 'timeout',
+      words: expect.stringMatching(/^not done after \d:\d\d: not started yet$/u),
+    });
+  });
+});
+
+describe('a rerun that loses its connection', () => {
+  it('does not send the restart after a loss during reset-failed, and says so', async () => {
+    const { server, handleAll, runner, planOf } = await failedBench();
+    handleAll(() => server.drop());
+    expect(await runner.execute(planOf(rerun))).toMatchObject({
+      // The rerun cannot cause a later run, so the outcome is failed, not unknown.
+      outcome: 'failed',
+      words: expect.stringMatching(/; restart was not sent$/u),
+    });
+    expect(server.commands()).toEqual([RESET]);
+  });
+
+  it('still tracks the new run after a loss during the restart', async () => {
+    const { server, runner, planOf, poller } = await failedBench();
+    server.handle(() => {
+      server.drop();
+      poller.later(() => {
+        poller.units = { [STEP]: DONE };
+      });
+    });
+    expect(await runner.execute(planOf(rerun))).toMatchObject({
+      outcome: 'succeeded',
+      words: 'done in 3 s, exit 0',
+    });
+  });
+
+  it('has an unknown outcome when no new run starts', async () => {
+    const { server, runner, planOf } = await failedBench({ minCommandMs: 3000 });
+    server.handle(() => server.drop());
+    const job = await runner.execute(planOf(rerun));
+    expect(job.outcome).toBe('unknown');
+    expect(job.words).toMatch(/; no sign that it was run again$/u);
+  });
+});
+
+it('stops watching a rerun that is cancelled, and says that systemd continues', async () => {
+  const { server, runner, planOf, poller, jobs } = await failedBench();
+  server.handle((_command, channel) => {
+    poller.units = { [STEP]: step({ active: 'activating', sub: 'start', invocation: 'after' }) };
+    answer(channel, 0);
+  });
+  const running = runner.execute(planOf(rerun));
+  await waitFor(() => expect(jobs.at(-1)?.words).toMatch(/^runs/u));
+  for (const job of runner.running()) runner.cancel(job.id);
+  expect(await running).toMatchObject({
+    outcome: 'cancelled',
+    words: expect.stringContaining('systemd continues'),
+  });
+});
+
+it('refuses a rerun when the console is read-only', async () => {
+  const { server, runner, planOf } = await failedBench({ readOnly: true });
+  expect(await runner.execute(planOf(rerun))).toMatchObject({
+    outcome: 'refused',
+    words: expect.stringContaining('read-only'),
+  });
+  expect(server.commands()).toEqual([]);
+});

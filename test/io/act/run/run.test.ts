@@ -1,0 +1,516 @@
+/** Tests the action runner over real ssh. The node is a server on loopback; the real core judges the facts. */
+import { mkdirSync, rmSync } from 'node:fs';
+import type { ServerChannel } from 'ssh2';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { answer } from '../../../helpers/ssh-server.ts';
+import { waitFor } from '../../../helpers/wait-for.ts';
+import { options } from '../../../unit/act/world.ts';
+import { bench } from '../bench.ts';
+
+/** The commands of one restart. */
+const RESTART = [
+  'sudo -n systemctl reset-failed -- fiberlb.service',
+  'sudo -n systemctl restart -- fiberlb.service',
+];
+
+describe('a restart that works', () => {
+  it('is audited, runs, waits until the instance stays healthy, and is audited again', async () => {
+    const { server, runner, plan, poller, audited, jobs } = await bench();
+    let auditedBefore: unknown[] = [];
+    server.handle((_command, channel) => {
+      auditedBefore = audited().map((record) => record.phase);
+      poller.down = ['fiberlb@node02'];
+      poller.invocation = 'after';
+      answer(channel, 0);
+      poller.later(() => {
+        poller.down = [];
+      });
+    });
+    const job = await runner.execute(plan());
+    expect(job).toMatchObject({
+      phase: 'done',
+      outcome: 'succeeded',
+      words: expect.stringMatching(/^recovered in /u),
+    });
+    expect(auditedBefore).toEqual(['intent']);
+    expect(server.commands()).toEqual(RESTART);
+    expect(audited()).toMatchObject([
+      {
+        phase: 'intent',
+        id: job.id,
+        cluster: 'test',
+        node: 'node02',
+        unit: 'fiberlb.service',
+        user: { name: 'tester' },
+      },
+      { phase: 'outcome', id: job.id, outcome: 'succeeded', words: job.words, exitCode: 0 },
+    ]);
+    expect([...new Set(jobs.map((one) => one.phase))]).toEqual(['audit', 'running', 'watching', 'done']);
+    expect(runner.running()).toEqual([]);
+  });
+
+  it('requests polls while the instance is not healthy', async () => {
+    const asked: string[] = [];
+    const { server, runner, plan, poller } = await bench({
+      nudge: (node) => asked.push(node),
+      minWatchMs: 20_000,
+    });
+    server.handle((_command, channel) => {
+      poller.down = ['fiberlb@node02'];
+      poller.invocation = 'after';
+      answer(channel, 0);
+    });
+    const done = runner.execute(plan());
+    await waitFor(() => expect(asked.length).toBeGreaterThan(1));
+    poller.down = [];
+    expect(await done).toMatchObject({ outcome: 'succeeded' });
+    expect(new Set(asked)).toEqual(new Set(['node02']));
+  });
+});
+
+it('succeeds for one of two leaders, and reports that there are still two', async () => {
+  const { server, runner, plan, poller, world, audited } = await bench();
+  world.lead('node01', 'node02');
+  await waitFor(() => expect(world.cluster().instances.get('chainfire@node02')?.split).toBe('two-leaders'));
+  server.handle((_command, channel) => {
+    poller.units = { 'chainfire.service': { invocation: 'after' } };
+    answer(channel, 0);
+  });
+  const job = await runner.execute(plan('chainfire@node02'));
+  expect(job).toMatchObject({
+    outcome: 'succeeded',
+    words: expect.stringMatching(/^recovered in .*; two leaders still: node01, node02$/u),
+  });
+  expect(audited().at(-1)).toMatchObject({ outcome: 'succeeded', words: job.words });
+});
+
+it('uses only the health check when there is no systemd data', async () => {
+  const { runner, plan } = await bench({ looks: false });
+  expect(await runner.execute(plan())).toMatchObject({ outcome: 'succeeded' });
+});
+
+/** A short timeout for recoveries that never happen. */
+const BRIEFLY = { minWatchMs: 1500 };
+
+describe('a restart without a recovery', () => {
+  it('has an unknown outcome when the last health check is older than the restart', async () => {
+    const { server, runner, plan, poller } = await bench(BRIEFLY);
+    server.handle((_command, channel) => {
+      poller.on = false;
+      answer(channel, 0);
+    });
+    expect(await runner.execute(plan())).toMatchObject({
+      outcome: 'unknown',
+      words: 'restarted, health not known: no health check since then',
+    });
+  });
+
+  it('is not healthy while the endpoint refuses connections', async () => {
+    const { server, runner, plan, poller, audited } = await bench(BRIEFLY);
+    server.handle((_command, channel) => {
+      poller.down = ['fiberlb@node02'];
+      poller.invocation = 'after';
+      answer(channel, 0);
+    });
+    const job = await runner.execute(plan());
+    expect(job).toMatchObject({ outcome: 'not-healthy', words: expect.stringContaining('refused') });
+    expect(audited().at(-1)).toMatchObject({ outcome: 'not-healthy', exitCode: 0 });
+  });
+
+  it('is not healthy when the unit is not active, even if the endpoint answers', async () => {
+    const { server, runner, plan, poller } = await bench(BRIEFLY);
+    server.handle((_command, channel) => {
+      poller.active = 'failed';
+      poller.invocation = 'after';
+      answer(channel, 0);
+    });
+    expect(await runner.execute(plan())).toMatchObject({
+      outcome: 'not-healthy',
+      words: expect.stringContaining('its unit is failed'),
+    });
+  });
+
+  it('is not healthy while systemd still shows the old invocation', async () => {
+    const { runner, plan } = await bench(BRIEFLY);
+    expect(await runner.execute(plan())).toMatchObject({
+      outcome: 'not-healthy',
+      words: expect.stringContaining('systemd has not restarted it yet'),
+    });
+  });
+
+  it('is not healthy while the health check passes and fails in turn', async () => {
+    const { server, runner, plan, poller } = await bench({ ...BRIEFLY, stableMs: () => 20_000 });
+    server.handle((_command, channel) => {
+      poller.invocation = 'after';
+      answer(channel, 0);
+    });
+    const timer = setInterval(() => {
+      poller.down = poller.down.length === 0 ? ['fiberlb@node02'] : [];
+    }, 400);
+    onTestFinished(() => clearInterval(timer));
+    expect(await runner.execute(plan())).toMatchObject({ outcome: 'not-healthy' });
+  });
+});
+
+describe('a command that fails', () => {
+  it('is reported with the message of sudo and a remedy', async () => {
+    const { server, runner, plan, audited } = await bench();
+    server.handle((_command, channel) => answer(channel, 1, '', 'sudo: a password is required\n'));
+    const job = await runner.execute(plan());
+    expect(job).toMatchObject({ outcome: 'failed', words: expect.stringContaining('allow it in sudoers') });
+    expect(audited().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', exitCode: 1 });
+  });
+
+  it('is reported as not sent when the ssh session was refused', async () => {
+    const { server, runner, plan } = await bench();
+    server.refuseSessions(true);
+    expect(await runner.execute(plan())).toMatchObject({
+      outcome: 'failed',
+      words: expect.stringMatching(/^nothing was sent: .*refused by peer/u),
+    });
+    expect(server.commands()).toEqual([]);
+  });
+});
+
+describe('a restart whose command does not return', () => {
+  it('succeeds after a lost connection when the unit recovers with a new invocation', async () => {
+    const { server, runner, plan, poller } = await bench();
+    server.handle((_command, _channel) => {
+      poller.invocation = 'after';
+      server.drop();
+    });
+    expect(await runner.execute(plan())).toMatchObject({
+      outcome: 'succeeded',
+      words: expect.stringContaining('although the ssh connection was lost'),
+    });
+  });
+
+  it('has an unknown outcome after a lost connection when the unit shows no restart', async () => {
+    const { server, runner, plan, audited } = await bench(BRIEFLY);
+    server.handle(() => server.drop());
+    expect(await runner.execute(plan())).toMatchObject({
+      outcome: 'unknown',
+      words: 'the connection ended under the command; no sign that it was restarted',
+    });
+    expect(audited().at(-1)).toMatchObject({ outcome: 'unknown' });
+    expect(audited().at(-1)).not.toHaveProperty('exitCode');
+  });
+
+  it('has an unknown outcome without systemd data, even if the endpoint is healthy', async () => {
+    const { server, runner, plan } = await bench({ ...BRIEFLY, looks: false });
+    server.handle(() => server.drop());
+    expect(await runner.execute(plan())).toMatchObject({ outcome: 'unknown' });
+  });
+
+  it('times out when the connection stays up', async () => {
+    const { server, runner, plan } = await bench({ ...BRIEFLY, minCommandMs: 3000 });
+    server.handle(() => {});
+    expect(await runner.execute(plan())).toMatchObject({
+      outcome: 'timeout',
+      words: 'no answer in 3 s; no sign that it was restarted',
+    });
+  });
+});
+
+describe('a confirmed action', () => {
+  it('is refused when the console is read-only', async () => {
+    const { server, runner, plan, audited, jobs } = await bench({ readOnly: true });
+    const job = await runner.execute(plan());
+    expect(job).toMatchObject({
+      phase: 'done',
+      outcome: 'refused',
+      words: expect.stringContaining('read-only'),
+    });
+    expect(jobs).toEqual([job]);
+    expect(server.commands()).toEqual([]);
+    expect(audited()).toEqual([]);
+  });
+
+  it('is refused when the guard objects by now', async () => {
+    const { server, runner, plan, world, audited } = await bench();
+    const confirmed = plan();
+    world.link(Date.now(), 'node02', { state: 'none' });
+    expect(await runner.execute(confirmed)).toMatchObject({
+      outcome: 'refused',
+      words: 'there is no ssh connection to node02 yet',
+    });
+    expect(server.commands()).toEqual([]);
+    expect(audited()).toEqual([]);
+  });
+
+  it('is refused when it would now break a quorum that it did not break when confirmed', async () => {
+    const { server, runner, plan, poller, world } = await bench();
+    const confirmed = plan('chainfire@node02');
+    expect(confirmed.typed).toBeUndefined();
+    poller.down = ['chainfire@node03'];
+    await waitFor(() => expect(world.cluster().services.get('chainfire')?.quorum?.votes).toBe(2));
+    expect(await runner.execute(confirmed)).toMatchObject({
+      outcome: 'refused',
+      words: expect.stringContaining('break a quorum now'),
+    });
+    expect(server.commands()).toEqual([]);
+  });
+
+  it('is allowed on older poll data when this host is too busy to poll more often', async () => {
+    const { server, runner, plan, poller, world } = await bench();
+    poller.on = false;
+    world.judgeBy({ ...options, lag: { slackMs: 60_000, stretch: 3, isOwnWork: false } });
+    world.observe([], Date.now() + 10 * options.intervalMs);
+    const confirmed = plan('chainfire@node02');
+    expect(confirmed).toMatchObject({ refusals: [], quorum: [{ now: 3, during: 2 }, {}] });
+    const done = runner.execute(confirmed);
+    await waitFor(() => expect(server.commands().at(-1)).toContain('restart'));
+    await runner.close();
+    expect(await done).not.toMatchObject({ outcome: 'refused' });
+  });
+
+  it('is refused when it would now break a quorum, although a name was typed for a lower risk', async () => {
+    const { server, runner, planOf, poller, world } = await bench();
+    const confirmed = planOf({
+      verb: 'stop',
+      target: { kind: 'instance', service: 'chainfire', node: 'node02' },
+    });
+    expect(confirmed).toMatchObject({ typed: 'chainfire', risk: { kind: 'stays-down' } });
+    poller.down = ['chainfire@node03'];
+    await waitFor(() => expect(world.cluster().services.get('chainfire')?.quorum?.votes).toBe(2));
+    expect(await runner.execute(confirmed)).toMatchObject({
+      outcome: 'refused',
+      words: expect.stringContaining('break a quorum now'),
+    });
+    expect(server.commands()).toEqual([]);
+  });
+
+  it('is refused when it would now affect more capabilities than a name was typed for', async () => {
+    const { server, runner, planOf, poller, world } = await bench();
+    poller.down = ['novanet@node01', 'novanet@node03'];
+    await waitFor(() => expect(world.cluster().instances.get('novanet@node03')?.verdict).toBe('down'));
+    const target = { kind: 'instance', service: 'novanet', node: 'node02' } as const;
+    const shown = planOf({ verb: 'stop', target });
+    expect(shown.risk).toMatchObject({ kind: 'capability' });
+    expect(runner.objections(shown, {})).toEqual([]);
+    const less = { ...shown, risk: { kind: 'capability', titles: ['something else'] } } as const;
+    expect(await runner.execute(less)).toMatchObject({
+      outcome: 'refused',
+      words: expect.stringMatching(/^it would make .* fail now: check the plan again$/u) as unknown,
+    });
+    expect(server.commands()).toEqual([]);
+  });
+
+  it('is allowed as a start or reset-failed when further units have failed since', async () => {
+    const dead = { active: 'failed', sub: 'failed', result: 'exit-code' };
+    const { runner, planOf, poller, world } = await bench({ units: { 'iam.service': dead } });
+    const target = { kind: 'node', node: 'node02' } as const;
+    const shown = (['start', 'reset-failed'] as const).map((verb) => planOf({ verb, target }));
+    poller.units = { 'iam.service': dead, 'flashdns.service': dead };
+    await waitFor(() =>
+      expect(
+        world
+          .facts()
+          .units.get('node02')
+          ?.units.filter(({ active }) => active === 'failed'),
+      ).toHaveLength(2),
+    );
+    for (const plan of shown) expect(runner.objections(plan, {})).toEqual([]);
+  });
+
+  it('is refused when another restart, confirmed before it began, already takes a vote', async () => {
+    const { server, runner, plan } = await bench();
+    const [first, second] = [plan('chainfire@node01'), plan('chainfire@node02')];
+    server.handle(() => {});
+    const running = runner.execute(first);
+    expect(await runner.execute(second)).toMatchObject({
+      outcome: 'refused',
+      words: expect.stringContaining('break a quorum now'),
+    });
+    await runner.close();
+    await running;
+    expect(server.commands().every((command) => command.includes('chainfire'))).toBe(true);
+    expect(server.commands().length).toBeLessThan(3);
+  });
+
+  it('is refused when it cannot be audited', async () => {
+    const { server, runner, plan } = await bench({ auditFile: '/dev/full' });
+    expect(await runner.execute(plan())).toMatchObject({
+      outcome: 'refused',
+      words: expect.stringMatching(/^nothing ran: .*no space left on device.*free space/u),
+    });
+    expect(server.commands()).toEqual([]);
+  });
+
+  it('is refused while another action runs on the node', async () => {
+    const { server, runner, plan, poller } = await bench();
+    let release = (): void => {};
+    server.handle((_command, channel) => {
+      poller.invocation = 'after';
+      release = () => answer(channel, 0);
+    });
+    const first = runner.execute(plan());
+    await waitFor(() => expect(server.commands()).toEqual(RESTART));
+    expect(runner.running()).toMatchObject([{ phase: 'running', plan: { target: { service: 'fiberlb' } } }]);
+    expect(await runner.execute(plan('novanet@node02'))).toMatchObject({
+      outcome: 'refused',
+      words: 'restart fiberlb@node02 is still running',
+    });
+    release();
+    expect(await first).toMatchObject({ outcome: 'succeeded' });
+    expect(server.commands()).toEqual(RESTART);
+  });
+});
+
+describe('an action that follows a watched one', () => {
+  const watched = async () => {
+    const tools = await bench();
+    const { runner, plan, poller, jobs } = tools;
+    poller.down = ['fiberlb@node02'];
+    const first = runner.execute(plan());
+    await waitFor(() => expect(jobs.at(-1)?.phase).toBe('watching'));
+    const second = runner.execute(plan());
+    await waitFor(() => expect(runner.running()).toHaveLength(2));
+    expect(runner.running()[1]).toMatchObject({
+      phase: 'waiting',
+      words: 'waits until restart fiberlb@node02 ends',
+    });
+    return { ...tools, first, second };
+  };
+  const phases = (audited: () => Record<string, unknown>[]) => audited().map(({ id, phase }) => [id, phase]);
+
+  it('is sent and audited when the watched one has ended', async () => {
+    const { server, poller, audited, first, second } = await watched();
+    expect(server.commands()).toEqual(RESTART);
+    expect(audited()).toHaveLength(1);
+    server.handle((_command, channel) => {
+      poller.invocation = 'again';
+      answer(channel, 0);
+    });
+    poller.invocation = 'after';
+    poller.down = [];
+    const [one, other] = await Promise.all([first, second]);
+    expect([one.outcome, other.outcome]).toEqual(['succeeded', 'succeeded']);
+    expect(server.commands()).toEqual([...RESTART, ...RESTART]);
+    expect(phases(audited)).toEqual([
+      [one.id, 'intent'],
+      [one.id, 'outcome'],
+      [other.id, 'intent'],
+      [other.id, 'outcome'],
+    ]);
+  });
+
+  it('can be cancelled: it is not sent, not audited and not reported as still running', async () => {
+    const { server, runner, audited, first, second } = await watched();
+    runner.cancel(runner.running()[1]?.id ?? '');
+    expect(await second).toMatchObject({ outcome: 'cancelled', words: 'cancelled: nothing was sent' });
+    const third = runner.execute((await second).plan);
+    const unseen = await runner.close();
+    expect(unseen).toEqual([await first]);
+    expect(await third).toMatchObject({ outcome: 'cancelled' });
+    expect(server.commands()).toEqual(RESTART);
+    expect(audited()).toHaveLength(2);
+  });
+
+  it.each([
+    ['its unit is masked by then', 'masked', 'is masked on node02'],
+    ['the console is read-only by then', 'read-only', 'read-only'],
+  ])('is refused when its turn comes and %s', async (_, change, words) => {
+    let isReadOnly = false;
+    const { server, runner, plan, poller, jobs, audited } = await bench({ isReadOnly: () => isReadOnly });
+    poller.down = ['fiberlb@node02'];
+    const first = runner.execute(plan());
+    await waitFor(() => expect(jobs.at(-1)?.phase).toBe('watching'));
+    const second = runner.execute(plan());
+    await waitFor(() => expect(runner.running()).toHaveLength(2));
+    if (change === 'read-only') isReadOnly = true;
+    else poller.units = { 'fiberlb.service': { load: 'masked', active: 'active', invocation: 'after' } };
+    poller.invocation = 'after';
+    poller.down = [];
+    await first;
+    expect(await second).toMatchObject({ outcome: 'refused', words: expect.stringContaining(words) });
+    expect(server.commands()).toEqual(RESTART);
+    expect(audited()).toHaveLength(2);
+  });
+
+  it('runs in turn with another queued action, and neither is refused', async () => {
+    const { server, runner, plan, planOf, poller, jobs } = await bench();
+    poller.down = ['fiberlb@node02', 'novanet@node02'];
+    const whole = runner.execute(planOf({ verb: 'restart', target: { kind: 'node', node: 'node02' } }));
+    await waitFor(() => expect(jobs.at(-1)?.phase).toBe('watching'));
+    const others = [runner.execute(plan()), runner.execute(plan('novanet@node02'))];
+    await waitFor(() =>
+      expect(
+        runner
+          .running()
+          .map(({ phase }) => phase)
+          .slice(1),
+      ).toEqual(['waiting', 'waiting']),
+    );
+    const held: ServerChannel[] = [];
+    server.handle((_command, channel) => held.push(channel));
+    runner.cancel(runner.running()[0]?.id ?? '');
+    await whole;
+    await waitFor(() => expect(held).toHaveLength(1));
+    expect(runner.running().map(({ phase }) => phase)).toEqual(['running', 'waiting']);
+    server.handle((_command, channel) => answer(channel, 0));
+    for (const channel of held) answer(channel, 0);
+    await waitFor(() => expect(server.commands()).toHaveLength(6));
+    await runner.close();
+    for (const { outcome } of await Promise.all(others)) expect(outcome).not.toBe('refused');
+  });
+
+  it('is sent at once when it concerns another service of the node', async () => {
+    const { server, runner, plan, poller, jobs } = await bench();
+    poller.down = ['fiberlb@node02'];
+    const first = runner.execute(plan());
+    await waitFor(() => expect(jobs.at(-1)?.phase).toBe('watching'));
+    const other = runner.execute(plan('novanet@node02'));
+    await waitFor(() => expect(server.commands()).toHaveLength(4));
+    await runner.close();
+    await Promise.all([first, other]);
+  });
+});
+
+describe('cancelling an action', () => {
+  it('ends its command and says that systemd continues', async () => {
+    const { server, runner, plan, audited } = await bench();
+    server.handle(() => {});
+    const running = runner.execute(plan());
+    await waitFor(() => expect(server.commands()).toEqual(RESTART));
+    for (const job of runner.running()) runner.cancel(job.id);
+    expect(await running).toMatchObject({
+      outcome: 'cancelled',
+      words: expect.stringContaining('systemd continues'),
+    });
+    expect(audited().at(-1)).toMatchObject({ outcome: 'cancelled' });
+  });
+
+  it('also happens when the console closes: the action is audited and returned as unfinished', async () => {
+    const { server, runner, plan, audited } = await bench();
+    server.handle(() => {});
+    const running = runner.execute(plan());
+    await waitFor(() => expect(server.commands()).toEqual(RESTART));
+    expect(await runner.close()).toEqual([await running]);
+    expect(audited().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'cancelled' });
+    expect(await runner.close()).toEqual([]);
+  });
+
+  it('ends the watch for its recovery', async () => {
+    const { runner, plan, jobs } = await bench({ minWatchMs: 20_000 });
+    const running = runner.execute(plan());
+    await waitFor(() => expect(jobs.at(-1)?.phase).toBe('watching'));
+    for (const job of runner.running()) runner.cancel(job.id);
+    expect(await running).toMatchObject({ outcome: 'cancelled' });
+    runner.cancel('no such job');
+  });
+});
+
+it('reports in the outcome text that the outcome could not be audited', async () => {
+  const { server, runner, plan, poller, auditFile } = await bench();
+  server.handle((_command, channel) => {
+    rmSync(auditFile);
+    mkdirSync(auditFile);
+    poller.invocation = 'after';
+    answer(channel, 0);
+  });
+  expect(await runner.execute(plan())).toMatchObject({
+    outcome: 'succeeded',
+    words: expect.stringMatching(/^recovered in .*\(not in the audit: .*illegal operation on a directory/u),
+  });
+});

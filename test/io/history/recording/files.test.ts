@@ -1,0 +1,292 @@
+/** Recordings on a real disk: written, cut short, damaged, foreign, and written by two consoles at once. */
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { readFileName } from '../../../../src/history/recording/format.ts';
+import type { Moment } from '../../../../src/history/recording/moment.ts';
+import { openRecording } from '../../../../src/history/recording/reader.ts';
+import type { Endings } from '../../../../src/history/recording/spans.ts';
+import type { RecorderOptions } from '../../../../src/history/recording/writer.ts';
+import type { AppState } from '../../../../src/state/state.ts';
+import { START, type World, worldOf } from '../../../unit/diagnose/world.ts';
+import { recordingConsole } from '../../../unit/history/recording/recording-console.ts';
+import { judgementOf } from '../../../unit/history/recording/replayed.ts';
+
+let directory: string;
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'plasmatop-recording-'));
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+const openConsole = (options: Partial<RecorderOptions> = {}, world?: World, startMs?: number) =>
+  recordingConsole({ directory, ...options }, world, startMs);
+
+const all = async <T>(items: AsyncIterable<T>): Promise<T[]> => {
+  const found: T[] = [];
+  for await (const item of items) found.push(item);
+  return found;
+};
+const files = (): string[] => readdirSync(directory).sort();
+const timesOf = (moments: readonly Moment[]): number[] => moments.map(({ nowMs }) => nowMs - START);
+
+describe('a recording on disk', () => {
+  test('is private, and gives back every moment, every change and any moment between', async () => {
+    const { poll, close, states } = openConsole();
+    for (let minute = 0; minute < 25; minute += 1) poll(minute > 12 ? ['iam@node02'] : [], 60_000);
+    await close();
+    expect(files()).toHaveLength(5);
+    for (const name of files()) expect(statSync(join(directory, name)).mode & 0o777).toBe(0o600);
+
+    const recording = await openRecording([directory]);
+    expect(recording).toMatchObject({ cluster: 'test', toMs: START + 25 * 60_000, problems: [] });
+    const moments = await all(recording.moments());
+    expect(moments.map(({ cluster }) => judgementOf(cluster))).toEqual(
+      states.map(({ cluster }) => judgementOf(cluster)),
+    );
+    expect(await all(recording.changes())).toEqual(states.at(-1)?.events.toReversed());
+    const middle = await recording.at(START + 14.5 * 60_000);
+    expect(middle && judgementOf(middle.cluster)).toEqual(judgementOf((states[13] as AppState).cluster));
+    expect(await recording.at(START)).toBeUndefined();
+    const some = await all(recording.moments({ fromMs: START + 600_000, toMs: START + 720_000 }));
+    expect(timesOf(some)).toEqual([600_000, 660_000, 720_000]);
+  });
+
+  test('tells when something had changed last, and when it changes next, over quiet hours', async () => {
+    const { poll, close } = openConsole();
+    const MINUTE = 60_000;
+    /** Down for the second and third minute of each of these hours. */
+    for (let minute = 1; minute <= 8 * 60; minute += 1) {
+      const isDown = [2, 3].includes(minute % 60) && [1, 6].includes(Math.floor(minute / 60));
+      poll(isDown ? ['iam@node02'] : [], MINUTE);
+    }
+    await close();
+    const recording = await openRecording([directory]);
+    const changes = new Set((await all(recording.changes())).map(({ atMs }) => (atMs - START) / MINUTE));
+    expect([...changes]).toEqual([1, 63, 64, 363, 364]);
+    const at = (minute: number): number => START + minute * MINUTE;
+    const found = async (found: Promise<number | undefined>): Promise<number | undefined> => {
+      const atMs = await found;
+      return atMs === undefined ? undefined : (atMs - START) / MINUTE;
+    };
+    for (const minute of [0, 1, 30, 62, 63, 64, 200, 362, 363, 400, 480]) {
+      const order = [...changes];
+      expect(await found(recording.lastChange(at(minute)))).toBe(order.findLast((one) => one <= minute));
+      expect(await found(recording.nextChange(at(minute)))).toBe(order.find((one) => one > minute));
+    }
+    // Of the files in between, none is needed.
+    for (const name of files().slice(20, 60)) writeFileSync(join(directory, name), gzipSync('not\nours\n'));
+    const back: number[] = [];
+    for await (const { atMs } of recording.changesBack(at(363))) back.push((atMs - START) / MINUTE);
+    expect([...new Set(back)]).toEqual([363, 64, 63, 1]);
+    expect(recording.problems).toEqual([]);
+  });
+
+  test('can be read while it is written, and so after its console was killed', async () => {
+    const { poll, close } = openConsole();
+    for (let count = 0; count < 3; count += 1) poll([], 5000);
+    const known: Endings = new Map();
+    const read = async (): Promise<number[]> =>
+      timesOf(await all((await openRecording([directory], { known })).moments()));
+    await expect.poll(() => read().catch(() => [])).toEqual([5000, 10_000, 15_000]);
+    poll([], 5000);
+    await expect.poll(read).toEqual([5000, 10_000, 15_000, 20_000]);
+    await close();
+  });
+
+  test('is read up to where it was cut off', async () => {
+    const { poll, close } = openConsole();
+    for (let count = 0; count < 5; count += 1) poll();
+    await close();
+    const path = join(directory, files()[0] ?? '');
+    const whole = readFileSync(path);
+    writeFileSync(path, whole.subarray(0, whole.length - 40));
+    const recording = await openRecording([path]);
+    const times = timesOf(await all(recording.moments()));
+    expect(times.length).toBeGreaterThan(0);
+    expect(times).toEqual([2000, 4000, 6000, 8000].slice(0, times.length));
+    expect(recording.problems).toEqual([]);
+  });
+
+  test('is read once where two consoles wrote at the same time', async () => {
+    const first = openConsole();
+    const second = openConsole({ pid: 2 }, worldOf(), START + 3000);
+    for (let count = 0; count < 3; count += 1) first.poll();
+    for (let count = 0; count < 4; count += 1) second.poll();
+    await Promise.all([first.close(), second.close()]);
+    const recording = await openRecording([directory]);
+    expect(timesOf(await all(recording.moments()))).toEqual([2000, 4000, 6000, 7000, 9000, 11_000]);
+  });
+
+  test('has what one console saw while another was suspended', async () => {
+    const suspended = openConsole();
+    const second = openConsole({ pid: 2 }, worldOf(), START + 1000);
+    suspended.poll();
+    for (let count = 0; count < 4; count += 1) second.poll([], 600_000);
+    suspended.poll([], 3_600_000);
+    await Promise.all([suspended.close(), second.close()]);
+    const times = timesOf(await all((await openRecording([directory])).moments()));
+    expect(times).toEqual([2000, 601_000, 1_201_000, 1_801_000, 2_401_000, 3_602_000]);
+  });
+
+  test('has all of its moments after the clock was set back', async () => {
+    const { poll, close } = openConsole();
+    for (let count = 0; count < 3; count += 1) poll();
+    poll([], -1_800_000);
+    poll();
+    await close();
+    const recording = await openRecording([directory]);
+    expect(await all(recording.moments({ fromMs: START }))).toHaveLength(3);
+    expect(await all(recording.moments())).toHaveLength(5);
+  });
+
+  test('loses nothing by a clock that is years ahead, and then right again', async () => {
+    const YEARS = 10 * 365 * 24 * 3_600_000;
+    const { poll, close } = openConsole();
+    const started = async (afterMs = 300_000): Promise<void> => {
+      const before = files().length;
+      poll([], afterMs);
+      await expect.poll(() => files().length).toBe(before + 1);
+    };
+    await started();
+    await started();
+    await started(YEARS);
+    for (let count = 0; count < 3; count += 1) await started();
+    await started(-YEARS);
+    await started();
+    await close();
+    const ahead = files().filter((name) => (readFileName(name)?.startMs ?? 0) >= START + YEARS);
+    expect([ahead.length, files().length]).toEqual([4, 8]);
+    const nowMs = START + 10 * 300_000;
+    const recording = await openRecording([directory], { nowMs });
+    expect(recording.problems).toEqual([expect.stringContaining('the clock of this host was wrong')]);
+    const times = timesOf(await all(recording.moments()));
+    expect(times).toEqual([300_000, 600_000, 1_500_000, 1_800_000]);
+    // If nothing else is there, this clock may be the wrong one.
+    expect((await openRecording([directory], { nowMs: START - YEARS })).toMs).toBe(START + 1_800_000);
+  });
+
+  test('keeps so many hours of recording, by whatever clock', async () => {
+    const { poll, close } = openConsole({ limits: () => ({ hours: 1, megabytes: 200 }) });
+    for (let count = 0; count < 40; count += 1) {
+      const [newest] = files().slice(-1);
+      poll([], 301_000);
+      await expect.poll(() => files().at(-1)).not.toBe(newest);
+    }
+    // The last hour, and what is left of the one before.
+    await expect.poll(() => files().length).toBeLessThan(26);
+    expect(files().length).toBeGreaterThan(12);
+    await close();
+  });
+
+  test('keeps the newest where the clock was set back and space is short', async () => {
+    const { poll, close } = openConsole({ limits: () => ({ hours: 24, megabytes: 0.05 }) });
+    for (let count = 0; count < 4; count += 1) poll([], 301_000);
+    await expect.poll(() => files().length).toBe(4);
+    const old = files();
+    poll([], -24 * 3_600_000);
+    for (let count = 0; count < 12; count += 1) {
+      poll([], 301_000);
+      const writtenMs = START + 1_204_000 - 24 * 3_600_000 + (count + 1) * 301_000;
+      const name = new Date(writtenMs).toISOString().replaceAll(':', '');
+      await expect.poll(() => files().some((file) => file.startsWith(name))).toBe(true);
+    }
+    await expect.poll(() => files().filter((name) => old.includes(name))).toEqual([]);
+    expect(files().length).toBeGreaterThan(1);
+    await close();
+  });
+
+  test('takes no more space and no more time than allowed', async () => {
+    const { poll, close } = openConsole({ limits: () => ({ hours: 24, megabytes: 0.02 }) });
+    for (let count = 0; count < 12; count += 1) {
+      poll([], 601_000);
+      // Old files are deleted when a new one begins.
+      await expect.poll(() => files().length).toBeGreaterThan(0);
+    }
+    await close();
+    await expect.poll(() => files().length).toBeLessThan(8);
+    const sizeOf = (name: string): number =>
+      statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0;
+    await expect.poll(() => files().reduce((sum, name) => sum + sizeOf(name), 0)).toBeLessThan(30_000);
+  });
+
+  test('stops and says so once if it cannot be written', async () => {
+    const blocked = join(directory, 'file');
+    writeFileSync(blocked, '');
+    const { poll, close, stopped, states } = openConsole({ directory: join(blocked, 'recordings') });
+    poll();
+    await expect.poll(() => stopped).toEqual(['not a directory']);
+    poll();
+    await close();
+    expect(stopped).toHaveLength(1);
+    expect(states).toHaveLength(2);
+  });
+});
+
+describe('a file that is not good', () => {
+  const record = async (): Promise<{ readonly path: string; readonly lines: string[] }> => {
+    const { poll, close } = openConsole();
+    for (let count = 0; count < 4; count += 1) poll(count === 2 ? ['iam@node01'] : []);
+    await close();
+    const path = join(directory, files()[0] ?? '');
+    return { path, lines: gunzipSync(readFileSync(path)).toString().split('\n').slice(0, -1) };
+  };
+  const put = (path: string, lines: readonly string[]): void =>
+    writeFileSync(path, gzipSync(`${lines.join('\n')}\n`));
+
+  test('is refused with the reason', async () => {
+    await expect(openRecording([directory])).rejects.toThrow('there is no recording');
+    const { path, lines } = await record();
+    const [header = '', ...rest] = lines;
+    put(path, [header.replace('"version":1', '"version":9'), ...rest]);
+    await expect(openRecording([path])).rejects.toThrow('another version of plasmatop wrote it');
+    put(path, ['{"format":"other"}', ...rest]);
+    await expect(openRecording([path])).rejects.toThrow('no recording of plasmatop');
+    writeFileSync(path, 'plain text');
+    await expect(openRecording([path])).rejects.toThrow('it is damaged, or no recording');
+    // A console that was killed as it began leaves such a file.
+    writeFileSync(path, '');
+    await expect(openRecording([path])).rejects.toThrow('it is empty');
+    const renamed = join(directory, 'incident.jsonl.gz');
+    renameSync(path, renamed);
+    await expect(openRecording([renamed])).rejects.toThrow(
+      'incident.jsonl.gz is not the name of a recording: give the file back its own',
+    );
+  });
+
+  test('is read up to the damage', async () => {
+    const { path, lines } = await record();
+    put(path, [...lines.slice(0, 4), '{"t":"soon"}', ...lines.slice(4)]);
+    const recording = await openRecording([path]);
+    expect(timesOf(await all(recording.moments()))).toEqual([2000, 4000]);
+    expect(recording.problems).toEqual([expect.stringContaining('t: Invalid input')]);
+    expect((await recording.at(START + 8000))?.nowMs).toBe(START + 4000);
+  });
+
+  test('brings no control characters to the screen', async () => {
+    const { path, lines } = await record();
+    put(
+      path,
+      lines.map((line) =>
+        line.replaceAll('connection refused', 'x').replaceAll('"refused"}', '"\\u001b[2Jgone\\n"}'),
+      ),
+    );
+    const moments = await all((await openRecording([path])).moments());
+    const { lastFailure } = moments[2]?.facts.checks.get('iam@node01#health') ?? {};
+    expect(lastFailure?.ok === false && lastFailure.failure.detail).toBe('·gone');
+    expect(JSON.stringify(moments.map(({ changes }) => changes))).not.toMatch(/\\u001b/u);
+  });
+
+  test('of another cluster is refused beside ours', async () => {
+    await record();
+    const foreign = worldOf();
+    const { poll, close } = openConsole(
+      { pid: 2 },
+      { ...foreign, inventory: { ...foreign.inventory, cluster: 'other' } },
+    );
+    poll();
+    await close();
+    await expect(openRecording([directory])).rejects.toThrow('several clusters');
+  });
+});

@@ -1,0 +1,107 @@
+/** A recording on a small disk that is full, and later is not, and on one that is read-only. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { fileName } from '../../../../src/history/recording/format.ts';
+import { openRecording } from '../../../../src/history/recording/reader.ts';
+import { START } from '../../../unit/diagnose/world.ts';
+import { recordingConsole } from '../../../unit/history/recording/recording-console.ts';
+
+const MEGABYTE = 1_000_000;
+
+/** A disk of 4 MB; undefined where it cannot be mounted. */
+const smallDisk = (...options: readonly string[]): string | undefined => {
+  const directory = mkdtempSync(join(tmpdir(), 'plasmatop-full-'));
+  onTestFinished(() => {
+    spawnSync('umount', ['-l', directory]);
+    rmSync(directory, { recursive: true, force: true });
+  });
+  const { status } = spawnSync('mount', [
+    '-t',
+    'tmpfs',
+    '-o',
+    ['size=4m', ...options].join(','),
+    'tmpfs',
+    directory,
+  ]);
+  return status === 0 ? directory : undefined;
+};
+
+/** Writes until nothing more fits. */
+const fill = (directory: string): string => {
+  const path = join(directory, 'of-somebody-else');
+  try {
+    writeFileSync(path, Buffer.alloc(8 * MEGABYTE));
+  } catch (error) {
+    expect(error).toMatchObject({ code: 'ENOSPC' });
+  }
+  return path;
+};
+
+const putOld = (directory: string, minutesAgo: number): string => {
+  const startMs = START - minutesAgo * 60_000;
+  const name = fileName({ startMs, writer: 'old', number: 1000 - minutesAgo });
+  writeFileSync(join(directory, name), Buffer.alloc(0.8 * MEGABYTE));
+  utimesSync(join(directory, name), startMs / 1000, startMs / 1000);
+  return name;
+};
+
+test('the oldest recordings make room, but those of the last hour stay', async (context) => {
+  const directory = smallDisk();
+  if (directory === undefined) return context.skip('only root can mount a small disk');
+  const old = [300, 200, 30].map((minutes) => putOld(directory, minutes));
+  fill(directory);
+  const { poll, close, news, stopped } = recordingConsole({ directory });
+  await expect
+    .poll(() => {
+      poll();
+      return news;
+    })
+    .toEqual(['the disk is full: the oldest recordings were deleted']);
+  const files = readdirSync(directory);
+  expect(old.filter((name) => files.includes(name))).toEqual(old.slice(2));
+  poll();
+  poll();
+  await close();
+  expect(stopped).toEqual([]);
+  rmSync(join(directory, old[2] ?? ''));
+  const recording = await openRecording([directory]);
+  expect((await recording.at(recording.toMs))?.cluster.verdict).toBe('ok');
+});
+
+test('recording waits where nothing can be deleted, and goes on by itself', async (context) => {
+  const directory = smallDisk();
+  if (directory === undefined) return context.skip('only root can mount a small disk');
+  const kept = putOld(directory, 30);
+  const filler = fill(directory);
+  const { poll, close, news, stopped } = recordingConsole({ directory });
+  const pollUntil = (wanted: readonly string[]): Promise<void> =>
+    expect
+      .poll(() => {
+        poll();
+        return news;
+      })
+      .toEqual(wanted);
+  const waits = 'the disk is full: recording waits until there is space';
+  await pollUntil([waits]);
+  expect(readdirSync(directory)).toContain(kept);
+  rmSync(filler);
+  await pollUntil([waits, 'there is space again: recording goes on']);
+  await close();
+  expect(stopped).toEqual([]);
+  rmSync(join(directory, kept));
+  expect((await openRecording([directory])).toMs).toBeGreaterThan(START);
+});
+
+test('a read-only disk is named as the reason why nothing is recorded', async (context) => {
+  const directory = smallDisk('ro');
+  if (directory === undefined) return context.skip('only root can mount a small disk');
+  const { poll, close, stopped } = recordingConsole({
+    directory: join(directory, 'plasmatop', 'recordings'),
+  });
+  poll();
+  await expect.poll(() => stopped).toEqual(['read-only file system']);
+  await close();
+});

@@ -1,0 +1,212 @@
+import { type Answer, decode, encode, type Packet, TRUNCATED_RESPONSE } from 'dns-packet';
+import fc from 'fast-check';
+import { afterEach, describe, expect, it } from 'vitest';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import type { CheckTarget } from '../../../../src/model/inventory.ts';
+import type { ProbeResult } from '../../../../src/model/observation.ts';
+import { readDnsAnswer } from '../../../../src/observe/checks/dns.ts';
+import { createProber } from '../../../../src/observe/checks/prober.ts';
+import { createServers } from '../../../helpers/servers.ts';
+import { dnsSpec, target } from '../../../unit/observe/checks/target.ts';
+
+const servers = createServers();
+const proberWith = (timeoutMs = 5000) =>
+  createProber({ tls: { insecure: false }, timeoutMs, clock: systemClock, random: Math.random });
+const look = (to: CheckTarget, timeoutMs?: number): Promise<ProbeResult> =>
+  proberWith(timeoutMs).probe(to, new AbortController().signal);
+const failureOf = (result: ProbeResult): string =>
+  result.ok ? 'none' : `${result.failure.kind}: ${result.failure.detail}`;
+
+const a = (data: string, name = 'health.local'): Answer => ({ type: 'A', name, ttl: 1, data });
+/** The answer to a query, with the rcode in the low bits of the flags. */
+const answerTo = (query: Buffer, answers: Answer[], over: Partial<Packet> = {}): Buffer => {
+  const { id, questions } = decode(query);
+  return encode({ type: 'response', id: id ?? 0, questions: questions ?? [], answers, ...over });
+};
+const serve = async (respond: (query: Buffer) => readonly Buffer[], host?: string): Promise<number> => {
+  const { port } = await servers.udp((query, reply) => {
+    for (const answer of respond(query)) reply(answer);
+  }, host);
+  return port;
+};
+
+afterEach(() => servers.closeAll());
+
+describe('the DNS probe', () => {
+  it.each(['127.0.0.1', '::1', 'localhost'])('finds the address through a server at %s', async (host) => {
+    const ids = new Set<number | undefined>();
+    const port = await serve(
+      (query) => {
+        const { id, questions } = decode(query);
+        ids.add(id);
+        expect(questions).toEqual([{ type: 'A', class: 'IN', name: 'health.local' }]);
+        return [
+          answerTo(query, [
+            { type: 'CNAME', name: 'health.local', data: 'h.local' },
+            a('10.0.0.1'),
+            a('127.0.0.1'),
+          ]),
+        ];
+      },
+      host === '::1' ? host : '127.0.0.1',
+    );
+    const result = await look(target(port, dnsSpec(), { host }));
+    expect(result).toMatchObject({
+      ok: true,
+      answer: { kind: 'dns', rcode: 'NOERROR', addresses: ['10.0.0.1', '127.0.0.1'] },
+    });
+    expect(result.phases.firstByteMs).toBeGreaterThanOrEqual(0);
+    expect(result.phases.dnsMs === undefined).toBe(host !== 'localhost');
+    for (let i = 0; i < 5; i += 1) await look(target(port, dnsSpec(), { host }));
+    expect(ids.size).toBeGreaterThan(2);
+  });
+
+  it('ignores the case of names, and a final dot', async () => {
+    const port = await serve((query) => [
+      answerTo(query, [a('127.0.0.1')], { questions: [{ type: 'A', name: 'HEALTH.Local' }] }),
+    ]);
+    expect(failureOf(await look(target(port, dnsSpec({ query: 'health.local.' }))))).toBe('none');
+  });
+
+  it.each([
+    [1, 'FORMERR'],
+    [2, 'SERVFAIL'],
+    [3, 'NXDOMAIN'],
+    [5, 'REFUSED'],
+    [11, 'RCODE_11'],
+  ])('reports rcode %i as %s', async (rcode, name) => {
+    const port = await serve((query) => [answerTo(query, [], { flags: rcode })]);
+    const result = await look(target(port, dnsSpec()));
+    expect(failureOf(result)).toBe(`status: ${name}`);
+    expect(result.answer).toEqual({ kind: 'dns', rcode: name, addresses: [] });
+    const bare = await serve((query) => [answerTo(query, [], { flags: rcode, questions: [] })]);
+    expect(failureOf(await look(target(bare, dnsSpec())))).toBe(`status: ${name}`);
+  });
+
+  it('reports what it got instead of the expected address', async () => {
+    const wrong = await serve((query) => [answerTo(query, [a('10.0.0.9'), a('10.0.0.8')])]);
+    expect(failureOf(await look(target(wrong, dnsSpec())))).toBe(
+      'body: health.local is 10.0.0.9, 10.0.0.8, expected 127.0.0.1',
+    );
+    const none = await serve((query) => [
+      answerTo(query, [{ type: 'TXT', name: 'health.local', data: 'hi' }]),
+    ]);
+    expect(failureOf(await look(target(none, dnsSpec())))).toBe(
+      'body: health.local is no address, expected 127.0.0.1',
+    );
+    const alias = await serve((query) => [
+      answerTo(query, [{ type: 'CNAME', name: 'health.local', data: 'h.\u001b[2Jlocal' }]),
+    ]);
+    expect(failureOf(await look(target(alias, dnsSpec())))).toBe(
+      'body: health.local is an alias without an address, h.·local, expected 127.0.0.1',
+    );
+    const cut = await serve((query) => [answerTo(query, [], { flags: TRUNCATED_RESPONSE })]);
+    expect(failureOf(await look(target(cut, dnsSpec())))).toBe(
+      'body: health.local is no address, expected 127.0.0.1 (truncated answer)',
+    );
+  });
+
+  it('waits for its own answer among those to other questions', async () => {
+    const port = await serve((query) => {
+      const id = decode(query).id ?? 0;
+      return [
+        answerTo(query, [a('6.6.6.6')], { id: id ^ 1 }),
+        answerTo(query, [a('6.6.6.6')], { questions: [{ type: 'A', name: 'other.local' }] }),
+        answerTo(query, [a('6.6.6.6')], { questions: [{ type: 'AAAA', name: 'health.local' }] }),
+        answerTo(query, [a('6.6.6.6')], { questions: [] }),
+        Buffer.from('x'),
+        answerTo(query, [a('127.0.0.1')]),
+      ];
+    });
+    expect(failureOf(await look(target(port, dnsSpec())))).toBe('none');
+  });
+
+  it('reports a server that answers only other questions', async () => {
+    const port = await serve((query) => [
+      answerTo(query, [a('127.0.0.1')], { id: ((decode(query).id ?? 0) + 1) & 0xffff }),
+      Buffer.from('not DNS at all'),
+    ]);
+    expect(failureOf(await look(target(port, dnsSpec()), 300))).toBe(
+      'protocol: 2 answers, none to the question asked',
+    );
+  });
+
+  it.each([1, 2, 3])('reports an answer whose last %i bytes are missing', async (missing) => {
+    const port = await serve((query) => [answerTo(query, [a('127.0.0.1')]).subarray(0, -missing)]);
+    expect(failureOf(await look(target(port, dnsSpec())))).toBe(
+      `protocol: an answer cut short after ${58 - missing} bytes`,
+    );
+  });
+
+  it('reports garbage under the right id, and a question that comes back', async () => {
+    const garbage = await serve((query) => [Buffer.concat([query.subarray(0, 2), Buffer.alloc(40, 0xff)])]);
+    expect(failureOf(await look(target(garbage, dnsSpec())))).toBe('protocol: 42 bytes that are not DNS');
+    const echo = await serve((query) => [query]);
+    expect(failureOf(await look(target(echo, dnsSpec())))).toBe(
+      'protocol: the question itself came back, not an answer',
+    );
+  });
+
+  it('reports a refused connection at once if nothing listens', async () => {
+    const port = await servers.closedPort();
+    expect(failureOf(await look(target(port, dnsSpec()), 600_000))).toMatch(/^refused: .*ECONNREFUSED/);
+  });
+
+  it('reports why an address is unreachable', async () => {
+    // Linux does not connect to a broadcast address unless asked for broadcasts; elsewhere there is no route.
+    const result = await look(target(53, dnsSpec(), { host: '255.255.255.255' }), 600_000);
+    expect(failureOf(result)).toMatch(/^(?:\w+): .*(?:EACCES|ENETUNREACH|EHOSTUNREACH)/);
+  });
+
+  it('gives up after its timeout, and at once when it is stopped', async () => {
+    const controller = new AbortController();
+    const { port } = await servers.udp(() => controller.abort());
+    expect(failureOf(await look(target(port, dnsSpec()), 300))).toBe('timeout: no answer within 300 ms');
+    const own = await look(target(port, dnsSpec({ timeoutMs: 250 })), 600_000);
+    expect(failureOf(own)).toBe('timeout: no answer within 250 ms');
+    const fresh = new AbortController();
+    const other = await servers.udp(() => fresh.abort());
+    const stopped = await proberWith(600_000).probe(target(other.port, dnsSpec()), fresh.signal);
+    expect(failureOf(stopped)).toBe('timeout: stopped before it was answered');
+  });
+
+  it('fails if the host has no address, or if the question is too long', async () => {
+    expect(failureOf(await look(target(53, dnsSpec(), { host: 'no-such-host.invalid' })))).toMatch(/^dns: /);
+    const port = await serve(() => []);
+    expect((await look(target(port, dnsSpec({ query: 'x'.repeat(600) })), 300)).ok).toBe(false);
+  });
+});
+
+describe('readDnsAnswer', () => {
+  it('never throws, and takes no random bytes for the expected address', () => {
+    const spec = dnsSpec();
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 120 }), fc.boolean(), (bytes, ours) => {
+        const message = Buffer.from(bytes);
+        if (ours && message.length > 1) message.writeUInt16BE(7, 0);
+        const reading = readDnsAnswer(message, 7, spec);
+        if (reading !== undefined) expect(reading.failure).toBeDefined();
+      }),
+      { numRuns: 2000 },
+    );
+  });
+
+  it('gives an answer or a failure for any damaged answer', () => {
+    const query = encode({ type: 'query', id: 7, questions: [{ type: 'A', name: 'health.local' }] });
+    const good = answerTo(query, [a('127.0.0.1')]);
+    fc.assert(
+      fc.property(
+        fc.nat(good.length - 1),
+        fc.integer({ min: 0, max: 255 }),
+        fc.nat(good.length),
+        (at, byte, length) => {
+          const message = Buffer.from(good);
+          message[at] = byte;
+          const reading = readDnsAnswer(message.subarray(0, length), 7, dnsSpec());
+          if (reading !== undefined) expect(reading.answer ?? reading.failure).toBeDefined();
+        },
+      ),
+      { numRuns: 2000 },
+    );
+  });
+});

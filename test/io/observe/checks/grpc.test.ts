@@ -1,0 +1,161 @@
+/** Tests the gRPC health check against real HTTP/2 servers. */
+import { once } from 'node:events';
+import {
+  createSecureServer,
+  createServer,
+  type Http2Server,
+  type Http2ServerResponse,
+  type ServerHttp2Session,
+} from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { readAnswer } from '../../../../src/diagnose/health/answer.ts';
+import { isRefusal } from '../../../../src/diagnose/health/refusing.ts';
+import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import type { GrpcCheck } from '../../../../src/model/checks/grpc.ts';
+import type { CheckTarget } from '../../../../src/model/inventory.ts';
+import type { ProbeResult } from '../../../../src/model/observation.ts';
+import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
+import { createServers } from '../../../helpers/servers.ts';
+import { createTestCa, type Issued } from '../../../helpers/tls.ts';
+import { target } from '../../../unit/observe/checks/target.ts';
+
+const servers = createServers();
+const closing: (() => void)[] = [];
+const never = new AbortController().signal;
+let good: Issued;
+let prober: Prober;
+
+beforeAll(async () => {
+  const ca = await createTestCa();
+  good = await ca.issue();
+  prober = createProber({
+    tls: { ca: ca.cert, insecure: false },
+    credentials: new Map([['svc', { headers: { authorization: 'Bearer s3cr3t-t0k3n' } }]]),
+    timeoutMs: 5000,
+    clock: systemClock,
+    random: () => 0.5,
+  });
+});
+afterEach(async () => {
+  for (const close of closing.splice(0)) close();
+  await servers.closeAll();
+});
+afterAll(() => prober.close());
+
+const spec = (more: Partial<GrpcCheck> = {}): GrpcCheck => ({
+  kind: 'grpc',
+  id: 'health',
+  port: 50_051,
+  service: '',
+  tls: false,
+  ...more,
+});
+const look = (to: CheckTarget): Promise<ProbeResult> => prober.probe(to, never);
+
+type Asked = { readonly path: string; readonly token: string | undefined; readonly message: string };
+type Answer = (response: Http2ServerResponse) => void;
+
+const serve = async (answer: Answer, tls = false) => {
+  const asked: Asked[] = [];
+  const sessions = new Set<ServerHttp2Session>();
+  const server: Http2Server = tls ? (createSecureServer(good) as unknown as Http2Server) : createServer();
+  server.on('session', (session) => void sessions.add(session));
+  server.on('request', async (request, response) => {
+    const chunks: Buffer[] = [];
+    for await (const chunk of request) chunks.push(chunk as Buffer);
+    const { authorization: token } = request.headers;
+    asked.push({ path: request.url, token, message: Buffer.concat(chunks).toString('hex') });
+    answer(response);
+  });
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  closing.push(() => {
+    for (const session of sessions) session.destroy();
+    server.close();
+  });
+  return { port: (server.address() as AddressInfo).port, asked, sessions };
+};
+
+/** Answers with a message, and with the status in the trailers. */
+const saying =
+  (hex: string, status = '0'): Answer =>
+  (response) => {
+    response.writeHead(200, { 'content-type': 'application/grpc+proto' });
+    response.addTrailers({ 'grpc-status': status });
+    response.end(Buffer.from(hex, 'hex'));
+  };
+
+/** Without a message, the status comes in the only headers. */
+const failing =
+  (status: string, message: string): Answer =>
+  (response) => {
+    response.writeHead(200, {
+      'content-type': 'application/grpc',
+      'grpc-status': status,
+      'grpc-message': message,
+    });
+    response.end();
+  };
+
+describe('a gRPC health check', () => {
+  it.each([false, true])('passes when the service serves, over one connection (TLS: %s)', async (tls) => {
+    const { port, asked, sessions } = await serve(saying('00000000020801'), tls);
+    const to = target(port, spec({ tls, service: 'shop.Cart' }));
+    for (let polls = 0; polls < 3; polls += 1) {
+      const result = await look(to);
+      expect(result).toMatchObject({ ok: true, answer: { kind: 'grpc', state: 'SERVING' } });
+      expect(result.certificate?.subject).toBe(tls ? 'CN=localhost' : undefined);
+    }
+    expect(sessions.size).toBe(1);
+    expect(asked[0]).toEqual({
+      path: '/grpc.health.v1.Health/Check',
+      token: 'Bearer s3cr3t-t0k3n',
+      message: `000000000b0a09${Buffer.from('shop.Cart').toString('hex')}`,
+    });
+  });
+
+  it.each([
+    ['00000000020802', 'NOT_SERVING', true],
+    ['0000000000', 'UNKNOWN', false],
+    ['00000000020803', 'SERVICE_UNKNOWN', false],
+  ])('reports the state that the service says: %s', async (hex, state, turnsCallersAway) => {
+    const { port } = await serve(saying(hex));
+    const result = await look(target(port, spec()));
+    expect(result).toMatchObject({
+      ok: false,
+      answer: { kind: 'grpc', state },
+      failure: { kind: 'status', detail: `says ${state}` },
+    });
+    const { reason } = readAnswer(spec(), result);
+    expect(reasonText(reason)).toBe(`says ${state}`);
+    expect(isRefusal(reason)).toBe(turnsCallersAway);
+  });
+
+  it.each([
+    ['12', 'unknown service', 'status: has no gRPC health service (UNIMPLEMENTED)'],
+    ['5', 'unknown', 'status: its health service does not know "shop.Cart" (NOT_FOUND)'],
+    ['14', 'no s3cr3t-t0k3n\u001b[31m', 'status: gRPC status 14: no ***'],
+  ])('says why there is no state: status %s', async (status, message, failure) => {
+    const { port } = await serve(failing(status, encodeURI(message)));
+    const result = await look(target(port, spec({ service: 'shop.Cart' })));
+    expect(result.ok ? '' : `${result.failure.kind}: ${result.failure.detail}`).toContain(failure);
+  });
+
+  it('is not taken in by other servers', async () => {
+    const detailOf = async (port: number, tls: boolean): Promise<string> => {
+      const result = await look(target(port, spec({ tls })));
+      return result.ok ? 'none' : `${result.failure.kind}: ${result.failure.detail}`;
+    };
+    const web = await serve((response) => response.end('hello'));
+    expect(await detailOf(web.port, false)).toBe('protocol: answers with HTTP 200, but not with gRPC');
+    const nonsense = await serve(saying('0000000002ffff'));
+    expect(await detailOf(nonsense.port, false)).toBe('protocol: an answer that is no health status');
+    const https = await servers.https(good, (_, response) => response.end('hello'));
+    expect(await detailOf(https.port, true)).toMatch(/^protocol: answers, but not with HTTP\/2/u);
+    const text = await servers.tcp((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
+    expect(await detailOf(text.port, false)).toMatch(/^protocol: /u);
+    expect(await detailOf(await servers.closedPort(), false)).toMatch(/^refused: /u);
+  });
+});

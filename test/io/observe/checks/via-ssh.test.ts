@@ -1,0 +1,215 @@
+/** Tests checks that a node makes for this host: over a real ssh connection to a real sshd. */
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Answer, streamDecode, streamEncode } from 'dns-packet';
+import { afterEach, describe, expect, it } from 'vitest';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import type { CheckTarget } from '../../../../src/model/inventory.ts';
+import type { CheckSpec } from '../../../../src/model/topology.ts';
+import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
+import { createLinks, type Links } from '../../../../src/observe/ssh/control.ts';
+import { createServers } from '../../../helpers/servers.ts';
+import { startSshd } from '../../../helpers/sshd.ts';
+import { createTestCa } from '../../../helpers/tls.ts';
+import { toolOrSkip } from '../../../helpers/tool.ts';
+import { waitFor } from '../../../helpers/wait-for.ts';
+import { dnsSpec, jsonSpec, target } from '../../../unit/observe/checks/target.ts';
+
+const servers = createServers();
+const cleanups: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+  await servers.closeAll();
+});
+
+const never = new AbortController().signal;
+const tcp = { kind: 'tcp', id: 'raft', port: 2380 } as const;
+const over = (port: number, spec: CheckSpec, host = '127.0.0.1'): CheckTarget =>
+  target(port, spec, { host, via: 'ssh' });
+
+type Bench = {
+  readonly links: Links;
+  readonly prober: Prober;
+  /** The ssh processes of this bench. */
+  readonly clients: () => readonly { readonly pid: number; readonly args: string }[];
+};
+
+const connect = (configFile: string, ca?: string): Bench => {
+  const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-way-'));
+  const links = createLinks({
+    nodes: [{ name: 'node01', target: 'node01' }],
+    ssh: { configFile, options: [], connectTimeoutMs: 5000, maxChannels: 4 },
+    runtimeDir,
+    clock: systemClock,
+    onState: () => {},
+  });
+  const prober = createProber({
+    tls: { ...(ca !== undefined && { ca }), insecure: false },
+    timeoutMs: 8000,
+    clock: systemClock,
+    random: () => 0.5,
+    link: links.link,
+  });
+  cleanups.push(async () => {
+    await prober.close();
+    await links.close();
+    rmSync(runtimeDir, { recursive: true, force: true });
+  });
+  const clients: Bench['clients'] = () =>
+    execFileSync('ps', ['-eo', 'pid=,args='], { encoding: 'utf8' })
+      .split('\n')
+      .filter((line) => line.includes(runtimeDir) && /^\s*\d+ ssh /u.test(line))
+      .map((line) => ({ pid: Number.parseInt(line, 10), args: line }));
+  return { links, prober, clients };
+};
+
+const serve = async (...settings: readonly string[]): Promise<string> => {
+  const sshd = await startSshd(...settings);
+  cleanups.push(sshd.close);
+  return sshd.configFile;
+};
+
+describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
+  it('says over ssh, too, that no more lines will come', async () => {
+    const { prober } = connect(await serve());
+    const { port } = await servers.tcp((socket) => {
+      socket.resume().on('end', () => socket.end('role:master\r\n'));
+    });
+    const fields = [{ name: 'role', role: 'info' }] as const;
+    const info = { kind: 'line', id: 'state', port: 6379, send: ['INFO'], fields } as const;
+    expect(await prober.probe(over(port, info), never)).toMatchObject({
+      ok: true,
+      answer: { json: { role: 'master' } },
+    });
+  });
+
+  it('passes when the port on the node accepts, is refused when it does not, and leaves no process', async () => {
+    const { prober, clients } = connect(await serve());
+    const { port, accepted } = await servers.tcp((socket) => socket.resume());
+    expect(await prober.probe(over(port, tcp), never)).toMatchObject({ ok: true, answer: { kind: 'tcp' } });
+    // The server may hear of it after the client.
+    await expect.poll(accepted).toBe(1);
+    const closed = await servers.closedPort();
+    expect(await prober.probe(over(closed, tcp), never)).toMatchObject({
+      failure: {
+        kind: 'refused',
+        detail: `connect from the node to 127.0.0.1:${closed}: Connection refused`,
+      },
+    });
+    await waitFor(() => expect(clients()).toHaveLength(1));
+  });
+
+  it('keeps one HTTPS connection open for all polls, and verifies the certificate', async () => {
+    const ca = await createTestCa();
+    const { prober, links, clients } = connect(await serve('MaxSessions 2'), ca.cert);
+    const good = await ca.issue({ names: ['127.0.0.1'] });
+    const { port, accepted, cut } = await servers.https(good, (_, response) => {
+      response.end('{"status":"healthy"}');
+    });
+    const to = over(port, jsonSpec());
+    for (let polls = 0; polls < 3; polls += 1)
+      expect(await prober.probe(to, never)).toMatchObject({ ok: true });
+    expect(accepted()).toBe(1);
+    expect(await prober.probe({ ...to, serverName: 'node02' }, never)).toMatchObject({
+      failure: { kind: 'tls-name' },
+    });
+    // It takes none of the sessions that sshd allows.
+    const running = ['a', 'b'].map((word) => links.link('node01')?.run(['echo', word], { timeoutMs: 8000 }));
+    for (const ran of await Promise.all(running)) expect(ran).toMatchObject({ ok: true });
+    cut();
+    expect(await prober.probe(to, never)).toMatchObject({ ok: true });
+    await prober.close();
+    await waitFor(() => expect(clients()).toHaveLength(1));
+  });
+
+  it('asks a DNS server over TCP', async () => {
+    const { prober } = connect(await serve());
+    const answer: Answer = { type: 'A', name: 'health.local', ttl: 1, data: '127.0.0.1' };
+    const { port } = await servers.tcp((socket) =>
+      socket.on('data', (question) => {
+        const { id = 0, questions = [] } = streamDecode(question);
+        const message = streamEncode({ type: 'response', id, questions, answers: [answer] });
+        // TCP may deliver a message in parts.
+        socket.write(message.subarray(0, 1));
+        setImmediate(() => socket.write(message.subarray(1)));
+      }),
+    );
+    expect(await prober.probe(over(port, dnsSpec()), never)).toMatchObject({
+      ok: true,
+      answer: { rcode: 'NOERROR', addresses: ['127.0.0.1'] },
+    });
+    const silent = await servers.tcp((socket) => socket.end());
+    expect(await prober.probe(over(silent.port, dnsSpec()), never)).toMatchObject({
+      failure: { kind: 'protocol', detail: 'connection closed without an answer' },
+    });
+  });
+
+  it('asks a gRPC server over HTTP/2', async () => {
+    const { prober } = connect(await serve());
+    const server = createServer((_, response) => {
+      response.writeHead(200, { 'content-type': 'application/grpc' });
+      response.addTrailers({ 'grpc-status': '0' });
+      response.end(Buffer.from('00000000020801', 'hex'));
+    }).listen(0, '127.0.0.1');
+    cleanups.push(() => server.close());
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    const spec = { kind: 'grpc', id: 'health', port, service: '', tls: false } as const;
+    for (const _ of ['a new connection', 'the same']) {
+      expect(await prober.probe(over(port, spec), never)).toMatchObject({ answer: { state: 'SERVING' } });
+    }
+  });
+
+  it('says how to allow it where sshd forbids port forwarding', async () => {
+    const { prober } = connect(await serve('AllowTcpForwarding no'));
+    const { port, accepted } = await servers.tcp((socket) => socket.resume());
+    expect(await prober.probe(over(port, tcp), never)).toMatchObject({
+      failure: {
+        kind: 'ssh',
+        detail: expect.stringMatching(
+          /^its sshd forbids port forwarding – set AllowTcpForwarding/u,
+        ) as unknown,
+      },
+    });
+    expect(accepted()).toBe(0);
+  });
+
+  it('names a host that the node does not know, and does not take it for a refusal', async () => {
+    const { prober } = connect(await serve());
+    const host = 'no-such-host.invalid';
+    expect(await prober.probe(over(80, { ...tcp, host }, host), never)).toMatchObject({
+      failure: {
+        kind: 'ssh',
+        detail: expect.stringContaining('does not know the name no-such-host.invalid') as unknown,
+      },
+    });
+  });
+
+  it('works again after the connection has ended', async () => {
+    const { prober, links, clients } = connect(await serve());
+    const { port } = await servers.tcp((socket) => socket.resume());
+    expect(await prober.probe(over(port, tcp), never)).toMatchObject({ ok: true });
+    const [master] = clients();
+    if (master === undefined) throw new Error('no master');
+    process.kill(master.pid, 'SIGKILL');
+    await waitFor(() => expect(links.states().get('node01')?.state).toBe('failed'));
+    expect(await prober.probe(over(port, tcp), never)).toMatchObject({ failure: { kind: 'ssh' } });
+    await waitFor(() => expect(links.states().get('node01')?.state).toBe('up'));
+    expect(await prober.probe(over(port, tcp), never)).toMatchObject({ ok: true });
+  });
+});
+
+describe('a check over ssh of a node without ssh', () => {
+  it('says so, and does not blame the service', async () => {
+    const { prober } = connect('/dev/null');
+    const result = await prober.probe(target(1, tcp, { via: 'ssh', node: 'node02' }), never);
+    expect(result).toMatchObject({
+      failure: { kind: 'ssh', detail: expect.stringContaining('ssh, which is off') as unknown },
+    });
+  });
+});

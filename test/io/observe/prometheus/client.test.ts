@@ -1,0 +1,26 @@
+/** Asks a server that stands before Prometheus. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { USUAL_NAMES } from '../../../../src/config/prometheus.ts';
+import { createPrometheusClient } from '../../../../src/observe/prometheus/client.ts';
+
+it('hides a token that a refusal repeats', async () => {
+  const server = createServer(({ headers }, response) => {
+    const error = `bad token ${encodeURIComponent(headers.authorization?.replace('Bearer ', '') ?? '')}`;
+    response.writeHead(401).end(JSON.stringify({ error }));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const client = createPrometheusClient({
+    ...USUAL_NAMES,
+    url,
+    headers: { authorization: 'Bearer s3cr3t/t0k3n' },
+  });
+  onTestFinished(async () => {
+    await client.close();
+    await once(server.close(), 'close');
+  });
+  expect(await client.ask('up')).toMatchObject({ problem: 'Prometheus answers 401: bad token ***' });
+});

@@ -1,0 +1,606 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import type { LinkState } from '../../../../src/model/observation.ts';
+import { createLinks, type Links, type SshSettings } from '../../../../src/observe/ssh/control.ts';
+import { testLogin } from '../../../../src/observe/ssh/login-test.ts';
+import type { Link } from '../../../../src/observe/ssh/types.ts';
+import {
+  answer,
+  type SshServer,
+  type SshServerOptions,
+  startSshServer,
+} from '../../../helpers/ssh-server.ts';
+import { waitFor } from '../../../helpers/wait-for.ts';
+
+const cleanups: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+});
+
+const runtime = (): string => {
+  const directory = mkdtempSync(join(tmpdir(), 'pt-run-'));
+  cleanups.push(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+};
+
+const settings = (configFile: string, changes: Partial<SshSettings> = {}): SshSettings => ({
+  configFile,
+  options: [],
+  connectTimeoutMs: 3000,
+  maxChannels: 4,
+  ...changes,
+});
+
+type Bench = {
+  readonly links: Links;
+  readonly link: Link;
+  readonly states: LinkState[];
+  readonly runtimeDir: string;
+  /** How many feeds have given way to commands. */
+  readonly fewSessions: () => number;
+};
+
+const bench = (configFile: string, changes?: Partial<SshSettings>): Bench => {
+  const states: LinkState[] = [];
+  let few = 0;
+  const runtimeDir = runtime();
+  const links = createLinks({
+    nodes: [{ name: 'node01', target: 'node01' }],
+    ssh: settings(configFile, changes),
+    runtimeDir,
+    clock: systemClock,
+    onState: (_node, state) => states.push(state),
+    onFewSessions: () => {
+      few += 1;
+    },
+  });
+  cleanups.push(() => links.close());
+  const link = links.link('node01');
+  if (link === undefined) throw new Error('no link');
+  return { links, link, states, runtimeDir, fewSessions: () => few };
+};
+
+const serve = async (options?: SshServerOptions): Promise<SshServer> => {
+  const server = await startSshServer(options);
+  cleanups.push(() => server.close());
+  return server;
+};
+
+const failureOf = async (link: Link, timeoutMs = 8000) => {
+  const result = await link.run(['true'], { timeoutMs });
+  if (result.ok) throw new Error('it ran');
+  return result.failure;
+};
+
+const sshProcessesUsing = (text: string): string[] =>
+  execFileSync('ps', ['-eo', 'pid,args'], { encoding: 'utf8' })
+    .split('\n')
+    .filter((line) => line.includes(text) && /\bssh\b/u.test(line));
+
+describe('one connection for many commands', () => {
+  it('is one TCP connection, and every word of a command is quoted', async () => {
+    const server = await serve();
+    const { link, states } = bench(server.configFile);
+    const words = ['printf', '%s|', 'a b', "it's", '$HOME', '`id`', '; false', ''];
+    const results = await Promise.all(Array.from({ length: 12 }, () => link.run(words, { timeoutMs: 8000 })));
+    for (const result of results) {
+      expect(result).toMatchObject({
+        ok: true,
+        exitCode: 0,
+        stdout: "a b|it's|$HOME|`id`|; false||",
+        truncated: false,
+      });
+    }
+    expect(server.connections()).toBe(1);
+    expect(states.map((state) => state.state)).toEqual(['connecting', 'up']);
+  });
+
+  it('returns exit codes and stderr, and 255 for a command that was ended by a signal', async () => {
+    const server = await serve();
+    const { link } = bench(server.configFile);
+    const run = (line: string) => link.runLine(line, { timeoutMs: 8000 });
+    expect(await run('echo out; echo err >&2; exit 3')).toMatchObject({
+      ok: true,
+      exitCode: 3,
+      stdout: 'out\n',
+      stderr: 'err\n',
+    });
+    expect(await run('kill -9 $$')).toMatchObject({ ok: true, exitCode: 255 });
+    expect(await run('nosuchcommand')).toMatchObject({ ok: true, exitCode: 127 });
+    expect(server.connections()).toBe(1);
+  });
+
+  it('reads both outputs to their end, but keeps no more than maxBytes', async () => {
+    const server = await serve();
+    const { link } = bench(server.configFile);
+    const line = 'head -c 5000000 /dev/zero | tr "\\0" x >&2; head -c 5000000 /dev/zero | tr "\\0" y; exit 7';
+    const result = await link.runLine(line, { timeoutMs: 20_000, maxBytes: 1000 });
+    expect(result).toMatchObject({ ok: true, exitCode: 7, stdout: 'y'.repeat(1000), truncated: true });
+  });
+
+  it('removes control characters from stderr, and accepts bytes that are not UTF-8', async () => {
+    const server = await serve();
+    const { link } = bench(server.configFile);
+    const result = await link.runLine(`printf 'a\\377b'; printf '\\033]52;c;AAAA\\007x' >&2`, {
+      timeoutMs: 8000,
+    });
+    expect(result).toMatchObject({ ok: true, stdout: 'a\ufffdb', stderr: '·x' });
+  });
+
+  it('runs at most maxChannels commands at once, and reports busy if the queue does not move', async () => {
+    const server = await serve();
+    const release: (() => void)[] = [];
+    server.handle((_command, channel) => void release.push(() => answer(channel, 0)));
+    const { link } = bench(server.configFile, { maxChannels: 2 });
+    const first = [link.run(['a'], { timeoutMs: 20_000 }), link.run(['b'], { timeoutMs: 20_000 })];
+    await waitFor(() => expect(release).toHaveLength(2));
+    const third = await link.run(['c'], { timeoutMs: 100 });
+    expect(third).toMatchObject({ ok: false, sent: false, failure: { kind: 'busy' } });
+    for (const end of release) end();
+    for (const result of await Promise.all(first)) expect(result).toMatchObject({ ok: true, exitCode: 0 });
+    expect(server.peakSessions()).toBe(2);
+    expect(server.commands().toSorted()).toEqual(['a', 'b']);
+  });
+});
+
+describe("an operator's own settings in ssh_config", () => {
+  it('do not send a connection to the background or take the input from commands', async () => {
+    const config = ['ForkAfterAuthentication yes', 'StdinNull yes', 'SessionType none'];
+    const server = await serve({ config });
+    const { links, link, runtimeDir } = bench(server.configFile);
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    const opened = await link.open(['cat']);
+    if (!opened.ok) throw new Error(opened.failure.detail);
+    opened.command.stdin.end('heard');
+    expect(await text(opened.command.stdout)).toBe('heard');
+    expect(server.connections()).toBe(1);
+    await links.close();
+    expect(sshProcessesUsing(runtimeDir)).toEqual([]);
+    await waitFor(() => expect(server.open()).toBe(0));
+  });
+
+  it('are not overridden for an old client, which would refuse to connect', async () => {
+    const server = await serve();
+    const old = runtime();
+    const refuses = '*ForkAfterAuthentication*) echo Bad configuration option >&2; exit 255';
+    const path = process.env.PATH ?? '';
+    writeFileSync(
+      join(old, 'ssh'),
+      `#!/bin/sh\ncase "$*" in ${refuses};; esac\nPATH='${path}' exec ssh "$@"\n`,
+      {
+        mode: 0o755,
+      },
+    );
+    vi.stubEnv('PATH', `${old}:${path}`);
+    cleanups.push(() => vi.unstubAllEnvs());
+    const { link } = bench(server.configFile);
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+  });
+});
+
+describe('a change of the configured nodes', () => {
+  it('keeps the connections of remaining nodes, and closes those of removed nodes', async () => {
+    const server = await serve();
+    const { links, link, runtimeDir } = bench(server.configFile);
+    await link.run(['true'], { timeoutMs: 8000 });
+    links.update([
+      { name: 'node01', target: 'node01' },
+      { name: 'other', target: 'node01' },
+    ]);
+    expect(links.link('node01')).toBe(link);
+    const other = links.link('other');
+    expect(await other?.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(server.connections()).toBe(2);
+
+    links.update([{ name: 'node01', target: 'node01' }]);
+    expect(links.link('other')).toBeUndefined();
+    expect([...links.states().keys()]).toEqual(['node01']);
+    await waitFor(() => expect(sshProcessesUsing(runtimeDir)).toHaveLength(1));
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(server.connections()).toBe(2);
+
+    // The same name with another target needs another connection.
+    links.update([{ name: 'node01', target: '127.0.0.1' }]);
+    expect(links.link('node01')).not.toBe(link);
+  });
+});
+
+describe('a connection by the real ssh client', () => {
+  it('fails with an unknown host key', async () => {
+    const { link } = bench((await serve({ known: 'nothing' })).configFile);
+    expect(await failureOf(link)).toMatchObject({ kind: 'host-key-unknown' });
+  });
+
+  it('fails with a changed host key', async () => {
+    const { link } = bench((await serve({ known: 'wrong' })).configFile);
+    expect(await failureOf(link)).toMatchObject({ kind: 'host-key-changed' });
+  });
+
+  it('fails with a wrong key', async () => {
+    const { link, states } = bench((await serve({ wrongKey: true })).configFile);
+    const failure = await failureOf(link);
+    expect(failure).toMatchObject({ kind: 'auth', detail: 'ops@127.0.0.1: Permission denied (publickey).' });
+    expect(states.at(-1)).toMatchObject({ state: 'failed', failure });
+  });
+
+  it.each([
+    [
+      'System is booting up. Unprivileged users are not permitted to log in yet.',
+      'closed',
+      /remove \/run\/nologin/,
+    ],
+    ['Your account has expired; please contact your system administrator.', 'expired', /chage -l/],
+    ['Closed until 5 pm.', 'auth', /does not let this account in/],
+  ])('fails with what the node says: %s', async (refusal, kind, remedy) => {
+    const server = await serve({ refusal: `${refusal}\n\n`, banner: 'Sessions that timed out are closed.' });
+    const { link } = bench(server.configFile);
+    expect(await failureOf(link)).toEqual({
+      kind,
+      detail: refusal,
+      remedy: expect.stringMatching(remedy) as unknown,
+    });
+    // The login itself, and one to find out why it has ended.
+    if (kind === 'auth') expect(server.connections()).toBe(2);
+  });
+
+  it('reports an expired password, which keeps the node from running commands', async () => {
+    const server = await serve();
+    const lines = 'WARNING: Your password has expired.\nPassword change required but no TTY available.\n';
+    server.handle((_command, channel) => answer(channel, 1, '', lines));
+    const { link } = bench(server.configFile);
+    expect(await failureOf(link)).toMatchObject({
+      kind: 'expired',
+      remedy: expect.stringContaining('asks for a new password') as unknown,
+    });
+  });
+
+  it('reports an expired certificate when the node refuses it', async () => {
+    const server = await serve({ wrongKey: true });
+    const [authority, key] = [join(server.directory, 'authority'), join(server.directory, 'id')];
+    const keygen = (...argv: readonly string[]) => execFileSync('ssh-keygen', ['-q', ...argv]);
+    keygen('-t', 'ed25519', '-N', '', '-f', authority);
+    writeFileSync(`${key}.pub`, keygen('-y', '-f', key));
+    keygen('-s', authority, '-I', 'ops of today', '-n', 'ops', '-V', '20200101:20200102', `${key}.pub`);
+    const { link } = bench(server.configFile);
+    expect(await failureOf(link)).toMatchObject({
+      kind: 'auth',
+      detail:
+        'ops@127.0.0.1: Permission denied (publickey); your ssh certificate "ops of today" expired on 2020-01-02 00:00:00',
+    });
+    const endpoint = { ...settings(server.configFile), target: 'node01', controlPath: '/nowhere' };
+    expect((await testLogin(endpoint, systemClock)).failure?.detail).toContain('expired on');
+    keygen('-s', authority, '-I', 'ops', '-n', 'ops', `${key}.pub`);
+    expect((await failureOf(bench(server.configFile).link)).detail).not.toContain('expired on');
+  });
+
+  it('fails at a port that refuses it', async () => {
+    const server = await startSshServer();
+    const { link } = bench(server.configFile, { options: ['Port=1'] });
+    cleanups.push(() => server.close());
+    expect(await failureOf(link)).toMatchObject({ kind: 'refused' });
+  });
+
+  it('fails with a name that does not resolve', async () => {
+    const server = await serve();
+    const { link } = bench(server.configFile, { options: ['HostName=nowhere.invalid'] });
+    expect(await failureOf(link, 15_000)).toMatchObject({ kind: 'dns' });
+  });
+
+  it('fails with an option that ssh does not know', async () => {
+    const server = await serve();
+    const { link } = bench(server.configFile, { options: ['NoSuchOption=1'] });
+    expect(await failureOf(link)).toMatchObject({ kind: 'config' });
+  });
+
+  it('fails if the server accepts it and stays silent', async () => {
+    const server = await serve();
+    const held = new Set<Socket>();
+    const silent = createServer((socket) => held.add(socket.on('error', () => {})));
+    await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
+    cleanups.push(() => {
+      for (const socket of held) socket.destroy();
+      silent.close();
+    });
+    const address = silent.address();
+    const port = typeof address === 'object' && address !== null ? address.port : 0;
+    const { link } = bench(server.configFile, { options: [`Port=${port}`], connectTimeoutMs: 1000 });
+    expect(await failureOf(link)).toMatchObject({ kind: 'timeout' });
+    expect(held.size).toBe(1);
+  });
+
+  it('is reported as busy if the server refuses more sessions', async () => {
+    const server = await serve();
+    const { link } = bench(server.configFile);
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    server.refuseSessions(true);
+    expect(await link.run(['true'], { timeoutMs: 1000 })).toMatchObject({
+      ok: false,
+      sent: false,
+      failure: { kind: 'busy' },
+    });
+    expect(server.connections()).toBe(1);
+  });
+
+  it('gives up its journal, then its signals, for commands where sshd allows two sessions', async () => {
+    const server = await serve({ maxSessions: 2 });
+    const { link, fewSessions } = bench(server.configFile);
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    const feeds = await Promise.all([
+      link.open(['sleep', '61'], 'bus'),
+      link.open(['sleep', '62'], 'journal'),
+    ]);
+    const [bus, journal] = feeds.map((opened) => {
+      if (!opened.ok) throw new Error(opened.failure.detail);
+      return opened.command;
+    });
+    await waitFor(() => expect(server.commands()).toEqual(expect.arrayContaining(['sleep 61', 'sleep 62'])));
+    // A snapshot while an action is running: both need a session.
+    const action = link.run(['sh', '-c', 'read -r _ </dev/null; sleep 2'], { timeoutMs: 20_000 });
+    const few = {
+      kind: 'failed',
+      failure: { kind: 'busy', detail: expect.stringContaining('few sessions') },
+    };
+    expect(await journal?.ended).toMatchObject(few);
+    expect(await link.run(['echo', 'seen'], { timeoutMs: 8000 })).toMatchObject({ stdout: 'seen\n' });
+    expect(await bus?.ended).toMatchObject(few);
+    expect(await action).toMatchObject({ ok: true, exitCode: 0 });
+    expect(await link.open(['sleep', '61'], 'bus')).toMatchObject({ ok: false, failure: few.failure });
+    expect(fewSessions()).toBe(2);
+    expect(server.connections()).toBe(1);
+  });
+
+  it.each([1, 2])('runs commands at the same time where sshd allows %i sessions', async (maxSessions) => {
+    const server = await serve({ maxSessions });
+    const { link } = bench(server.configFile);
+    const results = await Promise.all(
+      Array.from({ length: 6 }, (_, index) =>
+        link.run(['echo', String(index % 3)], { timeoutMs: 20_000, isRepeated: index % 3 === 0 }),
+      ),
+    );
+    expect(results.map((result) => result.ok && result.stdout)).toEqual([
+      '0\n',
+      '1\n',
+      '2\n',
+      '0\n',
+      '1\n',
+      '2\n',
+    ]);
+  });
+
+  it('fails without an ssh client', async () => {
+    const server = await serve();
+    vi.stubEnv('PATH', '/nowhere');
+    cleanups.push(() => vi.unstubAllEnvs());
+    const { link } = bench(server.configFile);
+    expect(await failureOf(link)).toMatchObject({ kind: 'no-client' });
+  });
+
+  it('fails without a directory for its socket', async () => {
+    const server = await serve();
+    const links = createLinks({
+      nodes: [{ name: 'node01', target: 'node01' }],
+      ssh: settings(server.configFile),
+      runtimeDir: '/nowhere',
+      clock: systemClock,
+      onState: () => {},
+    });
+    cleanups.push(() => links.close());
+    expect(await links.link('node01')?.run(['true'], { timeoutMs: 5000 })).toMatchObject({
+      ok: false,
+      failure: { kind: 'config' },
+    });
+  });
+});
+
+describe('a connection that may be dead', () => {
+  it('is opened again after the server cut it, and its command may have run', async () => {
+    const server = await serve();
+    const { link, states } = bench(server.configFile);
+    server.handle((command, channel) => {
+      if (command === 'true') answer(channel, 0);
+      else server.drop();
+    });
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(await link.run(['cut'], { timeoutMs: 8000 })).toMatchObject({
+      ok: false,
+      sent: true,
+      failure: { kind: 'closed' },
+    });
+    await waitFor(() => expect(link.state().state).toBe('up'));
+    expect(states.map((state) => state.state)).toEqual(['connecting', 'up', 'failed', 'connecting', 'up']);
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(server.connections()).toBe(2);
+  });
+
+  it('is retried at once when its node answers in another way, unless the login was refused', async () => {
+    const server = await serve();
+    const { links, link } = bench(server.configFile, { options: ['Port=1'] });
+    expect(await failureOf(link)).toMatchObject({ kind: 'refused' });
+    await waitFor(() => expect(link.state().state).toBe('failed'));
+    links.noteResponse('node01');
+    expect(link.state().state).toBe('connecting');
+
+    const wrong = bench((await serve({ wrongKey: true })).configFile);
+    expect(await failureOf(wrong.link)).toMatchObject({ kind: 'auth' });
+    wrong.links.noteResponse('node01');
+    expect(wrong.link.state().state).toBe('failed');
+  });
+
+  it('is opened again soon after its host is back', async () => {
+    const before = await serve();
+    const { link, states } = bench(before.configFile);
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    await before.pause(true);
+    await waitFor(() => expect(states.at(-1)).toMatchObject({ failure: { kind: 'refused' } }));
+    await before.pause(false);
+    await waitFor(() => expect(link.state().state).toBe('up'));
+  });
+
+  it('is opened again although the killed connection has left its socket', async () => {
+    const server = await serve();
+    const { link, states, runtimeDir } = bench(server.configFile);
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    const [master] = sshProcessesUsing(runtimeDir);
+    process.kill(Number.parseInt(master ?? '', 10), 'SIGKILL');
+    await waitFor(() => expect(states.map(({ state }) => state)).toContain('failed'));
+    await waitFor(() => expect(link.state().state).toBe('up'));
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true, exitCode: 0 });
+    expect(server.connections()).toBe(2);
+  });
+
+  it('is opened again when its socket has been deleted', async () => {
+    const server = await serve();
+    const { link, states, runtimeDir } = bench(server.configFile);
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    const [directory = ''] = readdirSync(runtimeDir);
+    rmSync(join(runtimeDir, directory, '0'));
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({
+      ok: false,
+      failure: { kind: 'closed' },
+    });
+    await waitFor(() => expect(states.map(({ state }) => state)).toContain('failed'));
+    await waitFor(() => expect(link.state().state).toBe('up'));
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true, exitCode: 0 });
+    expect(server.connections()).toBe(2);
+  });
+
+  it('is given up after two commands without an answer', async () => {
+    const server = await serve({ exec: () => {} });
+    const { link } = bench(server.configFile);
+    const silence = { ok: false, sent: true, failure: { kind: 'timeout', detail: 'no answer in 1 s' } };
+    expect(await link.run(['hang'], { timeoutMs: 1000 })).toMatchObject(silence);
+    // One late answer is no sign of a dead connection.
+    expect(link.state().state).toBe('up');
+    expect(await link.run(['hang'], { timeoutMs: 1000 })).toMatchObject(silence);
+    await waitFor(() =>
+      expect(link.state()).toMatchObject({ state: 'failed', failure: { kind: 'timeout' } }),
+    );
+    server.handle((_command, channel) => answer(channel, 0));
+    await waitFor(() => expect(link.state().state).toBe('up'));
+    expect(server.connections()).toBe(2);
+  });
+
+  it('is kept if it answers other commands while one is slow', async () => {
+    const server = await serve();
+    server.handle((command, channel) => {
+      if (command === 'true') answer(channel, 0);
+    });
+    const { link } = bench(server.configFile);
+    await link.run(['true'], { timeoutMs: 8000 });
+    const slow = link.run(['hang'], { timeoutMs: 3000 });
+    await waitFor(() => expect(server.commands()).toContain('hang'));
+    expect(await link.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
+    expect(await slow).toMatchObject({ ok: false, failure: { kind: 'timeout' } });
+    expect(link.state().state).toBe('up');
+    expect(server.connections()).toBe(1);
+  });
+
+  it('is kept for a running restart when a snapshot meanwhile is slow', async () => {
+    const server = await serve();
+    let finish = (): void => {};
+    server.handle((command, channel) => {
+      if (command === 'restart') finish = () => answer(channel, 0, 'restarted');
+    });
+    const { link, states } = bench(server.configFile);
+    const restart = link.run(['restart'], { timeoutMs: 60_000 });
+    await waitFor(() => expect(server.commands()).toContain('restart'));
+    expect(await link.run(['look'], { timeoutMs: 500 })).toMatchObject({
+      ok: false,
+      failure: { kind: 'timeout' },
+    });
+    finish();
+    expect(await restart).toMatchObject({ ok: true, exitCode: 0, stdout: 'restarted' });
+    expect(states.map(({ state }) => state)).toEqual(['connecting', 'up']);
+    expect(server.connections()).toBe(1);
+  });
+
+  it('is kept when a command is cancelled', async () => {
+    const server = await serve({ exec: () => {} });
+    const { link } = bench(server.configFile);
+    const abort = new AbortController();
+    const running = link.run(['hang'], { timeoutMs: 20_000, signal: abort.signal });
+    await waitFor(() => expect(server.commands()).toEqual(['hang']));
+    abort.abort();
+    expect(await running).toMatchObject({ ok: false, sent: true, failure: { kind: 'cancelled' } });
+    expect(link.state().state).toBe('up');
+  });
+});
+
+describe('preflight and close', () => {
+  it('connect to all nodes, and report the state of each', async () => {
+    const [right, wrong] = [await serve(), await serve({ wrongKey: true })];
+    const links = createLinks({
+      nodes: [
+        { name: 'a', target: 'node01' },
+        { name: 'b', target: `ssh://ops@127.0.0.1:${wrong.port}` },
+      ],
+      ssh: settings(right.configFile, {
+        options: [`UserKnownHostsFile=${wrong.directory}/known_hosts ${right.directory}/known_hosts`],
+      }),
+      runtimeDir: runtime(),
+      clock: systemClock,
+      onState: () => {},
+    });
+    cleanups.push(() => links.close());
+    const written: string[] = [];
+    const states = await links.preflight({ interactive: false, write: (line) => written.push(line) });
+    expect(states.get('a')).toMatchObject({ state: 'up' });
+    expect(states.get('b')).toMatchObject({ state: 'failed', failure: { kind: 'auth' } });
+    expect(written).toEqual([]);
+  });
+
+  it('ask about no more nodes after three refused logins', async () => {
+    const server = await serve({ wrongKey: true });
+    const links = createLinks({
+      nodes: ['a', 'b', 'c', 'd', 'e'].map((name) => ({ name, target: 'node01' })),
+      ssh: settings(server.configFile),
+      runtimeDir: runtime(),
+      clock: systemClock,
+      onState: () => {},
+    });
+    cleanups.push(() => links.close());
+    const written: string[] = [];
+    await links.preflight({ interactive: true, write: (line) => written.push(line) });
+    expect(written.filter((line) => line.includes('ssh asks now')).map((line) => line[0])).toEqual([
+      'a',
+      'b',
+      'c',
+    ]);
+    expect(written.at(-1)).toBe('3 refusals in a row: 2 more nodes are not asked about');
+    expect(server.connections()).toBe(5 + 3);
+  });
+
+  it('leave no process and no socket, even if a command is running', async () => {
+    const server = await serve({ exec: () => {} });
+    const { links, link, runtimeDir } = bench(server.configFile);
+    const running = link.run(['hang'], { timeoutMs: 20_000 });
+    await waitFor(() => expect(server.commands()).toEqual(['hang']));
+    expect(sshProcessesUsing(runtimeDir).length).toBe(2);
+    await links.close();
+    expect(await running).toMatchObject({ ok: false, failure: { kind: 'cancelled' } });
+    expect(sshProcessesUsing(runtimeDir)).toEqual([]);
+    expect(readdirSync(runtimeDir)).toEqual([]);
+    await waitFor(() => expect(server.open()).toBe(0));
+    expect(await link.run(['true'], { timeoutMs: 100 })).toMatchObject({
+      ok: false,
+      failure: { kind: 'cancelled' },
+    });
+  });
+
+  it('end a connection that is still being opened', async () => {
+    const server = await serve();
+    const { links, link, runtimeDir } = bench(server.configFile, { options: ['ProxyCommand=sleep 60'] });
+    const running = link.run(['true'], { timeoutMs: 20_000 });
+    await waitFor(() => expect(sshProcessesUsing(runtimeDir).length).toBeGreaterThan(0));
+    await links.close();
+    expect(await running).toMatchObject({ ok: false, failure: { kind: 'cancelled' } });
+    await waitFor(() => expect(sshProcessesUsing(runtimeDir)).toEqual([]));
+  });
+});

@@ -1,0 +1,60 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { effectiveArgv, effectiveSsh, parseEffective } from '../../../../src/observe/ssh/effective.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'plasmatop-effective-'));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+describe('the effective ssh configuration', () => {
+  it('is read from the ssh client itself', async () => {
+    const configFile = join(directory, 'ssh_config');
+    writeFileSync(
+      configFile,
+      'Host far\n HostName 10.9.0.1\n Port 2222\n ProxyJump ops@bastion:22\n HostKeyAlias far-key\n UserKnownHostsFile /a /b\n GlobalKnownHostsFile none\n IdentityFile /keys/ops\n CertificateFile ~/ops.pub\n',
+    );
+    expect(await effectiveSsh({ target: 'far', configFile, user: 'admin' }, systemClock)).toEqual({
+      ok: true,
+      ssh: {
+        hostName: '10.9.0.1',
+        user: 'admin',
+        port: 2222,
+        proxied: false,
+        jump: 'ops@bastion:22',
+        hostKeyAlias: 'far-key',
+        certificateFiles: ['/keys/ops-cert.pub', join(homedir(), 'ops.pub')],
+        knownHosts: ['/a', '/b'],
+      },
+    });
+    const own = await effectiveSsh({ target: 'far', configFile, options: ['ProxyJump=none'] }, systemClock);
+    expect(own).toMatchObject({ ok: true, ssh: { hostName: '10.9.0.1' } });
+    expect(own.ok && own.ssh.jump).toBeUndefined();
+  });
+
+  it.each([
+    ['/usr/bin/ssh -W %h:%p bastion', true],
+    ['/usr/bin/sss_ssh_knownhostsproxy -p %p %h', false],
+  ])('tells whether a ProxyCommand leads through another host: %s', async (command, proxied) => {
+    const options = [`ProxyCommand=${command}`];
+    const asked = await effectiveSsh({ target: 'far', configFile: '/dev/null', options }, systemClock);
+    expect(asked).toMatchObject({ ok: true, ssh: { proxied } });
+  });
+
+  it('is the error message of ssh if the configuration is wrong', async () => {
+    const configFile = join(directory, 'wrong');
+    writeFileSync(configFile, 'NoSuchOption yes\n');
+    const asked = await effectiveSsh({ target: 'far', configFile }, systemClock);
+    expect(asked).toMatchObject({ ok: false, reason: expect.stringContaining('wrong') as unknown });
+  });
+
+  it('is never changed by a host name that looks like an option', () => {
+    expect(effectiveArgv({ target: '-oProxyCommand=x' }).slice(-2)).toEqual(['--', '-oProxyCommand=x']);
+  });
+
+  it('is undefined if the output of ssh is incomplete', () => {
+    expect(parseEffective('hostname a\n')).toBeUndefined();
+    expect(parseEffective('')).toBeUndefined();
+  });
+});

@@ -1,0 +1,101 @@
+/** Runs a repeated command with the system's ssh and a real shell: all of its runs share one session. */
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, expect, it } from 'vitest';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { createLinks } from '../../../../src/observe/ssh/control.ts';
+import { answer, type Exec, realShell, startSshServer } from '../../../helpers/ssh-server.ts';
+
+const cleanups: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+});
+
+const connect = async (exec: Exec = realShell) => {
+  const server = await startSshServer({ exec });
+  cleanups.push(() => server.close());
+  const directory = mkdtempSync(join(tmpdir(), 'pt-run-'));
+  cleanups.push(() => rmSync(directory, { recursive: true, force: true }));
+  const links = createLinks({
+    nodes: [{ name: 'node01', target: 'node01' }],
+    ssh: { configFile: server.configFile, options: [], connectTimeoutMs: 3000, maxChannels: 2 },
+    runtimeDir: directory,
+    clock: systemClock,
+    onState: () => {},
+  });
+  cleanups.push(() => links.close());
+  const link = links.link('node01');
+  if (link === undefined) throw new Error('no link');
+  const run = (line: string, options: { readonly timeoutMs?: number; readonly maxBytes?: number } = {}) =>
+    link.runLine(line, { timeoutMs: 20_000, isRepeated: true, ...options });
+  return { server, directory, run };
+};
+
+it('a repeated command has one session for all of its runs, and a separate answer for each', async () => {
+  const { server, directory, run } = await connect();
+  for (const text of ['one\n', 'two\n', 'no line feed', '']) {
+    writeFileSync(join(directory, 'text'), text);
+    expect(await run(`cat ${directory}/text; echo "it's" >&2`)).toMatchObject({ ok: true, exitCode: 0 });
+    const ran = await run(`cat ${directory}/text; echo "it's" >&2`);
+    expect(ran.ok && ran.stdout).toBe(text);
+  }
+  expect(server.commands()).toHaveLength(1);
+});
+
+it('a repeated command has an empty stdin', async () => {
+  const { run } = await connect();
+  expect(await run('cat; echo end')).toMatchObject({ ok: true, stdout: 'end\n' });
+  expect(await run('cat; echo end')).toMatchObject({ ok: true, stdout: 'end\n' });
+});
+
+it('a repeated command gets a new session after a timeout', async () => {
+  const { server, directory, run } = await connect();
+  const line = `[ -e ${directory}/hangs ] && sleep 5; echo answered`;
+  expect(await run(line)).toMatchObject({ ok: true, stdout: 'answered\n' });
+  writeFileSync(join(directory, 'hangs'), '');
+  expect(await run(line, { timeoutMs: 300 })).toMatchObject({
+    ok: false,
+    failure: { kind: 'timeout', detail: 'no answer in 0.3 s' },
+  });
+  rmSync(join(directory, 'hangs'));
+  expect(await run(line)).toMatchObject({ ok: true, stdout: 'answered\n' });
+  expect(server.commands()).toHaveLength(2);
+});
+
+it('a repeated command keeps only maxBytes of an answer, but reads it to its end', async () => {
+  const { server, run } = await connect();
+  const line = 'head -c 300000 /dev/zero | tr "\\\\0" x; echo';
+  for (let time = 0; time < 2; time += 1) {
+    const ran = await run(line, { maxBytes: 1000 });
+    expect(ran).toMatchObject({ ok: true, truncated: true });
+    expect(ran.ok && ran.stdout).toHaveLength(1000);
+  }
+  expect(server.commands()).toHaveLength(1);
+});
+
+it('a repeated command runs in single sessions if the node refuses the shared one, tried once', async () => {
+  const { server, run } = await connect((command, channel) => {
+    if (command.startsWith('sh ')) answer(channel, 126, '', 'only looking is allowed here\n');
+    else realShell(command, channel);
+  });
+  for (let time = 0; time < 3; time += 1)
+    expect(await run('echo 1')).toMatchObject({ ok: true, stdout: '1\n' });
+  expect(server.commands().map((command) => command.split(' ')[0])).toEqual(['sh', 'echo', 'echo', 'echo']);
+});
+
+it('repeated commands share one session, also after a new one has come up', async () => {
+  const { server, run } = await connect();
+  for (const text of ['1', '2', '1', '2', '1']) {
+    expect(await run(`echo ${text}`)).toMatchObject({ stdout: `${text}\n` });
+  }
+  expect(server.commands()).toHaveLength(2);
+});
+
+it('repeated commands leave no process on the node when their session is replaced', async () => {
+  const { directory, run } = await connect();
+  const first = `echo $$ > ${directory}/first; echo 1`;
+  expect(await run(first)).toMatchObject({ stdout: '1\n' });
+  const pid = (await run(`cat ${directory}/first`)) as { readonly stdout: string };
+  await expect.poll(() => existsSync(`/proc/${pid.stdout.trim()}`)).toBe(false);
+});

@@ -1,0 +1,84 @@
+/** Tests what becomes of the words that a node has for people at login, with the real ssh client. */
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { takeSnapshot } from '../../../../src/observe/systemd/systemd.ts';
+import { behindJump } from '../../../helpers/jump-host.ts';
+import { linksTo } from '../../../helpers/open-links.ts';
+import { answer, realShell, type SshServerOptions, startSshServer } from '../../../helpers/ssh-server.ts';
+
+const open = async (options: SshServerOptions) => {
+  const server = await startSshServer(options);
+  onTestFinished(server.close);
+  return { server, ...linksTo(server.configFile) };
+};
+const ANSWER = { timeoutMs: 30_000 };
+
+describe('a banner', () => {
+  const banner = '# One more check is needed.\n# Please open https://login.example/a/0123\n';
+
+  it.each(['node', 'jump host'])('with a link is shown while the login to a %s waits', async (host) => {
+    const { promise: approval, resolve: approve } = Promise.withResolvers<void>();
+    const { link } =
+      host === 'node'
+        ? await open({ banner, approval })
+        : linksTo((await behindJump({ banner, approval })).configFile);
+    const first = link.run(['true'], ANSWER);
+    const detail = expect.stringContaining('needed. Please open https://login.example/a/0123') as unknown;
+    await expect.poll(link.state).toMatchObject({ failure: { kind: 'approval', detail } });
+    approve();
+    await expect.poll(link.state).toMatchObject({ state: 'up' });
+    expect(await first).toMatchObject({ ok: true });
+  });
+
+  it('does not change the kind of a refusal by PAM behind a jump host', async () => {
+    const node = { banner: 'Idle sessions are timed out.\n', refusal: 'Closed until 5 pm.\n' };
+    const { link } = linksTo((await behindJump({}, 'ProxyJump jump', node)).configFile);
+    expect(await link.run(['true'], ANSWER)).toMatchObject({ failure: { kind: 'auth' } });
+  });
+
+  it('is quoted with a refused login, and does not change its kind', async () => {
+    const { link } = await open({
+      wrongKey: true,
+      banner: 'Host key verification failed? Ask the help desk.\n',
+    });
+    const detail = expect.stringMatching(/\(publickey\); it says: .* Ask the help desk\.$/u) as unknown;
+    expect(await link.run(['true'], ANSWER)).toMatchObject({ failure: { kind: 'auth', detail } });
+  });
+});
+
+describe('a forced command that answers with a sentence', () => {
+  const sentence = 'Please log in as "admin", not as "ops".';
+  const failure = {
+    kind: 'no-commands',
+    detail: expect.stringContaining(sentence) as unknown,
+    remedy: expect.stringContaining('ssh.user') as unknown,
+  };
+
+  it('is quoted', async () => {
+    const { link } = await open({ exec: (_, channel) => answer(channel, 142, `${sentence}\n\n`) });
+    expect(await takeSnapshot(link, [], { clock: systemClock, ...ANSWER })).toMatchObject({ failure });
+  });
+
+  it('is quoted, too, if it then waits for longer than the question does', async () => {
+    const { link } = await open({ exec: (_, channel) => channel.write(`${sentence}\n\n`) });
+    const snapshot = () => takeSnapshot(link, [], { clock: systemClock, timeoutMs: 1500, isRepeated: true });
+    await expect.poll(snapshot).toMatchObject({ failure });
+  });
+});
+
+it.each([false, true])(
+  'a login script without a line end is part of no answer; repeated: %s',
+  async (isRepeated) => {
+    const { link } = await open({
+      exec: (command, channel) => realShell(`printf 'Welcome\\n\\033]0;title\\007'; ${command}`, channel),
+    });
+    const marked = await link.runLine('echo plasmatop:begin', { ...ANSWER, isRepeated });
+    expect(marked).toMatchObject({ stdout: 'Welcome\nplasmatop:begin\n' });
+    expect(await link.run(['echo', 'Id=a'], ANSWER)).toMatchObject({ stdout: 'Welcome\nId=a\n' });
+  },
+);
+
+it('a question is answered although a process that hangs keeps its session open', async () => {
+  const { link } = await open({ exec: (_, channel) => channel.write('1\nplasmatop:end\n') });
+  expect(await link.runLine('echo 1; echo plasmatop:end', ANSWER)).toMatchObject({ ok: true, exitCode: 0 });
+});

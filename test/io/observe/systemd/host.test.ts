@@ -1,0 +1,200 @@
+import { execFile } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, statfsSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { usedUpDisks } from '../../../../src/diagnose/health/host-faults.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import type { Link } from '../../../../src/observe/ssh/types.ts';
+import { askHost, createHostQuestion } from '../../../../src/observe/systemd/ask-host.ts';
+import { parseHost } from '../../../../src/observe/systemd/host.ts';
+import { toolOrSkip, toolPath } from '../../../helpers/tool.ts';
+
+/** As a Debian 13 with a second disk answers. */
+const ANSWER = `/proc/loadavg:0.52 0.58 0.59 2/389 12345
+/proc/meminfo:MemTotal:        8048560 kB
+/proc/meminfo:MemAvailable:    5931024 kB
+/proc/meminfo:SwapTotal:       1048572 kB
+/proc/meminfo:SwapFree:         524284 kB
+/proc/pressure/cpu:some avg10=42.50 avg60=0.31 avg300=0.28 total=91237712
+/proc/pressure/io:some avg10=0.05 avg60=0.02 avg300=0.01 total=7312044
+/proc/vmstat:oom_kill 4
+plasmatop:disks
+Filesystem     1K-blocks     Avail  Inodes   IFree Mounted on
+udev             4012340   4012340 1003085 1002700 /dev
+/dev/vda1       41151808  28311552 2621440 2498112 /
+/dev/vdb1       10255636         0  655360       0 /srv/data
+/dev/vdc1       10255636   9000000       0       0 /srv/btrfs
+plasmatop:mounts
+28 1 254:1 / / rw,relatime shared:1 - ext4 /dev/vda1 rw
+27 24 0:25 / /dev/pts rw,relatime - devpts devpts rw,mode=600,ptmxmode=000
+31 28 254:17 / /srv/data rw,relatime shared:8 - ext4 /dev/vdb1 rw,errors=remount-ro,emergency_ro
+32 28 254:17 / /var/lib/flaredb rw,relatime shared:8 - ext4 /dev/vdb1 rw,errors=remount-ro,emergency_ro
+33 28 0:40 / /srv/btrfs rw,relatime shared:9 - btrfs /dev/vdc1 rw,space_cache=v2,subvol=/
+34 28 11:0 / /media/cd\\040rom ro,relatime shared:10 - iso9660 /dev/sr0 ro
+plasmatop:failed
+backup.service loaded failed failed Nightly backup
+`;
+
+describe("what a node's own system reports", () => {
+  it('is read with each file system once, and all places where it is mounted', () => {
+    expect(parseHost(ANSWER, 7, 7)).toEqual({
+      atMs: 7,
+      load: 0.52,
+      memoryKib: { total: 8_048_560, available: 5_931_024 },
+      swapKib: { total: 1_048_572, free: 524_284 },
+      pressure: { cpu: 42.5, io: 0.05 },
+      oomKills: 4,
+      failedUnits: ['backup.service'],
+      fileSystems: [
+        { mounts: ['/dev'], sizeKib: 4_012_340, freeKib: 4_012_340, freeInodes: 1_002_700 },
+        { mounts: ['/'], sizeKib: 41_151_808, freeKib: 28_311_552, freeInodes: 2_498_112 },
+        {
+          mounts: ['/srv/data', '/var/lib/flaredb'],
+          ...{ sizeKib: 10_255_636, freeKib: 0, freeInodes: 0, isReadOnly: true },
+        },
+        { mounts: ['/srv/btrfs'], sizeKib: 10_255_636, freeKib: 9_000_000 },
+      ],
+    });
+  });
+
+  /** The file systems where `df` and the kernel say this. */
+  const read = (disks: readonly string[], mounts: readonly string[]) =>
+    parseHost(['plasmatop:disks', ...disks, 'plasmatop:mounts', ...mounts, ''].join('\n'), 7, 7);
+  const ROOT = '/dev/vda1  1000 500 100 50 /';
+
+  it.each([
+    ['after an error', 'rw,relatime', 'ro,errors=remount-ro', { isReadOnly: true }],
+    ['on purpose', 'ro,relatime', 'ro', { isReadOnly: true, isChosen: true }],
+    ['nowhere', 'rw,relatime', 'rw,errors=remount-ro', {}],
+  ])('is read-only %s', (_, mount, fileSystem, readOnly) => {
+    const { fileSystems } = read([ROOT], [`28 1 254:1 / / ${mount} shared:1 - ext4 /dev/vda1 ${fileSystem}`]);
+    expect(fileSystems).toEqual([
+      { mounts: ['/'], sizeKib: 1000, freeKib: 500, freeInodes: 50, ...readOnly },
+    ]);
+  });
+
+  it('can be read-only in one place and writable in another, as on a host whose system never changes', () => {
+    const { fileSystems } = read(
+      ['/dev/vda3  1000 500 0 0 /', '/dev/vda3  1000 500 0 0 /var'],
+      [
+        '28 1 0:24 /root/.snapshots/1/snapshot / ro,relatime - btrfs /dev/vda3 rw,subvol=/root',
+        '35 28 0:24 /var /var rw,relatime - btrfs /dev/vda3 rw,subvol=/var',
+      ],
+    );
+    const use = { sizeKib: 1000, freeKib: 500 };
+    expect(fileSystems).toEqual([
+      { mounts: ['/'], ...use, isReadOnly: true, isChosen: true },
+      { mounts: ['/var'], ...use },
+    ]);
+  });
+
+  it('names the places that other hosts hold, of which df says nothing', () => {
+    const remote = '41 28 0:52 / /var/lib/iam rw,relatime shared:3 - nfs4 10.0.0.9:/iam rw,vers=4.2,hard';
+    const ntfs = '42 28 8:1 / /mnt rw shared:4 - fuseblk /dev/sda1 rw';
+    expect(read([ROOT], [remote, ntfs])).toMatchObject({ remoteMounts: ['/var/lib/iam'] });
+    expect(
+      read([ROOT, 'mergerfs 9 9 9 9 /pool'], ['43 28 0:53 / /pool rw - fuse.mergerfs a:b rw']),
+    ).not.toHaveProperty('remoteMounts');
+    // Other than that of GNU, the df of busybox has them in its table.
+    const shares = ['10.0.0.9:/iam  1000 1000 0 100% /var/lib/iam', '//nas/iam  1000 1000 0 100% /mnt/iam'];
+    const cifs = '44 28 0:54 / /mnt/iam rw - cifs //nas/iam rw';
+    expect(read(shares, [remote, cifs])).toMatchObject({
+      ...{ fileSystems: [], remoteMounts: ['/var/lib/iam', '/mnt/iam'] },
+    });
+  });
+
+  it('lacks what an old kernel, a container or busybox does not tell', () => {
+    const busybox = 'plasmatop:disks\nplasmatop:mounts\nplasmatop:failed\n';
+    expect(parseHost(busybox, 7, 7)).toEqual({ atMs: 7, fileSystems: [], failedUnits: [] });
+    expect(parseHost('', 7, 7)).toEqual({ atMs: 7, fileSystems: [] });
+  });
+
+  it.each([
+    ['agrees while the answer may have taken the difference', '1700000003.500000000', 0],
+    ['is ahead of the time of the answer', '1700000020.000000000', 10_000],
+    ['is behind the time of the question', '1699999990.000000000', -10_000],
+    ['is known to a second without a fraction, as busybox prints it', '1699999990.', -9001],
+  ])('%s: the clock', (_, date, clockMs) => {
+    expect(parseHost(`${date}\n${ANSWER}`, 1_700_000_000_000, 1_700_000_010_000)).toMatchObject({ clockMs });
+  });
+
+  it('has no space left where only root has some, also in the table of busybox', () => {
+    // As busybox 1.35 answers about an ext4 that nobody but root can write to any more.
+    const { fileSystems } = read(
+      [
+        'Filesystem           1024-blocks    Used Available Capacity Mounted on',
+        '/dev/loop0              186299    171919        44 100% /srv/of test',
+        'plasmatop:inodes',
+        'Filesystem              Inodes      Used Available Capacity Mounted on',
+        '/dev/loop0               51200     51200         0 100% /srv/of test',
+      ],
+      [],
+    );
+    expect(fileSystems).toEqual([{ mounts: ['/srv/of test'], sizeKib: 186_299, freeKib: 44, freeInodes: 0 }]);
+    expect(usedUpDisks({ atMs: 7, fileSystems })).toMatchObject([{ kind: 'full' }]);
+  });
+
+  it('has soft reboots where systemd counts them', () => {
+    expect(parseHost(`SoftRebootsCount=1\n${ANSWER}`, 7, 7)).toMatchObject({ softReboots: 1 });
+  });
+
+  it('holds no control characters, wherever a hostile node puts them', () => {
+    const hostile = ANSWER.replace('/srv/data\n', '/srv/\u001b[2Jdata\n');
+    expect(JSON.stringify(parseHost(hostile, 7, 7))).not.toMatch(/\\u001b/u);
+  });
+});
+
+describe('a question to a real shell', () => {
+  let directory: string;
+  const asked: string[] = [];
+  beforeAll(() => {
+    directory = mkdtempSync(join(tmpdir(), 'plasmatop-host-'));
+  });
+  afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+  /** `path`: where commands are looked for first. */
+  const ask = (folders: readonly string[], path = directory, question = askHost) => {
+    const env = { PATH: `${path}:${process.env.PATH}` };
+    const runLine = (line: string) =>
+      new Promise((resolve) => {
+        asked.push(line);
+        execFile('/bin/sh', ['-c', line], { env }, (_, stdout) => resolve({ ok: true, stdout }));
+      });
+    return question({ runLine } as unknown as Link, folders, systemClock, new AbortController().signal);
+  };
+
+  it('tells where a link leads, and nothing of a folder whose path says where it is', async () => {
+    const linked = join(directory, 'linked data');
+    const plain = join(directory, 'data');
+    symlinkSync('/dev/shm', linked);
+    mkdirSync(plain);
+    expect(await ask([linked, plain, join(directory, 'missing')])).toMatchObject({
+      linkedFolders: [{ folder: linked, mount: '/dev/shm' }],
+    });
+  });
+
+  it.skipIf(toolOrSkip('busybox'))(
+    'finds the same where df is that of busybox, and soon with one command',
+    async () => {
+      const bin = join(directory, 'busybox');
+      mkdirSync(bin);
+      for (const name of ['df', 'stat', 'timeout']) symlinkSync(toolPath('busybox') ?? '', join(bin, name));
+      const linked = join(directory, 'linked');
+      const plain = join(directory, 'plain');
+      symlinkSync('/dev/shm', linked);
+      mkdirSync(plain);
+      const question = createHostQuestion();
+      await ask([], bin, question);
+      asked.length = 0;
+      const { fileSystems = [], linkedFolders } =
+        (await ask([linked, plain, '/missing'], bin, question)) ?? {};
+      expect(asked).toHaveLength(1);
+      expect(linkedFolders).toEqual([{ folder: linked, mount: '/dev/shm' }]);
+      const shared = fileSystems.find(({ mounts }) => mounts.includes('/dev/shm'));
+      const { bavail, bsize, ffree } = statfsSync('/dev/shm');
+      expect(shared?.freeKib).toBeCloseTo((bavail * bsize) / 1024, -5);
+      expect(shared?.freeInodes).toBeCloseTo(ffree, -3);
+    },
+  );
+});

@@ -1,0 +1,109 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { failureSummary, recoveredText } from '../../../../src/act/outcome/outcome-text.ts';
+import { planRestart } from '../../../helpers/plan-restart.ts';
+import { healthyWorld, inventoryOf, options, topology } from '../world.ts';
+
+const world = healthyWorld(inventoryOf(3), 1_800_000_000_000);
+const planOf = (instance: `${string}@${string}`) =>
+  planRestart({
+    topology,
+    inventory: world.inventory,
+    cluster: world.cluster(),
+    facts: world.facts(),
+    options,
+    instance,
+    sudo: true,
+  });
+/** Returns recorded error output of systemctl or sudo. */
+const said = (name: string): string =>
+  readFileSync(new URL(`../../../fixtures/ssh/${name}`, import.meta.url), 'utf8');
+
+const failed = (instance: `${string}@${string}`, exitCode: number, stderr: string): string => {
+  const plan = planOf(instance);
+  return failureSummary(plan, plan.commands.at(-1) ?? [], exitCode, stderr);
+};
+
+describe('the text of a failed command', () => {
+  it.each([
+    'sudo: interactive authentication is required',
+    'sudo: A terminal is required to authenticate',
+    "sudo: I'm sorry ops. I'm afraid I can't do that",
+    'Sorry, user ops is not allowed to execute /usr/bin/systemctl as root on node02.',
+    'sudo: Ein Passwort ist notwendig',
+  ])('names the sudoers line, however sudo refuses: %s', (words) => {
+    expect(failed('fiberlb@node02', 1, `${words}\n`)).toBe(
+      `exit 1: ${words} – allow it in sudoers: NOPASSWD: /usr/bin/systemctl restart -- fiberlb.service`,
+    );
+  });
+
+  it('names the rule of NixOS, where systemctl and the rules are elsewhere', () => {
+    const plan = planOf('fiberlb@node02');
+    const path = '/run/current-system/sw/bin/systemctl';
+    const words = failureSummary(plan, plan.commands.at(-1) ?? [], 1, 'sudo: a password is required\n', path);
+    expect(words).toBe(
+      `exit 1: sudo: a password is required – allow it in security.sudo.extraRules: "${path} restart -- fiberlb.service" with NOPASSWD`,
+    );
+  });
+
+  it('does not take a warning of sudo for the reason', () => {
+    const warned = 'sudo: Rechner node02 unbekannt\nJob for fiberlb.service failed.\n';
+    expect(failed('fiberlb@node02', 1, warned)).toContain('Job for fiberlb.service failed. – read its log');
+  });
+
+  it.each([
+    [
+      'perm-viewer-sudo.err',
+      1,
+      'exit 1: sudo: a password is required – allow it in sudoers: NOPASSWD: /usr/bin/systemctl restart -- fiberlb.service',
+    ],
+    [
+      'perm-ops-nodashn.err',
+      1,
+      'exit 1: sudo: a password is required – allow it in sudoers: NOPASSWD: /usr/bin/systemctl restart -- fiberlb.service',
+    ],
+    [
+      'perm-viewer-restart.err',
+      4,
+      'exit 4: Failed to restart fiberlb.service: Access denied – set ssh.sudo: true, or allow it with polkit',
+    ],
+    [
+      'polkit-ops-nosudo.err',
+      1,
+      'exit 1: Failed to restart fiberlb.service: Interactive authentication required. – set ssh.sudo: true, or allow it with polkit',
+    ],
+    [
+      'start-notfound.err',
+      5,
+      'exit 5: Failed to restart nosuch.service: Unit nosuch.service not found. – check the unit name in the topology',
+    ],
+    [
+      'hang-flaredb.err',
+      1,
+      'exit 1: Job for flaredb.service failed because a timeout was exceeded. – read its log: journalctl -u fiberlb.service',
+    ],
+  ])('explains %s', (name, exitCode, words) => {
+    expect(failed('fiberlb@node02', exitCode, said(name))).toBe(words);
+  });
+
+  it('says that units stopped with it may stay stopped', () => {
+    expect(failed('chainfire@node02', 1, said('restart-chainfire-failing.err'))).toBe(
+      'exit 1: Job for chainfire.service failed because the control process exited with error code. – read its log: journalctl -u chainfire.service; 5 units that require it may stay stopped',
+    );
+  });
+
+  it('says so when there was no error message', () => {
+    expect(failed('fiberlb@node02', 3, '')).toBe('exit 3: no error message');
+  });
+});
+
+describe('the text of a recovery', () => {
+  it.each([
+    [2000, 6000, 'recovered in 6 s: active after 2 s, healthy 4 s later'],
+    [1600, 6400, 'recovered in 6 s: active after 2 s, healthy 4 s later'],
+    [100, 300, 'recovered in <1 s: active after <1 s, healthy <1 s later'],
+    [61_000, 125_000, 'recovered in 2 m: active after 1 m, healthy 1 m later'],
+  ])('has %d ms until active and %d ms until healthy in readable units', (active, healthy, words) => {
+    expect(recoveredText('restart', active, healthy)).toBe(words);
+  });
+});

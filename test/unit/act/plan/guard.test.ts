@@ -1,0 +1,164 @@
+import { describe, expect, it } from 'vitest';
+import { refusalsFor } from '../../../../src/act/plan/guard.ts';
+import type { Job } from '../../../../src/model/action.ts';
+import { type Inventory, instanceId } from '../../../../src/model/inventory.ts';
+import type { NodeRights, ProbeResult } from '../../../../src/model/observation.ts';
+import { planRestart } from '../../../helpers/plan-restart.ts';
+import { createWorld, healthyWorld, inventoryOf, options, topology, type World } from '../world.ts';
+
+const NOW = 1_800_000_000_000;
+
+const refusals = (
+  world: World,
+  changes: { service?: string; node?: string; running?: readonly Job[]; rights?: NodeRights } = {},
+) => {
+  const { service = 'fiberlb', node = 'node02', running = [], rights } = changes;
+  const { inventory } = world;
+  const unit = `${service}.service`;
+  const snapshot = world.facts().units.get(node);
+  return refusalsFor({
+    verb: 'restart',
+    target: { kind: 'instance', service, node },
+    topology,
+    inventory,
+    cluster: world.cluster(),
+    units: [unit],
+    factsOf: (name) => snapshot?.units.find((one) => one.unit === name),
+    snapshot,
+    takesAlong: [],
+    leavesStopped: [],
+    starts: [],
+    leftDown: [],
+    pending: [],
+    running,
+    commands: [['sudo', '-n', 'systemctl', 'restart', '--', unit]],
+    rights,
+  });
+};
+
+const jobOn = (world: World, phase: Job['phase'], isOver = phase === 'watching'): Job => ({
+  ...(isOver ? { isOver } : {}),
+  id: '1',
+  plan: planRestart({
+    topology,
+    inventory: world.inventory,
+    cluster: world.cluster(),
+    facts: world.facts(),
+    options,
+    instance: 'flaredb@node02',
+    sudo: true,
+  }),
+  phase,
+  startedAtMs: NOW,
+  words: '',
+});
+
+describe('the guard', () => {
+  it('allows the restart of a healthy instance and of a broken one', () => {
+    expect(refusals(healthyWorld(inventoryOf(3), NOW))).toEqual([]);
+    expect(refusals(healthyWorld(inventoryOf(3), NOW, ['fiberlb@node02']))).toEqual([]);
+  });
+
+  it('refuses a command that sudo does not allow', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const rights = (allowed: boolean): NodeRights => ({
+      by: 'sudo',
+      atMs: NOW,
+      may: new Map([
+        ['systemctl restart -- fiberlb.service', allowed],
+        ['systemctl stop -- fiberlb.service', true],
+      ]),
+    });
+    expect(refusals(world, { rights: rights(true) })).toEqual([]);
+    expect(refusals(world, { rights: rights(false) })).toEqual([
+      expect.stringMatching(
+        /no right to `sudo -n systemctl restart -- fiberlb.service` on node02: allow it in/,
+      ),
+    ]);
+  });
+
+  it('refuses an unknown node, and a service that does not run on the node', () => {
+    const world = healthyWorld(inventoryOf(3, ['chainfire']), NOW);
+    expect(refusals(world, { node: 'node09' })).toEqual(['there is no node node09']);
+    expect(refusals(world)).toEqual(['fiberlb does not run on node02']);
+  });
+
+  it('refuses an action without an ssh connection, with the reason and a remedy', () => {
+    const world = createWorld(inventoryOf(3), NOW);
+    expect(refusals(world)).toEqual(['there is no ssh connection to node02 yet']);
+    world.link(NOW, 'node02', { state: 'connecting', sinceMs: NOW });
+    expect(refusals(world)).toEqual(['ssh to node02 is still connecting']);
+    const failure = {
+      kind: 'auth',
+      detail: 'Permission denied (publickey).',
+      remedy: 'check the key',
+    } as const;
+    world.link(NOW, 'node02', { state: 'connecting', sinceMs: NOW, after: failure });
+    expect(refusals(world)).toEqual(['no ssh to node02: Permission denied (publickey). – check the key']);
+    world.link(NOW, 'node02', { state: 'failed', sinceMs: NOW, failure });
+    expect(refusals(world)).toEqual(['no ssh to node02: Permission denied (publickey). – check the key']);
+    const noSsh: Inventory = {
+      cluster: 'test',
+      nodes: inventoryOf(3).nodes.map(({ ssh: _ssh, ...node }) => node),
+    };
+    expect(refusals(createWorld(noSsh, NOW))).toEqual(['ssh to node02 is not configured']);
+  });
+
+  const timedOut = (atMs: number): ProbeResult => ({
+    atMs,
+    phases: { totalMs: 1500 },
+    ok: false,
+    failure: { kind: 'timeout', detail: 'no answer' },
+  });
+
+  it('refuses an unreachable node, unless ssh still reaches it', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const others = topology.services.flatMap(({ name }) => [
+      instanceId(name, 'node01'),
+      instanceId(name, 'node03'),
+    ]);
+    for (const atMs of [NOW + 2000, NOW + 4000]) {
+      // The other nodes must answer: if none did, this host would count as cut off.
+      world.poll(atMs, [], others);
+      const unreachable = [...world.facts().checks.values()].filter(
+        (check) => check.target.node === 'node02',
+      );
+      world.observe(
+        unreachable.map(({ target }) => ({ kind: 'probe', check: target.id, result: timedOut(atMs) })),
+        atMs,
+      );
+    }
+    expect(world.cluster().nodes.get('node02')?.reachable).toBe(false);
+    expect(refusals(world)).toEqual([]);
+    const failure = { kind: 'timeout', detail: 'timed out', remedy: 'check the network' } as const;
+    world.link(NOW + 4000, 'node02', { state: 'failed', sinceMs: NOW, failure });
+    expect(refusals(world)).toEqual([
+      'node02 is unreachable',
+      'no ssh to node02: timed out – check the network',
+    ]);
+  });
+
+  it('refuses a unit that does not exist or is masked', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    world.look(NOW, 'node02', { 'fiberlb.service': { load: 'not-found', active: 'inactive' } });
+    expect(refusals(world)).toEqual(['fiberlb.service does not exist on node02']);
+    world.look(NOW + 1, 'node02', { 'fiberlb.service': { load: 'masked', active: 'inactive' } });
+    expect(refusals(world)).toEqual(['fiberlb.service is masked on node02: systemctl unmask it first']);
+  });
+
+  it('allows only one running command per node', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    for (const phase of ['audit', 'running'] as const) {
+      expect(refusals(world, { running: [jobOn(world, phase)] })).toEqual([
+        'restart flaredb@node02 is still running',
+      ]);
+      expect(refusals(world, { node: 'node01', running: [jobOn(world, phase)] })).toEqual([]);
+    }
+    // After a lost connection or a queued command, systemd may still be working.
+    expect(refusals(world, { running: [jobOn(world, 'watching', false)] })).toHaveLength(1);
+    // Actions that wait, are only watched or have ended do not block.
+    for (const phase of ['waiting', 'watching', 'done'] as const) {
+      expect(refusals(world, { running: [jobOn(world, phase)] })).toEqual([]);
+    }
+  });
+});

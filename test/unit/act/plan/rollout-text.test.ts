@@ -1,0 +1,21 @@
+import { expect, it } from 'vitest';
+import { operationTitle } from '../../../../src/act/plan/rollout-text.ts';
+import { planOperation } from '../../../../src/act/rollout/plan.ts';
+import type { InstanceId } from '../../../../src/model/inventory.ts';
+import { instanceTarget } from '../../../helpers/plan-restart.ts';
+import { sampleStore } from '../../../helpers/sample-cluster.ts';
+
+/** The title of a stop, in a cluster whose chainfire on node02 has failed. */
+const title = (name: string, instances: readonly InstanceId[]): string => {
+  const { topology, inventory, cluster, facts, options } = sampleStore('quorum-lost').getState();
+  const targets = instances.map(instanceTarget);
+  const known = { topology, inventory, cluster, facts, options, sudo: true };
+  return operationTitle(planOperation({ verb: 'stop', targets, name, batch: 1, ...known }));
+};
+
+it('the title of a rollout counts the targets that have a command to run, unless all have one', () => {
+  const members: readonly InstanceId[] = ['chainfire@node01', 'chainfire@node02', 'chainfire@node03'];
+  expect(title('3 marked', members)).toBe('Stop chainfire on 2 of 3 nodes');
+  expect(title('3 marked', ['chainfire@node02', 'iam@node01', 'iam@node03'])).toBe('Stop 2 of 3 targets');
+  expect(title('1 marked', ['chainfire@node01'])).toBe('Stop 1 marked');
+});

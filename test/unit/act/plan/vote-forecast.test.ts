@@ -1,0 +1,196 @@
+/** Plans actions on groups of known software whose votes are easy to miscount, and on those where a yes is enough. */
+import { describe, expect, it } from 'vitest';
+import { stringify } from 'yaml';
+import { planAction } from '../../../../src/act/plan/plan.ts';
+import { planOperation } from '../../../../src/act/rollout/plan.ts';
+import { etcd } from '../../../../src/config/topology/known/etcd.ts';
+import type { KnownSoftware } from '../../../../src/config/topology/known/known-software.ts';
+import { mongodb } from '../../../../src/config/topology/known/mongodb.ts';
+import { patroni } from '../../../../src/config/topology/known/patroni.ts';
+import { vault } from '../../../../src/config/topology/known/vault.ts';
+import type { Plan, Verb } from '../../../../src/model/action.ts';
+import type { JsonScalar } from '../../../../src/model/checks/http.ts';
+import { fieldsOf } from '../../../../src/model/checks/kinds.ts';
+import type { ProbeResult } from '../../../../src/model/observation.ts';
+import { forecastEntry } from '../../../../src/views/confirm/confirm-entries.ts';
+import { topologyOf } from '../../diagnose/shop.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  looked,
+  rounds,
+  unit,
+  type World,
+  worldOf,
+} from '../../diagnose/world.ts';
+
+type Values = Readonly<Record<string, JsonScalar>>;
+/** What the members answer, from node01 on; undefined: it refuses connections. */
+type Members = readonly (Values | undefined)[];
+
+const answering =
+  (members: Members): Answers =>
+  ({ node, spec }, atMs): ProbeResult => {
+    const said = members[Number(node.slice(-2)) - 1];
+    if (said === undefined) return fail(atMs, 'refused');
+    const json = Object.fromEntries(
+      fieldsOf(spec).flatMap(({ name }) => (name in said ? [[name, said[name] ?? null]] : [])),
+    );
+    return { ok: true, atMs, phases: { totalMs: 4 }, answer: { kind: 'http', status: 200, body: '', json } };
+  };
+
+const groupOf = (checks: KnownSoftware['checks'], members: Members, quorum: object = {}): World => {
+  const services = [{ name: 'db', unit: 'db.service', quorum, checks }];
+  const topology = topologyOf(stringify({ name: 'x', services }));
+  return rounds(worldOf(members.length, undefined, topology), 7, answering(members));
+};
+
+/** Adds a node of which nobody has said what runs there. */
+const withEmptyNode = (world: World): World => {
+  const node = { name: 'node09', address: 'node09', ssh: 'node09', services: [], ports: new Map(), tags: [] };
+  return { ...world, inventory: { ...world.inventory, nodes: [...world.inventory.nodes, node] } };
+};
+
+const planning = (world: World) => ({ ...world, cluster: judged(world), sudo: false });
+const targetOn = (node: string) => ({ kind: 'instance', service: 'db', node }) as const;
+const plan = (world: World, node = 'node02', verb: Verb = 'restart'): Plan =>
+  planAction({ ...planning(world), verb, target: targetOn(node) });
+const rollout = (world: World) => {
+  const targets = ['node01', 'node02', 'node03'].map(targetOn);
+  return planOperation({ ...planning(world), verb: 'restart', targets, name: 'db', batch: 1 });
+};
+
+const SIZE = '$[?@.isLearner != true]';
+const member = (hasLeader: number, isLeader: number, size = 3): Values => ({
+  etcd_server_has_leader: hasLeader,
+  etcd_server_is_leader: isLeader,
+  health: String(hasLeader === 1),
+  [SIZE]: size,
+});
+const [leader, follower, candidate] = [member(1, 1), member(1, 0), member(0, 0)];
+const withoutSize = etcd.checks.filter(({ id }) => id !== 'members');
+const PORT = [{ id: 'port', kind: 'tcp', port: 2379 }] as const;
+const PAGE = [{ id: 'health', kind: 'http', port: 2379, path: '/health' }] as const;
+
+describe('a yes is enough', () => {
+  it.each(['node01', 'node02'])('to restart %s of three sound members', (node) => {
+    expect(plan(groupOf(etcd.checks, [leader, follower, follower]), node)).not.toHaveProperty('typed');
+    expect(plan(groupOf(withoutSize, [leader, follower, follower]), node)).not.toHaveProperty('typed');
+    expect(plan(groupOf(PAGE, [{}, {}, {}]), node)).not.toHaveProperty('typed');
+  });
+
+  it.each(['node01', 'node02'])('to restart %s while the quorum is lost', (node) => {
+    expect(plan(groupOf(etcd.checks, [candidate, undefined, undefined]), node)).not.toHaveProperty('typed');
+    expect(plan(groupOf(etcd.checks, [candidate, candidate, candidate]), node)).not.toHaveProperty('typed');
+    expect(plan(groupOf(PORT, [{}, undefined, undefined]), node)).not.toHaveProperty('typed');
+  });
+
+  it('to restart the member that is cut off', () => {
+    expect(plan(groupOf(etcd.checks, [leader, follower, candidate]), 'node03')).not.toHaveProperty('typed');
+  });
+
+  it('beside a node that never answered, if the group tells its size or can spare another vote', () => {
+    expect(plan(withEmptyNode(groupOf(etcd.checks, [leader, follower, follower])))).not.toHaveProperty(
+      'typed',
+    );
+    const five = groupOf(withoutSize, [leader, follower, follower, follower, follower]);
+    expect(plan(withEmptyNode(five))).not.toHaveProperty('typed');
+  });
+
+  it('beside a node that answers and runs nothing', () => {
+    const world = withEmptyNode(groupOf(withoutSize, [leader, follower, follower]));
+    const units = new Map([['node09', { atMs: world.nowMs, units: [] }]]);
+    expect(plan({ ...world, facts: { ...world.facts, units } })).not.toHaveProperty('typed');
+  });
+});
+
+describe('a member has no vote', () => {
+  const BREAKS = { typed: 'db', risk: { kind: 'quorum' } };
+
+  it('while it is cut off from its peers', () => {
+    const world = groupOf(etcd.checks, [leader, follower, candidate]);
+    expect(judged(world).services.get('db')?.quorum).toMatchObject({ votes: 2, standing: 'held' });
+    expect(plan(world)).toMatchObject({ ...BREAKS, quorum: [{ now: 2, during: 1, expected: 3 }] });
+    expect(rollout(world).steps.map((step) => step.plan.target.node)).toEqual(['node03', 'node02', 'node01']);
+  });
+
+  it('while it is a sealed Vault', () => {
+    const one = (sealed: boolean, standby: boolean): Values => ({ sealed, '$.sealed': sealed, standby });
+    const world = groupOf(vault.checks, [one(false, false), one(false, true), one(true, true)]);
+    expect(plan(world)).toMatchObject({ ...BREAKS, quorum: [{ now: 2, during: 1, expected: 3 }] });
+    expect(plan(world, 'node03')).not.toHaveProperty('typed');
+    const allSealed = groupOf(vault.checks, [one(true, true), one(true, true), one(true, true)]);
+    expect(judged(allSealed).services.get('db')?.quorum).toMatchObject({ votes: 0, standing: 'lost' });
+  });
+
+  it('once it was removed from its MongoDB replica set', () => {
+    const world = groupOf(mongodb.checks, [
+      { state: 'primary', isWritablePrimary: true, voters: 2 },
+      { state: 'secondary', isWritablePrimary: false, voters: 2 },
+      { state: 'in no replica set', isreplicaset: true, primary: 'none', isWritablePrimary: false },
+    ]);
+    expect(plan(world)).toMatchObject({ ...BREAKS, quorum: [{ now: 2, during: 1, expected: 2 }] });
+  });
+
+  it('on a dead node, but counts towards the size that the others list', () => {
+    const world = groupOf(etcd.checks, [member(1, 1, 4), member(1, 0, 4), member(1, 0, 4)]);
+    expect(plan(world)).toMatchObject({ ...BREAKS, quorum: [{ now: 3, during: 2, expected: 4, needed: 3 }] });
+  });
+
+  it('while it is down, also where only health tells who votes', () => {
+    expect(plan(groupOf(PAGE, [{}, {}, undefined]))).toMatchObject(BREAKS);
+  });
+});
+
+describe('the guard assumes the worst', () => {
+  const doubtOf = ({ typed, risk, quorum: [forecast] }: Pick<Plan, 'typed' | 'risk' | 'quorum'>): string => {
+    expect({ typed, risk }).toEqual({ typed: 'db', risk: { kind: 'unknown-votes' } });
+    return forecast === undefined ? '' : forecastEntry(forecast, 'restart', true).text;
+  };
+
+  it('where only a port is checked', () => {
+    expect(doubtOf(plan(groupOf(PORT, [{}, {}, {}])))).toBe(
+      'db 3/3 to 2/3: NOT SURE; no check tells who votes',
+    );
+  });
+
+  it('in a rollout, too, that first brings back what is down', () => {
+    expect(doubtOf(rollout(groupOf(PORT, [{}, {}, undefined])))).toContain('no check tells who votes');
+  });
+
+  it('where a node that never answered may have a member', () => {
+    const world = withEmptyNode(groupOf(withoutSize, [leader, follower, follower]));
+    expect(doubtOf(plan(world))).toContain('it may have members on node09');
+  });
+
+  it('where the leader is not among the watched members', () => {
+    expect(doubtOf(plan(groupOf(withoutSize, [follower, follower, follower])))).toContain(
+      'size is not known',
+    );
+  });
+
+  it('where the only other replica says that it is stopped', () => {
+    const members = [
+      { state: 'running', role: 'primary' },
+      { state: 'stopped', role: 'replica' },
+    ];
+    const world = groupOf(patroni.checks.slice(0, 1), members, { votes: 1 });
+    expect(doubtOf(plan(world, 'node01'))).toContain('node02 may not vote');
+    expect(plan(world, 'node02')).not.toHaveProperty('typed');
+  });
+});
+
+describe('a member that runs and tells no role, beside one that works and one that is gone', () => {
+  const running = (world: World): World => looked(world, 'node02', [unit('db')]);
+
+  it('may hold the vote that keeps the leader', () => {
+    const world = groupOf(etcd.checks, [leader, undefined, undefined]);
+    expect(plan(world)).not.toHaveProperty('typed');
+    expect(plan(running(world))).toMatchObject({ typed: 'db' });
+  });
+
+  it.each(['node01', 'node02'])('makes a restart of %s a risk where only health tells', (node) => {
+    expect(plan(running(groupOf(PAGE, [{}, undefined, undefined])), node)).toMatchObject({ typed: 'db' });
+  });
+});

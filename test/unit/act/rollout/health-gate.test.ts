@@ -1,0 +1,193 @@
+import { describe, expect, it } from 'vitest';
+import { type Baseline, baselineOf, type Gate, gateStatus } from '../../../../src/act/rollout/health-gate.ts';
+import type { InstanceId } from '../../../../src/model/inventory.ts';
+import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
+import { healthyWorld, inventoryOf, topology, type World } from '../world.ts';
+
+const NOW = 1_800_000_000_000;
+const NODES = ['node01', 'node02', 'node03'] as const;
+
+const sight = (
+  world: World,
+  baseline: Baseline,
+  sinceMs = NOW,
+  next: readonly string[] = [],
+  touched: readonly string[] = [],
+): Gate => gateStatus(baseline, world.facts(), world.cluster(), sinceMs, new Set(touched), next);
+
+describe('the gate between two batches', () => {
+  it('opens when the cluster is as healthy as before', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    expect(sight(world, baselineOf(world.cluster()))).toEqual({ open: true });
+  });
+
+  it('waits for every vote that was there before, and for no others', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const baseline = baselineOf(world.cluster());
+    world.poll(NOW + 2000, ['chainfire@node02']);
+    world.poll(NOW + 4000, ['chainfire@node02']);
+    expect(sight(world, baseline)).toEqual({
+      open: false,
+      words: 'waiting for quorum 3/3: chainfire has 2',
+    });
+    world.poll(NOW + 6000);
+    expect(sight(world, baseline)).toEqual({ open: true });
+
+    const short = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
+    expect(sight(short, baselineOf(short.cluster()))).toEqual({ open: true });
+  });
+
+  it('also waits for the members that earlier batches restored', () => {
+    const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
+    const before = baselineOf(world.cluster());
+    const mended = baselineOf(world.cluster(), before, [
+      { kind: 'instance', service: 'chainfire', node: 'node03' },
+    ]);
+    expect(sight(world, before)).toEqual({ open: true });
+    expect(sight(world, mended)).toMatchObject({ words: 'waiting for quorum 3/3: chainfire has 2' });
+  });
+
+  it('does not wait for a vote that only the next batch can bring back', () => {
+    const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
+    const baseline = baselineOf(world.cluster());
+    for (const afterMs of [2000, 4000]) world.poll(NOW + afterMs, ['chainfire@node03', 'flaredb@node03']);
+    expect(world.cluster().instances.get('flaredb@node03')?.verdict).toBe('blocked');
+    expect(sight(world, baseline, NOW, ['node01'])).toMatchObject({
+      words: 'waiting for quorum 3/3: flaredb has 2',
+    });
+    expect(sight(world, baseline, NOW, ['node03'])).toEqual({ open: true });
+  });
+
+  it('does not wait for the vote of a learner', () => {
+    const world = healthyWorld(inventoryOf(4), NOW, [], 3);
+    world.learn('node04');
+    world.poll(NOW + 1000);
+    const target = { kind: 'instance', service: 'chainfire', node: 'node04' } as const;
+    const baseline = baselineOf(world.cluster(), baselineOf(world.cluster()), [target]);
+    expect(baseline.quorums.get('chainfire')?.voters).toEqual(new Set(NODES));
+    world.poll(NOW + 2000);
+    expect(sight(world, baseline)).toEqual({ open: true });
+  });
+
+  it('ignores polls from before the end of the batch', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const baseline = baselineOf(world.cluster());
+    expect(sight(world, baseline, NOW + 1)).toEqual({
+      open: false,
+      words: 'waiting for quorum 3/3: chainfire on node01 has not answered yet',
+    });
+    world.poll(NOW + 1, [], ['chainfire@node01', 'chainfire@node02', 'chainfire@node03']);
+    expect(sight(world, baseline, NOW + 1)).toMatchObject({
+      words: 'waiting for quorum 3/3: flaredb on node01 has not answered yet',
+    });
+    world.poll(NOW + 2);
+    expect(sight(world, baseline, NOW + 1)).toEqual({ open: true });
+  });
+
+  it('does not count a vote after a failed poll, even while the verdict is still ok', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const baseline = baselineOf(world.cluster());
+    world.poll(NOW + 2000, ['chainfire@node03']);
+    expect(world.cluster().services.get('chainfire')?.verdict).toBe('ok');
+    expect(sight(world, baseline)).toMatchObject({ open: false });
+  });
+
+  /** Makes the members that are up answer 503, as members without a leader do. */
+  const leaderless = (world: World, atMs: number, down: readonly InstanceId[]): void => {
+    world.lead();
+    world.poll(atMs, down);
+    const checks = [...world.facts().checks.values()].filter(
+      ({ target }) =>
+        target.spec.kind === 'https' && target.spec.body?.kind === 'json' && !down.includes(target.instance),
+    );
+    const answers = checks.flatMap(({ target, last }): Observation[] => {
+      if (last?.answer?.kind !== 'http' || last.answer.json?.raft === undefined) return [];
+      const failure = { kind: 'status', detail: '503 Service Unavailable' } as const;
+      const result = { ...last, ok: false, failure, answer: { ...last.answer, status: 503 } } as const;
+      return [{ kind: 'probe', check: target.id, result }];
+    });
+    expect(answers.length).toBeGreaterThan(0);
+    world.observe(answers, atMs);
+  };
+
+  it('accepts 503 from members without a leader, because the next batch may bring the leader back', () => {
+    const down = ['node02', 'node03'].flatMap((node): InstanceId[] => [
+      `chainfire@${node}`,
+      `flaredb@${node}`,
+    ]);
+    const world = healthyWorld(inventoryOf(3), NOW, down);
+    leaderless(world, NOW + 2000, down);
+    const baseline = baselineOf(world.cluster());
+    expect(sight(world, baseline, NOW + 3000)).toMatchObject({ words: /has not answered yet$/u });
+    leaderless(world, NOW + 4000, down);
+    expect(sight(world, baseline, NOW + 3000)).toEqual({ open: true });
+
+    // If the group had a leader before, the gate waits until it has one again.
+    const held = healthyWorld(inventoryOf(3), NOW);
+    const before = baselineOf(held.cluster());
+    leaderless(held, NOW + 4000, []);
+    expect(sight(held, before, NOW + 3000)).toMatchObject({
+      words: 'waiting for quorum 3/3: chainfire has no leader',
+    });
+  });
+
+  it('does not treat a step that was blocked all along as newly broken', () => {
+    const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node02']);
+    const steps = topology.firstBoot.steps.map(({ unit }) => unit);
+    const dead = { active: 'inactive', sub: 'dead', inactiveEnterMs: 1 };
+    const unitsAre = (chainfire: Partial<UnitFacts>): void =>
+      world.look(NOW, 'node02', {
+        ...Object.fromEntries(steps.map((unit) => [unit, dead])),
+        'chainfire.service': chainfire,
+      });
+    unitsAre({ active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 });
+    const baseline = baselineOf(world.cluster());
+    world.poll(NOW + 2000);
+    unitsAre({ activeEnterMs: 5000 });
+    const left = world.cluster().causes.filter(({ kind }) => kind === 'left-behind');
+    expect(left.flatMap(({ subjects }) => subjects)).toContain('chainfire-cluster-join@node02');
+    expect(sight(world, baseline)).toEqual({ open: true });
+  });
+
+  it('waits for an instance that broke since the rollout began, and ignores older failures', () => {
+    const world = healthyWorld(inventoryOf(3), NOW, ['fiberlb@node03']);
+    const baseline = baselineOf(world.cluster());
+    expect(world.cluster().causes).toHaveLength(1);
+    expect(sight(world, baseline)).toEqual({ open: true });
+    for (const atMs of [NOW + 2000, NOW + 4000]) world.poll(atMs, ['fiberlb@node03', 'novanet@node01']);
+    const gate = sight(world, baseline);
+    expect(gate.open ? '' : gate.words).toMatch(/^waiting for novanet on node01: .+, new since this began$/u);
+  });
+
+  it('does not treat the rest of a partly fixed cause as a new one', () => {
+    const world = healthyWorld(inventoryOf(3), NOW, ['fiberlb@node02', 'fiberlb@node03']);
+    const baseline = baselineOf(world.cluster());
+    world.poll(NOW + 2000, ['fiberlb@node03']);
+    world.poll(NOW + 4000, ['fiberlb@node03']);
+    expect(world.cluster().causes.map(({ where }) => where)).toEqual(['fiberlb on node03']);
+    expect(sight(world, baseline)).toEqual({ open: true });
+  });
+
+  it('waits for units that start on the nodes of the batch, and not for those on other nodes', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    for (const { name } of world.inventory.nodes) world.look(NOW, name);
+    const baseline = baselineOf(world.cluster());
+    const starting = { active: 'activating', sub: 'start', job: 7 };
+    for (const atMs of [NOW + 2000, NOW + 4000]) {
+      world.poll(atMs, ['iam@node02']);
+      world.look(atMs, 'node02', { 'iam.service': starting });
+    }
+    const gate = sight(world, baseline, NOW, [], ['node02']);
+    expect(gate.open ? '' : gate.words).toMatch(/^waiting for iam on node02: starting/u);
+    const others = { ...baseline, trouble: new Set(['iam@node02']) };
+    expect(sight(world, others, NOW, [], ['node01'])).toEqual({ open: true });
+  });
+
+  it('waits for ssh to the nodes of the next batch only', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const baseline = baselineOf(world.cluster());
+    world.link(NOW, 'node03', { state: 'connecting', sinceMs: NOW });
+    expect(sight(world, baseline, NOW, NODES)).toEqual({ open: false, words: 'waiting for ssh to node03' });
+    expect(sight(world, baseline, NOW, ['node02'])).toEqual({ open: true });
+  });
+});

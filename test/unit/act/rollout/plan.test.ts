@@ -1,0 +1,277 @@
+import { describe, expect, it } from 'vitest';
+import { type OperationInput, planOperation, TARGETS_MAX } from '../../../../src/act/rollout/plan.ts';
+import type { ActionTarget } from '../../../../src/model/action.ts';
+import { type InstanceId, instanceId } from '../../../../src/model/inventory.ts';
+import type { OperationPlan } from '../../../../src/model/rollout.ts';
+import { operationEntries } from '../../../../src/views/confirm/operation-entries.ts';
+import { instanceTarget } from '../../../helpers/plan-restart.ts';
+import { splitBrain } from '../../../helpers/split-brain.ts';
+import { healthyWorld, inventoryOf, options, topology, type World } from '../world.ts';
+
+const NOW = 1_800_000_000_000;
+
+const planned = (
+  world: World,
+  instances: readonly InstanceId[],
+  changes: Partial<OperationInput> = {},
+): OperationPlan =>
+  planOperation({
+    verb: 'restart',
+    targets: instances.map(instanceTarget),
+    name: `${instances.length} marked`,
+    batch: 1,
+    topology,
+    inventory: world.inventory,
+    cluster: world.cluster(),
+    facts: world.facts(),
+    options,
+    sudo: true,
+    ...changes,
+  });
+
+const nodes = (plan: OperationPlan): readonly string[] => plan.steps.map((step) => step.plan.target.node);
+const allOf = (world: World, service: string): readonly InstanceId[] =>
+  world.inventory.nodes.map(({ name }) => instanceId(service, name));
+
+describe('the order of a rollout', () => {
+  it('has the followers first and the leader last, and says so', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const plan = planned(world, allOf(world, 'chainfire'));
+    expect(nodes(plan)).toEqual(['node02', 'node03', 'node01']);
+    expect(plan.steps.map(({ role }) => role)).toEqual(['follower', 'follower', 'leader']);
+    expect(plan.why).toBe('the leader last');
+    expect(plan).toMatchObject({ gated: true, refusals: [], leftOut: [], gateMs: 120_000 });
+    expect(plan.expectedMs).toBe(90_000);
+  });
+
+  /** On all nodes but node01, chainfire is stopped or in a crash loop. */
+  const withoutChainfire = (size: number): { world: World; down: readonly InstanceId[] } => {
+    const inventory = inventoryOf(size);
+    const down = inventory.nodes.slice(1).map(({ name }) => instanceId('chainfire', name));
+    const world = healthyWorld(inventory, NOW, down);
+    const states = [
+      { active: 'inactive', sub: 'dead' },
+      { active: 'activating', sub: 'auto-restart', result: 'exit-code' },
+    ];
+    for (const [index, { name }] of inventory.nodes.slice(1).entries()) {
+      world.look(NOW, name, { 'chainfire.service': states[index % 2] ?? {} });
+    }
+    return { world, down };
+  };
+
+  it('is all at once for members that are down, stopped or in a crash loop: alone, none gets its quorum', () => {
+    const { world, down } = withoutChainfire(5);
+    expect(planned(world, down)).toMatchObject({ gated: false });
+    expect(planned(world, allOf(world, 'chainfire'))).toMatchObject({ gated: true });
+  });
+
+  it('is one by one where one is enough for the quorum, and what is restarted along would lose its own', () => {
+    const { world, down } = withoutChainfire(3);
+    const plan = planned(world, down);
+    expect(plan).toMatchObject({ gated: true });
+    expect(plan.typed).toBeUndefined();
+  });
+
+  it('has members that are down first, because their restart takes no vote', () => {
+    const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
+    const plan = planned(world, allOf(world, 'chainfire'));
+    expect(nodes(plan)).toEqual(['node03', 'node02', 'node01']);
+    expect(plan.why).toBe('what is already down first, the leader last');
+  });
+
+  it('has an isolated second leader first, because the other members are needed for the quorum', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const cluster = splitBrain(world.cluster());
+    const plan = planned(world, allOf(world, 'chainfire'), { cluster });
+    expect(nodes(plan)).toEqual(['node03', 'node02', 'node01']);
+    expect(plan.steps.map(({ role }) => role)).toEqual(['alone', 'follower', 'leader']);
+    expect(plan.why).toBe('the isolated leader before the others, the leader last');
+    const said = operationEntries({ plan }, { topology, cluster, facts: world.facts() }, 'full', 100).map(
+      ({ text }) => text,
+    );
+    expect(said).toContain('1 node03 isolated leader  2 node02 follower  3 node01 leader, last');
+    expect(said).toContain('two leaders: these votes are not from one cluster');
+  });
+
+  it('follows the request when any order would do', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const plan = planned(world, ['fiberlb@node03', 'fiberlb@node01']);
+    expect(nodes(plan)).toEqual(['node03', 'node01']);
+    expect(plan.why).toBe('');
+  });
+
+  it('has each target only once', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    expect(nodes(planned(world, ['fiberlb@node02', 'fiberlb@node02']))).toEqual(['node02']);
+  });
+});
+
+describe('the impact of a rollout', () => {
+  it('is that of its worst step, without a typed name while every quorum holds', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const plan = planned(world, allOf(world, 'chainfire'));
+    expect(plan.quorum.map(({ service, now, during, breaks }) => ({ service, now, during, breaks }))).toEqual(
+      [
+        { service: 'chainfire', now: 3, during: 2, breaks: false },
+        { service: 'flaredb', now: 3, during: 2, breaks: false },
+      ],
+    );
+    expect(plan).not.toHaveProperty('typed');
+  });
+
+  it('counts all members of a batch as away at once', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const plan = planned(world, allOf(world, 'chainfire'), { batch: 2 });
+    expect(plan.quorum[0]).toMatchObject({ during: 1, breaks: true });
+    expect(plan.typed).toBe('chainfire');
+    const five = healthyWorld(inventoryOf(5), NOW);
+    expect(planned(five, allOf(five, 'chainfire'), { batch: 2 })).not.toHaveProperty('typed');
+  });
+
+  it('counts all stopped members as away together, and requires a typed name for each step', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    for (const { name } of world.inventory.nodes) world.look(NOW, name);
+    const plan = planned(world, allOf(world, 'chainfire'), { verb: 'stop' });
+    expect(plan).toMatchObject({
+      gated: false,
+      typed: 'chainfire',
+      risk: { kind: 'quorum' },
+      refusals: [],
+    });
+    expect(plan.quorum[0]).toMatchObject({ now: 3, during: 0, after: 0 });
+    expect(plan.steps.map((step) => step.plan.typed)).toEqual(['chainfire', 'chainfire', 'chainfire']);
+    // Each step is checked against this risk when it runs: it was confirmed with the others stopped.
+    expect(plan.steps.map((step) => step.plan.risk?.kind)).toEqual(['quorum', 'quorum', 'quorum']);
+    expect(nodes(plan).at(-1)).toBe('node01');
+  });
+
+  it('includes what users lose through all stops together, even when two of them share a node', () => {
+    const world = healthyWorld(inventoryOf(2), NOW);
+    for (const { name } of world.inventory.nodes) world.look(NOW, name);
+    const both = ['novanet@node01', 'novanet@node02'] as const;
+    const { users } = planned(world, both, { verb: 'stop' });
+    expect(users).toHaveLength(1);
+    // The steps keep the requested order, so the last one shares its node with the first.
+    const more = planned(world, [...both, 'fiberlb@node01'], { verb: 'stop' });
+    expect(nodes(more)).toEqual(['node01', 'node02', 'node01']);
+    expect(users.join()).toContain('New networks');
+    expect(more.users.join().toLowerCase()).toContain('new networks');
+    expect(more.risk).toMatchObject({ kind: 'capability' });
+  });
+
+  it('names every capability that any of its steps takes away', () => {
+    const world = healthyWorld(inventoryOf(1), NOW);
+    world.look(NOW, 'node01');
+    const titles = (...instances: readonly InstanceId[]) => {
+      const { risk } = planned(world, instances, { verb: 'stop' });
+      return risk?.kind === 'capability' ? risk.titles : [];
+    };
+    const [one, other] = [titles('novanet@node01'), titles('lightningstor@node01')];
+    expect(one).not.toEqual([]);
+    expect(other.filter((title) => !one.includes(title))).not.toEqual([]);
+    expect(titles('novanet@node01', 'lightningstor@node01')).toEqual(
+      expect.arrayContaining([...one, ...other]),
+    );
+  });
+
+  it('counts the vote of a member that an earlier step restores', () => {
+    const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
+    const plan = planned(world, ['chainfire@node02', 'chainfire@node03']);
+    expect(nodes(plan)).toEqual(['node03', 'node02']);
+    expect(plan.steps[1]?.plan.quorum[0]).toMatchObject({ now: 3, during: 2, breaks: false });
+    expect(planned(world, ['chainfire@node02']).typed).toBe('chainfire');
+  });
+
+  it('includes the votes after the whole rollout, not after its worst step', () => {
+    const down = ['chainfire@node02', 'chainfire@node03', 'flaredb@node02', 'flaredb@node03'] as const;
+    const world = healthyWorld(inventoryOf(3), NOW, down);
+    for (const { name } of world.inventory.nodes) world.look(NOW, name);
+    const both = ['chainfire@node02', 'chainfire@node03'] as const;
+    expect(planned(world, both).quorum[0]).toMatchObject({ now: 1, during: 1, after: 3 });
+    expect(planned(world, both, { batch: 2 }).quorum[0]).toMatchObject({ now: 1, during: 1, after: 3 });
+    const started = planned(world, both, { verb: 'start' });
+    expect(started.gated).toBe(false);
+    expect(started.quorum[0]).toMatchObject({ now: 1, after: 3, breaks: false });
+  });
+
+  it('leaves all votes in place after a rolling restart, whatever the batch size', () => {
+    const world = healthyWorld(inventoryOf(5), NOW);
+    for (const batch of [1, 2]) {
+      const [chainfire] = planned(world, allOf(world, 'chainfire'), { batch }).quorum;
+      expect(chainfire).toMatchObject({ now: 5, during: 5 - batch, after: 5 });
+    }
+  });
+
+  it('includes stopped members as votes that stay lost', () => {
+    const world = healthyWorld(inventoryOf(5), NOW);
+    for (const { name } of world.inventory.nodes) world.look(NOW, name);
+    const plan = planned(world, ['chainfire@node02', 'chainfire@node03'], { verb: 'stop' });
+    expect(plan.quorum[0]).toMatchObject({ now: 5, during: 3, after: 3 });
+  });
+
+  it('requires a typed name when the rollout does not restart the member that is down', () => {
+    const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
+    const plan = planned(world, ['chainfire@node01', 'chainfire@node02']);
+    expect(plan.typed).toBe('chainfire');
+    expect(plan.users).not.toEqual([]);
+  });
+});
+
+describe('the refusal of a rollout', () => {
+  it('has the reason of a step that is refused', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    world.link(NOW, 'node03', { state: 'none' });
+    expect(planned(world, allOf(world, 'fiberlb')).refusals).toEqual([
+      'there is no ssh connection to node03 yet',
+    ]);
+  });
+
+  it('names another rollout that still runs on the same node', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const plan = planned(world, ['fiberlb@node02'], { name: 'fiberlb on 1 node' });
+    const running = { id: '1', plan, state: 'gate', steps: [], startedAtMs: NOW, words: '' } as const;
+    expect(planned(world, ['chainfire@node02'], { operations: [running] }).refusals).toEqual([
+      'restart fiberlb on 1 node is still running',
+    ]);
+    expect(planned(world, ['chainfire@node01'], { operations: [running] }).refusals).toEqual([]);
+    const ended = { ...running, state: 'done' } as const;
+    expect(planned(world, ['chainfire@node02'], { operations: [ended] }).refusals).toEqual([]);
+  });
+
+  it('is due to no targets, or to more than the maximum', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    expect(planned(world, []).refusals).toEqual(['no targets']);
+    const targets = Array.from(
+      { length: TARGETS_MAX + 1 },
+      (_, index): ActionTarget => ({ kind: 'node', node: `n${index}` }),
+    );
+    expect(planned(world, [], { targets }).refusals).toEqual(['101 targets are too many: 100 at most']);
+  });
+});
+
+describe('the targets that a rollout leaves out', () => {
+  it('are those that another target already includes', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    const plan = planned(world, ['flaredb@node02', 'chainfire@node02', 'fiberlb@node02']);
+    expect(plan.steps.map(({ plan: { unit } }) => unit)).toEqual(['chainfire.service', 'fiberlb.service']);
+    expect(plan.leftOut).toEqual([
+      { target: instanceTarget('flaredb@node02'), why: 'already included with chainfire' },
+    ]);
+  });
+
+  it('are those that cannot be acted on, when the steps do not wait for each other', () => {
+    const world = healthyWorld(inventoryOf(3), NOW);
+    world.link(NOW, 'node03', { state: 'none' });
+    world.look(NOW, 'node01', { 'fiberlb.service': { active: 'inactive', sub: 'dead' } });
+    const plan = planned(world, [], {
+      verb: 'bring-up',
+      targets: [
+        { kind: 'node', node: 'node01' },
+        { kind: 'node', node: 'node03' },
+      ],
+    });
+    expect(plan).toMatchObject({ gated: false, refusals: [] });
+    expect(nodes(plan)).toEqual(['node01']);
+    expect(plan.leftOut.map(({ why }) => why)).toEqual(['there is no ssh connection to node03 yet']);
+  });
+});

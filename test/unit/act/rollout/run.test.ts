@@ -1,0 +1,261 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import type { Operation } from '../../../../src/model/rollout.ts';
+import { cases } from '../../../helpers/cases.ts';
+import { type Rolling, rolling } from './rolling.ts';
+
+const states = ({ told }: Rolling): readonly string[] => told.map(({ state }) => state);
+const until = async (cluster: Rolling, holds: (operation: Operation) => boolean): Promise<Operation> => {
+  for (;;) {
+    const found = cluster.told.findLast(holds);
+    if (found !== undefined) return found;
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+};
+
+describe('a rolling restart', () => {
+  it('restarts one member after the other, the leader last, and says how long it took', async () => {
+    const cluster = rolling({ nodes: 3 });
+    const ended = await cluster.operations.execute(cluster.plan());
+    expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
+    expect(ended.state).toBe('done');
+    expect(ended.words).toMatch(/^3 of 3 done in 0:\d\d$/u);
+    expect(cluster.operations.running()).toEqual([]);
+  });
+
+  it('checks who leads before each step, and reports where the leader moved', async () => {
+    const cluster = rolling({
+      nodes: 3,
+      // The first restart moves the leadership to the member that would be next.
+      onRestart: () => moves.push('restart'),
+      elect: (up, before) => {
+        if (moves.length === 1 && up.includes('node03')) return 'node03';
+        return before !== undefined && up.includes(before) ? before : up[0];
+      },
+    });
+    const ended = await cluster.operations.execute(cluster.plan());
+    expect(cluster.restarted).toEqual(['node02', 'node01', 'node03']);
+    const last = ended.steps[2];
+    expect(last).toMatchObject({ role: 'leader', note: 'leader moved to node01' });
+  });
+  const moves: string[] = [];
+
+  it('stops at the first member that does not recover, and lists the steps done and not started', async () => {
+    const cluster = rolling({
+      nodes: 3,
+      outcome: (node) => (node === 'node03' ? 'not-healthy' : 'succeeded'),
+    });
+    const ended = await cluster.operations.execute(cluster.plan());
+    expect(cluster.restarted).toEqual(['node02', 'node03']);
+    expect(ended.state).toBe('stopped');
+    expect(ended.words).toBe(
+      'stopped: node03: restarted, but not healthy after 30 s: down, refused; done node02; not started node01 (leader)',
+    );
+    expect(ended.steps.map(({ state }) => state)).toEqual(['ended', 'ended', 'skipped']);
+  });
+
+  it('continues in a group that has two leaders throughout', async () => {
+    const cluster = rolling({ nodes: 3, rivals: ['node01', 'node03'] });
+    const ended = await cluster.operations.execute(cluster.plan());
+    expect(cluster.world.cluster().instances.get('chainfire@node03')?.split).toBe('two-leaders');
+    expect(ended.words).toMatch(/^3 of 3 done in /u);
+    expect([...cluster.restarted].toSorted()).toEqual(['node01', 'node02', 'node03']);
+  });
+
+  it('waits at the health gate until all votes are back', async () => {
+    const atSecond: number[] = [];
+    let looks = 0;
+    const flapping = rolling({
+      nodes: 3,
+      // The member has recovered, but fails again for a while before the next restart.
+      onLook: ({ restarted, down }) => {
+        if (restarted.length !== 1) return;
+        looks += 1;
+        if (looks === 4) down.add('node02');
+        if (looks === 8) down.delete('node02');
+      },
+      onRestart: (node) => node === 'node03' && atSecond.push(flapping.votes()),
+    });
+    const ended = await flapping.operations.execute(flapping.plan());
+    expect(atSecond).toEqual([3]);
+    expect(ended.state).toBe('done');
+    expect(states(flapping)).toContain('gate');
+  });
+
+  it('stops when the health gate does not open in time', async () => {
+    let looks = 0;
+    const cluster = rolling({
+      nodes: 3,
+      onLook: ({ restarted, down }) => {
+        looks += restarted.length;
+        if (looks === 4) down.add('node02');
+      },
+    });
+    const ended = await cluster.operations.execute(cluster.plan());
+    expect(ended.words).toBe(
+      'stopped after 2 m of waiting for quorum 3/3: chainfire has 2; done node02; not started node03, node01 (leader)',
+    );
+    expect(cluster.restarted).toEqual(['node02']);
+  });
+
+  it('runs nothing and writes no record when its first step would be refused', async () => {
+    const cluster = rolling({ nodes: 3, refuses: ['read-only: nothing is changed from this console'] });
+    const ended = await cluster.operations.execute(cluster.plan());
+    expect(ended).toMatchObject({
+      state: 'stopped',
+      words: 'nothing ran: read-only: nothing is changed from this console',
+    });
+    expect(cluster.restarted).toEqual([]);
+    expect(cluster.records).toEqual([]);
+  });
+
+  it('writes its own audit records before and after its steps', async () => {
+    const cluster = rolling({ nodes: 3 });
+    const ended = await cluster.operations.execute(cluster.plan());
+    const common = { id: ended.id, verb: 'restart', target: 'chainfire on 3 nodes', batch: 1 };
+    const targets = ['chainfire@node02', 'chainfire@node03', 'chainfire@node01'];
+    expect(cluster.records).toMatchObject([
+      { phase: 'operation-begin', ...common, targets },
+      { phase: 'operation-end', ...common, targets, outcome: 'done', words: ended.words },
+    ]);
+  });
+});
+
+describe('the end of a rollout that cannot be audited', () => {
+  it('is reported with the reason in the outcome text', async () => {
+    const cluster = rolling({
+      nodes: 3,
+      audited: ({ phase }) =>
+        phase === 'operation-end'
+          ? { ok: false, problem: 'the disk is full', remedy: 'free it' }
+          : { ok: true },
+    });
+    const ended = await cluster.operations.execute(cluster.plan());
+    expect(ended.words).toMatch(/^3 of 3 done in .* \(not in the audit: the disk is full\)$/u);
+    expect(cluster.told.at(-1)).toEqual(ended);
+  });
+});
+
+describe('a running rollout', () => {
+  const onOneNode = {
+    targets: ['fiberlb', 'iam'].map((service) => ({ kind: 'instance', service, node: 'node01' }) as const),
+  } as const;
+  const services = ['chainfire', 'flaredb', 'iam', 'fiberlb'];
+
+  it('drops steps of the current batch that wait for their node when it is aborted', async () => {
+    const cluster = rolling({ nodes: 3, services, onRestart: () => cluster.operations.abort(id()) });
+    const id = (): string => cluster.operations.running()[0]?.id ?? '';
+    const ended = await cluster.operations.execute(cluster.plan(2, onOneNode));
+    expect(cluster.restarted).toEqual(['node01']);
+    expect(ended).toMatchObject({
+      state: 'stopped',
+      words: 'aborted; done fiberlb@node01; not started iam@node01',
+    });
+  });
+
+  it('holds steps of the current batch that wait for their node while it is paused', async () => {
+    const cluster = rolling({
+      nodes: 3,
+      services,
+      onRestart: () => cluster.restarted.length === 0 && cluster.operations.pause(id()),
+    });
+    const id = (): string => cluster.operations.running()[0]?.id ?? '';
+    const done = cluster.operations.execute(cluster.plan(2, onOneNode));
+    await until(cluster, ({ state, endedAtMs }) => state === 'paused' || endedAtMs !== undefined);
+    expect(cluster.restarted).toEqual(['node01']);
+    cluster.operations.resume(id());
+    expect(await done).toMatchObject({ state: 'done' });
+    expect(cluster.restarted).toEqual(['node01', 'node01']);
+  });
+
+  it('pauses after the present step, and continues when resumed', async () => {
+    const cluster = rolling({
+      nodes: 3,
+      onRestart: (node) => node === 'node02' && cluster.operations.pause(id()),
+    });
+    const id = (): string => cluster.operations.running()[0]?.id ?? '';
+    const done = cluster.operations.execute(cluster.plan());
+    const paused = await until(cluster, ({ state }) => state === 'paused');
+    expect(paused).toMatchObject({ words: 'paused; node03 next', asked: 'pause' });
+    for (let looks = 0; looks < 5; looks += 1) cluster.look();
+    expect(cluster.restarted).toEqual(['node02']);
+    cluster.operations.resume(id());
+    expect(await done).toMatchObject({ state: 'done' });
+    expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
+  });
+
+  it('ends after the present step when it is aborted', async () => {
+    const cluster = rolling({ nodes: 3, onRestart: () => cluster.operations.abort(id()) });
+    const id = (): string => cluster.operations.running()[0]?.id ?? '';
+    const ended = await cluster.operations.execute(cluster.plan());
+    expect(ended).toMatchObject({
+      state: 'stopped',
+      words: 'aborted; done node02; not started node03, node01 (leader)',
+    });
+    expect(cluster.restarted).toEqual(['node02']);
+  });
+
+  it('ends when the console closes during a pause, and ignores a pause in its last step', async () => {
+    const cluster = rolling({ nodes: 3, onRestart: () => cluster.operations.pause(id()) });
+    const id = (): string => cluster.operations.running()[0]?.id ?? '';
+    const done = cluster.operations.execute(cluster.plan());
+    await until(cluster, ({ state }) => state === 'paused');
+    await cluster.operations.close();
+    expect((await done).words).toMatch(/^aborted; done node02/u);
+
+    const last = rolling({
+      nodes: 3,
+      onRestart: (node) => node === 'node01' && last.operations.pause(last.operations.running()[0]?.id ?? ''),
+    });
+    expect(await last.operations.execute(last.plan())).toMatchObject({ state: 'done' });
+  });
+});
+
+describe('a rolling restart of any group', () => {
+  it('never breaks the quorum, whichever member leads and whatever else fails', async () => {
+    await fc.assert(
+      fc.asyncProperty(
+        fc.integer({ min: 3, max: 7 }).chain((nodes) =>
+          fc.record({
+            nodes: fc.constant(nodes),
+            dead: fc.subarray(
+              Array.from({ length: nodes }, (_, index) => `node0${index + 1}`),
+              { maxLength: Math.ceil(nodes / 2) - 1 },
+            ),
+          }),
+        ),
+        fc.infiniteStream(fc.nat(99)),
+        async ({ nodes, dead }, stream) => {
+          const dice = (): number => stream.next().value ?? 0;
+          const needed = Math.floor(nodes / 2) + 1;
+          let fails = 0;
+          const cluster = rolling({
+            nodes,
+            down: dead,
+            elect: (up, before) => {
+              const roll = dice();
+              const keeps = before !== undefined && up.includes(before) && roll < 60;
+              return keeps ? before : up[roll % Math.max(1, up.length)];
+            },
+            outcome: () => (dice() < 90 ? 'succeeded' : 'not-healthy'),
+            onLook: ({ down }) => {
+              if (fails > 1 || dice() < 95) return;
+              // Another member fails by itself and is not restarted.
+              fails += 1;
+              down.add(`node0${(dice() % nodes) + 1}`);
+            },
+            onRestart: (node) => {
+              const left = cluster.votes() - (cluster.down.has(node) ? 0 : 1);
+              if (!cluster.down.has(node)) expect(left).toBeGreaterThanOrEqual(needed);
+            },
+          });
+          const plan = cluster.plan();
+          fc.pre(plan.typed === undefined && plan.refusals.length === 0);
+          const ended = await cluster.operations.execute(plan);
+          expect(['done', 'stopped']).toContain(ended.state);
+        },
+      ),
+      { numRuns: cases(60, 6) },
+    );
+  });
+});

@@ -1,0 +1,162 @@
+/** Simulates a small cluster for action tests. The real core observes and judges its facts. */
+
+import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import { emptyFacts, observe } from '../../../src/diagnose/facts/fold-facts.ts';
+import { judge } from '../../../src/diagnose/judge.ts';
+import { kindOf } from '../../../src/model/checks/kinds.ts';
+import type { ClusterFacts, ClusterState, JudgeOptions } from '../../../src/model/cluster.ts';
+import type { CheckTarget, InstanceId, Inventory, NodeName } from '../../../src/model/inventory.ts';
+import type { LinkState, Observation, ProbeResult, UnitFacts } from '../../../src/model/observation.ts';
+import { expectedTargets, watchedUnits } from '../../../src/model/topology/graph.ts';
+
+export const topology = builtinTopology();
+export const options: JudgeOptions = {
+  fall: 2,
+  rise: 1,
+  intervalMs: 2000,
+  timeoutMs: 1500,
+  firstPollMs: 0,
+  certificateWarnMs: 0,
+};
+
+export const inventoryOf = (nodes: number, services?: readonly string[]): Inventory => ({
+  cluster: 'test',
+  nodes: Array.from({ length: nodes }, (_, index) => ({
+    name: `node0${index + 1}`,
+    address: `10.0.0.${index + 1}`,
+    ssh: `node0${index + 1}`,
+    services: services ?? topology.services.map((service) => service.name),
+    ports: new Map(),
+    tags: [],
+  })),
+});
+
+const passing = (
+  target: CheckTarget,
+  atMs: number,
+  clusterSize: number,
+  leaders: readonly NodeName[],
+  learners: readonly NodeName[],
+): ProbeResult => {
+  const { spec, node } = target;
+  const role = learners.includes(node) ? 'learner' : leaders.includes(node) ? 'leader' : 'follower';
+  const raft = leaders.length === 0 ? 'candidate' : role;
+  const answer = kindOf(spec).healthyAnswer(spec, { raft, size: clusterSize });
+  return { atMs, phases: { totalMs: 4 }, ok: true, answer };
+};
+
+const refused = (atMs: number): ProbeResult => ({
+  atMs,
+  phases: { totalMs: 1 },
+  ok: false,
+  failure: { kind: 'refused', detail: 'connect ECONNREFUSED' },
+});
+
+const activeUnit = (unit: string, changes: Partial<UnitFacts> = {}): UnitFacts => ({
+  unit,
+  load: 'loaded',
+  active: 'active',
+  sub: 'running',
+  result: 'success',
+  invocation: 'before',
+  ...changes,
+});
+
+export type World = {
+  readonly inventory: Inventory;
+  readonly facts: () => ClusterFacts;
+  readonly cluster: () => ClusterState;
+  readonly observe: (observations: readonly Observation[], nowMs: number) => void;
+  /** Polls the checks of the instances in `only` (all by default) once. Those in `down` refuse. */
+  readonly poll: (nowMs: number, down?: readonly InstanceId[], only?: readonly InstanceId[]) => void;
+  /** Sets the members that lead each group from the next poll on. At first, node01 leads. */
+  readonly lead: (...nodes: readonly NodeName[]) => void;
+  /** Sets the members that have no vote in any group from the next poll on. */
+  readonly learn: (...nodes: readonly NodeName[]) => void;
+  /** Takes one systemd snapshot of a node. Every unit is active unless `changes` says otherwise. */
+  readonly look: (
+    nowMs: number,
+    node: NodeName,
+    changes?: Readonly<Record<string, Partial<UnitFacts>>>,
+  ) => void;
+  readonly link: (nowMs: number, node: NodeName, link: LinkState) => void;
+  readonly subscribe: (listener: () => void) => () => void;
+  readonly judging: () => JudgeOptions;
+  /** Sets the judge options from now on. */
+  readonly judgeBy: (judging: JudgeOptions) => void;
+};
+
+/** `clusterSize` is the size that Raft members report; by default it is the number of nodes in the inventory. */
+export const createWorld = (
+  inventory: Inventory,
+  startMs: number,
+  clusterSize = inventory.nodes.length,
+): World => {
+  const targets = expectedTargets(topology, inventory);
+  const listeners = new Set<() => void>();
+  let judging = options;
+  let facts = emptyFacts(targets, inventory.nodes, startMs);
+  let cluster = judge({ topology, inventory, facts, options, nowMs: startMs });
+  let leaders: readonly NodeName[] = ['node01'];
+  let learners: readonly NodeName[] = [];
+  const take = (observations: readonly Observation[], nowMs: number): void => {
+    facts = observe(facts, observations);
+    cluster = judge({ topology, inventory, facts, options: judging, nowMs, previous: cluster });
+    for (const listener of listeners) listener();
+  };
+  return {
+    inventory,
+    facts: () => facts,
+    cluster: () => cluster,
+    observe: take,
+    poll: (nowMs, down = [], only) => {
+      const wanted = targets.filter((target) => only === undefined || only.includes(target.instance));
+      take(
+        wanted.map((target) => ({
+          kind: 'probe',
+          check: target.id,
+          result: down.includes(target.instance)
+            ? refused(nowMs)
+            : passing(target, nowMs, clusterSize, leaders, learners),
+        })),
+        nowMs,
+      );
+    },
+    lead: (...nodes) => {
+      leaders = nodes;
+    },
+    learn: (...nodes) => {
+      learners = nodes;
+    },
+    look: (nowMs, node, changes = {}) => {
+      const known = inventory.nodes.find((candidate) => candidate.name === node);
+      const units = known === undefined ? [] : watchedUnits(topology, known);
+      const snapshot = { atMs: nowMs, units: units.map((unit) => activeUnit(unit, changes[unit])) };
+      take([{ kind: 'units', node, snapshot }], nowMs);
+    },
+    judging: () => judging,
+    judgeBy: (next) => {
+      judging = next;
+    },
+    link: (nowMs, node, link) => take([{ kind: 'link', node, link }], nowMs),
+    subscribe: (listener) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+  };
+};
+
+/** Returns a world after two polls, with ssh up on every node. All instances are healthy except those in `down`. */
+export const healthyWorld = (
+  inventory: Inventory,
+  nowMs: number,
+  down: readonly InstanceId[] = [],
+  clusterSize?: number,
+): World => {
+  const world = createWorld(inventory, nowMs - 4000, clusterSize);
+  for (const node of inventory.nodes)
+    world.link(nowMs - 4000, node.name, { state: 'up', sinceMs: nowMs - 4000 });
+  world.poll(nowMs - 2000, down);
+  world.poll(nowMs, down);
+  return world;
+};

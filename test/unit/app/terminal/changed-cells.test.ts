@@ -1,0 +1,61 @@
+import xterm from '@xterm/headless';
+import { Chalk } from 'chalk';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { changedCells } from '../../../../src/app/terminal/changed-cells.ts';
+import { clip } from '../../../../src/views/text.ts';
+
+const COLUMNS = 30;
+const chalk = new Chalk({ level: 2 });
+
+const style = fc.constantFrom(
+  String,
+  chalk.green,
+  chalk.red.bold,
+  chalk.dim,
+  chalk.inverse,
+  chalk.bgAnsi256(124).white,
+);
+/** Few letters, so that many cells stay as they were, and characters on whose width terminals disagree. */
+const text = fc.string({ unit: fc.constantFrom(...'ab  ●', '⚠️', '日', '👍🏽'), maxLength: 20 });
+const line = fc
+  .array(fc.record({ text, style }), { maxLength: 4 })
+  .map((parts) => parts.map((part) => part.style(clip(part.text, 7))).join(''));
+const screen = fc.array(line, { maxLength: 3 });
+
+/** Each cell with its colours, as a terminal shows them after these writes. */
+const cellsAfter = async (...writes: readonly string[]): Promise<readonly string[]> => {
+  const terminal = new xterm.Terminal({ cols: COLUMNS, rows: 3, allowProposedApi: true });
+  for (const one of ['\u001b[?7l', ...writes])
+    await new Promise<void>((resolve) => terminal.write(one, resolve));
+  const { active } = terminal.buffer;
+  return Array.from({ length: 3 * COLUMNS }, (_, at) => {
+    const cell = active.getLine(Math.floor(at / COLUMNS))?.getCell(at % COLUMNS);
+    if (cell === undefined) throw new Error('the screen is smaller than expected');
+    const isSolid = cell.isInverse() !== 0 || !cell.isBgDefault();
+    const look = `${cell.getFgColor()} ${cell.getBgColor()} ${cell.isBold()} ${cell.isDim()} ${cell.isInverse()}`;
+    return cell.getChars().trim() === '' && !isSolid ? ' ' : `${cell.getChars()} ${look}`;
+  });
+};
+
+describe('the cells that have changed', () => {
+  it('turn any screen into any other', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(screen, { minLength: 2, maxLength: 5 }), async (screens) => {
+        const writes = screens.map((lines, index) => changedCells(screens[index - 1], lines));
+        const last = screens.at(-1) ?? [];
+        expect(await cellsAfter(...writes)).toEqual(await cellsAfter(last.join('\r\n')));
+      }),
+    );
+  });
+
+  it('are all that is sent', () => {
+    const row = (latency: string): string => `▸ iam  ${chalk.green('●')} ${latency} ms    ok`;
+    expect(changedCells([row('12'), ''], [row('17'), ''])).toBe('\u001b[1;11H7');
+    expect(changedCells([row('12')], [row('12')])).toBe('');
+  });
+
+  it('are the whole line after a character on whose width terminals disagree', () => {
+    expect(changedCells(['a ⚠️ b'], ['a ⚠️ c'])).toBe('\u001b[1;1H\u001b[Ka ⚠️ c');
+  });
+});

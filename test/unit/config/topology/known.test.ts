@@ -1,0 +1,252 @@
+/** Reads answers that the known software has really given, and loads a topology with each of its descriptions. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { stringify } from 'yaml';
+import { KNOWN, knownSoftware } from '../../../../src/config/topology/known/index.ts';
+import type { KnownSoftware } from '../../../../src/config/topology/known/known-software.ts';
+import { loadTopology } from '../../../../src/config/topology/load.ts';
+import { readAnswer } from '../../../../src/diagnose/health/answer.ts';
+import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import { isHttp } from '../../../../src/model/checks/kinds.ts';
+import type { CheckSpec } from '../../../../src/model/topology.ts';
+import { readReply } from '../../../../src/observe/checks/http-answer.ts';
+import { type TalkSpec, talkOf } from '../../../../src/observe/checks/talk.ts';
+
+const RECORDED = new URL('../../../fixtures/known/', import.meta.url);
+
+/** An answer over HTTP has a status. One that is no text is kept in base64. */
+type Recorded = { readonly request: string } & (
+  | { readonly status: number; readonly body: string }
+  | { readonly body: string }
+  | { readonly base64: string }
+);
+
+/** The program and its check, then what the console says about the answer, and the role of the member. */
+const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, says: string, role?: string]>> =
+  {
+    alertmanager: ['alertmanager', 'ready', 'ok'],
+    caddy: ['caddy', 'web', 'ok'],
+    'consul-client': ['consul', 'agent', 'ok', 'learner'],
+    'consul-follower': ['consul', 'agent', 'ok', 'follower'],
+    'consul-leader': ['consul', 'agent', 'ok', 'leader'],
+    'consul-no-quorum': ['consul', 'agent', 'no leader', 'candidate'],
+    couchdb: ['couchdb', 'up', 'ok'],
+    'couchdb-maintenance': ['couchdb', 'up', '404 Not Found'],
+    'etcd-3.5-health': ['etcd', 'health', 'ok'],
+    'etcd-follower': ['etcd', 'metrics', 'ok', 'follower'],
+    'etcd-full': ['etcd', 'metrics', 'ok', 'leader'],
+    'etcd-full-health': ['etcd', 'health', 'takes no changes'],
+    'etcd-health': ['etcd', 'health', 'ok'],
+    'etcd-leader': ['etcd', 'metrics', 'ok', 'leader'],
+    'etcd-learner': ['etcd', 'metrics', 'ok', 'learner'],
+    'etcd-no-quorum': ['etcd', 'metrics', 'no leader', 'candidate'],
+    'etcd-no-quorum-health': ['etcd', 'health', 'takes no changes'],
+    garage: ['garage', 'health', 'ok'],
+    'garage-no-quorum': ['garage', 'health', '503 Service Unavailable'],
+    'hacluster-exporter': ['ha_cluster_exporter', 'quorum', 'ok'],
+    'hacluster-exporter-no-quorum': ['ha_cluster_exporter', 'quorum', 'Corosync has no majority'],
+    haproxy: ['haproxy', 'web', 'ok'],
+    'haproxy-3.2-stats-no-server': ['haproxy', 'backends', 'no server for api'],
+    'haproxy-backends': ['haproxy', 'backends', 'ok'],
+    'haproxy-backends-no-server': ['haproxy', 'backends', 'no server for pages'],
+    'haproxy-no-server': ['haproxy', 'web', '503 Service Unavailable'],
+    'haproxy-stats': ['haproxy', 'backends', 'ok'],
+    'haproxy-stats-no-server': ['haproxy', 'backends', 'no server for api'],
+    'mariadb-full': ['mariadb', 'state', 'says "Too many connections"'],
+    'mariadb-galera': ['mariadb', 'state', 'ok'],
+    'mariadb-galera-no-majority': ['mariadb', 'state', 'has no majority'],
+    'mariadb-no-user': ['mariadb', 'state', `says "Access denied for user 'plasmatop'@'db' (using pa…"`],
+    'mariadb-primary': ['mariadb', 'state', 'ok', 'leader'],
+    'mariadb-replica': ['mariadb', 'state', 'ok', 'follower'],
+    'mariadb-replica-cut-off': ['mariadb', 'state', 'no leader', 'candidate'],
+    memcached: ['memcached', 'clients', 'ok'],
+    'memcached-full': ['memcached', 'clients', 'says "ERROR Too many open connections"'],
+    minio: ['minio', 'cluster', 'ok'],
+    'minio-no-quorum': ['minio', 'cluster', '503 Service Unavailable'],
+    mongodb: ['mongod', 'state', 'ok', 'leader'],
+    'mongodb-no-primary': ['mongod', 'state', 'no leader', 'candidate'],
+    'mongodb-not-initiated': ['mongod', 'state', 'is not a member of its group', 'removed'],
+    'mongodb-primary': ['mongod', 'state', 'ok', 'leader'],
+    'mongodb-recovering': ['mongod', 'state', 'says recovering', 'follower'],
+    'mongodb-removed': ['mongod', 'state', 'is not a member of its group', 'removed'],
+    'mongodb-secondary': ['mongod', 'state', 'ok', 'follower'],
+    mosquitto: ['mosquitto', 'mqtt', 'ok'],
+    'mysql-other-login': ['mariadb', 'state', 'ok', 'leader'],
+    'mysql-primary': ['mysqld', 'state', 'ok', 'leader'],
+    'mysql-read-only': ['mysqld', 'state', 'ok', 'follower'],
+    nats: ['nats-server', 'health', 'ok'],
+    'nats-2.15': ['nats-server', 'health', 'ok'],
+    'nats-2.15-no-quorum': ['nats-server', 'health', '503 says unavailable'],
+    nginx: ['nginx', 'web', 'ok'],
+    'nginx-bad-gateway': ['nginx', 'web', '502 Bad Gateway'],
+    'nginx-to-https': ['nginx', 'web', 'ok'],
+    'node-exporter': ['prometheus-node-exporter', 'page', 'ok'],
+    'nomad-client': ['nomad', 'agent', 'ok', 'learner'],
+    'nomad-client-health': ['nomad', 'health', 'ok'],
+    'nomad-follower': ['nomad', 'agent', 'ok', 'follower'],
+    'nomad-leader': ['nomad', 'agent', 'ok', 'leader'],
+    'nomad-no-quorum': ['nomad', 'agent', 'no leader', 'candidate'],
+    'nomad-no-quorum-health': ['nomad', 'health', '500 Internal Server Error'],
+    opensearch: ['opensearch', 'cluster', 'ok'],
+    'opensearch-no-cluster-manager': ['opensearch', 'cluster', 'says red'],
+    'patroni-4-no-etcd': ['patroni', 'role', 'ok', 'follower'],
+    'patroni-4-primary': ['patroni', 'role', 'ok', 'leader'],
+    'patroni-4-replica': ['patroni', 'role', 'ok', 'follower'],
+    'patroni-no-etcd': ['patroni', 'role', 'ok', 'follower'],
+    'patroni-paused-no-etcd': ['patroni', 'role', 'ok', 'leader'],
+    'patroni-primary': ['patroni', 'role', 'ok', 'leader'],
+    'patroni-replica': ['patroni', 'role', 'ok', 'follower'],
+    'patroni-stopped': ['patroni', 'role', 'says stopped', 'follower'],
+    postgresql: ['postgresql', 'clients', 'ok'],
+    'postgresql-full': ['postgresql', 'clients', 'says "sorry, too many clients already"'],
+    'postgresql-no-password': ['postgresql', 'clients', 'says "role "plasmatop" does not exist"'],
+    'postgresql-no-reads': [
+      'postgresql',
+      'clients',
+      'says "the database system is not accepting connections"',
+    ],
+    prometheus: ['prometheus', 'ready', 'ok'],
+    'prometheus-3': ['prometheus', 'ready', 'ok'],
+    'prometheus-starting': ['prometheus', 'ready', '503 Service Unavailable'],
+    rabbitmq: ['rabbitmq-server', 'alarms', 'ok'],
+    'rabbitmq-4-mnesia': ['rabbitmq-server', 'alarms', 'ok'],
+    'rabbitmq-4-no-majority': ['rabbitmq-server', 'alarms', 'ok'],
+    'rabbitmq-memory-alarm': ['rabbitmq-server', 'alarms', 'takes no messages, as its memory is used up'],
+    redis: ['redis-server', 'state', 'ok', 'leader'],
+    'redis-password': ['redis-server', 'state', 'says "-NOAUTH Authentication required. -NOAUTH Authenti…"'],
+    'redis-read-only': ['redis-server', 'state', 'takes no changes, as its last snapshot failed', 'leader'],
+    'redis-sentinel': ['redis-sentinel', 'sentinels', 'ok'],
+    'redis-watcher': ['redis-server', 'state', 'ok', 'leader'],
+    seaweedfs: ['seaweedfs-master', 'leader', 'ok'],
+    'seaweedfs-no-quorum': ['seaweedfs-master', 'leader', '503 Service Unavailable'],
+    slapd: ['slapd', 'ldap', 'ok'],
+    'slapd-no-anonymous': ['slapd', 'ldap', 'says "authentication required"'],
+    squid: ['squid', 'proxy', 'ok'],
+    tomcat: ['tomcat11', 'web', 'ok'],
+    'tomcat-no-site': ['tomcat11', 'web', 'ok'],
+    traefik: ['traefik', 'web', 'ok'],
+    'traefik-no-server': ['traefik', 'web', '503 Service Unavailable'],
+    'traefik-other-host': ['traefik', 'web', 'ok'],
+    'valkey-cluster': ['valkey-server', 'state', 'ok', 'leader'],
+    'valkey-cluster-down': ['valkey-server', 'state', 'its cluster is incomplete', 'leader'],
+    'valkey-primary': ['valkey-server', 'state', 'ok', 'leader'],
+    'valkey-replica': ['valkey-server', 'state', 'ok', 'follower'],
+    'valkey-replica-alone': ['valkey-server', 'state', 'no leader', 'candidate'],
+    'traefik-services': ['traefik', 'services', 'ok'],
+    'traefik-services-no-server': ['traefik', 'services', 'no server for pages@file'],
+    'varnish-no-backend': ['varnish', 'web', '503 Service Unavailable'],
+    'vault-active': ['vault', 'health', 'ok', 'leader'],
+    'vault-no-active': ['vault', 'health', '474 no leader', 'candidate'],
+    'vault-not-initialised': ['vault', 'health', 'is sealed'],
+    'vault-sealed': ['vault', 'health', 'is sealed'],
+    'vault-standby': ['vault', 'health', 'ok', 'follower'],
+    'vinyl-cache-no-backend': ['vinyl-cache', 'web', '503 Service Unavailable'],
+    'zookeeper-3.9-leader': ['zookeeper', 'state', 'ok', 'leader'],
+    'zookeeper-3.9-no-quorum': ['zookeeper', 'state', 'no leader', 'candidate'],
+    'zookeeper-follower': ['zookeeper', 'state', 'ok', 'follower'],
+    'zookeeper-leader': ['zookeeper', 'state', 'ok', 'leader'],
+    'zookeeper-line-follower': ['zookeeper', 'state', 'ok', 'follower'],
+    'zookeeper-line-leader': ['zookeeper', 'state', 'ok', 'leader'],
+    'zookeeper-line-no-quorum': ['zookeeper', 'state', 'no leader', 'candidate'],
+    'zookeeper-no-quorum': ['zookeeper', 'state', 'no leader', 'candidate'],
+  };
+
+/** The path or the lines that the check sends. */
+const requestOf = (check: KnownSoftware['checks'][number]): string => {
+  if ('send' in check) return [check.send].flat().join(', ');
+  if (check.kind === 'mongodb') return 'hello';
+  if (check.kind === 'ldap') return 'root entry';
+  if (check.kind === 'postgresql' || check.kind === 'mqtt') return 'login';
+  if (check.kind === 'mariadb' || check.kind === 'mysql')
+    return check.fields?.map(({ name }) => name).join(', ') ?? 'login';
+  return ('path' in check ? check.path : undefined) ?? '/';
+};
+
+/** Of several checks with the same id, a topology has only one: that of the request, or the last one. */
+const oneOfEach = ({ checks }: KnownSoftware, request?: string): KnownSoftware['checks'] => [
+  ...new Map(
+    checks
+      .filter((check) => request === undefined || requestOf(check) === request)
+      .map((check) => [check.id, check]),
+  ).values(),
+];
+
+const topologyWith = ({ units, title, purpose, start, checks, quorum, loss }: KnownSoftware) =>
+  loadTopology({
+    text: stringify({
+      name: 'known',
+      services: units.map((unit) => ({
+        name: unit,
+        title,
+        purpose,
+        unit: `${unit}.service`,
+        start,
+        checks,
+        quorum,
+        impact: loss === undefined ? [] : [{ severity: 'lost', text: loss }],
+      })),
+    }),
+  });
+
+const checkOf = (unit: string, id: string, request: string) => {
+  const known = knownSoftware(`${unit}.service`);
+  const loaded = known && topologyWith({ ...known, checks: oneOfEach(known, request) });
+  const check = loaded?.ok && loaded.topology.services[0]?.checks.find((candidate) => candidate.id === id);
+  if (!check) throw new Error(`${unit} has no ${id}`);
+  return check;
+};
+
+const speaksItsOwn = (check: CheckSpec): check is TalkSpec & CheckSpec =>
+  ['ldap', 'line', 'mariadb', 'mongodb', 'mqtt', 'mysql', 'postgresql'].includes(check.kind);
+
+/** Reads the answer as the probe of the check does. */
+const readRecorded = (check: ReturnType<typeof checkOf>, recorded: Recorded) => {
+  if (speaksItsOwn(check))
+    return talkOf(check).read(
+      'base64' in recorded ? Buffer.from(recorded.base64, 'base64') : Buffer.from(recorded.body),
+    );
+  if (!isHttp(check) || !('status' in recorded)) throw new Error(`${check.id} does not ask for this`);
+  return readReply(check, { ...recorded, statusText: '', body: Buffer.from(recorded.body) });
+};
+
+describe('a recorded answer', () => {
+  it('is expected of each file', () => {
+    expect(readdirSync(RECORDED).sort()).toEqual(
+      Object.keys(ANSWERS)
+        .map((name) => `${name}.json`)
+        .sort(),
+    );
+  });
+
+  it.each(Object.entries(ANSWERS))('%s is read as %j', (name, [unit, id, says, role]) => {
+    const recorded: Recorded = JSON.parse(readFileSync(new URL(`${name}.json`, RECORDED), 'utf8'));
+    const check = checkOf(unit, id, recorded.request.replace(/^GET https?:\/\/[^/]+/u, ''));
+    const { answer, failure } = readRecorded(check, recorded);
+    const common = { atMs: 0, phases: { totalMs: 1 }, answer };
+    const reading = readAnswer(
+      check,
+      failure === undefined ? { ...common, ok: true } : { ...common, ok: false, failure },
+    );
+    expect(reading.reason === undefined ? 'ok' : reasonText(reading.reason)).toBe(says);
+    expect(reading.raft).toBe(role);
+  });
+});
+
+describe('known software', () => {
+  it.each(KNOWN.map((known) => [known.title, known] as const))(
+    '%s makes a valid topology, with and without its checks',
+    (_, known) => {
+      expect(topologyWith({ ...known, checks: oneOfEach(known) })).toMatchObject({ ok: true });
+      expect(topologyWith({ ...known, checks: [] })).toMatchObject({ ok: true });
+    },
+  );
+
+  it('is found by its unit, with or without an instance, and once', () => {
+    const units = KNOWN.flatMap((known) => known.units.map((unit) => [unit, known] as const));
+    for (const [unit, known] of units) {
+      expect(knownSoftware(`${unit}.service`)).toBe(known);
+      expect(knownSoftware(`${unit}@15-main.service`)).toBe(known);
+    }
+    expect(knownSoftware('etcd-backup.service')).toBeUndefined();
+  });
+});

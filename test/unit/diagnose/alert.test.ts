@@ -1,0 +1,102 @@
+import { describe, expect, it } from 'vitest';
+import { NOTHING_TOLD, nextAlert } from '../../../src/diagnose/headline/alert.ts';
+import type { ClusterState, Verdict } from '../../../src/model/cluster.ts';
+
+const state = (atMs: number, verdict: Verdict, cause?: string) =>
+  ({
+    atMs,
+    verdict,
+    headline: { verdict, sentence: `it is ${verdict}` },
+    causes: cause === undefined ? [] : [{ id: cause }],
+  }) as unknown as ClusterState;
+
+/** What is told while the cluster goes through these states. */
+const toldIn = (...states: readonly ClusterState[]): readonly string[] => {
+  let told = NOTHING_TOLD;
+  return states.flatMap((one) => {
+    const next = nextAlert(told, one);
+    told = next.told;
+    return next.alert === undefined ? [] : [`${one.atMs} ${next.alert.verdict}`];
+  });
+};
+
+describe('an operator who does not look', () => {
+  it('is told when something breaks, when it gets worse, and when it is over', () => {
+    expect(
+      toldIn(
+        state(0, 'ok'),
+        state(1000, 'degraded', 'a'),
+        state(6000, 'degraded', 'a'),
+        state(90_000, 'down', 'a'),
+        state(150_000, 'ok'),
+      ),
+    ).toEqual(['6000 degraded', '90000 down', '150000 ok']);
+  });
+
+  it('is told what an outage has become, not its first seconds', () => {
+    const at = (atMs: number, verdict: Verdict) =>
+      ({ ...state(atMs, verdict, 'a'), causes: [{ id: 'a', sinceMs: 1000 }] }) as unknown as ClusterState;
+    expect(toldIn(at(1000, 'degraded'), at(3000, 'down'))).toEqual(['3000 down']);
+    expect(toldIn(at(1000, 'degraded'), at(5000, 'degraded'), at(6000, 'degraded'))).toEqual([
+      '6000 degraded',
+    ]);
+    expect(toldIn(at(1000, 'degraded'), state(3000, 'ok'))).toEqual([]);
+    const flapping = [0, 4000, 6000, 10_000].map((ms, index) =>
+      index % 2 === 0 ? at(ms, 'degraded') : state(ms, 'ok'),
+    );
+    expect(toldIn(...flapping)[0]).toBe('6000 degraded');
+  });
+
+  it('is not told while it is open how things end', () => {
+    expect(toldIn(state(0, 'unknown'), state(1000, 'starting'), state(2000, 'ok'))).toEqual([]);
+  });
+
+  it('is told of a cause at most once a minute, whether it comes or goes', () => {
+    const flapping = Array.from({ length: 180 }, (_, second) =>
+      second % 2 === 0 ? state(second * 1000, 'down', 'a') : state(second * 1000, 'ok'),
+    );
+    expect(toldIn(...flapping)).toEqual(['0 down', '61000 ok', '122000 down']);
+  });
+
+  it('is told of another cause at once', () => {
+    const states = [state(0, 'down', 'a'), state(1000, 'ok'), state(2000, 'down', 'b')];
+    expect(toldIn(...states)).toEqual(['0 down', '2000 down']);
+  });
+
+  it('is told of another outage while the first one lasts, but not of what follows at once', () => {
+    const cause = (id: string, sinceMs: number, verdict: Verdict = 'down') => ({
+      ...{ id, verdict, sinceMs, where: id },
+      reason: { kind: 'no-answer', failure: 'refused' },
+    });
+    const at = (atMs: number, ...causes: readonly ReturnType<typeof cause>[]) =>
+      ({ ...state(atMs, 'down'), causes }) as unknown as ClusterState;
+    const [first, soon, later] = [cause('a', 0), cause('b', 20_000), cause('c', 300_000)];
+    const states = [
+      at(0, first),
+      at(20_000, first, soon),
+      at(200_000, first, soon, cause('d', 200_000, 'degraded')),
+      at(300_000, first, soon, later),
+      at(301_000, soon, first, later),
+      at(400_000, cause('c', 400_000), soon),
+    ];
+    expect(toldIn(...states)).toEqual(['0 down', '300000 down']);
+    let told = NOTHING_TOLD;
+    const sentences = states.map((one) => {
+      const next = nextAlert(told, one);
+      told = next.told;
+      return next.alert?.sentence;
+    });
+    expect(sentences[3]).toBe('c: refused');
+    // All is well for a moment, and then the second outage is back: a minute has to pass since it was told.
+    const flapping = [302_000, 359_000, 360_000].map((atMs) => at(atMs, cause('c', 302_000)));
+    expect(toldIn(at(0, first), at(300_000, first, later), state(301_000, 'ok'), ...flapping)).toEqual([
+      ...['0 down', '300000 down', '301000 ok', '360000 down'],
+    ]);
+  });
+
+  it('is told a minute later that all is well again, unless it is not by then', () => {
+    const begun = [state(0, 'down', 'a'), state(1000, 'ok')];
+    expect(toldIn(...begun, state(59_000, 'ok'), state(60_000, 'ok'))).toEqual(['0 down', '60000 ok']);
+    expect(toldIn(...begun, state(2000, 'down', 'a'), state(70_000, 'down', 'a'))).toEqual(['0 down']);
+  });
+});

@@ -1,0 +1,376 @@
+import { describe, expect, test } from 'vitest';
+import { evidenceOf } from '../../../../src/diagnose/causes/evidence.ts';
+import { explainsText, isAgeUnknown } from '../../../../src/diagnose/causes/words.ts';
+import type { Certificate, LogLine, ProbeResult } from '../../../../src/model/observation.ts';
+import { deepTest } from '../../../helpers/cases.ts';
+import { startIncident } from '../situations/incident.ts';
+import {
+  fail,
+  judged,
+  looked,
+  pass,
+  round,
+  rounds,
+  START,
+  seen,
+  sick,
+  unit,
+  type World,
+  worldOf,
+} from '../world.ts';
+
+type Answers = Parameters<typeof rounds>[2];
+
+const healthy = (): World => rounds(worldOf(3), 3);
+const refused =
+  (...ids: readonly string[]): Answers =>
+  (target, atMs) =>
+    ids.includes(target.instance) ? fail(atMs, 'refused') : undefined;
+
+const chain = (world: World, id: `${string}@${string}`): readonly string[] => {
+  const cluster = judged(world);
+  return evidenceOf({ topology: world.topology, cluster, facts: world.facts }, id).map(
+    ({ subject, words, cause }) => `${subject}: ${words}${cause === undefined ? '' : ' !'}`,
+  );
+};
+
+describe('the evidence', () => {
+  const failing: Answers = (target, atMs) => {
+    if (target.instance === 'iam@node02') {
+      return sick(atMs, { status: 'degraded', database: 'disconnected' });
+    }
+    return refused('chainfire@node02', 'flaredb@node02')?.(target, atMs);
+  };
+  const world = looked(rounds(healthy(), 2, failing), 'node02', [
+    unit('chainfire', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3, restarts: 5 }),
+    unit('flaredb', { active: 'inactive', sub: 'dead', inactiveEnterMs: 990_000 }),
+    unit('iam', {}),
+  ]);
+
+  test('leads from the effect to the cause', () => {
+    expect(chain(world, 'iam@node02')).toEqual([
+      'iam@node02: 503 database disconnected',
+      'flaredb@node02: stopped with chainfire',
+      'chainfire@node02: failed, exit 3, 5 restarts !',
+    ]);
+    expect(chain(world, 'iam@node01')).toEqual([]);
+  });
+
+  test('quotes the last error of the newest run, or its last log line if it has none', () => {
+    const line = (priority: number, text: string, invocation: string) =>
+      ({ unit: 'chainfire.service', atMs: 1, priority, text, from: 'unit', invocation }) as const;
+    const reported = (...lines: readonly ReturnType<typeof line>[]) =>
+      chain(seen(world, [{ kind: 'log', node: 'node02', lines, dropped: 0 }]), 'chainfire@node02');
+    expect(reported(line(3, 'disk full', 'b'), line(6, 'bye', 'b'))[0]).toContain('last log: disk full !');
+    expect(reported(line(3, 'old', 'a'), line(6, 'started', 'b'))[0]).toContain('last log: started !');
+  });
+
+  test('names the votes of a lost quorum and every cause behind it', () => {
+    const { crash, wait, state } = startIncident();
+    crash('chainfire.service', ['node02']);
+    crash('flaredb.service', ['node03']);
+    wait(90);
+    const cluster = state();
+    const { topology } = worldOf(3);
+    const reported = evidenceOf({ topology, cluster }, 'iam@node01').map(
+      ({ subject, words }) => `${subject}: ${words}`,
+    );
+    expect(reported).toEqual([
+      'iam@node01: 503 database disconnected',
+      'flaredb: 1 of 3 votes, 2 needed',
+      expect.stringMatching(/^chainfire@node02: .*exit 3/u),
+      expect.stringMatching(/^flaredb@node03: .*exit 3/u),
+    ]);
+  });
+
+  test('counts and names the instances that a cause explains', () => {
+    const [cause] = judged(world).causes;
+    expect(cause && explainsText(cause)).toBe('2: flaredb@node02, iam@node02');
+  });
+});
+
+describe('the first change', () => {
+  test('is claimed only when the polls prove the order', () => {
+    const first = rounds(healthy(), 3, refused('iam@node01'));
+    const both = rounds(first, 2, refused('iam@node01', 'novanet@node03'));
+    expect(judged(both).headline.cause).toBe(
+      'iam on node01 · refused · 6 s ago; one more fault began about 6 s later',
+    );
+    const atOnce = rounds(healthy(), 5, refused('iam@node01', 'novanet@node03'));
+    expect(judged(atOnce).headline.cause).toBe('iam on node01 · refused · first seen 6 s ago · +1 more');
+    const next = rounds(round(healthy(), refused('iam@node01')), 4, refused('iam@node01', 'novanet@node03'));
+    expect(judged(next).headline.cause).toBe('iam on node01 · refused · first seen 6 s ago · +1 more');
+  });
+
+  test('is named when the headline is about another fault', () => {
+    const first = rounds(healthy(), 3, refused('novanet@node03'));
+    const both = rounds(first, 2, refused('iam@node01', 'novanet@node03'));
+    expect(judged(both).headline.sentence).toBe('IAM is down on node01: refused.');
+    expect(judged(both).headline.cause).toBe(
+      'iam on node01 · refused · 0 s ago; novanet on node03 failed first',
+    );
+  });
+});
+
+describe('what was broken before anybody watched', () => {
+  const lookedAt = (answers: Answers, facts: Parameters<typeof unit>[1]): World =>
+    looked(rounds(worldOf(3), 3, answers), 'node02', [unit('iam', facts)]);
+  const failed = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 } as const;
+
+  test('is as old as systemd says', () => {
+    const stopped = { ...failed, activeExitMs: 400_000, inactiveEnterMs: 401_000 };
+    const { headline, causes } = judged(lookedAt(refused('iam@node02'), stopped));
+    expect(headline.cause).toBe('iam on node02 · failed, exit 3 · 10 m ago');
+    expect(causes[0]).toMatchObject({ isOlder: true });
+  });
+
+  test('is as old as we know, if systemd does not tell, or if its process runs again', () => {
+    const restarted = { activeExitMs: 400_000, inactiveEnterMs: 401_000, activeEnterMs: 500_000 };
+    for (const facts of [failed, restarted]) {
+      const world = lookedAt(refused('iam@node02'), facts);
+      const { headline, causes } = judged(world);
+      expect(headline.cause).toContain('first seen');
+      expect(causes.map((cause) => isAgeUnknown(cause, world.facts))).toEqual([true]);
+    }
+  });
+
+  test('began when its certificate ended', () => {
+    const certificate = {
+      subject: 'CN=node02',
+      issuer: 'CN=ca',
+      notBeforeMs: 0,
+      notAfterMs: START - 7_200_000,
+    };
+    const expired: Answers = ({ instance }, atMs) =>
+      instance === 'iam@node02'
+        ? { ...fail(atMs, 'tls-expired'), certificate: { ...certificate, names: [] } }
+        : undefined;
+    expect(judged(rounds(worldOf(3), 3, expired)).headline.cause).toContain('· 2 h ago');
+  });
+});
+
+describe('nodes that share a tag', () => {
+  const racks = (): World => {
+    const base = worldOf(6);
+    const nodes = base.inventory.nodes.map((node, index) => ({
+      ...node,
+      tags: ['dc1', index < 2 ? 'r07' : 'r08'],
+    }));
+    return rounds({ ...base, inventory: { ...base.inventory, nodes } }, 3);
+  };
+  const darkOn =
+    (...nodes: readonly string[]): Answers =>
+    (target, atMs) =>
+      nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
+
+  test('are named by the tag when all of them failed together', () => {
+    const state = judged(rounds(racks(), 3, darkOn('node01', 'node02')));
+    expect(state.causes).toMatchObject([{ kind: 'unreachable', shared: { tag: 'r07', all: true } }]);
+    expect(state.headline.sentence).toBe('Both nodes of r07 are unreachable. Quorum holds, 4 of 6.');
+    expect(state.headline.cause).toMatch(
+      /^both nodes of r07 · no answer to any check, changed within 2 s · /u,
+    );
+  });
+
+  test('are not named by it when every node has the tag or the changes are far apart', () => {
+    const across = judged(rounds(racks(), 3, darkOn('node01', 'node05')));
+    expect(across.causes[0]?.shared).toBeUndefined();
+    const apart = rounds(rounds(racks(), 12, darkOn('node01')), 3, darkOn('node01', 'node02'));
+    expect(judged(apart).causes[0]?.shared).toBeUndefined();
+  });
+});
+
+describe('certificate faults', () => {
+  const expired =
+    (...nodes: readonly string[]): Answers =>
+    (target, atMs) =>
+      nodes.includes(target.node) && target.spec.kind !== 'dns' ? fail(atMs, 'tls-expired') : undefined;
+
+  test('on all nodes are one cause, which the headline names first', () => {
+    const state = judged(rounds(healthy(), 3, expired('node01', 'node02', 'node03')));
+    expect(state.causes).toMatchObject([{ kind: 'certificate', subjects: ['node01', 'node02', 'node03'] }]);
+    expect(state.headline).toMatchObject({
+      verdict: 'down',
+      sentence: 'The certificates of all 3 nodes have expired.',
+    });
+  });
+
+  test('of one service are a cause of that service only', () => {
+    const state = judged(
+      rounds(healthy(), 3, (target, atMs) =>
+        target.instance === 'iam@node02' ? fail(atMs, 'tls-untrusted') : undefined,
+      ),
+    );
+    expect(state.causes).toMatchObject([{ kind: 'certificate', subjects: ['iam@node02'] }]);
+    expect(state.headline.sentence).toBe('IAM is down on node02: certificate not trusted.');
+  });
+});
+
+describe('contradictions', () => {
+  const of = (world: World) =>
+    judged(world).contradictions.map(({ kind, instances }) => [kind, ...instances]);
+
+  test('are absent in a healthy cluster', () => {
+    expect(of(healthy())).toEqual([]);
+  });
+
+  test('include a healthy service whose requirement is down, once it was polled again', () => {
+    const down = refused('flaredb@node02');
+    expect(of(rounds(healthy(), 2, down))).toEqual([]);
+    expect(of(rounds(healthy(), 3, down))).toEqual([
+      ['child-without-parent', 'iam@node02', 'flaredb@node02'],
+    ]);
+  });
+
+  test('include an endpoint that answers while its unit is stopped, and an active unit that is silent', () => {
+    const stopped = looked(healthy(), 'node02', [unit('fiberlb', { active: 'inactive', sub: 'dead' })]);
+    expect(of(stopped)).toEqual([['answers-but-stopped', 'fiberlb@node02']]);
+    const grown = { inactiveExitMs: 1000, activeEnterMs: 2000 };
+    const silent = looked(rounds(healthy(), 2, refused('iam@node02')), 'node02', [unit('iam', grown)]);
+    expect(of(silent)).toEqual([['active-but-silent', 'iam@node02']]);
+    expect(judged(silent).causes).toMatchObject([{ kind: 'unhealthy', subjects: ['iam@node02'] }]);
+  });
+
+  test('do not include an answer from before the unit stopped', () => {
+    const world = healthy();
+    const at = (monotonicMs: number, after: World, stopped: boolean): World =>
+      looked(
+        after,
+        'node02',
+        [unit('fiberlb', stopped ? { active: 'inactive', sub: 'dead', stateChangeMs: 1_000_500 } : {})],
+        monotonicMs,
+      );
+    const before = at(1_000_000, world, false);
+    const later = at(1_001_000, { ...before, nowMs: before.nowMs + 1000 }, true);
+    expect(of(later)).toEqual([]);
+    expect(of(round(later))).toEqual([['answers-but-stopped', 'fiberlb@node02']]);
+  });
+
+  test('include the certificate of another node when certificates are not verified', () => {
+    const certificate = (...names: readonly string[]): Certificate => ({
+      subject: names[0] === undefined ? '' : `CN=${names[0]}`,
+      issuer: 'CN=ca',
+      names,
+      notBeforeMs: 0,
+      notAfterMs: 9e15,
+    });
+    const with_ =
+      (isInsecure: boolean, ...names: readonly string[]): Answers =>
+      (target, atMs): ProbeResult | undefined =>
+        target.instance === 'iam@node02'
+          ? {
+              ...pass(target, atMs),
+              certificate: certificate(...names),
+              ...(isInsecure ? { insecure: true } : {}),
+            }
+          : undefined;
+    const seenAs = (...names: readonly string[]) => judged(rounds(healthy(), 2, with_(true, ...names)));
+    expect(seenAs('node03', '10.0.0.3').contradictions).toMatchObject([
+      { kind: 'identity', words: 'iam@node02 answers with the certificate of node03' },
+    ]);
+    for (const good of ['node02', '10.0.0.2', 'NODE02']) expect(seenAs(good).contradictions).toEqual([]);
+    expect(seenAs().contradictions).toEqual([]);
+    expect(judged(rounds(healthy(), 2, with_(false, 'node03'))).contradictions).toEqual([]);
+  });
+
+  test('include two leaders and different group sizes', () => {
+    const split = rounds(healthy(), 3, (target, atMs) =>
+      target.instance === 'chainfire@node02'
+        ? pass(target, atMs, { raft: 'leader', cluster_size: 1 })
+        : undefined,
+    );
+    expect(of(split)).toEqual([
+      ['two-leaders', 'chainfire@node01', 'chainfire@node02'],
+      ['sizes', 'chainfire@node01', 'chainfire@node02', 'chainfire@node03'],
+    ]);
+  });
+});
+
+describe('the error that a failed unit logged', () => {
+  const down = unit('iam', {
+    ...{ active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 },
+    invocation: 'a',
+  });
+  const logged = (world: World, node: string, text: string): World => {
+    const line = { unit: 'iam.service', atMs: world.nowMs, priority: 6, text, from: 'unit', invocation: 'a' };
+    return seen(world, [{ kind: 'log', node, lines: [line as LogLine], dropped: 0 }]);
+  };
+  const failed = looked(rounds(healthy(), 3, refused('iam@node02')), 'node02', [down]);
+
+  test('stands in the cause, and in its line at the top', () => {
+    const { causes, headline } = judged(logged(failed, 'node02', 'no space left on device'));
+    expect(causes).toMatchObject([{ kind: 'failed', log: 'no space left on device' }]);
+    expect(headline.cause).toBe(
+      'iam on node02 · failed, exit 3: no space left on device · first seen 2 s ago',
+    );
+  });
+
+  test('is told in plain words in the first line, on one node and on all, if it is a known one', () => {
+    const inUse = 'OSError: [Errno 98] Address already in use';
+    const { causes, headline } = judged(logged(failed, 'node02', inUse));
+    expect(causes).toMatchObject([{ log: inUse, obstacle: 'another process uses its port' }]);
+    expect(headline.sentence).toBe('IAM is down on node02: another process uses its port.');
+    expect(judged(logged(failed, 'node02', 'bad magic')).headline.sentence).toBe(
+      'IAM is down on node02: failed, exit 3.',
+    );
+    const nodes = ['node01', 'node02', 'node03'];
+    const silent = rounds(healthy(), 3, refused(...nodes.map((node) => `iam@${node}`)));
+    const everywhere = nodes.reduce(
+      (world, node) => logged(looked(world, node, [down]), node, `${node}: ${inUse}`),
+      silent,
+    );
+    expect(judged(everywhere).headline.sentence).toBe(
+      'IAM is down on all 3 nodes: another process uses its port.',
+    );
+  });
+
+  test('is the one that the plain words tell, also if only the line before it says what failed', () => {
+    const said = ['no such file or directory: extra.toml', '    self.socket.bind(address)'];
+    const last = 'OSError: [Errno 99] Cannot assign requested address';
+    const world = [...said, last].reduce((before, text) => logged(before, 'node02', text), failed);
+    expect(judged(world).causes).toMatchObject([
+      { log: last, obstacle: 'its node lacks the address that it listens on' },
+    ]);
+  });
+
+  test('replaces what systemd says where the line is too short for both', () => {
+    const line = (text: string) => judged(logged(failed, 'node02', text)).headline.cause;
+    const text = 'cannot open /var/lib/iam/wal-000042: bad magic';
+    expect(line(text)).toBe(`iam on node02 · ${text} · 2 s ago`);
+    expect(line(`${text} at offset 4096`)).toBe(`iam on node02 · ${text} at… · 2 s ago`);
+  });
+
+  test('is left out if several units of the cause logged different errors', () => {
+    const both = looked(
+      looked(rounds(healthy(), 3, refused('iam@node01', 'iam@node02')), 'node01', [down]),
+      'node02',
+      [down],
+    );
+    const differ = logged(logged(both, 'node01', 'disk failed'), 'node02', 'address in use');
+    expect(judged(differ).causes).toMatchObject([{ nodes: ['node01', 'node02'], log: undefined }]);
+  });
+});
+
+deepTest('the age of a cause is kept through a crash loop, and starts again after a recovery', () => {
+  const { crash, mend, wait, state } = startIncident();
+  crash('chainfire.service', ['node02']);
+  const verdicts = new Set<string>();
+  const begun = new Set<number>();
+  // Each start lasts 300 ms, so a snapshot every 200 ms sees it.
+  for (let tries = 0; tries < 150; tries += 1) {
+    wait(0.2);
+    verdicts.add(state().instances.get('chainfire@node02')?.verdict ?? '');
+    for (const { where, kind, sinceMs } of state().causes) {
+      if (where.startsWith('chainfire') && kind !== 'starting') begun.add(sinceMs);
+    }
+  }
+  expect([...verdicts]).toEqual(expect.arrayContaining(['starting', 'down']));
+  expect([...begun]).toHaveLength(1);
+
+  mend();
+  wait();
+  expect(state().instances.get('chainfire@node02')).not.toHaveProperty('downSinceMs');
+  crash('chainfire.service', ['node02']);
+  wait(15);
+  expect(Math.min(...state().causes.map(({ sinceMs }) => sinceMs))).toBeGreaterThan(Math.max(...begun));
+});

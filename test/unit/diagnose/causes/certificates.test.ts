@@ -1,0 +1,182 @@
+/** Faults that share one certificate, and nodes that answer with the certificate of another node. */
+
+import { describe, expect, test } from 'vitest';
+import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import type { CheckTarget } from '../../../../src/model/inventory.ts';
+import type { Certificate, ProbeFailureKind, ProbeResult } from '../../../../src/model/observation.ts';
+import { saying } from '../../../helpers/saying.ts';
+import { type Answers, fail, judged, pass, rounds, type World, worldOf } from '../world.ts';
+
+const DAY_MS = 86_400_000;
+
+const certificate = (over: Partial<Certificate> = {}): Certificate => ({
+  subject: '',
+  issuer: 'CN=ca',
+  names: [],
+  notBeforeMs: 0,
+  notAfterMs: 9e15,
+  ...over,
+});
+
+const healthy = (nodes = 3): World => rounds(worldOf(nodes), 3);
+const isTls = ({ spec }: CheckTarget): boolean => spec.kind === 'https';
+
+/** Makes the targets fail for which `of` gives a certificate. */
+const wrong =
+  (
+    of: (target: CheckTarget) => Partial<Certificate> | undefined,
+    kind: ProbeFailureKind = 'tls-expired',
+  ): Answers =>
+  (target, atMs): ProbeResult | undefined => {
+    const shown = isTls(target) ? of(target) : undefined;
+    if (shown === undefined) return undefined;
+    return { ...fail(atMs, kind), certificate: certificate({ notAfterMs: atMs - DAY_MS, ...shown }) };
+  };
+
+describe('a certificate fault', () => {
+  const on = (node: string, ...services: readonly string[]) =>
+    services.map((service) => `${service}@${node}`);
+  const those =
+    (ids: readonly string[], of: (target: CheckTarget) => Partial<Certificate>) => (target: CheckTarget) =>
+      ids.includes(target.instance) ? of(target) : undefined;
+
+  test('is one cause for all nodes that use the same certificate, whatever its names', () => {
+    const ids = [...on('node02', 'iam'), ...on('node03', 'novanet')];
+    const state = judged(
+      rounds(healthy(), 3, wrong(those(ids, ({ node }) => ({ fingerprint: 'AA', names: [node] })))),
+    );
+    expect(state.causes).toMatchObject([
+      {
+        kind: 'certificate',
+        subjects: ['node02', 'node03'],
+        certificates: 1,
+        where: 'certificate of node02, node03',
+        reason: saying('expired, the same on both'),
+        explains: ids,
+      },
+    ]);
+    expect(state.headline.sentence).toBe('The certificate of node02 and node03 has expired.');
+  });
+
+  test('is grouped by serial number and issuer when there is no fingerprint', () => {
+    const ids = [...on('node02', 'iam'), ...on('node03', 'novanet')];
+    const causes = (of: (target: CheckTarget) => Partial<Certificate>) =>
+      judged(rounds(healthy(), 3, wrong(those(ids, of)))).causes.map(({ subjects }) => subjects);
+    expect(causes(() => ({ serial: '01' }))).toEqual([['node02', 'node03']]);
+    // Serial numbers are unique only within one issuer.
+    expect(causes(({ node }) => ({ serial: '01', issuer: `CN=${node}` }))).toEqual([[ids[0]], [ids[1]]]);
+    // The same names are not the same certificate.
+    expect(causes(() => ({ names: ['*.cloud'], subject: 'CN=*.cloud' }))).toEqual([[ids[0]], [ids[1]]]);
+    expect(causes(({ node }) => ({ fingerprint: node, serial: '01' }))).toEqual([[ids[0]], [ids[1]]]);
+  });
+
+  test('counts the certificates when each service of a node has its own', () => {
+    const ids = on('node02', 'iam', 'novanet', 'fiberlb');
+    const state = judged(
+      rounds(healthy(), 3, wrong(those(ids, ({ service }) => ({ fingerprint: service, names: ['node02'] })))),
+    );
+    expect(state.causes).toMatchObject([
+      { subjects: ['node02'], certificates: 3, where: '3 certificates of node02', reason: saying('expired') },
+    ]);
+    expect(state.headline.sentence).toBe(
+      'The certificates of node02 have expired: 3 services there cannot be trusted.',
+    );
+  });
+
+  test('leads to one renewal step, which says whether it is one certificate or several', () => {
+    const words = (of: (target: CheckTarget) => Partial<Certificate> | undefined): readonly string[] => {
+      const world = rounds(healthy(), 3, wrong(of));
+      return nextSteps({ ...world, cluster: judged(world) }).map((step) => step.words);
+    };
+    expect(words(() => ({ fingerprint: 'AA' }))).toEqual(['renew the certificate of node01, node02, node03']);
+    expect(words(({ node }) => ({ fingerprint: node }))).toEqual([
+      'renew the certificates of node01, node02, node03',
+    ]);
+    const onlyIam = (fingerprint: (target: CheckTarget) => string): readonly string[] => {
+      return words((target) => (target.service === 'iam' ? { fingerprint: fingerprint(target) } : undefined));
+    };
+    expect(onlyIam(() => 'AA')).toEqual(['renew the certificate of iam on node01, node02, node03']);
+    expect(onlyIam(({ node }) => node)).toEqual(['renew the certificates of iam on node01, node02, node03']);
+  });
+});
+
+describe('a certificate of another node', () => {
+  /** Certificates are not verified. A target shows the certificate that `of` gives for it, or none. */
+  const shown =
+    (of: (target: CheckTarget) => Partial<Certificate> | undefined): Answers =>
+    (target, atMs) => {
+      const given = isTls(target) ? of(target) : undefined;
+      if (given === undefined) return undefined;
+      return { ...pass(target, atMs), insecure: true, certificate: certificate(given) };
+    };
+  const reported = (
+    of: (target: CheckTarget) => Partial<Certificate> | undefined,
+    nodes = 3,
+  ): readonly (readonly [string, string, number])[] =>
+    judged(rounds(healthy(nodes), 2, shown(of))).contradictions.map(({ kind, words, instances }) => [
+      kind,
+      words,
+      instances.length,
+    ]);
+
+  test('is reported once when two nodes use it and it names only one of them', () => {
+    const found = reported(({ node }) =>
+      node === 'node01' ? { names: [node] } : { fingerprint: 'AA', names: ['node03', '10.0.0.3'] },
+    );
+    expect(found).toEqual([
+      ['shared-certificate', 'node02 and node03 use the same certificate, the one of node03', 18],
+    ]);
+  });
+
+  test('is not reported when it names the node that uses it', () => {
+    const all = ['node01', '10.0.0.2', 'node03'];
+    expect(reported(() => ({ fingerprint: 'AA', names: all }))).toEqual([]);
+    expect(reported(({ node }) => ({ serial: '01', names: [node] }))).toEqual([]);
+  });
+
+  test('is reported when it has no name, or a name that belongs to no node', () => {
+    expect(reported(() => ({ fingerprint: 'AA' }))).toEqual([
+      ['shared-certificate', 'all 3 nodes use the same certificate, which has no name', 27],
+    ]);
+    expect(reported(() => ({ fingerprint: 'AA', subject: 'CN=localhost, O=x' }))).toEqual([
+      ['shared-certificate', 'all 3 nodes use the same certificate, the one of localhost', 27],
+    ]);
+  });
+
+  test('is not confused with one of another issuer that has the same serial number', () => {
+    expect(reported(({ node }) => ({ serial: '01', issuer: `CN=${node}` }))).toEqual([]);
+    expect(reported(() => ({ serial: '01' }))).toHaveLength(1);
+  });
+
+  test('is recognised by its common name when it has no other names', () => {
+    const iam = (subject: string) => (target: CheckTarget) =>
+      target.instance === 'iam@node02' ? { subject } : undefined;
+    expect(reported(iam('CN=node02, O=x'))).toEqual([]);
+    expect(reported(iam('CN=node03, O=x'))).toEqual([
+      ['identity', 'iam@node02 answers with the certificate of node03', 1],
+    ]);
+  });
+
+  test('is not reported when its list of names was truncated', () => {
+    const names = ['a', 'b'];
+    expect(reported(() => ({ names, namesCut: true, fingerprint: 'AA' }))).toEqual([]);
+    expect(
+      reported(({ node }) => ({ names, fingerprint: node })).every(([kind]) => kind === 'identity'),
+    ).toBe(true);
+  });
+
+  test('is reported only for failed checks when names are verified', () => {
+    const answers = wrong(
+      ({ instance }) => (instance === 'iam@node02' ? { names: ['node03'] } : undefined),
+      'tls-name',
+    );
+    expect(judged(rounds(healthy(), 3, answers)).contradictions).toMatchObject([
+      { kind: 'identity', words: 'iam@node02 answers with the certificate of node03' },
+    ]);
+    const trusted: Answers = (target, atMs) => ({
+      ...pass(target, atMs),
+      certificate: certificate({ names: ['other'], fingerprint: 'AA' }),
+    });
+    expect(judged(rounds(healthy(), 2, trusted)).contradictions).toEqual([]);
+  });
+});

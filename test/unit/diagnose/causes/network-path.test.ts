@@ -1,0 +1,316 @@
+/** Nodes that answer ssh but no health check in time: when this is one cause, and how it is reported. */
+import { describe, expect, test } from 'vitest';
+import { evidenceOf } from '../../../../src/diagnose/causes/evidence.ts';
+import { diffEvents } from '../../../../src/diagnose/events.ts';
+import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import type { ProbeFailureKind, UnitFacts } from '../../../../src/model/observation.ts';
+import { saying } from '../../../helpers/saying.ts';
+import {
+  type Answers,
+  activeFor,
+  fail,
+  judged,
+  later,
+  looked,
+  round,
+  rounds,
+  seen,
+  unit,
+  type World,
+  worldOf,
+} from '../world.ts';
+
+const ALL = ['node01', 'node02', 'node03'];
+
+const lookAt = (world: World, nodes: readonly string[], units: Partial<UnitFacts> = {}): World =>
+  nodes.reduce(
+    (now, node) =>
+      looked(
+        now,
+        node,
+        world.topology.services.map(({ name }) => unit(name, activeFor(600_000, 0, units))),
+      ),
+    world,
+  );
+
+const lateOn =
+  (...nodes: readonly string[]): Answers =>
+  (target, atMs) =>
+    nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
+
+/** Three healthy nodes. Then the checks of `nodes` time out, while ssh still reaches all nodes. */
+const silent = (nodes: readonly string[], services?: readonly string[]): World =>
+  lookAt(rounds(lookAt(rounds(worldOf(3, services), 3), ALL), 2, lateOn(...nodes)), ALL);
+
+const kinds = (world: World): readonly string[] => judged(world).causes.map(({ kind }) => kind);
+
+describe('a node that answers ssh but no check', () => {
+  test('is one cause that explains every instance on it', () => {
+    const { causes, headline, instances, contradictions, nodes } = judged(silent(['node02']));
+    expect(causes).toMatchObject([
+      {
+        kind: 'path',
+        subjects: ['node02'],
+        verdict: 'degraded',
+        overdue: { checks: 10, withinMs: 1500 },
+      },
+    ]);
+    expect(causes[0]?.explains).toHaveLength(9);
+    expect(headline).toMatchObject({
+      verdict: 'degraded',
+      sentence: 'node02 answers ssh, but none of its 10 checks within 1.5 s.',
+      cause: 'node02 · slow link, filtered ports, or the node hangs · first seen 0 s ago',
+    });
+    // No instance on it counts as healthy.
+    expect(
+      new Set([...instances.values()].flatMap((one) => (one.node === 'node02' ? one.verdict : []))),
+    ).toEqual(new Set(['down', 'blocked']));
+    expect(contradictions).toEqual([]);
+    expect(nodes.get('node02')).toMatchObject({
+      verdict: 'down',
+      reachable: true,
+      reason: saying('answers ssh, but none of 10 checks in time'),
+    });
+  });
+
+  test('points to the link of this host when all nodes are affected', () => {
+    const { causes, headline } = judged(silent(ALL));
+    expect(causes).toMatchObject([
+      { kind: 'path', subjects: ALL, verdict: 'unknown', overdue: { checks: 30 } },
+    ]);
+    expect(headline).toMatchObject({
+      verdict: 'unknown',
+      sentence: 'All 3 nodes answer ssh, but no health check answers in time.',
+      cause: 'all 3 nodes · link from this host: slow or filtered · first seen 0 s ago',
+    });
+  });
+
+  test('is named by its rack when the whole rack is affected', () => {
+    const base = worldOf(4);
+    const nodes = base.inventory.nodes.map((node, at) => ({ ...node, tags: [at < 2 ? 'r07' : 'r08'] }));
+    const racks = { ...base, inventory: { ...base.inventory, nodes } };
+    const world = lookAt(rounds(rounds(racks, 3), 2, lateOn('node01', 'node02')), ['node01', 'node02']);
+    expect(judged(world).headline.sentence).toBe(
+      'Both nodes of r07 answer ssh, but none of their 20 checks within 1.5 s.',
+    );
+  });
+});
+
+test('a check that failed otherwise must time out twice before the network path is the cause', () => {
+  const noRoute: Answers = (target, atMs) =>
+    target.node === 'node02'
+      ? fail(atMs, target.service === 'k8shost' ? 'unreachable' : 'timeout')
+      : undefined;
+  const before = lookAt(rounds(rounds(worldOf(3), 3), 2, noRoute), ALL);
+  const once = round(before, lateOn('node02'));
+  expect(kinds(once)).not.toContain('path');
+  expect(kinds(round(once, lateOn('node02')))).toEqual(['path']);
+});
+
+/** A new snapshot of node02 in which systemd reports this unit as failed. */
+const withFailed = (world: World, name: string): World =>
+  looked(
+    world,
+    'node02',
+    world.topology.services.map((one) =>
+      unit(
+        one.name,
+        activeFor(600_000, 0, one.name === name ? { active: 'failed', result: 'exit-code' } : {}),
+      ),
+    ),
+  );
+
+test('a failed unit remains a second cause, even when a service that it requires is silent', () => {
+  const world = withFailed(silent(['node02']), 'iam');
+  const { causes, instances, nodes } = judged(world);
+  expect(causes.map(({ kind, subjects }) => [kind, subjects])).toEqual([
+    ['path', ['node02']],
+    ['failed', ['iam@node02']],
+  ]);
+  expect(instances.get('iam@node02')).toMatchObject({
+    verdict: 'down',
+    reason: saying('failed'),
+  });
+  expect(reasonText(nodes.get('node02')?.reason)).toBe(
+    'answers ssh, but none of 10 checks in time, iam: failed',
+  );
+});
+
+test('a failed unit counts as blocked until the last check of its node has timed out', () => {
+  const allBut: Answers = (target, atMs) =>
+    target.service === 'novanet' ? undefined : lateOn('node02')(target, atMs);
+  const once = round(round(lookAt(rounds(worldOf(3), 3), ALL), allBut), lateOn('node02'));
+  const unhealthy = withFailed(later(once, 1), 'iam');
+  const before = { ...unhealthy, previous: judged(unhealthy) };
+  expect(reasonText(before.previous.instances.get('iam@node02')?.reason)).toBe('by flaredb');
+  const targets = before.targets.filter(({ instance }) => instance === 'novanet@node02');
+  const last = round({ ...before, targets }, lateOn('node02'), 500);
+  expect(reasonText(judged(last).instances.get('iam@node02')?.reason)).toBe('failed');
+});
+
+describe('the network path', () => {
+  test('is not the cause when the node runs a single service, whose process may hang', () => {
+    expect(kinds(silent(['node02'], ['iam']))).toEqual(['unhealthy']);
+    expect(kinds(silent(['node02'], ['iam', 'novanet']))).toEqual(['path']);
+  });
+
+  test.each(['refused', 'unreachable', 'status', 'dns'] as const)(
+    'is not the cause when one check fails in another way: %s',
+    (kind) => {
+      const answers: Answers = (target, atMs) => {
+        const failure: ProbeFailureKind = target.service === 'k8shost' ? kind : 'timeout';
+        return target.node === 'node02' ? fail(atMs, failure) : undefined;
+      };
+      const world = lookAt(rounds(rounds(worldOf(3), 3), 2, answers), ALL);
+      expect(kinds(world)).not.toContain('path');
+    },
+  );
+
+  test('is not the cause when the units are inactive or not known to systemd', () => {
+    const checks = rounds(rounds(worldOf(3), 3), 2, lateOn('node02'));
+    expect(kinds(lookAt(checks, ['node02'], { active: 'failed', result: 'exit-code' }))).not.toContain(
+      'path',
+    );
+    expect(kinds(looked(checks, 'node02', []))).not.toContain('path');
+  });
+
+  test('is not the cause without a recent snapshot: the node is unreachable', () => {
+    const before = rounds(lookAt(rounds(worldOf(3), 3), ALL), 2, lateOn('node02'));
+    expect(kinds(before)).toEqual(['unreachable']);
+    expect(kinds(later(silent(['node02']), 15_000))).toEqual(['path']);
+    expect(kinds(later(silent(['node02']), 15_001))).toEqual(['unreachable']);
+  });
+
+  test('is not the cause after a single failed poll', () => {
+    const world = lookAt(round(rounds(worldOf(3), 3), lateOn('node02')), ALL);
+    expect(kinds(world)).toEqual([]);
+  });
+});
+
+describe('a network path fault', () => {
+  test('has ssh and systemd as evidence for the node, and the checks against it', () => {
+    const world = later(silent(['node02'], ['iam', 'flashdns']), 1000);
+    const cluster = judged(world);
+    const reported = evidenceOf({ topology: world.topology, cluster, facts: world.facts }, 'iam@node02');
+    expect(reported.map(({ subject, words }) => `${subject}: ${words}`)).toEqual([
+      'iam@node02: timeout',
+      'node02: ssh answered 1 s ago, and systemd reports 2 units active, the newest for 10 m',
+      'node02: 3 checks without an answer within 1.5 s, on tcp 853, 8080, udp 53; not one got a connection',
+      'node02: slow link, filtered ports, or the node hangs',
+    ]);
+  });
+
+  test('is not a packet filter when a check got a connection', () => {
+    const answers: Answers = (target, atMs) => {
+      if (target.node !== 'node02') return undefined;
+      const late = fail(atMs, 'timeout');
+      return target.service === 'iam' ? { ...late, phases: { connectMs: 3, totalMs: 1500 } } : late;
+    };
+    const world = lookAt(rounds(rounds(worldOf(3), 3), 2, answers), ALL);
+    const { topology, facts } = world;
+    const reported = evidenceOf({ topology, cluster: judged(world), facts }, 'k8shost@node02');
+    expect(reported[2]?.words).toMatch(/; 1 got a connection: no filter there$/u);
+  });
+
+  test('is solved by measuring the link, then checking the firewall, and last by a longer timeout', () => {
+    const world = silent(['node02'], ['iam', 'flashdns']);
+    const steps = nextSteps({ ...world, cluster: judged(world) });
+    expect(steps.map(({ words, why, clears, lastResort }) => [words, why, clears, lastResort])).toEqual([
+      [
+        'measure the link to node02: ping, mtr',
+        'check its load and disks, too: a node that hangs looks the same',
+        2,
+        false,
+      ],
+      ['check the firewall in front of node02', 'this host needs tcp 853, 8080, udp 53', 0, false],
+      ['raise poll.timeout, now 1.5 s, if the link is always slow', 'in the configuration', 0, true],
+    ]);
+  });
+
+  test('is not the link when the node has no memory left, which comes first', () => {
+    const late = silent(['node02'], ['iam', 'flashdns']);
+    const host = { atMs: late.nowMs, fileSystems: [], memoryKib: { total: 1000, available: 5 } };
+    const world = seen(late, [{ kind: 'host', node: 'node02', host }]);
+    const cluster = judged(world);
+    expect(cluster.headline.cause).toMatch(/^node02 · its memory is used up · /u);
+    expect(nextSteps({ ...world, cluster }).map(({ words, clears }) => [words, clears])).toEqual([
+      ['free memory on node02 (ps aux --sort -rss)', 2],
+      ['measure the link to node02: ping, mtr', 0],
+      ['check the firewall in front of node02', 0],
+      [expect.stringContaining('poll.timeout'), 0],
+    ]);
+  });
+
+  test('is not the link when each process of the node waits for a processor', () => {
+    const late = silent(['node02'], ['iam', 'flashdns']);
+    const host = { atMs: late.nowMs, fileSystems: [], pressure: { cpu: 99 } };
+    const world = seen(late, [{ kind: 'host', node: 'node02', host }]);
+    const cluster = judged(world);
+    expect(cluster.headline.cause).toMatch(/^node02 · the CPU is overloaded · /u);
+    expect(nextSteps({ ...world, cluster }).map(({ words, clears }) => [words, clears])).toEqual([
+      ['find what keeps node02 busy (ps aux --sort -pcpu)', 2],
+      ['measure the link to node02: ping, mtr', 0],
+      ['check the firewall in front of node02', 0],
+      [expect.stringContaining('poll.timeout'), 0],
+    ]);
+    const half = { ...host, pressure: { cpu: 50 } };
+    expect(judged(seen(late, [{ kind: 'host', node: 'node02', host: half }])).headline.cause).toMatch(
+      /link/u,
+    );
+  });
+
+  test('is not the link of this host when all nodes are that busy', () => {
+    const late = silent(ALL);
+    const host = { atMs: late.nowMs, fileSystems: [], pressure: { cpu: 99 } };
+    const world = seen(
+      late,
+      ALL.map((node) => ({ kind: 'host' as const, node, host })),
+    );
+    expect(judged(world).headline.cause).toMatch(/^node01, node02, node03 · the CPU is overloaded/u);
+  });
+
+  test('restores the lost quorums as soon as the first of two nodes is repaired', () => {
+    const world = silent(['node02', 'node03']);
+    const steps = nextSteps({ ...world, cluster: judged(world) });
+    expect(steps.map(({ id, regains }) => [id, regains])).toEqual([
+      ['path link node02', ['chainfire', 'flaredb']],
+      ['path ports node02', []],
+      ['path limit node02', []],
+    ]);
+  });
+});
+
+describe('events', () => {
+  const reported = (from: World, to: World) =>
+    diffEvents(judged(from), judged(to), 1)
+      .filter(({ subject }) => subject.kind === 'node' || subject.kind === 'instance')
+      .map(({ subject, to: verdict, reason }) =>
+        'id' in subject
+          ? `${subject.id} ${verdict} ${reason}`
+          : `${'name' in subject ? subject.name : ''} ${verdict} ${reason}`,
+      );
+  const before = (): World => lookAt(rounds(worldOf(3), 3), ALL);
+  const during = silent(['node02']);
+
+  test('report the node once when it fails and once when it returns', () => {
+    expect(reported(before(), during)).toEqual(['node02 down answers ssh, but none of 10 checks in time']);
+    expect(reported(during, lookAt(round(during), ALL))).toEqual(['node02 ok answers checks again']);
+  });
+
+  test('report a service that stays down after the others have returned', () => {
+    const one: Answers = (target, atMs) =>
+      target.instance === 'novanet@node02' ? fail(atMs, 'timeout') : undefined;
+    // The silence belonged to the node. The service is polled once more before the silence counts as its own.
+    expect(reported(during, lookAt(rounds(during, 2, one), ALL))).toEqual([
+      'node02 down answers checks again',
+      'novanet@node02 down timeout',
+    ]);
+  });
+
+  test('report the change from slow to unreachable', () => {
+    expect(reported(during, rounds(during, 8, lateOn('node02')))).toEqual([
+      'node02 down unreachable, 9 instances unknown',
+    ]);
+  });
+});

@@ -1,0 +1,413 @@
+/** Reasons not to propose a restart: an error in the unit's own log, or repeated failed starts by systemd. */
+import { describe, expect, test } from 'vitest';
+import { planAction } from '../../../../src/act/plan/plan.ts';
+import { obstacleOf } from '../../../../src/diagnose/causes/obstacle.ts';
+import { errorLine } from '../../../../src/diagnose/logs/error-line.ts';
+import { gistOf } from '../../../../src/diagnose/logs/gist.ts';
+import { saferThan } from '../../../../src/diagnose/next-steps/alternatives.ts';
+import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import type { FileSystem } from '../../../../src/model/host.ts';
+import type { LogLine, UnitFacts, UnitMemory } from '../../../../src/model/observation.ts';
+import { planRestart } from '../../../helpers/plan-restart.ts';
+import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../world.ts';
+
+const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 } as const;
+
+const line = (text: string, over: Partial<LogLine> = {}): LogLine => ({
+  unit: 'iam.service',
+  atMs: 0,
+  priority: 6,
+  text,
+  from: 'unit',
+  invocation: 'b',
+  ...over,
+});
+
+describe('the obstacle to a start', () => {
+  test('is not taken from what a program has logged long before it was killed', () => {
+    const times = { activeEnterMs: 0, activeExitMs: 600_000 };
+    const killed = unit('iam.service', { ...FAILED, ...times, result: 'signal', exitHow: 2, exitCode: 9 });
+    const end = line('Main process exited, code=killed, status=9/KILL', { from: 'systemd', atMs: 600_000 });
+    const said = (atMs: number) =>
+      line('Unable to get address: Temporary failure in name resolution', { atMs });
+    expect(obstacleOf(killed, [said(400_000), end])).toBeUndefined();
+    expect(obstacleOf(killed, [said(599_000), end])?.why).toContain('does not resolve');
+  });
+
+  test.each([
+    ['listen tcp :8080: bind: address already in use', 'another process uses its port'],
+    ['Error: listen EADDRINUSE: address already in use :::8080', 'another process uses its port'],
+    ['write /var/lib/iam/wal: no space left on device', 'its disk is full'],
+    ['open /var/lib/iam/lock: Read-only file system', 'a folder that it writes to is read-only'],
+    ['accept4: too many open files', 'it may open no more files'],
+    ["ENOSPC: System limit for number of file watchers reached, watch '/etc'", 'it may watch no more files'],
+    ['inotify_init1: too many open files', 'it may watch no more files'],
+    [
+      'nginx: [emerg] bind() to 10.9.9.9:80 failed (99: Cannot assign requested address)',
+      'its node lacks the address that it listens on',
+    ],
+    ["RuntimeError: can't start new thread", 'it may start no more processes'],
+    ['sh: 1: fork: retry: Resource temporarily unavailable', 'it may start no more processes'],
+    ['fork: Cannot allocate memory', 'it got no more memory'],
+    ['MemoryError', 'it got no more memory'],
+    ['nginx: [emerg] bind() to 0.0.0.0:80 failed (13: Permission denied)', 'it has no right to its port'],
+    ['Error: listen EACCES: permission denied 0.0.0.0:80', 'it has no right to its port'],
+    ['listen unix /run/iam.sock: bind: permission denied', 'it has no permission for a file that it needs'],
+    [
+      'tls: failed: x509: certificate has expired or is not yet valid',
+      'a certificate that it needs is refused',
+    ],
+    ['dial tcp: lookup node09: no such host', 'a name that it needs does not resolve there'],
+    ['open /etc/iam/key.pem: permission denied', 'it has no permission for a file that it needs'],
+    ['open /etc/iam/iam.toml: no such file or directory', 'a file that it needs is missing'],
+    [
+      '[emerg] 29055#29055: invalid parameter "foo" in /etc/nginx/nginx.conf:2',
+      'its configuration has an error',
+    ],
+    [
+      "config : parsing [h.cfg:2] : unknown keyword 'foo' in 'global' section",
+      'its configuration has an error',
+    ],
+    ['dnsmasq: bad option at line 1 of /etc/dnsmasq.conf', 'its configuration has an error'],
+    [
+      'parsing YAML file /etc/p.yml: yaml: line 1: did not find expected node content',
+      'its configuration has an error',
+    ],
+  ])('is found in the log line "%s"', (text, why) => {
+    expect(obstacleOf(unit('iam', FAILED), [line(text), line('exiting')])?.why).toBe(why);
+  });
+
+  test('is nothing that the program says it can do without', () => {
+    const optional = line('open /etc/iam/extra.toml: no such file or directory, using defaults');
+    expect(obstacleOf(unit('iam', FAILED), [optional, line('fatal: invalid token_ttl')])).toBeUndefined();
+  });
+
+  const said = (...texts: readonly string[]) =>
+    obstacleOf(
+      unit('iam', FAILED),
+      texts.map((text) => line(text)),
+    )?.why;
+
+  test.each([
+    ['ERROR schema version 12 is not supported by this release'],
+    ['panic: invalid memory address or nil pointer dereference'],
+    ['FATAL: role "iam" does not exist: unknown user'],
+    ['GET /list 400 invalid parameter "page"'],
+    ['ERROR: unrecognized configuration parameter "app.user"'],
+  ])('is not an earlier error after which the program went on: "%s"', (last) => {
+    const lines = ['open /var/lib/iam/cache: no such file or directory', 'connecting to db', last];
+    expect(said(...lines)).toBeUndefined();
+    expect(said(...lines.map(gistOf))).toBeUndefined();
+  });
+
+  test.each([
+    ['generating a self-signed certificate', undefined],
+    ['wal watcher: write /srv/wal: no space left on device', 'its disk is full'],
+    ['mkdir /srv/watcher/new: no space left on device', 'its disk is full'],
+  ])('is not what another word in the line suggests: "%s"', (text, why) => {
+    expect(said(text, 'exiting')).toBe(why);
+    expect(said(gistOf(text), 'exiting')).toBe(why);
+  });
+
+  test.each([
+    ['PostgreSQL', 'FATAL:  could not create any TCP/IP sockets', 'LOG:  database system is shut down'],
+    ['HAProxy', '[ALERT] Some protocols failed to start their listeners! Exiting.'],
+    ['sshd', 'fatal: Cannot bind any address.'],
+    ['Redis', '# Failed listening on port 6379 (tcp), aborting.'],
+    ['Apache', 'no listening sockets available, shutting down', 'AH00015: Unable to open logs'],
+    ['HAProxy, again', '[ALERT] (1) : config : Fatal errors found in configuration.'],
+    ['npm', 'npm error code ELIFECYCLE', 'npm error errno 1'],
+    ['Node.js', "Emitted 'error' event on Server instance at:", '    at emitErrorNT (net.js:1:2)'],
+  ])('is the error before those that follow from it, as %s logs them', (_, ...after) => {
+    const lines = ['bind: Address already in use', ...after];
+    expect(said(...lines)).toBe('another process uses its port');
+    expect(said(...lines.map(gistOf))).toBe('another process uses its port');
+  });
+
+  /** As Node.js 24 dies of an error that nobody handles. */
+  const thrown = (message: string, code: string, syscall: string): readonly string[] => [
+    ...['node:events:497', "      throw er; // Unhandled 'error' event", '      ^', `Error: ${message}`],
+    ...Array.from(
+      { length: 10 },
+      (_, at) => `    at Server.setupListenHandle [as _listen2] (node:net:19${at}:21)`,
+    ),
+    ...["Emitted 'error' event on Server instance at:", '    at emitErrorNT (node:net:1973:8) {'],
+    ...[
+      `  code: '${code}',`,
+      '  errno: -13,',
+      `  syscall: '${syscall}',`,
+      "  path: '/srv'",
+      '}',
+      'Node.js v24.21.0',
+    ],
+  ];
+
+  test.each([
+    [
+      thrown("ENOSPC: System limit for number of file watchers reached, watch '/srv'", 'ENOSPC', 'watch'),
+      'it may watch no more files',
+    ],
+    [
+      thrown('listen EACCES: permission denied 0.0.0.0:80', 'EACCES', 'listen'),
+      'it has no right to its port',
+    ],
+    [
+      thrown('self-signed certificate', 'DEPTH_ZERO_SELF_SIGNED_CERT', ''),
+      'a certificate that it needs is refused',
+    ],
+  ])('is in the message of an error, not in what Node.js prints below it: %#', (texts, why) => {
+    expect(said(...texts)).toBe(why);
+    expect(said(...texts.map(gistOf))).toBe(why);
+    const lines = texts.map((text) => line(text));
+    expect(`Error: ${errorLine(unit('iam', FAILED), lines)}`).toBe(texts[3]);
+  });
+
+  test('is found above much that a program says about its end, but not in what it said long before', () => {
+    const end = Array.from({ length: 20 }, (_, at) =>
+      line(`shutting down part ${at}`, { atMs: 60_000 + at }),
+    );
+    const at = (atMs: number) =>
+      obstacleOf(unit('iam', FAILED), [line('open /srv/lock: permission denied', { atMs }), ...end])?.why;
+    expect(at(59_990)).toBe('it has no permission for a file that it needs');
+    expect(at(1000)).toBeUndefined();
+  });
+
+  test.each([
+    ['Python 3.10', []],
+    ['Python 3.13', ['    ~~~~~~~~~~~~~~~~^^^^^^^^^^^^^^^^^^^^^']],
+  ])('is the port if a traceback says so before its last line, as %s writes it', (_, marks) => {
+    const trace = ['    self.socket.bind(self.server_address)', ...marks];
+    expect(said(...trace, 'PermissionError: [Errno 13] Permission denied')).toBe(
+      'it has no right to its port',
+    );
+  });
+
+  test.each([
+    ['listen tcp 10.0.0.1:80: bind: permission denied', 'bind: permission denied'],
+    ['acme: fork: Resource temporarily unavailable', 'fork: Resource temporarily unavailable'],
+    ['open /srv/acme/key.pem: permission denied', 'permission denied'],
+  ])('is the same in a copy without names: "%s"', (text, gist) => {
+    expect(gistOf(text)).toBe(gist);
+    const why = (said: string) => obstacleOf(unit('iam', FAILED), [line(said)])?.why;
+    expect(why(gist)).toBe(why(text));
+  });
+
+  test('names the disk that is full where only one is, and whether it lacks inodes', () => {
+    const disk = (mount: string, freeKib: number, freeInodes = 9) => ({
+      ...{ mounts: [mount], sizeKib: 1_000_000, freeKib, freeInodes },
+    });
+    const on = (...fileSystems: readonly FileSystem[]) =>
+      obstacleOf(unit('iam', FAILED), [line('write /tmp/x: no space left on device')], {
+        ...{ now: { atMs: 0, fileSystems }, hour: [] },
+      });
+    expect(on(disk('/', 900_000), disk('/tmp', 0))).toEqual({
+      why: '/tmp is full',
+      first: 'free space on /tmp',
+    });
+    expect(on(disk('/', 900_000), disk('/var/log', 500_000, 0))?.why).toBe('/var/log has no inodes left');
+    expect(on(disk('/', 900_000))?.why).toBe('its disk is full');
+    expect(on(disk('/', 0), disk('/tmp', 0))?.why).toBe('its disk is full');
+  });
+
+  test('is the clock of the node if that is why certificates are refused, but not if only this host is wrong', () => {
+    const at = (clockMs: number) => ({ now: { atMs: 0, fileSystems: [], clockMs }, hour: [] });
+    let text = 'x509: certificate has expired or is not yet valid';
+    const why = (own: number, ...others: readonly number[]) =>
+      obstacleOf(unit('iam', FAILED), [line(text)], at(own), [own, ...others].map(at))?.why;
+    expect(why(3 * 86_400_000, 0, 0)).toBe('its clock is 3 d ahead');
+    const refusal = 'a certificate that it needs is refused';
+    expect(why(7000, 0, 0)).toBe(refusal);
+    expect(why(3_600_000, 3_600_000, 3_600_000)).toBe(refusal);
+    for (text of ['x509: certificate signed by unknown authority', 'unable to load private key']) {
+      expect(why(3 * 86_400_000, 0, 0)).toBe(refusal);
+    }
+  });
+
+  test('is told by systemd where it did not get as far as the program', () => {
+    const said = [
+      line('iam.service: Failed to load environment files: No such file or directory', { from: 'systemd' }),
+      line("iam.service: Failed to spawn 'start' task: No such file or directory", { from: 'systemd' }),
+      line("iam.service: Failed with result 'resources'.", { from: 'systemd' }),
+    ];
+    const missing = 'its environment file cannot be read';
+    expect(obstacleOf(unit('iam', { ...FAILED, result: 'resources' }), said)?.why).toBe(missing);
+    expect(errorLine(unit('iam', { ...FAILED, result: 'resources' }), said)).toBe(
+      'Failed to load environment files: No such file or directory',
+    );
+    expect(obstacleOf(unit('iam', FAILED), said)).toBeUndefined();
+  });
+
+  test.each([
+    [217, 'its user does not exist there'],
+    [203, 'its program is missing, or cannot be executed'],
+    [234, 'systemd cannot run it, exit 234'],
+    [3, undefined],
+  ])('is what exit code %i of systemd means, also after the last allowed start', (exitCode, why) => {
+    expect(obstacleOf(unit('iam', { ...FAILED, exitCode }), [])?.why).toBe(why);
+    const given = { ...FAILED, result: 'start-limit-hit', exitCode, exitHow: 1 };
+    expect(obstacleOf(unit('iam', given), [])?.why).toBe(why);
+  });
+
+  test('is the memory of a unit that was killed for lack of it, whatever it logged', () => {
+    const killed = { ...FAILED, result: 'oom-kill' };
+    const limited = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 64 * 1024 ** 2 } };
+    expect(obstacleOf(unit('iam', limited), [line('permission denied')])).toEqual({
+      why: 'it was killed at its memory limit of 64 MiB',
+      first: 'raise MemoryMax=',
+    });
+    const slice = { name: 'shop.slice', limit: 1024 ** 3, used: 1020 * 1024 ** 2 };
+    const crowded = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2, slice } };
+    expect(obstacleOf(unit('iam', crowded), [])).toEqual({
+      why: "it was killed at shop.slice's memory limit of 1 GiB",
+      first: 'raise MemoryMax= of shop.slice',
+    });
+    const first = (memory: UnitMemory) => obstacleOf(unit('iam', { ...killed, memory }), [])?.first;
+    expect(first({})).toMatch(/^free memory on its node/u);
+    expect(first({ limit: 64 * 1024 ** 2 })).toBe('raise MemoryMax=, or free memory on its node');
+    expect(first({ limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2 })).toMatch(/^free memory on its node/u);
+  });
+
+  test('is not read from an earlier run, from systemd, or from a unit that is active', () => {
+    const inUse = 'bind: address already in use';
+    expect(
+      obstacleOf(unit('iam', FAILED), [line(inUse, { invocation: 'a' }), line('panic')]),
+    ).toBeUndefined();
+    expect(obstacleOf(unit('iam', FAILED), [line(inUse, { from: 'systemd' })])).toBeUndefined();
+    expect(obstacleOf(unit('iam'), [line(inUse)])).toBeUndefined();
+  });
+
+  test('is six failed starts by systemd, not two, or a program that cannot be executed', () => {
+    const triedAgain = (restarts: number, over: Partial<UnitFacts> = {}) =>
+      obstacleOf(unit('iam', { ...FAILED, restarts, ...over }), [])?.why;
+    expect(triedAgain(1)).toBeUndefined();
+    expect(triedAgain(5)).toBe('6 starts by systemd failed, exit 1');
+    expect(triedAgain(0, { exitCode: 203 })).toBe('its program is missing, or cannot be executed');
+  });
+
+  test('is not a series of restarts after which the unit stayed up', () => {
+    const upFor = (upMs: number, over: Partial<UnitFacts> = {}) => {
+      const activeExitMs = 1000 + upMs;
+      const times = { activeEnterMs: 1000, activeExitMs, inactiveEnterMs: activeExitMs + 5 };
+      return obstacleOf(unit('iam', { ...FAILED, restarts: 5, ...times, ...over }), [])?.why;
+    };
+    const inVain = '6 starts by systemd failed, exit 1';
+    expect(upFor(3_600_000)).toBeUndefined();
+    expect(upFor(2000)).toBe(inVain);
+    // It was up for an hour, but the later starts failed.
+    expect(upFor(3_600_000, { inactiveEnterMs: 4_000_000 })).toBe(inVain);
+    expect(upFor(3_600_000, { result: 'start-limit-hit' })).toBe('6 starts by systemd failed');
+  });
+});
+
+describe('the next steps', () => {
+  const broken = (facts: Partial<UnitFacts>, text = ''): World => {
+    const down = rounds(rounds(worldOf(3), 3), 3, silentOn('iam@node02'));
+    const units = down.topology.services.map(({ name }) => unit(name, name === 'iam' ? facts : {}));
+    return seen(looked(down, 'node02', units), [
+      { kind: 'log', node: 'node02', lines: text === '' ? [] : [line(text)], dropped: 0 },
+    ]);
+  };
+  const steps = (world: World) =>
+    nextSteps({ ...world, cluster: judged(world) }).map(({ words, why, action }) => [
+      words,
+      why,
+      action?.verb,
+    ]);
+
+  test('stop the process on the port before they rerun the unit', () => {
+    expect(steps(broken(FAILED, 'bind: address already in use'))).toEqual([
+      ['stop the process on its port (ss -ltnp): iam@node02', 'another process uses its port', undefined],
+      ['rerun iam on node02', 'failed, exit 1', 'rerun'],
+    ]);
+  });
+
+  test('leave the start to systemd while it retries a unit whose port is in use', () => {
+    const trying = { ...FAILED, active: 'activating', sub: 'auto-restart', restarts: 2 };
+    expect(steps(broken(trying, 'bind: address already in use'))).toEqual([
+      ['stop the process on its port (ss -ltnp): iam@node02', 'another process uses its port', undefined],
+    ]);
+    expect(steps(broken(trying))).toEqual([['rerun iam on node02', 'failed, exit 1', 'rerun']]);
+  });
+
+  test('begin with the mount that a stopped unit requires, which every start of it would miss again', () => {
+    const stopped = { active: 'inactive', sub: 'dead', result: 'success', inactiveEnterMs: 5000 };
+    const world = broken(stopped);
+    expect(steps(world)).toEqual([['restart iam on node02', 'stopped', 'restart']]);
+    const end = { atMs: world.nowMs, id: 7, unit: 'iam.service', result: 'dependency' };
+    const dropped = seen(world, [{ kind: 'job-end', node: 'node02', end }]);
+    expect(steps(dropped)[0]?.[0]).toMatch(/^start what it requires .*: iam@node02$/u);
+    const host = { atMs: world.nowMs, fileSystems: [], failedUnits: ['srv-db.mount', 'other.service'] };
+    const unmounted = seen(dropped, [{ kind: 'host', node: 'node02', host }]);
+    expect(steps(unmounted)).toEqual([
+      ['repair srv-db.mount (systemctl status): iam@node02', expect.any(String), undefined],
+      ['restart iam on node02', 'stopped', 'restart'],
+    ]);
+    expect(judged(unmounted).headline.sentence).toBe(
+      'IAM is down on node02: a requirement failed, perhaps srv-db.mount.',
+    );
+    const state = { ...unmounted, cluster: judged(unmounted) };
+    const plan = planRestart({ ...state, instance: 'iam@node02', sudo: true });
+    expect(saferThan(plan, state.cluster, state.facts)).toMatch(/^repair srv-db\.mount .* first: /u);
+    const later = seen(unmounted, [
+      { kind: 'job-end', node: 'node02', end: { ...end, id: 8, result: 'done' } },
+    ]);
+    expect(judged(later).headline.sentence).toBe('IAM is down on node02: stopped.');
+  });
+
+  test('name the mount also if another unit of the node was stopped by hand', () => {
+    const world = rounds(worldOf(3), 3);
+    const stopped = ['novanet', 'fiberlb', 'lightningstor'];
+    const dead = { active: 'inactive', sub: 'dead', inactiveEnterMs: 5000 };
+    const units = world.topology.services.map(({ name }) => unit(name, stopped.includes(name) ? dead : {}));
+    const silent = rounds(world, 3, silentOn(...stopped.map((name) => `${name}@node02`)));
+    const host = { atMs: silent.nowMs, fileSystems: [], failedUnits: ['srv-db.mount'] };
+    const end = { atMs: silent.nowMs, id: 7, result: 'dependency' };
+    const down = seen(looked(silent, 'node02', units), [
+      { kind: 'host', node: 'node02', host },
+      { kind: 'job-end', node: 'node02', end: { ...end, unit: 'fiberlb.service' } },
+      { kind: 'job-end', node: 'node02', end: { ...end, unit: 'lightningstor.service' } },
+    ]);
+    expect(judged(down).causes.map(({ subjects, obstacle }) => [subjects, obstacle])).toEqual([
+      [['novanet@node02'], undefined],
+      [['fiberlb@node02', 'lightningstor@node02'], 'a requirement failed, perhaps srv-db.mount'],
+    ]);
+  });
+
+  test('begin with the mount also if a bring-up starts the unit with others, and its question names it', () => {
+    const world = rounds(worldOf(3), 3);
+    const gone = { active: 'inactive', sub: 'dead', activeExitMs: 800_000, inactiveEnterMs: 800_000 };
+    const facts: Readonly<Record<string, Partial<UnitFacts>>> = {
+      chainfire: { activeExitMs: 800_000, inactiveEnterMs: 800_000, activeEnterMs: 900_000 },
+      flaredb: gone,
+      novanet: { ...gone, activeExitMs: 1, inactiveEnterMs: 1 },
+    };
+    const units = world.topology.services.map(({ name }) => unit(name, facts[name] ?? {}));
+    const down = looked(rounds(world, 3, silentOn('flaredb@node02', 'novanet@node02')), 'node02', units);
+    expect(steps(down).map(([words]) => words)).toEqual(['bring up node02']);
+    const host = { atMs: down.nowMs, fileSystems: [], failedUnits: ['srv-db.mount'] };
+    const end = { atMs: down.nowMs, id: 7, unit: 'novanet.service', result: 'dependency' };
+    const unmounted = seen(down, [
+      { kind: 'host', node: 'node02', host },
+      { kind: 'job-end', node: 'node02', end },
+    ]);
+    const why = 'a requirement failed, perhaps srv-db.mount';
+    expect(steps(unmounted)).toEqual([
+      ['repair srv-db.mount (systemctl status): novanet@node02', why, undefined],
+      ['bring up node02', 'starts flaredb, novanet', 'bring-up'],
+    ]);
+    const cluster = judged(unmounted);
+    const target = { kind: 'node', node: 'node02' } as const;
+    const plan = planAction({ ...unmounted, cluster, verb: 'bring-up', target, sudo: true });
+    expect(saferThan(plan, cluster, unmounted.facts)).toBe(
+      `repair srv-db.mount (systemctl status) first: ${why}`,
+    );
+  });
+
+  test('begin with the log when six starts by systemd have failed', () => {
+    expect(steps(broken({ ...FAILED, restarts: 5 }))[0]).toEqual([
+      'read its log: iam@node02',
+      '6 starts by systemd failed, exit 1',
+      undefined,
+    ]);
+  });
+});

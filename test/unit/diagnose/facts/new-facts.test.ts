@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { nodesWithNewFacts } from '../../../../src/diagnose/facts/new-facts.ts';
+import type { ClusterFacts } from '../../../../src/model/cluster.ts';
+import { fail, looked, rounds, seen, unit, worldOf } from '../world.ts';
+
+const world = rounds(worldOf(3), 1);
+const { facts, inventory, targets, nowMs } = world;
+const newsIn = (next: ClusterFacts): readonly string[] =>
+  [...nodesWithNewFacts(inventory, facts, next)].sort();
+
+test('equal facts mark no node as changed', () => {
+  expect(newsIn(facts)).toEqual([]);
+  expect(newsIn({ ...facts, checks: new Map(facts.checks), links: new Map(facts.links) })).toEqual([]);
+});
+
+test('a new poll, snapshot, link state or clock reading marks its node as changed', () => {
+  const [target] = targets.filter(({ node }) => node === 'node02');
+  if (target === undefined) throw new Error('no target');
+  const probed = seen(world, [{ kind: 'probe', check: target.id, result: fail(nowMs, 'refused') }]);
+  expect(newsIn(probed.facts)).toEqual(['node02']);
+  expect(newsIn(looked(world, 'node03', [unit('iam')]).facts)).toEqual(['node03']);
+  const linked = seen(world, [{ kind: 'link', node: 'node01', link: { state: 'up', sinceMs: nowMs } }]);
+  expect(newsIn(linked.facts)).toEqual(['node01']);
+  expect(newsIn({ ...facts, clocks: new Map([['node03', []]]) })).toEqual(['node03']);
+});
+
+test('an added or removed check marks its node as changed, and a new order marks all nodes', () => {
+  const some = new Map([...facts.checks].filter(([, { target }]) => target.id !== targets.at(-1)?.id));
+  expect(newsIn({ ...facts, checks: some })).toEqual(['node03']);
+  expect([...nodesWithNewFacts(inventory, { ...facts, checks: some }, facts)]).toEqual(['node03']);
+  const turned = new Map([...facts.checks].toReversed());
+  expect(newsIn({ ...facts, checks: turned })).toEqual(['node01', 'node02', 'node03']);
+});
+
+test('a new start time of the polls marks every node as changed', () => {
+  expect(newsIn({ ...facts, startedAtMs: facts.startedAtMs - 1 })).toEqual(['node01', 'node02', 'node03']);
+});

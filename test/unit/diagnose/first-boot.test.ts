@@ -1,0 +1,123 @@
+/** Simulates whole first boots, polled at random intervals. No verdict on the way may be a fault. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { World as Simulation } from '../../../src/demo/sim/world.ts';
+import type { JsonScalar } from '../../../src/model/checks/http.ts';
+import type { ClusterState } from '../../../src/model/cluster.ts';
+import type { CheckTarget, ClusterNode } from '../../../src/model/inventory.ts';
+import type { Observation, ProbeResult } from '../../../src/model/observation.ts';
+import { watchedUnits } from '../../../src/model/topology/graph.ts';
+import { parseSnapshot, snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
+import { cases, enough } from '../../helpers/cases.ts';
+import { run } from '../demo/shells.ts';
+import { worldOf as simulationOf } from '../demo/worlds.ts';
+import { fail, judged, pass, START, seen, sick, worldOf } from './world.ts';
+
+const probed = (simulation: Simulation, target: CheckTarget, atMs: number): ProbeResult => {
+  const { node, service, spec } = target;
+  if (simulation.endpoint(node, service).kind !== 'open') return fail(atMs, 'refused');
+  if (spec.kind !== 'https' || spec.body?.kind !== 'json') return pass(target, atMs);
+  const { status, body } = simulation.answer(node, service, spec);
+  const json = JSON.parse(body) as Record<string, JsonScalar>;
+  return spec.status.includes(status) ? pass(target, atMs, json) : sick(atMs, json, status);
+};
+
+const looked = (simulation: Simulation, node: ClusterNode, atMs: number): Observation[] => {
+  const { name } = node;
+  if (simulation.node(name)?.power !== 'up') {
+    const failure = { kind: 'refused', detail: 'Connection refused', remedy: '' } as const;
+    return [{ kind: 'link', node: name, link: { state: 'failed', sinceMs: atMs, failure } }];
+  }
+  const units = watchedUnits(simulation.topology, node);
+  const parsed = parseSnapshot(run(simulation, name, snapshotCommand(units)).out, units, atMs);
+  if (!parsed.ok) throw new Error(parsed.detail);
+  return [
+    { kind: 'link', node: name, link: { state: 'up', sinceMs: atMs } },
+    { kind: 'units', node: name, snapshot: parsed.snapshot },
+  ];
+};
+
+type Course = {
+  readonly seed: number;
+  readonly nodes: number;
+  readonly speed: number;
+  /** World time at which the console starts, ms. */
+  readonly fromMs: number;
+  /** The pauses between polls, as shares of the longest pause; used in turn. */
+  readonly pauses: readonly number[];
+};
+
+const STEP_MS = 250;
+const SNAPSHOT_MS = 2000;
+/** The longest interval between two polls of a failing check. */
+const BACKOFF_MS = 15_000;
+
+/** Returns every judgement of a first boot until the cluster is healthy. The course sets the poll intervals. */
+const watched = ({ seed, nodes, speed, fromMs, pauses }: Course): ClusterState[] => {
+  const simulation = simulationOf('first-boot', { nodes, seed });
+  let world = worldOf(nodes);
+  const due = new Map<string, number>();
+  let turn = 0;
+  const pause = (longestMs: number): number => {
+    turn += 1;
+    return 200 + (pauses[turn % pauses.length] ?? 1) * longestMs;
+  };
+  const isDue = (id: string, atMs: number): boolean => (due.get(id) ?? 0) <= atMs;
+  const states: ClusterState[] = [];
+  for (let passedMs = STEP_MS; passedMs < 300_000; passedMs += STEP_MS) {
+    const nowMs = START + passedMs;
+    simulation.advance(fromMs + passedMs * speed);
+    const observations: Observation[] = [];
+    for (const node of world.inventory.nodes) {
+      if (!isDue(node.name, nowMs)) continue;
+      observations.push(...looked(simulation, node, nowMs));
+      due.set(node.name, nowMs + pause(SNAPSHOT_MS));
+    }
+    for (const target of world.targets) {
+      if (!isDue(target.id, nowMs)) continue;
+      const result = probed(simulation, target, nowMs);
+      observations.push({ kind: 'probe', check: target.id, result });
+      due.set(target.id, nowMs + pause(result.ok ? SNAPSHOT_MS : BACKOFF_MS));
+    }
+    world = seen({ ...world, nowMs }, observations);
+    const state = judged(world);
+    world = { ...world, previous: state };
+    states.push(state);
+    if (state.verdict === 'ok') return states;
+  }
+  throw new Error(`never well: ${states.at(-1)?.headline.sentence}`);
+};
+
+const courses: fc.Arbitrary<Course> = fc.record({
+  seed: fc.integer({ min: 1, max: 1000 }),
+  nodes: fc.constantFrom(1, 3, 3, 5),
+  speed: fc.constantFrom(1, 2, 4, 10),
+  fromMs: fc.integer({ min: 0, max: 30_000 }),
+  pauses: fc.array(fc.double({ min: 0, max: 1, noNaN: true }), { minLength: 1, maxLength: 40 }),
+});
+
+test('a first boot shows nothing as down, blocked or degraded, and the headline reports the progress', () => {
+  let startings = 0;
+  fc.assert(
+    fc.property(courses, (course) => {
+      for (const state of watched(course)) {
+        const { counts, headline } = state;
+        const reported = `${headline.sentence} ${headline.cause ?? ''}`;
+        expect({ down: counts.down, blocked: counts.blocked, degraded: counts.degraded }, reported).toEqual({
+          down: 0,
+          blocked: 0,
+          degraded: 0,
+        });
+        expect(['ok', 'starting', 'late', 'unknown'], reported).toContain(state.verdict);
+        for (const { quorum } of state.services.values()) expect(quorum?.standing, reported).not.toBe('lost');
+        if (state.verdict !== 'starting') continue;
+        startings += 1;
+        expect(headline.sentence).toMatch(/starting.* \d+ of \d+ instances ready\.$|may be booting/u);
+        expect(headline.cause).toMatch(/^(?:\S+ on )?node\d+.* · ./u);
+      }
+    }),
+    // A course is slow, so the same twenty run each time. Hundreds of others have been run once.
+    { numRuns: cases(20, 1), seed: 20_261_123 },
+  );
+  expect(startings).toBeGreaterThan(enough(100));
+});

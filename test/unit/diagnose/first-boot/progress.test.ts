@@ -1,0 +1,339 @@
+/** The boot progress, from the recorded output of a real systemd. */
+import { describe, expect, test } from 'vitest';
+import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
+import { entryOf, firstBoot, progressOf, shown, statesOf } from './looks.ts';
+
+const changed = (
+  snapshot: Omit<NodeUnits, 'atMs'>,
+  unit: string,
+  change: Partial<UnitFacts>,
+): Omit<NodeUnits, 'atMs'> => ({
+  ...snapshot,
+  units: snapshot.units.map((one) => (one.unit === unit ? { ...one, ...change } : one)),
+});
+
+describe('a first boot', () => {
+  test('begins with chainfire, and everything else waits for it', () => {
+    const progress = progressOf(firstBoot(1));
+    expect(progress).toMatchObject({ phase: 'booting', done: 1, total: 15, past: false });
+    expect(statesOf(progress).slice(0, 4)).toEqual([
+      'network-online done',
+      'chainfire starting',
+      'chainfire-cluster-join waiting',
+      'flaredb waiting',
+    ]);
+    expect(entryOf(progress, 'chainfire').words).toBe('starting 0:01 of 0:10');
+    expect(entryOf(progress, 'iam')).toMatchObject({
+      state: 'waiting',
+      waitsFor: 'chainfire',
+      words: 'waits for chainfire: starting 0:01 of 0:10',
+    });
+    expect(progress.heldBy?.words).toBe('chainfire on node01: starting 0:01 of 0:10');
+    // Remaining seconds: chainfire 8.8, flaredb 15, plasmavmc 10, k8shost 15. iam delays no other unit.
+    expect((progress.etaMs ?? 0) / 1000).toBeCloseTo(48.8, 1);
+  });
+
+  test('counts its times from the start of the chain, by the clock of the node', () => {
+    const progress = progressOf(firstBoot(6));
+    const chainfire = entryOf(progress, 'chainfire');
+    expect(chainfire).toMatchObject({ state: 'done', beginMs: 0, documentedMs: 10_000, words: '0:10' });
+    expect(chainfire.endMs).toBeCloseTo(10_112.84, 1);
+    expect(entryOf(progress, 'flaredb')).toMatchObject({
+      state: 'starting',
+      words: 'starting 0:04 of 0:15',
+      expected: { endMs: expect.closeTo(25_126, -2) as number },
+    });
+    expect(progress.nodes[0]?.elapsedMs).toBeCloseTo(14_702, 0);
+  });
+
+  test('never loses progress from one snapshot to the next', () => {
+    const done = Array.from({ length: 12 }, (_, index) => progressOf(firstBoot(index + 1)).done);
+    expect(done).toEqual(done.toSorted((a, b) => a - b));
+    expect(done[0]).toBe(1);
+    expect(done.at(-1)).toBe(12);
+  });
+
+  test('names a queued job that is not a start', () => {
+    const snapshot = firstBoot(6);
+    const id = snapshot.units.find(({ unit }) => unit === 'k8shost.service')?.job ?? 0;
+    const queued = (type: string, unit = 'k8shost.service'): string => {
+      const progress = progressOf({ ...snapshot, jobs: [{ id, unit, type, state: 'waiting' }] });
+      const { state, words } = entryOf(progress, 'k8shost');
+      return `${state}: ${words}`;
+    };
+    const waits = queued('start');
+    expect(waits).toMatch(/^waiting: waits for flaredb/u);
+    expect(queued('stop')).toBe('waiting: is to stop');
+    // A job with this id that belongs to another unit is ignored.
+    expect(queued('stop', 'other.service')).toBe(waits);
+  });
+
+  test('names a unit that has no job because its start was cancelled', () => {
+    const booting = progressOf(firstBoot(6));
+    expect(entryOf(booting, 'novanet')).toMatchObject({ state: 'waiting', words: 'has no job' });
+    const over = progressOf({ ...firstBoot(12), systemState: 'running' });
+    expect(over.phase).toBe('unfinished');
+    expect(entryOf(over, 'novanet')).toMatchObject({ state: 'left-behind' });
+    expect(over.etaMs).toBeUndefined();
+    expect(over.heldBy?.words).toBe('novanet on node01: down, and nothing will start it');
+  });
+
+  test('does not wait for a service that systemd skipped', () => {
+    const skipped = { active: 'inactive', sub: 'dead', job: 0, condition: false, conditionMs: 1_350_000 };
+    const progress = progressOf(changed(firstBoot(6), 'flaredb.service', skipped));
+    expect(entryOf(progress, 'flaredb').state).toBe('left-behind');
+    expect(entryOf(progress, 'plasmavmc').waitsFor).toBeUndefined();
+  });
+
+  test('is not late before twice the documented time', () => {
+    const snapshot = firstBoot(1);
+    const at = (seconds: number) =>
+      entryOf(progressOf({ ...snapshot, monotonicMs: 1_340_798 + seconds * 1000 }), 'chainfire');
+    expect(at(19.9)).toMatchObject({ state: 'starting', words: 'starting 0:19 of 0:10' });
+    expect(at(20.1)).toMatchObject({ state: 'late', words: 'late 0:20 of 0:10' });
+    // A unit over its documented time counts as 1 s. Then follow flaredb 15, plasmavmc 10, k8shost 15.
+    expect(progressOf({ ...snapshot, monotonicMs: 1_360_000 }).etaMs).toBe(41_000);
+  });
+
+  test('marks the node that is last', () => {
+    const snapshot = firstBoot(2);
+    const ahead = { ...snapshot, monotonicMs: (snapshot.monotonicMs ?? 0) + 1000 };
+    const { nodes } = progressOf(ahead, snapshot, firstBoot(1));
+    expect(nodes.map(({ last }) => last)).toEqual([false, false, true]);
+  });
+});
+
+describe('a failed boot entry', () => {
+  const [join, flaredbJoin] = shown('join-fail-state.out');
+  /** A finished boot in which chainfire cannot join: systemd reports running and has no jobs left. */
+  const over = {
+    monotonicMs: 1_368_000,
+    systemState: 'running',
+    units: firstBoot(12).units.map((unit) =>
+      unit.unit === 'chainfire-cluster-join.service'
+        ? { ...unit, ...join, stateChangeMs: 1_365_000, restartMs: 10_000 }
+        : unit.unit === 'flaredb-cluster-join.service'
+          ? { ...unit, ...flaredbJoin }
+          : unit.unit === 'novanet.service' || unit.unit === 'cluster-health-check.service'
+            ? {
+                ...unit,
+                active: 'active',
+                sub: 'running',
+                inactiveExitMs: 1_366_000,
+                activeEnterMs: 1_367_000,
+              }
+            : unit,
+    ),
+  };
+
+  test('stays failed while systemd retries it, and the steps that require it are not started', () => {
+    const progress = progressOf(over);
+    expect(progress.phase).toBe('unfinished');
+    expect(entryOf(progress, 'chainfire-cluster-join')).toMatchObject({
+      state: 'failed',
+      words: 'exit 1, next in 7 s',
+    });
+    expect(entryOf(progress, 'flaredb-cluster-join')).toMatchObject({ state: 'left-behind' });
+    expect(entryOf(progress, 'ready')).toMatchObject({
+      state: 'waiting',
+      words: 'waits for chainfire-cluster-join: exit 1, next in 7 s',
+    });
+    expect(progress.heldBy).toEqual({
+      node: 'node01',
+      unit: 'chainfire-cluster-join.service',
+      words: 'chainfire-cluster-join on node01: exit 1, next in 7 s',
+    });
+    expect(progress.etaMs).toBeUndefined();
+    expect(progress.nodes[0]?.remainingMs).toBeUndefined();
+  });
+
+  test('counts its restarts, also during the next start', () => {
+    const unit = 'chainfire-cluster-join.service';
+    expect(entryOf(progressOf(changed(over, unit, { restarts: 3 })), 'chainfire-cluster-join').words).toBe(
+      'exit 1, 3 restarts, next in 7 s',
+    );
+    const trying = changed(over, unit, { sub: 'start', result: 'success', restarts: 2, job: 90 });
+    expect(entryOf(progressOf(trying), 'chainfire-cluster-join')).toMatchObject({
+      state: 'failed',
+      words: 'keeps restarting, 2 restarts',
+    });
+    const failed = changed(over, unit, { active: 'failed', sub: 'failed', restarts: 5 });
+    expect(entryOf(progressOf(failed), 'chainfire-cluster-join').words).toBe('failed, exit 1, 5 restarts');
+  });
+
+  test('is named as the reason for the delay before an entry that is only slow', () => {
+    const progress = progressOf(firstBoot(6), over);
+    expect(progress.phase).toBe('booting');
+    expect(progress.heldBy?.node).toBe('node02');
+    expect(progress.etaMs).toBeUndefined();
+  });
+
+  test('is a service without a unit, whereas a step without a unit is left out', () => {
+    const gone = { load: 'not-found', active: 'inactive', sub: 'dead' } as const;
+    const snapshot = changed(
+      changed(firstBoot(12), 'k8shost.service', gone),
+      'iam-initial-setup.service',
+      gone,
+    );
+    const progress = progressOf(snapshot);
+    expect(entryOf(progress, 'k8shost')).toMatchObject({ state: 'failed', words: 'no such unit' });
+    expect(statesOf(progress).some((line) => line.startsWith('iam-initial-setup'))).toBe(false);
+    expect(progress.total).toBe(14);
+    expect(progressOf(changed(firstBoot(12), 'iam-initial-setup.service', { load: 'masked' })).total).toBe(
+      14,
+    );
+  });
+});
+
+describe('a finished boot', () => {
+  const ready = {
+    monotonicMs: 1_368_000,
+    systemState: 'running',
+    units: firstBoot(12).units.map((unit) =>
+      unit.active === 'active'
+        ? unit
+        : {
+            ...unit,
+            active: 'active',
+            sub: 'exited',
+            inactiveExitMs: 1_365_300,
+            activeEnterMs: 1_366_300,
+            job: 0,
+          },
+    ),
+  };
+  const HOUR = 3_600_000;
+
+  test('reports its duration, the slowest entry and the deviation from the documented times', () => {
+    const progress = progressOf(ready);
+    expect(progress).toMatchObject({ phase: 'ready', done: 15, total: 15, past: false });
+    expect(progress.tookMs).toBeCloseTo(25_502, 0);
+    expect(progress.slowest).toMatchObject({ name: 'chainfire', node: 'node01', documentedMs: 10_000 });
+    const rows = new Map(progress.drift.map((row) => [row.name, row]));
+    expect(rows.get('flaredb')).toMatchObject({ documentedMs: 15_000, nodes: 1, done: 1 });
+    expect(rows.get('flaredb')?.slowest?.tookMs).toBeCloseTo(5148, -2);
+    // A unit of Type=simple is active as soon as it is executed: systemd does not know how long its start took.
+    expect(rows.get('iam')?.slowest).toBeUndefined();
+    expect(progress.heldBy).toBeUndefined();
+    expect(progress.etaMs).toBeUndefined();
+  });
+
+  /** Inactive: systemd skipped the start in this boot. */
+  const skipped: Partial<UnitFacts> = {
+    active: 'inactive',
+    sub: 'dead',
+    inactiveExitMs: undefined,
+    activeEnterMs: undefined,
+    condition: false,
+    conditionMs: 1_365_000,
+  };
+  const STEPS = [
+    'chainfire-cluster-join',
+    'flaredb-cluster-join',
+    'iam-initial-setup',
+    'cluster-health-check',
+  ];
+  const later = STEPS.reduce<Omit<NodeUnits, 'atMs'>>(
+    (snapshot, step) => changed(snapshot, `${step}.service`, skipped),
+    ready,
+  );
+
+  test('is complete when the first-boot steps have an unmet Condition, as in every later boot', () => {
+    const progress = progressOf(later);
+    expect(progress).toMatchObject({ phase: 'ready', done: 15, total: 15 });
+    expect(entryOf(progress, 'iam-initial-setup')).toMatchObject({
+      state: 'done',
+      words: 'not needed: its condition is not met',
+    });
+  });
+
+  test('is not complete when systemd skipped a service, or a step with an unmet Assert', () => {
+    const progress = progressOf(
+      changed(changed(later, 'k8shost.service', skipped), 'iam-initial-setup.service', {
+        condition: true,
+        assertion: false,
+      }),
+    );
+    expect(progress).toMatchObject({ phase: 'unfinished', done: 12 });
+    expect(entryOf(progress, 'k8shost').words).toBe(
+      'systemd skipped its start: a Condition of the unit was not met',
+    );
+    expect(entryOf(progress, 'iam-initial-setup').words).toMatch(/: an Assert of the unit was not met$/u);
+  });
+
+  test('counts as past when it ended an hour before the snapshot', () => {
+    expect(progressOf({ ...ready, monotonicMs: 1_368_000 + HOUR }).past).toBe(true);
+    expect(progressOf({ ...ready, monotonicMs: 1_368_000 + HOUR }).phase).toBe('ready');
+  });
+
+  test('does not begin again when services are restarted days later', () => {
+    const later = 1_368_000 + 48 * HOUR;
+    const again = { inactiveEnterMs: later - 20_000, inactiveExitMs: later - 19_000 };
+    const restarted = ['chainfire.service', 'flaredb.service'].reduce<Omit<NodeUnits, 'atMs'>>(
+      (snapshot, unit) => changed(snapshot, unit, { ...again, activeEnterMs: later - 9000 }),
+      { ...ready, monotonicMs: later },
+    );
+    const progress = progressOf(restarted);
+    expect(progress).toMatchObject({ phase: 'ready', past: true });
+    expect(entryOf(progress, 'flaredb')).toMatchObject({ state: 'done', words: 'started again since' });
+    expect(entryOf(progress, 'flaredb').elapsedMs).toBeUndefined();
+    // The first starts of the other units still date the boot, apart from the time that chainfire took.
+    expect(progress.nodes[0]?.elapsedMs).toBeGreaterThan(48 * HOUR);
+  });
+
+  test('marks the units that an operator stopped as left-behind', () => {
+    const stopped = { monotonicMs: 1_000_000, systemState: 'running', units: shown('show-after-stop.out') };
+    const progress = progressOf(stopped);
+    expect(statesOf(progress).filter((line) => line.endsWith('left-behind'))).toEqual([
+      'chainfire left-behind',
+      'chainfire-cluster-join left-behind',
+      'flaredb left-behind',
+      'flaredb-cluster-join left-behind',
+      'iam left-behind',
+      'iam-initial-setup left-behind',
+    ]);
+    expect(entryOf(progress, 'k8shost').state).toBe('done');
+  });
+
+  test('is not compared with the newer boot of another node', () => {
+    const old = { ...ready, monotonicMs: 1_368_000 + HOUR };
+    const [first, second] = progressOf(old, firstBoot(6)).nodes;
+    expect(first?.earlier).toBe(true);
+    expect(second?.earlier).toBe(false);
+  });
+});
+
+describe('a unit that something else starts', () => {
+  const units = firstBoot(12).units.map((one) => ({ ...one, active: 'active', sub: 'running', job: 0 }));
+  const over = { monotonicMs: 1_400_000, systemState: 'running', units };
+  const idle = { active: 'inactive', sub: 'dead' };
+
+  test.each([idle, { active: 'activating', sub: 'start', job: 7 }])(
+    'is no step as the job of a timer: %j',
+    (now) => {
+      const job = { ...now, type: 'oneshot', triggers: [{ unit: 'novanet.timer' }] };
+      expect(progressOf(changed(over, 'novanet.service', job))).toMatchObject({ phase: 'ready', total: 14 });
+    },
+  );
+
+  test('is done while its socket listens, and left behind without one', () => {
+    const onCall = { ...idle, triggers: [{ unit: 'novanet.socket' }] };
+    expect(progressOf(changed(over, 'novanet.service', onCall)).phase).toBe('ready');
+    expect(progressOf(changed(over, 'novanet.service', idle)).phase).toBe('unfinished');
+  });
+});
+
+describe('nodes without data', () => {
+  test('are unknown, and the progress is empty until one node has data', () => {
+    const progress = progressOf(undefined, undefined);
+    expect(progress).toMatchObject({ phase: 'unseen', done: 0, total: 30 });
+    expect(statesOf(progress).every((line) => line.endsWith(' unknown'))).toBe(true);
+    expect(progress.heldBy).toBeUndefined();
+  });
+
+  test('count as unfinished', () => {
+    const progress = progressOf(firstBoot(12), undefined);
+    expect(progress.total).toBe(30);
+    expect(progress.nodes[1]).toMatchObject({ seen: false, done: 0 });
+  });
+});

@@ -1,0 +1,141 @@
+/** A node that cannot be read, and a failed unit beside the services, are never green. */
+import { describe, expect, test } from 'vitest';
+import { NOTHING_YET } from '../../../../src/config/discovery/describe.ts';
+import { emptyFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
+import { NOTHING_TOLD, nextAlert } from '../../../../src/diagnose/headline/alert.ts';
+import { waitState } from '../../../../src/diagnose/wait/state.ts';
+import { FAILED_UNITS_KEPT } from '../../../../src/model/host.ts';
+import type { SshFailureKind } from '../../../../src/model/observation.ts';
+import { judged, later, looked, rounds, START, seen, unit, type World, worldOf } from '../world.ts';
+
+const sshFails = (world: World, kind: SshFailureKind, ...nodes: readonly string[]): World => {
+  const failure = { kind, detail: 'what ssh said', remedy: 'what to do' };
+  const link = { state: 'failed', sinceMs: world.nowMs, failure } as const;
+  return seen(
+    world,
+    nodes.map((node) => ({ kind: 'link', node, link })),
+  );
+};
+
+/** Whether anybody is paged if it stays like this. */
+const pages = (world: World): boolean => {
+  const { told, alert } = nextAlert(NOTHING_TOLD, judged(world));
+  return (alert ?? nextAlert(told, judged(later(world, 5000))).alert) !== undefined;
+};
+
+describe('before any service is known', () => {
+  const unread = (kind: SshFailureKind): World =>
+    sshFails(worldOf(2, [], NOTHING_YET.topology), kind, 'node01', 'node02');
+
+  test('the headline is that no node can be read, with the words of ssh and the remedy', () => {
+    expect(judged(unread('auth')).headline).toEqual({
+      verdict: 'unknown',
+      sentence: 'No node can be read over ssh: login refused.',
+      cause: 'node01 · what ssh said',
+      remedy: 'what to do',
+    });
+  });
+
+  test.each(['auth', 'timeout', 'refused', 'dns'] as const)('%s pages nobody', (kind) => {
+    expect(judged(unread(kind)).headline.sentence).toMatch(/^No node can be read/u);
+    expect(pages(unread(kind))).toBe(false);
+  });
+});
+
+describe('a node of which no service was found', () => {
+  const base = worldOf(2, ['chainfire'], { ...worldOf().topology, isFound: true });
+  const head = { name: 'head', address: '10.0.0.9', ssh: 'head', services: [], ports: new Map(), tags: [] };
+  const inventory = { ...base.inventory, nodes: [...base.inventory.nodes, head] };
+  const world = rounds({ ...base, inventory, facts: emptyFacts(base.targets, inventory.nodes, START) }, 3);
+
+  test('is unreachable if ssh gets no answer, and what users lose is not known', () => {
+    const dead = sshFails(world, 'timeout', 'head');
+    expect(judged(dead).headline).toMatchObject({
+      verdict: 'degraded',
+      sentence: 'head is unreachable. Quorum holds, 2 of 3.',
+      users: 'It is not known what ran there, nor what users lose.',
+    });
+    expect(pages(dead)).toBe(true);
+  });
+
+  test('is unknown if it refuses the login', () => {
+    expect(judged(sshFails(world, 'auth', 'head')).headline).toMatchObject({
+      verdict: 'unknown',
+      sentence: 'head cannot be read over ssh: login refused.',
+    });
+  });
+
+  test('is unknown until its systemd has answered', () => {
+    const up = seen(world, [{ kind: 'link', node: 'head', link: { state: 'up', sinceMs: world.nowMs } }]);
+    expect(judged(up).headline).toEqual({
+      verdict: 'unknown',
+      sentence: 'It is not known yet what runs on head.',
+    });
+    expect(judged(looked(up, 'head', [])).headline.verdict).toBe('ok');
+  });
+
+  test('is unknown if its systemd answers, but the search could not use what it told', () => {
+    const topology = { ...world.topology, unreadNodes: ['head'], missing: 'the services of head' };
+    expect(judged(looked({ ...world, topology }, 'head', [])).headline).toEqual({
+      verdict: 'unknown',
+      sentence: 'It is not known yet what runs on head.',
+      cause: 'not found: the services of head',
+    });
+  });
+});
+
+describe('a failed unit beside healthy services', () => {
+  const healthy = looked(rounds(worldOf(3), 3), 'node02', [unit('iam')]);
+  const failedOn = (world: World, ...failedUnits: readonly string[]): World =>
+    seen(world, [
+      { kind: 'host', node: 'node02', host: { atMs: world.nowMs, fileSystems: [], failedUnits } },
+    ]);
+
+  test('is named in a headline that is not green', () => {
+    const { headline, nodes } = judged(failedOn(healthy, 'slurmctld.service'));
+    expect(headline).toMatchObject({ verdict: 'degraded', sentence: 'slurmctld has failed on node02.' });
+    expect(nodes.get('node02')).toMatchObject({ verdict: 'degraded', failedUnits: ['slurmctld.service'] });
+    expect(judged(failedOn(healthy, 'a.service', 'srv.mount')).headline.sentence).toBe(
+      '2 units have failed on node02: a, srv.mount.',
+    );
+  });
+
+  test('is a warning: it pages nobody and holds up no wait', () => {
+    const world = failedOn(healthy, 'slurmctld.service');
+    expect(pages(world)).toBe(false);
+    const { outcome } = waitState({ ...world, cluster: judged(world) }, { kind: 'healthy' }, new Map());
+    expect(outcome.kind).toBe('holds');
+  });
+
+  test('can be left out by name or by pattern', () => {
+    const options = { ...healthy.options, ignoredUnits: ['a.service', 'session-*.scope'] };
+    const verdictWith = (...units: readonly string[]) =>
+      judged(failedOn({ ...healthy, options }, ...units)).headline.verdict;
+    expect(verdictWith('a.service', 'session-7.scope')).toBe('ok');
+    expect(verdictWith('a.service', 'b.service')).toBe('degraded');
+  });
+
+  test('is not green while only systemd has said that there is one, whatever an older list says', () => {
+    const snapshot = { atMs: healthy.nowMs, monotonicMs: 1, systemState: 'degraded', units: [] };
+    for (const world of [healthy, failedOn(healthy)])
+      expect(judged(seen(world, [{ kind: 'units', node: 'node02', snapshot }])).headline).toMatchObject({
+        verdict: 'unknown',
+        sentence: 'systemd reports a failed unit on node02. Asking which …',
+      });
+  });
+
+  test('may be behind the end of a list that is full of ignored ones', () => {
+    const options = { ...healthy.options, ignoredUnits: ['session-*.scope'] };
+    const scopes = Array.from({ length: FAILED_UNITS_KEPT }, (_, index) => `session-${index}.scope`);
+    expect(judged(failedOn({ ...healthy, options }, ...scopes)).headline.verdict).toBe('unknown');
+  });
+
+  test('may be the unit of a service whose port something else answers', () => {
+    const world = looked(healthy, 'node02', [unit('iam', { active: 'failed', sub: 'failed' })]);
+    expect(judged(world).headline.verdict).not.toBe('ok');
+  });
+
+  test('is not a service that has recovered since the host was asked', () => {
+    expect(judged(failedOn(healthy, 'iam.service')).headline.verdict).toBe('ok');
+  });
+});

@@ -1,0 +1,443 @@
+import { describe, expect, test } from 'vitest';
+import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import { votesNeeded } from '../../../../src/diagnose/health/quorum.ts';
+import type { JsonScalar } from '../../../../src/model/checks/http.ts';
+import type { QuorumState, ServiceState } from '../../../../src/model/cluster.ts';
+import type { CheckTarget } from '../../../../src/model/inventory.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import type { Topology } from '../../../../src/model/topology.ts';
+import { saying } from '../../../helpers/saying.ts';
+import {
+  fail,
+  judged,
+  later,
+  looked,
+  pass,
+  round,
+  rounds,
+  sick,
+  unit,
+  type World,
+  worldOf,
+} from '../world.ts';
+
+type Roles = Readonly<Record<string, 'leader' | 'follower' | 'candidate' | 'learner' | 'dark' | 'silent'>>;
+
+/** Makes the chainfire members answer with these roles (node → role). */
+const roles =
+  (said: Roles, extra: Readonly<Record<string, JsonScalar>> = {}) =>
+  (target: CheckTarget, atMs: number) => {
+    const role = said[target.node];
+    if (role === 'dark') return fail(atMs, 'timeout');
+    if (target.service !== 'chainfire' || role === undefined) return undefined;
+    if (role === 'silent') return fail(atMs, 'refused');
+    if (role === 'candidate')
+      return sick(atMs, { status: 'degraded', raft: role, cluster_size: 3, ...extra });
+    return pass(target, atMs, { raft: role, ...extra });
+  };
+
+const chainfire = (world: World): ServiceState & { readonly quorum: QuorumState } => {
+  const state = judged(world).services.get('chainfire');
+  if (state?.quorum === undefined) throw new Error('no quorum');
+  return { ...state, quorum: state.quorum };
+};
+const healthy = (nodes = 3): World => rounds(worldOf(nodes), 3);
+
+test('votes needed are a majority of the expected size', () => {
+  expect([1, 2, 3, 4, 5, 7].map(votesNeeded)).toEqual([1, 2, 2, 3, 3, 4]);
+});
+
+describe('a quorum that holds', () => {
+  test('has all members and one leader', () => {
+    const state = chainfire(healthy());
+    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3/3 leader node01') });
+    expect(state.quorum).toEqual({
+      service: 'chainfire',
+      members: ['node01', 'node02', 'node03'],
+      expected: 3,
+      needed: 2,
+      votes: 3,
+      standing: 'held',
+      everHeld: true,
+      leader: 'node01',
+      faults: [],
+    });
+  });
+
+  test('is degraded when a member is missing, and shows the count', () => {
+    const state = chainfire(rounds(healthy(), 2, roles({ node03: 'silent' })));
+    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2/3 leader node01') });
+    expect(state.quorum).toMatchObject({ standing: 'held', votes: 2 });
+  });
+
+  test('loses the vote of a member on an unreachable node', () => {
+    const state = chainfire(rounds(healthy(), 2, roles({ node03: 'dark' })));
+    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2/3 leader node01') });
+  });
+
+  test('does not have two leaders when the leader changes between two polls', () => {
+    const moved = roles({ node01: 'leader', node02: 'leader' });
+    const world = round(healthy(), (target, atMs) =>
+      target.node === 'node01' ? undefined : moved(target, atMs),
+    );
+    // node01 was polled before node02 took over.
+    expect(chainfire(world).quorum.faults).toEqual([]);
+    expect(chainfire(world)).toMatchObject({ verdict: 'ok', reason: saying('3/3 leader node02') });
+    const settled = round(world, roles({ node01: 'follower', node02: 'leader' }));
+    expect(chainfire(settled)).toMatchObject({ verdict: 'ok', reason: saying('3/3 leader node02') });
+  });
+
+  test('survives a short election, and is lost when there is still no leader at the next poll', () => {
+    const electing = round(healthy(), roles({ node01: 'silent', node02: 'candidate', node03: 'candidate' }));
+    const first = chainfire(
+      round(electing, roles({ node01: 'silent', node02: 'candidate', node03: 'follower' })),
+    );
+    expect(first.quorum).toMatchObject({ standing: 'held', faults: [{ kind: 'no-leader' }] });
+    const stuck = rounds(electing, 2, roles({ node01: 'silent', node02: 'candidate', node03: 'candidate' }));
+    expect(chainfire(stuck)).toMatchObject({
+      verdict: 'down',
+      reason: saying('no leader 2/3'),
+      quorum: { standing: 'lost', votes: 2 },
+    });
+    expect(judged(stuck).headline.sentence).toBe('Chainfire has no leader: 2 of 3 members answer.');
+  });
+});
+
+describe('a faulty group', () => {
+  test('has two leaders once both have been polled again', () => {
+    const split = rounds(healthy(), 2, roles({ node01: 'leader', node02: 'leader', node03: 'follower' }));
+    const state = chainfire(split);
+    expect(state.quorum.faults).toEqual([{ kind: 'two-leaders', nodes: ['node01', 'node02'] }]);
+    expect(state).toMatchObject({ verdict: 'down', reason: saying('two leaders: node01, node02') });
+    expect(judged(split).headline.sentence).toBe('Chainfire has two leaders: node01 and node02.');
+  });
+
+  test("has two leaders that are degraded, while the group's other members stay ok", () => {
+    const split = rounds(healthy(), 2, roles({ node01: 'leader', node02: 'leader', node03: 'follower' }));
+    const state = judged(split);
+    const concurrent = { verdict: 'degraded', word: 'leader', reason: saying('two leaders: node01, node02') };
+    for (const node of ['node01', 'node02'] as const) {
+      expect(state.instances.get(`chainfire@${node}`)).toMatchObject({
+        ...concurrent,
+        split: 'two-leaders',
+        because: 'split:chainfire@node01',
+      });
+      expect(state.nodes.get(node)).toMatchObject({
+        verdict: 'degraded',
+        reason: saying('chainfire: two leaders: node01, node02'),
+      });
+    }
+    const others = [...state.instances.values()].filter(({ verdict }) => verdict === 'ok');
+    expect(others).toHaveLength(state.instances.size - 2);
+    expect(state.counts).toMatchObject({ ok: others.length, degraded: 2, down: 0, blocked: 0 });
+    expect(state.nodes.get('node03')?.verdict).toBe('ok');
+    // One of them becomes a follower.
+    const agreed = judged(rounds(split, 2, roles({ node02: 'follower' })));
+    expect(agreed.counts).toMatchObject({ ok: state.instances.size, degraded: 0 });
+    expect([...agreed.instances.values()].every((one) => one.split === undefined)).toBe(true);
+  });
+
+  test('has members that state different sizes', () => {
+    const disagree = (target: CheckTarget, atMs: number) =>
+      target.instance === 'chainfire@node02' ? pass(target, atMs, { cluster_size: 5 }) : undefined;
+    const first = round(healthy(), disagree);
+    // The others may say 5 as soon as they are polled again.
+    expect(chainfire(first).quorum.faults).toEqual([]);
+    const state = chainfire(round(first, disagree));
+    expect(state.quorum.faults).toMatchObject([{ kind: 'size-disagreement' }]);
+    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('sizes differ: 5, 3') });
+    const { instances, counts } = judged(round(first, disagree));
+    expect(counts).toMatchObject({ ok: instances.size - 1, degraded: 1 });
+    expect(instances.get('chainfire@node02')).toMatchObject({
+      verdict: 'degraded',
+      word: 'says 5',
+      reason: saying('says 5 members, most say 3'),
+      split: 'sizes',
+    });
+  });
+
+  test('has only followers and no leader', () => {
+    const world = rounds(healthy(), 2, roles({ node01: 'follower', node02: 'follower', node03: 'follower' }));
+    expect(chainfire(world)).toMatchObject({ verdict: 'degraded', reason: saying('no leader') });
+    expect(chainfire(world).quorum.standing).toBe('held');
+  });
+});
+
+describe('a group that is larger than the inventory', () => {
+  const beyond = (size: number, watched: number) => ({ kind: 'beyond-inventory', size, watched });
+  const five = (said: Roles = {}) => {
+    const all: Roles = { node01: 'leader', node02: 'follower', node03: 'follower', ...said };
+    return roles(all, { cluster_size: 5 });
+  };
+
+  test('needs a majority of its real size, and is not a fault', () => {
+    const state = chainfire(rounds(worldOf(3), 3, five()));
+    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3/5 leader node01') });
+    expect(state.quorum).toMatchObject({
+      expected: 5,
+      needed: 3,
+      votes: 3,
+      standing: 'held',
+      faults: [beyond(5, 3)],
+    });
+    expect(judged(rounds(worldOf(3), 3, five())).verdict).toBe('ok');
+  });
+
+  test('is healthy without a visible leader, which may be outside the inventory', () => {
+    const state = chainfire(rounds(worldOf(3), 4, five({ node01: 'follower' })));
+    expect(state).toMatchObject({ verdict: 'ok', quorum: { standing: 'held', faults: [beyond(5, 3)] } });
+    expect(chainfire(rounds(worldOf(2), 4, five())).quorum).toMatchObject({ standing: 'held', needed: 3 });
+  });
+
+  test('has an unknown quorum while members outside the inventory may hold it', () => {
+    const state = chainfire(rounds(rounds(worldOf(3), 3, five()), 3, five({ node03: 'silent' })));
+    expect(state).toMatchObject({ verdict: 'degraded', quorum: { standing: 'unknown', votes: 2 } });
+    const none = five({ node01: 'silent', node02: 'silent', node03: 'silent' });
+    expect(chainfire(rounds(rounds(worldOf(3), 3, five()), 3, none)).quorum).toMatchObject({
+      standing: 'lost',
+      expected: 5,
+      votes: 0,
+    });
+  });
+
+  test('is not assumed when only one member says so, and a smaller size is ignored', () => {
+    const one = (target: CheckTarget, atMs: number) =>
+      target.instance === 'chainfire@node02' ? pass(target, atMs, { cluster_size: 5 }) : undefined;
+    expect(chainfire(rounds(worldOf(3), 3, one)).quorum.expected).toBe(3);
+    expect(
+      chainfire(rounds(worldOf(3), 3, roles({ node01: 'leader' }, { cluster_size: 1 }))).quorum.expected,
+    ).toBe(3);
+  });
+});
+
+describe('the voters of a group', () => {
+  /** Three voters and two learners; the members state how many have a vote. */
+  const five = (said: Roles = {}, size = 3) => {
+    const voters: Roles = { node01: 'leader', node02: 'follower', node03: 'follower' };
+    return roles({ ...voters, node04: 'learner', node05: 'learner', ...said }, { cluster_size: size });
+  };
+
+  test('do not include learners, which are healthy all the same', () => {
+    const state = chainfire(rounds(worldOf(5), 3, five()));
+    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3/3 leader node01') });
+    expect(state.quorum).toMatchObject({
+      members: ['node01', 'node02', 'node03'],
+      voteless: ['node04', 'node05'],
+      expected: 3,
+      needed: 2,
+      votes: 3,
+      faults: [],
+    });
+  });
+
+  test('hold the quorum with two of three, however many learners there are', () => {
+    const two = rounds(rounds(worldOf(5), 3, five()), 3, five({ node03: 'silent' }));
+    expect(chainfire(two).quorum).toMatchObject({ standing: 'held', expected: 3, votes: 2 });
+    // The same without an earlier poll of all voters.
+    expect(chainfire(rounds(worldOf(5), 3, five({ node03: 'silent' }))).quorum).toMatchObject({
+      standing: 'held',
+      expected: 3,
+      votes: 2,
+    });
+    const one = judged(rounds(two, 3, five({ node02: 'silent', node03: 'silent' })));
+    expect(one.headline.sentence).toBe('Chainfire has lost its quorum: 1 of 3 votes, 2 needed.');
+    // Only the missing voters are causes, not the learners.
+    expect(one.causes.flatMap(({ subjects }) => subjects).toSorted()).toEqual([
+      'chainfire@node02',
+      'chainfire@node03',
+    ]);
+  });
+
+  test('the topology lists the healthy roles, by the names that the program uses', () => {
+    const wants = (...oneOf: readonly [string, ...string[]]): Topology => {
+      const known = builtinTopology();
+      const services = known.services.map((service) => ({
+        ...service,
+        checks: service.checks.map((check) =>
+          check.kind !== 'https' || check.body?.kind !== 'json'
+            ? check
+            : {
+                ...check,
+                fields: check.fields.map((field) => (field.role === 'raft' ? { ...field, oneOf } : field)),
+              },
+        ),
+      }));
+      return { ...known, services };
+    };
+    const said = (raft: string) => (target: CheckTarget, atMs: number) =>
+      target.instance === 'chainfire@node03' ? pass(target, atMs, { raft }) : undefined;
+    const member = (topology: Topology, raft: string) =>
+      judged(rounds(worldOf(3, undefined, topology), 3, said(raft))).instances.get('chainfire@node03');
+    expect(member(wants('Leader', 'Follower', 'Nonvoter'), 'nonvoter')).toMatchObject({
+      verdict: 'ok',
+      raft: 'learner',
+    });
+    expect(member(wants('leader', 'follower'), 'learner')).toMatchObject({
+      verdict: 'degraded',
+      voteless: true,
+    });
+    expect(member(builtinTopology(), 'removed')).toMatchObject({ verdict: 'degraded', voteless: true });
+  });
+
+  test('do not change when a learner goes silent', () => {
+    const known = rounds(worldOf(5), 3, five());
+    const state = judged(rounds(known, 3, five({ node05: 'silent' })));
+    expect(state.services.get('chainfire')?.quorum).toMatchObject({
+      standing: 'held',
+      expected: 3,
+      votes: 3,
+      voteless: ['node04', 'node05'],
+    });
+    expect(state.headline.users).toBe('No user impact: quorum 3 of 3.');
+    expect(
+      judged(rounds(known, 3, five({ node05: 'dark' }))).services.get('chainfire')?.quorum,
+    ).toMatchObject({ expected: 3, votes: 3 });
+  });
+
+  test('may include a member that has never answered', () => {
+    const state = chainfire(rounds(worldOf(5), 3, five({ node05: 'silent' })));
+    expect(state.quorum).toMatchObject({ standing: 'held', expected: 4, needed: 3, votes: 3 });
+  });
+
+  test('include those that are down: with two of five down, three are still needed', () => {
+    const voters: Roles = { node04: 'follower', node05: 'follower' };
+    const all = rounds(worldOf(5), 3, five(voters, 5));
+    // Some programs state only the number of members that are up.
+    const three = rounds(all, 3, five({ node04: 'silent', node05: 'silent' }, 3));
+    expect(chainfire(three).quorum).toMatchObject({ standing: 'held', expected: 5, needed: 3, votes: 3 });
+    const two = five({ node03: 'silent', node04: 'silent', node05: 'silent' }, 2);
+    expect(chainfire(rounds(three, 3, two)).quorum).toMatchObject({
+      standing: 'lost',
+      expected: 5,
+      votes: 2,
+    });
+    expect(chainfire(rounds(worldOf(5), 3, two)).quorum).toMatchObject({ standing: 'lost', expected: 5 });
+  });
+
+  test('include a promoted learner, even when it is unreachable by then', () => {
+    const before = rounds(worldOf(5), 3, five());
+    const promoted = rounds(before, 3, five({ node04: 'follower' }, 4));
+    expect(chainfire(promoted).quorum).toMatchObject({ expected: 4, needed: 3, votes: 4, faults: [] });
+    const unseen = chainfire(rounds(before, 3, five({ node04: 'dark' }, 4)));
+    expect(unseen.quorum).toMatchObject({ expected: 4, needed: 3, votes: 3, standing: 'held' });
+  });
+
+  test('may have a leader outside the inventory when the service states no group size', () => {
+    const followers = (silent?: string) => (target: CheckTarget, atMs: number) => {
+      if (target.service !== 'flaredb') return undefined;
+      return target.node === silent ? fail(atMs, 'refused') : pass(target, atMs, { raft: 'follower' });
+    };
+    const early = rounds(worldOf(2), 3, followers());
+    expect(judged(early)).toMatchObject({ verdict: 'ok', services: expect.anything() });
+    const late = rounds(early, 6, followers());
+    expect(judged(late).services.get('flaredb')).toMatchObject({
+      verdict: 'ok',
+      quorum: { standing: 'held', faults: [{ kind: 'leader-elsewhere' }] },
+    });
+    // The members outside the inventory may hold the quorum.
+    expect(judged(rounds(late, 3, followers('node02'))).services.get('flaredb')).toMatchObject({
+      verdict: 'degraded',
+      quorum: { standing: 'unknown', votes: 1 },
+    });
+  });
+});
+
+describe('a lost quorum', () => {
+  const lost = roles({ node01: 'candidate', node02: 'silent', node03: 'silent' });
+
+  test('has too few votes, although one member answers', () => {
+    const state = chainfire(rounds(healthy(), 2, lost));
+    expect(state).toMatchObject({ verdict: 'down', reason: saying('no quorum 1/3') });
+    expect(state.quorum).toMatchObject({ standing: 'lost', votes: 1, faults: [{ kind: 'no-leader' }] });
+  });
+
+  test('does not count members on unreachable nodes', () => {
+    const state = chainfire(rounds(healthy(), 2, roles({ node02: 'dark', node03: 'dark' })));
+    expect(state.quorum).toMatchObject({ standing: 'lost', votes: 1 });
+  });
+
+  test('stays lost while its members are starting', () => {
+    const world = rounds(healthy(), 2, lost);
+    const coming = unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 999_000 });
+    const state = chainfire(looked(looked(world, 'node02', [coming]), 'node03', [coming]));
+    expect(state.quorum.standing).toBe('lost');
+  });
+
+  test('is recognised in the first polls when no member is starting', () => {
+    expect(chainfire(rounds(worldOf(3), 2, lost)).quorum.standing).toBe('lost');
+  });
+});
+
+test('a clock that is set back hides neither a lost quorum nor missing data', () => {
+  const hourAgo = -3_600_000;
+  const electing = roles({ node01: 'candidate', node02: 'candidate', node03: 'candidate' });
+  const back = rounds(round(healthy(), electing, hourAgo), 2, electing);
+  expect(chainfire(back)).toMatchObject({ verdict: 'down', reason: saying('no leader') });
+  const silent = rounds(
+    round(healthy(), () => undefined, hourAgo),
+    3,
+    roles({ node01: 'silent', node02: 'silent' }),
+  );
+  expect(chainfire(silent)).toMatchObject({ verdict: 'down', reason: saying('no quorum 1/3') });
+  const followers = roles({ node01: 'follower', node02: 'follower', node03: 'follower' });
+  const leaderless = rounds(
+    round(healthy(), () => undefined, hourAgo),
+    2,
+    followers,
+  );
+  expect(chainfire(leaderless)).toMatchObject({ verdict: 'degraded', reason: saying('no leader') });
+  const blind = later(
+    round(healthy(), () => undefined, hourAgo),
+    60_000,
+  );
+  expect(judged(blind).verdict).toBe('unknown');
+});
+
+describe('a quorum that is not held', () => {
+  test('is forming, not lost, when it was never held and enough members are starting', () => {
+    const silent = roles({ node01: 'silent', node02: 'silent', node03: 'silent' });
+    const starting = unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 996_000 });
+    const boot = ['node01', 'node02', 'node03'].reduce(
+      (world, node) => looked(world, node, [starting]),
+      rounds(worldOf(3), 2, silent),
+    );
+    expect(chainfire(boot)).toMatchObject({ verdict: 'starting', reason: saying('forming 0/3') });
+    expect(judged(boot).verdict).not.toBe('down');
+  });
+
+  test('stays lost while members that have crashed are started again by systemd', () => {
+    const silent = rounds(worldOf(3), 2, roles({ node01: 'silent', node02: 'silent', node03: 'silent' }));
+    const all = (world: World, facts: Partial<UnitFacts>): World =>
+      ['node01', 'node02', 'node03'].reduce(
+        (state, node) => looked(state, node, [unit('chainfire', facts)]),
+        world,
+      );
+    const failed = all(silent, { active: 'failed', sub: 'failed', result: 'exit-code' });
+    const lost = { ...failed, previous: judged(failed) };
+    expect(chainfire(lost).quorum.standing).toBe('lost');
+    const starting = { active: 'activating', sub: 'start', inactiveExitMs: 996_000 } as const;
+    expect(chainfire(all(lost, { ...starting, restarts: 1 })).quorum.standing).toBe('lost');
+    expect(chainfire(all(lost, { ...starting, restarts: 0 })).quorum.standing).toBe('forming');
+  });
+
+  test('is lost when it was held before, also after a time without data', () => {
+    const coming = unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 996_000 });
+    const blind = later(healthy(), 60_000);
+    const back = rounds(
+      { ...blind, previous: judged(blind) },
+      2,
+      roles({ node01: 'silent', node02: 'silent', node03: 'silent' }),
+    );
+    const world = ['node01', 'node02', 'node03'].reduce((state, node) => looked(state, node, [coming]), back);
+    expect(chainfire(world).quorum.standing).toBe('lost');
+  });
+
+  test('is unknown while its members have no data', () => {
+    expect(chainfire(worldOf(3)).quorum.standing).toBe('unknown');
+    expect(chainfire(worldOf(3))).toMatchObject({ verdict: 'unknown', reason: saying('no data yet') });
+  });
+
+  test('is unknown when the data of its members is stale', () => {
+    expect(chainfire(later(healthy(), 60_000)).quorum).toMatchObject({ standing: 'unknown', votes: 0 });
+  });
+});

@@ -1,0 +1,39 @@
+/** When a node counts as silent, with checks of different intervals. */
+import { expect, it } from 'vitest';
+import { answering } from '../../../../src/diagnose/health/reachability.ts';
+import type { CheckFacts } from '../../../../src/model/cluster.ts';
+import { fail, judged, pass, seen, worldOf } from '../world.ts';
+
+const schedule = { intervalMs: 2000, timeoutMs: 1500, rise: 1, fall: 2 };
+
+/** The facts of one check of node01 after these results. */
+const after = (results: Parameters<typeof seen>[1]): CheckFacts => {
+  const world = seen(worldOf(1), results);
+  judged(world);
+  const [facts] = world.facts.checks.values();
+  if (facts === undefined) throw new Error('no check was seen');
+  return facts;
+};
+
+it('a node is silent since its first timeout, not since an earlier refusal', () => {
+  const [target] = worldOf(1).targets;
+  if (target === undefined) throw new Error('no check');
+  const probe = (result: ReturnType<typeof pass>) => ({ kind: 'probe', check: target.id, result }) as const;
+  const refusedThenSilent = after([
+    probe(fail(1000, 'refused')),
+    probe(fail(3000, 'refused')),
+    probe(fail(5000, 'timeout')),
+    probe(fail(7000, 'timeout')),
+  ]);
+  const rare = after([probe(pass(target, 4000))]);
+  const rarely = {
+    ...rare,
+    target: { ...target, spec: { ...target.spec, intervalMs: 60_000 } },
+  };
+  expect(answering([refusedThenSilent], schedule)).toMatchObject({
+    answers: false,
+    unreachableSinceMs: 5000,
+  });
+  // The rarely polled check passed before the other one went silent.
+  expect(answering([refusedThenSilent, rarely], schedule)).toMatchObject({ answers: false });
+});

@@ -1,0 +1,116 @@
+/** The verdict of a service of which some members are down, unreachable or blocked. */
+import { describe, expect, test } from 'vitest';
+import { judgeService } from '../../../../src/diagnose/health/rollup.ts';
+import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import { saying } from '../../../helpers/saying.ts';
+import { type Answers, fail, judged, rounds, silentOn, type World, worldOf } from '../world.ts';
+
+const darkOn =
+  (...nodes: readonly string[]): Answers =>
+  (target, atMs) =>
+    nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
+
+const reported = (world: World, service: string): string => {
+  const { verdict = '', reason } = judged(world).services.get(service) ?? {};
+  return `${verdict} ${reasonText(reason)}`;
+};
+
+const SERVICES = ['plasmavmc', 'novanet'];
+
+describe('a service on unreachable nodes', () => {
+  test('is degraded while other members are healthy, and names the unreachable nodes', () => {
+    expect(reported(rounds(rounds(worldOf(3, SERVICES), 3), 2, darkOn('node02')), 'novanet')).toBe(
+      'degraded 2/3, 1 unknown: node02',
+    );
+    expect(reported(rounds(rounds(worldOf(5, SERVICES), 3), 2, darkOn('node02', 'node05')), 'novanet')).toBe(
+      'degraded 3/5, 2 unknown: node02, node05',
+    );
+  });
+
+  test('is down when all its nodes are unreachable, and reports known faults first', () => {
+    const base = rounds(worldOf(3, SERVICES), 3);
+    expect(reported(rounds(base, 2, darkOn('node01', 'node02', 'node03')), 'novanet')).toBe(
+      'down unreachable',
+    );
+    const both: Answers = (target, atMs) =>
+      darkOn('node02')(target, atMs) ?? silentOn('novanet@node03')(target, atMs);
+    expect(reported(rounds(base, 2, both), 'novanet')).toBe('degraded 1 of 3 up');
+  });
+
+  test('keeps its quorum, and loses no capability', () => {
+    const state = judged(rounds(rounds(worldOf(3), 3), 2, darkOn('node02')));
+    expect(state.services.get('chainfire')?.quorum).toMatchObject({ votes: 2, needed: 2, standing: 'held' });
+    expect(state.services.get('iam')?.verdict).toBe('degraded');
+    const standing = Object.fromEntries(state.capabilities.map(({ id, state: is }) => [id, is]));
+    expect(standing).toMatchObject({ authentication: 'at-risk', networks: 'works', pods: 'degraded' });
+    expect(state.counts).toMatchObject({ unknown: 9, ok: 18 });
+  });
+
+  test('is unknown when another member has no data yet', () => {
+    const member = { node: 'node01', reason: undefined, checks: [], unreachable: false, stale: false };
+    const members = [
+      { ...member, verdict: 'ok' as const },
+      { ...member, node: 'node02', verdict: 'unknown' as const, unreachable: true },
+      { ...member, node: 'node03', verdict: 'unknown' as const },
+    ];
+    expect(judgeService(members, undefined)).toEqual({
+      verdict: 'unknown',
+      reason: saying('2 of 3 unknown'),
+    });
+  });
+});
+
+describe('a service that is blocked on some nodes', () => {
+  const base = rounds(worldOf(3), 3);
+  const silent = (...ids: readonly string[]): World => rounds(base, 2, silentOn(...ids));
+
+  test('is degraded while other members work, and names what blocks the rest', () => {
+    const world = silent('chainfire@node03', 'flaredb@node03', 'iam@node03');
+    expect(reported(world, 'flaredb')).toBe('degraded 2/3, 1 blocked by chainfire');
+    expect(reported(world, 'iam')).toBe('degraded 2/3, 1 blocked by flaredb');
+    const state = judged(world);
+    expect(state.services.get('flaredb')?.quorum).toMatchObject({ votes: 2, needed: 2, standing: 'held' });
+    expect(state.instances.get('iam@node03')?.verdict).toBe('blocked');
+    expect(state.causes.map(({ where }) => where)).toEqual(['chainfire on node03']);
+  });
+
+  test('is blocked as a whole when no member works or too few of them vote', () => {
+    const dead = ['chainfire', 'flaredb', 'iam'].flatMap((name) => [`${name}@node02`, `${name}@node03`]);
+    expect(reported(silent(...dead), 'flaredb')).toBe('blocked by chainfire');
+    expect(reported(silent(...dead, 'iam@node01'), 'iam')).toBe('blocked by flaredb');
+  });
+
+  const membersWith = (...verdicts: readonly ('ok' | 'blocked' | 'unknown')[]) =>
+    verdicts.map((verdict, index) => ({
+      node: `node0${index + 1}`,
+      verdict,
+      reason: undefined,
+      unreachable: false,
+      stale: false,
+      checks: [],
+      ...(verdict === 'blocked' ? { blockedBy: { service: 'chainfire' } } : {}),
+    }));
+  const forming = {
+    service: 'flaredb',
+    expected: 3,
+    needed: 2,
+    votes: 1,
+    standing: 'forming',
+    members: ['node01'],
+    faults: [],
+  } as const;
+
+  test.each([
+    ['its own quorum is still forming', membersWith('ok', 'blocked', 'blocked'), forming],
+    [
+      'a member without a quorum has to be polled again',
+      membersWith('unknown', 'blocked', 'blocked'),
+      { ...forming, votes: 0, standing: 'lost' as const },
+    ],
+  ])('is blocked while %s', (_, members, quorum) => {
+    expect(judgeService(members, quorum)).toMatchObject({
+      verdict: 'blocked',
+      reason: saying('by chainfire'),
+    });
+  });
+});

@@ -1,0 +1,33 @@
+import { describe, expect, it } from 'vitest';
+import { skippedBy } from '../../../../src/diagnose/health/skipped-start.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { parseShow } from '../../../../src/observe/systemd/show.ts';
+
+const unit = (properties: string): UnitFacts => {
+  const text = `Id=step.service\nLoadState=loaded\nSubState=dead\nResult=success\n${properties}\n\n`;
+  return parseShow(text)[0] as UnitFacts;
+};
+
+describe('skippedBy', () => {
+  it.each([
+    ['a skipped start', 'ConditionResult=no\nConditionTimestampMonotonic=772464446', 'condition'],
+    [
+      'an unmet Assert…=',
+      'ConditionResult=yes\nConditionTimestampMonotonic=772464446\nAssertResult=no',
+      'assertion',
+    ],
+    ['a unit that was never started', 'ConditionResult=no\nConditionTimestampMonotonic=0', undefined],
+    [
+      'a unit that ran and was stopped',
+      'ConditionResult=yes\nConditionTimestampMonotonic=772464446',
+      undefined,
+    ],
+    [
+      'a start that waits in the queue',
+      'ConditionResult=no\nConditionTimestampMonotonic=772464446\nJob=4',
+      undefined,
+    ],
+  ])('recognises %s', (_, properties, by) => {
+    expect(skippedBy(unit(`ActiveState=inactive\n${properties}`))).toBe(by);
+  });
+});

@@ -1,0 +1,239 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { membersGoOn } from '../../../../src/diagnose/causes/in-force.ts';
+import { subjectsOf } from '../../../../src/diagnose/causes/judgement.ts';
+import { causeText } from '../../../../src/diagnose/causes/words.ts';
+import { diffEvents } from '../../../../src/diagnose/events.ts';
+import { countVerdicts } from '../../../../src/diagnose/health/rollup.ts';
+import { byItself, stillSplit } from '../../../../src/diagnose/health/split.ts';
+import { concurrentLeadersText, sizeText } from '../../../../src/diagnose/reasons/group-text.ts';
+import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import type { ClusterEvent, ClusterState } from '../../../../src/model/cluster.ts';
+import { cases } from '../../../helpers/cases.ts';
+import { saying } from '../../../helpers/saying.ts';
+import { type Answers, fail, judged, later, pass, rounds, seen, sick, worldOf } from '../world.ts';
+
+const NODES = ['node01', 'node02', 'node03', 'node04', 'node05'];
+
+const member = fc.record({
+  raft: fc.constantFrom('leader', 'follower', 'gone'),
+  size: fc.constantFrom(5, 5, 5, 4),
+});
+
+test('a member that contradicts its group does not count as healthy', () => {
+  const before = rounds(worldOf(5), 3);
+  const kinds = new Set<string>();
+  const standings = new Set<string>();
+  fc.assert(
+    fc.property(fc.array(member, { minLength: 5, maxLength: 5 }), (said) => {
+      const world = rounds(before, 2, (target, atMs) => {
+        const own = said[NODES.indexOf(target.node)];
+        if (target.service !== 'chainfire' || own === undefined) return undefined;
+        return own.raft === 'gone'
+          ? fail(atMs, 'refused')
+          : pass(target, atMs, { raft: own.raft, cluster_size: own.size });
+      });
+      const { services, instances, nodes, counts, causes } = judged(world);
+      const { quorum } = services.get('chainfire') ?? {};
+      const rivals = quorum?.faults.flatMap((one) => (one.kind === 'two-leaders' ? one.nodes : [])) ?? [];
+      if (rivals.length > 0) standings.add(quorum?.standing ?? '');
+      for (const one of instances.values()) {
+        if (one.split === undefined) continue;
+        kinds.add(one.split);
+        expect(one).toMatchObject({ service: 'chainfire', verdict: 'degraded' });
+        expect(byItself(one)).toBe('ok');
+        expect(one.checks.every(({ verdict }) => verdict === 'ok')).toBe(true);
+        expect(nodes.get(one.node)?.verdict).not.toBe('ok');
+        expect(causes.find(({ id }) => id === one.because)).toMatchObject({ kind: 'split' });
+      }
+      for (const node of rivals) expect(instances.get(`chainfire@${node}`)?.split).toBe('two-leaders');
+      expect(counts).toEqual(countVerdicts(instances.values()));
+    }),
+    { numRuns: cases(80) },
+  );
+  expect([...kinds].toSorted()).toEqual(['sizes', 'two-leaders']);
+  expect([...standings].toSorted()).toEqual(['held', 'lost']);
+});
+
+test('when one of two leaders steps down, the other is healthy at once, without a new poll', () => {
+  const split = rounds(rounds(worldOf(3), 3), 2, (target, atMs) =>
+    target.instance === 'chainfire@node03' ? pass(target, atMs, { raft: 'leader' }) : undefined,
+  );
+  expect(split.previous?.counts.degraded).toBe(2);
+  const gone = later(split, 100);
+  const own = gone.targets.filter(({ instance }) => instance === 'chainfire@node03');
+  const agreed = seen(
+    gone,
+    own.map((target) => ({ kind: 'probe', check: target.id, result: pass(target, gone.nowMs) })),
+  );
+  expect(judged(agreed).counts.degraded).toBe(0);
+});
+
+/** Five members: the first two lead, and those in `gone` refuse connections. */
+const twoLead =
+  (...gone: readonly string[]): Answers =>
+  (target, atMs) => {
+    if (target.instance === 'flaredb@node01' && gone.length > 2) return sick(atMs, { raft: 'follower' });
+    if (target.service !== 'chainfire') return undefined;
+    if (gone.includes(target.node)) return fail(atMs, 'refused');
+    return target.node === 'node02' ? pass(target, atMs, { raft: 'leader' }) : undefined;
+  };
+
+const of = (events: readonly ClusterEvent[]): readonly string[] =>
+  events.flatMap(({ subject, from, to, reason }) => {
+    if (subject.kind === 'node' || subject.kind === 'cluster') return [];
+    return [`${subject.kind === 'instance' ? subject.id : subject.name} ${from} → ${to}: ${reason}`];
+  });
+
+const between = (before: ClusterState, after: ClusterState): readonly string[] =>
+  of(diffEvents(before, after, 1)).filter((line) => line.startsWith('chainfire'));
+
+describe('two leaders whose group loses its quorum', () => {
+  const split = rounds(rounds(worldOf(5), 3), 3, twoLead('node04', 'node05'));
+  const lost = rounds(split, 3, twoLead('node03', 'node04', 'node05'));
+  const [before, after] = [judged(split), judged(lost)];
+
+  test('are still reported as two leaders', () => {
+    expect(before.services.get('chainfire')?.quorum?.standing).toBe('held');
+    expect(after.services.get('chainfire')).toMatchObject({
+      verdict: 'down',
+      reason: saying('no quorum 2/5'),
+      quorum: { standing: 'lost' },
+    });
+    for (const node of ['node01', 'node02']) {
+      expect(after.instances.get(`chainfire@${node}`)).toMatchObject({
+        verdict: 'degraded',
+        split: 'two-leaders',
+        reason: saying('two leaders: node01, node02'),
+        because: 'split:chainfire@node01',
+      });
+    }
+  });
+
+  test('cause no new event, whereas the lost quorum does', () => {
+    expect(between(before, after)).toEqual([
+      'chainfire@node03 ok → down: refused',
+      'chainfire down → down: no quorum 2/5',
+    ]);
+    // In the other order, too, each change is reported once.
+    const alone = rounds(rounds(worldOf(5), 3), 3, (target, atMs) =>
+      target.service === 'chainfire' && target.node > 'node02' ? fail(atMs, 'refused') : undefined,
+    );
+    expect(between(judged(alone), judged(rounds(alone, 3, twoLead('node03', 'node04', 'node05'))))).toEqual([
+      'chainfire@node01 ok → degraded: two leaders: node01, node02',
+      'chainfire@node02 ok → degraded: two leaders: node01, node02',
+    ]);
+  });
+
+  test('are not the cause of the lost quorum: the missing members are', () => {
+    const { headline, causes, instances } = after;
+    expect(headline.sentence).toBe('Chainfire has lost its quorum: 2 of 5 votes, 3 needed.');
+    const gone = causes.find(({ subjects }) => subjects.includes('chainfire@node03'));
+    expect(gone).toMatchObject({ verdict: 'down' });
+    expect(headline.cause).toContain(gone?.where);
+    for (const one of instances.values()) {
+      if (one.blockedBy?.service === 'chainfire') expect(one.because).toBe(gone?.id);
+    }
+    expect([...instances.values()].some((one) => one.blockedBy?.service === 'chainfire')).toBe(true);
+  });
+});
+
+test('two leaders are reported even when the other members have no new data', () => {
+  const split = rounds(rounds(worldOf(5), 3), 3, twoLead());
+  // From here on only the two leaders are polled, and the other members become stale.
+  let blind = split;
+  for (let times = 0; times < 12; times += 1) {
+    const next = later(blind, 2000);
+    const own = next.targets.filter(({ node }) => node === 'node01' || node === 'node02');
+    const reported = seen(
+      next,
+      own.map((target) => {
+        const result = twoLead()(target, next.nowMs) ?? pass(target, next.nowMs);
+        return { kind: 'probe', check: target.id, result };
+      }),
+    );
+    blind = { ...reported, previous: judged(reported) };
+  }
+  const state = judged(blind);
+  expect(state.services.get('chainfire')).toMatchObject({
+    verdict: 'down',
+    reason: saying('two leaders: node01, node02'),
+    quorum: { standing: 'unknown' },
+  });
+  expect(state.instances.get('chainfire@node01')).toMatchObject({
+    verdict: 'degraded',
+    split: 'two-leaders',
+  });
+  expect(between(judged(split), state).filter((line) => !line.includes('unknown'))).toEqual([]);
+});
+
+test('more than two leaders are counted', () => {
+  expect(concurrentLeadersText(['node01', 'node02'])).toBe('two leaders: node01, node02');
+  const three = rounds(rounds(worldOf(5), 3), 3, (target, atMs) =>
+    target.service === 'chainfire' && target.node < 'node04'
+      ? pass(target, atMs, { raft: 'leader' })
+      : undefined,
+  );
+  const words = '3 leaders: node01, node02, node03';
+  expect(reasonText(judged(three).services.get('chainfire')?.reason)).toBe(words);
+  expect(reasonText(judged(three).instances.get('chainfire@node02')?.reason)).toBe(words);
+});
+
+describe('a member with a different group size', () => {
+  const counting = (...sizes: readonly number[]) =>
+    rounds(rounds(worldOf(sizes.length), 3), 3, (target, atMs) => {
+      if (target.service !== 'chainfire') return undefined;
+      return pass(target, atMs, { cluster_size: sizes[NODES.indexOf(target.node)] });
+    });
+  const reported = (...sizes: readonly number[]): readonly string[] => {
+    const { instances, causes } = judged(counting(...sizes));
+    const odd = [...instances.values()].filter(({ split }) => split === 'sizes');
+    const why = causes.flatMap((cause) =>
+      cause.kind === 'split' ? [`${cause.where}: ${causeText(cause)}`] : [],
+    );
+    return [...odd.map(({ node, reason }) => `${node} ${reasonText(reason)}`), ...why];
+  };
+
+  test('is reported with its own size and that of the majority', () => {
+    expect(reported(5, 5, 5, 5, 4)).toEqual([
+      'node05 says 4 members, most say 5',
+      'chainfire on node05: says 4 members, most say 5',
+    ]);
+    expect(reported(5, 5, 5, 4, 4)).toEqual([
+      'node04 says 4 members, most say 5',
+      'node05 says 4 members, most say 5',
+      'chainfire on node04, node05: say 4 members, most say 5',
+    ]);
+    expect(reported(5, 5, 5, 4, 3)).toEqual([
+      'node04 says 4 members, most say 5',
+      'node05 says 3 members, most say 5',
+      'chainfire on node04, node05: say 4 and 3 members, most say 5',
+    ]);
+  });
+
+  test('still votes, without an impact on users', () => {
+    const world = counting(5, 5, 5, 5, 4);
+    const group = subjectsOf(world.topology, judged(world)).find(
+      ({ service }) => service.name === 'chainfire',
+    );
+    expect(group?.state.quorum?.votes).toBe(5);
+    expect(membersGoOn(group)).toBe('No user impact: 5 of 5 members work, 3 needed.');
+  });
+
+  test('is reported with the other sizes when there is no majority', () => {
+    expect(reported(5, 5, 4, 4)).toEqual([
+      'node01 says 5 members, others say 4',
+      'node02 says 5 members, others say 4',
+      'node03 says 4 members, others say 5',
+      'node04 says 4 members, others say 5',
+      'chainfire on node[01-04]: say 5 and 4 members',
+    ]);
+    expect(reported(5, 5, 6, 7, 8).at(-1)).toBe(
+      'chainfire on node03, node04, node05: say 8, 7 and 6 members, others say 5',
+    );
+    expect(sizeText(['node01'], new Map([['node01', 1]]))).toBe('says 1 member');
+    const group = (...sizes: readonly number[]) => judged(counting(...sizes)).services.get('chainfire');
+    expect(stillSplit(group(5, 5, 4, 4))).toBe('sizes still differ: 5, 4');
+    expect(stillSplit(group(5, 5, 5, 5, 5))).toBe('');
+  });
+});

@@ -1,0 +1,95 @@
+import { describe, expect, test } from 'vitest';
+import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { saying } from '../../../helpers/saying.ts';
+import { topologyOf } from '../shop.ts';
+import { judged, looked, rounds, unit, worldOf } from '../world.ts';
+
+const TIMER = 'plasmavmc.timer';
+
+/** With a service without checks, whose unit is as given. */
+const worldWith = (...seen: readonly Partial<UnitFacts>[]) => {
+  const topology = builtinTopology();
+  const services = topology.services.map((one) => (one.name === 'plasmavmc' ? { ...one, checks: [] } : one));
+  let world = rounds(worldOf(3, undefined, { ...topology, services }), 3);
+  for (const facts of seen) world = looked(world, 'node02', [unit('plasmavmc', facts)]);
+  return world;
+};
+
+const stateOf = (...seen: readonly Partial<UnitFacts>[]) =>
+  judged(worldWith(...seen)).instances.get('plasmavmc@node02');
+
+const dead = { active: 'inactive', sub: 'dead', result: 'success' } as const;
+const triggers = [{ unit: TIMER, active: 'active' }];
+const backup = { ...dead, type: 'oneshot', triggers };
+const failed = { ...backup, active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 1, exitCode: 3 };
+const atWork = { ...backup, active: 'activating', sub: 'start' };
+
+describe('a unit that a timer or a socket starts', () => {
+  test('is well while it waits for them', () => {
+    expect(stateOf(backup)).toMatchObject({ verdict: 'ok', word: 'on call' });
+    expect(stateOf({ ...backup, inactiveEnterMs: 9 })).toMatchObject({ verdict: 'ok', word: 'done' });
+    expect(
+      stateOf({ ...dead, type: 'notify', triggers: [{ unit: 'x.socket', active: 'active' }] }),
+    ).toMatchObject({ verdict: 'ok', word: 'on call' });
+  });
+
+  test('is well at work, however long that takes', () => {
+    expect(stateOf({ ...atWork, inactiveExitMs: 1 })).toMatchObject({ verdict: 'ok', word: 'running' });
+  });
+
+  test('is degraded while it still runs though its timer should have started it again', () => {
+    const running = (ranMs: number, everyMs: number) => {
+      const timer = { unit: TIMER, active: 'active', everyMs };
+      return worldWith({ ...atWork, triggers: [timer], inactiveExitMs: 1_000_000 - ranMs });
+    };
+    const late = running(900_000, 600_000);
+    const cluster = judged(late);
+    expect(cluster.instances.get('plasmavmc@node02')).toMatchObject({
+      ...{ verdict: 'degraded', word: 'hangs?' },
+      reason: saying('still runs though its next run is due'),
+    });
+    expect(nextSteps({ ...late, cluster }).map(({ words }) => words)).toEqual([
+      'stop plasmavmc on node02 if its log says nothing new',
+    ]);
+    const well = { verdict: 'ok', word: 'running' };
+    expect(judged(running(900_000, 3_600_000)).instances.get('plasmavmc@node02')).toMatchObject(well);
+    expect(judged(running(120_000, 60_000)).instances.get('plasmavmc@node02')).toMatchObject(well);
+  });
+
+  test('has a step of its own for each job of a node that does not end', () => {
+    const jobs = topologyOf(
+      'name: x\nservices: [{ name: dump, unit: dump.service }, { name: sync, unit: sync.service }]',
+    );
+    const hanging = {
+      ...{ ...atWork, inactiveExitMs: 100_000 },
+      triggers: [{ unit: TIMER, active: 'active', everyMs: 600_000 }],
+    };
+    const units = [unit('dump', hanging), unit('sync', hanging)];
+    const world = looked(rounds(worldOf(1, undefined, jobs), 1), 'node01', units);
+    const steps = nextSteps({ ...world, cluster: judged(world) });
+    expect(steps.map(({ words }) => words)).toEqual([
+      'stop dump on node01 if its log says nothing new',
+      'stop sync on node01 if its log says nothing new',
+    ]);
+    expect(new Set(steps.map(({ id }) => id)).size).toBe(2);
+  });
+
+  test('is down if its timer is stopped, because nothing will start it', () => {
+    expect(stateOf({ ...backup, triggers: [{ unit: TIMER, active: 'inactive' }] })).toMatchObject({
+      verdict: 'down',
+      word: 'no timer',
+      reason: saying('plasmavmc.timer is stopped'),
+    });
+  });
+
+  test('stays down after a failed run until another one has ended well', () => {
+    const down = { verdict: 'down', reason: saying('failed, exit 3') };
+    expect(stateOf(failed)).toMatchObject(down);
+    expect(stateOf(failed, atWork)).toMatchObject(down);
+    expect(stateOf(failed, atWork, atWork)).toMatchObject(down);
+    expect(stateOf(failed, atWork, backup)).toMatchObject({ verdict: 'ok' });
+    expect(stateOf(failed, atWork, backup, atWork)).toMatchObject({ verdict: 'ok' });
+  });
+});

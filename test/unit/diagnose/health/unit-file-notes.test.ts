@@ -1,0 +1,106 @@
+/** Problems of unit files: faults that prevent a start, and changes that take effect later. */
+import { describe, expect, test } from 'vitest';
+import { loadFault, unitNotes } from '../../../../src/diagnose/health/unit-file-notes.ts';
+import type { InstanceState } from '../../../../src/model/cluster.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { saying } from '../../../helpers/saying.ts';
+import { fail, judged, looked, rounds, unit, type World, worldOf } from '../world.ts';
+
+const ID = 'plasmavmc@node02';
+const withUnit = (world: World, facts: Partial<UnitFacts>): InstanceState => {
+  const found = judged(looked(world, 'node02', [unit('plasmavmc', facts)])).instances.get(ID);
+  if (found === undefined) throw new Error('no instance');
+  return found;
+};
+const healthy = (): World => rounds(worldOf(3), 3);
+const silent = (): World =>
+  rounds(healthy(), 2, (target, atMs) => (target.instance === ID ? fail(atMs, 'refused') : undefined));
+
+const FAULTS: readonly (readonly [string, string, string, string, RegExp])[] = [
+  [
+    'not-found',
+    'no unit',
+    'no such unit: deploy it',
+    'answers, but systemd knows no such unit',
+    /deploy plasmavmc\.service/u,
+  ],
+  ['masked', 'masked', 'unit is masked: unmask it', 'answers, but its unit is masked', /systemctl unmask/u],
+  [
+    'bad-setting',
+    'bad unit',
+    'unit file has a bad setting: fix it',
+    'answers, but its unit file has a bad setting',
+    /systemd-analyze verify/u,
+  ],
+  [
+    'error',
+    'bad unit',
+    'unit file cannot be read: fix it',
+    'answers, but its unit file cannot be read',
+    /daemon-reload/u,
+  ],
+];
+
+describe('a unit that systemd cannot start', () => {
+  test.each(FAULTS)('has the load state %s', (load, word, reason, yet, advice) => {
+    expect(withUnit(silent(), { load, active: 'inactive', sub: 'dead' })).toMatchObject({
+      verdict: 'down',
+      word,
+      reason: saying(reason),
+    });
+    expect(withUnit(healthy(), { load, active: 'active' })).toMatchObject({
+      verdict: 'ok',
+      reason: saying(yet),
+    });
+    expect(loadFault(unit('plasmavmc', { load }))?.advice('plasmavmc.service')).toMatch(advice);
+  });
+
+  test('a unit that is loaded has no fault', () => {
+    expect(loadFault(unit('plasmavmc'))).toBeUndefined();
+  });
+});
+
+describe('a note on a unit file', () => {
+  test('says that a disabled unit will not start at boot', () => {
+    expect(withUnit(healthy(), { unitFile: 'disabled' })).toMatchObject({
+      verdict: 'ok',
+      word: '4 ms',
+      reason: saying('disabled: will not start at boot'),
+    });
+    expect(unitNotes(unit('plasmavmc', { unitFile: 'disabled' }))[0]?.advice).toContain(
+      'systemctl enable plasmavmc.service',
+    );
+  });
+
+  test('says that the file has changed on disk', () => {
+    expect(withUnit(healthy(), { needsReload: true })).toMatchObject({
+      verdict: 'ok',
+      reason: saying('unit file changed on disk: daemon-reload'),
+    });
+  });
+
+  test('names a unit that systemctl cannot show', () => {
+    const facts = { load: 'unreadable', active: 'unknown', sub: 'unknown' };
+    expect(withUnit(healthy(), facts)).toMatchObject({
+      verdict: 'ok',
+      reason: saying('systemctl cannot show its unit'),
+    });
+    expect(unitNotes(unit('plasmavmc', facts))[0]?.advice).toContain('systemctl cat plasmavmc.service');
+  });
+
+  test('does not appear in the headline', () => {
+    const world = looked(healthy(), 'node02', [
+      unit('plasmavmc', { unitFile: 'disabled', needsReload: true }),
+    ]);
+    expect(judged(world).verdict).toBe('ok');
+    expect(judged(world).headline.sentence).toBe('All 9 services on 3 nodes are healthy.');
+    expect(unitNotes(unit('plasmavmc', { unitFile: 'disabled', needsReload: true }))).toHaveLength(2);
+  });
+
+  test('is absent for enabled, static and unknown units', () => {
+    for (const unitFile of ['enabled', 'static', '', undefined]) {
+      const facts = unitFile === undefined ? {} : { unitFile };
+      expect(unitNotes(unit('plasmavmc', { ...facts, needsReload: false }))).toEqual([]);
+    }
+  });
+});

@@ -1,0 +1,432 @@
+/** Checks judged clusters against the failure impact matrix, copied by hand from the reference document. */
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import { judgeCapabilities } from '../../../src/diagnose/impact/capabilities.ts';
+import type {
+  CapabilityState,
+  CapabilityStatus,
+  ClusterState,
+  InstanceState,
+  QuorumState,
+  ServiceState,
+  Verdict,
+} from '../../../src/model/cluster.ts';
+import type { CheckTarget } from '../../../src/model/inventory.ts';
+import { type InstanceId, instanceId } from '../../../src/model/inventory.ts';
+import type { ProbeResult } from '../../../src/model/observation.ts';
+import { cases, enough } from '../../helpers/cases.ts';
+import { fail, judged, looked, pass, rounds, sick, unit, type World, worldOf } from './world.ts';
+
+type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
+
+const healthy = (nodes = 3): World => rounds(worldOf(nodes), 3);
+const refused =
+  (...ids: readonly string[]): Answers =>
+  (target, atMs) =>
+    ids.includes(target.instance) || ids.includes(target.service) ? fail(atMs, 'refused') : undefined;
+const unreachable =
+  (...nodes: readonly string[]): Answers =>
+  (target, atMs) =>
+    nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
+const having = (answers: Answers, nodes = 3): ClusterState => judged(rounds(healthy(nodes), 3, answers));
+
+/** The capabilities that do not fully work, as `id: [state, causes]`. */
+const touched = (state: ClusterState): Readonly<Record<string, readonly [CapabilityStatus, string]>> =>
+  Object.fromEntries(
+    state.capabilities
+      .filter((capability) => capability.state !== 'works')
+      .map((capability) => [
+        capability.id,
+        [
+          capability.state,
+          capability.causes.map(({ service, words }) => `${service}: ${words}`).join('; '),
+        ] as const,
+      ]),
+  );
+
+const helped = (state: ClusterState): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    state.capabilities.flatMap(({ id, mitigation }) =>
+      mitigation === undefined ? [] : [[id, mitigation.words]],
+    ),
+  );
+
+describe('a service that is down everywhere', () => {
+  /** One entry for each service of the matrix: ✗ is lost, ⚠ is degraded. ✓ is left out, because it works. */
+  const MATRIX: Readonly<Record<string, Readonly<Record<string, 'lost' | 'degraded'>>>> = {
+    iam: { authentication: 'lost' },
+    plasmavmc: { 'create-vms': 'lost', metrics: 'degraded' },
+    novanet: { networks: 'lost' },
+    flashdns: { dns: 'degraded' },
+    fiberlb: { 'load-balancing': 'degraded' },
+    lightningstor: { 'storage-io': 'degraded', volumes: 'lost' },
+    k8shost: { pods: 'degraded' },
+  };
+  test.each(Object.entries(MATRIX))(
+    'affects exactly the capabilities in the matrix: %s',
+    (service, expected) => {
+      const state = having(refused(service));
+      const words = `${service}: down on all 3 nodes`;
+      expect(touched(state)).toEqual(
+        Object.fromEntries(Object.entries(expected).map(([id, severity]) => [id, [severity, words]])),
+      );
+    },
+  );
+
+  test('blocks IAM when it is FlareDB', () => {
+    const state = having((target, atMs) => {
+      if (target.service === 'iam') return sick(atMs, { status: 'degraded', database: 'disconnected' });
+      return target.service === 'flaredb' ? fail(atMs, 'refused') : undefined;
+    });
+    expect(touched(state)).toEqual({
+      metrics: ['lost', 'flaredb: quorum lost, 0 of 3 votes'],
+      authentication: ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
+      'create-vms': ['lost', 'flaredb: quorum lost, 0 of 3 votes'],
+    });
+    expect(helped(state)).toEqual({
+      metrics: 'Data replicated',
+      authentication: 'Cache last tokens',
+    });
+  });
+
+  test('blocks FlareDB and IAM when it is Chainfire, and each loss names its mitigation', () => {
+    const state = having(refused('chainfire', 'flaredb', 'iam'));
+    expect(touched(state)).toEqual({
+      'control-plane': ['lost', 'chainfire: quorum lost, 0 of 3 votes'],
+      configuration: ['lost', 'chainfire: quorum lost, 0 of 3 votes'],
+      'create-vms': ['lost', 'chainfire: quorum lost, 0 of 3 votes; flaredb: blocked by Chainfire'],
+      metrics: ['lost', 'flaredb: blocked by Chainfire'],
+      authentication: ['lost', 'flaredb: blocked by Chainfire; iam: blocked by FlareDB'],
+    });
+    expect(helped(state)).toEqual({
+      'control-plane': 'Existing VMs run',
+      configuration: 'Data replicated',
+      'create-vms': 'Existing VMs run',
+      metrics: 'Data replicated',
+      authentication: 'Cache last tokens',
+    });
+  });
+
+  test('loses its capability when its only node is unreachable, though other nodes answer', () => {
+    const base = worldOf(3, ['plasmavmc', 'iam']);
+    const inventory = {
+      ...base.inventory,
+      nodes: base.inventory.nodes.map((node) =>
+        node.name === 'node02' ? node : { ...node, services: ['plasmavmc'] },
+      ),
+    };
+    const targets = base.targets.filter((one) => one.service === 'plasmavmc' || one.node === 'node02');
+    const state = judged(rounds(rounds({ ...base, inventory, targets }, 3), 3, unreachable('node02')));
+    expect(touched(state)).toMatchObject({ authentication: ['lost', 'iam: unreachable on node02'] });
+  });
+});
+
+describe('a quorum', () => {
+  test('is lost when two of three members are down', () => {
+    expect(touched(having(refused('chainfire@node02', 'chainfire@node03')))).toMatchObject({
+      'control-plane': ['lost', 'chainfire: quorum lost, 1 of 3 votes'],
+    });
+  });
+
+  test('puts its capabilities at risk when it has no spare vote', () => {
+    const state = having(refused('chainfire@node02'));
+    expect(touched(state)).toEqual({
+      'control-plane': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
+      configuration: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
+      'create-vms': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
+    });
+    expect(new Set(Object.values(helped(state)))).toEqual(new Set(['Raft quorum: 2 of 3 hold']));
+  });
+
+  test('keeps its capabilities working while it has a spare vote, and is named as the mitigation', () => {
+    const state = having(refused('chainfire@node02'), 5);
+    expect(touched(state)).toEqual({});
+    expect(helped(state)).toMatchObject({ 'create-vms': 'Raft quorum: 4 of 5 hold' });
+    expect(touched(having(refused('chainfire@node02', 'chainfire@node03'), 5))).toMatchObject({
+      'create-vms': ['at-risk', 'chainfire: 3 of 5 votes, 3 needed'],
+    });
+  });
+
+  test('is not at risk with one or two members, which never have a spare vote', () => {
+    expect(touched(judged(healthy(1)))).toEqual({});
+    expect(touched(judged(healthy(2)))).toEqual({});
+  });
+
+  test('is not at risk while a member is starting', () => {
+    const world = rounds(healthy(), 3, refused('chainfire@node02'));
+    const starting = looked(world, 'node02', [
+      unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 998_000 }),
+    ]);
+    expect(judged(starting).instances.get('chainfire@node02')?.verdict).toBe('starting');
+    expect(touched(judged(starting))).toEqual({});
+  });
+
+  test('is at risk with two leaders, because the two sides may accept different changes', () => {
+    const state = having((target, atMs) =>
+      target.service === 'chainfire' && target.node !== 'node03'
+        ? pass(target, atMs, { raft: 'leader' })
+        : undefined,
+    );
+    expect(touched(state)).toMatchObject({
+      configuration: ['at-risk', 'chainfire: two leaders, node01 and node02'],
+    });
+    expect(state.headline.users).toBe('Nothing has stopped, but the two sides may accept different changes.');
+  });
+
+  test('is at risk, but still works, when every member claims to lead', () => {
+    const state = having((target, atMs) =>
+      target.service === 'chainfire' ? pass(target, atMs, { raft: 'leader' }) : undefined,
+    );
+    expect(state.counts).toMatchObject({ degraded: 3 });
+    expect(touched(state)).toMatchObject({
+      configuration: ['at-risk', 'chainfire: 3 leaders, node01, node02 and node03'],
+    });
+  });
+});
+
+describe('a service without a quorum', () => {
+  test('is at risk with one of three instances left, but not with two', () => {
+    expect(touched(having(refused('novanet@node01')))).toEqual({});
+    expect(helped(having(refused('novanet@node01')))).toEqual({
+      networks: 'Multiple instances: 2 of 3 work',
+    });
+    const state = having(refused('novanet@node01', 'novanet@node03'));
+    expect(touched(state)).toEqual({ networks: ['at-risk', 'novanet: 1 of 3 works, on node02'] });
+    expect(helped(state)).toEqual({ networks: 'Multiple instances: 1 of 3 works' });
+    expect(state.headline.users).toBe(
+      'No user impact yet. One more failure stops NovaNET: only node02 runs it.',
+    );
+  });
+
+  test('degrades DNS lookups when only its DNS check fails on every node', () => {
+    const servfail: Answers = (target, atMs) =>
+      target.spec.kind === 'dns'
+        ? {
+            atMs,
+            phases: { totalMs: 2 },
+            ok: false,
+            failure: { kind: 'status', detail: 'SERVFAIL' },
+            answer: { kind: 'dns', rcode: 'SERVFAIL', addresses: [] },
+          }
+        : undefined;
+    const state = having(servfail);
+    expect(touched(state)).toEqual({ dns: ['degraded', 'flashdns: dns SERVFAIL on all 3 nodes'] });
+    expect(helped(state)).toEqual({ dns: 'DNS caching' });
+    expect(
+      touched(having((target, atMs) => (target.node === 'node01' ? servfail(target, atMs) : undefined))),
+    ).toEqual({});
+  });
+
+  test('is degraded by a wrong status field or a 404, and down when it answers 503', () => {
+    const vms = (answers: Answers) => {
+      const { services, capabilities } = having(answers);
+      return [services.get('plasmavmc')?.verdict, capabilities.find(({ id }) => id === 'create-vms')?.state];
+    };
+    const isOurs = ({ service }: CheckTarget): boolean => service === 'plasmavmc';
+    expect(
+      vms((target, atMs) => (isOurs(target) ? pass(target, atMs, { status: 'slow' }) : undefined)),
+    ).toEqual(['degraded', 'degraded']);
+    expect(vms((target, atMs) => (isOurs(target) ? sick(atMs, { status: 'slow' }) : undefined))).toEqual([
+      'down',
+      'lost',
+    ]);
+    // A 404 does not mean that the service turns requests away.
+    expect(vms((target, atMs) => (isOurs(target) ? sick(atMs, {}, 404) : undefined))).toEqual([
+      'degraded',
+      'degraded',
+    ]);
+  });
+});
+
+test('one timeout after a wrong answer keeps the verdict of that answer', () => {
+  const thenSilent = (service: string, answer: Answers) => {
+    const of =
+      (one: Answers): Answers =>
+      (target, atMs) =>
+        target.service === service ? one(target, atMs) : undefined;
+    const before = rounds(rounds(worldOf(3), 3), 2, of(answer));
+    const world = rounds(
+      before,
+      1,
+      of((_target, atMs) => fail(atMs, 'timeout')),
+    );
+    return judged(world).services.get(service)?.verdict;
+  };
+  expect(thenSilent('plasmavmc', (target, atMs) => pass(target, atMs, { status: 'slow' }))).toBe('degraded');
+  expect(thenSilent('plasmavmc', (_target, atMs) => sick(atMs, {}, 404))).toBe('degraded');
+  expect(thenSilent('plasmavmc', (_target, atMs) => sick(atMs, { status: 'slow' }))).toBe('down');
+});
+
+test('the headline says what a loss does not affect, even if another capability is degraded', () => {
+  const state = having((target, atMs) => {
+    if (target.service === 'flashdns') return pass(target, atMs, {}, 900);
+    return refused('chainfire', 'flaredb', 'iam')(target, atMs);
+  });
+  expect(state.capabilities.find(({ id }) => id === 'dns')?.state).toBe('degraded');
+  expect(state.headline.users).toMatch(/Running VMs are not affected\.$/u);
+});
+
+describe('K8sHost on one node', () => {
+  test('degrades pods when it is down', () => {
+    const state = having(refused('k8shost@node02'));
+    expect(touched(state)).toEqual({ pods: ['degraded', 'k8shost: down on node02'] });
+    expect(helped(state)).toEqual({ pods: 'Pod replicas: 2 of 3 work' });
+    expect(state.headline.users).toBe('Pods are degraded. Cluster operations are not affected.');
+  });
+
+  test('degrades pods when its node is unreachable', () => {
+    expect(touched(having(unreachable('node02')))).toEqual({
+      'control-plane': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
+      configuration: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
+      'create-vms': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed; flaredb: 2 of 3 votes, 2 needed'],
+      authentication: ['at-risk', 'flaredb: 2 of 3 votes, 2 needed'],
+      metrics: ['at-risk', 'flaredb: 2 of 3 votes, 2 needed'],
+      pods: ['degraded', 'k8shost: unreachable on node02'],
+    });
+  });
+});
+
+describe('a capability', () => {
+  test('is unknown while no node answers', () => {
+    const state = having(unreachable('node01', 'node02', 'node03'));
+    expect(new Set(state.capabilities.map((one) => one.state))).toEqual(new Set(['unknown']));
+    expect(state.capabilities[0]?.causes[0]?.words).toBe('no node answers');
+  });
+
+  test('is unknown before the first poll', () => {
+    expect(new Set(judged(worldOf(3)).capabilities.map((one) => one.state))).toEqual(new Set(['unknown']));
+  });
+
+  test('is left out if no service in the inventory affects it', () => {
+    const ids = judged(rounds(worldOf(2, ['iam']), 3)).capabilities.map((one) => one.id);
+    expect(ids).toEqual(['authentication']);
+  });
+
+  test('is starting, not lost, while its service starts', () => {
+    const world = looked(rounds(healthy(1), 3, refused('iam')), 'node01', [
+      unit('iam', { active: 'activating', sub: 'start', inactiveExitMs: 998_000 }),
+    ]);
+    expect(touched(judged(world))).toEqual({ authentication: ['starting', 'iam: starting'] });
+    expect(judged(world).headline.users).toBeUndefined();
+  });
+});
+
+describe('the capabilities for any verdicts', () => {
+  const topology = builtinTopology();
+  const VERDICTS: readonly Verdict[] = ['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown'];
+  const NODES = ['node01', 'node02', 'node03', 'node04', 'node05'];
+
+  const quorumOf = (service: string, members: readonly InstanceState[]): QuorumState => {
+    const votes = members.filter((member) => member.raft !== undefined).length;
+    const maybe = members.filter((member) => member.verdict === 'unknown').length;
+    const needed = Math.floor(members.length / 2) + 1;
+    return {
+      service,
+      members: members.map((member) => member.node),
+      expected: members.length,
+      needed,
+      votes,
+      standing: votes >= needed ? 'held' : votes + maybe >= needed ? 'unknown' : 'lost',
+      faults: [],
+    };
+  };
+
+  /** `verdicts` has one row for each service, in the topology's order, with one verdict for each node. */
+  const stateOf = (
+    verdicts: readonly (readonly Verdict[])[],
+  ): Pick<ClusterState, 'services' | 'instances' | 'nodes'> => {
+    const instances = new Map<InstanceId, InstanceState>();
+    const services = new Map<string, ServiceState>();
+    topology.services.forEach((service, index) => {
+      const members = (verdicts[index] ?? []).map((verdict, at): InstanceState => {
+        const node = NODES[at] ?? '';
+        return {
+          id: instanceId(service.name, node),
+          service: service.name,
+          node,
+          verdict,
+          word: '',
+          reason: verdict === 'ok' ? undefined : { kind: 'active-state', state: verdict },
+          sinceMs: 0,
+          stale: false,
+          checks: [],
+          insecure: false,
+          ...(service.quorum !== undefined && (verdict === 'ok' || verdict === 'degraded')
+            ? { raft: 'follower' as const }
+            : {}),
+        };
+      });
+      for (const member of members) instances.set(member.id, member);
+      services.set(service.name, {
+        name: service.name,
+        verdict: 'ok',
+        reason: undefined,
+        instances: members.map((member) => member.id),
+        sinceMs: 0,
+        ...(service.quorum === undefined ? {} : { quorum: quorumOf(service.name, members) }),
+      });
+    });
+    return { services, instances, nodes: new Map() };
+  };
+
+  const verdictsFor = fc.integer({ min: 1, max: NODES.length }).chain((nodes) =>
+    fc.array(fc.array(fc.constantFrom(...VERDICTS), { minLength: nodes, maxLength: nodes }), {
+      minLength: topology.services.length,
+      maxLength: topology.services.length,
+    }),
+  );
+  const WORST: readonly CapabilityStatus[] = ['lost', 'degraded', 'starting', 'unknown', 'at-risk', 'works'];
+  const rank = (one: CapabilityState | undefined): number => WORST.indexOf(one?.state ?? 'works');
+
+  test('do not get worse when an instance recovers', () => {
+    let better = 0;
+    fc.assert(
+      fc.property(verdictsFor, fc.nat(), fc.nat(), (verdicts, service, node) => {
+        const before = judgeCapabilities(topology, stateOf(verdicts));
+        const at = service % verdicts.length;
+        const on = node % (verdicts[at]?.length ?? 1);
+        const healed = verdicts.map((row, index) =>
+          index === at ? row.map((one, place) => (place === on ? 'ok' : one)) : row,
+        );
+        const then = judgeCapabilities(topology, stateOf(healed));
+        // Without any data, the state before cannot be compared.
+        if (before.every((one) => one.state === 'unknown')) return;
+        then.forEach((one, index) => {
+          expect(rank(one), one.id).toBeGreaterThanOrEqual(rank(before[index]));
+          if (rank(one) > rank(before[index])) better += 1;
+        });
+      }),
+      { numRuns: cases(500) },
+    );
+    expect(better).toBeGreaterThan(enough(30));
+  });
+
+  test('are at risk only while they work, and lost only if an impact row of a named service says so', () => {
+    const seen = new Set<CapabilityStatus>();
+    fc.assert(
+      fc.property(verdictsFor, (verdicts) => {
+        const state = stateOf(verdicts);
+        for (const { id, state: standing, because, causes } of judgeCapabilities(topology, state)) {
+          seen.add(standing);
+          expect(causes.map((cause) => cause.service)).toEqual(because);
+          expect(because.length > 0).toBe(standing !== 'works');
+          for (const cause of causes) expect(cause.words).not.toBe('');
+          const rows = topology.services
+            .filter((service) => because.includes(service.name))
+            .flatMap((service) => service.impact.filter((row) => row.capabilities.includes(id)));
+          if (standing === 'lost') expect(rows.some((row) => row.severity === 'lost')).toBe(true);
+          if (standing !== 'at-risk') continue;
+          for (const name of because) {
+            const members = [...state.instances.values()].filter((one) => one.service === name);
+            expect(members.some((one) => one.verdict === 'ok')).toBe(true);
+            expect(members.some((one) => one.verdict !== 'ok')).toBe(true);
+            expect(['held', undefined]).toContain(state.services.get(name)?.quorum?.standing);
+          }
+        }
+      }),
+      { numRuns: cases(500) },
+    );
+    expect(seen).toEqual(new Set(WORST));
+  });
+});

@@ -1,0 +1,87 @@
+/** A program without its cache is slower, not lost, unless the topology says otherwise. */
+import { describe, expect, test } from 'vitest';
+import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
+import type { ClusterState } from '../../../../src/model/cluster.ts';
+import { firstOf, topologyOf } from '../shop.ts';
+import { type Answers, judged, rounds, sick, silentOn, type World, worldOf } from '../world.ts';
+
+type Told = { readonly needs?: string; readonly impact?: string };
+
+const worldWith = ({ needs = 'redis', impact = '' }: Told): World =>
+  rounds(
+    worldOf(
+      2,
+      undefined,
+      topologyOf(`
+name: x
+capabilities: [{ id: orders, title: Orders }]
+services:
+  - { name: redis, title: Redis, unit: redis-server@cart.service, checks: [{ id: port, kind: tcp, port: 6379 }]${impact} }
+  - { name: db, unit: db.service, checks: [{ id: port, kind: tcp, port: 5432 }] }
+  - name: app
+    title: App
+    unit: app.service
+    needs: [${needs}]
+    checks: [{ id: web, kind: http, port: 80 }]
+    impact: [{ severity: lost, text: Nobody can order, capabilities: [orders] }]
+`),
+    ),
+    3,
+  );
+
+const without = (services: readonly string[], told: Told = {}): ClusterState =>
+  judged(
+    rounds(worldWith(told), 4, silentOn(...services.flatMap((name) => [`${name}@node01`, `${name}@node02`]))),
+  );
+
+const orders = ({ capabilities }: ClusterState): string | undefined => capabilities[0]?.state;
+
+describe('a lost cache', () => {
+  test('degrades a program that needs nothing else', () => {
+    const state = without(['redis']);
+    expect(orders(state)).toBe('degraded');
+    expect(state.headline.users).toBe(
+      'Orders are degraded. Programs lose their sessions, queues and caches.',
+    );
+  });
+
+  test('takes away what needs it, if the topology says that something is lost', () => {
+    const vital = ', impact: [{ severity: lost, text: All carts are gone }]';
+    expect(orders(without(['redis'], { impact: vital }))).toBe('lost');
+  });
+
+  test('neither saves a program that has lost its database, nor is named before that', () => {
+    const state = without(['redis', 'db'], { needs: 'redis, db' });
+    expect(orders(state)).toBe('lost');
+    expect(state.headline.sentence).toBe('db is down on both nodes: refused.');
+  });
+
+  test('explains wrong answers, but not why a program does not run', () => {
+    const wrong = rounds(
+      worldWith({}),
+      4,
+      firstOf(silentOn('redis@node01', 'redis@node02'), (target, atMs) =>
+        target.service === 'app' ? sick(atMs, {}) : undefined,
+      ),
+    );
+    expect(judged(wrong).causes.map(({ subjects }) => subjects)).toEqual([['redis@node01', 'redis@node02']]);
+    expect(without(['redis', 'app']).instances.get('app@node01')?.verdict).toBe('down');
+  });
+
+  test('does not take away a program that says it is degraded, but one that turns its callers away', () => {
+    const withApp = (status: number): ClusterState => {
+      const app: Answers = (target, atMs) => (target.service === 'app' ? sick(atMs, {}, status) : undefined);
+      return judged(rounds(worldWith({}), 4, firstOf(silentOn('redis@node01', 'redis@node02'), app)));
+    };
+    expect([429, 503].map((status) => orders(withApp(status)))).toEqual(['degraded', 'lost']);
+    expect(withApp(429).causes.map(({ explains }) => explains)).toEqual([['app@node01', 'app@node02']]);
+  });
+
+  test('is foretold by the question what a stop would do', () => {
+    const world = worldWith({});
+    const { sentence } = whatIf({ ...world, cluster: judged(world) }, { kind: 'service', service: 'redis' });
+    expect(sentence).toBe(
+      'No Redis would be left. Orders would be degraded. Programs lose their sessions, queues and caches.',
+    );
+  });
+});

@@ -1,0 +1,187 @@
+/** Checks the request path of judged clusters against the documented flow, copied by hand. */
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { type RequestPath, requestPath } from '../../../../src/diagnose/impact/request-path.ts';
+import type { CheckTarget } from '../../../../src/model/inventory.ts';
+import type { ProbeResult } from '../../../../src/model/observation.ts';
+import type { Topology } from '../../../../src/model/topology.ts';
+import { cases } from '../../../helpers/cases.ts';
+import { histories, reported } from '../arbitrary.ts';
+import { fail, judged, looked, pass, rounds, sick, unit, type World, worldOf } from '../world.ts';
+
+type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
+
+const pathOf = (world: World): RequestPath => requestPath(world.topology, judged(world));
+const having = (answers?: Answers, nodes = 3): RequestPath =>
+  pathOf(rounds(rounds(worldOf(nodes), 3), 3, answers));
+const refused =
+  (...ids: readonly string[]): Answers =>
+  (target, atMs) =>
+    ids.includes(target.instance) || ids.includes(target.service) ? fail(atMs, 'refused') : undefined;
+/** Hops such as `iam>flaredb dead`, with a `!` if a request reaches the hop. */
+const told_ = ({ hops }: RequestPath): readonly string[] =>
+  hops.map(({ hop, state, reached }) => `${hop.from}>${hop.to} ${state}${reached ? '!' : ''}`);
+
+describe('a request', () => {
+  test('takes the documented path', () => {
+    const path = having();
+    expect(told_(path)).toEqual([
+      'client>fiberlb passes!',
+      'fiberlb>iam passes!',
+      'iam>flaredb passes!',
+      'iam>plasmavmc passes!',
+      'plasmavmc>chainfire passes!',
+      'chainfire>worker-node unwatched!',
+      'plasmavmc>lightningstor passes!',
+      'lightningstor>flaredb passes!',
+      'lightningstor>novanet passes!',
+      'novanet>flashdns passes!',
+    ]);
+    expect(path).toMatchObject({ state: 'passes', sentence: 'A create-VM request succeeds.', meanwhile: [] });
+    expect(path.diesAt).toBeUndefined();
+  });
+
+  test('succeeds while every service on its path has enough working instances', () => {
+    const path = having(refused('fiberlb@node01', 'fiberlb@node02', 'novanet@node03', 'chainfire@node02'));
+    expect(path.sentence).toBe('A create-VM request succeeds.');
+  });
+
+  test('fails at IAM when FlareDB, which the token check needs, has no quorum', () => {
+    const path = having(refused('flaredb@node02', 'flaredb@node03'));
+    expect(told_(path).slice(0, 5)).toEqual([
+      'client>fiberlb passes!',
+      'fiberlb>iam passes!',
+      'iam>flaredb dead!',
+      'iam>plasmavmc passes',
+      'plasmavmc>chainfire passes',
+    ]);
+    expect(path).toMatchObject({
+      sentence: 'A create-VM request fails at IAM: FlareDB has no quorum.',
+      diesAt: 'iam',
+      behind: ['plasmavmc', 'chainfire', 'lightningstor', 'novanet', 'flashdns'],
+      meanwhile: [{ service: 'flaredb', text: 'Cache last tokens' }],
+    });
+  });
+
+  test('reports the root cause when a service on its path is only blocked', () => {
+    const path = having((target, atMs) => {
+      if (target.service === 'iam') return sick(atMs, { status: 'degraded', database: 'disconnected' });
+      if (target.service === 'flaredb') {
+        return sick(atMs, { status: 'degraded', raft: 'follower', chainfire: 'disconnected' });
+      }
+      return refused('chainfire@node02', 'chainfire@node03')(target, atMs);
+    });
+    expect(path.sentence).toBe('A create-VM request fails at IAM: Chainfire has no quorum.');
+    expect(path.behind).toEqual(['plasmavmc', 'lightningstor', 'novanet', 'flashdns']);
+    expect(path.hops.map((hop) => hop.verdict).slice(1, 5)).toEqual(['blocked', 'blocked', 'ok', 'down']);
+    expect(path.meanwhile.map(({ text }) => text)).toEqual([
+      'Token cache (TTL)',
+      'Cache last tokens',
+      'Existing VMs run',
+    ]);
+  });
+
+  test.each([
+    ['fiberlb', 'A create-VM request fails at FiberLB: down on all 3 nodes.', 'fiberlb'],
+    ['plasmavmc', 'A create-VM request fails at PlasmaVMC: down on all 3 nodes.', 'plasmavmc'],
+    ['chainfire', 'A create-VM request fails at PlasmaVMC: Chainfire has no quorum.', 'plasmavmc'],
+    ['flashdns', 'A create-VM request fails at NovaNET: FlashDNS is down on all 3 nodes.', 'novanet'],
+  ])('fails without %s, and the sentence says where', (service, sentence, diesAt) => {
+    expect(having(refused(service))).toMatchObject({ state: 'dead', sentence, diesAt });
+  });
+
+  test('does not need services outside its path', () => {
+    expect(having(refused('k8shost')).sentence).toBe('A create-VM request succeeds.');
+  });
+
+  test('may fail at FlashDNS when DNS fails on every node', () => {
+    const path = having((target, atMs) =>
+      target.spec.kind === 'dns' ? fail(atMs, 'status', 'SERVFAIL') : undefined,
+    );
+    expect(path.state).toBe('uncertain');
+    expect(path.sentence).toMatch(/^A create-VM request may fail at FlashDNS: dns .* on all 3 nodes\.$/u);
+  });
+
+  test('is slow when all instances of a service are slow, or the leader of its quorum', () => {
+    const slow =
+      (is: (target: CheckTarget) => boolean): Answers =>
+      (target, atMs) =>
+        is(target) ? pass(target, atMs, {}, 900) : undefined;
+    expect(having(slow((target) => target.service === 'novanet'))).toMatchObject({
+      state: 'slow',
+      sentence: 'A create-VM request succeeds slowly: NovaNET, slow on all 3 nodes.',
+    });
+    expect(having(slow((target) => target.instance === 'novanet@node02')).state).toBe('passes');
+    expect(having(slow((target) => target.instance === 'flaredb@node01')).sentence).toBe(
+      'A create-VM request succeeds slowly: FlareDB, leader node01 slow 900 ms.',
+    );
+    expect(having(slow((target) => target.instance === 'flaredb@node02')).state).toBe('passes');
+  });
+
+  test('is uncertain with two leaders', () => {
+    const path = having((target, atMs) =>
+      target.service === 'chainfire' && target.node !== 'node03'
+        ? pass(target, atMs, { raft: 'leader' })
+        : undefined,
+    );
+    expect(path.sentence).toBe('A create-VM request may fail at Chainfire: two leaders, node01 and node02.');
+  });
+
+  test('does not succeed yet while a service on its path is starting', () => {
+    const world = looked(rounds(rounds(worldOf(1), 3), 3, refused('iam')), 'node01', [
+      unit('iam', { active: 'activating', sub: 'start', inactiveExitMs: 998_000 }),
+    ]);
+    expect(pathOf(world)).toMatchObject({
+      state: 'uncertain',
+      verdict: 'starting',
+      sentence: 'A create-VM request does not succeed yet: IAM is starting.',
+    });
+  });
+
+  test('has an unknown result while no node answers', () => {
+    const path = having((_target, atMs) => fail(atMs, 'timeout'));
+    expect(path.sentence).toBe('It is not known if a create-VM request gets past FiberLB.');
+    expect(path.hops[0]?.why).toBe('no node answers');
+    expect(path.diesAt).toBeUndefined();
+  });
+
+  test('marks a service as not watched if no watched node runs it', () => {
+    const { hops } = pathOf(rounds(worldOf(1, ['fiberlb', 'iam', 'flaredb']), 3));
+    expect(hops.find(({ hop }) => hop.to === 'plasmavmc')).toMatchObject({
+      state: 'uncertain',
+      why: 'runs on no watched node',
+      least: 'not watched',
+    });
+  });
+});
+
+test('a topology without a flow gives no sentence, and one without a request name says "a request"', () => {
+  const world = rounds(worldOf(1), 3);
+  const { request: _, ...wordless } = world.topology;
+  const still: Topology = { ...wordless, flow: [] };
+  expect(requestPath(still, judged(world))).toMatchObject({ hops: [], sentence: '', state: 'unwatched' });
+  expect(requestPath(wordless, judged(world)).sentence).toBe('A request succeeds.');
+});
+
+test('any history gives a sentence of one line, and hops are reached only up to the failing one', () => {
+  const states = new Set<string>();
+  fc.assert(
+    fc.property(histories, (history) => {
+      for (const world of reported(history, judged)) {
+        const path = pathOf(world);
+        states.add(path.state);
+        expect(path.sentence.length).toBeLessThanOrEqual(76);
+        expect(path.sentence).toMatch(path.state === 'unwatched' ? /^$/u : /^\S.*[.…]$/u);
+        expect(path.sentence).not.toMatch(/undefined|: \.|, \.|is \./u);
+        const died = path.hops.findIndex((hop) => hop.state === 'dead');
+        path.hops.forEach((hop, index) => {
+          expect(hop.reached).toBe(died < 0 || index <= died);
+          expect(hop.why === '').toBe(hop.state === 'passes' || hop.state === 'unwatched');
+        });
+        expect(path.diesAt !== undefined).toBe(path.state === 'dead');
+      }
+    }),
+    { numRuns: cases(100) },
+  );
+  expect([...states]).toEqual(expect.arrayContaining(['dead', 'passes', 'uncertain']));
+});

@@ -1,0 +1,104 @@
+import { describe, expect, it } from 'vitest';
+import { saferThan, saferThanAll } from '../../../../src/diagnose/next-steps/alternatives.ts';
+import type { InstanceId } from '../../../../src/model/inventory.ts';
+import { planRestart } from '../../../helpers/plan-restart.ts';
+import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts';
+import { splitBrain } from '../../../helpers/split-brain.ts';
+
+const safer = (situation: Situation, instance: InstanceId): string | undefined => {
+  const { topology, inventory, cluster, facts, options } = sampleStore(situation).getState();
+  return saferThan(
+    planRestart({ topology, inventory, cluster, facts, options, instance, sudo: true }),
+    cluster,
+    facts,
+  );
+};
+
+describe('the safer alternative to a restart', () => {
+  it('is absent in a healthy cluster and for a unit that systemd has seldom tried to start', () => {
+    expect(safer('healthy', 'chainfire@node02')).toBeUndefined();
+    expect(safer('quorum-lost', 'chainfire@node03')).toBeUndefined();
+  });
+
+  it('is to read the log when many starts by systemd have failed', () => {
+    expect(safer('quorum-lost', 'chainfire@node02')).toBe('read its log first: 6 starts by systemd failed');
+  });
+
+  it('is to restart the failed service at the start of the dependency chain', () => {
+    expect(safer('quorum-lost', 'iam@node03')).toBe('restart chainfire on node03 first: iam waits for it');
+  });
+
+  it('is to renew an expired certificate, which a restart does not fix', () => {
+    const { topology, inventory, cluster, facts, options } = sampleStore('healthy').getState();
+    const instances = new Map(cluster.instances);
+    const old = instances.get('iam@node02');
+    if (old === undefined) throw new Error('no such instance');
+    instances.set(old.id, { ...old, verdict: 'down', certificateNotAfterMs: cluster.atMs });
+    const plan = planRestart({
+      topology,
+      inventory,
+      cluster,
+      facts,
+      options,
+      instance: 'iam@node02',
+      sudo: true,
+    });
+    expect(saferThan(plan, { ...cluster, instances }, facts)).toContain(
+      'put a new certificate on node02 first',
+    );
+  });
+
+  it('is to find the network fault for every member of a split group, and for no other service', () => {
+    const { topology, inventory, cluster, facts, options } = sampleStore('healthy').getState();
+    const split = splitBrain(cluster);
+    const plan = (instance: InstanceId) =>
+      planRestart({ topology, inventory, cluster, facts, options, instance, sudo: true });
+    for (const instance of ['chainfire@node01', 'chainfire@node02', 'chainfire@node03'] as const) {
+      expect(saferThan(plan(instance), split, facts)).toBe(
+        'find the network fault between node01 and node03 first: changes on one side may be lost',
+      );
+    }
+    expect(saferThan(plan('flaredb@node01'), split, facts)).toBeUndefined();
+  });
+
+  it('is to restart a member that is already down before one that still votes', () => {
+    const { topology, inventory, cluster, facts, options } = sampleStore('healthy').getState();
+    const instances = new Map(cluster.instances);
+    const dead = instances.get('chainfire@node03');
+    if (dead === undefined) throw new Error('no such instance');
+    instances.set(dead.id, { ...dead, verdict: 'down' });
+    const plan = planRestart({
+      topology,
+      inventory,
+      cluster,
+      facts,
+      options,
+      instance: 'chainfire@node01',
+      sudo: true,
+    });
+    expect(saferThan(plan, { ...cluster, instances }, facts)).toBe(
+      'restart chainfire on node03 first: it is already down',
+    );
+  });
+});
+
+describe('the safer alternative to several restarts', () => {
+  const saferAll = (situation: Situation, instances: readonly InstanceId[]): string | undefined => {
+    const { topology, inventory, cluster, facts, options } = sampleStore(situation).getState();
+    const plans = instances.map((instance) =>
+      planRestart({ topology, inventory, cluster, facts, options, instance, sudo: true }),
+    );
+    return saferThanAll(plans, cluster, facts);
+  };
+
+  it('is to restart the service that all of them wait for', () => {
+    expect(saferAll('quorum-lost', ['iam@node01', 'iam@node02', 'iam@node03'])).toMatch(
+      /^restart chainfire on node0[23] first: iam waits for it$/u,
+    );
+  });
+
+  it('is absent when that service is restarted with them', () => {
+    expect(saferAll('quorum-lost', ['chainfire@node03', 'iam@node03'])).toBeUndefined();
+    expect(saferAll('healthy', ['chainfire@node01', 'chainfire@node02'])).toBeUndefined();
+  });
+});

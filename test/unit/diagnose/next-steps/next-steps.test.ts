@@ -1,0 +1,110 @@
+import { describe, expect, test } from 'vitest';
+import { observe } from '../../../../src/diagnose/facts/fold-facts.ts';
+import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { type Incident, startIncident } from '../situations/incident.ts';
+
+const reported = (happens: (incident: Incident) => void, nodes = 3): string[] => {
+  const incident = startIncident(nodes);
+  happens(incident);
+  return nextSteps(incident.known()).map(({ words, clears, regains, lastResort, expectedMs }) =>
+    [
+      words,
+      `fixes ${clears}`,
+      ...(expectedMs === undefined ? [] : [`${expectedMs / 1000} s`]),
+      ...(regains.length === 0 ? [] : [`regains ${regains.join(', ')}`]),
+      ...(lastResort ? ['last resort'] : []),
+    ].join(' · '),
+  );
+};
+
+describe('the next steps', () => {
+  test('restore the quorums first, then the remaining instances', () => {
+    expect(
+      reported(({ crash, wait }) => {
+        crash('chainfire.service', ['node02', 'node03']);
+        wait();
+      }),
+    ).toEqual([
+      'read its log: chainfire@node02 and 1 other · fixes 0',
+      'rerun chainfire on node02 · fixes 2 · 10 s · regains chainfire',
+      'bring up node02 · fixes 4 · 20 s · regains flaredb',
+      'rerun chainfire on node03 · fixes 1 · 10 s',
+      'bring up node03 · fixes 2 · 20 s',
+    ]);
+  });
+
+  test('bring up the whole node if a stop took other units down, else restart the one unit', () => {
+    expect(
+      reported(({ systemctl, wait }) => {
+        systemctl('node02', 'stop', 'chainfire.service');
+        systemctl('node03', 'stop', 'fiberlb.service');
+        wait();
+      }),
+    ).toEqual(['bring up node02 · fixes 3 · 30 s', 'restart fiberlb on node03 · fixes 1 · 5 s']);
+  });
+
+  test('ask for manual work if no command helps, as with power or certificates', () => {
+    expect(reported(({ unreachable, wait }) => [unreachable('node02'), wait(30)])).toEqual([
+      'check power and network of node02 · fixes 9',
+    ]);
+    expect(reported(({ expired, wait }) => [expired('node02'), wait(30)])).toEqual([
+      'renew the certificate of node02 · fixes 9',
+    ]);
+  });
+
+  test('start what systemd has skipped, unless it would skip it again', () => {
+    const skip = ({ systemctl, changeSnapshot, wait }: Incident): void => {
+      systemctl('node02', 'stop', 'fiberlb.service');
+      changeSnapshot('node02', (snapshot) => ({
+        ...snapshot,
+        units: snapshot.units.map((unit) =>
+          unit.unit === 'fiberlb.service' ? { ...unit, condition: false } : unit,
+        ),
+      }));
+      wait(30);
+    };
+    expect(reported(skip)).toEqual(['restart fiberlb on node02 · fixes 1 · 5 s']);
+    const unmet = new Map([['fiberlb.service', 'ConditionPathExists=/etc/fiberlb.toml']]);
+    const incident = startIncident(3);
+    skip(incident);
+    const state = incident.known();
+    const facts = observe(state.facts, [
+      { kind: 'conditions', node: 'node02', asked: [...unmet.keys()], unmet },
+    ]);
+    expect(nextSteps({ ...state, facts }).map(({ words }) => words)).toEqual([
+      'fiberlb on node02: meet ConditionPathExists=/etc/fiberlb.toml',
+    ]);
+  });
+
+  test('restart a failed quorum member before they ask to check an unreachable node', () => {
+    const [why, first, ...rest] = reported(({ crash, unreachable, wait }) => {
+      crash('chainfire.service', ['node03']);
+      unreachable('node01');
+      wait();
+    });
+    expect(why).toMatch(/^read its log/u);
+    expect(first).toMatch(/^rerun chainfire on node03 · .* · regains chainfire$/u);
+    expect(rest.some((line) => line.startsWith('check power and network of node01'))).toBe(true);
+  });
+
+  test('restart a slow instance last, and only as a last resort', () => {
+    expect(
+      reported(({ slow, crash, wait }) => {
+        slow('chainfire', ['node01'], 2000);
+        crash('k8shost.service', ['node02']);
+        wait();
+      }),
+    ).toEqual([
+      'read its log: k8shost@node02 · fixes 0',
+      'rerun k8shost on node02 · fixes 1 · 15 s',
+      'restart chainfire on node01 · fixes 1 · 30 s · last resort',
+    ]);
+  });
+
+  test('are empty while the cluster is healthy or starting', () => {
+    expect(reported(({ wait }) => wait(10))).toEqual([]);
+    const booting = startIncident(3, 'first-boot');
+    booting.wait(8);
+    expect(nextSteps(booting.known())).toEqual([]);
+  });
+});

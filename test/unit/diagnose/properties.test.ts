@@ -1,0 +1,630 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { causeText } from '../../../src/diagnose/causes/words.ts';
+import { diffEvents } from '../../../src/diagnose/events.ts';
+import { isUp } from '../../../src/diagnose/health/inactive-reason.ts';
+import { isRefusing } from '../../../src/diagnose/health/refusing.ts';
+import { isWorse, worst } from '../../../src/diagnose/health/rollup.ts';
+import { isCrashing } from '../../../src/diagnose/health/unit-verdict.ts';
+import { reasonText } from '../../../src/diagnose/reasons/text.ts';
+import { nextProblem, treeRows } from '../../../src/diagnose/tree/rows.ts';
+import type { Blocker, ClusterState, Verdict } from '../../../src/model/cluster.ts';
+import { instanceId } from '../../../src/model/inventory.ts';
+import type { Observation } from '../../../src/model/observation.ts';
+import { watchedUnits } from '../../../src/model/topology/graph.ts';
+import { cases, enough } from '../../helpers/cases.ts';
+import { type History, histories, reported } from './arbitrary.ts';
+import { fail, judged, later, pass, rounds, seen, unit, type World, worldOf } from './world.ts';
+
+const statesOf = (history: History) =>
+  reported(history, judged).map((world) => ({ state: judged(world), world }));
+
+let sample: readonly ReturnType<typeof statesOf>[] | undefined;
+
+/** Runs `check` on every judged state of every generated history. The histories are judged once, for all properties. */
+const always = (check: (state: ClusterState, world: World) => void): void => {
+  sample ??= fc.sample(histories, cases(150)).map(statesOf);
+  for (const { state, world } of sample.flat()) check(state, world);
+};
+
+const last = (history: History): World => {
+  const world = reported(history, judged).at(-1);
+  if (world === undefined) throw new Error('empty history');
+  return world;
+};
+
+describe('verdicts', () => {
+  test('exist for every instance in the inventory, and their counts add up', () => {
+    always((state, world) => {
+      const expected = world.inventory.nodes.flatMap((node) =>
+        node.services.map((name) => instanceId(name, node.name)),
+      );
+      expect([...state.instances.keys()].sort()).toEqual(expected.sort());
+      const total = Object.values(state.counts).reduce((sum, count) => sum + count, 0);
+      expect(total).toBe(expected.length);
+      expect([...state.services.keys()]).toEqual(world.topology.services.map((service) => service.name));
+      for (const instance of state.instances.values()) {
+        expect(instance.word.length).toBeLessThanOrEqual(9);
+        if (instance.verdict !== 'ok') expect(reasonText(instance.reason)).not.toBe('');
+      }
+    });
+  });
+
+  test('match the headline, whose texts fit on one line each', () => {
+    always((state) => {
+      const { sentence, users = '', cause = '' } = state.headline;
+      expect(sentence).toMatch(/[.…]$/u);
+      for (const line of [sentence, users]) expect(line.length).toBeLessThanOrEqual(76);
+      expect(cause.length).toBeLessThanOrEqual(84);
+      for (const line of [sentence, users, cause])
+        expect(line).not.toMatch(/\n|undefined|NaN|: \.|Infinity/u);
+      const hasWarning = [...state.nodes.values()].some(({ failedUnits }) => failedUnits !== undefined);
+      if (state.verdict === 'ok' && hasWarning) expect(state.headline.verdict).not.toBe('ok');
+      else expect(state.headline.verdict).toBe(state.verdict);
+      expect(state.verdict).not.toBe('blocked');
+    });
+  });
+
+  test('stay ok while all checks pass, unless the unit is being stopped or keeps crashing', () => {
+    always((state) => {
+      for (const instance of state.instances.values()) {
+        const isGreen = instance.checks.every((check) => check.verdict === 'ok');
+        const { unit, reason } = instance;
+        const isSoonDown = reason?.kind === 'stopping' || (unit !== undefined && isCrashing(unit));
+        if (instance.checks.length > 0 && isGreen && !isSoonDown) expect(instance.verdict).toBe('ok');
+      }
+    });
+  });
+});
+
+describe('an instance at start-up', () => {
+  test('awaits the first systemd snapshot only if it would otherwise not be ok', () => {
+    let patient = 0;
+    always((state, world) => {
+      const hasty = judged({ ...world, options: { ...world.options, firstPollMs: 0 } });
+      for (const [id, instance] of state.instances) {
+        if (instance.reason?.kind !== 'systemd-not-asked') continue;
+        patient += 1;
+        expect(instance.verdict).toBe('unknown');
+        expect(['ok', 'starting', 'late']).not.toContain(hasty.instances.get(id)?.verdict);
+        expect(world.facts.units.has(instance.node)).toBe(false);
+        expect(world.facts.links.get(instance.node)?.state).not.toBe('none');
+      }
+    });
+    expect(patient).toBeGreaterThan(enough(3));
+  });
+
+  test('is starting only while its unit starts or has just started, within the time limit', () => {
+    let young = 0;
+    always((state, world) => {
+      for (const { verdict, unit, node, service } of state.instances.values()) {
+        if (verdict !== 'starting') continue;
+        if (unit?.active === 'activating' || unit?.active === 'inactive') continue;
+        if (unit === undefined || !isUp(unit)) throw new Error(`starting, but ${unit?.active}`);
+        expect(unit.restarts ?? 0).toBeLessThan(2);
+        // No snapshot is older than the first round, which was at 1,002,000 ms on every node's clock.
+        const beganMs = unit.inactiveExitMs ?? unit.activeEnterMs ?? 0;
+        const limitMs = 2 * (world.topology.services.find(({ name }) => name === service)?.startMs ?? 0);
+        const isJustUp = (unit.activeEnterMs ?? 0) > 1_002_000;
+        if (!isJustUp) expect(1_002_000 - beganMs, node).toBeLessThanOrEqual(limitMs);
+        young += 1;
+      }
+    });
+    expect(young).toBeGreaterThan(enough(10));
+  });
+});
+
+describe('blockers', () => {
+  const verdictOf = (state: ClusterState, at: Blocker): [Verdict | undefined, Blocker | undefined] => {
+    const found =
+      at.node === undefined
+        ? state.services.get(at.service)
+        : state.instances.get(instanceId(at.service, at.node));
+    return [found?.verdict, found?.blockedBy];
+  };
+
+  test('are named for exactly the blocked instances and services', () => {
+    always((state) => {
+      for (const one of [...state.instances.values(), ...state.services.values()]) {
+        expect(one.blockedBy !== undefined).toBe(one.verdict === 'blocked');
+      }
+      for (const { verdict, partlyBlockedBy } of state.services.values()) {
+        if (partlyBlockedBy !== undefined) expect(verdict).toBe('degraded');
+      }
+    });
+  });
+
+  test('form chains that end in something that fails by itself', () => {
+    let chains = 0;
+    always((state) => {
+      for (const one of [...state.instances.values(), ...state.services.values()]) {
+        let at = one.blockedBy;
+        if (at !== undefined) chains += 1;
+        for (let steps = 0; at !== undefined; steps += 1) {
+          expect(steps).toBeLessThan(20);
+          const [verdict, next] = verdictOf(state, at);
+          expect(['down', 'late', 'starting', 'degraded', 'blocked']).toContain(verdict);
+          expect(next === undefined).toBe(verdict !== 'blocked');
+          at = next;
+        }
+      }
+    });
+    // With fewer chains the test would prove nothing.
+    expect(chains).toBeGreaterThan(enough(50));
+  });
+
+  test('leave the cluster neither ok nor unknown', () => {
+    always((state) => {
+      if (state.counts.blocked > 0) expect(['ok', 'unknown']).not.toContain(state.verdict);
+    });
+  });
+});
+
+describe('root causes', () => {
+  const FAILING: readonly Verdict[] = ['down', 'degraded', 'late', 'blocked'];
+
+  /** At the start, a member that answers badly may only lack the others, which have not been polled yet. */
+  const isOpen = (service: string, state: ClusterState, { facts, nowMs, options }: World): boolean =>
+    nowMs - facts.startedAtMs < options.firstPollMs &&
+    state.services.get(service)?.quorum?.standing === 'unknown';
+
+  test('cover each failing instance once, as a subject or as a symptom', () => {
+    let explained = 0;
+    always((state, world) => {
+      const subjects = state.causes.flatMap((cause) => cause.subjects);
+      const echoes = state.causes.flatMap((cause) => cause.explains);
+      expect(new Set(subjects).size, 'a subject twice').toBe(subjects.length);
+      expect(new Set(echoes).size, 'an echo twice').toBe(echoes.length);
+      expect(new Set(state.causes.map(({ id }) => id)).size).toBe(state.causes.length);
+      for (const id of echoes) expect(subjects).not.toContain(id);
+      for (const { id, service, verdict, because } of state.instances.values()) {
+        if (!FAILING.includes(verdict)) continue;
+        if (verdict === 'degraded' && because === undefined && isOpen(service, state, world)) continue;
+        const cause = state.causes.find((one) => one.id === because);
+        expect([...(cause?.subjects ?? []), ...(cause?.explains ?? [])], id).toContain(id);
+        expect(subjects.includes(id) || echoes.includes(id), id).toBe(true);
+      }
+      explained += echoes.length;
+    });
+    expect(explained).toBeGreaterThan(enough(200));
+  });
+
+  test('have a place, a text and a time range for the change', () => {
+    always((state, world) => {
+      for (const cause of state.causes) {
+        const { where, changed, sinceMs, subjects, nodes, verdict, kind } = cause;
+        expect(where).not.toBe('');
+        expect(`${where} ${causeText(cause)}`).not.toMatch(/\n|undefined|NaN|Infinity/u);
+        expect(subjects.length).toBeGreaterThan(0);
+        expect(changed.fromMs).toBeLessThanOrEqual(changed.toMs);
+        expect(changed.toMs).toBeLessThanOrEqual(world.nowMs);
+        expect(sinceMs).toBeLessThanOrEqual(world.nowMs);
+        expect([...state.nodes.keys()].filter((name) => nodes.includes(name))).toEqual(nodes);
+        if (verdict === 'down') expect(['down', 'degraded']).toContain(state.verdict);
+        if (kind === 'starting') expect(verdict).not.toBe('degraded');
+      }
+    });
+  });
+
+  test('exist whenever the cluster is down or degraded', () => {
+    always((state, world) => {
+      if ([...state.services.keys()].some((service) => isOpen(service, state, world))) return;
+      const isBad = state.verdict === 'down' || state.verdict === 'degraded';
+      const reported = state.causes.filter(({ verdict }) => verdict === 'down' || verdict === 'degraded');
+      if (isBad) expect(reported.length).toBeGreaterThan(0);
+      if (reported.length > 0) expect(state.verdict).not.toBe('ok');
+    });
+  });
+
+  test('do not depend on the order of observations in a batch', () => {
+    fc.assert(
+      fc.property(histories, fc.infiniteStream(fc.nat()), (history, random) => {
+        const before = reported(history, judged).at(-2) ?? history.world;
+        const world = { ...before, nowMs: before.nowMs + 2000, previous: judged(before) };
+        const batch = history.batches.at(-1) ?? [];
+        const keyed = batch.map((one) => [random.next().value ?? 0, one] as const);
+        const shuffled = keyed.toSorted(([a], [b]) => a - b).map(([, one]) => one);
+        expect(judged(seen(world, shuffled))).toEqual(judged(seen(world, batch)));
+      }),
+      { numRuns: cases(80) },
+    );
+  });
+
+  test('are the same objects if the facts are the same', () => {
+    always((_state, world) => {
+      const once = judged(world);
+      const again = judged({ ...world, previous: once });
+      expect(again.causes).toBe(once.causes);
+      expect(again.contradictions).toBe(once.contradictions);
+      expect(again.instances).toBe(once.instances);
+      expect(again.headline).toBe(once.headline);
+    });
+  });
+});
+
+describe('systemd data', () => {
+  test('marks a unit as left behind if it is dead without a job while its required units are active', () => {
+    const times = fc.integer({ min: 900, max: 1000 }).map((seconds) => seconds * 1000);
+    const facts = fc.record({
+      active: fc.constantFrom('active', 'inactive', 'failed'),
+      job: fc.constantFrom(0, 0, 0, 71),
+      activeEnterMs: times,
+      activeExitMs: times,
+      inactiveEnterMs: times,
+    });
+    const base = rounds(worldOf(3), 2);
+    const silent = rounds(base, 2, (target, atMs) =>
+      target.node === 'node02' ? fail(atMs, 'refused') : undefined,
+    );
+    const [, node] = base.inventory.nodes;
+    if (node === undefined) throw new Error('no node');
+    const names = watchedUnits(base.topology, node);
+    let left = 0;
+    fc.assert(
+      fc.property(fc.array(facts, { minLength: names.length, maxLength: names.length }), (said) => {
+        const units = names.map((name, index) => unit(name, said[index]));
+        const atMs = silent.nowMs;
+        const snapshot = { atMs, monotonicMs: 1_000_000, systemState: 'running', units };
+        const state = judged(seen(silent, [{ kind: 'units', node: 'node02', snapshot }]));
+        for (const instance of state.instances.values()) {
+          if (instance.left === undefined) continue;
+          left += 1;
+          expect(instance).toMatchObject({ verdict: 'down', unit: { active: 'inactive', job: 0 } });
+          const service = base.topology.services.find(({ name }) => name === instance.service);
+          const required = units.filter((other) => service?.requires.includes(other.unit));
+          expect(required.map((other) => other.unit)).toContain(instance.left.after);
+          for (const { active } of required) expect(active).toBe('active');
+        }
+      }),
+      { numRuns: cases(150) },
+    );
+    expect(left).toBeGreaterThan(enough(5));
+  });
+
+  test('degrades the node and the cluster if a first-boot step has failed or was left behind', () => {
+    let wrong = 0;
+    always((state) => {
+      for (const node of state.nodes.values()) {
+        if (!node.steps.some((step) => step.state !== 'held')) continue;
+        wrong += 1;
+        expect(node.reachable).toBe(true);
+        expect(isWorse('degraded', node.verdict)).toBe(false);
+        expect(isWorse('degraded', state.verdict)).toBe(false);
+        expect(reasonText(node.reason)).not.toBe('');
+      }
+      for (const instance of state.instances.values()) {
+        if (instance.unmet === undefined) continue;
+        expect(instance.verdict).toBe('degraded');
+        expect(state.nodes.get(instance.node)?.steps.map(({ unit }) => unit)).toContain(instance.unmet);
+      }
+    });
+    expect(wrong).toBeGreaterThan(enough(50));
+  });
+});
+
+describe('the roll-up', () => {
+  test('is ok only if everything below is ok', () => {
+    always((state) => {
+      const services = [...state.services.values()].filter((service) => service.instances.length > 0);
+      if (state.verdict === 'ok') {
+        expect(services.every((service) => service.verdict === 'ok')).toBe(true);
+        expect([...state.instances.values()].every((instance) => instance.verdict === 'ok')).toBe(true);
+      }
+      for (const service of services) {
+        const below = service.instances.map((id) => state.instances.get(id)?.verdict ?? 'unknown');
+        if (service.verdict === 'ok') expect(worst(below)).toBe('ok');
+      }
+      for (const level of state.levels) {
+        const verdicts = services
+          .filter((service) => level.services.includes(service.name))
+          .map((service) => service.verdict);
+        expect(level.verdict).toBe(worst(verdicts));
+        if (verdicts.length > 0 && level.verdict !== 'blocked')
+          expect(isWorse(level.verdict, state.verdict)).toBe(false);
+      }
+    });
+  });
+
+  test('gives no service a better verdict than its quorum', () => {
+    always((state) => {
+      for (const { quorum, verdict } of state.services.values()) {
+        if (quorum === undefined) continue;
+        const split = quorum.faults.some((fault) => fault.kind === 'two-leaders');
+        if (quorum.standing === 'lost') expect(['down', 'blocked']).toContain(verdict);
+        if (quorum.standing !== 'lost' && split) expect(verdict).toBe('down');
+        if (quorum.votes < quorum.members.length) expect(verdict).not.toBe('ok');
+      }
+    });
+  });
+
+  test('counts the votes of each quorum consistently', () => {
+    let held = 0;
+    always((state) => {
+      for (const { quorum } of state.services.values()) {
+        if (quorum === undefined) continue;
+        expect(quorum.needed).toBe(Math.floor(quorum.expected / 2) + 1);
+        const outside = quorum.expected - quorum.members.length;
+        expect(outside).toBeGreaterThanOrEqual(0);
+        expect(quorum.faults.some((fault) => fault.kind === 'beyond-inventory')).toBe(outside > 0);
+        expect(quorum.votes).toBeLessThanOrEqual(quorum.expected);
+        if (quorum.standing === 'held') {
+          held += 1;
+          expect(quorum.votes + outside).toBeGreaterThanOrEqual(quorum.needed);
+        }
+        if (quorum.leader !== undefined) expect(quorum.members).toContain(quorum.leader);
+        for (const fault of quorum.faults) {
+          if (fault.kind === 'two-leaders') expect(fault.nodes.length).toBeGreaterThan(1);
+        }
+      }
+    });
+    expect(held).toBeGreaterThan(enough(20));
+  });
+
+  test('loses a capability only if a service fails everywhere or has lost its quorum', () => {
+    const standings = new Set<string>();
+    always((state, world) => {
+      const hasNoData = [...state.nodes.values()].every((node) => !node.reachable);
+      for (const capability of state.capabilities) {
+        standings.add(capability.state);
+        expect(capability.because.length > 0).toBe(capability.state !== 'works');
+        expect(capability.causes.map((cause) => cause.service)).toEqual(capability.because);
+        if (hasNoData) expect(capability.state).toBe('unknown');
+        if (capability.state !== 'lost') continue;
+        const culprits = capability.because.filter((name) => {
+          const service = state.services.get(name);
+          const none = service?.instances.every((id) => {
+            const instance = state.instances.get(id);
+            return (
+              instance?.verdict === 'down' ||
+              instance?.verdict === 'blocked' ||
+              state.nodes.get(instance?.node ?? '')?.reachable === false ||
+              (instance !== undefined && isRefusing(instance))
+            );
+          });
+          const rows = world.topology.services.find((one) => one.name === name)?.impact ?? [];
+          const isRow = rows.some(
+            (row) => row.severity === 'lost' && row.capabilities.includes(capability.id),
+          );
+          return isRow && (service?.quorum?.standing === 'lost' || none);
+        });
+        expect(culprits).not.toEqual([]);
+      }
+    });
+    expect([...standings].sort()).toEqual(['at-risk', 'degraded', 'lost', 'starting', 'unknown', 'works']);
+  });
+
+  test('makes the instances on an unreachable node unknown', () => {
+    let unreachable = 0;
+    always((state) => {
+      for (const instance of state.instances.values()) {
+        if (state.nodes.get(instance.node)?.reachable !== false) continue;
+        unreachable += 1;
+        expect(instance).toMatchObject({ verdict: 'unknown', reason: { kind: 'node-unreachable' } });
+        expect(instance.raft).toBeUndefined();
+      }
+    });
+    expect(unreachable).toBeGreaterThan(enough(10));
+  });
+});
+
+test('the cluster is ok, and its headline says so, when all checks pass', () => {
+  fc.assert(
+    fc.property(histories, fc.integer({ min: 1, max: 3 }), ({ world }, count) => {
+      // The leader must be one of the nodes that run the service.
+      const isLed = (node: string, service: string): boolean =>
+        world.inventory.nodes.find((other) => other.services.includes(service))?.name === node;
+      const well = rounds(world, count, (target, atMs) =>
+        pass(target, atMs, { raft: isLed(target.node, target.service) ? 'leader' : 'follower' }),
+      );
+      const state = judged(well);
+      if (state.instances.size === 0) return;
+      expect(state.verdict).toBe('ok');
+      expect(state.headline.sentence).toMatch(/(?:are|is) healthy\.$/u);
+      expect(state.headline.users).toBeUndefined();
+    }),
+    { numRuns: cases(60) },
+  );
+});
+
+test('verdicts never improve without new data, and all become unknown in the end', () => {
+  fc.assert(
+    fc.property(
+      histories,
+      fc.array(fc.integer({ min: 1, max: 9000 }), { maxLength: 8 }),
+      (history, waits) => {
+        let world = last(history);
+        let state = judged(world);
+        for (const wait of waits) {
+          world = { ...later(world, wait), previous: state };
+          const next = judged(world);
+          for (const [id, instance] of next.instances) {
+            const before = state.instances.get(id)?.verdict;
+            if (before === 'ok') expect(['ok', 'unknown']).toContain(instance.verdict);
+            if (before !== 'ok') expect(instance.verdict).not.toBe('ok');
+            const isPatient = state.instances.get(id)?.reason?.kind === 'systemd-not-asked';
+            if (before === 'unknown' && !isPatient && state.nodes.get(instance.node)?.reachable === true) {
+              expect(instance.verdict).toBe('unknown');
+            }
+          }
+          state = next;
+        }
+        const end = judged({ ...later(world, 120_000), previous: state });
+        for (const instance of end.instances.values()) expect(instance.verdict).toBe('unknown');
+      },
+    ),
+    { numRuns: cases(100) },
+  );
+});
+
+describe('a new judgement', () => {
+  test('returns the same objects for the same input', () => {
+    always((state, world) => {
+      const again = judged({ ...world, previous: state });
+      expect(again).toEqual(state);
+      expect(again.instances).toBe(state.instances);
+      expect(again.services).toBe(state.services);
+      expect(again.nodes).toBe(state.nodes);
+      expect(again.levels).toBe(state.levels);
+      expect(again.capabilities).toBe(state.capabilities);
+      expect(again.headline).toBe(state.headline);
+    });
+  });
+
+  test('replaces only the instance whose check has a new result', () => {
+    const world = rounds(worldOf(3), 3);
+    const before = judged(world);
+    const [target] = world.targets;
+    if (target === undefined) throw new Error('no target');
+    const slow: Observation = {
+      kind: 'probe',
+      check: target.id,
+      result: pass(target, world.nowMs, {}, 9),
+    };
+    const after = judged({ ...seen(world, [slow]), previous: before });
+    const changed = [...after.instances].filter(([id, instance]) => before.instances.get(id) !== instance);
+    expect(changed.map(([id]) => id)).toEqual([target.instance]);
+    expect(after.services).toBe(before.services);
+  });
+
+  test('keeps the start time of an unchanged verdict', () => {
+    fc.assert(
+      fc.property(histories, (history) => {
+        for (const world of reported(history, judged)) {
+          const state = judged(world);
+          for (const [id, instance] of state.instances) {
+            const before = world.previous?.instances.get(id);
+            const isSame = before?.verdict === instance.verdict;
+            expect(instance.sinceMs).toBe(isSame ? before?.sinceMs : world.nowMs);
+          }
+        }
+      }),
+      { numRuns: cases(60) },
+    );
+  });
+});
+
+describe('events', () => {
+  test('are numbered in sequence and report every instance whose verdict turns bad', () => {
+    fc.assert(
+      fc.property(histories, (history) => {
+        for (const world of reported(history, judged)) {
+          const state = judged(world);
+          const events = diffEvents(world.previous, state, 100);
+          expect(events.map((event) => event.seq)).toEqual(events.map((_, index) => 100 + index));
+          const words = new Set(state.contradictions.map((one) => one.words));
+          const changes = events.filter((event) => !words.has(event.reason));
+          const told_ = new Map(
+            changes.flatMap((event) =>
+              event.subject.kind === 'instance' ? [[event.subject.id as string, event] as const] : [],
+            ),
+          );
+          for (const [id, instance] of state.instances) {
+            const before = world.previous?.instances.get(id);
+            const event = told_.get(id);
+            if (event !== undefined) {
+              expect(event.from).not.toBe(event.to);
+              expect(state.nodes.get(instance.node)?.reachable).toBe(true);
+            }
+            const gotBad = instance.verdict !== 'ok' && instance.verdict !== 'unknown';
+            if (gotBad && before?.verdict !== instance.verdict) expect(event?.to).toBe(instance.verdict);
+          }
+        }
+      }),
+      { numRuns: cases(100) },
+    );
+  });
+});
+
+describe('tree rows', () => {
+  const asked = fc.record({
+    mode: fc.constantFrom('levels' as const, 'dependencies' as const),
+    open: fc.boolean(),
+    filter: fc.constantFrom('', 'node01', 'down', 'chain', 'blocked by'),
+    onlyBroken: fc.boolean(),
+  });
+  const rowsOf = (
+    world: World,
+    ask: Omit<Parameters<typeof treeRows>[0], 'topology' | 'inventory' | 'cluster'>,
+  ) => treeRows({ topology: world.topology, inventory: world.inventory, cluster: judged(world), ...ask });
+  const opened = (world: World, open: boolean): ReadonlySet<string> =>
+    new Set(open ? world.topology.services.map((service) => `service:${service.name}`) : []);
+
+  test('have unique ids, and guides that match their depth', () => {
+    fc.assert(
+      fc.property(histories, asked, (history, { open, ...ask }) => {
+        const world = last(history);
+        const rows = rowsOf(world, { ...ask, unfolded: opened(world, open) });
+        expect(new Set(rows.map((row) => row.id)).size).toBe(rows.length);
+        for (const row of rows) expect(row.prefix.length).toBe(row.depth);
+      }),
+      { numRuns: cases(100) },
+    );
+  });
+
+  test('have an order that does not depend on verdicts', () => {
+    fc.assert(
+      fc.property(histories, asked, (history, { open, mode }) => {
+        const worlds = reported(history, judged);
+        const orders = worlds.map((world) =>
+          rowsOf(world, { mode, filter: '', onlyBroken: false, unfolded: opened(world, open) })
+            .filter((row) => row.kind !== 'node')
+            .map((row) => row.id),
+        );
+        for (const order of orders) expect(order).toEqual(orders[0]);
+      }),
+      { numRuns: cases(60) },
+    );
+  });
+
+  test('keep their order when they are filtered', () => {
+    fc.assert(
+      fc.property(histories, asked, (history, { open: _, ...ask }) => {
+        const world = last(history);
+        const none = new Set<string>();
+        const services = (rows: ReturnType<typeof rowsOf>): string[] =>
+          rows.filter((row) => row.kind === 'service').map((row) => row.id);
+        const all = services(
+          rowsOf(world, { mode: ask.mode, filter: '', onlyBroken: false, unfolded: none }),
+        );
+        const some = services(rowsOf(world, { ...ask, unfolded: none }));
+        expect(some).toEqual(all.filter((id) => some.includes(id)));
+      }),
+      { numRuns: cases(60) },
+    );
+  });
+
+  test('let a jump from problem to problem visit each one once, then start again', () => {
+    fc.assert(
+      fc.property(histories, (history) => {
+        const world = last(history);
+        const rows = rowsOf(world, {
+          mode: 'levels',
+          filter: '',
+          onlyBroken: false,
+          unfolded: opened(world, true),
+        });
+        const visited: string[] = [];
+        let at = nextProblem(rows, undefined);
+        while (at !== undefined && !visited.includes(at)) {
+          visited.push(at);
+          at = nextProblem(rows, at);
+        }
+        const order = rows.map((row) => row.id);
+        expect(visited).toEqual(order.filter((id) => visited.includes(id)));
+        const verdictOf = (row: (typeof rows)[number]) =>
+          'instance' in row
+            ? row.instance.verdict
+            : 'state' in row
+              ? row.state.verdict
+              : 'node' in row
+                ? row.node.verdict
+                : 'ok';
+        const having = (...verdicts: readonly Verdict[]): string[] =>
+          rows.filter((row) => verdicts.includes(verdictOf(row))).map((row) => row.id);
+        const real = having('down', 'late', 'degraded');
+        expect(visited).toEqual(real.length > 0 ? real : having('blocked', 'unknown'));
+      }),
+      { numRuns: cases(60) },
+    );
+  });
+});

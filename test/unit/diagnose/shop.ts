@@ -1,0 +1,91 @@
+/** A cluster in which systemd does not know who needs whom: a web shop on distribution packages. */
+
+import { loadTopology } from '../../../src/config/topology/load.ts';
+import { formatProblems } from '../../../src/model/problem.ts';
+import type { Topology } from '../../../src/model/topology.ts';
+import { type Answers, fail, pass, sick } from './world.ts';
+
+const SHOP = `
+name: shop
+capabilities: [{ id: orders, title: Orders }, { id: pages, title: Shop pages }]
+services:
+  - { name: redis, title: Redis, unit: redis.service, checks: [{ id: port, kind: tcp, port: 6379 }] }
+  - name: etcd
+    unit: etcd.service
+    quorum: {}
+    checks:
+      - id: metrics
+        kind: http
+        port: 2379
+        path: /metrics
+        fields:
+          - { name: etcd_server_has_leader, role: raft, roles: { 0: candidate } }
+          - { name: etcd_server_is_leader, role: raft, roles: { 0: follower, 1: leader } }
+      - { id: health, kind: http, port: 2379, path: /health, fields: [{ name: health, role: status, equals: 'true' }] }
+    impact: [{ severity: lost, text: PostgreSQL is read-only, capabilities: [orders] }]
+  - name: patroni
+    title: Patroni
+    unit: patroni@15-shop.service
+    needs: [etcd]
+    quorum: { votes: 1 }
+    checks:
+      - id: role
+        kind: http
+        port: 8008
+        path: /patroni
+        fields: [{ name: role, role: raft, roles: { primary: leader, replica: follower } }]
+    impact: [{ severity: lost, text: No data can be read or written, capabilities: [orders] }]
+  - { name: nginx, unit: nginx.service, checks: [{ id: port, kind: tcp, port: 8080 }] }
+  - name: haproxy
+    title: HAProxy
+    unit: haproxy.service
+    needs: [patroni, nginx]
+    checks:
+      - { id: web, kind: http, port: 80 }
+      - { id: backends, kind: http, port: 8404, path: /up, fields: [{ name: postgresql, role: status, equals: up }] }
+    impact: [{ severity: lost, text: Nobody reaches the shop, capabilities: [pages, orders] }]
+`;
+
+export const topologyOf = (text: string): Topology => {
+  const loaded = loadTopology({ text });
+  if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
+  return loaded.topology;
+};
+
+export const shop = topologyOf(SHOP);
+
+/** The same where nobody has said what users do: the sentences about a loss belong to no capability. */
+export const shopWithoutCapabilities: Topology = {
+  ...shop,
+  capabilities: [],
+  services: shop.services.map((service) => ({
+    ...service,
+    impact: service.impact.map((row) => ({ ...row, capabilities: [] })),
+  })),
+};
+
+/** An etcd that hears no other member. */
+export const lonelyEtcd: Answers = (target, atMs) =>
+  target.spec.id === 'health'
+    ? sick(atMs, { health: 'false' })
+    : pass(target, atMs, { etcd_server_has_leader: '0', etcd_server_is_leader: '0' });
+
+/** Only one of three members of etcd is left. */
+export const etcdLost: Answers = (target, atMs) => {
+  if (target.service !== 'etcd') return undefined;
+  return target.node === 'node01' ? lonelyEtcd(target, atMs) : fail(atMs, 'refused');
+};
+
+/** Every PostgreSQL is a replica. */
+export const noPrimary: Answers = (target, atMs) =>
+  target.service === 'patroni' ? pass(target, atMs, { role: 'replica' }) : undefined;
+
+/** HAProxy finds no server for the database. */
+export const noServer: Answers = (target, atMs) =>
+  target.spec.id === 'backends' ? sick(atMs, { postgresql: 'down' }) : undefined;
+
+/** The first of these that says something about a check. */
+export const firstOf =
+  (...all: readonly Answers[]): Answers =>
+  (target, atMs) =>
+    all.map((answers) => answers(target, atMs)).find((answer) => answer !== undefined);

@@ -1,0 +1,97 @@
+/** Checks the headline, causes, next steps and JSON of each failure situation against the reference document. */
+import { describe, expect, test } from 'vitest';
+import { statusSchema } from '../../../../scripts/status-schema.ts';
+import { statusJson } from '../../../../src/commands/status/output.ts';
+import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import type { RootCause } from '../../../../src/model/cause.ts';
+import { sampleInventory } from '../../../helpers/sample-cluster.ts';
+import { schemaJudge } from '../../../helpers/schema-judge.ts';
+import { startIncident } from './incident.ts';
+import { SITUATIONS } from './table.ts';
+
+/** Validates against the published schema, with another library than the one that generated it. */
+const judge = schemaJudge('status');
+
+/** Sorts the subjects of a cause such as "failed chainfire@node02 chainfire@node03". */
+const sorted = (cause: string): string => {
+  const [kind = '', ...subjects] = cause.split(' ');
+  return [kind, ...subjects.sort()].join(' ');
+};
+
+const reported = ({ kind, subjects }: RootCause): string => sorted([kind, ...subjects].join(' '));
+
+describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected }) => {
+  const incident = startIncident(nodes, scenario);
+  happens(incident);
+  const state = incident.state();
+  const steps = nextSteps(incident.known());
+
+  test('has the expected headline', () => {
+    expect(state.headline.sentence).toEqual(
+      expected.sentence instanceof RegExp ? expect.stringMatching(expected.sentence) : expected.sentence,
+    );
+    if (expected.users === undefined) return;
+    expect(state.headline.users ?? '').toEqual(
+      expected.users instanceof RegExp ? expect.stringMatching(expected.users) : expected.users,
+    );
+  });
+
+  test('has the expected capabilities', () => {
+    const states = state.capabilities.map(({ id, state: is }): [string, string] => [id, is]);
+    if (expected.capabilities === undefined) {
+      for (const [id, is] of states) expect(is, id).toBe('unknown');
+      return;
+    }
+    const wrong = states.filter(([, is]) => is !== 'works' && is !== 'starting');
+    expect(Object.fromEntries(wrong)).toEqual(expected.capabilities);
+  });
+
+  test('has the expected causes', () => {
+    expect(state.causes.map(reported).sort()).toEqual(expected.causes.map(sorted).sort());
+  });
+
+  test('has the expected symptoms', () => {
+    const subjects = new Set(state.causes.flatMap((cause) => cause.subjects));
+    const failing = [...state.instances.values()].filter(({ verdict }) =>
+      ['down', 'degraded', 'late', 'blocked'].includes(verdict),
+    );
+    const echoes = failing.filter(({ id }) => !subjects.has(id));
+    if (expected.echoes !== undefined) {
+      expect(echoes.map(({ id }) => id).sort()).toEqual([...expected.echoes].sort());
+    }
+    for (const { id, because } of failing) {
+      const cause = state.causes.find((one) => one.id === because);
+      expect(cause?.explains.includes(id), id).toBe(!subjects.has(id));
+    }
+  });
+
+  test('has no next step for a symptom, and none twice', () => {
+    const subjects = new Set(state.causes.flatMap((cause) => cause.subjects));
+    for (const { action } of steps) {
+      if (action?.target.kind !== 'instance') continue;
+      const { service, node } = action.target;
+      const isSubject = subjects.has(`${service}@${node}`) || subjects.has(service);
+      expect(isSubject, `${service}@${node}`).toBe(true);
+    }
+    expect(new Set(steps.map(({ id }) => id)).size).toBe(steps.length);
+  });
+
+  test('has next steps that count each failing instance at most once', () => {
+    const bad = [...state.instances.values()].filter(({ because }) => because !== undefined);
+    const cleared = steps.reduce((sum, step) => sum + step.clears, 0);
+    expect(cleared).toBeLessThanOrEqual(bad.length);
+    if (steps.length > 0 && state.causes.every(({ kind }) => kind !== 'late' && kind !== 'starting')) {
+      expect(cleared).toBe(bad.length);
+    }
+  });
+
+  test('has a JSON status that matches the published schema exactly', () => {
+    const reported: unknown = JSON.parse(
+      statusJson(state, sampleInventory(nodes), builtinTopology(), incident.known().facts),
+    );
+    // The schema is strict: an undocumented field fails like a missing one.
+    expect(() => statusSchema.parse(reported)).not.toThrow();
+    expect(judge(reported)).toEqual([]);
+  });
+});

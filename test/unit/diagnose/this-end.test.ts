@@ -1,0 +1,302 @@
+/**
+ * Checks what the screen, the next steps and `status` say when failing checks point to this host or its configuration,
+ * not to the services. The expected sentences were written first, from what an operator can know at that moment.
+ */
+import { describe, expect, test } from 'vitest';
+import { requestPath } from '../../../src/diagnose/impact/request-path.ts';
+import { nextSteps } from '../../../src/diagnose/next-steps/next-steps.ts';
+import type { ProbeFailureKind, SshFailure, UnitFacts } from '../../../src/model/observation.ts';
+import {
+  type Answers,
+  activeFor,
+  fail,
+  judged,
+  looked,
+  pass,
+  rounds,
+  seen,
+  sick,
+  unit,
+  type World,
+  worldOf,
+} from './world.ts';
+
+const ALL = ['node01', 'node02', 'node03'];
+const ELSEWHERE = 'If the cloud works for others, the fault is between this host and the nodes.';
+
+/** systemd reports every unit as active on all nodes; `facts` change the unit of the service `name`. */
+const asked = (world: World, name = '', facts: Partial<UnitFacts> = {}): World =>
+  ALL.reduce(
+    (now, node) =>
+      looked(
+        now,
+        node,
+        world.topology.services.map((one) =>
+          unit(one.name, activeFor(600_000, 0, one.name === name ? facts : {})),
+        ),
+      ),
+    world,
+  );
+
+/** A console that has just started and has received only these answers. */
+const fresh = (answers: Answers, nodes = 3): World => asked(rounds(worldOf(nodes), 3, answers));
+
+const failing =
+  (kind: ProbeFailureKind, isHit: (target: Parameters<Answers>[0]) => boolean = () => true): Answers =>
+  (target, atMs) =>
+    isHit(target) ? fail(atMs, kind) : undefined;
+
+const isHttps = ({ spec }: Parameters<Answers>[0]): boolean => spec.kind.startsWith('https');
+const of =
+  (service: string) =>
+  (target: Parameters<Answers>[0]): boolean =>
+    target.service === service;
+
+const steps = (world: World) => nextSteps({ ...world, cluster: judged(world) });
+const lostOrWorse = (world: World) =>
+  judged(world).capabilities.filter(({ state }) => state === 'lost' || state === 'degraded');
+
+describe('a fault at this end', () => {
+  test.each<ProbeFailureKind>(['dns', 'unreachable'])(
+    'has ssh as the way out where that works: %s',
+    (kind) => {
+      const world = fresh(failing(kind));
+      const up = world.inventory.nodes.map(
+        ({ name: node }) =>
+          ({
+            kind: 'link',
+            node,
+            link: { state: 'up', sinceMs: world.nowMs },
+          }) as const,
+      );
+      expect(steps(seen(world, up))[0]?.words).toBe('set "via: ssh" for all 3 nodes');
+    },
+  );
+
+  // Each fault is one cause with one remedy, and no service is reported as failed.
+  test.each<[string, Answers, string, string]>([
+    [
+      'names that do not resolve',
+      failing('dns'),
+      'The names of all 3 nodes do not resolve here: 27 instances are not checked.',
+      'correct the address of all 3 nodes, or its name in DNS',
+    ],
+    [
+      'no answer in time, though ssh is up',
+      failing('timeout'),
+      'All 3 nodes answer ssh, but no health check answers in time.',
+      'measure the link to all 3 nodes: ping, mtr',
+    ],
+    [
+      'no route, though ssh is up',
+      failing('unreachable'),
+      'This host has no route to all 3 nodes: 27 instances are not checked.',
+      'check the route to all 3 nodes',
+    ],
+    [
+      'an authority that signed none of the certificates',
+      failing('tls-untrusted', isHttps),
+      'No certificate is trusted between this host and all 3 nodes.',
+      'correct tls.ca, or tls.cert and tls.key',
+    ],
+    [
+      'certificates with other names than the configuration says',
+      failing('tls-name', isHttps),
+      'The certificates of all 3 nodes carry other names than expected.',
+      'set tls.serverName to what the certificates name',
+    ],
+    [
+      'no TLS anywhere',
+      failing('no-tls', isHttps),
+      'No endpoint on all 3 nodes answers with TLS: nothing can be checked.',
+      'correct the port of all 3 nodes: "ports"',
+    ],
+    [
+      'checks over ssh that sshd does not forward',
+      failing('ssh'),
+      'ssh does not carry the checks to all 3 nodes: 27 instances are not checked.',
+      'let ssh carry the checks to all 3 nodes',
+    ],
+    [
+      'every port refused, and systemd calls all units active',
+      failing('refused'),
+      'Every port on all 3 nodes refuses, but systemd reports active units.',
+      'correct the port of all 3 nodes: "ports"',
+    ],
+  ])('%s', (_, answers, sentence, first) => {
+    const world = fresh(answers);
+    const { headline, causes, verdict } = judged(world);
+    expect(headline).toMatchObject({ verdict: 'unknown', sentence, users: ELSEWHERE });
+    expect(verdict).toBe('unknown');
+    expect(causes).toHaveLength(1);
+    expect(lostOrWorse(world)).toEqual([]);
+    expect(requestPath(world.topology, judged(world)).state).toBe('uncertain');
+    const found = steps(world);
+    expect(found[0]?.words).toBe(first);
+    expect(found.filter(({ action }) => action !== undefined)).toEqual([]);
+  });
+
+  test('does not hide the other nodes if only one node name does not resolve', () => {
+    const world = fresh(failing('dns', ({ node }) => node === 'node02'));
+    expect(judged(world)).toMatchObject({
+      verdict: 'unknown',
+      headline: { users: ELSEWHERE },
+      causes: [{ kind: 'this-end', fault: 'name', subjects: ['node02'] }],
+    });
+    expect(judged(world).services.get('chainfire')?.quorum?.standing).toBe('held');
+  });
+});
+
+describe('a service whose checks fail on every node', () => {
+  const refused = failing('refused', of('chainfire'));
+  const unwell: Answers = (target, atMs) =>
+    target.service === 'flaredb'
+      ? sick(atMs, { status: 'degraded', raft: 'follower', chainfire: 'disconnected' })
+      : refused(target, atMs);
+
+  test('has a wrong port in the configuration if it refuses while its dependents are healthy', () => {
+    const world = fresh(refused);
+    const { headline, services, instances } = judged(world);
+    expect(headline).toMatchObject({
+      verdict: 'unknown',
+      sentence: 'Chainfire cannot be checked: refused on port 2379, all 3 nodes.',
+      users: 'FlareDB, which needs it, is healthy: no known outage.',
+    });
+    expect(services.get('chainfire')?.quorum?.standing).toBe('unknown');
+    expect(instances.get('flaredb@node01')?.verdict).toBe('ok');
+    expect(lostOrWorse(world)).toEqual([]);
+    expect(steps(world).map(({ words, action }) => [words, action])).toEqual([
+      ['correct the port of chainfire: "ports"', undefined],
+    ]);
+  });
+
+  test('has lost its quorum if its dependents fail too, even if its units are active', () => {
+    expect(judged(fresh(unwell)).headline).toMatchObject({
+      verdict: 'down',
+      sentence: 'Chainfire has lost its quorum: 0 of 3 votes, 2 needed.',
+    });
+  });
+
+  test('is down if it worked before, until its dependents have had time to notice', () => {
+    const before = asked(rounds(worldOf(3), 3));
+    expect(judged(asked(rounds(before, 3, refused))).headline.verdict).toBe('down');
+    expect(judged(asked(rounds(before, 9, refused))).headline.verdict).toBe('unknown');
+  });
+
+  test('is down if it answered before and now times out, because its port was right', () => {
+    const before = asked(rounds(worldOf(3), 3));
+    const silent = failing('timeout', of('chainfire'));
+    expect(judged(asked(rounds(before, 9, silent))).headline.verdict).toBe('down');
+  });
+
+  test('is down if systemd reports its units as failed, even if its dependents are healthy', () => {
+    const failed = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
+    const world = asked(rounds(worldOf(3), 3, refused), 'chainfire', failed);
+    expect(judged(world).headline.sentence).toBe('Chainfire has lost its quorum: 0 of 3 votes, 2 needed.');
+  });
+
+  test('is down if no service requires it, because none can show that it works', () => {
+    expect(judged(fresh(failing('refused', of('k8shost')))).headline.verdict).toBe('down');
+  });
+
+  test.each([
+    ['tls-untrusted', 'No certificate is trusted between this host and Chainfire.'],
+    ['tls-name', 'The certificates of Chainfire carry other names than expected.'],
+    ['no-tls', 'Chainfire cannot be checked: its port answers without TLS on all 3 nodes.'],
+  ] as const)('has a headline about its TLS fault: %s', (kind, sentence) => {
+    expect(judged(fresh(failing(kind, of('chainfire')))).headline.sentence).toBe(sentence);
+  });
+});
+
+describe('slow checks', () => {
+  const slow =
+    (isHit: (target: Parameters<Answers>[0]) => boolean): Answers =>
+    (target, atMs) =>
+      isHit(target) ? pass(target, atMs, {}, 1200) : undefined;
+
+  test('are no failure of the services if everything is slow', () => {
+    const { headline, verdict } = judged(fresh(slow(() => true)));
+    expect(verdict).toBe('ok');
+    expect(headline).toMatchObject({
+      sentence: 'All 9 services on 3 nodes are healthy.',
+      here: 'Everything is slow from here, up to 1.2 s: measure the link.',
+    });
+    expect(steps(fresh(slow(() => true)))).toEqual([]);
+  });
+
+  test('are a failure of the service if only one service is slow, on every node', () => {
+    expect(judged(fresh(slow(of('iam')))).headline.sentence).toMatch(/^IAM is slow on all 3 nodes/u);
+  });
+
+  test('degrade the cluster if everything is slow on only one node', () => {
+    expect(judged(fresh(slow(({ node }) => node === 'node02'))).verdict).toBe('degraded');
+  });
+});
+
+describe('missing ssh', () => {
+  const REFUSED: SshFailure = {
+    kind: 'refused',
+    detail: 'ssh: connect to host 10.0.0.9 port 22: Connection refused',
+    remedy: 'look at the jump host',
+    atJump: true,
+  };
+  const jumpIsDown = (world: World): World =>
+    seen(
+      world,
+      ALL.map((node) => ({ kind: 'link', node, link: { state: 'failed', sinceMs: 0, failure: REFUSED } })),
+    );
+  const switchedOff = (world: World): World => ({
+    ...world,
+    inventory: {
+      ...world.inventory,
+      nodes: world.inventory.nodes.map(({ ssh: _ssh, ...node }) => node),
+    },
+  });
+  /** All services refuse, for longer than the console waits for a boot of all nodes. */
+  const gone = (): World => rounds(worldOf(3), 6, failing('refused'));
+
+  test('is reported with its cause while the cluster is healthy', () => {
+    expect(judged(jumpIsDown(rounds(worldOf(3), 3))).headline).toEqual({
+      verdict: 'ok',
+      sentence: 'All 9 services on 3 nodes are healthy.',
+      cause: 'ssh to all 3 nodes fails at the jump host · connection refused',
+    });
+  });
+
+  test('is reported also for some of the nodes, by the reason that most of them have', () => {
+    const fails = (node: string, kind: SshFailure['kind']) =>
+      ({
+        ...({ kind: 'link', node } as const),
+        link: { state: 'failed', sinceMs: 0, failure: { kind, detail: '', remedy: '' } },
+      }) as const;
+    const noted = (...links: readonly ReturnType<typeof fails>[]) =>
+      judged(seen(rounds(worldOf(3), 3), links)).headline.cause;
+    expect(noted()).toBeUndefined();
+    expect(noted(fails('node02', 'auth'))).toBe('ssh to node02 fails · login refused');
+    const mixed = [fails('node01', 'auth'), fails('node02', 'dns'), fails('node03', 'dns')];
+    expect(noted(...mixed)).toBe('ssh to node02 and node03 fails · its name does not resolve');
+  });
+
+  test.each([
+    ['a dead jump host', jumpIsDown, 'fix the jump host: look at the jump host'],
+    ['switched off', switchedOff, 'turn on ssh to all 3 nodes'],
+  ])('is the only next step if all services refuse, without a guess at a restart: %s', (_, bar, first) => {
+    const found = steps(bar(gone()));
+    expect(found.map(({ words, action, clears }) => [words, action, clears])).toEqual([
+      [first, undefined, 27],
+    ]);
+  });
+});
+
+test('the headline does not claim that services still work when all instances are unknown', () => {
+  const before = asked(rounds(worldOf(3), 3));
+  // node02 is unreachable, and the data of the other nodes is stale.
+  const unreachable = rounds(
+    { ...before, targets: before.targets.filter(({ node }) => node === 'node02') },
+    40,
+    failing('timeout'),
+  );
+  const { headline, counts } = judged(unreachable);
+  expect(counts.unknown).toBe(27);
+  expect(headline.users ?? '').not.toMatch(/No user impact|still work\.$/u);
+});

@@ -1,0 +1,97 @@
+/** Checks properties of every wait goal, for any observations. */
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
+import { changesSince, type Reported } from '../../../../src/diagnose/wait/changes.ts';
+import type { WaitMemory } from '../../../../src/diagnose/wait/final.ts';
+import { holderOf } from '../../../../src/diagnose/wait/holder.ts';
+import type { WaitGoal, WaitInput } from '../../../../src/diagnose/wait/model.ts';
+import { waitState } from '../../../../src/diagnose/wait/state.ts';
+import { cases } from '../../../helpers/cases.ts';
+import { histories, reported as toldWorlds } from '../arbitrary.ts';
+import { judged, type World } from '../world.ts';
+
+const goalsOf = ({ topology, inventory }: World): WaitGoal[] => {
+  const nodes = inventory.nodes.map(({ name }) => name);
+  return [
+    { kind: 'ready', nodes },
+    { kind: 'healthy' },
+    ...topology.services.flatMap(({ name }): WaitGoal[] => {
+      const placed = inventory.nodes.filter((node) => node.services.includes(name)).map((node) => node.name);
+      return placed.length === 0 ? [] : [{ kind: 'service', service: name, nodes: placed, whole: true }];
+    }),
+    ...topology.firstBoot.steps.map(
+      ({ name, unit }): WaitGoal => ({ kind: 'step', name, unit, nodes, whole: true }),
+    ),
+  ];
+};
+
+/** Evaluates every goal on each state of every generated history and passes the result to `look`. */
+const forEachStep = (
+  look: (world: WaitInput, goal: WaitGoal, step: ReturnType<typeof waitState>, index: number) => void,
+): void => {
+  fc.assert(
+    fc.property(histories, (history) => {
+      const moments = toldWorlds(history, judged).map((world) => ({ ...world, cluster: judged(world) }));
+      for (const goal of goalsOf(history.world)) {
+        let memory: WaitMemory = new Map();
+        for (const [index, world] of moments.entries()) {
+          const step = waitState(world, goal, memory);
+          memory = step.memory;
+          look(world, goal, step, index);
+        }
+      }
+    }),
+    { numRuns: cases(30) },
+  );
+};
+
+describe('a wait goal', () => {
+  test('holds exactly when no item is missing', () => {
+    forEachStep((_, __, { items, outcome }) => {
+      const areAllHealthy = items.length > 0 && items.every((item) => item.ok);
+      expect(outcome.kind === 'holds').toBe(areAllHealthy);
+      if (outcome.kind !== 'holds' && items.length > 0) expect(outcome.missing.length).toBeGreaterThan(0);
+    });
+  });
+
+  test('holds only if the verdicts of the cluster agree', () => {
+    let held = 0;
+    forEachStep((world, goal, { outcome }) => {
+      if (outcome.kind !== 'holds') return;
+      held += 1;
+      const { cluster } = world;
+      if (goal.kind === 'healthy') expect(cluster.verdict).toBe('ok');
+      if (goal.kind === 'ready') expect(bootProgress(world).phase).toBe('ready');
+      if (goal.kind !== 'service') return;
+      for (const node of goal.nodes) {
+        expect(cluster.instances.get(`${goal.service}@${node}`)?.verdict).toBe('ok');
+      }
+    });
+    expect(held).toBeGreaterThan(0);
+  });
+
+  test('fails only for a unit that the newest snapshot shows as down, without a job or a next try', () => {
+    forEachStep((world, _, { outcome }, index) => {
+      if (outcome.kind !== 'failed') return;
+      expect(index).toBeGreaterThan(0);
+      const { node, unit: name } = outcome.failure;
+      const unit = world.facts.units.get(node)?.units.find((one) => one.unit === name);
+      expect(['failed', 'inactive']).toContain(unit?.active);
+      expect(unit?.job ?? 0).toBe(0);
+      expect(unit?.sub).not.toContain('auto-restart');
+    });
+  });
+
+  test('names what holds it up, and reports each change once', () => {
+    let reported: Reported = new Map();
+    forEachStep((world, goal, { items, outcome }) => {
+      const first = changesSince(reported, items);
+      expect(changesSince(first.reported, items).changes).toEqual([]);
+      reported = new Map();
+      if (outcome.kind === 'holds') return;
+      const holder = holderOf(world, goal, outcome.missing);
+      if (holder !== undefined) expect(holder.name).not.toBe('');
+    });
+  });
+});

@@ -1,0 +1,177 @@
+/** Builds a cluster for tests step by step: the real topology, N nodes, short facts, judged at a chosen time. */
+
+import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import { emptyFacts, observe } from '../../../src/diagnose/facts/fold-facts.ts';
+import { judge } from '../../../src/diagnose/judge.ts';
+import type { JsonScalar } from '../../../src/model/checks/http.ts';
+import { kindOf } from '../../../src/model/checks/kinds.ts';
+import type { ClusterFacts, ClusterState, InstanceState, JudgeOptions } from '../../../src/model/cluster.ts';
+import type { CheckTarget, InstanceId, Inventory } from '../../../src/model/inventory.ts';
+import type {
+  Observation,
+  ProbeFailureKind,
+  ProbeResult,
+  UnitFacts,
+} from '../../../src/model/observation.ts';
+import { expectedTargets } from '../../../src/model/topology/graph.ts';
+import type { Topology } from '../../../src/model/topology.ts';
+
+export const START = 1_765_400_000_000;
+export const OPTIONS: JudgeOptions = {
+  fall: 2,
+  rise: 1,
+  intervalMs: 2000,
+  timeoutMs: 1500,
+  firstPollMs: 10_000,
+  certificateWarnMs: 14 * 24 * 3600 * 1000,
+};
+
+export const nodeName = (index: number): string => `node${String(index).padStart(2, '0')}`;
+
+const inventoryOf = (count: number, services?: readonly string[]): Inventory => ({
+  cluster: 'test',
+  nodes: Array.from({ length: count }, (_, index) => ({
+    name: nodeName(index + 1),
+    address: `10.0.0.${index + 1}`,
+    ssh: nodeName(index + 1),
+    services: services ?? builtinTopology().services.map((service) => service.name),
+    ports: new Map(),
+    tags: [],
+  })),
+});
+
+type JsonBody = Readonly<Record<string, JsonScalar>>;
+
+const common = (atMs: number, totalMs: number) => ({ atMs, phases: { totalMs } });
+
+/** A healthy answer to this check, with node01 as the leader; `body` overrides fields, `undefined` removes one. */
+export const pass = (
+  target: CheckTarget,
+  atMs: number,
+  body: Readonly<Record<string, JsonScalar | undefined>> = {},
+  totalMs = 4,
+): ProbeResult => {
+  const { spec, node } = target;
+  const raft = node === nodeName(1) ? 'leader' : 'follower';
+  const answer = kindOf(spec).healthyAnswer(spec, { raft, size: 3 });
+  const at = { ...common(atMs, totalMs), ok: true } as const;
+  if (answer.kind !== 'http' || answer.json === undefined) return { ...at, answer };
+  const merged = Object.entries({ ...answer.json, ...body });
+  const json = Object.fromEntries(
+    merged.filter((entry): entry is [string, JsonScalar] => entry[1] !== undefined),
+  );
+  return { ...at, answer: { ...answer, body: JSON.stringify(json), json } };
+};
+
+/** A 503 whose body says why. */
+export const sick = (atMs: number, json: JsonBody, status = 503): ProbeResult => ({
+  ...common(atMs, 4),
+  ok: false,
+  failure: { kind: 'status', detail: `${status} Service Unavailable` },
+  answer: { kind: 'http', status, body: JSON.stringify(json), json },
+});
+
+export const fail = (atMs: number, kind: ProbeFailureKind, detail = kind as string): ProbeResult => ({
+  ...common(atMs, kind === 'timeout' ? 1500 : 1),
+  ok: false,
+  failure: { kind, detail },
+});
+
+export const unit = (name: string, facts: Partial<UnitFacts> = {}): UnitFacts => ({
+  unit: name.includes('.') ? name : `${name}.service`,
+  load: 'loaded',
+  active: 'active',
+  sub: 'running',
+  result: 'success',
+  ...facts,
+});
+
+/** Times of a unit that became active `upMs` before a snapshot at 1,000,000, after starting for `startedMs`. */
+export const activeFor = (
+  upMs: number,
+  startedMs = 0,
+  facts: Partial<UnitFacts> = {},
+): Partial<UnitFacts> => ({
+  activeEnterMs: 1_000_000 - upMs,
+  inactiveExitMs: 1_000_000 - upMs - startedMs,
+  ...facts,
+});
+
+export type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
+
+/** Facts gathered over time. Functions such as `seen` and `round` return the next world. */
+export type World = {
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly targets: readonly CheckTarget[];
+  readonly facts: ClusterFacts;
+  readonly nowMs: number;
+  readonly previous: ClusterState | undefined;
+  readonly options: JudgeOptions;
+};
+
+export const worldOf = (
+  nodes = 3,
+  services?: readonly string[],
+  topology: Topology = builtinTopology(),
+): World => {
+  const inventory = inventoryOf(nodes, services ?? topology.services.map((service) => service.name));
+  const targets = expectedTargets(topology, inventory);
+  const facts = emptyFacts(targets, inventory.nodes, START);
+  return { topology, inventory, targets, facts, nowMs: START, previous: undefined, options: OPTIONS };
+};
+
+export const judged = (world: World): ClusterState =>
+  judge({
+    topology: world.topology,
+    inventory: world.inventory,
+    facts: world.facts,
+    options: world.options,
+    nowMs: world.nowMs,
+    previous: world.previous,
+  });
+
+export const seen = (world: World, observations: readonly Observation[]): World => ({
+  ...world,
+  facts: observe(world.facts, observations),
+});
+
+/** Lets time pass, then runs every check once. `answers` gives the results; undefined means a healthy answer. */
+export const round = (world: World, answers: Answers = () => undefined, afterMs = 2000): World => {
+  const nowMs = world.nowMs + afterMs;
+  const observations = world.targets.map(
+    (target): Observation => ({
+      kind: 'probe',
+      check: target.id,
+      result: answers(target, nowMs) ?? pass(target, nowMs),
+    }),
+  );
+  const next = seen({ ...world, nowMs }, observations);
+  return { ...next, previous: judged(next) };
+};
+
+export const rounds = (world: World, count: number, answers?: Answers): World =>
+  Array.from({ length: count }).reduce<World>((state) => round(state, answers), world);
+
+/** Adds a systemd snapshot of a node, taken now; `monotonicMs` is the node's clock. */
+export const looked = (
+  world: World,
+  node: string,
+  units: readonly UnitFacts[],
+  monotonicMs = 1_000_000,
+): World => seen(world, [{ kind: 'units', node, snapshot: { atMs: world.nowMs, monotonicMs, units } }]);
+
+export const later = (world: World, ms: number): World => ({ ...world, nowMs: world.nowMs + ms });
+
+/** The judged state of an instance; throws when there is none. */
+export const instanceIn = (world: World, id: InstanceId): InstanceState => {
+  const found = judged(world).instances.get(id);
+  if (found === undefined) throw new Error(`no ${id}`);
+  return found;
+};
+
+/** These instances refuse connections. */
+export const silentOn =
+  (...ids: readonly string[]): Answers =>
+  (target, atMs) =>
+    ids.includes(target.instance) ? fail(atMs, 'refused') : undefined;

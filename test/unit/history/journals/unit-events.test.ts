@@ -1,0 +1,126 @@
+/** Reads what a real systemd 252 and a 257 wrote about the same units, and finds what came first. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import type { JournalEvent } from '../../../../src/diagnose/logs/unit-records.ts';
+import { beginningIn } from '../../../../src/history/journals/beginning.ts';
+import { unitEvents } from '../../../../src/history/journals/unit-events.ts';
+import { parseChanges } from '../../../../src/observe/systemd/unit-changes.ts';
+import { eventSubject } from '../../../../src/state/rows.ts';
+
+const names = ['calm', 'exits', 'ends', 'once', 'flaps', 'late', 'pre', 'missing'];
+const services = names.map((name) => ({ name, unit: `${name}.service` }));
+const units = services.map(({ unit }) => unit);
+
+const recordsOf = (suite: string) =>
+  parseChanges(
+    readFileSync(
+      new URL(`../../../fixtures/systemd/journal-unit-changes-${suite}.out`, import.meta.url),
+      'utf8',
+    ),
+    units,
+  );
+const eventsOf = (suite: string, clock?: { atMs: number; monotonicMs: number; bootId: string }) =>
+  unitEvents(recordsOf(suite), { node: { name: 'node01', services: names }, services, clock });
+const told = (events: readonly JournalEvent[], name: string): readonly string[] =>
+  events
+    .filter((event) => eventSubject(event) === name)
+    .toReversed()
+    .map((event) => event.told);
+
+describe.each(['bookworm', 'trixie'])('the journal of Debian %s', (suite) => {
+  const events = eventsOf(suite);
+
+  it('tells each start and each end once, with its reason', () => {
+    expect(told(events, 'calm@node01')).toEqual([
+      ...['started', 'stopped', 'started', 'failed, killed by SIGKILL', 'started', 'stopped'],
+    ]);
+    expect(told(events, 'exits@node01')).toEqual(['started', 'failed, exit 3']);
+    expect(told(events, 'ends@node01')).toEqual(['started', 'ended by itself']);
+    expect(told(events, 'once@node01')).toEqual(['finished']);
+    expect(told(events, 'late@node01')).toEqual(['failed, timed out']);
+    expect(told(events, 'pre@node01')).toEqual(['failed, exit 1']);
+    expect(told(events, 'missing@node01')).toEqual(['started', 'failed, exit 203']);
+  });
+
+  it('does not repeat the last failure when systemd gives up', () => {
+    const run = ['started', 'failed, exit 4'];
+    expect(told(events, 'flaps@node01')).toEqual([...run, ...run, ...run]);
+  });
+
+  it('tells a boot, but no restart of journald', () => {
+    expect(told(events, 'node01')).toEqual(['booted']);
+  });
+
+  it('names the unit where a service has several', () => {
+    const several = [{ name: 'both', unit: 'exits.service', moreUnits: ['cal*.service'] }];
+    const node = { name: 'node01', services: ['both'] };
+    const both = unitEvents(recordsOf(suite), { node, services: several, clock: undefined });
+    expect(told(both, 'both@node01')).toContain('calm.service failed, killed by SIGKILL');
+  });
+
+  it('is newest first, and each event has an id of its own', () => {
+    expect(events.map(({ atMs }) => atMs)).toEqual(
+      events.map(({ atMs }) => atMs).toSorted((one, other) => other - one),
+    );
+    expect(new Set(events.map(({ seq }) => seq)).size).toBe(events.length);
+  });
+
+  it('is on our clock where that of the node is wrong', () => {
+    const last = recordsOf(suite).at(-1);
+    const { atUs = 0, monotonicUs = 0, boot = '' } = last ?? {};
+    const aheadMs = 3_600_000;
+    const clock = { atMs: atUs / 1000 - aheadMs, monotonicMs: monotonicUs / 1000, bootId: boot };
+    const [right, wrong] = [eventsOf(suite, clock), events];
+    expect((wrong[0]?.atMs ?? 0) - (right[0]?.atMs ?? 0)).toBeCloseTo(aheadMs, -1);
+    expect(right.map(({ seq }) => seq)).toEqual(wrong.map(({ seq }) => seq));
+  });
+});
+
+describe('the beginning of a trouble', () => {
+  const KNOWN_MS = 1_000_000;
+  const event = (
+    atMs: number,
+    id: `${string}@${string}`,
+    what: 'started' | 'stopped' | 'failed',
+  ): JournalEvent => ({
+    ...{ seq: -atMs, atMs, subject: { kind: 'instance', id }, from: undefined },
+    ...{ to: what === 'started' ? 'ok' : 'down', reason: `journal: ${what}`, isFromJournal: true },
+    ...{ change: what, told: what },
+  });
+  const first = (...events: readonly JournalEvent[]) => {
+    const found = beginningIn(events.toReversed(), KNOWN_MS);
+    return found && [found.first.atMs, ...[found.first, ...found.orFirst].map(eventSubject)];
+  };
+
+  it('is the first unit that went down since all were up', () => {
+    const before = [event(1000, 'a@n1', 'failed'), event(2000, 'a@n1', 'started')];
+    const now = [event(500_000, 'b@n1', 'failed'), event(550_000, 'c@n1', 'failed')];
+    expect(first(...before, ...now, event(560_000, 'b@n1', 'started'))).toEqual([500_000, 'b@n1']);
+  });
+
+  it('goes on while a unit is started again and again', () => {
+    const runs = Array.from({ length: 10 }, (_, index) => KNOWN_MS - 300_000 + index * 30_000);
+    const events = runs.flatMap((atMs) => [
+      event(atMs, 'a@n1', 'failed'),
+      event(atMs + 5000, 'a@n1', 'started'),
+    ]);
+    expect(first(event(1000, 'b@n1', 'failed'), event(2000, 'b@n1', 'started'), ...events)).toEqual([
+      ...[KNOWN_MS - 300_000, 'a@n1'],
+    ]);
+  });
+
+  it('is the unit that was stopped, not those that systemd stops before it', () => {
+    const stops = ['c', 'b', 'a'].map((name, index) => event(1000 + index * 900, `${name}@n1`, 'stopped'));
+    expect(first(...stops, event(60_000, 'd@n1', 'stopped'))).toEqual([2800, 'a@n1']);
+  });
+
+  it('is not certain between nodes whose clocks may differ', () => {
+    const soon = [event(1000, 'a@n1', 'failed'), event(2500, 'b@n2', 'failed')];
+    expect(first(...soon, event(9000, 'c@n3', 'failed'))).toEqual([1000, 'a@n1', 'b@n2']);
+  });
+
+  it('is not known if every unit was up', () => {
+    expect(first(event(1000, 'a@n1', 'failed'), event(2000, 'a@n1', 'started'))).toBeUndefined();
+    expect(first()).toBeUndefined();
+  });
+});

@@ -1,0 +1,43 @@
+/** A console that records, without a screen. Its time goes on only when it polls. */
+
+import { createRecorder, type RecorderOptions } from '../../../../src/history/recording/writer.ts';
+import type { Observation } from '../../../../src/model/observation.ts';
+import { reduce } from '../../../../src/state/reduce.ts';
+import type { AppState } from '../../../../src/state/state.ts';
+import { fail, pass, START, type World, worldOf } from '../../diagnose/world.ts';
+import { stateOf } from './replayed.ts';
+
+/** A console on a healthy cluster, whose time goes on by `poll`. `down`: these instances refuse connections. */
+export const recordingConsole = (
+  options: Partial<RecorderOptions> & Pick<RecorderOptions, 'directory'>,
+  world: World = worldOf(),
+  startMs = START,
+) => {
+  let nowMs = startMs;
+  const stopped: string[] = [];
+  const news: string[] = [];
+  const recorder = createRecorder({
+    ...{ pid: 1, limits: () => ({ hours: 24, megabytes: 200 }) },
+    clock: { now: () => nowMs, monotonic: () => nowMs, served: () => nowMs },
+    onStopped: (reason) => stopped.push(reason),
+    onNews: (text) => news.push(text),
+    ...options,
+  });
+  let state: AppState = stateOf({ ...world, nowMs });
+  const states: AppState[] = [];
+  const poll = (down: readonly string[] = [], afterMs = 2000): void => {
+    nowMs += afterMs;
+    const observations = world.targets.map(
+      (target): Observation => ({
+        kind: 'probe',
+        check: target.id,
+        result: down.includes(target.instance) ? fail(nowMs, 'refused') : pass(target, nowMs),
+      }),
+    );
+    const before = state;
+    state = reduce(state, { kind: 'observed', observations, nowMs }).state;
+    recorder.record(observations, before, state);
+    states.push(state);
+  };
+  return { poll, close: recorder.close, stopped, news, states };
+};

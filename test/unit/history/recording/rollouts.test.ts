@@ -1,0 +1,39 @@
+/** A recorded rollout is shown again as it was: its progress, what is next, and why it stopped. */
+import { expect, test } from 'vitest';
+import { beginFile } from '../../../../src/history/recording/encode.ts';
+import { momentsOf } from '../../../../src/history/recording/play.ts';
+import { reduce } from '../../../../src/state/reduce.ts';
+import type { AppState } from '../../../../src/state/state.ts';
+import { rolling } from '../../act/rollout/rolling.ts';
+import { worldOf } from '../../diagnose/world.ts';
+import { linesOf, stateOf } from './replayed.ts';
+
+test('a rollout is recorded with each of its steps, also across files', async () => {
+  const cluster = rolling({
+    nodes: 3,
+    outcome: (node) => (node === 'node03' ? 'not-healthy' : 'succeeded'),
+  });
+  await cluster.operations.execute(cluster.plan());
+  const files: string[] = [];
+  const shown: AppState[] = [];
+  let state = stateOf(worldOf());
+  let { encoder, lines } = beginFile(state);
+  for (const [index, operation] of cluster.told.entries()) {
+    if (index === 3) {
+      files.push(lines);
+      ({ encoder, lines } = beginFile(state));
+    }
+    const before = state;
+    const jobs = operation.steps.flatMap((step) => (step.state === 'ended' ? [step.job] : []));
+    for (const job of jobs) state = reduce(state, { kind: 'job', job }).state;
+    state = reduce(state, { kind: 'operation', operation }).state;
+    state = reduce(state, { kind: 'tick', nowMs: before.nowMs + 1000 }).state;
+    lines += encoder.moment([], before, state);
+    shown.push(state);
+  }
+  files.push(lines);
+  expect(cluster.told.length).toBeGreaterThan(5);
+  expect(shown.at(-1)?.operations[0]?.words).toMatch(/^stopped: node03/u);
+  const moments = files.flatMap((file) => [...momentsOf(linesOf(file))]);
+  expect(moments.map(({ operations }) => operations)).toEqual(shown.map(({ operations }) => operations));
+});

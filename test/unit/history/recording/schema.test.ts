@@ -1,0 +1,40 @@
+/** The schemas of a recording have every field of the types that they describe. The compiler checks it. */
+import { expect, test } from 'vitest';
+import type * as z from 'zod';
+import type { WrittenFacts } from '../../../../src/history/recording/schema/facts.ts';
+import type { jobSchema } from '../../../../src/history/recording/schema/job.ts';
+import type { observationSchema } from '../../../../src/history/recording/schema/observation.ts';
+import type {
+  inventorySchema,
+  optionsSchema,
+  topologySchema,
+} from '../../../../src/history/recording/schema/topology.ts';
+import type { Job } from '../../../../src/model/action.ts';
+import type { ClusterFacts, JudgeOptions } from '../../../../src/model/cluster.ts';
+import type { Inventory } from '../../../../src/model/inventory.ts';
+import type { Observation } from '../../../../src/model/observation.ts';
+import type { Topology } from '../../../../src/model/topology.ts';
+
+/** The type with every optional field required and nothing read-only. */
+type Shape<T> = T extends string | number | boolean | null
+  ? T
+  : T extends ReadonlyMap<infer K, infer V>
+    ? { readonly key: Shape<K>; readonly value: Shape<V> }
+    : T extends readonly (infer Item)[]
+      ? { readonly items: Shape<Item> }
+      : { readonly [Key in keyof T]-?: Shape<Exclude<T[Key], undefined>> };
+
+type IsSame<One, Type> = [Shape<One>, Shape<Type>] extends [Shape<Type>, Shape<One>] ? true : false;
+type IsWhole<Schema extends z.ZodType, Type> = IsSame<z.infer<Schema>, Type>;
+
+test('no field is lost', () => {
+  const areWhole: readonly [
+    IsWhole<typeof observationSchema, Observation>,
+    IsWhole<typeof topologySchema, Topology>,
+    IsWhole<typeof inventorySchema, Inventory>,
+    IsWhole<typeof optionsSchema, JudgeOptions>,
+    IsWhole<typeof jobSchema, Job>,
+    IsSame<Omit<WrittenFacts, 'checks'>, Omit<ClusterFacts, 'checks'>>,
+  ] = [true, true, true, true, true, true];
+  expect(areWhole).toHaveLength(6);
+});

@@ -1,0 +1,74 @@
+import { describe, expect, it } from 'vitest';
+import { colorModeFor, createTheme } from '../../../../src/hooks/screen/theme.ts';
+import { sparkline } from '../../../../src/views/sparkline.ts';
+import { asciiOnly } from '../../../../src/views/text.ts';
+import { painted } from '../../../helpers/painted.tsx';
+
+const plain = createTheme({ ascii: false, color: 'none' });
+const mono = createTheme({ ascii: false, color: 'mono' });
+
+describe('the theme', () => {
+  it('writes no escape code at all for a dumb terminal', () => {
+    for (const tone of ['down', 'strong', 'faint', 'cursor', 'alarm', 'key'] as const) {
+      expect(painted(plain, tone, 'x')).toBe('x');
+    }
+  });
+
+  it('uses bold and inverse text, but no colour, for NO_COLOR', () => {
+    expect(painted(mono, 'cursor', 'x')).toBe('\u001b[7mx\u001b[27m');
+    expect(painted(mono, 'down', 'x')).toBe('\u001b[1mx\u001b[22m');
+    for (const tone of ['ok', 'degraded', 'starting'] as const) expect(painted(mono, tone, 'x')).toBe('x');
+  });
+
+  it('has only ASCII characters, of the same width, on a terminal without UTF-8', () => {
+    const paint = (isUtf8: boolean) => asciiOnly('Zoë → 東京 \u{1f1ef}\u{1f1f5}|', isUtf8);
+    expect(paint(false)).toBe('Zoe > ???? ??|');
+    expect(paint(true)).toBe('Zoë > 東京 \u{1f1ef}\u{1f1f5}|');
+  });
+
+  it('has a different mark for each verdict, in Unicode and in ASCII', () => {
+    const verdicts = ['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown'] as const;
+    for (const theme of [plain, createTheme({ ascii: true, color: 'none' })]) {
+      expect(new Set(verdicts.map((verdict) => theme.glyph(verdict))).size).toBe(verdicts.length);
+    }
+    expect(
+      verdicts.map((verdict) => createTheme({ ascii: true, color: 'none' }).glyph(verdict)).join(''),
+    ).toBe('+~o!X#?');
+  });
+
+  it.each(['truecolor', '256', '16'] as const)(
+    'has distinct colours for the bright verdicts in %s',
+    (color) => {
+      const theme = createTheme({ ascii: false, color });
+      const all = (['ok', 'degraded', 'starting', 'late', 'down'] as const).map((tone) =>
+        painted(theme, tone, 'x'),
+      );
+      expect(new Set(all).size).toBe(all.length);
+    },
+  );
+
+  it.each([
+    [{ wanted: 'auto', noColor: false, depth: 24 }, 'truecolor'],
+    [{ wanted: 'auto', noColor: false, depth: 8 }, '256'],
+    [{ wanted: 'auto', noColor: false, depth: 4 }, '16'],
+    [{ wanted: 'auto', noColor: true, depth: 24 }, 'mono'],
+    [{ wanted: true, noColor: true, depth: 24 }, 'truecolor'],
+    [{ wanted: false, noColor: false, depth: 24 }, 'mono'],
+    [{ wanted: 'auto', noColor: false, depth: 1 }, 'none'],
+  ] as const)('chooses a colour mode: %j gives %s', (options, mode) => {
+    expect(colorModeFor(options)).toBe(mode);
+  });
+});
+
+describe('sparkline', () => {
+  const at = (totalMs: number, ok = true) => ({ atMs: 0, ok, totalMs });
+
+  it('shows the newest result at the right end, and failures with their own mark', () => {
+    expect(sparkline([at(1), at(100), at(1, false)], 5, plain)).toBe('  ▁█✖');
+    expect(sparkline([at(1), at(100), at(1, false)], 2, plain)).toBe('█✖');
+  });
+
+  it('draws small latencies as low bars', () => {
+    expect(sparkline([at(2), at(3), at(5)], 3, plain)).toMatch(/^[▁▂]{3}$/u);
+  });
+});

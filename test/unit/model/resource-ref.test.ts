@@ -1,0 +1,34 @@
+import { describe, expect, test } from 'vitest';
+import { partsOf, refOf } from '../../../src/model/resource-ref.ts';
+import { subjectOf, targetOf } from '../../../src/state/subjects.ts';
+
+describe('a row id', () => {
+  test.each([
+    ['instance:chainfire@node02', { kind: 'instance', service: 'chainfire', node: 'node02' }],
+    ['step:flaredb-cluster-join@node03', { kind: 'step', step: 'flaredb-cluster-join', node: 'node03' }],
+    ['node:node01', { kind: 'node', node: 'node01' }],
+    ['service:iam', { kind: 'service', service: 'iam' }],
+    ['drift:iam.service', { kind: 'drift', unit: 'iam.service' }],
+    ['level:2', { kind: 'level', level: 2 }],
+    ['tag:rack=a:1', { kind: 'tag', tag: 'rack=a:1' }],
+    ['summary:ok', { kind: 'summary' }],
+    ['event:12', undefined],
+    ['instance:chainfire', undefined],
+    ['', undefined],
+  ])('is parsed into a resource reference, if it names one: %s', (id, ref) => {
+    expect(refOf(id)).toEqual(ref);
+  });
+
+  test('converts to an action target and back', () => {
+    for (const id of ['instance:chainfire@node02', 'step:join@node03', 'node:node01']) {
+      const target = targetOf(id);
+      expect(target && subjectOf(target)).toBe(id);
+    }
+    expect(targetOf('service:iam')).toBeUndefined();
+  });
+});
+
+test('an id without an @ has a name but no node', () => {
+  expect(partsOf('chainfire@node02')).toEqual({ name: 'chainfire', node: 'node02' });
+  expect(partsOf('node02')).toEqual({ name: 'node02', node: '' });
+});

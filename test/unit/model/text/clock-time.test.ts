@@ -1,0 +1,29 @@
+import { describe, expect, test } from 'vitest';
+import { lastTimeOfDay, parseClock } from '../../../../src/model/text/clock-time.ts';
+
+const HOUR = 3_600_000;
+
+describe('a time of day', () => {
+  test.each([
+    ['03:10', 3 * HOUR + 600_000],
+    ['3:10', 3 * HOUR + 600_000],
+    ['23:59:59', 24 * HOUR - 1000],
+    ['24:00', undefined],
+    ['12:60', undefined],
+    ['12', undefined],
+    ['', undefined],
+  ])('%s', (text, ms) => expect(parseClock(text)).toBe(ms));
+
+  test('is found on the last day of a span, in the time zone of the console', () => {
+    const span = { fromMs: Date.parse('2026-12-23T20:00Z'), toMs: Date.parse('2026-12-24T07:00Z') };
+    const at = (hours: number, offset = 0): string | undefined => {
+      const atMs = lastTimeOfDay(hours * HOUR, span, offset);
+      return atMs === undefined ? undefined : new Date(atMs).toISOString().slice(0, 16);
+    };
+    expect(at(3)).toBe('2026-12-24T03:00');
+    expect(at(22)).toBe('2026-12-23T22:00');
+    expect(at(12)).toBeUndefined();
+    expect(at(3, 60)).toBe('2026-12-24T02:00');
+    expect(at(22, -480)).toBe('2026-12-24T06:00');
+  });
+});

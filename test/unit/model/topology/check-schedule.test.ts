@@ -1,0 +1,214 @@
+/** Checks that a check with its own schedule is judged by that schedule, and all others by the common one. */
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import { carriedFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
+import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import { isLookedAt } from '../../../../src/diagnose/wait/state.ts';
+import { whileOut } from '../../../../src/diagnose/what-if/consequences.ts';
+import {
+  anySignalEveryMs,
+  scheduleOf,
+  signalsEveryMs,
+  stableMs,
+} from '../../../../src/model/topology/check-schedule.ts';
+import { expectedTargets } from '../../../../src/model/topology/graph.ts';
+import type { OwnSchedule, Topology } from '../../../../src/model/topology.ts';
+import { cases } from '../../../helpers/cases.ts';
+import {
+  type Answers,
+  activeFor,
+  fail,
+  instanceIn,
+  judged,
+  later,
+  looked,
+  OPTIONS,
+  round,
+  rounds,
+  silentOn,
+  unit,
+  worldOf,
+} from '../../diagnose/world.ts';
+
+/** The built-in topology with these check schedules, by `service` or `service#check`. */
+const paced = (own: Readonly<Record<string, OwnSchedule>>): Topology => ({
+  ...builtinTopology(),
+  services: builtinTopology().services.map((service) => ({
+    ...service,
+    checks: service.checks.map((check) => ({
+      ...check,
+      ...own[service.name],
+      ...own[`${service.name}#${check.id}`],
+    })),
+  })),
+});
+
+const VMC = 'plasmavmc@node02';
+const IAM = 'iam@node02';
+const BOTH = silentOn(VMC, IAM);
+
+describe('a check with its own schedule', () => {
+  test('is down after its own number of failures, and ok after its own number of passes', () => {
+    const start = rounds(worldOf(3, undefined, paced({ plasmavmc: { fall: 4, rise: 3 } })), 3);
+    const two = rounds(start, 2, BOTH);
+    expect(instanceIn(two, IAM).verdict).toBe('down');
+    expect(instanceIn(two, VMC).verdict).toBe('ok');
+    const four = rounds(two, 2, BOTH);
+    expect(instanceIn(four, VMC).verdict).not.toBe('ok');
+    const once = round(four);
+    expect(instanceIn(once, IAM).verdict).toBe('ok');
+    expect(reasonText(instanceIn(once, VMC).checks[0]?.reason)).toBe('answers again, 1 of 3');
+    expect(instanceIn(rounds(once, 2), VMC).verdict).toBe('ok');
+  });
+
+  test('keeps its node reachable until it has timed out as often as its schedule requires', () => {
+    const all = (fall: number) => {
+      const start = rounds(worldOf(3, undefined, paced({ plasmavmc: { fall } })), 3);
+      const unreachable = rounds(start, 2, (target, atMs) =>
+        target.node === 'node02'
+          ? { ok: false, atMs, phases: { totalMs: 1500 }, failure: { kind: 'timeout', detail: 'timeout' } }
+          : undefined,
+      );
+      return judged(unreachable).nodes.get('node02')?.reachable;
+    };
+    expect(all(2)).toBe(false);
+    expect(all(3)).toBe(true);
+  });
+
+  test('does not keep its node reachable by a pass from before all other checks timed out', () => {
+    const slow = paced({ k8shost: { intervalMs: 3_600_000 } });
+    const start = rounds(worldOf(3, undefined, slow), 3);
+    const timeout: Answers = ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined);
+    const others = { ...start, targets: start.targets.filter(({ service }) => service !== 'k8shost') };
+    const gone = rounds(others, 2, timeout);
+    expect(judged(gone)).toMatchObject({ causes: [{ kind: 'unreachable', subjects: ['node02'] }] });
+    expect(instanceIn(gone, 'k8shost@node02').verdict).toBe('unknown');
+    // Its own first timeout changes nothing, but a later answer makes the node reachable.
+    const asked = { ...gone, targets: start.targets };
+    expect(judged(round(asked, timeout)).nodes.get('node02')?.reachable).toBe(false);
+    const k8shost: Answers = (target, atMs) =>
+      target.service === 'k8shost' ? undefined : timeout(target, atMs);
+    expect(judged(round(asked, k8shost)).nodes.get('node02')?.reachable).toBe(true);
+  });
+
+  test('is not counted among the timed-out checks while its last result is a pass', () => {
+    const slow = paced({ k8shost: { intervalMs: 3_600_000 } });
+    const start = rounds(worldOf(3, undefined, slow), 3);
+    const others = { ...start, targets: start.targets.filter(({ service }) => service !== 'k8shost') };
+    const gone = rounds(others, 2, ({ node }, atMs) =>
+      node === 'node02' ? fail(atMs, 'timeout') : undefined,
+    );
+    const units = gone.topology.services.map(({ name }) => unit(name, activeFor(600_000)));
+    const state = judged(looked(gone, 'node02', units));
+    expect(state.causes).toMatchObject([{ kind: 'path', overdue: { checks: 9 } }]);
+    expect(state.instances.get('k8shost@node02')?.verdict).toBe('ok');
+  });
+
+  test('counts as polled once it has failed as often as its schedule requires', () => {
+    const one = (fall: number) => {
+      const world = round(worldOf(3, undefined, paced({ plasmavmc: { fall } })), silentOn(VMC));
+      return isLookedAt({ ...world, cluster: judged(world) }, new Map(), false);
+    };
+    expect(one(1)).toBe(true);
+    expect(one(2)).toBe(false);
+  });
+});
+
+describe('a check with a longer interval', () => {
+  const world = rounds(worldOf(3, undefined, paced({ plasmavmc: { intervalMs: 60_000 } })), 3);
+
+  test('is stale after three of its own intervals', () => {
+    expect(instanceIn(later(world, 6001), IAM)).toMatchObject({ verdict: 'unknown', word: 'stale' });
+    expect(instanceIn(later(world, 180_000), VMC).verdict).toBe('ok');
+    expect(instanceIn(later(world, 180_001), VMC)).toMatchObject({ verdict: 'unknown', word: 'stale' });
+  });
+
+  test('shows its age in whole intervals of its own', () => {
+    expect(instanceIn(later(world, 5000), IAM).ageMs).toBe(4000);
+    expect(instanceIn(later(world, 59_000), VMC).ageMs).toBe(0);
+    expect(instanceIn(later(world, 61_000), VMC).ageMs).toBe(60_000);
+  });
+});
+
+test('cached verdicts equal newly computed ones, whatever the check schedules', () => {
+  fc.assert(
+    fc.property(
+      fc.array(fc.record({ own: fc.constantFrom(200, 2000, 9000), fall: fc.integer({ min: 1, max: 4 }) }), {
+        minLength: 3,
+        maxLength: 3,
+      }),
+      fc.array(fc.integer({ min: 0, max: 40_000 }), { minLength: 1, maxLength: 6 }),
+      ([dns, https, iam], waits) => {
+        const pace = (of: typeof dns): OwnSchedule =>
+          of === undefined ? {} : { intervalMs: of.own, fall: of.fall };
+        let world = rounds(
+          worldOf(
+            2,
+            ['flashdns', 'iam'],
+            paced({ 'flashdns#dns': pace(dns), 'flashdns#https': pace(https), iam: pace(iam) }),
+          ),
+          2,
+        );
+        for (const wait of waits) {
+          world = later(world, wait);
+          const state = judged(world);
+          const { previous, ...rest } = world;
+          expect(state).toEqual(judged({ ...rest, previous: previous && { ...previous } }));
+          world = { ...world, previous: state };
+        }
+      },
+    ),
+    { numRuns: cases(100) },
+  );
+});
+
+test('a new schedule keeps the results of a check, but a new port discards them', () => {
+  const world = rounds(worldOf(1), 3);
+  const nodes = { before: world.inventory.nodes, now: world.inventory.nodes };
+  const carried = (topology: Topology) =>
+    carriedFacts(world.facts, expectedTargets(topology, world.inventory), nodes).checks.get(
+      'iam@node01#health',
+    );
+  const own = carried(paced({ iam: { fall: 5 } }));
+  expect(own?.history).toHaveLength(3);
+  expect(own?.target.spec.fall).toBe(5);
+  const moved = builtinTopology().services.map((service) => ({
+    ...service,
+    checks: service.checks.map((check) => ({ ...check, port: check.port + 1 })),
+  }));
+  expect(carried({ ...builtinTopology(), services: moved })?.history).toHaveLength(0);
+});
+
+test('a forecast counts a stopped service as down even if its check needs many failures', () => {
+  const world = rounds(worldOf(3, undefined, paced({ plasmavmc: { fall: 6 } })), 3);
+  const units = new Map([['node02', ['plasmavmc.service']]]);
+  const { during } = whileOut({ ...world, cluster: judged(world) }, units);
+  expect(during.instances.get(VMC)?.verdict).toBe('down');
+});
+
+test('time spans follow the schedules of the checks, and the common schedule is one shared object', () => {
+  const topology = paced({
+    'flashdns#dns': { intervalMs: 10_000 },
+    'flashdns#https': { intervalMs: 500, fall: 7 },
+    iam: { intervalMs: 30_000 },
+  });
+  const service = (name: string) => {
+    const found = topology.services.find((one) => one.name === name);
+    if (found === undefined) throw new Error(`no ${name}`);
+    return found;
+  };
+  const [plain] = service('plasmavmc').checks;
+  expect(plain && scheduleOf(plain, OPTIONS)).toBe(OPTIONS);
+  expect(signalsEveryMs(service('flashdns'), OPTIONS)).toBe(500);
+  expect(signalsEveryMs(service('iam'), OPTIONS)).toBe(30_000);
+  const only = { ...topology, services: [service('iam')] };
+  expect(anySignalEveryMs(only, OPTIONS, false)).toBe(30_000);
+  expect(anySignalEveryMs(only, OPTIONS, true)).toBe(2000);
+  expect(stableMs(topology, OPTIONS, ['plasmavmc'])).toBe(4000);
+  // The 30 s interval does not count, because a caller that waits for a service requests extra polls.
+  expect(stableMs(topology, OPTIONS, ['iam', 'plasmavmc'])).toBe(4000);
+  expect(stableMs(paced({ iam: { intervalMs: 30_000, rise: 5 } }), OPTIONS, ['iam'])).toBe(10_000);
+  expect(stableMs(topology, OPTIONS, ['flashdns'])).toBe(4000);
+  expect(stableMs(paced({ flashdns: { intervalMs: 500 } }), OPTIONS, ['flashdns'])).toBe(1000);
+});

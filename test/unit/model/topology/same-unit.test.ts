@@ -1,0 +1,165 @@
+/** Two clusters of one program, whose members all run as the same unit, on nodes of their own. */
+import { describe, expect, it } from 'vitest';
+import { planAction } from '../../../../src/act/plan/plan.ts';
+import { loadTopology } from '../../../../src/config/topology/load.ts';
+import { emptyFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
+import { plainInventory } from '../../../../src/diagnose/what-if/all-well.ts';
+import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
+import { asActs } from '../../../../src/history/incident/acts-by-hand.ts';
+import type { Job, Plan } from '../../../../src/model/action.ts';
+import type { Inventory } from '../../../../src/model/inventory.ts';
+import { expectedTargets, watchedUnits } from '../../../../src/model/topology/graph.ts';
+import { topologyAt } from '../../../../src/model/topology/same-unit.ts';
+import { unitSubject } from '../../../../src/state/subjects.ts';
+import {
+  type Answers,
+  judged,
+  looked,
+  pass,
+  rounds,
+  silentOn,
+  unit,
+  type World,
+  worldOf,
+} from '../../diagnose/world.ts';
+
+const PATRONI = `unit: patroni.service
+    quorum: { votes: 1 }
+    checks: [{ id: role, kind: http, port: 8008, path: /patroni, fields: [{ name: role, role: raft }] }]`;
+
+const TEXT = `
+name: databases
+services:
+  - name: orders
+    ${PATRONI}
+    impact: [{ severity: lost, text: Nobody can order }]
+  - name: users
+    ${PATRONI}
+    start: 5m
+    impact: [{ severity: lost, text: Nobody can log in }]
+  - name: pool
+    unit: pool.service
+    requires: [patroni.service]
+    checks: [{ id: port, kind: tcp, port: 6432 }]
+`;
+
+const topology = (() => {
+  const loaded = loadTopology({ text: TEXT });
+  if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
+  return loaded.topology;
+})();
+
+const GROUPS = { node01: 'orders', node02: 'orders', node03: 'users', node04: 'users' } as const;
+
+/** One primary in each cluster. */
+const roles: Answers = (target, atMs) =>
+  target.spec.kind === 'tcp'
+    ? undefined
+    : pass(target, atMs, { role: ['node01', 'node03'].includes(target.node) ? 'leader' : 'follower' });
+
+const healthy = (answers: Answers = roles): World => {
+  const world = worldOf(4, undefined, topology);
+  const inventory: Inventory = {
+    ...world.inventory,
+    nodes: world.inventory.nodes.map((node) => ({
+      ...node,
+      services: [GROUPS[node.name as keyof typeof GROUPS], 'pool'],
+    })),
+  };
+  const targets = expectedTargets(topology, inventory);
+  const facts = emptyFacts(targets, inventory.nodes, world.nowMs);
+  const links = new Map(inventory.nodes.map(({ name }) => [name, { state: 'up' as const, sinceMs: 0 }]));
+  const asked = inventory.nodes.reduce<World>(
+    (all, node) =>
+      looked(
+        all,
+        node.name,
+        watchedUnits(topology, node).map((name) => unit(name)),
+      ),
+    { ...world, inventory, targets, facts: { ...facts, links } },
+  );
+  return rounds(asked, 3, answers);
+};
+
+const planOn = (node: string, service: string, running: readonly Job[] = [], world = healthy()): Plan =>
+  planAction({
+    ...{ verb: 'restart', target: { kind: 'instance', service, node }, sudo: false, running },
+    ...{ topology, inventory: world.inventory, facts: world.facts },
+    ...{ cluster: judged(world), options: world.options },
+  });
+
+describe('two clusters whose members run as the same unit', () => {
+  it('each have a leader of their own, which is no fault', () => {
+    const { services, causes } = judged(healthy());
+    expect(causes).toEqual([]);
+    expect(['orders', 'users'].map((name) => services.get(name)?.quorum?.leader)).toEqual([
+      'node01',
+      'node03',
+    ]);
+  });
+
+  it('are told apart by the node', () => {
+    const world = healthy();
+    expect(unitSubject(world, 'patroni.service', 'node02')).toBe('instance:orders@node02');
+    expect(unitSubject(world, 'patroni.service', 'node04')).toBe('instance:users@node04');
+    const act = {
+      atMs: 1,
+      user: 'ada',
+      verb: 'restart',
+      units: ['patroni.service'],
+      node: 'node04',
+      words: [],
+    };
+    const [restart] = asActs([act], (node) => topologyAt(world, node).services);
+    expect(restart?.what).toBe('restart users@node04');
+  });
+
+  it('lose votes and users only where a unit is restarted', () => {
+    const plan = planOn('node03', 'users');
+    expect(plan).toMatchObject({ units: ['patroni.service'], takesAlong: ['pool.service'], refusals: [] });
+    expect(plan.quorum.map(({ service }) => service)).toEqual(['users']);
+    expect(plan.expectedMs).toBeGreaterThanOrEqual(300_000);
+    expect(planOn('node01', 'orders').expectedMs).toBeLessThan(300_000);
+  });
+
+  it('do not wait for each other', () => {
+    const job = (node: string, service: string): Job => ({
+      ...{
+        id: '1',
+        plan: { ...planOn(node, service), takesAlong: [] },
+        phase: 'watching',
+        startedAtMs: 0,
+        words: '',
+      },
+      from: 'ada',
+    });
+    expect(planOn('node03', 'users', [job('node04', 'users')]).beside).toHaveLength(1);
+    expect(planOn('node03', 'users', [job('node02', 'orders')])).not.toHaveProperty('beside');
+  });
+
+  it('stop only what requires them on their own nodes', () => {
+    const { gone, losses, cascades } = whatIf(
+      { ...healthy(), cluster: judged(healthy()) },
+      { kind: 'service', service: 'users' },
+    );
+    expect(cascades.map(({ node }) => node)).toEqual(['node03', 'node04']);
+    expect(gone).toEqual(['users']);
+    expect(losses.filter(({ node }) => ['node01', 'node02'].includes(node))).toEqual([]);
+  });
+
+  it('explain what is blocked on their own nodes only', () => {
+    const silent = silentOn('orders@node01', 'orders@node02', 'pool@node01', 'pool@node04');
+    const down: Answers = (target, atMs) => silent(target, atMs) ?? roles(target, atMs);
+    const { instances } = judged(rounds(healthy(), 3, down));
+    expect(instances.get('pool@node01')).toMatchObject({ blockedBy: { service: 'orders' } });
+    expect(instances.get('pool@node04')?.blockedBy).toBeUndefined();
+  });
+
+  it('are explained on as many nodes each', () => {
+    const { nodes } = plainInventory(topology, 3);
+    expect(nodes.map(({ services }) => services.join(' '))).toEqual([
+      ...Array.from({ length: 3 }, () => 'orders pool'),
+      ...Array.from({ length: 3 }, () => 'users pool'),
+    ]);
+  });
+});

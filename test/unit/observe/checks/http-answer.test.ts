@@ -1,0 +1,151 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { BODY_KEPT_CHARS, readReply, scalarFields } from '../../../../src/observe/checks/http-answer.ts';
+import { sampleOf } from '../../../../src/observe/checks/metrics-text.ts';
+import { jsonSpec, textSpec } from './target.ts';
+
+const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+const reply = (body: string, over = {}) => ({ status: 200, statusText: 'OK', body: bytes(body), ...over });
+const CONTROL = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202a-\u202e]/u;
+
+it.each([
+  ['metrics', (word: string) => `up{job="${word}"} 0\nup 1\n`],
+  ['a table', (word: string) => `# name,up,\n"${word}",0,\nb,1,\n`],
+])('passes over a line of %s that no program writes so long', (_, body) => {
+  expect(sampleOf(body('a'.repeat(1000)), 'up')).toBe('0');
+  expect(sampleOf(body('a'.repeat(20_000)), 'up')).toBe('1');
+});
+
+describe('scalarFields', () => {
+  it('keeps the top-level scalars and drops the rest', () => {
+    expect(scalarFields(JSON.parse('{"a":1,"b":"x","c":true,"d":null,"e":{},"f":[1],"g":1e999}'))).toEqual({
+      a: 1,
+      b: 'x',
+      c: true,
+      d: null,
+      g: 'Infinity',
+    });
+  });
+
+  it('treats __proto__ and constructor as ordinary names', () => {
+    const fields = scalarFields(JSON.parse('{"__proto__":"p","constructor":"c","toString":"t"}'));
+    expect(Object.entries(fields)).toEqual([
+      ['__proto__', 'p'],
+      ['constructor', 'c'],
+      ['toString', 't'],
+    ]);
+    expect(Object.getPrototypeOf(fields)).toBeNull();
+    expect(({} as Record<string, unknown>).p).toBeUndefined();
+  });
+
+  it('keeps the fields that the check names before any others', () => {
+    const many = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`f${index}`, index]));
+    const fields = scalarFields({ ...many, status: 'healthy' }, ['status', 'absent']);
+    expect(Object.keys(fields)).toHaveLength(32);
+    expect(fields.status).toBe('healthy');
+    expect(Object.hasOwn(fields, 'absent')).toBe(false);
+  });
+
+  it('returns a limited number of short fields without control characters for any object', () => {
+    fc.assert(
+      fc.property(fc.dictionary(fc.string({ unit: 'binary' }), fc.jsonValue()), (value) => {
+        const fields = scalarFields(value);
+        expect(Object.keys(fields).length).toBeLessThanOrEqual(32);
+        for (const [name, field] of Object.entries(fields)) {
+          expect(name).not.toMatch(CONTROL);
+          expect(name.length).toBeLessThanOrEqual(64);
+          if (typeof field === 'string') {
+            expect(field).not.toMatch(CONTROL);
+            expect(field.length).toBeLessThanOrEqual(200);
+          } else expect(JSON.parse(JSON.stringify(field))).toEqual(Object.is(field, -0) ? 0 : field);
+        }
+      }),
+    );
+  });
+});
+
+describe('readReply', () => {
+  it('names the samples that have another value, and keeps only what it has read', () => {
+    const samples = {
+      kind: 'samples',
+      name: 'up{job="db"}',
+      by: 'host',
+      equals: '1',
+      otherwise: 'no',
+    } as const;
+    const spec = jsonSpec({ body: samples });
+    const metrics = (values: Readonly<Record<string, number>>): string =>
+      ['# HELP up', 'up{job="web",host="x"} 0']
+        .concat(Object.entries(values).map(([host, value]) => `up{job="db",host="${host}"} ${value}`))
+        .join('\n');
+    const failureOf = (body: string) => readReply(spec, reply(body)).failure?.detail;
+    expect(readReply(spec, reply(metrics({ a: 1 })))).toMatchObject({
+      answer: { body: 'up{job="db",host="a"} 1' },
+    });
+    expect(failureOf(metrics({ a: 1, b: 1 }))).toBeUndefined();
+    expect(failureOf(metrics({ a: 0, b: 1, c: 0 }))).toBe('no a and c');
+    expect(failureOf(metrics({ a: 0, b: 0, c: 0, d: 0, e: 0 }))).toBe('no a, b, c and 2 more');
+    expect(failureOf(metrics({}))).toMatch(/^no up\{job="db"\} in "# HELP up/u);
+  });
+
+  it('reads the rows of a CSV table, with quoted cells, and shows those of the wrong ones first', () => {
+    const name = 'status{type="1"}';
+    const body = { kind: 'samples', name, by: 'pxname', equals: 'UP', otherwise: 'no' } as const;
+    const rows = [
+      ...['# pxname,svname,last_chk,status,type,', 'web,w1,"""a"", or b",UP 1/3,2,', 'web,BACKEND,,UP,1,'],
+      ...['db,d1,"refused, twice",DOWN,2,', 'db,BACKEND,,DOWN,1,', ''],
+    ];
+    const { answer, failure } = readReply(jsonSpec({ body, fields: [] }), reply(rows.join('\n')));
+    expect(failure?.detail).toBe('no db');
+    expect(answer.body).toBe('db/d1 DOWN\ndb/BACKEND DOWN\nweb/w1 UP 1/3\nweb/BACKEND UP');
+    const last = { ...body, name: 'status{last_chk="refused, twice"}' };
+    expect(readReply(jsonSpec({ body: last, fields: [] }), reply(rows.join('\r\n'))).failure?.detail).toBe(
+      'no db',
+    );
+    const one = { name: 'status{svname="w1"}', role: 'status', equals: 'UP' } as const;
+    const { body: _, ...spec } = jsonSpec({ fields: [one] });
+    expect(readReply(spec, reply(rows.join('\n'))).answer.json).toEqual({ [one.name]: 'UP' });
+  });
+
+  it('says which status was expected when it is not 200', () => {
+    expect(readReply(jsonSpec({ status: [204] }), reply('')).failure?.detail).toBe('200 OK, expected 204');
+    expect(readReply(jsonSpec({ status: [503] }), reply('{}', { status: 503 })).failure).toBeUndefined();
+  });
+
+  it('reports a wrong status first, then a broken body, then a wrong content', () => {
+    const broken = { kind: 'timeout', detail: 'unfinished' } as const;
+    expect(readReply(jsonSpec(), reply('{', { status: 503, broken })).failure?.kind).toBe('status');
+    expect(readReply(jsonSpec(), reply('{"status":"healthy"}', { broken })).failure).toEqual(broken);
+  });
+
+  it('shortens a long body and marks the end', () => {
+    const { answer } = readReply(textSpec(), reply('x'.repeat(5000)));
+    expect(answer.body).toHaveLength(BODY_KEPT_CHARS);
+    expect(answer.body.endsWith('…')).toBe(true);
+  });
+
+  it('accepts a byte order mark and the encoding "identity"', () => {
+    expect(
+      readReply(jsonSpec(), reply('\ufeff{"a":1}', { contentEncoding: 'identity' })).failure,
+    ).toBeUndefined();
+  });
+
+  it('passes only a JSON object with the expected status, and never throws', () => {
+    const spec = jsonSpec();
+    fc.assert(
+      fc.property(
+        fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.json().map(bytes)),
+        fc.integer({ min: 200, max: 599 }),
+        fc.string({ unit: 'binary' }),
+        (body, status, text) => {
+          const { answer, failure } = readReply(spec, { status, statusText: text, location: text, body });
+          expect(answer.body).not.toMatch(CONTROL);
+          if (failure === undefined) {
+            expect(status).toBe(200);
+            expect(answer.json).toBeDefined();
+          } else expect(failure.detail).not.toMatch(CONTROL);
+        },
+      ),
+    );
+  });
+});

@@ -1,0 +1,50 @@
+/** Builders of check targets on loopback for the probe tests. */
+import type { HttpCheck } from '../../../../src/model/checks/http.ts';
+import type { CheckTarget } from '../../../../src/model/inventory.ts';
+import type { CheckSpec, OwnSchedule } from '../../../../src/model/topology.ts';
+
+type SpecOf<K extends CheckSpec['kind']> = Extract<CheckSpec, { kind: K }>;
+
+export const jsonSpec = (spec: Partial<HttpCheck & OwnSchedule> = {}): HttpCheck => ({
+  kind: 'https',
+  body: { kind: 'json' },
+  id: 'health',
+  port: 2379,
+  path: '/health',
+  status: [200],
+  fields: [{ name: 'status', role: 'status', equals: 'healthy' }],
+  ...spec,
+});
+
+export const textSpec = (spec: Partial<HttpCheck & OwnSchedule> = {}): HttpCheck => ({
+  kind: 'https',
+  body: { kind: 'text', text: 'ok' },
+  fields: [],
+  id: 'healthz',
+  port: 10250,
+  path: '/healthz',
+  status: [200],
+  ...spec,
+});
+
+export const dnsSpec = (spec: Partial<SpecOf<'dns'>> = {}): SpecOf<'dns'> => ({
+  kind: 'dns',
+  id: 'dns',
+  port: 53,
+  query: 'health.local',
+  type: 'A',
+  address: '127.0.0.1',
+  ...spec,
+});
+
+export const target = (port: number, spec: CheckSpec, over: Partial<CheckTarget> = {}): CheckTarget => ({
+  id: `svc@node01#${spec.id}`,
+  instance: 'svc@node01',
+  service: 'svc',
+  node: 'node01',
+  spec,
+  host: '127.0.0.1',
+  port,
+  serverName: over.host ?? '127.0.0.1',
+  ...over,
+});

@@ -1,0 +1,97 @@
+import { describe, expect, it } from 'vitest';
+import { ANY_UNIT, rightsKey, rightsQuestion } from '../../../../src/model/actions/permissions.ts';
+import { VERBS } from '../../../../src/model/actions/verbs.ts';
+import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
+import { askRights, parseRights, rightsLine } from '../../../../src/observe/systemd/sudo-rights.ts';
+import { topology } from '../../act/world.ts';
+
+const { signal } = new AbortController();
+const UNITS = ['chainfire.service', 'iam.service'];
+
+/** A node whose sudo allows the commands that `allows` accepts, and which prints `stderr` at each call. */
+const node = (allows: (command: string) => boolean, stderr = '', path = '/usr/bin/systemctl') => {
+  const lines: string[] = [];
+  const runLine = async (line: string): Promise<RunResult> => {
+    lines.push(line);
+    const questions = line.split('; ');
+    expect(questions.pop()).toBe("sh -c 'command -v systemctl'");
+    const stdout = questions
+      .map((one, index) => {
+        const command = /^sudo -n -l -- (.*) >\/dev\/null && /u.exec(one)?.[1] ?? '';
+        return `plasmatop:${allows(command) ? 'may' : 'not'} ${index}\n`;
+      })
+      .join('');
+    return { ok: true, exitCode: 0, stdout: `${stdout}${path}\n`, stderr, truncated: false, durationMs: 1 };
+  };
+  const link = { node: 'node01', runLine } as unknown as Link;
+  const rights = () => askRights(link, topology, UNITS, signal);
+  return { lines, rights, may: async () => (await rights())?.may };
+};
+
+describe('the check of sudo rights', () => {
+  it('sends all questions in one line, with every word quoted', () => {
+    expect(rightsLine([['systemctl', 'restart', '--', "a';reboot.service"]])).toBe(
+      "sudo -n -l -- systemctl restart -- 'a'\\'';reboot.service' >/dev/null && echo plasmatop:may 0 || echo plasmatop:not 0",
+    );
+  });
+
+  it('reads only its own answers, whatever else a node prints', () => {
+    const asked = [rightsQuestion('restart', 'a.service'), rightsQuestion('stop', 'a.service')];
+    const said = 'motd\nplasmatop:may 7\nplasmatop:may 1x\n plasmatop:may 1\nplasmatop:may 0\n';
+    expect([...parseRights(said, asked)]).toEqual([['systemctl restart -- a.service', true]]);
+  });
+
+  it('asks one question for each verb if everything is allowed', async () => {
+    const open = node(() => true);
+    const may = await open.may();
+    expect(open.lines).toHaveLength(1);
+    expect([...(may?.values() ?? [])]).toEqual(VERBS.map(() => true));
+  });
+
+  it('asks about each unit only what is not allowed for all', async () => {
+    const strict = node((command) => command.startsWith('systemctl restart -- '));
+    const may = await strict.may();
+    expect(strict.lines).toHaveLength(2);
+    expect(strict.lines[1]).not.toContain('systemctl restart -- ');
+    expect(may?.get(rightsKey(rightsQuestion('restart', ANY_UNIT)))).toBe(true);
+    expect(may?.get(rightsKey(rightsQuestion('stop', 'iam.service')))).toBe(false);
+  });
+
+  it('finds the one command that is allowed', async () => {
+    const strict = node((command) => command === 'systemctl restart -- iam.service');
+    const may = await strict.may();
+    expect([...(may ?? [])].filter(([, allowed]) => allowed)).toEqual([
+      ['systemctl restart -- iam.service', true],
+    ]);
+  });
+
+  it('asks nothing more if the user may not use sudo at all', async () => {
+    const none = node(() => false, 'sudo: a password is required\n');
+    const may = await none.may();
+    expect(none.lines).toHaveLength(1);
+    expect(new Set(may?.values())).toEqual(new Set([false]));
+  });
+
+  it('finds where systemctl is, because a sudo rule must contain its path', async () => {
+    const path = '/run/current-system/sw/bin/systemctl';
+    expect((await node(() => false, '', path).rights())?.systemctl).toBe(path);
+    expect((await node(() => true, '', 'alias systemctl=rm').rights())?.systemctl).toBeUndefined();
+  });
+
+  it('understands sudo-rs, which apologises for each command that it refuses', async () => {
+    const strict = node(
+      (command) => command === 'systemctl restart -- iam.service',
+      "sudo: I'm sorry ops. I'm afraid I can't do that\n",
+    );
+    expect([...((await strict.may()) ?? [])].filter(([, allowed]) => allowed)).toHaveLength(1);
+    const none = node(() => false, 'sudo: interactive authentication is required\n');
+    await none.may();
+    expect(none.lines).toHaveLength(1);
+  });
+
+  it('returns nothing if sudo is broken, but ignores its warning about an unknown host name', async () => {
+    expect(await node(() => false, 'sudo: unable to open /etc/sudoers: I/O error\n').may()).toBeUndefined();
+    const unresolved = node(() => true, 'sudo: unable to resolve host node01: Name or service not known\n');
+    expect((await unresolved.may())?.size).toBe(VERBS.length);
+  });
+});

@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { parseTriggers } from '../../../../src/observe/systemd/triggers.ts';
+
+const HOUR_MS = 3_600_000;
+
+/** As systemd 257 answers while the job runs. */
+const timer = (...settings: readonly string[]): string =>
+  [
+    ...settings,
+    'NextElapseUSecRealtime=',
+    'NextElapseUSecMonotonic=infinity',
+    'LastTriggerUSecMonotonic=8h 10min 43.448611s',
+    'Id=backup.timer',
+    'ActiveState=active',
+    '',
+  ].join('\n');
+
+const calendar = (spec: string): string =>
+  `TimersCalendar={ OnCalendar=${spec} ; next_elapse=Thu 2026-12-24 14:41:55 UTC }`;
+
+it.each([
+  ['each night', [calendar('*-*-* 02:00:00')], 24 * HOUR_MS],
+  ['on working days', [calendar('Mon..Fri *-*-* 02:00:00 Europe/Berlin')], 168 * HOUR_MS],
+  ['each quarter of an hour', [calendar('*-*-* *:00/15:00')], HOUR_MS],
+  ['every few seconds', [calendar('*-*-* *:*:00/5')], 60_000],
+  ['twice', [calendar('*-*-* 02:00:00'), calendar('*-*-* *:30:00')], HOUR_MS],
+  [
+    'some time after its last start',
+    [
+      'TimersMonotonic={ OnUnitActiveUSec=1h 30min ; next_elapse=0 }',
+      'TimersMonotonic={ OnActiveUSec=1s ; next_elapse=8h 10min 40.068669s }',
+    ],
+    1.5 * HOUR_MS,
+  ],
+  ['each month', [calendar('*-*-01 02:00:00')], undefined],
+  ['only after the boot', ['TimersMonotonic={ OnBootUSec=15min ; next_elapse=15min }'], undefined],
+])('a timer that elapses %s does so again after a known time', (_, settings, everyMs) => {
+  expect(parseTriggers(timer(...settings))[0]?.everyMs).toBe(everyMs);
+});

@@ -1,0 +1,291 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
+import {
+  decodeMessage,
+  encodeMessage,
+  MESSAGE_TYPE,
+  type Message,
+} from '../../../../src/observe/systemd/dbus/message.ts';
+import { isReloaded, UnitSignals } from '../../../../src/observe/systemd/unit-signals.ts';
+import { cases, deepTest } from '../../../helpers/cases.ts';
+import { type RecordingName, recordedMessages } from './bus-recording.ts';
+
+const UNITS = [
+  'chainfire.service',
+  'flaredb.service',
+  'iam.service',
+  'chainfire-cluster-join.service',
+  'iam-initial-setup.service',
+];
+
+const running = (unit: string): UnitFacts => ({
+  unit,
+  load: 'loaded',
+  active: 'active',
+  sub: 'running',
+  result: 'success',
+});
+
+/** What a recording tells about the units, if the signals are drained after every so many. */
+const replay = (name: RecordingName, every: number) => {
+  const facts = new Map(UNITS.map((unit) => [unit, running(unit)]));
+  const signals = new UnitSignals('node02', UNITS);
+  const ends: string[] = [];
+  const states = new Map<string, string[]>(UNITS.map((unit) => [unit, []]));
+  let pushed = 0;
+  const take = (observations: readonly Observation[]): void => {
+    for (const observation of observations) {
+      pushed += 1;
+      if (observation.kind === 'job-end') ends.push(`${observation.end.unit} ${observation.end.result}`);
+      if (observation.kind !== 'unit') continue;
+      const { unit, active, sub } = observation.unit;
+      facts.set(unit, observation.unit);
+      const seen = states.get(unit);
+      if (seen?.at(-1) !== `${active}/${sub}`) seen?.push(`${active}/${sub}`);
+    }
+  };
+  const drain = (): void => take(signals.drain(5, (unit) => facts.get(unit)).observations);
+  for (const [index, message] of recordedMessages(name).entries()) {
+    if (message.type === MESSAGE_TYPE.signal) signals.take(message);
+    if (index % every === 0) drain();
+  }
+  drain();
+  return { facts, ends, states, pushed };
+};
+
+const signal = (
+  place: { readonly path: string; readonly interface: string; readonly member: string },
+  signature: string,
+  body: readonly unknown[],
+): Message =>
+  decodeMessage(
+    encodeMessage({ type: MESSAGE_TYPE.signal, serial: 1, sender: ':1.0', ...place, signature, body }),
+  );
+
+const job = (member: 'JobNew' | 'JobRemoved', id: number, unit: string, result?: string): Message =>
+  signal(
+    { path: '/org/freedesktop/systemd1', interface: 'org.freedesktop.systemd1.Manager', member },
+    result === undefined ? 'uos' : 'uoss',
+    [id, `/org/freedesktop/systemd1/job/${id}`, unit, ...(result === undefined ? [] : [result])],
+  );
+
+const properties = (path: string, dict: readonly unknown[]): Message =>
+  signal({ path, interface: 'org.freedesktop.DBus.Properties', member: 'PropertiesChanged' }, 'sa{sv}as', [
+    'org.freedesktop.systemd1.Unit',
+    dict,
+    [],
+  ]);
+
+const CHAINFIRE = '/org/freedesktop/systemd1/unit/chainfire_2eservice';
+
+describe('signals of a real systemd', () => {
+  it('show how a stop passes through the units, and how they start again', () => {
+    const { states, ends, facts } = replay('stop-start', 1);
+    expect(states.get('flaredb.service')).toEqual([
+      'active/running',
+      'deactivating/stop-sigterm',
+      'inactive/dead',
+      'activating/start',
+      'active/running',
+    ]);
+    expect(states.get('chainfire-cluster-join.service')?.slice(1)).toEqual([
+      'active/exited',
+      'inactive/dead',
+      'activating/start',
+      'active/exited',
+    ]);
+    expect(new Set(ends.map((end) => end.split(' ')[1]))).toEqual(new Set(['done']));
+    expect(facts.get('chainfire.service')).toEqual({
+      ...running('chainfire.service'),
+      invocation: 'd636588a74594c3ca881a4b2120221f1',
+      restarts: 0,
+      mainPid: 541,
+      statusText: 'serving on :2379',
+      inactiveExitMs: 13204573.144,
+      activeEnterMs: 13207637.385,
+      activeExitMs: 13203258.166,
+      inactiveEnterMs: 13203320.083,
+      stateChangeMs: 13207637.385,
+      condition: true,
+      conditionMs: 13204556.52,
+      assertion: true,
+    });
+  });
+
+  it('show which unit failed and which ones only waited for it', () => {
+    const { ends, states } = replay('dependency', 1);
+    expect(ends).toContain('chainfire.service failed');
+    expect(ends.filter((end) => end.endsWith(' dependency')).sort()).toEqual([
+      'chainfire-cluster-join.service dependency',
+      'flaredb.service dependency',
+      'iam-initial-setup.service dependency',
+      'iam.service dependency',
+    ]);
+    expect(states.get('chainfire.service')).toContain('activating/auto-restart');
+  });
+
+  it('lead to the same facts however seldom they are drained, with fewer observations', () => {
+    for (const name of ['stop-start', 'dependency'] as const) {
+      const often = replay(name, 1);
+      fc.assert(
+        fc.property(fc.integer({ min: 2, max: 500 }), (every) => {
+          const seldom = replay(name, every);
+          expect(seldom.facts).toEqual(often.facts);
+          expect(seldom.ends.sort()).toEqual(often.ends.sort());
+        }),
+        { numRuns: cases(20, 4) },
+      );
+      expect(replay(name, 10_000).pushed).toBeLessThan(often.pushed / 3);
+    }
+  });
+});
+
+describe('unit signals', () => {
+  it('are taken for each instance of a template, and for no other name', () => {
+    const signals = new UnitSignals('node02', ['worker@*.service']);
+    const at = (label: string) => properties(`/org/freedesktop/systemd1/unit/${label}`, []);
+    expect(signals.take(at('worker_403_2eservice'))).toBe(true);
+    expect(signals.take(job('JobNew', 7, 'worker@3.service'))).toBe(true);
+    const [one] = signals.drain(5, running).observations;
+    expect(one).toMatchObject({ kind: 'unit', unit: { unit: 'worker@3.service', job: 7 } });
+    for (const label of ['chainfire_2eservice', 'worker_403_0a_2eservice', 'worker_4_2eservice', '../x'])
+      expect(signals.take(at(label))).toBe(false);
+  });
+
+  it('remove the job of a unit only if that job has ended', () => {
+    const signals = new UnitSignals('node02', ['chainfire.service']);
+    const known = (unit: string): UnitFacts => ({ ...running(unit), job: 7 });
+    signals.take(job('JobRemoved', 5, 'chainfire.service', 'canceled'));
+    expect(signals.drain(5, known).observations.map(({ kind }) => kind)).toEqual(['job-end']);
+    signals.take(job('JobRemoved', 7, 'chainfire.service', 'done'));
+    const [one] = signals.drain(6, known).observations;
+    expect(one?.kind === 'unit' && one.unit.job).toBeUndefined();
+  });
+
+  it('with properties of a wrong type are ignored', () => {
+    const bodies: readonly (readonly [string, readonly unknown[]])[] = [
+      ['sai', ['x', [1, 2]]],
+      ['sab', ['x', [true]]],
+      ['sas', ['x', ['ActiveState', 'failed']]],
+      ['sa(i)', ['x', [[1]]]],
+      ['sa{si}', ['x', [['ActiveState', 1]]]],
+      ['u', [1]],
+    ];
+    const place = { interface: 'org.freedesktop.DBus.Properties', member: 'PropertiesChanged' };
+    for (const [signature, body] of bodies) {
+      const signals = new UnitSignals('node02', ['chainfire.service']);
+      expect(() => signals.take(signal({ path: CHAINFIRE, ...place }, signature, body))).not.toThrow();
+      const [one] = signals.drain(5, running).observations;
+      expect(one === undefined || (one.kind === 'unit' && one.unit.active === 'active')).toBe(true);
+    }
+  });
+
+  it('give no observations about units that are not watched or not known yet', () => {
+    const signals = new UnitSignals('node02', ['chainfire.service']);
+    expect(signals.take(properties('/org/freedesktop/systemd1/unit/ssh_2eservice', []))).toBe(false);
+    expect(signals.take(job('JobRemoved', 3, 'ssh.service', 'done'))).toBe(false);
+    expect(signals.take(properties(CHAINFIRE, [['ActiveState', ['s', 'failed']]]))).toBe(true);
+    expect(signals.drain(5, () => undefined)).toEqual({ observations: [], moved: new Set() });
+  });
+
+  it('name the units whose state changed, and not those that only have a job', () => {
+    const units = ['chainfire.service', 'iam.service'];
+    const signals = new UnitSignals('node02', units);
+    signals.take(properties(CHAINFIRE, [['ActiveState', ['s', 'deactivating']]]));
+    signals.take(job('JobNew', 9, 'iam.service'));
+    const { moved, observations } = signals.drain(5, running);
+    expect([...moved]).toEqual(['chainfire.service']);
+    expect(observations).toContainEqual({
+      ...{ kind: 'unit', node: 'node02', atMs: 5 },
+      unit: { ...running('iam.service'), job: 9 },
+    });
+    signals.take(job('JobRemoved', 9, 'iam.service', 'canceled'));
+    const after = signals.drain(6, (unit) => ({ ...running(unit), job: 9 }));
+    expect(after.observations).toEqual([
+      { kind: 'unit', node: 'node02', atMs: 6, unit: running('iam.service') },
+      {
+        kind: 'job-end',
+        node: 'node02',
+        end: { atMs: 6, id: 9, unit: 'iam.service', result: 'canceled' },
+      },
+    ]);
+  });
+
+  it('keep a new job when the one that it replaces ends', () => {
+    const signals = new UnitSignals('node02', ['iam.service']);
+    signals.take(job('JobNew', 10, 'iam.service'));
+    signals.take(job('JobRemoved', 9, 'iam.service', 'canceled'));
+    const { observations } = signals.drain(5, running);
+    expect(observations[0]).toMatchObject({ unit: { job: 10 } });
+  });
+
+  deepTest('give no escape codes, and few observations in a flood', () => {
+    const signals = new UnitSignals('node02', ['chainfire.service']);
+    for (let count = 0; count < 20_000; count++) {
+      signals.take(
+        job('JobRemoved', count, 'chainfire.service', `\u001b]0;owned\u0007${count}${'x'.repeat(500)}`),
+      );
+      signals.take(
+        properties(CHAINFIRE, [
+          ['StatusText', ['s', `\u001b[31m${count}`]],
+          [`Other${count}`, ['u', 1]],
+        ]),
+      );
+    }
+    const { observations } = signals.drain(5, running);
+    expect(observations).toHaveLength(9);
+    expect(JSON.stringify(observations)).not.toMatch(/u001b|u0007/);
+    expect(JSON.stringify(observations).length).toBeLessThan(3000);
+    expect(JSON.stringify(observations)).toContain('19999');
+  });
+
+  it('with a malformed body change nothing', () => {
+    const signals = new UnitSignals('node02', ['chainfire.service']);
+    const value = fc.oneof(
+      fc.tuple(fc.constant('u'), fc.nat()),
+      fc.tuple(fc.constant('as'), fc.array(fc.constantFrom('a', 'b'))),
+      fc.tuple(fc.constant('(so)'), fc.constant(['a', '/'])),
+      fc.tuple(fc.constant('v'), fc.constant(['b', true])),
+    );
+    const place = {
+      path: CHAINFIRE,
+      interface: 'org.freedesktop.DBus.Properties',
+      member: 'PropertiesChanged',
+    };
+    fc.assert(
+      fc.property(fc.array(value, { minLength: 1, maxLength: 4 }), (values) => {
+        signals.take(
+          signal(
+            place,
+            values.map(([type]) => type).join(''),
+            values.map(([, each]) => each),
+          ),
+        );
+        const { observations } = signals.drain(5, running);
+        for (const observation of observations) {
+          expect(observation).toMatchObject({ unit: running('chainfire.service') });
+        }
+      }),
+    );
+  });
+});
+
+describe('a reload of the unit files', () => {
+  const reloading = (isBegun: boolean): Message =>
+    signal(
+      {
+        path: '/org/freedesktop/systemd1',
+        interface: 'org.freedesktop.systemd1.Manager',
+        member: 'Reloading',
+      },
+      'b',
+      [isBegun],
+    );
+
+  it('has ended when systemd reports its end, and not when it begins', () => {
+    expect(isReloaded(reloading(true))).toBe(false);
+    expect(isReloaded(reloading(false))).toBe(true);
+    expect(isReloaded(job('JobNew', 9, 'iam.service'))).toBe(false);
+  });
+});

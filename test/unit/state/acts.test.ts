@@ -1,0 +1,80 @@
+/** What operators did, among the changes of the events view. */
+import { expect, test } from 'vitest';
+import { isAct } from '../../../src/history/incident/act-events.ts';
+import type { Act } from '../../../src/history/incident/acts.ts';
+import { press } from '../../../src/state/keys/resolve.ts';
+import { rowText } from '../../../src/state/row-text.ts';
+import { eventRowsOf, selectedSubject } from '../../../src/state/rows.ts';
+import { planRestart } from '../../helpers/plan-restart.ts';
+import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
+
+const act = (id: string, agoMs: number, more: Partial<Act> = {}): Act => ({
+  ...{ id, atMs: NOW_MS - agoMs, who: 'mara', why: '', node: 'node02', stops: true, starts: true },
+  ...{ what: 'restart iam@node02', verb: 'restart', targets: ['iam@node02'], ...more },
+});
+const end = (words: string, brief = 'done') => ({ atMs: NOW_MS, brief, words });
+
+const openEvents = () => {
+  const store = sampleStore('quorum-lost');
+  store.dispatch({ kind: 'command', command: 'view-events' });
+  const rows = () => eventRowsOf(store.getState());
+  const acts = () => rows().flatMap((row) => (isAct(row) ? [`${row.act.what} ${row.reason}`] : []));
+  return { store, rows, acts };
+};
+
+test('each act has one row, in the order of time, with who did it and how it ended', () => {
+  const { store, rows, acts } = openEvents();
+  const { topology, inventory, cluster, facts, options } = store.getState();
+  const changes = rows().length;
+  const plan = planRestart({
+    ...{ instance: 'chainfire@node02', topology, inventory, cluster, facts, options, sudo: true },
+  });
+  const job = { id: 'own', plan, phase: 'watching', words: '', startedAtMs: NOW_MS - 1 } as const;
+  store.dispatch({ kind: 'job', job });
+  store.dispatch({
+    kind: 'earlier-acts',
+    acts: [
+      act('own', 1, { end: end('from the audit') }),
+      act('rollout', 7_200_000, { targets: ['iam@node02', 'iam@node03'], end: end('2 of 2', 'failed') }),
+      act('step', 7_200_000, { partOf: 'rollout' }),
+      act('lost', 7_300_000),
+    ],
+  });
+  const byHand = act('hand', 7_100_000, { who: 'alice with sudo on the node', untilMs: NOW_MS });
+  store.dispatch({ kind: 'acts-by-hand', acts: [byHand] });
+  expect(acts()).toEqual([
+    'restart chainfire@node02 runs, by this console',
+    'restart iam@node02 by alice with sudo on the node',
+    'restart iam@node02 failed, by mara: restart iam@node02: 2 of 2',
+    'restart iam@node02 no result was recorded, by mara',
+  ]);
+  expect(rows()).toHaveLength(changes + 4);
+  expect(rows().map(({ atMs }) => atMs)).toEqual(
+    rows()
+      .map(({ atMs }) => atMs)
+      .toSorted((a, b) => b - a),
+  );
+});
+
+test('the filter finds it, it can be copied, and enter opens what it was done to', () => {
+  const { store, rows, acts } = openEvents();
+  const targets = ['iam-initial-setup@node02'];
+  store.dispatch({
+    kind: 'acts-by-hand',
+    acts: [
+      act('iam', 5000),
+      act('step', 9000, { what: `rerun ${targets[0]}`, verb: 'rerun', targets }),
+      act('other', 9001, { what: 'restart rsyslog@node02', targets: ['rsyslog@node02'] }),
+    ],
+  });
+  for (const key of ['/', ...'mara', 'enter']) press(store, [key]);
+  expect(acts()).toHaveLength(3);
+  expect(rows()).toHaveLength(3);
+  store.dispatch({ kind: 'command', command: 'move-first' });
+  expect(selectedSubject(store.getState())).toBe('instance:iam@node02');
+  expect(rowText(store.getState())).toMatch(/ restart iam@node02 no result was recorded, by mara$/u);
+  store.dispatch({ kind: 'command', command: 'move-down' });
+  expect(selectedSubject(store.getState())).toBe('step:iam-initial-setup@node02');
+  store.dispatch({ kind: 'command', command: 'move-down' });
+  expect(selectedSubject(store.getState())).toBe('node:node02');
+});

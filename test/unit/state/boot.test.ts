@@ -1,0 +1,154 @@
+/** The first-boot view's cursor, folds and rows. */
+import { describe, expect, it } from 'vitest';
+import { bootOf, unfoldedBoot } from '../../../src/state/boot.ts';
+import type { Effect } from '../../../src/state/events.ts';
+import { press } from '../../../src/state/keys/resolve.ts';
+import { resolveTarget } from '../../../src/state/resolve-target.ts';
+import { rowIds, selectedRow } from '../../../src/state/rows.ts';
+import { topFrame } from '../../../src/state/state.ts';
+import type { AppStore } from '../../../src/state/store.ts';
+import { watchBoot } from '../../helpers/boot-cluster.ts';
+import { run } from '../demo/shells.ts';
+
+const booting = (toMs: number, options: Parameters<typeof watchBoot>[0] = {}) => {
+  const boot = watchBoot(options);
+  boot.watch(toMs);
+  press(boot.store, ['5']);
+  return boot;
+};
+
+const rows = (store: AppStore) => rowIds(store.getState(), topFrame(store.getState().ui));
+const openNode = (store: AppStore) => unfoldedBoot(store.getState())?.node;
+
+describe('the rows of the first-boot view', () => {
+  it('are the nodes, then the steps of the one that holds things up', () => {
+    const { store } = booting(26_000);
+    expect(rows(store)).toEqual([
+      'node:node01',
+      'node:node02',
+      'node:node03',
+      'instance:chainfire@node03',
+      'step:chainfire-cluster-join@node03',
+      'instance:flaredb@node03',
+      'step:flaredb-cluster-join@node03',
+      'instance:iam@node03',
+      'step:iam-initial-setup@node03',
+      'step:cluster-health-check@node03',
+    ]);
+  });
+
+  it('keep the steps of the node that the operator has unfolded', () => {
+    const { store, watch } = booting(26_000);
+    press(store, ['g', 'j', 'enter']);
+    watch(64_000);
+    expect(openNode(store)).toBe('node02');
+    press(store, ['enter']);
+    expect(openNode(store)).toBeUndefined();
+  });
+
+  it('keep the step under the cursor when its node is ready', () => {
+    const { store, watch } = booting(26_000);
+    press(store, ['G']);
+    watch(64_000);
+    expect(bootOf(store.getState()).phase).toBe('ready');
+    expect(selectedRow(store.getState())).toBe('step:cluster-health-check@node03');
+  });
+
+  it('fold many nodes into one row, which unfolds', () => {
+    const { store } = booting(6000, { nodes: 12 });
+    const nodeRows = () => rows(store).filter((id) => id.startsWith('node:'));
+    expect(rows(store).slice(0, 2)).toEqual([`node:${openNode(store)}`, 'boot-group:rest']);
+    expect(nodeRows()).toHaveLength(1);
+    press(store, ['j', 'enter']);
+    expect(nodeRows()).toHaveLength(12);
+  });
+
+  it('are one row per step once the boot is long past, and do not unfold', () => {
+    const { store } = booting(2000, { scenario: 'steady' });
+    expect(bootOf(store.getState()).past).toBe(true);
+    expect(rows(store)[0]).toBe('drift:chainfire.service');
+    press(store, ['enter']);
+    expect(store.getState().ui.notice?.text).toContain('ended long ago');
+  });
+
+  it('do not change while the screen is paused', () => {
+    const { store, watch } = booting(20_000);
+    press(store, ['p']);
+    const held = bootOf(store.getState());
+    watch(30_000);
+    expect(bootOf(store.getState())).toBe(held);
+    press(store, ['p']);
+    expect(bootOf(store.getState()).done).toBeGreaterThan(held.done);
+  });
+
+  it('can be copied as one line of text', () => {
+    const { store } = booting(22_000);
+    const copied: Effect[] = [];
+    store.onEffect((effect) => copied.push(effect));
+    press(store, ['g', 'j', 'j', 'y']);
+    expect(copied).toEqual([
+      {
+        kind: 'copy',
+        text: expect.stringMatching(/^node03 boot: 4 of 15 steps done, flaredb starting 0:0\d of 0:15$/u),
+      },
+    ]);
+  });
+});
+
+describe('the cursor of the first-boot view', () => {
+  const holder = (store: AppStore) => `node:${bootOf(store.getState()).heldBy?.node}`;
+
+  it('follows the node that holds things up', () => {
+    const { store, watch } = booting(6000, { nodes: 12 });
+    const seen = new Set<string>();
+    for (let toMs = 8000; toMs <= 40_000 && seen.size < 2; toMs += 2000) {
+      watch(toMs);
+      expect(selectedRow(store.getState())).toBe(holder(store));
+      seen.add(holder(store));
+    }
+    expect(seen.size).toBeGreaterThan(1);
+  });
+
+  it.each(['y', 'enter'])('stays on a node after %s, also when that is folded into a group', (key) => {
+    const { store, watch } = booting(6000, { nodes: 12 });
+    const first = holder(store);
+    press(store, [key]);
+    for (let toMs = 8000; toMs <= 40_000 && holder(store) === first; toMs += 2000) watch(toMs);
+    expect(holder(store)).not.toBe(first);
+    expect(selectedRow(store.getState())).toBe(first);
+  });
+});
+
+describe('the next problem in the first-boot view', () => {
+  it('is the step that failed, even below a folded node', () => {
+    const { store } = booting(70_000, { scenario: 'join-failure' });
+    press(store, ['n']);
+    expect(selectedRow(store.getState())).toBe('step:flaredb-cluster-join@node03');
+    press(store, ['n']);
+    expect(selectedRow(store.getState())).toBe('step:flaredb-cluster-join@node03');
+    expect(resolveTarget(store.getState(), 'rerun')).toMatchObject({ kind: 'selected' });
+  });
+
+  it('is the node itself in the compact view, which has no rows below it', () => {
+    const { store } = booting(70_000, { scenario: 'join-failure' });
+    store.dispatch({ kind: 'resized', bodyRows: 8, compact: true });
+    press(store, ['n']);
+    expect(selectedRow(store.getState())).toBe('node:node03');
+  });
+
+  it('is the step that a node lacks once the boot is long past', () => {
+    const { world, store, watch } = booting(2000, { scenario: 'stuck-restart' });
+    press(store, ['n']);
+    expect(store.getState().ui.notice?.text).toBe('nothing is broken here');
+    run(world, 'node03', 'systemctl restart --no-block chainfire');
+    watch(world.nowMs + 15_000);
+    press(store, ['G', 'n']);
+    expect(selectedRow(store.getState())).toBe('drift:chainfire.service');
+  });
+
+  it('does not exist while the boot goes well', () => {
+    const { store } = booting(20_000);
+    press(store, ['n']);
+    expect(store.getState().ui.notice?.text).toBe('nothing is broken here');
+  });
+});

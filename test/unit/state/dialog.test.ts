@@ -1,0 +1,193 @@
+import { describe, expect, it } from 'vitest';
+import type { Effect } from '../../../src/state/events.ts';
+import { paste, press } from '../../../src/state/keys/resolve.ts';
+import type { AppStore } from '../../../src/state/store.ts';
+import { withPlanner } from '../../helpers/planner.ts';
+import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
+import { sayYes } from '../../helpers/say-yes.ts';
+
+/** Opens a console that requires a reason, and presses these keys. `sent` returns its effects, except for plans. */
+const opened = (situation: Situation, ...keys: readonly string[]) => {
+  const store = sampleStore(situation, { needsReason: true });
+  const effects = withPlanner(store);
+  for (const key of keys) press(store, [key]);
+  const sent = (): readonly Effect[] => effects.filter(({ kind }) => !kind.startsWith('plan'));
+  return { store, sent };
+};
+
+const noticeOf = (store: AppStore): string | undefined => store.getState().ui.notice?.text;
+const whyIn = (store: AppStore): unknown => store.getState().ui.dialog?.why;
+const type = (store: AppStore, text: string): void => press(store, [...text]);
+
+describe('a dialog that requires a reason', () => {
+  it('asks for the reason before the confirmation, and passes it on', () => {
+    const { store, sent } = opened('healthy', 'l', 'l', 'r');
+    type(store, 'new yes man');
+    press(store, ['enter']);
+    expect(whyIn(store)).toEqual({ text: 'new yes man', given: true });
+    expect(sent()).toEqual([]);
+    sayYes(store);
+    expect(sent()).toMatchObject([{ kind: 'run-plan', reason: 'new yes man' }]);
+    expect(store.getState().ui.dialog).toBeUndefined();
+  });
+
+  it('refuses enter without a reason, and reads y as a letter of the reason', () => {
+    const { store, sent } = opened('healthy', 'l', 'l', 'r', 'enter');
+    expect(noticeOf(store)).toContain('a reason is required');
+    type(store, '  ');
+    press(store, ['enter']);
+    expect(noticeOf(store)).toContain('a reason is required');
+    press(store, ['y']);
+    expect(whyIn(store)).toEqual({ text: '  y', given: false });
+    store.dispatch({ kind: 'command', command: 'confirm' });
+    expect(sent()).toEqual([]);
+  });
+
+  it('is cancelled by enter after the reason, and by esc at any time', () => {
+    const { store, sent } = opened('healthy', 'l', 'l', 'r');
+    type(store, 'because');
+    press(store, ['enter']);
+    press(store, ['enter']);
+    expect(store.getState().ui.dialog).toBeUndefined();
+    press(store, ['r']);
+    type(store, 'because');
+    press(store, ['esc']);
+    expect(store.getState().ui.dialog).toBeUndefined();
+    expect(sent()).toEqual([]);
+  });
+
+  it('asks for the name after the reason', () => {
+    const { store, sent } = opened('node-lost', 'g', 'l', 'j', 'r');
+    type(store, 'chainfire');
+    press(store, ['enter']);
+    press(store, ['enter']);
+    expect(noticeOf(store)).toBe('type chainfire to go on');
+    type(store, 'chainfire');
+    press(store, ['enter']);
+    expect(noticeOf(store)).toContain('Ctrl-Y is yes');
+    expect(sent()).toEqual([]);
+    sayYes(store);
+    expect(sent()).toMatchObject([{ kind: 'run-plan', reason: 'chainfire' }]);
+  });
+
+  it('ignores keys that arrive together with the reason and its enter', () => {
+    const { store, sent } = opened('healthy', 'l', 'l', 'r');
+    press(store, [...'why', 'enter', 'ctrl-y']);
+    expect(whyIn(store)).toEqual({ text: 'why', given: true });
+    expect(sent()).toEqual([]);
+  });
+
+  it('accepts the first line of pasted text, without invisible characters, up to 200 characters', () => {
+    const { store } = opened('healthy', 'l', 'l', 'r');
+    paste(store, 'new \u202e\u200bcert\u0007ificate\ny\n');
+    expect(whyIn(store)).toEqual({ text: 'new certificate', given: false });
+    paste(store, 'x'.repeat(5000));
+    expect(store.getState().ui.dialog?.why?.text).toHaveLength(200);
+    press(store, ['ctrl-u']);
+    press(store, ['a']);
+    press(store, ['b']);
+    press(store, ['backspace']);
+    expect(whyIn(store)).toEqual({ text: 'a', given: false });
+  });
+
+  it('asks once for all marked targets', () => {
+    const { store, sent } = opened('healthy', '2', 'l', ' ', 'j', ' ', 'r');
+    type(store, 'both');
+    press(store, ['enter']);
+    sayYes(store);
+    expect(sent()).toMatchObject([{ kind: 'run-operation', reason: 'both' }]);
+  });
+
+  it('does not ask when the action is refused anyway', () => {
+    const { store } = opened('node-lost', 'g', 'l', 'j', 'j', 'r');
+    expect(store.getState().ui.dialog).toBeDefined();
+    expect(whyIn(store)).toBeUndefined();
+  });
+
+  it('also asks before a shell', () => {
+    const { store, sent } = opened('healthy', '2', 'S');
+    store.dispatch({ kind: 'command', command: 'confirm' });
+    expect(sent()).toEqual([]);
+    press(store, ['enter']);
+    expect(sent()).toEqual([]);
+    expect(noticeOf(store)).toContain('a reason is required');
+    type(store, ' look at the disk ');
+    press(store, ['enter']);
+    expect(sent()).toEqual([]);
+    sayYes(store);
+    expect(sent()).toEqual([{ kind: 'shell', node: 'node01', reason: 'look at the disk' }]);
+    expect(store.getState().ui).toMatchObject({ dialog: undefined, away: true });
+  });
+});
+
+it('asks for no reason when none is required', () => {
+  const store = sampleStore('healthy');
+  const effects = withPlanner(store);
+  for (const key of ['l', 'l', 'r']) press(store, [key]);
+  sayYes(store);
+  expect(effects.at(-1)).not.toHaveProperty('reason');
+  for (const key of ['2', 'S']) press(store, [key]);
+  sayYes(store);
+  expect(effects.at(-1)).toEqual({ kind: 'shell', node: 'node01' });
+});
+
+describe('a refused dialog', () => {
+  it('is closed by every cancel key, even when its plan would require a typed name', () => {
+    for (const key of ['n', 'enter', 'q', 'esc']) {
+      const store = sampleStore('node-lost');
+      const effects = withPlanner(store);
+      // A restart on all nodes breaks the quorum, and one node is unreachable.
+      for (const chord of ['2', 'l', ' ', 'j', ' ', 'j', ' ', 'r']) press(store, [chord]);
+      const { dialog } = store.getState().ui;
+      if (dialog?.kind !== 'operation') throw new Error('no dialog');
+      expect(dialog.plan.typed).toBeDefined();
+      expect(dialog.plan.refusals.length).toBeGreaterThan(0);
+      press(store, ['y']);
+      expect(store.getState().ui.dialog).toBeDefined();
+      press(store, [key]);
+      expect(store.getState().ui.dialog, key).toBeUndefined();
+      expect(effects.filter(({ kind }) => kind.startsWith('run'))).toEqual([]);
+    }
+  });
+});
+
+describe('the pages of a dialog', () => {
+  it('can be turned while text is typed, and the text stays', () => {
+    const { store } = opened('node-lost', 'g', 'l', 'j', 'r');
+    type(store, 'disk');
+    press(store, ['down']);
+    expect(store.getState().ui.dialog).toMatchObject({ page: 1, why: { text: 'disk' } });
+    press(store, ['enter']);
+    type(store, 'chain');
+    press(store, ['down']);
+    press(store, ['up']);
+    press(store, ['up']);
+    expect(store.getState().ui.dialog).toMatchObject({ page: 0, typed: 'chain' });
+  });
+});
+
+describe('recent actions that arrive while a dialog is open', () => {
+  it('are added to the dialog, and the typed text stays', () => {
+    const { store } = opened('healthy', 'l', 'l', 'r', 'w', 'h', 'y');
+    const { dialog } = store.getState().ui;
+    if (dialog?.kind !== 'confirm') throw new Error('no dialog');
+    store.dispatch({ kind: 'recent', plan: dialog.plan, recent: ['alice restarted it'] });
+    expect(store.getState().ui.dialog).toEqual({ ...dialog, recent: ['alice restarted it'] });
+
+    // A new version of the plan keeps its dialog.
+    store.dispatch({ kind: 'recent', plan: { ...dialog.plan }, recent: ['bob restarted it'] });
+    expect(store.getState().ui.dialog).toMatchObject({ recent: ['bob restarted it'] });
+  });
+
+  it('are ignored when their dialog is not open any more', () => {
+    const { store } = opened('healthy', 'l', 'l', 'r');
+    const before = store.getState().ui.dialog;
+    if (before?.kind !== 'confirm') throw new Error('no dialog');
+    const other = { ...before.plan, target: { kind: 'node', node: 'node01' } } as const;
+    store.dispatch({ kind: 'recent', plan: other, recent: ['alice restarted it'] });
+    expect(store.getState().ui.dialog).toBe(before);
+    press(store, ['esc']);
+    store.dispatch({ kind: 'recent', plan: before.plan, recent: ['alice restarted it'] });
+    expect(store.getState().ui.dialog).toBeUndefined();
+  });
+});

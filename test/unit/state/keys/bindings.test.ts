@@ -1,0 +1,55 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { keysDocument } from '../../../../scripts/generate-keys-doc.ts';
+import type { Scope } from '../../../../src/state/keys/binding.ts';
+import { BINDINGS } from '../../../../src/state/keys/bindings.ts';
+import { FORBIDDEN_CHORDS } from '../../../../src/state/keys/chords.ts';
+import { press } from '../../../../src/state/keys/resolve.ts';
+import { withPlanner } from '../../../helpers/planner.ts';
+import { sampleStore } from '../../../helpers/sample-cluster.ts';
+
+const scopes = [...new Set(BINDINGS.flatMap((binding) => binding.scopes))];
+const chordsIn = (scope: Scope): string[] =>
+  BINDINGS.filter((binding) => binding.scopes.includes(scope)).flatMap((binding) => binding.chords);
+
+describe('the key table', () => {
+  it.each(scopes)('binds no chord twice in %s', (scope) => {
+    const chords = chordsIn(scope);
+    expect(chords.filter((chord, index) => chords.indexOf(chord) !== index)).toEqual([]);
+  });
+
+  it('uses no key that terminals or tmux take', () => {
+    const used = new Set(BINDINGS.flatMap((binding) => binding.chords));
+    expect(FORBIDDEN_CHORDS.filter((chord) => used.has(chord))).toEqual([]);
+  });
+
+  it('has Ctrl-C in views, filters and confirmations', () => {
+    for (const scope of ['view', 'filter', 'confirm', 'confirm-typed'] as const) {
+      expect(chordsIn(scope)).toContain('ctrl-c');
+    }
+  });
+
+  it.each(['confirm', 'confirm-typed'] as const)('has only Ctrl-Y as a yes in %s', (scope) => {
+    const store = sampleStore('healthy');
+    withPlanner(store);
+    press(store, ['l', 'l']);
+    press(store, ['r']);
+    store.dispatch({ kind: 'quiet' });
+    const agree = BINDINGS.filter(
+      ({ scopes: live, command, enabled }) =>
+        live.includes(scope) && command === 'confirm' && enabled?.(store.getState()) === true,
+    );
+    expect(agree.flatMap(({ chords }) => chords)).toEqual(['ctrl-y']);
+  });
+
+  it('marks restart, confirm and shell as risky', () => {
+    const reaching = BINDINGS.filter(({ command }) => ['restart', 'confirm', 'shell'].includes(command));
+    expect(reaching.every((binding) => binding.risk)).toBe(true);
+    expect(reaching.length).toBeGreaterThan(0);
+  });
+
+  it('matches docs/keys.md', () => {
+    const file = readFileSync(new URL('../../../../docs/keys.md', import.meta.url), 'utf8');
+    expect(file, 'run npm run generate').toBe(keysDocument());
+  });
+});

@@ -1,0 +1,21 @@
+import { describe, expect, it } from 'vitest';
+import { chordLabel, textOf } from '../../../../src/state/keys/chords.ts';
+
+describe('a chord', () => {
+  it('is text only if it is one character', () => {
+    expect(textOf('a')).toBe('a');
+    expect(textOf('障')).toBe('障');
+    expect(textOf('enter')).toBeUndefined();
+  });
+
+  it('has the label of its key on a keyboard, or an ASCII label', () => {
+    expect(['up', 'pageup', 'ctrl-c', 'G', '/'].map((chord) => chordLabel(chord))).toEqual([
+      '↑',
+      'PgUp',
+      'Ctrl-C',
+      'G',
+      '/',
+    ]);
+    expect(chordLabel('up', true)).toBe('up');
+  });
+});

@@ -1,0 +1,311 @@
+/**
+ * Sends any keys, pastes and events in any order. No key acts without a confirmation, and Esc leads back to the home
+ * view.
+ */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { planAction } from '../../../../src/act/plan/plan.ts';
+import { planOperation } from '../../../../src/act/rollout/plan.ts';
+import { isPlain, planOf } from '../../../../src/state/dialog.ts';
+import type { AppEvent, Effect } from '../../../../src/state/events.ts';
+import { BINDINGS } from '../../../../src/state/keys/bindings.ts';
+import { type Chord, FORBIDDEN_CHORDS } from '../../../../src/state/keys/chords.ts';
+import { createDecoder } from '../../../../src/state/keys/decode.ts';
+import { paste, press } from '../../../../src/state/keys/resolve.ts';
+import { awaitedQuiet } from '../../../../src/state/quiet.ts';
+import { reduce } from '../../../../src/state/reduce.ts';
+import type { AppState, Dialog, Mode } from '../../../../src/state/state.ts';
+import { cases, enough } from '../../../helpers/cases.ts';
+import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts';
+
+const SITUATIONS = ['healthy', 'quorum-lost', 'node-lost', 'dns-lost', 'starting'] as const;
+const states = new Map<Situation, AppState>(
+  SITUATIONS.map((situation) => [situation, sampleStore(situation).getState()]),
+);
+
+/** Random keys: all that have a meaning, some that have none, and more often those that act or answer. */
+const chord: fc.Arbitrary<Chord> = fc.oneof(
+  { weight: 6, arbitrary: fc.constantFrom(...new Set(BINDINGS.flatMap(({ chords }) => chords))) },
+  {
+    weight: 4,
+    arbitrary: fc.constantFrom('l', 'j', 'r', 'x', 's', 'R', 'S', 'ctrl-y', 'y', 'enter', ' ', '2'),
+  },
+  { weight: 1, arbitrary: fc.constantFrom(...FORBIDDEN_CHORDS, 'alt-x', 'left', '\u0000', '🙂') },
+);
+type Input =
+  | { readonly kind: 'chunk'; readonly chords: readonly Chord[] }
+  | { readonly kind: 'pasted'; readonly text: string }
+  /** Types the text that the dialog asks for, if it asks for one. */
+  | { readonly kind: 'answer' }
+  | { readonly kind: 'event'; readonly event: AppEvent };
+const events = fc.constantFrom<AppEvent>(
+  { kind: 'tick', nowMs: 2_000_000_000_000 },
+  { kind: 'resized', bodyRows: 1, compact: true },
+  { kind: 'resized', bodyRows: 30, compact: false },
+  { kind: 'measured', lines: 3 },
+  { kind: 'notice', text: 'said', tone: 'info' },
+  { kind: 'quiet' },
+);
+const input: fc.Arbitrary<Input> = fc.oneof(
+  {
+    weight: 8,
+    arbitrary: fc.record({
+      kind: fc.constant('chunk'),
+      chords: fc.array(chord, { minLength: 1, maxLength: 3 }),
+    }),
+  },
+  {
+    weight: 4,
+    arbitrary: chord.map((one): Input => ({ kind: 'chunk', chords: [one] })),
+  },
+  { weight: 2, arbitrary: fc.constant<Input>({ kind: 'answer' }) },
+  {
+    weight: 1,
+    arbitrary: fc
+      .oneof(fc.string(), fc.constantFrom('y\ry\r', 'chainfire\r'))
+      .map((text): Input => ({ kind: 'pasted', text })),
+  },
+  { weight: 1, arbitrary: events.map((event): Input => ({ kind: 'event', event })) },
+);
+/**
+ * An operator who acts: selects a row, chooses an action, types what is asked for and confirms. Steps may be left out.
+ */
+const chunk = (...chords: readonly Chord[]): Input => ({ kind: 'chunk', chords });
+const deed: fc.Arbitrary<readonly Input[]> = fc
+  .tuple(
+    fc.constantFrom(chunk('esc', 'esc', '1', 'g', 'l', 'l'), chunk('2', 'l', 'l'), chunk('N'), chunk(' ')),
+    fc.constantFrom('r', 'x', 's', 'R', 'u', 'c', 'S', 'enter').map((verb) => chunk(verb)),
+    fc.constant<Input>({ kind: 'answer' }),
+    fc.constant<Input>({ kind: 'answer' }),
+    fc.constant<Input>({ kind: 'event', event: { kind: 'quiet' } }),
+    fc.constantFrom('ctrl-y', 'ctrl-y', 'y', 'enter').map((yes) => chunk(yes)),
+  )
+  .chain((whole) => fc.subarray(whole, { minLength: 2 }));
+const inputs = fc
+  .array(fc.oneof({ weight: 4, arbitrary: input.map((one) => [one]) }, { weight: 3, arbitrary: deed }), {
+    maxLength: 30,
+  })
+  .map((list) => list.flat());
+const situation = fc.constantFrom(...SITUATIONS);
+
+/** An effect, the dialog that was open before its input, that input, and the dialog that the key closed. */
+type Done = {
+  readonly effect: Effect;
+  readonly asked: Dialog | undefined;
+  readonly by: Input;
+  readonly closed: Dialog | undefined;
+};
+
+/** A console without a cluster. It plans actions, and what it runs in the foreground ends at once. */
+const consoleOf = (from: Situation, mode: Partial<Mode>) => {
+  const first = states.get(from);
+  if (first === undefined) throw new Error(from);
+  let state: AppState = { ...first, mode: { ...first.mode, ...mode } };
+  const done: Done[] = [];
+  let asked: Dialog | undefined;
+  let by: Input = { kind: 'answer' };
+  const answer = (effect: Effect): void => {
+    const { topology, inventory, cluster, facts, options } = state;
+    const known = { topology, inventory, cluster, facts, options, sudo: true };
+    if (effect.kind === 'plan') {
+      dispatch({ kind: 'planned', plan: planAction({ ...effect.request, ...known }) });
+    } else if (effect.kind === 'plan-operation') {
+      dispatch({ kind: 'planned-operation', plan: planOperation({ ...effect.request, ...known }) });
+    } else if (['shell', 'page', 'suspend', 'log-in'].includes(effect.kind)) dispatch({ kind: 'returned' });
+  };
+  const dispatch = (event: AppEvent): void => {
+    const { dialog: closed } = state.ui;
+    const outcome = reduce(state, event);
+    state = outcome.state;
+    for (const effect of outcome.effects) {
+      done.push({ effect, asked, by, closed });
+      answer(effect);
+    }
+  };
+  const target = { getState: () => state, dispatch };
+  const answered = (): void => {
+    const { dialog } = state.ui;
+    if (dialog === undefined) return;
+    const isReason = dialog.why?.given === false;
+    const typed = isReason ? 'a reason' : planOf(dialog)?.typed;
+    if (typed !== undefined) paste(target, typed);
+    if (isReason) press(target, ['enter']);
+  };
+  const give = (one: Input): void => {
+    asked = state.ui.dialog;
+    by = one;
+    if (one.kind === 'chunk') press(target, one.chords);
+    else if (one.kind === 'pasted') paste(target, one.text);
+    else if (one.kind === 'answer') answered();
+    else dispatch(one.event);
+  };
+  return { give, done, target };
+};
+
+/** Text that contains the keys of actions, names of services and answers, and any other printable text. */
+const printed = fc.oneof(
+  {
+    weight: 3,
+    arbitrary: fc.constantFrom(
+      ...[
+        'recovery',
+        'query',
+        'y',
+        'yes',
+        'ry',
+        'r yes',
+        'ryes',
+        'Sudo systemctl restart chainfire',
+        'N',
+        '4P',
+      ],
+      ...[
+        'chainfire',
+        'node01',
+        'because',
+        ':restart chain',
+        ':shell',
+        '2 l',
+        'llr',
+        'lljr',
+        'xy',
+        'sy',
+        'uy',
+      ],
+    ),
+  },
+  { weight: 2, arbitrary: fc.string({ minLength: 1, maxLength: 8 }) },
+  { weight: 2, arbitrary: fc.constant('\r') },
+);
+/** Text as it arrives over a connection: cut anywhere, with pauses between the parts. */
+const typed = fc.array(
+  fc.record({
+    text: printed,
+    cuts: fc.array(fc.nat(40), { maxLength: 4 }),
+    gapMs: fc.constantFrom(0, 90, 450, 2500),
+  }),
+  { minLength: 1, maxLength: 6 },
+);
+
+const ACTING: readonly Effect['kind'][] = [
+  'run-plan',
+  'run-operation',
+  'steer-operation',
+  'cancel-job',
+  'shell',
+];
+
+describe('any keys, in any order', () => {
+  it('plan and run nothing in read-only mode', () => {
+    fc.assert(
+      fc.property(situation, inputs, fc.boolean(), (from, list, needsReason) => {
+        const { give, done } = consoleOf(from, { readOnly: true, needsReason });
+        for (const one of list) give(one);
+        const kinds = done.map(({ effect }) => effect.kind);
+        expect(kinds.filter((kind) => ACTING.includes(kind) || kind.startsWith('plan'))).toEqual([]);
+      }),
+      { numRuns: cases(150) },
+    );
+  });
+
+  it('run only what a dialog asked about before, and only after everything that it requires was typed', () => {
+    let ran = 0;
+    fc.assert(
+      fc.property(situation, inputs, fc.boolean(), (from, list, needsReason) => {
+        const { give, done } = consoleOf(from, { needsReason });
+        for (const one of list) give(one);
+        for (const { effect, asked, by, closed } of done) {
+          if (effect.kind === 'shell') {
+            expect(asked).toMatchObject({ kind: 'shell', node: effect.node });
+          } else if (effect.kind === 'run-plan' || effect.kind === 'run-operation') {
+            ran += 1;
+            if (asked === undefined || isPlain(asked)) throw new Error('nothing was asked');
+            expect(effect.plan).toBe(asked.plan);
+            expect(effect.plan.refusals).toEqual([]);
+            if (asked.plan.typed !== undefined) expect(closed).toMatchObject({ typed: asked.plan.typed });
+          } else continue;
+          // Only Ctrl-Y as a single key confirms, and no text contains it.
+          expect(by).toEqual({ kind: 'chunk', chords: ['ctrl-y'] });
+          if (needsReason) expect(effect.reason?.trim()).toBeTruthy();
+        }
+      }),
+      { numRuns: cases(500) },
+    );
+    // With fewer actions, the test would prove nothing.
+    expect(ran).toBeGreaterThan(enough(10));
+  });
+
+  it('never prevent Esc alone from leading back to the home view', () => {
+    fc.assert(
+      fc.property(situation, inputs, fc.boolean(), (from, list, needsReason) => {
+        const { give, target } = consoleOf(from, { needsReason });
+        for (const one of list) give(one);
+        const depth = target.getState().ui.stack.length;
+        // Esc closes a dialog, an input and each page. At home it clears notices of ended actions, marks, and what
+        // hides rows.
+        for (let pressed = 0; pressed < depth + 6; pressed += 1) press(target, ['esc']);
+        const { ui, logs } = target.getState();
+        expect(ui.stack.map(({ view }) => view)).toEqual(['tree']);
+        expect(ui).toMatchObject({
+          dialog: undefined,
+          palette: undefined,
+          filter: { text: '', editing: false },
+          onlyBroken: false,
+        });
+        expect(ui.marks.size).toBe(0);
+        expect(logs).toBeUndefined();
+      }),
+      { numRuns: cases(150) },
+    );
+  });
+
+  it('send nothing to a node if they are ordinary text, however it arrives', () => {
+    const plan = planOperation({
+      ...{ verb: 'restart', name: 'chainfire on 1 node', batch: 1, sudo: true },
+      targets: [{ kind: 'instance', service: 'chainfire', node: 'node01' }],
+      ...(states.get('healthy') ?? sampleStore('healthy').getState()),
+    });
+    const operation = {
+      id: '1',
+      plan,
+      state: 'paused',
+      asked: 'pause',
+      startedAtMs: 0,
+      words: '',
+      steps: [],
+    } as const;
+    let asked = 0;
+    fc.assert(
+      fc.property(situation, fc.boolean(), fc.boolean(), typed, (from, needsReason, isSudden, parts) => {
+        const { done, target } = consoleOf(from, { needsReason });
+        target.dispatch({ kind: 'operation', operation });
+        if (isSudden) target.dispatch({ kind: 'returned', isSudden });
+        const decoder = createDecoder();
+        let nowMs = 0;
+        for (const { text, cuts, gapMs } of parts) {
+          const places = [...new Set([0, ...cuts.map((cut) => cut % text.length), text.length])];
+          places.sort((one, other) => one - other);
+          for (const [index, end] of places.slice(1).entries()) {
+            nowMs += gapMs;
+            const { keys } = decoder.read(text.slice(places[index], end), nowMs);
+            press(
+              target,
+              keys.filter((key) => typeof key === 'string'),
+            );
+            if (target.getState().ui.dialog !== undefined) asked += 1;
+            if (gapMs >= (awaitedQuiet(target.getState())?.ms ?? 0)) target.dispatch({ kind: 'quiet' });
+          }
+        }
+        // Pausing a rollout needs no confirmation and sends nothing to a node.
+        const sent = done.filter(
+          ({ effect }) =>
+            ACTING.includes(effect.kind) && !(effect.kind === 'steer-operation' && effect.how === 'pause'),
+        );
+        expect(sent).toEqual([]);
+      }),
+      { numRuns: cases(1000) },
+    );
+    // With fewer unwanted dialogs, the test would prove nothing.
+    expect(asked).toBeGreaterThan(enough(300));
+  });
+});

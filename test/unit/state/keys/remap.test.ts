@@ -1,0 +1,151 @@
+/** Configured keys: where they act, where they are shown, and which are refused. */
+import { describe, expect, it } from 'vitest';
+import { availability } from '../../../../src/state/keys/availability.ts';
+import { BINDINGS, bindingsOf, keyLabel, withKeyLabels } from '../../../../src/state/keys/bindings.ts';
+import { FORBIDDEN_CHORDS, readChord } from '../../../../src/state/keys/chords.ts';
+import { isFixed, keyFaults, remappable, withKeys } from '../../../../src/state/keys/remap.ts';
+import { press, resolve } from '../../../../src/state/keys/resolve.ts';
+import { askedPlan, withPlanner } from '../../../helpers/planner.ts';
+import { sampleStore } from '../../../helpers/sample-cluster.ts';
+
+const keys = (entries: Readonly<Record<string, readonly string[]>>) => new Map(Object.entries(entries));
+const faults = (entries: Readonly<Record<string, readonly string[]>>): readonly string[] =>
+  keyFaults(BINDINGS, keys(entries)).map(({ command, message }) => `${command}: ${message}`);
+
+describe('a command with a configured key', () => {
+  it('runs on that key in every view that had the old one, and no longer on the old one', () => {
+    const store = sampleStore('healthy', { keys: keys({ restart: ['Z', 'ctrl-r'] }) });
+    withPlanner(store);
+    press(store, ['l', 'l', 'r']);
+    expect(store.getState().ui.dialog).toBeUndefined();
+    press(store, ['ctrl-r']);
+    expect(askedPlan(store).verb).toBe('restart');
+    press(store, ['esc']);
+    press(store, ['2']);
+    expect(resolve(store.getState(), 'Z')).not.toEqual({ kind: 'none' });
+    expect(resolve(store.getState(), 'r')).toEqual({ kind: 'none' });
+  });
+
+  it('is shown with that key in texts', () => {
+    const { mode } = sampleStore('healthy', {
+      keys: keys({ restart: ['Z'], start: [], 'column-right': ['right'] }),
+    }).getState();
+    expect(keyLabel({ mode }, 'restart')).toBe('Z');
+    expect(keyLabel({ mode }, 'start')).toBeUndefined();
+    expect(withKeyLabels({ mode }, '{restart}, {start} and {stop} of {node01}; {column-right}')).toBe(
+      'Z, start and x of {node01}; →',
+    );
+  });
+
+  it('is shown with that key in refusals', () => {
+    const state = sampleStore('healthy', { keys: keys({ unfold: ['tab'] }) }).getState();
+    const [binding] = bindingsOf(state);
+    if (binding === undefined) throw new Error('an empty table');
+    const refusing = { ...binding, enabled: () => 'this has 3 nodes: {unfold} shows them' };
+    expect(availability(state, refusing)).toBe('this has 3 nodes: tab shows them');
+  });
+
+  it('may have no key, and is then missing from the key table', () => {
+    const store = sampleStore('healthy', { keys: keys({ shell: [] }) });
+    expect(resolve(store.getState(), 'S')).toEqual({ kind: 'none' });
+    expect(bindingsOf(store.getState()).some(({ command }) => command === 'shell')).toBe(false);
+  });
+
+  it('may get a key if it has none by default', () => {
+    const chordsOf = (entries: Readonly<Record<string, readonly string[]>>) =>
+      withKeys(BINDINGS, keys(entries)).find(({ command }) => command === 'reload')?.chords;
+    expect(chordsOf({ shell: ['Z'] })).toEqual([]);
+    expect(chordsOf({ reload: ['Z'] })).toEqual(['Z']);
+    expect(chordsOf({ reload: [] })).toBeUndefined();
+  });
+
+  it('is never an answer, an edit of text, or Ctrl-C, whose keys are fixed', () => {
+    const fixed = BINDINGS.filter(isFixed);
+    const all = keys(Object.fromEntries(BINDINGS.map(({ command }) => [command, ['ctrl-x']])));
+    expect(withKeys(BINDINGS, all).filter(isFixed)).toEqual(fixed);
+    expect(remappable(BINDINGS)).not.toContain('confirm');
+    expect(remappable(BINDINGS)).not.toContain('cancel');
+    expect(fixed.flatMap(({ chords }) => chords)).toContain('ctrl-c');
+  });
+});
+
+describe('the check of configured keys', () => {
+  it('accepts the default keys', () => {
+    const written = Object.fromEntries(
+      BINDINGS.filter((one) => !isFixed(one)).map((one) => [one.command, one.chords]),
+    );
+    // `back` has one more key on pages, where it replaces quit. Configured, that key would replace quit in all views.
+    const { back: _, ...rest } = written;
+    expect(faults(rest)).toEqual([]);
+    expect(faults({})).toEqual([]);
+  });
+
+  it('refuses a key of another command in the same view', () => {
+    expect(faults({ 'next-problem': ['k'] })).toEqual([
+      'next-problem: k is the key of move-up, too, in tree, nodes, first boot',
+    ]);
+    expect(faults({ pause: ['j'] })).toEqual(['pause: j is the key of move-down, too, in every view']);
+  });
+
+  it('refuses a key that replaces another command, or is replaced, in a single view', () => {
+    expect(faults({ pause: ['P'] })).toEqual(['pause: P is the key of hold-operation, too, in jobs']);
+    expect(faults({ 'tree-mode': ['p'] })).toEqual(['tree-mode: p is the key of pause, too, in tree']);
+  });
+
+  it('accepts overlaps of the default keys, and keys that other commands have given up', () => {
+    expect(faults({ 'logs-follow': ['f', 'P'], pause: ['P'], 'hold-operation': ['H'] })).toEqual([]);
+    expect(faults({ 'move-up': ['up'], 'next-problem': ['k'] })).toEqual([]);
+    expect(faults({ stop: [], 'next-problem': ['x'] })).toEqual([]);
+  });
+
+  it('accepts a spare key for another command, but not for two', () => {
+    expect(faults({ 'next-problem': ['tab'], pause: ['ctrl-u', 'f1'] })).toEqual([]);
+    expect(faults({ copy: ['tab'], pause: ['tab'] })).toHaveLength(1);
+  });
+
+  it('refuses the key that answers yes for a command that acts', () => {
+    for (const command of ['restart', 'stop', 'take-step', 'shell']) {
+      expect(faults({ [command]: ['ctrl-y'] }), command).toEqual([
+        `${command}: Ctrl-Y answers the question that ${command} asks: pressed twice, it would run`,
+      ]);
+    }
+  });
+});
+
+describe('a key in the configuration', () => {
+  it.each([
+    ['j', 'j'],
+    ['G', 'G'],
+    ['!', '!'],
+    ['é', 'é'],
+    ['space', ' '],
+    ['PgUp', 'pageup'],
+    ['Enter', 'enter'],
+    ['escape', 'esc'],
+    ['Ctrl-X', 'ctrl-x'],
+    ['alt-G', 'alt-G'],
+  ])('may be written as %s', (text, chord) => {
+    expect(readChord(text)).toEqual({ ok: true, chord });
+  });
+
+  it.each([
+    ...FORBIDDEN_CHORDS,
+    'ctrl-c',
+    'ctrl-z',
+    'ctrl-m',
+    'ctrl-i',
+    'ctrl-h',
+    'ctrl-j',
+    'F5',
+    'jj',
+    '',
+    'ctrl-',
+    'ctrl-1',
+    '\u0007',
+    'none',
+  ])('is refused with a remedy: %j', (text) => {
+    const read = readChord(text);
+    expect(read.ok).toBe(false);
+    expect('remedy' in read && read.remedy).toBeTruthy();
+  });
+});

@@ -1,0 +1,304 @@
+import { describe, expect, it } from 'vitest';
+import type { Effect } from '../../../../src/state/events.ts';
+import { paste, press, resolve } from '../../../../src/state/keys/resolve.ts';
+import { selectedRow } from '../../../../src/state/rows.ts';
+import { askedPlan, withPlanner } from '../../../helpers/planner.ts';
+import { sampleStore } from '../../../helpers/sample-cluster.ts';
+import { sayYes } from '../../../helpers/say-yes.ts';
+
+const ran = (effects: readonly Effect[]): boolean => effects.some((effect) => effect.kind === 'run-plan');
+
+describe('resolve', () => {
+  it('gives a key its meaning in the current view', () => {
+    const store = sampleStore('healthy');
+    expect(resolve(store.getState(), 'l')).toEqual({ kind: 'command', command: 'unfold' });
+    press(store, ['2']);
+    expect(resolve(store.getState(), 'l')).toEqual({ kind: 'command', command: 'column-right' });
+    press(store, ['3']);
+    expect(resolve(store.getState(), 'l')).toEqual({ kind: 'none' });
+  });
+
+  it('refuses a command that does not apply to the selected row, with a reason', () => {
+    const store = sampleStore('healthy');
+    press(store, ['R']);
+    expect(store.getState().ui.notice).toMatchObject({ tone: 'refused', text: 'nothing here has failed' });
+  });
+
+  it('refuses q while an action runs, but not Ctrl-C', () => {
+    const store = sampleStore('healthy');
+    withPlanner(store);
+    press(store, ['l', 'l', 'r']);
+    const plan = askedPlan(store);
+    press(store, ['esc']);
+    const job = { id: '1', plan, phase: 'running', startedAtMs: 0, words: 'runs' } as const;
+    store.dispatch({ kind: 'job', job });
+    expect(resolve(store.getState(), 'q')).toMatchObject({
+      kind: 'refused',
+      reason: 'restart chainfire@node01 is still running; Ctrl-C quits anyway',
+    });
+    expect(resolve(store.getState(), 'ctrl-c')).toEqual({ kind: 'command', command: 'quit' });
+    store.dispatch({ kind: 'job', job: { ...job, phase: 'done', outcome: 'succeeded' } });
+    expect(resolve(store.getState(), 'q')).toEqual({ kind: 'command', command: 'quit' });
+  });
+
+  it('goes back with q from a page', () => {
+    const store = sampleStore('healthy');
+    press(store, ['enter', '?', 'q']);
+    expect(store.getState().ui.stack.map((frame) => frame.view)).toEqual(['tree', 'detail']);
+    press(store, ['q']);
+    expect(store.getState().ui.stack).toHaveLength(1);
+  });
+
+  it('refuses risky keys in read-only mode, and only those', () => {
+    const store = sampleStore('healthy', { readOnly: true });
+    const effects = withPlanner(store);
+    press(store, ['l', 'l', 'r']);
+    expect(effects).toEqual([]);
+    expect(store.getState().ui.notice?.text).toContain('read-only');
+    press(store, ['enter']);
+    expect(store.getState().ui.stack.at(-1)?.view).toBe('detail');
+  });
+
+  it('types keys into an open filter instead of running their commands', () => {
+    const store = sampleStore('healthy');
+    press(store, ['/', 'q', 'r', '!']);
+    expect(store.getState().ui.filter).toEqual({ text: 'qr!', editing: true });
+    press(store, ['backspace', 'enter']);
+    expect(store.getState().ui.filter).toEqual({ text: 'qr', editing: false });
+    expect(resolve(store.getState(), 'q')).toEqual({ kind: 'command', command: 'quit' });
+  });
+});
+
+describe('the confirmation', () => {
+  const asked = (situation: 'healthy' | 'node-lost') => {
+    const store = sampleStore(situation);
+    const effects = withPlanner(store);
+    press(store, ['g', 'l', 'l']);
+    press(store, ['r']);
+    expect(askedPlan(store).target).toEqual({
+      kind: 'instance',
+      service: 'chainfire',
+      node: 'node01',
+    });
+    return { store, effects };
+  };
+
+  it.each(['enter', 'esc', 'n', 'q'])('takes %s as no', (chord) => {
+    const { store, effects } = asked('healthy');
+    press(store, [chord]);
+    expect(store.getState().ui.dialog).toBeUndefined();
+    expect(ran(effects)).toBe(false);
+  });
+
+  it('runs the action on Ctrl-Y, but only after a pause in typing', () => {
+    const { store, effects } = asked('healthy');
+    press(store, ['ctrl-y']);
+    expect(store.getState().ui.notice?.text).toContain('too fast');
+    expect(ran(effects)).toBe(false);
+    store.dispatch({ kind: 'quiet' });
+    press(store, ['ctrl-y']);
+    expect(store.getState().ui.dialog).toBeUndefined();
+    expect(ran(effects)).toBe(true);
+  });
+
+  it('ignores a Ctrl-Y that arrives together with other keys', () => {
+    const { store, effects } = asked('healthy');
+    store.dispatch({ kind: 'quiet' });
+    press(store, ['down', 'ctrl-y']);
+    expect(ran(effects)).toBe(false);
+    expect(store.getState().ui.notice?.text).toContain('Ctrl-Y alone is yes');
+  });
+
+  it('stays open after y, and says that Ctrl-Y is yes', () => {
+    const { store, effects } = asked('healthy');
+    store.dispatch({ kind: 'quiet' });
+    press(store, ['y']);
+    expect(store.getState().ui.notice?.text).toContain('Ctrl-Y is yes');
+    expect(store.getState().ui.dialog).toBeDefined();
+    expect(ran(effects)).toBe(false);
+  });
+
+  it.each(['j', 'r', '?', '1', 'tab', ' ', 'left', 'ctrl-l'])(
+    'takes %j, which is no answer, as no',
+    (chord) => {
+      const { store, effects } = asked('healthy');
+      press(store, [chord]);
+      expect(store.getState().ui).toMatchObject({
+        dialog: undefined,
+        notice: { text: expect.stringMatching(/^Nothing runs: .+ is no answer, Ctrl-Y is yes$/) },
+      });
+      expect(ran(effects)).toBe(false);
+    },
+  );
+
+  it('stays open while it is scrolled', () => {
+    const { store } = asked('healthy');
+    for (const chord of ['down', 'pagedown', 'up', 'pageup']) press(store, [chord]);
+    expect(store.getState().ui.dialog).toMatchObject({ page: 0 });
+  });
+
+  it('requires a new pause in typing after it was closed and opened again', () => {
+    const { store, effects } = asked('healthy');
+    store.dispatch({ kind: 'quiet' });
+    const { dialog } = store.getState().ui;
+    if (dialog?.kind !== 'confirm') throw new Error('no dialog');
+    press(store, ['esc']);
+    press(store, ['r']);
+    press(store, ['ctrl-y']);
+    expect(ran(effects)).toBe(false);
+  });
+
+  it('cannot be answered by keys that arrive together with the key that opens it', () => {
+    const store = sampleStore('healthy');
+    const effects = withPlanner(store);
+    press(store, ['l', 'l', 'r', 'ctrl-y', 'ctrl-y']);
+    expect(store.getState().ui.dialog).toBeDefined();
+    expect(ran(effects)).toBe(false);
+  });
+
+  it('requires the name of the service if the action would break the quorum', () => {
+    const { store, effects } = asked('node-lost');
+    sayYes(store);
+    press(store, ['y']);
+    press(store, ['enter']);
+    expect(ran(effects)).toBe(false);
+    expect(store.getState().ui.notice?.text).toContain('type chainfire');
+    press(store, ['ctrl-u']);
+    press(store, [...'chainfire', 'enter']);
+    expect(ran(effects)).toBe(false);
+    sayYes(store);
+    expect(ran(effects)).toBe(true);
+  });
+
+  it.each([['alt-j'], ['esc', 'enter'], ['esc', ' ']])(
+    'is closed by Esc even if another key follows at once: %j %j',
+    (...chords) => {
+      const { store, effects } = asked('node-lost');
+      press(store, [...'chainfire']);
+      press(store, chords);
+      expect(store.getState().ui.dialog).toBeUndefined();
+      expect(ran(effects)).toBe(false);
+    },
+  );
+
+  it('does not run a plan that was refused', () => {
+    const store = sampleStore('healthy');
+    const effects = withPlanner(store);
+    press(store, ['l', 'l']);
+    press(store, ['r']);
+    const plan = askedPlan(store);
+    press(store, ['esc']);
+    store.dispatch({ kind: 'planned', plan: { ...plan, refusals: ['node01 does not answer'] } });
+    press(store, ['y']);
+    expect(ran(effects)).toBe(false);
+    expect(store.getState().ui.notice?.text).toContain('node01 does not answer');
+  });
+
+  it('keeps its plan while time passes', () => {
+    const { store } = asked('healthy');
+    const plan = askedPlan(store);
+    store.dispatch({ kind: 'tick', nowMs: store.getState().nowMs + 600_000 });
+    expect(askedPlan(store)).toBe(plan);
+  });
+});
+
+describe('a second no', () => {
+  const declined = (chord: string) => {
+    const store = sampleStore('degraded-dns');
+    withPlanner(store);
+    press(store, ['g', 'l', 'l']);
+    press(store, ['r']);
+    const row = selectedRow(store.getState());
+    press(store, [chord]);
+    return { store, row };
+  };
+
+  it.each(['n', 'enter', 'q'])('after %s has no other meaning until a pause in typing', (chord) => {
+    const { store, row } = declined(chord);
+    for (const again of [chord, 'n', 'n']) press(store, [again]);
+    expect(selectedRow(store.getState())).toBe(row);
+    expect(store.getState().ui.stack).toHaveLength(1);
+    expect(store.getState().ui.notice?.text).toContain('the question is closed');
+    press(store, ['r']);
+    expect(askedPlan(store).target).toMatchObject({ service: 'chainfire' });
+    press(store, ['n']);
+    store.dispatch({ kind: 'quiet' });
+    press(store, ['n']);
+    expect(selectedRow(store.getState())).not.toBe(row);
+  });
+
+  it('does not block other keys, and has its usual meaning again after one of them', () => {
+    const { store, row } = declined('n');
+    press(store, ['j']);
+    press(store, ['k']);
+    expect(selectedRow(store.getState())).toBe(row);
+    press(store, ['n']);
+    expect(selectedRow(store.getState())).not.toBe(row);
+  });
+});
+
+describe('Esc and a key right after it', () => {
+  it('are two keys: the text after Esc is complete and runs no action', () => {
+    const store = sampleStore('healthy');
+    const effects = withPlanner(store);
+    press(store, ['l', 'l']);
+    press(store, ['r']);
+    press(store, ['alt-/', ...'recovery', 'enter']);
+    expect(store.getState().ui).toMatchObject({
+      dialog: undefined,
+      filter: { text: 'recovery', editing: false },
+    });
+    expect(effects.map(({ kind }) => kind)).toEqual(['plan']);
+  });
+
+  it('are one key if a command is bound to it', () => {
+    const keys = new Map([['view-nodes', ['alt-/']]]);
+    const store = sampleStore('healthy', { keys });
+    press(store, ['alt-/']);
+    expect(store.getState().ui.stack.at(-1)?.view).toBe('nodes');
+  });
+});
+
+describe('keys that were meant for another program', () => {
+  it('are ignored until a pause in typing', () => {
+    const store = sampleStore('healthy');
+    store.dispatch({ kind: 'returned', isSudden: true });
+    const before = store.getState();
+    for (const chord of [...'systemctl', 'enter', 'ctrl-c', 'down']) press(store, [chord]);
+    expect(store.getState()).toBe(before);
+    store.dispatch({ kind: 'quiet' });
+    press(store, ['?']);
+    expect(store.getState().ui.stack.at(-1)?.view).toBe('help');
+  });
+});
+
+describe('the hint for new users', () => {
+  it('disappears with any key, even one without a meaning, and with nothing else', () => {
+    for (const chord of ['j', '%', 'R', '/', ':']) {
+      const store = sampleStore('healthy');
+      store.dispatch({ kind: 'hint', isShown: true });
+      store.dispatch({ kind: 'tick', nowMs: store.getState().nowMs + 60_000 });
+      paste(store, 'no key');
+      press(store, []);
+      expect(store.getState().ui.hint).toBe(true);
+      press(store, [chord]);
+      expect(store.getState().ui.hint, chord).toBe(false);
+    }
+  });
+});
+
+describe('a paste', () => {
+  it('is ignored outside of an input', () => {
+    const store = sampleStore('healthy');
+    const before = store.getState();
+    paste(store, 'rm -rf /\ny\n');
+    expect(store.getState()).toBe(before);
+  });
+
+  it('puts its first line into the filter, without control characters', () => {
+    const store = sampleStore('healthy');
+    press(store, ['/']);
+    paste(store, 'chain\u001b[31mfire\u0007\nsecond line');
+    expect(store.getState().ui.filter.text).toBe('chain[31mfire');
+  });
+});

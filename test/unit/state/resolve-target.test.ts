@@ -1,0 +1,164 @@
+import { describe, expect, it } from 'vitest';
+import { press } from '../../../src/state/keys/resolve.ts';
+import { resolveTarget } from '../../../src/state/resolve-target.ts';
+import { watchBoot } from '../../helpers/boot-cluster.ts';
+import { instanceTarget } from '../../helpers/plan-restart.ts';
+import { withPlanner } from '../../helpers/planner.ts';
+import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
+import { splitBrain } from '../../helpers/split-brain.ts';
+import { run } from '../demo/shells.ts';
+
+const offerAfter = (situation: Situation, ...chords: readonly string[]) => {
+  const store = sampleStore(situation);
+  for (const chord of chords) press(store, [chord]);
+  return resolveTarget(store.getState(), 'restart');
+};
+
+describe('the target of an action', () => {
+  it('is the selected instance', () => {
+    expect(offerAfter('quorum-lost', 'l', 'l')).toEqual({
+      kind: 'selected',
+      target: instanceTarget('chainfire@node01'),
+    });
+    expect(offerAfter('quorum-lost', '2', 'j', 'l')).toEqual({
+      kind: 'selected',
+      target: instanceTarget('chainfire@node02'),
+    });
+  });
+
+  it('is the only instance of a service that is not healthy', () => {
+    expect(offerAfter('degraded-dns', 'n')).toEqual({
+      kind: 'only',
+      target: instanceTarget('flashdns@node02'),
+      why: 'the only one of 3 that is degraded',
+    });
+  });
+
+  it('is the isolated leader when there are two leaders', () => {
+    const store = sampleStore('healthy');
+    const state = store.getState();
+    expect(resolveTarget({ ...state, cluster: splitBrain(state.cluster) }, 'restart')).toEqual({
+      kind: 'only',
+      target: instanceTarget('chainfire@node03'),
+      why: 'this leader has the smallest group',
+    });
+  });
+
+  it('is the only service of a node that is down', () => {
+    expect(offerAfter('quorum-lost', '2', 'j')).toEqual({
+      kind: 'only',
+      target: instanceTarget('chainfire@node02'),
+      why: 'the only one of 9 that is down',
+    });
+  });
+
+  it('is the only instance that a filter leaves', () => {
+    expect(offerAfter('healthy', '/', ...'iam node02', 'enter')).toMatchObject({
+      kind: 'only',
+      target: instanceTarget('iam@node02'),
+    });
+  });
+
+  it('is undecided when several are possible, which are named', () => {
+    expect(offerAfter('quorum-lost')).toEqual({
+      kind: 'several',
+      words: '2 of 3 are down: node02 and node03',
+      of: { service: 'chainfire', nodes: ['node02', 'node03'] },
+    });
+    expect(offerAfter('healthy')).toMatchObject({ kind: 'several', words: 'this row has 3 nodes' });
+    expect(offerAfter('quorum-lost', 'k')).toEqual({ kind: 'none' });
+  });
+
+  it('is explained in the dialog when it was not selected directly', () => {
+    const store = sampleStore('degraded-dns');
+    withPlanner(store);
+    press(store, ['n']);
+    press(store, ['r']);
+    expect(store.getState().ui.dialog).toMatchObject({
+      plan: { target: instanceTarget('flashdns@node02') },
+      chosen: 'the only one of 3 that is degraded',
+    });
+    press(store, ['esc']);
+    press(store, ['l', 'l', 'j', 'r']);
+    expect(store.getState().ui.dialog).not.toHaveProperty('chosen');
+  });
+});
+
+describe('the target of a rerun', () => {
+  const offer = (situation: Situation, ...chords: readonly string[]) => {
+    const store = sampleStore(situation);
+    for (const chord of chords) press(store, [chord]);
+    return resolveTarget(store.getState(), 'rerun');
+  };
+
+  it('is the selected failed unit or the only one below the row, and undecided among several', () => {
+    expect(offer('quorum-lost', '2', 'j', 'l')).toEqual({
+      kind: 'selected',
+      target: instanceTarget('chainfire@node02'),
+    });
+    expect(offer('quorum-lost', '2', 'j')).toEqual({
+      kind: 'only',
+      target: instanceTarget('chainfire@node02'),
+      why: 'the only one that failed',
+    });
+    expect(offer('quorum-lost')).toEqual({
+      kind: 'several',
+      words: '2 have failed: chainfire@node02 and chainfire@node03',
+    });
+    expect(offer('healthy')).toEqual({ kind: 'none', words: 'nothing here has failed' });
+    expect(offer('healthy', 'k')).toEqual({ kind: 'none' });
+  });
+});
+
+describe('the target of a start', () => {
+  it('is never a unit that systemd keeps restarting', () => {
+    const { world, store, watch } = watchBoot({ scenario: 'stuck-restart' });
+    watch(5000);
+    expect(resolveTarget(store.getState(), 'start')).toEqual({ kind: 'none', words: 'nothing here is down' });
+    run(world, 'node03', 'systemctl restart --no-block chainfire');
+    watch(world.nowMs + 15_000);
+    const words = 'systemd keeps restarting it: rerun it';
+    expect(resolveTarget(store.getState(), 'start')).toEqual({ kind: 'none', words });
+    for (const chord of ['l', 'j', 'j', 'j']) press(store, [chord]);
+    expect(resolveTarget(store.getState(), 'start')).toEqual({ kind: 'none', words });
+    press(store, ['k']);
+    expect(resolveTarget(store.getState(), 'start')).toEqual({ kind: 'none', words: 'it is not down' });
+  });
+});
+
+describe('the target of a bring-up', () => {
+  it('is the node of the selected row, and names the service of that row', () => {
+    const store = sampleStore('healthy');
+    const now = () => resolveTarget(store.getState(), 'bring-up');
+    expect(now()).toEqual({ kind: 'none', words: 'no node has anything to bring up' });
+    press(store, ['2']);
+    expect(now()).toEqual({ kind: 'selected', target: { kind: 'node', node: 'node01' } });
+    press(store, ['l']);
+    expect(now()).toEqual({
+      kind: 'only',
+      target: { kind: 'node', node: 'node01' },
+      why: 'the node of chainfire',
+    });
+  });
+
+  it('is the only node on which units were not started again, whatever row is selected', () => {
+    const { world, store, watch } = watchBoot({ scenario: 'steady' });
+    const leaveBehind = (node: string): void => {
+      run(world, node, 'systemctl stop chainfire');
+      run(world, node, 'systemctl start chainfire');
+      watch(world.nowMs + 20_000);
+    };
+    watch(5000);
+    leaveBehind('node02');
+    expect(resolveTarget(store.getState(), 'bring-up')).toEqual({
+      kind: 'only',
+      target: { kind: 'node', node: 'node02' },
+      why: 'the only node that needs it',
+    });
+    leaveBehind('node03');
+    expect(resolveTarget(store.getState(), 'bring-up')).toEqual({
+      kind: 'several',
+      words: '2 nodes need it: node02 and node03',
+    });
+  });
+});

@@ -1,0 +1,59 @@
+import { describe, expect, it } from 'vitest';
+import type { Effect } from '../../../src/state/events.ts';
+import { press, resolve } from '../../../src/state/keys/resolve.ts';
+import { resolveShellNode } from '../../../src/state/shell-offer.ts';
+import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
+import { sayYes } from '../../helpers/say-yes.ts';
+
+const offerAfter = (situation: Situation, ...chords: readonly string[]) => {
+  const store = sampleStore(situation);
+  for (const chord of chords) press(store, [chord]);
+  return resolveShellNode(store.getState());
+};
+
+describe('a shell', () => {
+  it('opens on the node of the selected row', () => {
+    expect(offerAfter('healthy', 'l', 'l')).toEqual({ kind: 'node', node: 'node01' });
+    expect(offerAfter('healthy', '2', 'j')).toEqual({ kind: 'node', node: 'node02' });
+    expect(offerAfter('healthy', '2', 'j', 'l', 'enter')).toEqual({ kind: 'node', node: 'node02' });
+  });
+
+  it('opens on the node of the only instance of a service that is not healthy', () => {
+    expect(offerAfter('degraded-dns', 'n')).toEqual({ kind: 'node', node: 'node02' });
+  });
+
+  it('is not offered when several nodes are possible', () => {
+    expect(offerAfter('healthy')).toEqual({ kind: 'none', why: 'this row has 3 nodes; choose one' });
+    expect(offerAfter('healthy', 'k')).toMatchObject({ kind: 'none' });
+  });
+
+  it('lets the console ignore all keys until it has ended', () => {
+    const store = sampleStore('healthy');
+    const effects: Effect[] = [];
+    store.onEffect((effect) => effects.push(effect));
+    press(store, ['2']);
+    const links = { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: 0 } } as const;
+    store.dispatch({ kind: 'observed', observations: [links], nowMs: store.getState().nowMs });
+    press(store, ['S', 'j', 'q', 'ctrl-c']);
+    expect(effects).toEqual([]);
+    sayYes(store);
+    press(store, ['j', 'q', 'ctrl-c']);
+    expect(effects).toEqual([{ kind: 'shell', node: 'node01' }]);
+    expect(resolve(store.getState(), 'j')).toEqual({ kind: 'none' });
+    store.dispatch({ kind: 'returned' });
+    expect(resolve(store.getState(), 'j')).toMatchObject({ kind: 'command' });
+  });
+
+  it('is refused without a connection, with the reason', () => {
+    const store = sampleStore('healthy');
+    press(store, ['2']);
+    const failure = { kind: 'refused', detail: 'Connection refused', remedy: '' } as const;
+    const link = { state: 'failed', sinceMs: 0, failure } as const;
+    const observations = [{ kind: 'link', node: 'node01', link }] as const;
+    store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
+    expect(resolve(store.getState(), 'S')).toMatchObject({
+      kind: 'refused',
+      reason: 'no shell on node01: Connection refused',
+    });
+  });
+});

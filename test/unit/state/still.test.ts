@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import type { AppEvent } from '../../../src/state/events.ts';
+import { reduce } from '../../../src/state/reduce.ts';
+import { isStill } from '../../../src/state/still.ts';
+import { NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
+
+const tick = (afterMs: number): AppEvent => ({ kind: 'tick', nowMs: NOW_MS + afterMs });
+const LINE = { unit: 'iam.service', priority: 6, from: 'unit', text: 'ready', atMs: NOW_MS } as const;
+
+it.each<[string, Situation, AppEvent, boolean]>([
+  ['a second of a healthy cluster', 'healthy', tick(1000), true],
+  ['five seconds of it', 'healthy', tick(5000), false],
+  ['a second of an outage', 'quorum-lost', tick(1000), false],
+  ['a key', 'healthy', { kind: 'command', command: 'move-down' }, false],
+  [
+    'a log line',
+    'healthy',
+    {
+      kind: 'observed',
+      nowMs: NOW_MS,
+      observations: [{ kind: 'log', node: 'node01', lines: [LINE], dropped: 0 }],
+    },
+    false,
+  ],
+])('%s', (_, situation, event, waits) => {
+  const state = sampleStore(situation).getState();
+  expect(isStill(state, reduce(state, event).state)).toBe(waits);
+});
