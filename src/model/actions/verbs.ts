@@ -33,6 +33,10 @@ export type VerbSpec = {
   readonly leavesDown?: true;
   /** The action starts its units, and ends only when they are healthy and stay so. */
   readonly needsHealth?: true;
+  /** What its command does, for `--help`. */
+  readonly summary: string;
+  /** Command lines for `--help`, and what each is for. A test runs them against the demo. */
+  readonly examples: readonly (readonly [line: string, why: string])[];
 };
 
 /**
@@ -51,6 +55,15 @@ const specs = {
     takesAlong: true,
     interrupts: true,
     needsHealth: true,
+    summary: 'restart a service or node and watch it recover',
+    examples: [
+      ['plasmatop restart chainfire@node02 --dry-run', 'show what would run, and its effects'],
+      ['plasmatop restart chainfire --rolling --reason "new certificate"', 'one node after the other'],
+      [
+        `plasmatop restart iam@node02 -y --json | jq -r 'select(.kind == "end").words'`,
+        'from a script: no questions, prints the result',
+      ],
+    ],
   },
   start: {
     targets: ['instance', 'step', 'node'],
@@ -63,6 +76,11 @@ const specs = {
     tracking: 'start',
     pullsIn: true,
     needsHealth: true,
+    summary: 'start a service or node and watch it',
+    examples: [
+      ['plasmatop start iam@node02', 'one service on one node'],
+      ['plasmatop start node02 --yes --timeout 5m', 'all services of a node; watch for up to five minutes'],
+    ],
   },
   /** The unit does not come back by itself. */
   stop: {
@@ -77,6 +95,11 @@ const specs = {
     takesAlong: true,
     interrupts: true,
     leavesDown: true,
+    summary: 'stop a service or node; it stays stopped',
+    examples: [
+      ['plasmatop stop fiberlb@node02 --dry-run', 'show what would stop with it'],
+      ['plasmatop stop chainfire@node02 --confirm chainfire', 'a stop that costs a vote, without a question'],
+    ],
   },
   'reset-failed': {
     targets: ['instance', 'step', 'node'],
@@ -88,6 +111,11 @@ const specs = {
     did: 'reset',
     done: 'failed state cleared',
     tracking: 'reset',
+    summary: 'clear the failed state of a service or step',
+    examples: [
+      ['plasmatop reset-failed flaredb-cluster-join@node03', 'one first-boot step'],
+      ['plasmatop reset-failed node03 --yes', 'everything that has failed on a node'],
+    ],
   },
   /** Restarts what failed, after resetting its failed state. */
   rerun: {
@@ -102,6 +130,11 @@ const specs = {
     takesAlong: true,
     interrupts: true,
     needsHealth: true,
+    summary: 'run a failed first-boot step or service again',
+    examples: [
+      ['plasmatop rerun flaredb-cluster-join@node03', 'shows both commands and asks'],
+      ['plasmatop rerun flaredb-cluster-join@node03 --yes --timeout 5m', 'from a script'],
+    ],
   },
   /** Starts everything on a node that is down and should run. */
   'bring-up': {
@@ -113,6 +146,11 @@ const specs = {
     did: 'brought up',
     tracking: 'bring-up',
     needsHealth: true,
+    summary: 'start all services that should run on a node',
+    examples: [
+      ['plasmatop bring-up node02 --dry-run', 'show which units would start'],
+      ['plasmatop bring-up node02 --yes', 'start them and watch until they are up'],
+    ],
   },
   /** Removes a unit's job from systemd's queue. What already runs for it goes on. */
   cancel: {
@@ -125,6 +163,11 @@ const specs = {
     done: 'job cancelled',
     tracking: 'cancel',
     namesJobs: true,
+    summary: 'cancel the systemd job of a service or step',
+    examples: [
+      ['plasmatop cancel cluster-health-check@node02 --dry-run', 'show the job, and what waits behind it'],
+      ['plasmatop cancel cluster-health-check@node02 --yes', 'without a question'],
+    ],
   },
 } as const satisfies Readonly<Record<string, VerbSpec>>;
 
