@@ -1,6 +1,7 @@
 /**
- * Why something is in its state, as a value. Code that decides by a reason uses its `kind`, never its text, which is
- * made in `reason/text.ts`. Durations are rounded as they are shown, so that reasons with equal texts are equal values.
+ * Why something is in its state, as a value. Each kind has one row in `diagnose/reasons/`, which holds its words. Code
+ * that decides by a reason uses its `kind`, never its text. Durations are rounded as they are shown, so that reasons with
+ * equal texts are equal values.
  */
 import type { DiskFault, HostFault, Lack } from './host.ts';
 import type { NodeName } from './inventory.ts';
@@ -37,7 +38,7 @@ export type Start = { readonly elapsedMs: number; readonly documentedMs: number 
 export type Waiting = { readonly kind: 'waiting'; readonly unit?: UnitName };
 
 /** Reasons of a single check. */
-type CheckReason =
+export type CheckReason =
   | { readonly kind: 'slow'; readonly ms?: number }
   /** The endpoint shows a certificate that cannot be trusted. */
   | { readonly kind: 'certificate'; readonly failure: TlsFailure }
@@ -76,7 +77,7 @@ type CheckReason =
   | { readonly kind: 'unit-down' };
 
 /** Reasons of a systemd unit, and of the instance or step that it runs. */
-type UnitReason =
+export type UnitReason =
   /**
    * - `failed`: systemd has given up.
    * - `between-tries`: systemd waits before it starts the unit again.
@@ -127,13 +128,7 @@ type UnitReason =
 
 /**
  * A fault on our side: this host, the network or the configuration keeps checks from telling anything about a service.
- * - `name`: the node's address does not resolve.
- * - `route`: there is no route to the node.
- * - `ssh`: the checks go over ssh, which does not carry them to the node.
- * - `silence`: no check of any node is answered, although ssh is.
- * - `port`: nothing answers on the port, although the service works.
- * - `no-tls`, `authority`, `server-name`, `handshake`: TLS fails because of how it is configured here.
- * - `slow`: every node answers slowly.
+ * Each has one row in `diagnose/reasons/our-side.ts`.
  */
 export type EndFault =
   | 'name'
@@ -148,7 +143,7 @@ export type EndFault =
   | 'slow';
 
 /** Reasons of an instance. */
-type InstanceReason =
+export type InstanceReason =
   /** Its checks fail because of a fault on our side, so nothing is known about it. */
   | { readonly kind: 'this-end'; readonly fault: EndFault; readonly because: Reason | undefined }
   /** `checks` of `total` have a problem; `first` describes the first of them. */
@@ -196,7 +191,7 @@ type InstanceReason =
     };
 
 /** Reasons of a service as a whole. */
-type ServiceReason =
+export type ServiceReason =
   | { readonly kind: 'nowhere' }
   | { readonly kind: 'unreachable' }
   /** `count` of `total` instances are in this state. */
@@ -236,7 +231,7 @@ type ServiceReason =
   | { readonly kind: 'sizes-differ'; readonly sizes: readonly number[] };
 
 /** Reasons of a node. */
-type NodeReason =
+export type NodeReason =
   | { readonly kind: 'node-dark'; readonly instances: number; readonly power?: Power }
   | { readonly kind: 'node-idle' }
   /** No service is known to run there, and ssh has not told whether one does. */
@@ -255,7 +250,7 @@ type NodeReason =
     };
 
 /** Reasons of a cause, where it has no reason of an instance, a step or a service. */
-type CauseReason =
+export type CauseReason =
   | { readonly kind: 'no-check-answered'; readonly hasNoChecks?: true }
   /** All checks are refused, and ssh too, so the state of systemd is not known yet. */
   | { readonly kind: 'all-refused' }

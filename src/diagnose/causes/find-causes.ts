@@ -11,7 +11,7 @@ import { isMute } from '../health/first-poll.ts';
 import { isFunctionLost } from '../health/rollup.ts';
 import { errorLine, gaveUp } from '../logs/error-line.ts';
 import { knownSign } from '../logs/known-errors.ts';
-import { endFaultOf } from '../this-end/fault.ts';
+import { endFaultOf } from '../reasons/our-side.ts';
 import type { CauseInput } from './draft.ts';
 import { type Folded, groupCauses } from './group-causes.ts';
 import { isSymptomStep, isUnreachable, type Judged, membersOf, unitOfInstance } from './judgement.ts';

@@ -7,8 +7,8 @@ import type { EndFault, ReasonOf } from '../../model/reason.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { firstThatFits, onNodes } from '../../model/text/fit-line.ts';
 import { dependentsOf, isHard } from '../../model/topology/graph.ts';
-import { refusalText } from '../reasons/text.ts';
-import { endFaultOf } from '../this-end/fault.ts';
+import { END_FAULTS, endFaultOf } from '../reasons/our-side.ts';
+import { reasonText } from '../reasons/text.ts';
 import type { CauseInput, Draft } from './draft.ts';
 import { RANK } from './headline-candidate.ts';
 import { type Judged, type Subject, unique } from './judgement.ts';
@@ -91,51 +91,13 @@ const witnesses = ({ services }: RootCause, { topology, subjects }: CandidateInp
 
 const sentencesOf = (cause: RootCause, input: CandidateInput): readonly string[] => {
   const { nodes, explains, services, fault = 'port', reason } = cause;
-  const hosts = reason?.kind === 'end-fault' ? reason.hosts : [];
+  const { hosts = [], ports = [], because } = reason?.kind === 'end-fault' ? reason : {};
   const where = onNodes(nodes, input.inventory.nodes.length);
   const count = services.length === 1 ? cause.subjects.length : explains.length;
   const unseen = `${count} ${count === 1 ? 'instance is' : 'instances are'} not checked.`;
   const subject = input.subjects.find(({ service }) => service.name === services[0]);
-  const who = services.length === 1 ? (subject?.service.title ?? '') : 'No service';
-  switch (fault) {
-    case 'name': {
-      const what =
-        hosts.length === 1
-          ? `${hosts[0]} does not resolve on this host`
-          : `The names of ${where} do not resolve here`;
-      return [`${what}: ${unseen}`, `${what}.`, `The address of ${where} does not resolve here.`];
-    }
-    case 'route':
-      return [`This host has no route to ${where}: ${unseen}`, `This host has no route to ${where}.`];
-    case 'ssh':
-      return [
-        `ssh does not carry the checks to ${where}: ${unseen}`,
-        `ssh does not carry checks to ${where}.`,
-      ];
-    case 'silence':
-      return [`ssh to ${where} works, but no health check gets an answer.`];
-    case 'port':
-      return services.length === 1
-        ? [
-            `${who} cannot be checked: ${refusalText(reason)}, ${where}.`,
-            `${who} cannot be checked on ${where}.`,
-          ]
-        : [`Every port on ${where} refuses, but systemd reports active units.`];
-    case 'no-tls':
-      return services.length === 1
-        ? [`${who} cannot be checked: its port answers without TLS on ${where}.`, `${who} cannot be checked.`]
-        : [`No endpoint on ${where} answers with TLS: nothing can be checked.`];
-    case 'authority':
-      return [`No certificate is trusted between this host and ${services.length === 1 ? who : where}.`];
-    case 'server-name':
-      return [`The certificates of ${services.length === 1 ? who : where} carry other names than expected.`];
-    case 'handshake':
-      return [`No endpoint on ${where} completes TLS with this host.`];
-    case 'slow':
-      return ['Everything is slow from here.'];
-    default:
-      return fault satisfies never;
-  }
+  const only = services.length === 1 ? (subject?.service.title ?? '') : undefined;
+  return END_FAULTS[fault].sentences({ hosts, ports, said: reasonText(because), where, only, unseen });
 };
 
 /** The headline for such a cause: what cannot be checked, and which services suggest that it works. */

@@ -11,7 +11,7 @@ import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import { isWorking } from '../health/quorum.ts';
 import { type Split, splitIn } from '../health/split.ts';
 import { isLed, isVoter } from '../health/votes.ts';
-import { endFaultOf } from '../this-end/fault.ts';
+import { endFaultOf } from '../reasons/our-side.ts';
 import {
   isOverdue,
   isSymptomStep,

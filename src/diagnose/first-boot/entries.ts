@@ -17,7 +17,8 @@ import { isBootOver, isOnCall, isRecurring } from '../health/inactive-reason.ts'
 import { isStartDone, skippedBy } from '../health/skipped-start.ts';
 import { loadFault } from '../health/unit-file-notes.ts';
 import { elapsedOnNode, failureOf, isFailing } from '../health/unit-verdict.ts';
-import { failedText, reasonText } from '../reasons/text.ts';
+import { reasonText } from '../reasons/text.ts';
+import { failedText } from '../reasons/units.ts';
 import type { BootEntry, BootState } from './model.ts';
 
 /** A unit of the boot, as the topology documents it for one node. */

@@ -5,7 +5,7 @@ import { plural } from '../../model/text/durations.ts';
 import { firstThatFits, onNodes } from '../../model/text/fit-line.ts';
 import type { Judged } from '../causes/judgement.ts';
 import { sshFailureOf } from '../health/first-poll.ts';
-import { sshWords } from '../this-end/notes.ts';
+import { sshWords } from './our-side.ts';
 
 /** Nothing is known of these nodes, because ssh fails and no check tells more. Undefined if there is none. */
 export const unreadNodes = ({ nodes }: Judged): Headline | undefined => {

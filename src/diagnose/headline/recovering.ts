@@ -6,7 +6,7 @@ import { serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { toldBy } from '../causes/cause-candidate.ts';
 import type { HeadlineCandidate } from '../causes/headline-candidate.ts';
-import { shortText } from '../reasons/short.ts';
+import { shortText } from '../reasons/text.ts';
 
 /** "etcd is back, and Patroni is recovering: no leader." Undefined if one of the causes has nothing to do with that. */
 export const recoveringLine = (topology: Topology, { causes }: HeadlineCandidate): string | undefined => {

@@ -7,7 +7,7 @@ import type { Reason } from '../../model/reason.ts';
 import { formatLatency, shownAgeMs } from '../../model/text/durations.ts';
 import { signalsEveryMs } from '../../model/topology/check-schedule.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
-import { reasonCell } from '../reasons/cell.ts';
+import { reasonCell } from '../reasons/text.ts';
 import { readAnswer } from './answer.ts';
 import { type CheckReading, judgeCheck } from './check-verdict.ts';
 import { faultyStep, heldStep } from './failed-steps.ts';

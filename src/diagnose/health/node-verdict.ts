@@ -2,7 +2,7 @@
 
 import type { InstanceState, NodeState, Overdue, StepState, Verdict } from '../../model/cluster.ts';
 import type { ReasonOf } from '../../model/reason.ts';
-import { endFaultOf } from '../this-end/fault.ts';
+import { endFaultOf } from '../reasons/our-side.ts';
 import { isStepCause } from './failed-steps.ts';
 import { isUp } from './inactive-reason.ts';
 import type { NodeContext } from './judge-input.ts';

@@ -2,8 +2,7 @@
 import type { Blocker, QuorumState, Verdict } from '../../model/cluster.ts';
 import type { Reason, ReasonOf } from '../../model/reason.ts';
 import { distinctSizes } from '../reasons/group-text.ts';
-import { withoutDetail } from '../reasons/short.ts';
-import { reasonText } from '../reasons/text.ts';
+import { reasonText, withoutDetail } from '../reasons/text.ts';
 import type { InstanceReading } from './judge-instance.ts';
 import { isBooting } from './power.ts';
 import { isOutOfWork, isRefusing } from './refusing.ts';

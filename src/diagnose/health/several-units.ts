@@ -3,7 +3,7 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { hasSeveral, unitsOf } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
-import { reasonCell } from '../reasons/cell.ts';
+import { reasonCell } from '../reasons/text.ts';
 import { freshPoll, inService, isUp } from './inactive-reason.ts';
 import type { InstanceInput } from './judge-input.ts';
 import { type InstanceReading, judgeInstance } from './judge-instance.ts';

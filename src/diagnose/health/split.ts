@@ -2,8 +2,8 @@
 import type { InstanceState, ServiceState, SplitKind, Verdict } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Reason } from '../../model/reason.ts';
-import { reasonCell } from '../reasons/cell.ts';
 import { distinctSizes, leadersLabel, SIZES_SHOWN, type Sizes } from '../reasons/group-text.ts';
+import { reasonCell } from '../reasons/text.ts';
 
 /**
  * `nodes`: the members whose answers are in doubt. `sizes`: the group size that each member reports; empty for two

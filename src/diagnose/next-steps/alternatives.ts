@@ -12,8 +12,8 @@ import { diskObstacle, missingUnit, obstacleOn } from '../causes/obstacle.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
 import { isVoter } from '../health/votes.ts';
 import type { Obstacle } from '../logs/known-errors.ts';
+import { endFaultOf } from '../reasons/our-side.ts';
 import { reasonText } from '../reasons/text.ts';
-import { endFaultOf } from '../this-end/fault.ts';
 
 const downMembers = (cluster: ClusterState, service: ServiceName): readonly InstanceState[] =>
   [...cluster.instances.values()].filter(

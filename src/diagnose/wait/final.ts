@@ -8,7 +8,8 @@ import { hasJob } from '../health/inactive-reason.ts';
 import { isStartDone, skippedBy } from '../health/skipped-start.ts';
 import { loadFault } from '../health/unit-file-notes.ts';
 import { failureOf } from '../health/unit-verdict.ts';
-import { failedText, reasonText } from '../reasons/text.ts';
+import { reasonText } from '../reasons/text.ts';
+import { failedText } from '../reasons/units.ts';
 import { freshPoll } from './is-current.ts';
 import type { FinalFailure, WaitInput } from './model.ts';
 

@@ -7,8 +7,8 @@ import { inService, isDownForGood } from '../../diagnose/health/inactive-reason.
 import { loadFault, unitNotes } from '../../diagnose/health/unit-file-notes.ts';
 import { contradiction, isFailing } from '../../diagnose/health/unit-verdict.ts';
 import { lastStartNote } from '../../diagnose/next-steps/start-limit.ts';
-import { memoryItems } from '../../diagnose/reasons/memory-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
+import { memoryItems } from '../../diagnose/reasons/unit-end.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';

@@ -1,8 +1,7 @@
 /** The rows of the tree: a level, a service with its nodes, an instance, a node at fault. */
 import { Box } from 'ink';
 import { memo } from 'react';
-import { shortText } from '../../diagnose/reasons/short.ts';
-import { reasonText } from '../../diagnose/reasons/text.ts';
+import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { ServiceRow, TreeRow } from '../../diagnose/tree/rows.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useSelector } from '../../hooks/use-store.ts';

@@ -1,7 +1,6 @@
 /** Chooses the words and marks of the tree's rows. Pure. */
 
-import { shortText } from '../../diagnose/reasons/short.ts';
-import { reasonText } from '../../diagnose/reasons/text.ts';
+import { reasonText, shortText } from '../../diagnose/reasons/text.ts';
 import type { ServiceRow, TreeRow } from '../../diagnose/tree/rows.ts';
 import type { Theme, Tone } from '../../hooks/screen/theme.ts';
 import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';

@@ -10,10 +10,10 @@ import type { EndFault } from '../../model/reason.ts';
 import { dependentsOf, isHard } from '../../model/topology/graph.ts';
 import type { Placement } from '../../model/topology/placements.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
-import { isUp } from '../health/inactive-reason.ts';
-import type { NodeContext } from '../health/judge-input.ts';
-import type { InstanceReading } from '../health/judge-instance.ts';
-import { loadFault } from '../health/unit-file-notes.ts';
+import { isUp } from './inactive-reason.ts';
+import type { NodeContext } from './judge-input.ts';
+import type { InstanceReading } from './judge-instance.ts';
+import { loadFault } from './unit-file-notes.ts';
 
 type Input = {
   readonly topology: Topology;

@@ -8,7 +8,7 @@ import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
 import { sshFailureOf } from '../health/first-poll.ts';
-import { endFaultOf } from './fault.ts';
+import { endFaultOf } from '../reasons/our-side.ts';
 
 const SSH_WORDS: Readonly<Record<SshFailureKind, string>> = {
   'host-key-changed': 'its key changed',

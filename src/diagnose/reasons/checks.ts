@@ -1,0 +1,114 @@
+/** The words of the reasons that a single check can have. */
+import type { AnswerFlaw, CheckReason, ReasonOf, TlsFailure } from '../../model/reason.ts';
+import { formatAge, formatLatency } from '../../model/text/durations.ts';
+import type { CellRows } from './row.ts';
+
+const FLAW_CHARS = 60;
+
+/** What a node has answered, cut to the length of a row. */
+const answerLine = (text: string): string =>
+  text.length <= FLAW_CHARS ? text : `${text.slice(0, FLAW_CHARS - 1)}…`;
+
+const flawText = (flaw: AnswerFlaw): string => {
+  switch (flaw.kind) {
+    case 'status':
+      if (flaw.means !== undefined) return flaw.means;
+      return flaw.field === undefined ? `says ${flaw.value}` : `${flaw.field} ${flaw.value}`;
+    case 'link':
+    case 'role':
+      return flaw.value === 'removed' ? 'is not a member of its group' : `${flaw.field} ${flaw.value}`;
+    case 'no-role':
+      return `no ${flaw.field} field`;
+    case 'no-leader':
+      return flaw.term === undefined ? 'no leader' : `no leader, term ${flaw.term}`;
+    default:
+      return flaw satisfies never;
+  }
+};
+
+const flawCell = (flaw: AnswerFlaw): string => {
+  switch (flaw.kind) {
+    case 'status':
+      return flaw.field === undefined ? flaw.value : 'bad reply';
+    case 'role':
+      return flaw.value;
+    case 'link':
+      return flaw.field;
+    case 'no-role':
+      return 'no raft';
+    case 'no-leader':
+      return 'no leader';
+    default:
+      return flaw satisfies never;
+  }
+};
+
+/** "503 status degraded, no leader" */
+const answerText = ({ flaws, code = '', detail = '' }: ReasonOf<'answer'>): string => {
+  const phrase = flaws.map(flawText).join(', ');
+  const isPlain = flaws.every((flaw) => flaw.kind === 'status' && flaw.means !== undefined);
+  if (phrase !== '') return answerLine(code === '' || isPlain ? phrase : `${code} ${phrase}`);
+  return answerLine(detail || code || 'wrong answer');
+};
+
+const answerCell = ({ flaws: [flaw], code }: ReasonOf<'answer'>): string =>
+  flaw !== undefined && (flaw.kind === 'no-leader' || code === undefined)
+    ? flawCell(flaw)
+    : (code ?? 'bad reply');
+
+const NO_ANSWER: Readonly<Record<ReasonOf<'no-answer'>['failure'], string>> = {
+  timeout: 'timeout',
+  refused: 'refused',
+  unreachable: 'no route',
+  dns: 'name not found',
+};
+
+const CERTIFICATE: Readonly<Record<TlsFailure, string>> = {
+  'tls-expired': 'certificate expired',
+  'tls-untrusted': 'certificate not trusted',
+  'tls-name': 'certificate has the wrong name',
+};
+
+const BAD_ANSWER_CELL: Readonly<Record<ReasonOf<'bad-answer'>['failure'], string>> = {
+  protocol: 'bad reply',
+  'no-tls': 'bad reply',
+  'too-large': 'too large',
+  ssh: 'no ssh',
+  unread: 'not read',
+};
+
+export const CHECK_ROWS: CellRows<CheckReason> = {
+  slow: {
+    text: ({ ms }) => (ms === undefined ? 'slow' : `slow ${formatLatency(ms)}`),
+    cell: ({ ms }) => (ms === undefined ? 'slow' : formatLatency(ms)),
+  },
+  certificate: { text: ({ failure }) => CERTIFICATE[failure], cell: 'cert' },
+  'no-answer': {
+    text: ({ failure }) => NO_ANSWER[failure],
+    cell: ({ failure }) => (failure === 'dns' ? 'no name' : NO_ANSWER[failure]),
+  },
+  'bad-answer': {
+    text: ({ failure, detail }) => {
+      if (failure === 'too-large') return 'answer too large';
+      // The remedy behind the dash is one of the next steps.
+      if (failure === 'ssh') return answerLine(detail.replace(/ – .*/su, ''));
+      return detail === '' ? 'not a proper answer' : answerLine(detail);
+    },
+    cell: ({ failure }) => BAD_ANSWER_CELL[failure],
+  },
+  answer: { text: answerText, cell: answerCell },
+  'no-field': { text: ({ field }) => `no ${field} field`, cell: '' },
+  recovering: { text: ({ passes, needed }) => `answers again, ${passes} of ${needed}`, cell: 'again' },
+  failing: {
+    text: ({ failures, needed, after, because }, say) =>
+      after === 'nothing'
+        ? `${failures} of ${needed} failures: ${say.text(because)}`
+        : `${say.text(because)}, ${failures} of ${needed}`,
+    short: (reason, say) =>
+      reason.after === 'nothing' ? `${reason.failures} of ${reason.needed} failures` : say.text(reason),
+    cell: ({ because }, say) => say.cell(because),
+  },
+  unseen: { text: 'no data yet', cell: 'no data' },
+  stale: { text: ({ ageMs }) => `stale ${formatAge(ageMs)}`, cell: 'stale' },
+  'unit-down': { text: 'its unit is down', cell: 'stopped' },
+};

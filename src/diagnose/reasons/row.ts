@@ -1,0 +1,30 @@
+/** The columns of a reason's row. */
+import type { Reason } from '../../model/reason.ts';
+
+/** The columns of any reason, for one that is inside another; empty without a reason. */
+export type Say = Readonly<Record<'text' | 'short' | 'cell', (reason: Reason | undefined) => string>>;
+
+/** A fixed text, or one that is made from the reason. */
+export type Words<R> = string | ((reason: R, say: Say) => string);
+
+export type ReasonRow<R> = {
+  /** One line: "slow 1.5 s", "no quorum 1/3". */
+  readonly text: Words<R>;
+  /** For places where the details are shown elsewhere, or do not fit. Default: the text of its `summary`. */
+  readonly short?: Words<R>;
+  /** A word or two for a cell of a table: "refused", "exit 3". Views have room for about 9 characters. */
+  readonly cell?: Words<R>;
+  /** The reason without the details that the instance's own row shows. Default: the reason itself. */
+  readonly summary?: (reason: R) => Reason;
+};
+
+/** A row for each of these reasons. */
+export type ReasonRows<R extends Reason> = { readonly [One in R as One['kind']]: ReasonRow<One> };
+
+/** The same for reasons that an instance can have, which need a `cell`. */
+export type CellRows<R extends Reason> = {
+  readonly [One in R as One['kind']]: ReasonRow<One> & { readonly cell: Words<One> };
+};
+
+/** The parts that are not empty, with commas between them. */
+export const joined = (...parts: readonly (string | undefined)[]): string => parts.filter(Boolean).join(', ');

@@ -1,0 +1,101 @@
+/** The words of the reasons that an instance can have, and a service as a whole. */
+import type { InstanceReason, ServiceReason } from '../../model/reason.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { listNodes } from '../../model/text/fit-line.ts';
+import { concurrentLeadersText, leadersLabel, sizeText } from './group-text.ts';
+import { hostFaultText } from './host-text.ts';
+import { POWER } from './nodes.ts';
+import { END_FAULTS } from './our-side.ts';
+import { type CellRows, joined, type ReasonRows } from './row.ts';
+import { withoutSuffix } from './units.ts';
+
+const DISK_CELL = {
+  full: 'disk full',
+  'no-inodes': 'no inodes',
+  'read-only': 'read-only',
+  filling: '',
+} as const;
+
+export const INSTANCE_ROWS: CellRows<InstanceReason> = {
+  'this-end': {
+    text: ({ fault, because }, say) => {
+      const { hint } = END_FAULTS[fault];
+      return hint === undefined ? say.text(because) : `${say.text(because)}: ${hint}`;
+    },
+    short: ({ because }, say) => say.short(because),
+    cell: ({ because }, say) => say.cell(because),
+  },
+  checks: {
+    text: ({ checks, total, first }, say) =>
+      `${checks} of ${total} checks${first === undefined ? '' : `: ${first.name} ${say.text(first.because)}`}`,
+    cell: ({ checks, total, first }) => first?.name ?? `${checks}/${total}`,
+    summary: ({ kind, checks, total }) => ({ kind, checks, total }),
+  },
+  units: {
+    text: ({ down, total, first }, say) =>
+      `${down} of ${total} units: ${withoutSuffix(first.unit)} ${say.text(first.because)}`,
+    cell: ({ down, total }) => `${total - down}/${total} up`,
+  },
+  unchecked: { text: 'no health check', cell: 'no data' },
+  host: { text: ({ fault }) => hostFaultText(fault), cell: ({ fault }) => DISK_CELL[fault.kind] },
+  'node-unreachable': {
+    text: ({ power }) => `node ${power === undefined ? 'unreachable' : POWER[power]}`,
+    cell: ({ power }) => (power === undefined ? 'no answer' : power === 'booting' ? 'boots?' : 'stops'),
+  },
+  'asked-again': { text: 'no answer, trying again', cell: 'no answer' },
+  'systemd-not-asked': {
+    text: ({ because }, say) => joined(say.text(because), 'no systemd data yet'),
+    cell: ({ because }, say) => say.cell(because),
+  },
+  'unmet-step': {
+    text: ({ lacks, step }, say) => {
+      const more = step === undefined ? '' : `: ${step.name} ${say.text(step.because)}`;
+      return `${lacks === 'join' ? 'not joined' : 'not set up'}${more}`;
+    },
+    cell: ({ lacks }) => `no ${lacks}`,
+    summary: ({ kind, lacks }) => ({ kind, lacks }),
+  },
+  'despite-step': { text: ({ step, because }, say) => `ok, but ${step} ${say.text(because)}`, cell: '' },
+  'despite-service': { text: ({ service }) => `ok, but ${service} is down`, cell: '' },
+  'certificate-ends': {
+    text: ({ in: when, ms }) =>
+      when === 'future' ? `certificate ends in ${formatAge(ms)}` : `certificate ended ${formatAge(ms)} ago`,
+    cell: '',
+  },
+  blocked: { text: ({ by }) => (by === undefined ? 'blocked' : `by ${by}`), cell: 'blocked' },
+  'two-leaders': {
+    text: ({ nodes }) => concurrentLeadersText(nodes),
+    short: ({ nodes }) => leadersLabel(nodes),
+    cell: 'leader',
+  },
+  'odd-size': {
+    text: ({ nodes, sizes }) => sizeText(nodes, sizes),
+    cell: ({ nodes, sizes }) => `says ${nodes.map((node) => sizes.get(node) ?? 0).join(', ')}`,
+  },
+};
+
+export const SERVICE_ROWS: ReasonRows<ServiceReason> = {
+  nowhere: { text: 'runs on no node' },
+  unreachable: { text: 'unreachable' },
+  count: { text: ({ count, total, are }) => `${count} of ${total} ${are === 'unseen' ? 'unknown' : are}` },
+  'all-stale': { text: 'stale', cell: 'stale' },
+  'partly-blocked': {
+    text: (reason, say) => `${say.short(reason)}${reason.by === undefined ? '' : ` by ${reason.by}`}`,
+    short: ({ count, total, blocked }) => `${count}/${total}, ${blocked} blocked`,
+  },
+  'partly-unseen': {
+    text: (reason, say) => `${say.short(reason)}: ${listNodes(reason.nodes)}`,
+    short: ({ count, total, nodes }) => `${count}/${total}, ${nodes.length} unknown`,
+  },
+  votes: {
+    text: ({ votes, expected, leader }) =>
+      `${votes}/${expected}${leader === undefined ? '' : ` leader ${leader}`}`,
+    short: ({ votes, expected }) => `${votes}/${expected}`,
+  },
+  forming: { text: ({ votes, expected }) => `forming ${votes}/${expected}` },
+  'no-quorum': { text: ({ votes, expected }) => `no quorum ${votes}/${expected}` },
+  'no-leader': {
+    text: ({ votes }) => (votes === undefined ? 'no leader' : `no leader ${votes.votes}/${votes.expected}`),
+  },
+  'sizes-differ': { text: ({ sizes }) => `sizes differ: ${sizes.join(', ')}`, short: 'sizes differ' },
+};

@@ -1,0 +1,132 @@
+/** The words of the reasons that a systemd unit can have, and the instance or step that it runs. */
+import type { ReasonOf, Start, UnitNoteKind, UnitReason, Waiting } from '../../model/reason.ts';
+import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
+import { LOAD_FAULTS } from '../health/unit-file-notes.ts';
+import { type CellRows, joined } from './row.ts';
+import { resultText } from './unit-end.ts';
+
+export const withoutSuffix = (unit: string): string => unit.replace(/\.service$/u, '');
+
+const waitingText = ({ unit }: Waiting): string =>
+  unit === undefined ? 'queued by systemd' : `waits for ${withoutSuffix(unit)}`;
+
+const UNIT_NOTES: Readonly<Record<UnitNoteKind, string>> = {
+  'changed-on-disk': 'unit file changed on disk: daemon-reload',
+  disabled: 'disabled: will not start at boot',
+  unreadable: 'systemctl cannot show its unit',
+  'until-logout': 'runs only while its account is logged in',
+};
+
+/** "0:07 of 0:10". */
+const startText = ({ elapsedMs, documentedMs }: Start): string =>
+  `${formatElapsed(elapsedMs)} of ${formatElapsed(documentedMs)}`;
+
+/** `withState`: whether the text says "failed" as well. */
+export const failedText = (
+  { state, end, restarts, nextTryMs, waits, start, crashes }: ReasonOf<'failed'>,
+  withState = true,
+): string => {
+  const why = resultText(end);
+  const again = restarts === 0 ? '' : plural(restarts, 'restart');
+  const next = nextTryMs === undefined ? '' : `next in ${nextTryMs / 1000} s`;
+  switch (state) {
+    case 'failed':
+      return joined(withState ? 'failed' : '', why, again);
+    case 'restarting':
+      return joined('keeps restarting', again, start && startText(start));
+    case 'crashing': {
+      const within = crashes?.withinMs === undefined ? '' : ` in ${formatAge(crashes.withinMs)}`;
+      return joined('keeps crashing', crashes && `${plural(crashes.count, 'time')}${within}`, why, next);
+    }
+    case 'held':
+      return joined(why, again, waits && waitingText(waits));
+    case 'between-tries':
+      return joined(why === '' ? 'keeps restarting' : why, again, next);
+    default:
+      return state satisfies never;
+  }
+};
+
+const failedCell = ({ state, end }: ReasonOf<'failed'>): string => {
+  if (state === 'restarting') return 'retrying';
+  if (state === 'crashing') return 'crashing';
+  const { result, failedCommand, ...main } = end;
+  const exit = result === 'exit-code' ? resultText({ result, ...(failedCommand ?? main) }) : '';
+  return state === 'failed' || exit === '' ? 'failed' : exit;
+};
+
+const stoppedText = ({ how, end, by }: ReasonOf<'stopped'>): string => {
+  switch (how) {
+    case 'disabled':
+      return 'stopped, disabled at boot';
+    case 'not-since-boot':
+      return 'not started since boot';
+    case 'dropped':
+      return 'never started in this boot: dropped by systemd?';
+    case 'untriggered':
+      return `${by} is stopped`;
+    case 'stopped':
+      return joined('stopped', end && resultText(end));
+    default:
+      return how satisfies never;
+  }
+};
+
+export const UNIT_ROWS: CellRows<UnitReason> = {
+  failed: { text: (reason) => failedText(reason), cell: failedCell },
+  'step-failed': {
+    text: ({ final, end, tries }) =>
+      joined(final ? 'failed' : 'fails', resultText(end), tries > 1 ? plural(tries, 'try', 'tries') : ''),
+    cell: 'failed',
+  },
+  unusable: {
+    text: ({ load }) => `${LOAD_FAULTS[load].words}: ${LOAD_FAULTS[load].remedy}`,
+    short: ({ load }) => LOAD_FAULTS[load].words,
+    cell: ({ load }) => LOAD_FAULTS[load].word,
+  },
+  stopped: {
+    text: stoppedText,
+    short: (reason) => (reason.how === 'dropped' ? 'never started in this boot' : stoppedText(reason)),
+    cell: ({ how, by }) => {
+      if (how === 'untriggered') return `no ${by?.replace(/^.*\./u, '')}`;
+      return how === 'dropped' || how === 'not-since-boot' ? 'not run' : 'stopped';
+    },
+  },
+  'left-behind': {
+    text: ({ of }) => (of === 'step' ? 'not restarted' : 'not restarted: bring up'),
+    short: 'not restarted',
+    cell: 'not up',
+  },
+  skipped: {
+    text: ({ by }) =>
+      `systemd skipped its start: ${by === 'condition' ? 'a Condition' : 'an Assert'} of the unit was not met`,
+    short: 'systemd skipped its start',
+    cell: 'skipped',
+  },
+  stopping: {
+    text: ({ elapsedMs }) => (elapsedMs === undefined ? 'stopping' : `stopping ${formatElapsed(elapsedMs)}`),
+    cell: 'stopping',
+  },
+  overrun: { text: 'still runs though its next run is due', cell: 'hangs?' },
+  waiting: { text: waitingText, cell: 'waiting' },
+  starting: {
+    text: ({ start, because }, say) =>
+      joined(start === undefined ? 'starting' : startText(start), say.text(because)),
+    cell: ({ start }) => (start === undefined ? 'starting' : formatElapsed(start.elapsedMs)),
+  },
+  'just-active': { text: 'just came up', cell: 'starting' },
+  'active-state': { text: ({ state }) => state, cell: ({ state }) => state },
+  'unit-note': {
+    text: ({ how }) => UNIT_NOTES[how],
+    cell: ({ how }) => (how === 'unreadable' ? 'not shown' : ''),
+  },
+  contradicted: {
+    text: ({ unit }) => {
+      if (unit === 'restarting') return 'answers, but systemd says it keeps restarting';
+      return unit === 'failed' || unit === 'stopped'
+        ? `answers, but systemd says ${unit}`
+        : LOAD_FAULTS[unit].yet;
+    },
+    cell: 'unit down',
+  },
+};
