@@ -3,7 +3,7 @@
  * opens that view, and while it is open, whenever something changes on the node.
  */
 import PQueue from 'p-queue';
-import { actsByHand } from '../act/audit/recent-sudo.ts';
+import { actsByHand } from '../act/audit/recent.ts';
 import { readRecentAudit } from '../act/audit-file/read.ts';
 import type { SudoAct } from '../diagnose/logs/sudo-acts.ts';
 import { asActs } from '../history/incident/acts-by-hand.ts';

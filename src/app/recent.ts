@@ -4,8 +4,7 @@
  */
 
 import type { AuditEntry, Writer } from '../act/audit/model.ts';
-import { recentActsOfAll } from '../act/audit/recent-all.ts';
-import { recentSudoActs } from '../act/audit/recent-sudo.ts';
+import { recentActs, recentSudoActs } from '../act/audit/recent.ts';
 import { currentOperator } from '../act/audit-file/audit.ts';
 import type { NodeTime, SudoAct } from '../diagnose/logs/sudo-acts.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -56,7 +55,7 @@ export const createRecent = (options: RecentOptions): Recent => {
       ...{ node: plan.target.node, atMs: startedAtMs, commands: plan.commands },
     }));
     const onNodes = recentSudoActs(acts, [...entries, ...jobs], plans, nowMs);
-    return recentActsOfAll(entries, cluster, plans, actor, nowMs, onNodes);
+    return recentActs(entries, cluster, plans, actor, nowMs, onNodes);
   };
 
   return {

@@ -1,11 +1,10 @@
 /** Renders the selected row as one line of plain text, for the clipboard. */
 
-import { pendingText } from '../act/plan/pending-jobs.ts';
 import { operationName } from '../act/plan/rollout-text.ts';
 import { isFromJournal } from '../diagnose/logs/unit-records.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import { isAct } from '../history/incident/act-events.ts';
-import { targetName } from '../model/actions/action-name.ts';
+import { pendingText, targetName } from '../model/actions/action-name.ts';
 import { instanceId } from '../model/inventory.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { formatClock } from '../model/text/durations.ts';

@@ -1,5 +1,6 @@
 /** Writes the audit file: append-only JSON lines, one on disk before an action runs and one after it has ended. */
 
+import { execFile } from 'node:child_process';
 import { mkdir } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
@@ -11,7 +12,31 @@ import type { AuditRecord, Operator, Writer } from '../audit/model.ts';
 import { appendLine, type Place, UnsafePlace } from './append.ts';
 import { withLock } from './lock.ts';
 import { lockOf, type Rotation } from './rotate.ts';
-import { sendToSyslog } from './syslog.ts';
+
+const SYSLOG_BYTES = 1024;
+const LOGGER_MS = 3000;
+
+/** Cuts the text to `SYSLOG_BYTES` of UTF-8 without splitting a character. */
+const cutBytes = (text: string): string => {
+  const bytes = Buffer.from(text);
+  if (bytes.length <= SYSLOG_BYTES) return text;
+  return `${bytes
+    .subarray(0, SYSLOG_BYTES - 3)
+    .toString('utf8')
+    .replace(/\uFFFD{1,3}$/u, '')}…`;
+};
+
+/** Copies a record to the system log. Resolves with the reason if that failed, else with undefined. Never rejects. */
+const sendToSyslog = (text: string): Promise<string | undefined> =>
+  new Promise((resolve) => {
+    const words = ['-t', 'plasmatop', '-p', 'authpriv.notice', '--', cutBytes(text)];
+    execFile('logger', words, { timeout: LOGGER_MS, killSignal: 'SIGKILL' }, (error, _stdout, stderr) => {
+      if (error === null) resolve(undefined);
+      else if (error.code === 'ENOENT') resolve('there is no logger on this machine');
+      else if (error.killed === true) resolve('logger does not answer');
+      else resolve(sanitiseLine(stderr === '' ? `logger ended with ${error.code}` : stderr, 120));
+    }).stdin?.end();
+  });
 
 export type AuditResult =
   | { readonly ok: true }

@@ -1,10 +1,10 @@
 /**
- * Parses the lines of the audit log into actions, each with its end. Pure. The lines are untrusted: every text is
+ * Parses the lines of the audit log into actions, each with its end, and filters them. Pure. The lines are untrusted: every text is
  * sanitised and limited in size.
  */
 import type { NodeName } from '../../model/inventory.ts';
+import { partsOf } from '../../model/resource-ref.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import type { UnitName } from '../../model/topology.ts';
 import type { AuditEnd, AuditEntry, Operator, Writer } from './model.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -42,41 +42,30 @@ const writerOf = ({ host, pid, pidStart }: Fields): Writer | undefined => {
   return { host: text(host), pid: known, ...(typeof pidStart === 'string' ? { start: text(pidStart) } : {}) };
 };
 
-/** Older records have no field `left`; only this text marks them. */
-const LEFT_IN_WORDS = 'no longer watched; what was sent goes on under systemd';
-const wasLeft = ({ outcome, words }: Fields): boolean =>
-  outcome === 'cancelled' && text(words).startsWith(LEFT_IN_WORDS);
-
-const endOf = (fields: Fields, atMs: number): AuditEnd => {
-  const exitCode = number(fields.exitCode);
-  const durationMs = number(fields.durationMs);
-  return {
-    atMs,
-    outcome: text(fields.outcome) || 'unknown',
-    words: text(fields.words),
-    exitCode,
-    durationMs,
-    runs: textMap(fields.runs),
-    resolved: fields.resolved === true,
-    left: fields.left === true || wasLeft(fields),
-  };
-};
+const endOf = (fields: Fields, atMs: number): AuditEnd => ({
+  atMs,
+  outcome: text(fields.outcome) || 'unknown',
+  words: text(fields.words),
+  exitCode: number(fields.exitCode),
+  durationMs: number(fields.durationMs),
+  runs: textMap(fields.runs),
+  resolved: fields.resolved === true,
+  left: fields.left === true,
+});
 
 const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
   const node: NodeName = text(fields.node);
-  const units: readonly UnitName[] = Array.isArray(fields.units) ? texts(fields.units) : [text(fields.unit)];
   const writer = writerOf(fields);
   const [reason, operation] = [text(fields.reason), text(fields.operation)];
   return {
     id,
     atMs,
     cluster: text(fields.cluster),
-    // Records of other kinds have no verb, but a `kind`.
-    verb: text(fields.verb) || text(fields.kind) || '?',
+    verb: text(fields.verb) || '?',
     target: text(fields.target) || node,
     ...(Array.isArray(fields.targets) ? { targets: texts(fields.targets), batch: number(fields.batch) } : {}),
     node,
-    units: units.filter((unit) => unit !== ''),
+    units: texts(fields.units).filter((unit) => unit !== ''),
     user: operatorOf(fields.user),
     writer,
     ...(reason === '' ? {} : { reason }),
@@ -150,3 +139,30 @@ export const readAudit = (lines: Iterable<string>): AuditRead => {
   }
   return { entries: [...entries.values()].toSorted((one, other) => one.atMs - other.atMs), bad };
 };
+
+export type AuditFilter = {
+  /** Wall clock, ms since the epoch. */
+  readonly sinceMs?: number;
+  /** "chainfire@node02", or the name of a service, step or node for all of its actions. */
+  readonly target?: string;
+  readonly node?: string;
+  readonly verb?: string;
+  /** The account, or the one that became it through sudo. */
+  readonly user?: string;
+  readonly outcome?: string;
+  /** Only actions without a recorded end. */
+  readonly open?: boolean;
+};
+
+const isTarget = (entry: AuditEntry, target: string): boolean =>
+  entry.target === target || partsOf(entry.target).name === target || entry.units.includes(target);
+
+/** Filters the entries of the audit log. */
+export const isWanted = (entry: AuditEntry, filter: AuditFilter): boolean =>
+  (filter.sinceMs === undefined || entry.atMs >= filter.sinceMs) &&
+  (filter.target === undefined || isTarget(entry, filter.target)) &&
+  (filter.node === undefined || entry.node === filter.node) &&
+  (filter.verb === undefined || entry.verb === filter.verb) &&
+  (filter.user === undefined || entry.user.name === filter.user || entry.user.sudoUser === filter.user) &&
+  (filter.outcome === undefined || entry.end?.outcome === filter.outcome) &&
+  (filter.open !== true || entry.end === undefined);

@@ -1,7 +1,9 @@
-/** Lists recent actions of others that affect the planned targets. Pure. */
+/** Lists recent actions of others that affect the planned targets, from the audit log and from sudo on the nodes. Pure. */
 
+import { namesUnit, type SudoAct } from '../../diagnose/logs/sudo-acts.ts';
 import type { Plan } from '../../model/action.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { type AuditEntry, isSameWriter, type Operator, personOf, type Writer } from './model.ts';
 
@@ -28,31 +30,148 @@ export type Actor = { readonly user: Operator; readonly writer: Writer };
 /** A recent action as text, with its time. */
 export type RecentAct = { readonly atMs: number; readonly words: string };
 
-/** "alice restarted chainfire@node02 3 m ago: recovered in 6 s", newest first; without the actions of this process. */
+/**
+ * "alice restarted chainfire@node02 3 m ago: recovered in 6 s", newest first; without the actions of this process.
+ * `onNodes`: the actions that were read from the nodes, which are sorted in.
+ */
 export const recentActs = (
   entries: readonly AuditEntry[],
   cluster: string,
-  plan: Plan,
+  plans: readonly Plan[],
   actor: Actor,
   nowMs: number,
+  onNodes: readonly RecentAct[] = [],
+): readonly string[] => {
+  const isRelevant = (entry: AuditEntry): boolean =>
+    entry.cluster === cluster &&
+    nowMs - entry.atMs <= RECENT_MS &&
+    entry.atMs <= nowMs &&
+    !isSameWriter(entry.writer, actor.writer) &&
+    plans.some((plan) => isAbout(entry, plan));
+  const describe = (entry: AuditEntry): RecentAct => {
+    const who =
+      personOf(entry.user) === personOf(actor.user) ? 'you (in another console)' : personOf(entry.user);
+    const ago = formatAge(nowMs - entry.atMs);
+    return {
+      atMs: entry.atMs,
+      words: `${who} ${didLabel(entry.verb)} ${entry.target} ${ago} ago: ${endingText(entry)}`,
+    };
+  };
+  return [...entries.filter(isRelevant).toReversed().map(describe), ...onNodes]
+    .toSorted((one, other) => other.atMs - one.atMs)
+    .slice(0, MAX_ACTS)
+    .map(({ words }) => words);
+};
+
+/** A command that a console sent, known from its audit log or its jobs. */
+export type SentAct = {
+  readonly node: NodeName;
+  readonly atMs: number;
+  readonly commands: readonly (readonly string[])[];
+};
+
+/**
+ * How far the sudo entry on the node may lie from the console's record of the same action: a later command waits for
+ * those before it, and clocks differ.
+ */
+const SENT_BEFORE_MS = 5000;
+const SENT_AFTER_MS = 30_000;
+/** An entry may lie this far in the future: the node's clock may run ahead. */
+const AHEAD_MS = 60_000;
+
+const DID: Readonly<Record<string, string>> = {
+  start: 'started',
+  stop: 'stopped',
+  restart: 'restarted',
+  'try-restart': 'restarted',
+  reload: 'reloaded',
+  'reload-or-restart': 'restarted',
+  'try-reload-or-restart': 'restarted',
+  kill: 'killed',
+  'reset-failed': 'reset',
+  freeze: 'froze',
+  thaw: 'thawed',
+  isolate: 'isolated a target on',
+  default: 'isolated the default target on',
+  rescue: 'put into rescue mode',
+  emergency: 'put into emergency mode',
+  reboot: 'rebooted',
+  'soft-reboot': 'rebooted',
+  kexec: 'rebooted',
+  poweroff: 'powered off',
+  halt: 'halted',
+  suspend: 'suspended',
+  hibernate: 'suspended',
+};
+
+const bare = (words: readonly string[]): readonly string[] =>
+  words[0] === 'sudo' ? words.slice(words.findIndex((word, at) => at > 0 && !word.startsWith('-'))) : words;
+
+const isSent = (act: SudoAct, sent: readonly SentAct[]): boolean =>
+  sent.some(
+    ({ node, atMs, commands }) =>
+      node === act.node &&
+      act.atMs >= atMs - SENT_BEFORE_MS &&
+      act.atMs <= atMs + SENT_AFTER_MS &&
+      commands.some((words) => bare(words).join(' ') === act.words.join(' ')),
+  );
+
+const STARTS: readonly string[] = ['start', 'restart'];
+
+/** The act only cleared the start limit for a start that the same account ran right after it, as consoles do. */
+const isPreparation = (act: SudoAct, acts: readonly SudoAct[]): boolean =>
+  act.verb === 'reset-failed' &&
+  acts.some(
+    ({ node, user, verb, atMs }) =>
+      node === act.node &&
+      user === act.user &&
+      STARTS.includes(verb) &&
+      atMs >= act.atMs &&
+      atMs <= act.atMs + SENT_BEFORE_MS,
+  );
+
+/**
+ * The units of the act that the plan affects; empty when the act concerns the whole node, undefined when the plan is
+ * not affected.
+ */
+const aboutOf = ({ node, units }: SudoAct, plan: Plan): readonly string[] | undefined => {
+  if (node !== plan.target.node) return;
+  if (units.length === 0) return [];
+  const all = [...plan.units, ...plan.takesAlong, ...plan.starts];
+  const about = plan.target.kind === 'node' ? units : units.filter((unit) => namesUnit(unit, all));
+  return about.length === 0 ? undefined : about;
+};
+
+/** "chainfire@node02", "chainfire and 2 more on node02", "node02". */
+const whatText = (node: NodeName, [first, ...more]: readonly string[]): string => {
+  if (first === undefined) return node;
+  const name = first.replace(/\.service$/u, '');
+  return more.length === 0 ? `${name}@${node}` : `${name} and ${more.length} more on ${node}`;
+};
+
+/** Without the commands that consoles sent. */
+export const actsByHand = (acts: readonly SudoAct[], sent: readonly SentAct[]): readonly SudoAct[] =>
+  acts.filter((act) => !isSent(act, sent) && !isPreparation(act, acts));
+
+/** "alice restarted chainfire@node02 40 s ago, with sudo on the node", newest first. */
+export const recentSudoActs = (
+  acts: readonly SudoAct[],
+  sent: readonly SentAct[],
+  plans: readonly Plan[],
+  nowMs: number,
 ): readonly RecentAct[] =>
-  entries
-    .filter(
-      (entry) =>
-        entry.cluster === cluster &&
-        nowMs - entry.atMs <= RECENT_MS &&
-        entry.atMs <= nowMs &&
-        !isSameWriter(entry.writer, actor.writer) &&
-        isAbout(entry, plan),
-    )
-    .slice(-MAX_ACTS)
-    .toReversed()
-    .map((entry) => {
-      const who =
-        personOf(entry.user) === personOf(actor.user) ? 'you (in another console)' : personOf(entry.user);
-      const ago = formatAge(nowMs - entry.atMs);
-      return {
-        atMs: entry.atMs,
-        words: `${who} ${didLabel(entry.verb)} ${entry.target} ${ago} ago: ${endingText(entry)}`,
-      };
-    });
+  actsByHand(acts, sent)
+    .filter(({ atMs }) => nowMs - atMs <= RECENT_MS && atMs - nowMs <= AHEAD_MS)
+    .flatMap((act) => {
+      const about = plans.map((plan) => aboutOf(act, plan)).find((units) => units !== undefined);
+      if (about === undefined) return [];
+      const ago = formatAge(Math.max(0, nowMs - act.atMs));
+      const did = DID[act.verb] ?? `did ${act.verb}:`;
+      return [
+        {
+          atMs: act.atMs,
+          words: `${act.user} ${did} ${whatText(act.node, about)} ${ago} ago, with sudo on the node`,
+        },
+      ];
+    })
+    .toSorted((one, other) => other.atMs - one.atMs);

@@ -1,10 +1,14 @@
-/** Tracks an instance after a start or restart until its health check is green and stable. */
-
+/** Tracks what was started or restarted, an instance or several units of a node, until it is healthy and stays so. */
 import { isIdle } from '../../diagnose/health/inactive-reason.ts';
 import { instanceId } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { formatAge } from '../../model/text/durations.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import { topologyAt } from '../../model/topology/same-unit.ts';
+import type { UnitName } from '../../model/topology.ts';
 import { type RunnerOptions, watchMs } from '../run/runner-options.ts';
+import { watchRecovery } from './await-facts.ts';
+import { bringUpStatus, broughtBackText, type GroupText, notBackText } from './bring-up.ts';
 import {
   noRunText,
   recoveredIn,
@@ -21,11 +25,11 @@ import {
   lostText,
   noSign,
   reportRuns,
+  sinceMs,
   sourceOf,
   type Tracking,
 } from './tracking.ts';
 import { factsIn, isNewRun } from './unit-run.ts';
-import { watchRecovery } from './watch.ts';
 
 /** `fromMs`: wall time from which polls count. `activeMs`: monotonic time at which the unit became active. */
 export const trackHealth = async (
@@ -72,44 +76,92 @@ export const trackHealth = async (
       );
     },
   });
-  switch (end.kind) {
-    case 'cancelled':
-      return CANCELLED;
-    case 'recovered': {
-      const healthyMs = end.healthyAtMs - sent.monotonicMs;
-      const words =
-        lost === undefined
-          ? recoveredText(verb, activeMs - sent.monotonicMs, healthyMs)
-          : `${recoveredLabel(verb)} in ${formatAge(healthyMs)}, although the ssh connection was lost`;
-      const still = stillSplitText(options.cluster(), [target.service]);
-      return {
-        outcome: 'succeeded',
-        words: `${words}${stoppedPartText(plan.leavesStopped)}${still}`,
-        brief: recoveredIn(verb, healthyMs),
-      };
-    }
-    case 'late': {
-      const now = end.status.reason === '' ? 'it became healthy only just now' : end.status.reason;
-      if (lost !== undefined && !end.sign) return noSign(lost, `it was ${did}`);
-      const idle = idleSince(fromMs);
-      if (idle !== undefined) {
-        const isNew = isNewRun(idle, invocationBefore);
-        return {
-          outcome: 'failed',
-          words: isNew ? `${did}, but it has stopped again` : `down: ${noRunText(idle, plan)}`,
-        };
-      }
-      if (end.status.unseen) {
-        return { outcome: 'unknown', words: `${did}, health not known: ${now}` };
-      }
-      return {
-        outcome: 'not-healthy',
-        words: `${did}, but not healthy after ${formatAge(timeoutMs)}: ${now}`,
-      };
-    }
-    default: {
-      const unknown: never = end;
-      return unknown;
-    }
+  if (end === 'cancelled') return CANCELLED;
+  if (end.kind === 'recovered') {
+    const healthyMs = end.healthyAtMs - sent.monotonicMs;
+    const words =
+      lost === undefined
+        ? recoveredText(verb, activeMs - sent.monotonicMs, healthyMs)
+        : `${recoveredLabel(verb)} in ${formatAge(healthyMs)}, although the ssh connection was lost`;
+    const still = stillSplitText(options.cluster(), [target.service]);
+    return {
+      outcome: 'succeeded',
+      words: `${words}${stoppedPartText(plan.leavesStopped)}${still}`,
+      brief: recoveredIn(verb, healthyMs),
+    };
   }
+  const now = end.status.reason === '' ? 'it became healthy only just now' : end.status.reason;
+  if (lost !== undefined && !end.sign) return noSign(lost, `it was ${did}`);
+  const idle = idleSince(fromMs);
+  if (idle !== undefined) {
+    const isNew = isNewRun(idle, invocationBefore);
+    return {
+      outcome: 'failed',
+      words: isNew ? `${did}, but it has stopped again` : `down: ${noRunText(idle, plan)}`,
+    };
+  }
+  if (end.status.unseen) {
+    return { outcome: 'unknown', words: `${did}, health not known: ${now}` };
+  }
+  return {
+    outcome: 'not-healthy',
+    words: `${did}, but not healthy after ${formatAge(timeoutMs)}: ${now}`,
+  };
+};
+
+type Group = GroupText & {
+  readonly units: readonly UnitName[];
+  /** The units ran before the command and need a new run. */
+  readonly again?: boolean;
+};
+
+/** Ends when all units are active and the services among them are healthy and stable. */
+export const trackGroup = async (
+  options: RunnerOptions,
+  tracked: Tracking,
+  { units, again = false, ...words }: Group,
+): Promise<End> => {
+  const { plan, sent, before, lost, say } = tracked;
+  const { facts, cluster } = options;
+  const topology = topologyAt(options, plan.target.node);
+  const group = {
+    topology,
+    target: plan.target,
+    starts: units,
+    again,
+    before,
+    isCertain: lost === undefined,
+    skips: plan.skips,
+  };
+  const services = units.flatMap((unit) => serviceByUnit(topology, unit)?.name ?? []);
+  const timeoutMs = watchMs(options, plan.expectedMs);
+  const end = await watchRecovery({
+    ...sourceOf(options, tracked),
+    status: (since) => bringUpStatus(group, facts(), cluster(), since),
+    sinceMs: sinceMs(tracked),
+    stableMs: options.stableMs(services),
+    timeoutMs,
+    needsSign: lost !== undefined,
+    onStatus: (status) => {
+      reportRuns(options, tracked, units);
+      say(
+        status.green
+          ? 'all are back, checking that they stay healthy'
+          : `${status.back.length} of ${units.length} are back; ${status.reason}`,
+        status.stage,
+      );
+    },
+  });
+  if (end === 'cancelled') return CANCELLED;
+  if (end.kind === 'recovered') {
+    const tookMs = end.healthyAtMs - sent.monotonicMs;
+    const done = broughtBackText(topology, words, units, tookMs);
+    const still = stillSplitText(cluster(), services);
+    return { outcome: 'succeeded', words: `${done}${stoppedPartText(plan.leavesStopped)}${still}` };
+  }
+  if (lost !== undefined && !end.sign) return noSign(lost, 'anything was started');
+  return {
+    outcome: end.status.unseen ? 'unknown' : 'not-healthy',
+    words: notBackText(topology, words, end.status),
+  };
 };

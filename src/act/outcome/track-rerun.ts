@@ -1,17 +1,20 @@
 /** Tracks a unit whose job was handed to systemd: waits for its new run and then for the result. */
-
-import { isRecurring } from '../../diagnose/health/inactive-reason.ts';
+import { hasJob, isRecurring } from '../../diagnose/health/inactive-reason.ts';
+import { skippedBy } from '../../diagnose/health/skipped-start.ts';
+import { deadUnits } from '../../diagnose/health/units-to-start.ts';
 import { hearsLog, lastMessages, type Runs } from '../../diagnose/logs/run-log.ts';
 import type { Plan } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
-import type { UnitFacts } from '../../model/observation.ts';
-import { formatElapsed } from '../../model/text/durations.ts';
-import { stepByName } from '../../model/topology/graph.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import { formatElapsed, sentenceList } from '../../model/text/durations.ts';
+import { requiredBy, stepByName } from '../../model/topology/graph.ts';
+import { topologyOn } from '../../model/topology/same-unit.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
 import { commandMs, type RunnerOptions } from '../run/runner-options.ts';
 import { awaitFacts } from './await-facts.ts';
 import { doneText, noRunText, runFailedText } from './outcome-text.ts';
-import { aftermathText } from './rerun-effects.ts';
 import { trackHealth } from './track-health.ts';
 import {
   CANCELLED,
@@ -24,6 +27,63 @@ import {
   type Tracking,
 } from './tracking.ts';
 import { factsIn, isNewRun, type RunStatus, runStatus } from './unit-run.ts';
+
+/** The units that require it, directly or indirectly, then those ordered after it. */
+const behind = (topology: Topology, unit: UnitName): readonly UnitName[] => {
+  const own = topology.firstBoot.steps.find((step) => step.unit === unit);
+  const after = [...topology.services, ...topology.firstBoot.steps].filter((other) =>
+    other.after.includes(unit),
+  );
+  return [
+    ...new Set([...requiredBy(topology, unit), ...after.map((other) => other.unit), ...(own?.before ?? [])]),
+  ];
+};
+
+const describe = (units: readonly UnitName[], one: string, many: string, rest = ''): readonly string[] =>
+  units.length === 0
+    ? []
+    : [`${sentenceList(units.map(unitLabel))} ${units.length === 1 ? one : many}${rest}`];
+
+/**
+ * For example "; iam-initial-setup is starting; flaredb-cluster-join stays dead: a bring-up starts it". Empty when none
+ * of these units has changed.
+ */
+const aftermathText = (
+  whole: Topology,
+  node: ClusterNode,
+  unit: UnitName,
+  before: NodeUnits | undefined,
+  after: NodeUnits,
+): string => {
+  const topology = topologyOn(whole, node);
+  const { starts } = deadUnits(topology, node, after, undefined);
+  const isUp = factsIn(after, unit)?.active === 'active';
+  const up: UnitName[] = [];
+  const starting: UnitName[] = [];
+  const dead: UnitName[] = [];
+  for (const name of behind(topology, unit)) {
+    const now = factsIn(after, name);
+    if (now === undefined || now.load !== 'loaded') continue;
+    if (now.active === 'active') {
+      const was = factsIn(before, name);
+      // A unit that was already starting did not wait for the rerun unit.
+      if (was !== undefined && was.active !== 'active' && was.active !== 'activating') up.push(name);
+    } else if (hasJob(now) || now.active === 'activating') starting.push(name);
+    else if (now.active === 'inactive' && (!isUp || (starts.includes(name) && skippedBy(now) === undefined)))
+      dead.push(name);
+  }
+  const words = [
+    ...describe(up, 'is up', 'are up'),
+    ...describe(starting, 'is starting', 'are starting'),
+    ...describe(
+      dead,
+      'stays stopped',
+      'stay stopped',
+      isUp ? `: bring up the node to start ${dead.length === 1 ? 'it' : 'them'}` : '',
+    ),
+  ];
+  return words.map((text) => `; ${text}`).join('');
+};
 
 type RunEnd =
   | { readonly kind: 'seen'; readonly status: Exclude<RunStatus, { readonly kind: 'open' }> }

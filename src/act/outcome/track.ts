@@ -3,12 +3,9 @@
 import type { Plan } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
-import { trackGroup } from './track-bring-up.ts';
-import { trackCancel } from './track-cancel.ts';
-import { trackHealth } from './track-health.ts';
+import { trackGroup, trackHealth } from './track-health.ts';
 import { trackRerun } from './track-rerun.ts';
-import { trackReset } from './track-reset.ts';
-import { trackStop } from './track-stop.ts';
+import { trackCancel, trackReset, trackStop } from './track-state.ts';
 import { type End, sinceMs, type Tracking } from './tracking.ts';
 
 /** Several units that were restarted, and those that systemd restarts with them. */

@@ -59,7 +59,7 @@ const after = (ms: number | undefined): { readonly afterMs?: number } =>
 
 const isLate = ({ expectedMs }: AuditEntry, ms: number): boolean => ms > Math.max(BY_IT_MS, 3 * expectedMs);
 
-type PreparedAction = {
+type Effect = {
   readonly unit: UnitFacts;
   /** The run that was begun; absent when the unit was stopped. */
   readonly run?: string;
@@ -71,10 +71,7 @@ type PreparedAction = {
  * Checks whether another action may have caused this: either its record names the run, or it came in between and its
  * result is not known.
  */
-const byAnother = (
-  { entry, concurrent }: Seen,
-  { unit, run, afterMs }: PreparedAction,
-): UnitOutcome | undefined => {
+const byAnother = ({ entry, concurrent }: Seen, { unit, run, afterMs }: Effect): UnitOutcome | undefined => {
   const isAlike = ({ verb }: AuditEntry): boolean =>
     isVerb(verb) && verbs[verb][run === undefined ? 'leavesDown' : 'needsHealth'] === true;
   const name = unitLabel(unit.unit);

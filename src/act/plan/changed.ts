@@ -6,9 +6,7 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { besideSentence } from './concurrent-action.ts';
-import { isHigherRisk } from './risk.ts';
-import { riskText } from './risk-text.ts';
+import { besideSentence, isHigherRisk, riskWords } from './risk.ts';
 
 /** Concurrent actions that the operator was not shown, and the higher risk that they cause. */
 const concurrencyText = (fresh: Plan, shown: Plan, nowMs: number): readonly string[] => {
@@ -23,7 +21,7 @@ const concurrencyText = (fresh: Plan, shown: Plan, nowMs: number): readonly stri
   const away = fresh.quorum.find(({ breaks }) => breaks)?.away ?? [];
   const why =
     away.length === 0 ? '' : `${sentenceList(away)} ${away.length === 1 ? 'is' : 'are'} restarting, and `;
-  return [`${why}it would ${riskText(worse)} now: check the plan again`];
+  return [`${why}it would ${riskWords(worse).would} now: check the plan again`];
 };
 
 /** Units that the action would now stop or start in addition to those shown. */

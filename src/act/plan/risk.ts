@@ -1,14 +1,47 @@
-/** Ranks risks. A confirmation of one risk covers neither a higher one nor the loss of more capabilities. Pure. */
-import type { Risk } from '../../model/action.ts';
+/** Names and ranks the risks for which an action needs a typed word, and says what other consoles add to them. Pure. */
 
-const HEAVIEST_FIRST: readonly Risk['kind'][] = [
-  'split',
-  'quorum',
-  'unknown-votes',
-  'capability',
-  'last-instance',
-  'stays-down',
-];
+import { inSentence } from '../../diagnose/headline/user-impact.ts';
+import type { Beside, Plan, Risk } from '../../model/action.ts';
+import { targetName } from '../../model/actions/action-name.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import { formatAge, sentenceList } from '../../model/text/durations.ts';
+
+type RiskWords = { readonly would: string; readonly sentence: string };
+
+const FEW = 2;
+
+const titlesText = (titles: readonly string[]): string => {
+  const named = titles.slice(0, FEW);
+  const more = titles.length - named.length;
+  return sentenceList(more > 0 ? [...named, `${more} more`] : named);
+};
+
+/** `would` continues "it would …", and `sentence` stands alone. The highest risk comes first. */
+const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskWords>> = {
+  split: () => ({
+    would: 'lose changes that only one side of a split group has',
+    sentence: 'Two sides lead this group: changes may be lost.',
+  }),
+  quorum: () => ({ would: 'break a quorum', sentence: 'This breaks the quorum.' }),
+  'unknown-votes': () => ({
+    would: 'risk a quorum whose votes are not known',
+    sentence: 'This may break the quorum.',
+  }),
+  capability: (titles) => ({
+    would: `make ${titlesText(titles.map(inSentence))} fail`,
+    sentence: `This makes ${titlesText(titles.map(inSentence))} fail.`,
+  }),
+  'last-instance': (titles) => ({
+    would: `stop the last working instance of ${titlesText(titles)}`,
+    sentence: `This stops the last instance of ${titlesText(titles)}.`,
+  }),
+  'stays-down': () => ({ would: 'reduce redundancy', sentence: 'It does not start again by itself.' }),
+};
+
+/** Describes the risk for which an action needs a second confirmation. */
+export const riskWords = (risk: Risk): RiskWords => RISKS[risk.kind](titlesOf(risk));
+
+const HEAVIEST_FIRST = Object.keys(RISKS);
 
 /** 0 is the highest risk; no risk comes last. */
 export const riskRank = (risk: Risk | undefined): number =>
@@ -30,4 +63,24 @@ export const bothRisks = (one: Risk, other: Risk): Risk => {
   return 'titles' in one
     ? { kind: one.kind, titles: [...new Set([...one.titles, ...titlesOf(other)])] }
     : one;
+};
+
+/** "alice on jump2 has been restarting chainfire@node01 for 12 s". */
+const besideText = ({ from, verb, target, sinceMs }: Beside, nowMs: number): string =>
+  `${from} has been ${verbs[verb].doing} ${targetName(target)} for ${formatAge(Math.max(0, nowMs - sinceMs))}`;
+
+/** The concurrent actions on the targets of these plans, each once. */
+export const besideAll = (plans: readonly Plan[], nowMs: number): readonly string[] => [
+  ...new Map(
+    plans.flatMap(({ beside = [] }) => beside.map((one) => [one.id, besideText(one, nowMs)] as const)),
+  ).values(),
+];
+
+/**
+ * "alice has been restarting chainfire@node01 for 12 s, and this would break a quorum now"; empty without a concurrent
+ * action.
+ */
+export const besideSentence = (actions: readonly Beside[], risk: Risk | undefined, nowMs: number): string => {
+  const who = sentenceList(actions.map((one) => besideText(one, nowMs)));
+  return who === '' || risk === undefined ? who : `${who}, and this would ${riskWords(risk).would} now`;
 };

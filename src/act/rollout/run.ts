@@ -2,14 +2,13 @@
  * Runs a rollout batch by batch through the runner of single actions, with a health gate between batches, until it is
  * done or stopped.
  */
-
 import type { Clock } from '../../lib/clock.ts';
 import type { Job, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Operation, OperationPlan, OperationStep } from '../../model/rollout.ts';
-import { formatAge } from '../../model/text/durations.ts';
+import { formatAge, formatTook, plural } from '../../model/text/durations.ts';
 import type { OperationRecord } from '../audit/model.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
@@ -17,8 +16,43 @@ import { stepLabel } from '../plan/rollout-text.ts';
 import type { Asked, Runner } from '../run/run.ts';
 import { type Baseline, baselineOf, gateStatus } from './health-gate.ts';
 import { inOrder, roleOf } from './order.ts';
-import { doneText, failedPartText, stoppedPartText } from './outcome-text.ts';
 import { createProgress, type Progress } from './progress.ts';
+
+const NAMED_MAX = 4;
+
+const named = (plan: OperationPlan, steps: readonly OperationStep[]): string => {
+  const names = steps.map(
+    ({ plan: { target }, role }) => `${stepLabel(plan, target)}${role === 'leader' ? ' (leader)' : ''}`,
+  );
+  const rest = names.length - NAMED_MAX;
+  return rest > 0 ? `${names.slice(0, NAMED_MAX).join(', ')} and ${rest} more` : names.join(', ');
+};
+
+const isDone = (step: OperationStep): boolean => step.state === 'ended' && step.job.outcome === 'succeeded';
+
+/** "; done node01; not started node03 (leader)". */
+const restText = (plan: OperationPlan, steps: readonly OperationStep[]): string => {
+  const done = steps.filter(isDone);
+  const untouched = steps.filter(({ state }) => state === 'waiting' || state === 'skipped');
+  return [
+    done.length === 0 ? '; none done' : `; done ${named(plan, done)}`,
+    ...(untouched.length === 0 ? [] : [`; not started ${named(plan, untouched)}`]),
+  ].join('');
+};
+
+export /** "node02: restarted, but not healthy after 30 s: down", for each step that did not succeed. */
+const failedPartText = (plan: OperationPlan, steps: readonly OperationStep[]): string =>
+  steps
+    .flatMap((step) =>
+      step.state === 'ended' && step.job.outcome !== 'succeeded'
+        ? [`${stepLabel(plan, step.plan.target)}: ${step.job.words}`]
+        : [],
+    )
+    .join('; ');
+
+/** "3 of 3 done in 0:42". */
+export const doneText = (steps: readonly OperationStep[], tookMs: number): string =>
+  `${steps.length} of ${plural(steps.length, 'done', 'done')} in ${formatTook(tookMs)}`;
 
 export type OperationsOptions = {
   /** The cluster's name, for the audit. */
@@ -57,12 +91,7 @@ export type Operations = {
  * node.
  */
 const byNode = (steps: readonly OperationStep[]): readonly (readonly OperationStep[])[] => [
-  ...steps
-    .reduce(
-      (nodes, step) => nodes.set(step.plan.target.node, [...(nodes.get(step.plan.target.node) ?? []), step]),
-      new Map<NodeName, readonly OperationStep[]>(),
-    )
-    .values(),
+  ...Map.groupBy(steps, ({ plan }) => plan.target.node).values(),
 ];
 
 export const createOperations = (options: OperationsOptions): Operations => {
@@ -153,7 +182,7 @@ export const createOperations = (options: OperationsOptions): Operations => {
 
   const stopped = (progress: Progress, why: string): Operation => {
     const { plan, steps } = progress.now();
-    return progress.close('stopped', stoppedPartText(why, plan, steps));
+    return progress.close('stopped', `${why}${restText(plan, steps)}`);
   };
 
   const runBatches = async (progress: Progress, asked: OperationAsked): Promise<Operation> => {

@@ -3,16 +3,50 @@
  * action to other consoles, through notes on the nodes and the audit file, and then checks the plan once more against
  * what those consoles have announced.
  */
-
 import type { Plan } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { AuditRecord } from '../audit/model.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
+import { awaitFacts } from '../outcome/await-facts.ts';
 import type { End } from '../outcome/tracking.ts';
 import { endedUnseen } from '../outcome/unresolved.ts';
-import { refreshSnapshots } from './fresh-look.ts';
 import type { Lease } from './leases.ts';
 import type { RunnerOptions } from './runner-options.ts';
+
+/** Longest wait. Nodes that have not answered by then are judged by their last snapshot. */
+const REFRESH_MS = 2000;
+
+/** Asks the members of the plan's quorum groups for new snapshots, and waits at most 2 s for them. Never rejects. */
+const refreshSnapshots = async (options: RunnerOptions, plan: Plan): Promise<void> => {
+  const { inventory, clock } = options;
+  const topology = topologyAt(options, plan.target.node);
+  const services = [...plan.units, ...plan.takesAlong].flatMap((unit) => {
+    const service = serviceByUnit(topology, unit);
+    return service?.quorum === undefined ? [] : [service.name];
+  });
+  const nodes: readonly NodeName[] = inventory.nodes
+    .filter(({ name }) => options.cluster().nodes.get(name)?.link.state === 'up')
+    .filter((node) => node.services.some((service) => services.includes(service)))
+    .map(({ name }) => name);
+  const begunMs = clock.monotonic();
+  await awaitFacts<'seen'>(
+    {
+      subscribe: options.subscribe,
+      nudge: () => nodes.forEach(options.nudge),
+      clock,
+      signal: new AbortController().signal,
+    },
+    clock.now(),
+    (nowMs, sinceMs) =>
+      nowMs - begunMs >= REFRESH_MS ||
+      nodes.every((node) => (options.facts().units.get(node)?.atMs ?? 0) >= sinceMs)
+        ? { kind: 'end', end: 'seen' }
+        : { kind: 'open', calm: false },
+  );
+};
 
 export type Claiming = {
   readonly plan: Plan;

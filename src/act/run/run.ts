@@ -2,11 +2,11 @@
  * Runs a confirmed plan: checks policy and guard, writes the audit, sends the commands, tracks the result and records
  * it.
  */
-
 import type { Job, OperationPart, Plan, Turn } from '../../model/action.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
 import { isHandedOver, verbs } from '../../model/actions/verbs.ts';
 import { sentenceList } from '../../model/text/durations.ts';
+import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import type { AuditRecord } from '../audit/model.ts';
@@ -19,8 +19,34 @@ import { isCalm } from '../plan/turn.ts';
 import { claimTurn } from './claim.ts';
 import { gateObjections } from './policy.ts';
 import { commandMs, type RunnerOptions } from './runner-options.ts';
-import { jobChanged } from './same-job.ts';
 import { sendCommands } from './send.ts';
+
+const ASK_JOB_MS = 10_000;
+
+/**
+ * Checks that the id to cancel still names the job that was shown: systemd uses ids again. Returns why nothing may be
+ * sent; undefined if the unit still has the job. Never rejects.
+ */
+const jobChanged = async (
+  { unit, target, pending, commands }: Plan,
+  link: Link,
+  signal: AbortSignal,
+): Promise<string | undefined> => {
+  const id = pending.find((job) => job.unit === unit)?.id;
+  // What comes before `cancel` reaches the account's own systemd, too.
+  const systemctl = isUserUnit(unit) ? (commands.at(-1) ?? []).slice(0, -3) : ['systemctl'];
+  const ran = await link.run([...systemctl, 'show', '-p', 'Job', '--', systemdName(unit)], {
+    timeoutMs: ASK_JOB_MS,
+    signal,
+  });
+  if (!ran.ok || ran.exitCode !== 0)
+    return `nothing was sent: ${target.node} did not say which job ${unit} has`;
+  // systemd leaves the line out if there is no job.
+  const now = /^Job=(\d{1,10})$/mu.exec(ran.stdout)?.[1];
+  if (now !== undefined && Number(now) === id) return undefined;
+  const instead = now === undefined ? '' : `; ${unit} has job ${now} now`;
+  return `nothing was sent: job ${id} has ended${instead}`;
+};
 
 /** The operator's reason, and the rollout that the action belongs to. */
 export type Asked = { readonly reason?: string; readonly part?: OperationPart };

@@ -1,7 +1,6 @@
 /** Prepares one action, or one verb over several targets, in a common shape that can be shown and run. */
 
-import { besideSentence } from '../../act/plan/concurrent-action.ts';
-import { riskSentence } from '../../act/plan/risk-text.ts';
+import { besideSentence, riskWords } from '../../act/plan/risk.ts';
 import { operationTitle } from '../../act/plan/rollout-text.ts';
 import type { Runner } from '../../act/run/run.ts';
 import type { App } from '../../app/app.ts';
@@ -79,7 +78,7 @@ export const preparedSingle = (app: App, verb: Verb, target: ActionTarget): Prep
     refusals: plan.refusals,
     beside: besideSentence(plan.beside ?? [], plan.risk, app.store.getState().cluster.atMs),
     typed: plan.typed,
-    risk: plan.risk === undefined ? '' : riskSentence(plan.risk),
+    risk: plan.risk === undefined ? '' : riskWords(plan.risk).sentence,
     run: async (reason) => {
       if (app.runner === undefined) return NO_SSH;
       const job = await app.runner.execute(plan, asked(reason));
@@ -125,7 +124,7 @@ export const preparedRollout = (app: App, request: OperationRequest): PreparedAc
     refusals: plan.refusals,
     beside: besideSentence(beside, risk, app.store.getState().cluster.atMs),
     typed: plan.typed,
-    risk: risk === undefined ? '' : riskSentence(risk),
+    risk: risk === undefined ? '' : riskWords(risk).sentence,
     run: async (reason) => {
       if (app.operations === undefined) return NO_SSH;
       const { state, words, ...operation } = await app.operations.execute(plan, asked(reason));

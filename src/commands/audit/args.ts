@@ -1,5 +1,5 @@
 /** Parses the flags of `plasmatop audit`: which actions to show. Pure. */
-import type { AuditFilter } from '../../act/audit/select.ts';
+import type { AuditFilter } from '../../act/audit/read.ts';
 import { nearestName } from '../../config/topology/names.ts';
 import type { HelpSection } from '../command-line/help-text.ts';
 

@@ -1,7 +1,7 @@
 /** `plasmatop audit`: prints the actions that were run from here, who ran them, and how they ended. */
 import { resolve } from 'node:path';
 import type { AuditRead } from '../../act/audit/read.ts';
-import { isWanted } from '../../act/audit/select.ts';
+import { isWanted } from '../../act/audit/read.ts';
 import { readWholeAudit } from '../../act/audit-file/read.ts';
 import { isUnresolved } from '../../act/outcome/unresolved.ts';
 import type { Config } from '../../config/types.ts';

@@ -8,7 +8,7 @@ import { hangFaultsOf } from '../../diagnose/health/host-faults.ts';
 import { HANG_REMEDY, hostFaultText, SILENT } from '../../diagnose/reasons/host-text.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isPowerless, rightsText } from '../../model/actions/permissions.ts';
-import { rulesOf } from '../../model/actions/sudo-rule.ts';
+import { rulesOf } from '../../model/actions/sudo.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import { plural } from '../../model/text/durations.ts';

@@ -1,7 +1,7 @@
 /** Finds in the sudo logs of the nodes who stopped or started something there. */
 
 import type { AuditEntry } from '../../act/audit/model.ts';
-import { actsByHand } from '../../act/audit/recent-sudo.ts';
+import { actsByHand } from '../../act/audit/recent.ts';
 import type { Config } from '../../config/types.ts';
 import { nodesToAsk } from '../../history/incident/acts.ts';
 import { asActs } from '../../history/incident/acts-by-hand.ts';

@@ -1,5 +1,5 @@
 /** Names actions and their targets. Every view, notice and outcome uses these texts. */
-import type { ActionRequest, ActionTarget, Verb } from '../action.ts';
+import type { ActionRequest, ActionTarget, PendingJob, Verb } from '../action.ts';
 import { verbs } from './verbs.ts';
 
 /** "chainfire@node02", "flaredb-cluster-join@node03", "node02". */
@@ -53,3 +53,7 @@ export const actionTitle = ({ verb, target }: ActionRequest): string => {
 
 /** A unit's name without the suffix `.service`. */
 export const unitLabel = (unit: string): string => unit.replace(/\.service$/u, '');
+
+/** "start of flaredb, job 812, waiting". */
+export const pendingText = ({ unit, id, type, state }: PendingJob): string =>
+  [`${type ?? 'job'} of ${unitLabel(unit)}`, `job ${id}`, ...(state === undefined ? [] : [state])].join(', ');

@@ -8,7 +8,7 @@ import type { NodeRights, Privilege } from '../observation.ts';
 import { sentenceList } from '../text/durations.ts';
 import { isUserUnit } from '../topology/user-units.ts';
 import type { UnitName } from '../topology.ts';
-import { rulesOf } from './sudo-rule.ts';
+import { rulesOf } from './sudo.ts';
 import { VERBS, type Verb, verbs } from './verbs.ts';
 
 /** A unit that no node has: an account that may act on this one may act on any unit. */

@@ -4,7 +4,7 @@
  */
 
 import { ANY_UNIT, rightsKey, rightsQuestion } from '../../model/actions/permissions.ts';
-import { isSudoRefusal, refusesAll } from '../../model/actions/sudo-refusal.ts';
+import { isSudoRefusal, refusesAll } from '../../model/actions/sudo.ts';
 import { VERBS, verbs } from '../../model/actions/verbs.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';

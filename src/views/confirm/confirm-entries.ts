@@ -1,7 +1,6 @@
 /** Builds the labelled entries of the confirmation for one action, as many as the level of detail allows. */
 
-import { besideAll } from '../../act/plan/concurrent-action.ts';
-import { pendingText } from '../../act/plan/pending-jobs.ts';
+import { besideAll } from '../../act/plan/risk.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { saferThan } from '../../diagnose/next-steps/alternatives.ts';
 import { skippedText } from '../../diagnose/next-steps/skipped-text.ts';
@@ -10,7 +9,7 @@ import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Plan, QuorumForecast, Turn, Verb } from '../../model/action.ts';
-import { actionName, unitLabel } from '../../model/actions/action-name.ts';
+import { actionName, pendingText, unitLabel } from '../../model/actions/action-name.ts';
 import { rightsDoubt } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';

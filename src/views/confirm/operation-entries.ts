@@ -1,6 +1,6 @@
 /** Builds the confirmation's entries for a rollout: order, commands, the gate between batches, and the effects. */
 
-import { besideAll } from '../../act/plan/concurrent-action.ts';
+import { besideAll } from '../../act/plan/risk.ts';
 import { stepLabel } from '../../act/plan/rollout-text.ts';
 import { saferThanAll } from '../../diagnose/next-steps/alternatives.ts';
 import { targetName } from '../../model/actions/action-name.ts';

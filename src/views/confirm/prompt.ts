@@ -1,5 +1,5 @@
 /** Decides what the last rows of a confirmation ask for. */
-import { riskSentence } from '../../act/plan/risk-text.ts';
+import { riskWords } from '../../act/plan/risk.ts';
 import { isPlain, questionOf } from '../../state/dialog.ts';
 import type { Dialog } from '../../state/state.ts';
 import { width, wrap } from '../text.ts';
@@ -25,7 +25,7 @@ export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   if (refusals.length > 0) return { kind: 'refused' };
   if (name === undefined) return { kind: 'yes-or-no' };
   const words = `Type ${name} to go on:`;
-  const sentence = risk === undefined ? '' : riskSentence(risk);
+  const sentence = risk === undefined ? '' : riskWords(risk).sentence;
   // The caret needs a column, too.
   const isBeside = sentence === '' || (columns >= NARROW && width(`${sentence} ${words} ${name}`) < columns);
   return {

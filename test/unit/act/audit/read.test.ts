@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readAudit } from '../../../../src/act/audit/read.ts';
-import { isWanted } from '../../../../src/act/audit/select.ts';
+import { isWanted, readAudit } from '../../../../src/act/audit/read.ts';
 
 const common = {
   v: 1,
@@ -32,12 +31,9 @@ const outcome = (id: string, ts: string, more: object = {}): string =>
 const [T1, T2, T3] = ['2026-11-23T09:00:00.000Z', '2026-11-23T09:00:06.000Z', '2026-11-23T09:05:00.000Z'];
 
 describe('the audit reader', () => {
-  it('recognises an action that was no longer watched by its field, and in old records by its text', () => {
+  it('recognises an action that was no longer watched', () => {
     const left = (line: string): boolean | undefined => readAudit([line]).entries[0]?.end?.left;
-    const old = 'no longer watched; what was sent goes on under systemd';
     expect(left(outcome('a', T1, { outcome: 'cancelled', words: 'left', left: true }))).toBe(true);
-    expect(left(outcome('a', T1, { outcome: 'cancelled', words: old }))).toBe(true);
-    expect(left(outcome('a', T1, { outcome: 'cancelled', words: `${old} (not in the audit)` }))).toBe(true);
     expect(left(outcome('a', T1, { outcome: 'cancelled', words: 'nothing was sent' }))).toBe(false);
     expect(left(outcome('a', T1))).toBe(false);
   });
@@ -78,22 +74,6 @@ describe('the audit reader', () => {
     ]);
     expect(readAudit([outcome('a', T3), intent('a', T1)]).entries).toMatchObject([
       { atMs: Date.parse(T1), end: { atMs: Date.parse(T3) } },
-    ]);
-  });
-
-  it('reads records without a version number', () => {
-    const old = JSON.stringify({
-      phase: 'intent',
-      id: 'a',
-      ts: T1,
-      node: 'node02',
-      unit: 'iam.service',
-      verb: 'rerun',
-      target: 'iam@node02',
-      user: { name: 'ops' },
-    });
-    expect(readAudit([old]).entries).toMatchObject([
-      { units: ['iam.service'], verb: 'rerun', expectedMs: 0 },
     ]);
   });
 

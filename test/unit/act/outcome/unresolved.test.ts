@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import type { AuditEnd, AuditEntry } from '../../../../src/act/audit/model.ts';
 import { readAudit } from '../../../../src/act/audit/read.ts';
 import { recentActs } from '../../../../src/act/audit/recent.ts';
-import { recentActsOfAll } from '../../../../src/act/audit/recent-all.ts';
 import { findingOf, isUnresolved } from '../../../../src/act/outcome/unresolved.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -407,7 +406,7 @@ describe('recent actions of others', () => {
   });
   const actor = { user: { name: 'root', sudoUser: 'bob' }, writer: { host: 'jump1', pid: 1 } };
   const recent = (...entries: AuditEntry[]): readonly string[] =>
-    recentActs(entries, 'test', plan, actor, SENT + 180_000).map(({ words }) => words);
+    recentActs(entries, 'test', [plan], actor, SENT + 180_000);
 
   it('include those on the same unit and on its node', () => {
     expect(recent(entryOf({ end: end('succeeded', 'recovered in 6 s') }))).toEqual([
@@ -443,12 +442,12 @@ describe('recent actions of others', () => {
       entryOf({ node: 'node03' }),
       entryOf({ atMs: SENT + 60_000 }),
     ];
-    expect(recentActsOfAll(acts, 'test', [...steps, plan], actor, SENT + 180_000)).toEqual([
+    expect(recentActs(acts, 'test', [...steps, plan], actor, SENT + 180_000)).toEqual([
       'alice restarted fiberlb@node02 2 m ago: no outcome yet',
       'alice restarted fiberlb@node01 3 m ago: no outcome yet',
     ]);
     const onNode = { atMs: SENT + 30_000, words: 'carol stopped fiberlb@node01' };
-    expect(recentActsOfAll(acts, 'test', steps, actor, SENT + 180_000, [onNode])).toEqual([
+    expect(recentActs(acts, 'test', steps, actor, SENT + 180_000, [onNode])).toEqual([
       'alice restarted fiberlb@node02 2 m ago: no outcome yet',
       'carol stopped fiberlb@node01',
     ]);

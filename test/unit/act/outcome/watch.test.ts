@@ -1,7 +1,7 @@
 /** Tests the recovery watch while the wall clock is changed. The polls advance a fake clock, so no time passes. */
 import { afterEach, expect, it } from 'vitest';
+import { type WatchEnd, watchRecovery } from '../../../../src/act/outcome/await-facts.ts';
 import { type RecoveryStatus, recoveryStatusOf } from '../../../../src/act/outcome/recovery-status.ts';
-import { type WatchEnd, watchRecovery } from '../../../../src/act/outcome/watch.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 import { healthyWorld, inventoryOf, type World } from '../world.ts';
 
@@ -20,7 +20,7 @@ const watching = () => {
   cleanups.push(() => abort.abort());
   const greens: boolean[] = [];
   let nudges = 0;
-  let ended: WatchEnd<RecoveryStatus> | undefined;
+  let ended: WatchEnd<RecoveryStatus> | 'cancelled' | undefined;
   const watched = { instance: 'fiberlb@node01', node: 'node01', unit: 'fiberlb.service' } as const;
   const end = watchRecovery({
     status: (sinceMs) => recoveryStatusOf(world.facts(), world.cluster(), { ...watched, sinceMs }),
@@ -70,9 +70,7 @@ it('counts polls after the clock was set back, and measures durations by the mon
   poll();
   for (let index = 0; index < 4; index += 1) poll();
   expect(greens.at(-1)).toBe(true);
-  const result = await end;
-  expect(result.kind).toBe('recovered');
-  if (result.kind === 'recovered') expect(result.healthyAtMs - 5000).toBeLessThanOrEqual(4000);
+  expect(await end).toEqual({ kind: 'recovered', healthyAtMs: expect.toSatisfy((ms) => ms - 5000 <= 4000) });
 });
 
 it('starts over when the clock is set back: earlier polls do not confirm the recovery', async () => {
@@ -85,7 +83,7 @@ it('starts over when the clock is set back: earlier polls do not confirm the rec
   expect(await hasEnded()).toBe(false);
   poll();
   poll();
-  expect((await end).kind).toBe('recovered');
+  expect(await end).toMatchObject({ kind: 'recovered' });
 });
 
 it('requests the confirming poll instead of waiting for the next regular one', async () => {
@@ -96,5 +94,5 @@ it('requests the confirming poll instead of waiting for the next regular one', a
   pass(STABLE_MS);
   await waitFor(() => expect(nudges()).toBeGreaterThan(before));
   poll();
-  expect((await end).kind).toBe('recovered');
+  expect(await end).toMatchObject({ kind: 'recovered' });
 });

@@ -1,7 +1,7 @@
 /** Plans actions on the last working instance of a service, and on units that systemd would refuse. */
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import { riskSentence } from '../../../../src/act/plan/risk-text.ts';
+import { riskWords } from '../../../../src/act/plan/risk.ts';
 import { planOperation } from '../../../../src/act/rollout/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -45,7 +45,10 @@ const starting = { active: 'activating', sub: 'start' };
 describe('the last working instance', () => {
   it.each(['stop', 'restart'] as const)('needs its name for a %s, although no impact is written', (verb) => {
     const { typed, risk } = plan(verb, 'own', cluster({}));
-    expect([typed, risk && riskSentence(risk)]).toEqual(['own', 'This stops the last instance of own.']);
+    expect([typed, risk && riskWords(risk).sentence]).toEqual([
+      'own',
+      'This stops the last instance of own.',
+    ]);
     expect(plan(verb, 'own', cluster({}, { own: failed }))).toMatchObject({ typed: 'own' });
     expect(plan(verb, 'own', cluster({}, {}))).not.toHaveProperty('typed');
   });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { recentSudoActs, type SentAct } from '../../../../src/act/audit/recent-sudo.ts';
+import { recentSudoActs, type SentAct } from '../../../../src/act/audit/recent.ts';
 import {
   namesUnit,
   parseSudoActs,

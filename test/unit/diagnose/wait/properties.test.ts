@@ -2,13 +2,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
-import { changesSince, type Reported } from '../../../../src/diagnose/wait/changes.ts';
+import { changesSince } from '../../../../src/diagnose/wait/changes.ts';
 import type { WaitMemory } from '../../../../src/diagnose/wait/final.ts';
 import { holderOf } from '../../../../src/diagnose/wait/holder.ts';
 import type { WaitGoal, WaitInput } from '../../../../src/diagnose/wait/model.ts';
 import { waitState } from '../../../../src/diagnose/wait/state.ts';
 import { cases } from '../../../helpers/cases.ts';
-import { histories, reported as toldWorlds } from '../arbitrary.ts';
+import { type History, histories, reported as toldWorlds } from '../arbitrary.ts';
 import { judged, type World } from '../world.ts';
 
 const goalsOf = ({ topology, inventory }: World): WaitGoal[] => {
@@ -26,13 +26,24 @@ const goalsOf = ({ topology, inventory }: World): WaitGoal[] => {
   ];
 };
 
+/** A failure is final only if a later snapshot shows it again, which random snapshots never do. */
+const withLastRepeated = ({ world, batches }: History): History => {
+  const again = (batches.at(-1) ?? []).flatMap((one) =>
+    one.kind === 'units' ? [{ ...one, snapshot: { ...one.snapshot, atMs: one.snapshot.atMs + 2000 } }] : [],
+  );
+  return { world, batches: [...batches, again] };
+};
+
 /** Evaluates every goal on each state of every generated history and passes the result to `look`. */
 const forEachStep = (
   look: (world: WaitInput, goal: WaitGoal, step: ReturnType<typeof waitState>, index: number) => void,
 ): void => {
   fc.assert(
     fc.property(histories, (history) => {
-      const moments = toldWorlds(history, judged).map((world) => ({ ...world, cluster: judged(world) }));
+      const moments = toldWorlds(withLastRepeated(history), judged).map((world) => ({
+        ...world,
+        cluster: judged(world),
+      }));
       for (const goal of goalsOf(history.world)) {
         let memory: WaitMemory = new Map();
         for (const [index, world] of moments.entries()) {
@@ -72,8 +83,10 @@ describe('a wait goal', () => {
   });
 
   test('fails only for a unit that the newest snapshot shows as down, without a job or a next try', () => {
+    let failed = 0;
     forEachStep((world, _, { outcome }, index) => {
       if (outcome.kind !== 'failed') return;
+      failed += 1;
       expect(index).toBeGreaterThan(0);
       const { node, unit: name } = outcome.failure;
       const unit = world.facts.units.get(node)?.units.find((one) => one.unit === name);
@@ -81,17 +94,19 @@ describe('a wait goal', () => {
       expect(unit?.job ?? 0).toBe(0);
       expect(unit?.sub).not.toContain('auto-restart');
     });
+    expect(failed).toBeGreaterThan(0);
   });
 
   test('names what holds it up, and reports each change once', () => {
-    let reported: Reported = new Map();
+    let named = 0;
     forEachStep((world, goal, { items, outcome }) => {
-      const first = changesSince(reported, items);
+      const first = changesSince(new Map(), items);
       expect(changesSince(first.reported, items).changes).toEqual([]);
-      reported = new Map();
       if (outcome.kind === 'holds') return;
       const holder = holderOf(world, goal, outcome.missing);
-      if (holder !== undefined) expect(holder.name).not.toBe('');
+      expect(holder?.name).not.toBe('');
+      if (holder !== undefined) named += 1;
     });
+    expect(named).toBeGreaterThan(0);
   });
 });

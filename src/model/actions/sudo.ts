@@ -1,4 +1,4 @@
-/** Says where a node keeps its sudo rules, and what a rule must contain there. Pure. */
+/** Recognises refusals of sudo, and says which rule would allow the command and where the node keeps its rules. */
 
 /** Where nearly every distribution has it. */
 const USUAL = '/usr/bin/systemctl';
@@ -18,3 +18,15 @@ export const ruleFor = (args: readonly string[], path = USUAL): string => {
     ? `allow it in security.sudo.extraRules: "${command}" with NOPASSWD`
     : `allow it in sudoers: NOPASSWD: ${command}`;
 };
+
+/** These lines are no refusal: sudo is set up wrongly, or it warns and works. */
+const TROUBLE = /unable to|error|not found|owned by|writable|setuid|new privileges/iu;
+const OF_ONE = /I'm sorry|not allowed to (?:execute|run)/iu;
+const OF_ALL = /not in the sudoers|may not run sudo/iu;
+
+/** sudo and sudo-rs refuse in many words and languages: "sudo: a password is required", "sudo : il est nécessaire de saisir un mot de passe". */
+export const isSudoRefusal = (line: string): boolean =>
+  OF_ONE.test(line) || OF_ALL.test(line) || (/^sudo ?: /u.test(line) && !TROUBLE.test(line));
+
+/** The refusal concerns every command, and not only the one that was tried. */
+export const refusesAll = (line: string): boolean => isSudoRefusal(line) && !OF_ONE.test(line);
