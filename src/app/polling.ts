@@ -4,20 +4,20 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/types.ts';
-import { type Reading, readAnswer } from '../diagnose/health/answer.ts';
+import { type Reading, readAnswer } from '../diagnose/facts/answer.ts';
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
 import { isUnreachable } from '../diagnose/health/reachability.ts';
-import { share } from '../diagnose/health/share.ts';
-import { isStartDone, skippedBy } from '../diagnose/health/skipped-start.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { ClusterState } from '../model/cluster.ts';
 import { type CheckTarget, type ClusterNode, instanceId, type NodeName } from '../model/inventory.ts';
 import type { NodeUnits, Observation, ProbeResult } from '../model/observation.ts';
+import { share } from '../model/share.ts';
 import { scheduleOf } from '../model/topology/check-schedule.ts';
 import { dataFolders, expectedTargets, serviceByUnit, watchedUnits } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { isPattern, unitsThere } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
+import { isStartDone, skippedBy } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { PollTask } from '../observe/poll/poller.ts';
 import type { Links } from '../observe/ssh/control.ts';

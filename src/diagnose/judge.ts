@@ -5,12 +5,14 @@ import type {
   ClusterFacts,
   ClusterState,
   InstanceState,
+  JudgedCluster,
   LevelState,
   NodeState,
   ServiceState,
   Verdict,
 } from '../model/cluster.ts';
 import type { InstanceId } from '../model/inventory.ts';
+import { share, shareMap } from '../model/share.ts';
 import { placesOf } from '../model/topology/placements.ts';
 import type { Service, ServiceName, Topology } from '../model/topology.ts';
 import { findContradictions } from './causes/contradictions.ts';
@@ -24,7 +26,6 @@ import { contextJudge } from './health/node-contexts.ts';
 import { judgeNode } from './health/node-verdict.ts';
 import { countVerdicts, judgeCluster, worst } from './health/rollup.ts';
 import { judgeUnits } from './health/several-units.ts';
-import { share, shareMap } from './health/share.ts';
 import { withSplit } from './health/split.ts';
 import { cacheFor, listed } from './health/verdict-cache.ts';
 import { judgeCapabilities } from './impact/capabilities.ts';
@@ -143,7 +144,11 @@ export const judge = (input: JudgeInput): ClusterState => {
     judgeCapabilities(topology, { services: judgedServices, instances: shown.byId, nodes }),
   );
   const newestMs = newestFact(facts);
-  const judged = {
+  const judged: JudgedCluster = {
+    topology,
+    inventory,
+    facts,
+    options,
     atMs: nowMs,
     verdict,
     levels: share(previous?.levels, judgeLevels(topology, services)),

@@ -2,7 +2,7 @@
 
 import type { CauseId, Contradiction, RootCause } from './cause.ts';
 import type { HostFault, HostReadings } from './host.ts';
-import type { CheckId, CheckTarget, InstanceId, NodeName } from './inventory.ts';
+import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './inventory.ts';
 import type {
   FeedName,
   FeedState,
@@ -20,7 +20,7 @@ import type {
 } from './observation.ts';
 import type { OwnLag } from './own-load.ts';
 import type { Power, Reason } from './reason.ts';
-import type { CapabilityId, ServiceName, Severity, UnitName } from './topology.ts';
+import type { CapabilityId, ServiceName, Severity, Topology, UnitName } from './topology.ts';
 
 export type Verdict = 'ok' | 'degraded' | 'starting' | 'late' | 'down' | 'blocked' | 'unknown';
 
@@ -368,25 +368,41 @@ export type Headline = {
   readonly causes?: readonly CauseParts[];
 };
 
-export type ClusterState = {
+/** What a cluster is judged from: how it should be, and what was seen of it. */
+export type ObservedCluster = {
+  readonly topology: Topology;
+  readonly inventory: Inventory;
+  readonly facts: ClusterFacts;
+  readonly options: JudgeOptions;
+};
+
+/** A cluster with its verdicts, before their causes are known. */
+export type JudgedCluster = ObservedCluster & {
+  /** When it was judged. */
   readonly atMs: number;
   /** Of the services and nodes. Warnings leave it `ok`: they page nobody, hold up no wait and begin no incident. */
   readonly verdict: Verdict;
-  readonly headline: Headline;
   readonly levels: readonly LevelState[];
   readonly services: ReadonlyMap<ServiceName, ServiceState>;
   readonly instances: ReadonlyMap<InstanceId, InstanceState>;
   readonly nodes: ReadonlyMap<NodeName, NodeState>;
   readonly capabilities: readonly CapabilityState[];
-  /** Grouped as a person would count them; every failing instance belongs to one. */
-  readonly causes: readonly RootCause[];
-  readonly contradictions: readonly Contradiction[];
   readonly counts: Readonly<Record<Verdict, number>>;
   /** Age of the newest observation, ms; undefined before the first. */
   readonly dataAgeMs?: number;
   /** At least one check runs without TLS verification. */
   readonly insecure: boolean;
 };
+
+/** All that is known of a cluster at one moment, as `judge` returns it. `lookup.ts` answers questions about it. */
+export type Cluster = JudgedCluster & {
+  readonly headline: Headline;
+  /** Grouped as a person would count them; every failing instance belongs to one. */
+  readonly causes: readonly RootCause[];
+  readonly contradictions: readonly Contradiction[];
+};
+
+export type ClusterState = Cluster;
 
 /** One line of the events view. */
 export type ClusterEvent = {

@@ -1,6 +1,6 @@
 /** Applies a new configuration to the state, and keeps the facts of everything that remains. */
 import { carriedFacts } from '../diagnose/facts/fold-facts.ts';
-import { share } from '../diagnose/health/share.ts';
+import { share } from '../model/share.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import { evaluate } from './evaluate.ts';
 import type { AppEvent } from './events.ts';

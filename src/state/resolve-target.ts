@@ -1,6 +1,5 @@
 /** Determines the target of an action: what the selected row names, or the only sensible choice below it. */
 
-import { isFailing } from '../diagnose/health/unit-verdict.ts';
 import { deadUnits } from '../diagnose/health/units-to-start.ts';
 import { LONE_LEADER, loneLeader } from '../diagnose/next-steps/alternatives.ts';
 import type { TreeRow } from '../diagnose/tree/rows.ts';
@@ -13,6 +12,7 @@ import { refOf } from '../model/resource-ref.ts';
 import { sentenceList } from '../model/text/durations.ts';
 import { serviceByUnit, stepByName } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
+import { isFailing } from '../model/unit.ts';
 import { LISTED_MAX, type ResolvedTarget } from './offer-kinds.ts';
 import { instanceOfSubject, selectedSubject, treeRowsOf } from './rows.ts';
 import { type AppState, type ResourceId, shown, topFrame } from './state.ts';

@@ -1,7 +1,6 @@
 /** Finds the target of a verb that fits one state of a unit, such as start, from the units below the selected row. */
 
 import { isOffered } from '../act/plan/eligibility.ts';
-import { isFailing } from '../diagnose/health/unit-verdict.ts';
 import type { ActionTarget } from '../model/action.ts';
 import { type Verb, type VerbSpec, verbs } from '../model/actions/verbs.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -11,6 +10,7 @@ import { serviceByName, stepByName, watchedUnits } from '../model/topology/graph
 import { unitNames, unitSet, unitsThere } from '../model/topology/service-units.ts';
 import { isUserUnit } from '../model/topology/user-units.ts';
 import type { UnitName } from '../model/topology.ts';
+import { isFailing } from '../model/unit.ts';
 import { LISTED_MAX, type ResolvedTarget } from './offer-kinds.ts';
 import { selectedSubject } from './rows.ts';
 import { type AppState, shown } from './state.ts';

@@ -1,6 +1,6 @@
 /** Decides which views have a tab. The keys of the others still work, and their views say why they are empty. */
 
-import { isBootOver } from '../diagnose/health/inactive-reason.ts';
+import { isBootOver } from '../model/unit.ts';
 import { MAIN_VIEWS, type MainView } from './main-views.ts';
 import { type AppState, type Shown, shown } from './state.ts';
 

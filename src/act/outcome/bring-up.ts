@@ -4,8 +4,6 @@
  */
 
 import { missingUnit } from '../../diagnose/causes/obstacle.ts';
-import { isStartDone } from '../../diagnose/health/skipped-start.ts';
-import { isBetweenTries } from '../../diagnose/health/unit-verdict.ts';
 import { whySkipped } from '../../diagnose/next-steps/skipped-text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';
@@ -16,6 +14,7 @@ import type { NodeUnits } from '../../model/observation.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
+import { isBetweenTries, isStartDone } from '../../model/unit.ts';
 import { type RecoveryStatus, recoveryStatusOf } from './recovery-status.ts';
 import { isNewRun, runStatus } from './unit-run.ts';
 

@@ -1,7 +1,7 @@
 /** Describes the result of a command, with what the operator can do about it. Pure. */
 
 import { stillSplit } from '../../diagnose/health/split.ts';
-import { isBetweenTries, nextTryMs } from '../../diagnose/health/unit-verdict.ts';
+import { nextTryMs } from '../../diagnose/health/unit-verdict.ts';
 import { whySkipped } from '../../diagnose/next-steps/skipped-text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Plan, Verb } from '../../model/action.ts';
@@ -13,6 +13,7 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
+import { isBetweenTries } from '../../model/unit.ts';
 
 type FailedCommand = {
   readonly plan: Plan;

@@ -1,11 +1,12 @@
 /** Tracks what was started or restarted, an instance or several units of a node, until it is healthy and stays so. */
-import { isIdle } from '../../diagnose/health/inactive-reason.ts';
+
 import { instanceId } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { isIdle } from '../../model/unit.ts';
 import { type RunnerOptions, watchMs } from '../run/runner-options.ts';
 import { watchRecovery } from './await-facts.ts';
 import { bringUpStatus, broughtBackText, type GroupText, notBackText } from './bring-up.ts';

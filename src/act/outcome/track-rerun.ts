@@ -1,6 +1,5 @@
 /** Tracks a unit whose job was handed to systemd: waits for its new run and then for the result. */
-import { hasJob, isRecurring } from '../../diagnose/health/inactive-reason.ts';
-import { skippedBy } from '../../diagnose/health/skipped-start.ts';
+
 import { deadUnits } from '../../diagnose/health/units-to-start.ts';
 import { hearsLog, lastMessages, type Runs } from '../../diagnose/logs/run-log.ts';
 import type { Plan } from '../../model/action.ts';
@@ -12,6 +11,7 @@ import { formatElapsed, sentenceList } from '../../model/text/durations.ts';
 import { requiredBy, stepByName } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
+import { hasJob, isRecurring, skippedBy } from '../../model/unit.ts';
 import { commandMs, type RunnerOptions } from '../run/runner-options.ts';
 import { awaitFacts } from './await-facts.ts';
 import { doneText, noRunText, runFailedText } from './outcome-text.ts';

@@ -1,11 +1,10 @@
 /** Tracks the verbs that start nothing: a stop, a reset and a cancel end when systemd shows the state that they ask for. */
 
-import { isDownForGood, isOnCall } from '../../diagnose/health/inactive-reason.ts';
-import { isFailing } from '../../diagnose/health/unit-verdict.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import { pendingText, unitLabel } from '../../model/actions/action-name.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { formatElapsed, sentenceList } from '../../model/text/durations.ts';
+import { isDownForGood, isFailing, isOnCall } from '../../model/unit.ts';
 import { commandMs, type RunnerOptions, watchMs } from '../run/runner-options.ts';
 import { awaitFacts } from './await-facts.ts';
 import { unitsSummary } from './bring-up.ts';

@@ -3,13 +3,11 @@
  * Pure.
  */
 
-import { hasJob, isUp } from '../../diagnose/health/inactive-reason.ts';
-import { isStartDone } from '../../diagnose/health/skipped-start.ts';
-import { isBetweenTries, isFailing } from '../../diagnose/health/unit-verdict.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { hasJob, isBetweenTries, isFailing, isStartDone, isUp } from '../../model/unit.ts';
 
 export type TrackedRun = {
   readonly node: NodeName;

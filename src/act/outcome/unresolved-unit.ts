@@ -3,8 +3,6 @@
  * with what other actions did. Pure.
  */
 
-import { hasJob, isIdle } from '../../diagnose/health/inactive-reason.ts';
-import { isFailing } from '../../diagnose/health/unit-verdict.ts';
 import { whySkipped } from '../../diagnose/next-steps/skipped-text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -13,6 +11,7 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
+import { hasJob, isFailing, isIdle } from '../../model/unit.ts';
 import type { AuditEntry } from '../audit/model.ts';
 import { runEnd } from './unit-run.ts';
 

@@ -3,19 +3,11 @@
  * them. Pure.
  */
 
-import {
-  hasJob,
-  inService,
-  isDownForGood,
-  isForgotten,
-  isOnCall,
-} from '../../diagnose/health/inactive-reason.ts';
-import { loadFault } from '../../diagnose/health/unit-file-notes.ts';
-import { isFailing } from '../../diagnose/health/unit-verdict.ts';
 import { deadUnits } from '../../diagnose/health/units-to-start.ts';
 import type { ActionRequest, LeftDown, PendingJob, Plan, Verb } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
+import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts, UnmetConditions } from '../../model/observation.ts';
 import {
   requiredBy,
@@ -27,6 +19,7 @@ import {
 import { isPattern, unitNames, unitsThere } from '../../model/topology/service-units.ts';
 import { isUserUnit } from '../../model/topology/user-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
+import { hasJob, inService, isDownForGood, isFailing, isForgotten, isOnCall } from '../../model/unit.ts';
 import { isOffered } from './eligibility.ts';
 
 export type ReachInput = ActionRequest & {

@@ -1,13 +1,5 @@
 /** Decides whether a verb may act on a unit or a node in its present state. Pure. */
-import {
-  hasJob,
-  isDownForGood,
-  isIdle,
-  isOnCall,
-  isRecurring,
-  isUp,
-} from '../../diagnose/health/inactive-reason.ts';
-import { isBetweenTries, isFailing } from '../../diagnose/health/unit-verdict.ts';
+
 import { nothingToStart } from '../../diagnose/health/units-to-start.ts';
 import type { ActionRequest, LeftDown } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -15,6 +7,16 @@ import { type Verb, verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
+import {
+  hasJob,
+  isBetweenTries,
+  isDownForGood,
+  isFailing,
+  isIdle,
+  isOnCall,
+  isRecurring,
+  isUp,
+} from '../../model/unit.ts';
 
 /** True for a unit that a key offers, and that an action on its whole node includes. Without data it counts as up. */
 export const isOffered = (verb: Verb, unit: UnitFacts | undefined): boolean => {

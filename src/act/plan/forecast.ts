@@ -1,11 +1,8 @@
 /** Forecasts what a cluster still has while some units of one node are down: votes, and what users lose. Pure. */
 
 import { forUsers, ownWords, usersLine } from '../../diagnose/headline/user-impact.ts';
-import { freshPoll } from '../../diagnose/health/inactive-reason.ts';
-import { membersIn } from '../../diagnose/health/members.ts';
 import { isRefusing } from '../../diagnose/health/refusing.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
-import { isVoter } from '../../diagnose/health/votes.ts';
 import { isWorse, judgeEffects } from '../../diagnose/impact/capabilities.ts';
 import { isOut, type UnitsOut, whileOut } from '../../diagnose/what-if/consequences.ts';
 import type { CapabilityChange, Consequences, WhatIfInput } from '../../diagnose/what-if/model.ts';
@@ -14,11 +11,14 @@ import type { Job, Plan, QuorumForecast, Risk } from '../../model/action.ts';
 import { type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import type { CapabilityState, ClusterState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
+import { membersOf } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { isSameService, topologyAt } from '../../model/topology/same-unit.ts';
 import { hasSeveral, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName, Topology, UnitName } from '../../model/topology.ts';
+import { freshPoll } from '../../model/unit.ts';
+import { isVoter } from '../../model/votes.ts';
 import { bothRisks } from './risk.ts';
 import { countedMembers, doubtAbout, holdsVote, remainingMembers } from './vote-forecast.ts';
 
@@ -152,7 +152,7 @@ const isTaken = ({ before, during }: CapabilityChange): boolean =>
   during === 'lost' && (before === 'works' || before === 'at-risk' || before === 'degraded');
 
 const isSeenWorking = ({ instances }: ClusterState, service: ServiceName): boolean =>
-  membersIn(instances, service).some(
+  membersOf({ instances }, service).some(
     (instance) => instance.verdict === 'ok' || (instance.verdict === 'degraded' && !isRefusing(instance)),
   );
 

@@ -4,18 +4,18 @@
  */
 
 import { isConnected, isMute } from '../../diagnose/health/first-poll.ts';
-import { loadFault } from '../../diagnose/health/unit-file-notes.ts';
-import { isFailing } from '../../diagnose/health/unit-verdict.ts';
 import type { ActionTarget } from '../../model/action.ts';
 import { actionName, pendingText, targetPhrase } from '../../model/actions/action-name.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
+import { loadFault } from '../../model/load-faults.ts';
 import type { LinkState, SshFailure } from '../../model/observation.ts';
 import type { LoadFaultKind } from '../../model/reason.ts';
 import { serviceByName, serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import { isPattern } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
+import { isFailing } from '../../model/unit.ts';
 import type { GuardInput } from './guard-input.ts';
 import { isCalm } from './turn.ts';
 import { verbRefusals } from './verb-guard.ts';

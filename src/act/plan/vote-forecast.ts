@@ -1,24 +1,24 @@
 /** Counts the votes that an action can rely on, and says where they or the size of the group are not known. Pure. */
 
-import { membersIn } from '../../diagnose/health/members.ts';
 import { votesNeeded, withRoles } from '../../diagnose/health/quorum.ts';
-import { isLed, isVoter, isVoting } from '../../diagnose/health/votes.ts';
 import type { WhatIfInput } from '../../diagnose/what-if/model.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { ClusterState, InstanceState, QuorumState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { CheckSpec, Service } from '../../model/topology.ts';
+import { isLed, isVoter, isVoting } from '../../model/votes.ts';
 
-const membersOf = ({ instances }: ClusterState, service: Service): readonly InstanceState[] =>
-  withRoles(service, membersIn(instances, service.name));
+const membersWithRoles = (cluster: ClusterState, service: Service): readonly InstanceState[] =>
+  withRoles(service, membersOf(cluster, service.name));
 
 /**
  * The members whose votes count: those that are seen to lead or follow. Only while nobody does, those that wait for an
  * election count instead.
  */
 export const countedMembers = (cluster: ClusterState, service: Service): readonly InstanceState[] => {
-  const members = membersOf(cluster, service);
+  const members = membersWithRoles(cluster, service);
   return members.filter(members.some(isLed) ? isLed : isVoting);
 };
 
@@ -29,7 +29,7 @@ export const remainingMembers = (
   service: Service,
 ): readonly InstanceState[] => {
   const answering = new Set(
-    membersOf(during, service)
+    membersWithRoles(during, service)
       .filter(isVoting)
       .map(({ node }) => node),
   );
@@ -38,7 +38,7 @@ export const remainingMembers = (
 
 /** Whether the group has the vote of this node's member now; undefined without data. */
 export const holdsVote = (cluster: ClusterState, service: Service, node: NodeName): boolean | undefined => {
-  const members = membersOf(cluster, service);
+  const members = membersWithRoles(cluster, service);
   const own = members.find((member) => member.node === node);
   const quorum = cluster.services.get(service.name)?.quorum;
   if (own === undefined || quorum === undefined) return undefined;
@@ -98,7 +98,7 @@ export const doubtAbout = (
   const unwell = remaining.filter((member) => followsInName(service, member)).map(({ node }) => node);
   const sure = remaining.length - unwell.length;
   if (unwell.length > 0 && sure < needed) return `${named(unwell)} may not vote while unhealthy`;
-  const all = membersIn(input.cluster.instances, service.name);
+  const all = membersOf(input.cluster, service.name);
   if (!needsMajority || all.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
   if (all.filter(({ raft }) => raft === 'follower').length === members.length)
     return 'its leader is not watched, so its size is not known';

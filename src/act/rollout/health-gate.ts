@@ -2,9 +2,7 @@
 
 import { stepId } from '../../diagnose/causes/judgement.ts';
 import { causeText } from '../../diagnose/causes/words.ts';
-import { isAnswer, readAnswer } from '../../diagnose/health/answer.ts';
-import { membersIn } from '../../diagnose/health/members.ts';
-import { votesAmong } from '../../diagnose/health/votes.ts';
+import { isAnswer, readAnswer } from '../../diagnose/facts/answer.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { ActionTarget } from '../../model/action.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
@@ -16,8 +14,10 @@ import type {
   QuorumState,
 } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import { votesAmong } from '../../model/votes.ts';
 
 /**
  * The state to compare with: who had a vote, which instances were healthy, and what was a cause or a symptom of one.
@@ -43,7 +43,7 @@ const troubleOf = (cluster: ClusterState): readonly string[] => [
 ];
 
 const votersOf = ({ instances }: ClusterState, { service, needed }: QuorumState): ReadonlySet<NodeName> =>
-  new Set(votesAmong(membersIn(instances, service), needed).map(({ node }) => node));
+  new Set(votesAmong(membersOf({ instances }, service), needed).map(({ node }) => node));
 
 /**
  * Records the present state. Keeps what was better in `before` and counts the votes of `mended` targets: the next batch

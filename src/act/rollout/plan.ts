@@ -2,14 +2,13 @@
  * Plans one verb over several targets before the operator is asked: the order, the cost, and why it may not run. Pure.
  */
 
-import { isDownForGood } from '../../diagnose/health/inactive-reason.ts';
-import { isFailing } from '../../diagnose/health/unit-verdict.ts';
 import type { ActionTarget, Job, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { ClusterState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import type { Operation, OperationPlan, OperationRequest, PlannedStep } from '../../model/rollout.ts';
+import { isDownForGood, isFailing } from '../../model/unit.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
 import { operationName } from '../plan/rollout-text.ts';
 import { afterMending, highestRisk, together, worstOf } from './forecast.ts';

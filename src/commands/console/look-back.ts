@@ -6,11 +6,11 @@
 import { operationName, operationText } from '../../act/plan/rollout-text.ts';
 import type { App } from '../../app/app.ts';
 import type { Journals } from '../../app/journals.ts';
-import { share } from '../../diagnose/health/share.ts';
 import { beginningIn, beginningText } from '../../history/journals/beginning.ts';
 import type { Endings } from '../../history/recording/spans.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { actionName } from '../../model/actions/action-name.ts';
+import { share } from '../../model/share.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import type { Destination } from '../../state/events.ts';
 import { endedEntries } from '../../state/jobs.ts';

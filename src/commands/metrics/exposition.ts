@@ -3,8 +3,7 @@
  * sets, never from a node.
  */
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
-import { disksOf } from '../../diagnose/facts/host-samples.ts';
-import { isFresh } from '../../diagnose/health/host-faults.ts';
+import { disksOf, isFresh } from '../../diagnose/facts/host-samples.ts';
 import type {
   ClusterFacts,
   ClusterState,

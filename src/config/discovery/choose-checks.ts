@@ -1,11 +1,11 @@
 /** Finds out how the health of a service can be asked, by asking. */
 import type { z } from 'zod';
-import { readAnswer } from '../../diagnose/health/answer.ts';
-import { raftRole } from '../../diagnose/health/votes.ts';
+import { readAnswer } from '../../diagnose/facts/answer.ts';
 import { isHttp, valuesOf } from '../../model/checks/kinds.ts';
 import type { CheckTarget, ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import { raftRole } from '../../model/votes.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import type { KnownSoftware } from '../topology/known/known-software.ts';
 import { checkSchema } from '../topology/schema.ts';

@@ -2,7 +2,7 @@
  * Lists names and words that tell nothing about a cluster, because many have them: those of the built-in topology, of
  * known software, of systemd, and of Linux itself.
  */
-import { ROLE_WORDS } from '../../diagnose/health/votes.ts';
+import { ROLE_WORDS } from '../../model/votes.ts';
 import { builtinTopology } from './builtin.ts';
 import { KNOWN } from './known/index.ts';
 

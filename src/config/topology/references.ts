@@ -1,6 +1,5 @@
 /** Checks what a schema cannot express in a topology: unknown references, duplicates, cycles and missing levels. */
 
-import { ROLE_WORDS } from '../../diagnose/health/votes.ts';
 import type { BodyField } from '../../model/checks/http.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import {
@@ -13,6 +12,7 @@ import {
 } from '../../model/topology/service-units.ts';
 import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
 import type { CheckSpec, Service, Step, Topology, UnitName } from '../../model/topology.ts';
+import { ROLE_WORDS } from '../../model/votes.ts';
 import { nearestName, suggestName } from './names.ts';
 import type { Path, Report } from './source.ts';
 

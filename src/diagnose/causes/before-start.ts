@@ -7,8 +7,8 @@ import type { Changed } from '../../model/cause.ts';
 import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
+import { isUp } from '../../model/unit.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
-import { isUp } from '../health/inactive-reason.ts';
 import type { Fault } from './kind.ts';
 
 /** How well our clock and that of a node can be compared, ms. */

@@ -3,6 +3,7 @@
 import type { RootCause } from '../../model/cause.ts';
 import type { InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type InstanceId, type Inventory, instanceId } from '../../model/inventory.ts';
+import { stepOn } from '../../model/lookup.ts';
 import type { Reason, TlsFailure } from '../../model/reason.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { formatLatency, plural } from '../../model/text/durations.ts';
@@ -12,7 +13,7 @@ import { isSettled } from '../headline/user-impact.ts';
 import { reasonText, shortText } from '../reasons/text.ts';
 import { type HeadlineCandidate, RANK } from './headline-candidate.ts';
 import { inForce, membersGoOn, quorumHolds, stillHealthyText } from './in-force.ts';
-import { isUnreachable, type Judged, type Subject, stepOn, unique, withoutSuffix } from './judgement.ts';
+import { isUnreachable, type Judged, type Subject, unique, withoutSuffix } from './judgement.ts';
 import { tlsFailureOf } from './kind.ts';
 import { isEverywhere } from './network-path.ts';
 import { leftBehind } from './not-restarted.ts';

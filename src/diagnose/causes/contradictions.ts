@@ -3,15 +3,16 @@
 import type { Contradiction } from '../../model/cause.ts';
 import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import { type Inventory, instanceId, type NodeName } from '../../model/inventory.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { dependenciesOf } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
+import { isFailing, isUp } from '../../model/unit.ts';
 import { nodeTimeAt } from '../facts/node-clock.ts';
-import { isUp } from '../health/inactive-reason.ts';
-import { isFailing, contradiction as unitContradiction } from '../health/unit-verdict.ts';
+import { contradiction as unitContradiction } from '../health/unit-verdict.ts';
 import { reasonText } from '../reasons/text.ts';
 import { identityContradictions, mayBeAnother } from './identity.ts';
-import { isOverdue, type Judged, membersOf } from './judgement.ts';
+import { isOverdue, type Judged } from './judgement.ts';
 
 export type ContradictionInput = {
   readonly topology: Topology;

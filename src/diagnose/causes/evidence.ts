@@ -3,11 +3,12 @@
 import type { CauseId, Evidence, RootCause } from '../../model/cause.ts';
 import type { ClusterFacts, ClusterState, InstanceState } from '../../model/cluster.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
+import { stepOn } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { isIdle } from '../health/inactive-reason.ts';
+import { isIdle } from '../../model/unit.ts';
 import { reasonText } from '../reasons/text.ts';
-import { stepId, stepOn, unitOfInstance, withoutSuffix } from './judgement.ts';
+import { stepId, unitOfInstance, withoutSuffix } from './judgement.ts';
 import { pathEvidence } from './network-path.ts';
 import { type CauseTracer, rootKey, type TracedCause, tracerOf } from './trace-cause.ts';
 import { causeText } from './words.ts';

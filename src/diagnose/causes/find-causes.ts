@@ -5,6 +5,7 @@
 
 import type { CauseId, RootCause } from '../../model/cause.ts';
 import type { InstanceId } from '../../model/inventory.ts';
+import { membersOf } from '../../model/lookup.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { isMute } from '../health/first-poll.ts';
@@ -14,7 +15,7 @@ import { knownSign } from '../logs/known-errors.ts';
 import { endFaultOf } from '../reasons/our-side.ts';
 import type { CauseInput } from './draft.ts';
 import { type Folded, groupCauses } from './group-causes.ts';
-import { isSymptomStep, isUnreachable, type Judged, membersOf, unitOfInstance } from './judgement.ts';
+import { isSymptomStep, isUnreachable, type Judged, unitOfInstance } from './judgement.ts';
 import { knownFailure, missingUnit } from './obstacle.ts';
 import { awaitsOthers, type CauseTracer, isFailing, type Root, rootKey, tracerOf } from './trace-cause.ts';
 

@@ -3,13 +3,14 @@
 import type { CauseKind, Changed, RootCause } from '../../model/cause.ts';
 import type { InstanceState, NodeState } from '../../model/cluster.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
+import { membersOf, stepOn } from '../../model/lookup.ts';
 import type { Reason, TlsFailure } from '../../model/reason.ts';
 import { listNodes } from '../../model/text/fit-line.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { recoversAfter } from '../health/recovery.ts';
 import { around, brokeBeforeStart, stoppedBeforeStart } from './before-start.ts';
 import type { CauseInput, Draft } from './draft.ts';
-import { isUnreachable, membersOf, stepId, stepOn, unique, withoutSuffix } from './judgement.ts';
+import { isUnreachable, stepId, unique, withoutSuffix } from './judgement.ts';
 import { alike, type Fault, faultOf } from './kind.ts';
 import { pathDraft } from './network-path.ts';
 import { sharedTag } from './shared.ts';

@@ -1,8 +1,8 @@
 /** Says why users notice nothing of a failure: the quorum holds, other instances work, or the service still answers. */
 
 import type { QuorumState } from '../../model/cluster.ts';
+import { isVoter } from '../../model/votes.ts';
 import { byItself } from '../health/split.ts';
-import { isVoter } from '../health/votes.ts';
 import type { Subject } from './judgement.ts';
 
 export const quorumHolds = ({ votes, expected, needed }: QuorumState): string =>

@@ -2,9 +2,9 @@
 
 import type { ClusterState, InstanceState, ServiceState, StepState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology, UnitName } from '../../model/topology.ts';
-import { membersIn } from '../health/members.ts';
 
 export type Judged = Omit<ClusterState, 'headline' | 'causes' | 'contradictions'>;
 
@@ -19,7 +19,7 @@ export const subjectsOf = (topology: Topology, state: Judged): readonly Subject[
   topology.services.flatMap((service): Subject[] => {
     const found = state.services.get(service.name);
     if (found === undefined || found.instances.length === 0) return [];
-    return [{ service, state: found, instances: membersIn(state.instances, service.name) }];
+    return [{ service, state: found, instances: membersOf(state, service.name) }];
   });
 
 export const isUnreachable = (state: Judged, { node }: InstanceState): boolean =>
@@ -31,17 +31,11 @@ export const isOverdue = (
   { id, node }: Pick<InstanceState, 'id' | 'node'>,
 ): boolean => state?.nodes.get(node)?.overdue?.instances.includes(id) === true;
 
-export const stepOn = (state: Judged, node: NodeName, unit: UnitName): StepState | undefined =>
-  state.nodes.get(node)?.steps.find((step) => step.unit === unit);
-
 /** While the service that a step works on is down, the step cannot succeed: its failure is a symptom. */
 export const isSymptomStep = (state: Judged, node: NodeName, step: StepState): boolean => {
   const verdict = state.instances.get(instanceId(step.service ?? '', node))?.verdict;
   return verdict === 'down' || verdict === 'blocked';
 };
-
-export const membersOf = (state: Judged, service: ServiceName): readonly InstanceState[] =>
-  membersIn(state.instances, service);
 
 export const withoutSuffix = (unit: UnitName): string => unit.replace(/\.(?:service|target)$/u, '');
 

@@ -2,13 +2,11 @@
 
 import type { CauseKind, RootCause } from '../../model/cause.ts';
 import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
+import { loadFault } from '../../model/load-faults.ts';
 import type { ProbeFailureKind } from '../../model/observation.ts';
 import type { Reason, TlsFailure } from '../../model/reason.ts';
+import { isFailing, isIdle, skippedBy } from '../../model/unit.ts';
 import { certificateKey } from '../health/certificate.ts';
-import { isIdle } from '../health/inactive-reason.ts';
-import { skippedBy } from '../health/skipped-start.ts';
-import { loadFault } from '../health/unit-file-notes.ts';
-import { isFailing } from '../health/unit-verdict.ts';
 import { missingUnit } from './obstacle.ts';
 import { steadyReason } from './stable-reason.ts';
 

@@ -6,7 +6,7 @@
 import type { InstanceState, NodeState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
 import type { Service, ServiceName, Topology, UnitName } from '../../model/topology.ts';
-import { isIdle } from '../health/inactive-reason.ts';
+import { isIdle } from '../../model/unit.ts';
 import type { Judged } from './judgement.ts';
 
 export type Left = {

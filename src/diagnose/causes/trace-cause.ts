@@ -5,22 +5,15 @@
 
 import type { InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
+import { membersOf, stepOn } from '../../model/lookup.ts';
 import type { EndFault } from '../../model/reason.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
+import { isLed, isVoter } from '../../model/votes.ts';
 import { isWorking } from '../health/quorum.ts';
 import { type Split, splitIn } from '../health/split.ts';
-import { isLed, isVoter } from '../health/votes.ts';
 import { endFaultOf } from '../reasons/our-side.ts';
-import {
-  isOverdue,
-  isSymptomStep,
-  isUnreachable,
-  type Judged,
-  membersOf,
-  stepOn,
-  unique,
-} from './judgement.ts';
+import { isOverdue, isSymptomStep, isUnreachable, type Judged, unique } from './judgement.ts';
 import { type Left, leftBehind } from './not-restarted.ts';
 
 /** Where a chain ends. `service`: none of its members is at fault, but the group does not work. */

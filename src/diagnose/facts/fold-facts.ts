@@ -12,11 +12,11 @@ import type {
   ProbeResult,
   UnitRelations,
 } from '../../model/observation.ts';
+import { share } from '../../model/share.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isAnswer, readAnswer } from '../health/answer.ts';
-import { withReading } from '../health/host-faults.ts';
-import { share } from '../health/share.ts';
+import { isAnswer, readAnswer } from './answer.ts';
 import { clockSetBack } from './clock-step.ts';
+import { withReading } from './host-samples.ts';
 import { continueFrom, NOTHING_PUSHED, withPushed, withUnit } from './pushed-events.ts';
 
 /** Poll results kept per check, and clock readings kept per node: two minutes at the default interval. */

@@ -1,5 +1,5 @@
-/** Remembers what a host has used in the last hour, in one small sample per minute. Pure. */
-import type { FileSystem, HostFacts, HostSample } from '../../model/host.ts';
+/** Remembers what a host lacks, and what it has used in the last hour, in one small sample per minute. Pure. */
+import type { FileSystem, HostFacts, HostReadings, HostSample, Lack } from '../../model/host.ts';
 
 export const MINUTES_KEPT = 60;
 const MINUTE_MS = 60_000;
@@ -57,4 +57,55 @@ export const withSample = (hour: readonly HostSample[], host: HostFacts): readon
     ...hour.filter(({ minute }) => minute < next.minute && minute > next.minute - MINUTES_KEPT),
     same === undefined ? next : highest(same, next),
   ];
+};
+
+/** A slope is told from readings that are at least this far apart. */
+export const SLOPE_MS = 600_000;
+
+/** Older readings say little of what happens now. */
+const SLOPE_MAX_MS = 3 * SLOPE_MS;
+
+/** Older facts say nothing of what a host lacks now. */
+const FRESH_MS = 300_000;
+
+/** With less, the kernel can hardly keep the programs themselves in memory. */
+const LEAST_MEMORY = 1 / 50;
+
+/** Little memory is normal where nothing waits for it. A service at a limit of its own waits, too, while much is left. */
+const LITTLE_MEMORY = 1 / 10;
+
+const WAITS_PERCENT = 40;
+
+/** Some process waits for a processor nearly all the time. */
+const BUSY_PERCENT = 90;
+
+/** A lack is over when this much less is waited for, or left over. Else it would come and go near its limit. */
+const CLEARLY = 1.5;
+
+/** `by`: how far the limits are exceeded. */
+const LACKS: Readonly<Record<Lack, (host: HostFacts, by: number) => boolean>> = {
+  memory: ({ memoryKib, pressure }, by) => {
+    if (memoryKib === undefined) return false;
+    const left = memoryKib.available / memoryKib.total / by;
+    return left < LEAST_MEMORY || (left < LITTLE_MEMORY && (pressure?.memory ?? 0) * by >= WAITS_PERCENT);
+  },
+  cpu: ({ pressure }, by) => (pressure?.cpu ?? 0) * by >= BUSY_PERCENT,
+};
+
+const lacksOf = (now: HostFacts, before: readonly Lack[] = []): readonly Lack[] =>
+  (['memory', 'cpu'] as const).filter((lack) => LACKS[lack](now, before.includes(lack) ? CLEARLY : 1));
+
+export const isFresh = ({ now }: Pick<HostReadings, 'now'>, nowMs: number): boolean =>
+  nowMs - now.atMs <= FRESH_MS;
+
+/** The readings after the next one. When the old one is too old, one from half that time takes its place. */
+export const withReading = (known: HostReadings | undefined, now: HostFacts): HostReadings => {
+  const hour = withSample(known?.hour ?? [], now);
+  const lacks = lacksOf(now, known && isFresh(known, now.atMs) ? known.lacks : []);
+  const { before = known?.now, between } = known ?? {};
+  const ageMs = now.atMs - (before?.atMs ?? Number.NaN);
+  // Not so, either, if the clock was set back.
+  if (!(ageMs >= 0)) return { now, lacks, hour };
+  if (ageMs >= SLOPE_MAX_MS) return { now, lacks, before: between ?? known?.now, hour };
+  return { now, lacks, before, between: between ?? (ageMs >= SLOPE_MAX_MS / 2 ? now : undefined), hour };
 };

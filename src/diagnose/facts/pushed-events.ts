@@ -5,9 +5,9 @@
 import type { PushedEvents } from '../../model/cluster.ts';
 import type { LogLine, NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isRecurring } from '../health/inactive-reason.ts';
-import { endOf } from '../health/unit-verdict.ts';
+import { isRecurring } from '../../model/unit.ts';
 import { withCrashes } from './crash-series.ts';
+import { endOf } from './memory-limit.ts';
 
 /** Enough to see how a step failed; the journal has the whole log. */
 export const LOG_LINES_KEPT = 50;

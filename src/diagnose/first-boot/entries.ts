@@ -2,6 +2,7 @@
 
 import type { ClusterState } from '../../model/cluster.ts';
 import { type ClusterNode, instanceId } from '../../model/inventory.ts';
+import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
 import { stepByName } from '../../model/topology/graph.ts';
@@ -13,10 +14,16 @@ import {
   type Topology,
   type UnitName,
 } from '../../model/topology.ts';
-import { isBootOver, isOnCall, isRecurring } from '../health/inactive-reason.ts';
-import { isStartDone, skippedBy } from '../health/skipped-start.ts';
-import { loadFault } from '../health/unit-file-notes.ts';
-import { elapsedOnNode, failureOf, isFailing } from '../health/unit-verdict.ts';
+import {
+  elapsedOnNode,
+  isBootOver,
+  isFailing,
+  isOnCall,
+  isRecurring,
+  isStartDone,
+  skippedBy,
+} from '../../model/unit.ts';
+import { failureOf } from '../health/unit-verdict.ts';
 import { reasonText } from '../reasons/text.ts';
 import { failedText } from '../reasons/units.ts';
 import type { BootEntry, BootState } from './model.ts';

@@ -2,9 +2,8 @@
 import type { Blocker, ServiceState } from '../../model/cluster.ts';
 import type { DependencyOrder } from '../../model/topology/dependency-order.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { isIdle } from './inactive-reason.ts';
+import { isFailing, isIdle } from '../../model/unit.ts';
 import type { InstanceReading } from './judge-instance.ts';
-import { isFailing } from './unit-verdict.ts';
 
 /** The verdicts so far: every dependency of a service is judged before it. */
 export type Judged = {

@@ -5,7 +5,7 @@ import type { ProbeResult } from '../../model/observation.ts';
 import { shownAgeMs, shownLatencyMs } from '../../model/text/durations.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { failureReason, isAnswer, isSilence, readAnswer } from './answer.ts';
+import { failureReason, isAnswer, isSilence, readAnswer } from '../facts/answer.ts';
 import { isRefusal } from './refusing.ts';
 
 /**

@@ -1,12 +1,12 @@
 /** Finds a node's first-boot steps that failed, were left behind or are held, and the step that a service lacks. */
 import type { StepState } from '../../model/cluster.ts';
+import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Step, Topology } from '../../model/topology.ts';
-import { inactiveReasonOf, isBootOver, isIdle, unitIn } from './inactive-reason.ts';
-import { isStartDone, skippedBy } from './skipped-start.ts';
-import { loadFault } from './unit-file-notes.ts';
-import { endOf, isFailing } from './unit-verdict.ts';
+import { isBootOver, isFailing, isIdle, isStartDone, skippedBy, unitIn } from '../../model/unit.ts';
+import { endOf } from '../facts/memory-limit.ts';
+import { inactiveReasonOf } from './inactive-reason.ts';
 
 type Found = Pick<StepState, 'state' | 'reason' | 'by'>;
 

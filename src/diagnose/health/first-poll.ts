@@ -3,7 +3,7 @@
 import type { CheckFacts, ClusterFacts, JudgeOptions } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { LinkState, SshFailure } from '../../model/observation.ts';
-import { isAnswer } from './answer.ts';
+import { isAnswer } from '../facts/answer.ts';
 
 /** Why ssh to a node fails; while it reconnects, why the previous attempt failed. */
 export const sshFailureOf = (link: LinkState | undefined): SshFailure | undefined => {

@@ -1,9 +1,9 @@
 /** Turns the reading of an instance into the state that is shown, with the times since when it has been so. */
 
 import type { InstanceState } from '../../model/cluster.ts';
+import { share } from '../../model/share.ts';
 import type { JudgeInput } from './judge-input.ts';
 import type { InstanceReading } from './judge-instance.ts';
-import { share } from './share.ts';
 
 /** A start attempt keeps the time when the instance went down: in a crash loop, all attempts are one outage. */
 const downSince = (

@@ -3,27 +3,23 @@
 import type {
   CheckFacts,
   ClockReading,
-  ClusterFacts,
   ClusterState,
   InstanceState,
   JudgeOptions,
   LeftBehind,
+  ObservedCluster,
   StepState,
   Verdict,
 } from '../../model/cluster.ts';
 import type { HostFault } from '../../model/host.ts';
-import type { CheckId, Inventory, NodeName } from '../../model/inventory.ts';
+import type { CheckId, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { Power, Reason } from '../../model/reason.ts';
-import type { Service, Topology, UnitName } from '../../model/topology.ts';
+import type { Service, UnitName } from '../../model/topology.ts';
 import type { CheckReading } from './check-verdict.ts';
 import type { FailedUnits } from './failed-units.ts';
 
-export type JudgeInput = {
-  readonly topology: Topology;
-  readonly inventory: Inventory;
-  readonly facts: ClusterFacts;
-  readonly options: JudgeOptions;
+export type JudgeInput = ObservedCluster & {
   /** Wall time of the judgement, ms. */
   readonly nowMs: number;
   /** The previous judgement: what is unchanged keeps its timestamps and its identity. */

@@ -7,18 +7,27 @@ import type { Reason } from '../../model/reason.ts';
 import { formatLatency, shownAgeMs } from '../../model/text/durations.ts';
 import { signalsEveryMs } from '../../model/topology/check-schedule.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
+import {
+  elapsedOnNode,
+  freshPoll,
+  isCrashing,
+  isFailing,
+  isOnCall,
+  isRecurring,
+  isUp,
+  unitIn,
+} from '../../model/unit.ts';
+import { isVotelessRole } from '../../model/votes.ts';
+import { readAnswer } from '../facts/answer.ts';
 import { reasonCell } from '../reasons/text.ts';
-import { readAnswer } from './answer.ts';
 import { type CheckReading, judgeCheck } from './check-verdict.ts';
 import { faultyStep, heldStep } from './failed-steps.ts';
-import { freshPoll, isOnCall, isRecurring, isUp, unitIn } from './inactive-reason.ts';
 import { type InstanceInput, joinChecks, plain, type Words } from './judge-input.ts';
 import { isUnreachable } from './reachability.ts';
 import { withoutStalePass } from './stale-pass.ts';
 import { awaitingFirstPoll, comingUp, provenStart } from './startup-grace.ts';
 import { unitNotes } from './unit-file-notes.ts';
-import { contradiction, elapsedOnNode, isCrashing, isFailing, judgeUnit, stopping } from './unit-verdict.ts';
-import { isVotelessRole } from './votes.ts';
+import { contradiction, judgeUnit, stopping } from './unit-verdict.ts';
 
 /** An instance judged without its dependencies. What blocks it, and since when it has its verdict, is added later. */
 export type InstanceReading = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &

@@ -3,11 +3,11 @@
 import type { CheckFacts } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import type { Placements } from '../../model/topology/placements.ts';
+import { freshPoll } from '../../model/unit.ts';
 import { stepsOf } from './failed-steps.ts';
 import { findFailedUnits, NONE_FAILED } from './failed-units.ts';
 import { awaitsFirstPoll } from './first-poll.ts';
 import { clockFaultsOf, commonClockMs, diskFaultsOf, hangFaultsOf, memoryFaultsOf } from './host-faults.ts';
-import { freshPoll } from './inactive-reason.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import { isAnswering, isSnapshotDue, powerOf } from './power.ts';
 import { answering, isReachable, isSshSilent } from './reachability.ts';

@@ -1,13 +1,13 @@
 /** Judges a node as a whole: unreachable, or the worst verdict of what runs on it. */
 
 import type { InstanceState, NodeState, Overdue, StepState, Verdict } from '../../model/cluster.ts';
+import { loadFault } from '../../model/load-faults.ts';
 import type { ReasonOf } from '../../model/reason.ts';
+import { isUp } from '../../model/unit.ts';
 import { endFaultOf } from '../reasons/our-side.ts';
 import { isStepCause } from './failed-steps.ts';
-import { isUp } from './inactive-reason.ts';
 import type { NodeContext } from './judge-input.ts';
 import { countVerdicts, isWorse, worst } from './rollup.ts';
-import { loadFault } from './unit-file-notes.ts';
 
 const LISTED: readonly Verdict[] = ['down', 'degraded', 'late', 'blocked', 'starting', 'unknown'];
 

@@ -5,15 +5,15 @@
  */
 
 import type { ClusterFacts } from '../../model/cluster.ts';
+import { loadFault } from '../../model/load-faults.ts';
 import type { ProbeFailureKind } from '../../model/observation.ts';
 import type { EndFault } from '../../model/reason.ts';
 import { dependentsOf, isHard } from '../../model/topology/graph.ts';
 import type { Placement } from '../../model/topology/placements.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
-import { isUp } from './inactive-reason.ts';
+import { isUp } from '../../model/unit.ts';
 import type { NodeContext } from './judge-input.ts';
 import type { InstanceReading } from './judge-instance.ts';
-import { loadFault } from './unit-file-notes.ts';
 
 type Input = {
   readonly topology: Topology;

@@ -4,7 +4,7 @@ import type { CheckFacts, JudgeOptions, NodeState } from '../../model/cluster.ts
 import type { LinkState, NodeUnits, SshFailureKind } from '../../model/observation.ts';
 import type { Power, Reason } from '../../model/reason.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
-import { isAnswer } from './answer.ts';
+import { isAnswer } from '../facts/answer.ts';
 import { sshFailureOf } from './first-poll.ts';
 import { isUnreachable } from './reachability.ts';
 

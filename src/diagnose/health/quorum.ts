@@ -3,9 +3,9 @@ import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { QuorumFault, QuorumState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Service } from '../../model/topology.ts';
+import { isLed, isVoter, isVoting, votesAmong } from '../../model/votes.ts';
 import type { InstanceReading } from './judge-instance.ts';
 import { BOOT_MS, isBooting } from './power.ts';
-import { isLed, isVoter, isVoting, votesAmong } from './votes.ts';
 
 /** What the vote count uses of a member. */
 export type Member = Pick<

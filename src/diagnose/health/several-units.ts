@@ -1,13 +1,14 @@
 /** Judges an instance that consists of several units, such as a pool of workers: what one of them lacks, the others may do. */
+
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { hasSeveral, unitsOf } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
+import { freshPoll, inService, isFailing, isUp } from '../../model/unit.ts';
 import { reasonCell } from '../reasons/text.ts';
-import { freshPoll, inService, isUp } from './inactive-reason.ts';
 import type { InstanceInput } from './judge-input.ts';
 import { type InstanceReading, judgeInstance } from './judge-instance.ts';
-import { isFailing, judgeUnit, type UnitVerdict } from './unit-verdict.ts';
+import { judgeUnit, type UnitVerdict } from './unit-verdict.ts';
 
 type Judged = { readonly unit: UnitFacts; readonly found: UnitVerdict | undefined };
 

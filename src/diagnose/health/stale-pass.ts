@@ -1,13 +1,9 @@
 /** Drops successful checks that are older than the unit's stop. */
 
-import type { UnitFacts } from '../../model/observation.ts';
+import { freshPoll, isOutOfService, unitIn } from '../../model/unit.ts';
 import { nodeTimeAt } from '../facts/node-clock.ts';
 import type { CheckReading } from './check-verdict.ts';
-import { freshPoll, unitIn } from './inactive-reason.ts';
 import type { InstanceInput } from './judge-input.ts';
-import { isFailing } from './unit-verdict.ts';
-
-const isDown = (unit: UnitFacts): boolean => unit.active === 'inactive' || isFailing(unit);
 
 /**
  * Turns a check's reading into silence when its last pass is older than its unit's stop, or when its newest poll
@@ -17,7 +13,8 @@ export const withoutStalePass = (input: InstanceInput, reading: CheckReading): C
   const { status, readAtMs, state } = reading;
   // The snapshot may be of any age: time alone does not make an outdated pass valid again.
   const unit = input.snapshot && unitIn(input.snapshot, input.service.unit);
-  if (unit === undefined || !isDown(unit) || (status !== 'passing' && status !== 'pending')) return reading;
+  if (unit === undefined || !isOutOfService(unit) || (status !== 'passing' && status !== 'pending'))
+    return reading;
   const pushedMs = input.snapshot?.pushedMs?.get(unit.unit) ?? Number.NEGATIVE_INFINITY;
   const onNodeMs = readAtMs === undefined ? undefined : nodeTimeAt(input.clock, readAtMs);
   const isOld =

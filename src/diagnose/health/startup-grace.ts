@@ -3,12 +3,12 @@
 import { checkId, instanceId } from '../../model/inventory.ts';
 import type { ProbeResult, UnitFacts } from '../../model/observation.ts';
 import { isActiveAtOnce } from '../../model/topology.ts';
+import { elapsedOnNode, isLooping, isUp } from '../../model/unit.ts';
+import { isAnswer, isSilence } from '../facts/answer.ts';
 import { nodeTimeAt } from '../facts/node-clock.ts';
-import { isAnswer, isSilence } from './answer.ts';
 import type { CheckReading } from './check-verdict.ts';
-import { isUp } from './inactive-reason.ts';
 import { type InstanceInput, joinChecks, plain, type Words } from './judge-input.ts';
-import { elapsedOnNode, isLateStart, isLooping, judgeUnit, startingFor } from './unit-verdict.ts';
+import { isLateStart, judgeUnit, startingFor } from './unit-verdict.ts';
 
 /** A check that is not healthy, and its newest result. */
 type Bad = { readonly reading: CheckReading; readonly last: ProbeResult };

@@ -1,21 +1,26 @@
 /** Judges a unit whose endpoint is silent by systemd's data: why it is silent, since when, and for how much longer. */
 
 import type { LeftBehind, Verdict } from '../../model/cluster.ts';
-import type { NodeUnits, UnitEnd, UnitFacts } from '../../model/observation.ts';
+import { loadFault } from '../../model/load-faults.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason, ReasonOf, Start, Waiting } from '../../model/reason.ts';
 import type { Service } from '../../model/topology.ts';
-import { shownMemory } from '../facts/memory-limit.ts';
 import {
-  hasJob,
-  inactiveReasonOf,
+  elapsedOnNode,
+  isBetweenTries,
   isBootOver,
+  isCrashing,
+  isHeldBetweenTries,
   isIdle,
   isOnCall,
   isRecurring,
+  isRetrying,
   isUp,
-} from './inactive-reason.ts';
-import { skippedBy } from './skipped-start.ts';
-import { loadFault } from './unit-file-notes.ts';
+  skippedBy,
+  wasDropped,
+} from '../../model/unit.ts';
+import { endOf } from '../facts/memory-limit.ts';
+import { inactiveReasonOf } from './inactive-reason.ts';
 
 export type UnitVerdict = {
   readonly verdict: Verdict & ('starting' | 'late' | 'degraded' | 'down');
@@ -26,48 +31,6 @@ export type UnitVerdict = {
   readonly explainable: boolean;
   readonly left?: LeftBehind;
 };
-
-/** From this many automatic restarts on, another attempt does not count as a start: the verdict would flicker. */
-export const RESTARTS_TO_LOOP = 2;
-
-/** systemd waits before its next attempt to start it. */
-export const isBetweenTries = (unit: UnitFacts): boolean =>
-  unit.active === 'activating' && unit.sub.startsWith('auto-restart');
-
-/** systemd has restarted it repeatedly: being up now is no sign that it stays up. */
-export const isLooping = (unit: UnitFacts): boolean => (unit.restarts ?? 0) >= RESTARTS_TO_LOOP;
-
-/** It comes up and crashes again and again: also while it is up, it counts as down. */
-export const isCrashing = ({ active, crashes }: UnitFacts): boolean =>
-  active !== 'failed' && (crashes?.count ?? 0) >= RESTARTS_TO_LOOP;
-
-const isRetrying = (unit: UnitFacts): boolean =>
-  unit.active === 'activating' && !isBetweenTries(unit) && isLooping(unit);
-
-/** It failed repeatedly, and its next attempt waits for the units in After=, which may fail as well. */
-const isHeldBetweenTries = (unit: UnitFacts): boolean =>
-  unit.active === 'inactive' && hasJob(unit) && isLooping(unit) && !['success', ''].includes(unit.result);
-
-/** It failed, or it is in a series of failing attempts. */
-export const isFailing = (unit: UnitFacts): boolean =>
-  unit.active === 'failed' ||
-  isCrashing(unit) ||
-  isBetweenTries(unit) ||
-  isRetrying(unit) ||
-  isHeldBetweenTries(unit);
-
-/**
- * Time from `sinceMs` on the node's monotonic clock until `nowMs` on the local clock, ms; undefined when either is
- * unknown.
- */
-export const elapsedOnNode = (
-  snapshot: NodeUnits,
-  sinceMs: number | undefined,
-  nowMs: number,
-): number | undefined =>
-  snapshot.monotonicMs === undefined || sinceMs === undefined || sinceMs <= 0
-    ? undefined
-    : Math.max(0, snapshot.monotonicMs + (nowMs - snapshot.atMs) - sinceMs);
 
 const waitsFor = (service: Service, snapshot: NodeUnits): Waiting => {
   const unit = service.after.find((name) => {
@@ -117,16 +80,6 @@ export const nextTryMs = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): 
   const leftMs = waitedMs === undefined ? 0 : (unit.nextRestartMs ?? unit.restartMs ?? 0) - waitedMs;
   return leftMs > 0 ? Math.ceil(leftMs / 1000) * 1000 : undefined;
 };
-
-/** How its last run ended, with no more than its text needs: equal texts must be equal values. */
-export const endOf = ({ result, exitCode, exitHow, type, memory, failedCommand }: UnitFacts): UnitEnd => ({
-  result,
-  ...(failedCommand !== undefined && { failedCommand }),
-  exitCode,
-  exitHow: result === 'start-limit-hit' || (result === 'exit-code' && exitHow === 2) ? exitHow : undefined,
-  type: result === 'protocol' ? type : undefined,
-  ...(result === 'oom-kill' && memory !== undefined ? { memory: shownMemory(memory) } : {}),
-});
 
 /** Why a unit is failing: "exit 3, 5 restarts, next in 7 s". */
 export const failureOf = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): ReasonOf<'failed'> => {
@@ -189,15 +142,6 @@ export const stopping = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): R
   const ms = isOfRun ? elapsedOnNode(snapshot, unit.activeExitMs, nowMs) : undefined;
   return { kind: 'stopping', ...(ms === undefined ? {} : { elapsedMs: wholeSeconds(ms) }) };
 };
-
-/**
- * The boot should have started the unit, and systemd never tried: after an ordering cycle it drops a start. The same holds
- * for a unit that was enabled since.
- */
-export const wasDropped = (unit: UnitFacts): boolean =>
-  isIdle(unit) &&
-  unit.unitFile === 'enabled' &&
-  [unit.inactiveExitMs, unit.activeEnterMs, unit.inactiveEnterMs, unit.conditionMs].every((ms) => !ms);
 
 /** Down without a fault of its own. */
 const idle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): UnitVerdict => {

@@ -12,8 +12,7 @@ import { serviceByUnit, stepByName, watchedUnits } from '../../model/topology/gr
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import { isUserUnit } from '../../model/topology/user-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { hasJob, isIdle } from './inactive-reason.ts';
-import { isStartDone, unmetNow } from './skipped-start.ts';
+import { hasJob, isIdle, isStartDone, unmetNow } from '../../model/unit.ts';
 
 export type DeadUnits = { readonly starts: readonly UnitName[]; readonly leftDown: readonly LeftDown[] };
 

@@ -11,14 +11,14 @@ import type {
   NodeState,
 } from '../../model/cluster.ts';
 import type { ClusterNode, InstanceId } from '../../model/inventory.ts';
+import { share, shareMap } from '../../model/share.ts';
 import type { Placement, Placements } from '../../model/topology/placements.ts';
+import { freshPoll, SNAPSHOT_FRESH_MS } from '../../model/unit.ts';
 import { nodesWithNewFacts } from '../facts/new-facts.ts';
 import { staleAfterMs } from './check-verdict.ts';
-import { freshPoll, SNAPSHOT_FRESH_MS } from './inactive-reason.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { InstanceReading } from './judge-instance.ts';
 import { NO_CONTEXT } from './node-contexts.ts';
-import { share, shareMap } from './share.ts';
 
 type CachedReading = {
   readonly reading: InstanceReading;

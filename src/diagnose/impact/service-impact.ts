@@ -10,15 +10,15 @@ import type {
   Wording,
 } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { membersOf } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { allNodes, listNodes } from '../../model/text/fit-line.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
-import { membersIn } from '../health/members.ts';
+import { isVoter } from '../../model/votes.ts';
 import { isRefusing } from '../health/refusing.ts';
 import { isFunctionLost } from '../health/rollup.ts';
 import { byItself } from '../health/split.ts';
-import { isVoter } from '../health/votes.ts';
 import { leadersLabel } from '../reasons/group-text.ts';
 import { reasonText } from '../reasons/text.ts';
 
@@ -231,7 +231,7 @@ export const serviceImpactOf = (
 ): ServiceImpact | undefined => {
   const state = all.services.get(service.name);
   if (state === undefined || state.instances.length === 0) return undefined;
-  const here = membersIn(all.instances, service.name);
+  const here = membersOf(all, service.name);
   if (!hasNoData && areAllHealthy(state, here)) {
     const total = state.instances.length;
     return { service: service.name, ...WORKS, slow: false, out: [], working: total, total };

@@ -1,7 +1,7 @@
 /** Finds the run of a unit whose log says why the unit is down. Pure. */
 
 import type { LogLine, UnitFacts } from '../../model/observation.ts';
-import { isBetweenTries } from '../health/unit-verdict.ts';
+import { isBetweenTries } from '../../model/unit.ts';
 
 /** A run at least this long counts as a successful start. */
 const WORKED_MS = 60_000;

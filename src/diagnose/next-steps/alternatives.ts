@@ -8,9 +8,9 @@ import type { Blocker, ClusterFacts, ClusterState, InstanceState } from '../../m
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import { isVoter } from '../../model/votes.ts';
 import { diskObstacle, missingUnit, obstacleOn } from '../causes/obstacle.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
-import { isVoter } from '../health/votes.ts';
 import type { Obstacle } from '../logs/known-errors.ts';
 import { endFaultOf } from '../reasons/our-side.ts';
 import { reasonText } from '../reasons/text.ts';

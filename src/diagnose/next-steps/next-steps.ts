@@ -5,7 +5,7 @@ import type { InstanceId, NodeName } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { isLed, isVoter } from '../health/votes.ts';
+import { isLed, isVoter } from '../../model/votes.ts';
 import type { Candidate, NextStepsInput } from './candidate.ts';
 import { candidatesOf } from './candidates.ts';
 import type { NextStep } from './model.ts';

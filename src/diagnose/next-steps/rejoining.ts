@@ -4,9 +4,8 @@ import type { InstanceId, NodeName } from '../../model/inventory.ts';
 import { listNodes } from '../../model/text/fit-line.ts';
 import { hardClosure, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { isUp } from '../health/inactive-reason.ts';
+import { elapsedOnNode, isUp } from '../../model/unit.ts';
 import { recoversAfter, rejoinMs } from '../health/recovery.ts';
-import { elapsedOnNode } from '../health/unit-verdict.ts';
 import type { Candidate, NextStepsInput } from './candidate.ts';
 
 /** The nodes on which the service starts or has just started. */

@@ -4,7 +4,7 @@ import type { Plan, Skipped } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { skippedBy } from '../health/skipped-start.ts';
+import { skippedBy } from '../../model/unit.ts';
 
 /** Before the action: "systemd would stop iam and not start it again: ConditionPathExists=/etc/iam.yaml is not met". */
 export const skippedText = ({ verb }: Pick<Plan, 'verb'>, { unit, condition }: Skipped): string => {

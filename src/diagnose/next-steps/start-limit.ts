@@ -11,8 +11,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, StartLimit, UnitFacts } from '../../model/observation.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isUp } from '../health/inactive-reason.ts';
-import { isBetweenTries } from '../health/unit-verdict.ts';
+import { isBetweenTries, isUp } from '../../model/unit.ts';
 
 /** The start limits that may stop the plan: the account may not clear them, so its commands do not do it first. */
 export const startLimits = (

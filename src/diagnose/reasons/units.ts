@@ -1,7 +1,8 @@
 /** The words of the reasons that a systemd unit can have, and the instance or step that it runs. */
+
+import { LOAD_FAULTS } from '../../model/load-faults.ts';
 import type { ReasonOf, Start, UnitNoteKind, UnitReason, Waiting } from '../../model/reason.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
-import { LOAD_FAULTS } from '../health/unit-file-notes.ts';
 import { type CellRows, joined } from './row.ts';
 import { resultText } from './unit-end.ts';
 

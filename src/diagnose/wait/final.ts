@@ -1,12 +1,11 @@
 /** Finds units that will not start by themselves. A unit that systemd will try again is never among them. */
 
 import type { NodeName } from '../../model/inventory.ts';
+import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Service, Step, Topology, UnitName } from '../../model/topology.ts';
-import { hasJob } from '../health/inactive-reason.ts';
-import { isStartDone, skippedBy } from '../health/skipped-start.ts';
-import { loadFault } from '../health/unit-file-notes.ts';
+import { hasJob, isStartDone, skippedBy } from '../../model/unit.ts';
 import { failureOf } from '../health/unit-verdict.ts';
 import { reasonText } from '../reasons/text.ts';
 import { failedText } from '../reasons/units.ts';

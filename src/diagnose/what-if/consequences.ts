@@ -16,7 +16,7 @@ import {
 import { servicesAlike, topologyAt } from '../../model/topology/same-unit.ts';
 import { hasSeveral, hasUnit, unitsOf } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
-import { isUp } from '../health/inactive-reason.ts';
+import { isUp } from '../../model/unit.ts';
 import { isFunctionLost } from '../health/rollup.ts';
 import { byItself } from '../health/split.ts';
 import { judgeEffects } from '../impact/capabilities.ts';

@@ -10,7 +10,7 @@ import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, ProbeResult, UnitFacts } from '../../model/observation.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
-import { isVotelessRole } from '../health/votes.ts';
+import { isVotelessRole } from '../../model/votes.ts';
 import type { WhatIfInput } from './model.ts';
 
 type Failed = Extract<ProbeResult, { readonly ok: false }>;

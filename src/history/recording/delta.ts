@@ -2,7 +2,7 @@
  * Describes how one JSON value differs from another, so that only what has changed is written. Pure. Names and values
  * are pairs, because a name such as `__proto__` would be lost as a property.
  */
-import { share } from '../../diagnose/health/share.ts';
+import { share } from '../../model/share.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

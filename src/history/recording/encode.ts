@@ -3,14 +3,14 @@
  * need two numbers. Pure.
  */
 
-import { readAnswer } from '../../diagnose/health/answer.ts';
+import { readAnswer } from '../../diagnose/facts/answer.ts';
 import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
-import { share } from '../../diagnose/health/share.ts';
 import { mayExplain } from '../../diagnose/logs/error-line.ts';
 import type { Job } from '../../model/action.ts';
 import type { CheckFacts, ClusterFacts, PushedEvents } from '../../model/cluster.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { LogLine, NodeUnits, Observation, ProbeResult } from '../../model/observation.ts';
+import { share } from '../../model/share.ts';
 import { deltaOf } from './delta.ts';
 import { FORMAT, VERSION } from './format.ts';
 import { createMemory } from './memory.ts';

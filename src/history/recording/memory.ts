@@ -1,6 +1,7 @@
 /** Picks from a judgement what the next one takes from it. Everything else follows from the facts. */
-import { share } from '../../diagnose/health/share.ts';
+
 import type { ClusterState, InstanceState, NodeState, ServiceState } from '../../model/cluster.ts';
+import { share } from '../../model/share.ts';
 import type { Memory } from './schema/facts.ts';
 
 const ofInstance = (state: InstanceState) => {

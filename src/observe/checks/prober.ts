@@ -2,8 +2,9 @@
  * Probes a target with the method that its check requires. Each method's code is loaded at its first use, not at
  * start-up.
  */
+
+import { readAnswer } from '../../diagnose/facts/answer.ts';
 import { unreadResult } from '../../diagnose/facts/readable.ts';
-import { readAnswer } from '../../diagnose/health/answer.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';

@@ -2,10 +2,11 @@
  * Finds the units of a node that fit a pattern such as `ceph-osd@*.service`. `systemctl show` takes patterns, too, but it
  * ends at the first unit that it cannot print, so that the names behind it would never be known.
  */
-import { isIdle } from '../../diagnose/health/inactive-reason.ts';
+
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { byUnitName, fits, isPattern } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { isIdle } from '../../model/unit.ts';
 
 /** More instances on one node are left out: each is asked for at every look. */
 const MOST = 200;

@@ -1,12 +1,12 @@
 /** Shows the last lines of a unit's log, or why there are none. */
 
 import { Box } from 'ink';
-import { isFailing } from '../../diagnose/health/unit-verdict.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { LogLine } from '../../model/observation.ts';
+import { isFailing } from '../../model/unit.ts';
 import { shown } from '../../state/state.ts';
 import { LogTail, MissingLog } from '../log-tail.tsx';
 import {

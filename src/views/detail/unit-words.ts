@@ -1,13 +1,11 @@
-import { isIdle } from '../../diagnose/health/inactive-reason.ts';
-import { skipAdvice, skippedBy } from '../../diagnose/health/skipped-start.ts';
-import { loadFault } from '../../diagnose/health/unit-file-notes.ts';
-import { wasDropped } from '../../diagnose/health/unit-verdict.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { StepState } from '../../model/cluster.ts';
+import { loadFault, skipAdvice } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { isUserUnit, systemctlText, userUnit } from '../../model/topology/user-units.ts';
+import { isIdle, skippedBy, wasDropped } from '../../model/unit.ts';
 import type { AppState } from '../../state/state.ts';
 
 /** How long the unit has been in its state, by the node's monotonic clock: its wall clock may be wrong. */

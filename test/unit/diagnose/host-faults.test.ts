@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import { withReading } from '../../../src/diagnose/facts/host-samples.ts';
 import {
   clockFaultsOf,
   commonClockMs,
   diskFaultsOf,
   isOverloaded,
   memoryFaultsOf,
-  withReading,
 } from '../../../src/diagnose/health/host-faults.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps/next-steps.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';

@@ -1,10 +1,10 @@
 /** Finds replacements for names, the same one for the same name, so that a copy is judged as the original was. Pure. */
 
 import { isIP } from 'node:net';
-import { raftRole } from '../../../diagnose/health/votes.ts';
 import { gistOf } from '../../../diagnose/logs/gist.ts';
 import { partsOf } from '../../../model/resource-ref.ts';
 import { isUserUnit, systemdName, userUnit } from '../../../model/topology/user-units.ts';
+import { raftRole } from '../../../model/votes.ts';
 import type { Told } from '../schema/text.ts';
 import type { Replace } from './scrub.ts';
 

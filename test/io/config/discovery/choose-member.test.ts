@@ -11,7 +11,7 @@ import { topologyText } from '../../../../src/config/discovery/write-files.ts';
 import { etcd } from '../../../../src/config/topology/known/etcd.ts';
 import type { KnownSoftware } from '../../../../src/config/topology/known/known-software.ts';
 import { vault } from '../../../../src/config/topology/known/vault.ts';
-import { readAnswer } from '../../../../src/diagnose/health/answer.ts';
+import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
 import { shop } from '../../../unit/config/discovery/shop.ts';

@@ -188,7 +188,7 @@ const MEMBERS = {
 }`,
 } as const;
 
-const membersIn = async (name: keyof typeof MEMBERS, text: string): Promise<readonly string[]> => {
+const membersOf = async (name: keyof typeof MEMBERS, text: string): Promise<readonly string[]> => {
   const { port } = await servers.tcp(page(text));
   const known = knownSoftware(`${name}.service`);
   if (known?.group === undefined || 'check' in known.group) throw new Error(`${name} lists no members`);
@@ -204,7 +204,7 @@ const membersIn = async (name: keyof typeof MEMBERS, text: string): Promise<read
 };
 
 it.each(['etcd', 'zookeeper'] as const)('reads the members that %s lists', async (name) => {
-  const ids = await membersIn(name, MEMBERS[name]);
+  const ids = await membersOf(name, MEMBERS[name]);
   expect(ids).toHaveLength(2);
   expect(new Set(ids).size).toBe(2);
 });
@@ -212,7 +212,7 @@ it.each(['etcd', 'zookeeper'] as const)('reads the members that %s lists', async
 it.each(['0.0.0.0', '127.0.0.1', 'localhost', '[::]', '0:0:0:0:0:0:0:0'])(
   'does not take %s, as which a ZooKeeper may list itself, for a member that groups have in common',
   async (own) => {
-    const ids = await membersIn('zookeeper', MEMBERS.zookeeper.replaceAll('127.0.21.1', own));
+    const ids = await membersOf('zookeeper', MEMBERS.zookeeper.replaceAll('127.0.21.1', own));
     expect(ids).toEqual([expect.stringContaining('127.0.21.2:2888')]);
   },
 );

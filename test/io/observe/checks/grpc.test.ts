@@ -9,7 +9,7 @@ import {
 } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { readAnswer } from '../../../../src/diagnose/health/answer.ts';
+import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
 import { isRefusal } from '../../../../src/diagnose/health/refusing.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';

@@ -5,7 +5,7 @@ import { stringify } from 'yaml';
 import { KNOWN, knownSoftware } from '../../../../src/config/topology/known/index.ts';
 import type { KnownSoftware } from '../../../../src/config/topology/known/known-software.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
-import { readAnswer } from '../../../../src/diagnose/health/answer.ts';
+import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { isHttp } from '../../../../src/model/checks/kinds.ts';
 import type { CheckSpec } from '../../../../src/model/topology.ts';

@@ -2,14 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
-import {
-  type InactiveReason,
-  inactiveReasonOf,
-  isBootOver,
-} from '../../../../src/diagnose/health/inactive-reason.ts';
+import { type InactiveReason, inactiveReasonOf } from '../../../../src/diagnose/health/inactive-reason.ts';
 import type { ClusterState, InstanceState } from '../../../../src/model/cluster.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
+import { isBootOver } from '../../../../src/model/unit.ts';
 import { parseShow } from '../../../../src/observe/systemd/show.ts';
 import { saying } from '../../../helpers/saying.ts';
 import { fail, judged, looked, round, rounds, seen, unit, type World, worldOf } from '../world.ts';

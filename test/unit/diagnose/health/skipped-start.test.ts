@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { skippedBy } from '../../../../src/diagnose/health/skipped-start.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { skippedBy } from '../../../../src/model/unit.ts';
 import { parseShow } from '../../../../src/observe/systemd/show.ts';
 
 const unit = (properties: string): UnitFacts => {

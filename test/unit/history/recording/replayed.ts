@@ -46,7 +46,7 @@ export const recorded = (
 export const linesOf = (file: string): readonly string[] => file.split('\n').filter((line) => line !== '');
 
 /** The judgement without latencies, which are recorded only roughly. */
-export const judgementOf = ({ atMs, instances, services, nodes, ...cluster }: ClusterState) => ({
+export const judgementOf = ({ atMs, facts, instances, services, nodes, ...cluster }: ClusterState) => ({
   ...cluster,
   atMs,
   services: [...services.values()],

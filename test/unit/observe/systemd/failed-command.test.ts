@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { endOf, judgeUnit } from '../../../../src/diagnose/health/unit-verdict.ts';
+import { endOf } from '../../../../src/diagnose/facts/memory-limit.ts';
+import { judgeUnit } from '../../../../src/diagnose/health/unit-verdict.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { resultText } from '../../../../src/diagnose/reasons/unit-end.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';

@@ -1,5 +1,5 @@
 /** Defines who has a vote in a Raft group. All code that counts votes or members uses this file. */
-import type { InstanceState, RaftRole } from '../../model/cluster.ts';
+import type { InstanceState, RaftRole } from './cluster.ts';
 
 /** The names that programs use for the roles, in lower case. */
 const ROLES: ReadonlyMap<string, RaftRole> = new Map([

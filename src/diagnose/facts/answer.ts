@@ -5,7 +5,7 @@ import type { RaftRole } from '../../model/cluster.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import type { AnswerFlaw, Reason, ReasonOf } from '../../model/reason.ts';
 import type { CheckSpec, ServiceName } from '../../model/topology.ts';
-import { INACTIVE, raftRole } from './votes.ts';
+import { INACTIVE, raftRole } from '../../model/votes.ts';
 
 type Failure = Extract<ProbeResult, { readonly ok: false }>['failure'];
 

@@ -1,0 +1,86 @@
+/** Describes why systemd cannot run a unit or skips its start, and the remedy. */
+
+import type { UnitFacts } from './observation.ts';
+import type { LoadFaultKind, SkippedBy } from './reason.ts';
+import { systemctlText } from './topology/user-units.ts';
+import { loadFaultOf } from './unit.ts';
+
+export type LoadFault = {
+  readonly kind: LoadFaultKind;
+  /** For a table cell. */
+  readonly word: string;
+  readonly words: string;
+  /** Short, for a row. */
+  readonly remedy: string;
+  /** For a unit whose endpoint answers all the same. */
+  readonly yet: string;
+  /** The remedy in full; `unit` is the unit's name. */
+  readonly advice: (unit: string) => string;
+};
+
+export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
+  'not-found': {
+    kind: 'not-found',
+    word: 'no unit',
+    words: 'no such unit',
+    remedy: 'deploy it',
+    yet: 'answers, but systemd knows no such unit',
+    advice: (unit) => `deploy ${unit} here, or take the service off this node in the configuration`,
+  },
+  masked: {
+    kind: 'masked',
+    word: 'masked',
+    words: 'unit is masked',
+    remedy: 'unmask it',
+    yet: 'answers, but its unit is masked',
+    advice: (unit) => `${systemctlText('unmask', unit)}, then start it`,
+  },
+  'bad-setting': {
+    kind: 'bad-setting',
+    word: 'bad unit',
+    words: 'unit file has a bad setting',
+    remedy: 'fix it',
+    yet: 'answers, but its unit file has a bad setting',
+    advice: (unit) => `systemd-analyze verify ${unit} shows it; then systemctl daemon-reload`,
+  },
+  error: {
+    kind: 'error',
+    word: 'bad unit',
+    words: 'unit file cannot be read',
+    remedy: 'fix it',
+    yet: 'answers, but its unit file cannot be read',
+    advice: (unit) => `systemd-analyze verify ${unit} shows why; then systemctl daemon-reload`,
+  },
+  'no-manager': {
+    kind: 'no-manager',
+    word: 'no linger',
+    words: 'systemd does not run for its account',
+    remedy: 'loginctl enable-linger',
+    yet: 'answers, but systemd does not run for its account',
+    advice: () => 'loginctl enable-linger starts it, now and at each boot',
+  },
+  frozen: {
+    kind: 'frozen',
+    word: 'frozen',
+    words: 'unit is frozen',
+    remedy: 'thaw it',
+    yet: 'answers, but its unit is frozen',
+    advice: (unit) => systemctlText('thaw', unit),
+  },
+};
+
+/** Undefined when systemd can run the unit. */
+export const loadFault = (unit: Pick<UnitFacts, 'load' | 'isFrozen'>): LoadFault | undefined => {
+  const kind = loadFaultOf(unit);
+  return kind && LOAD_FAULTS[kind];
+};
+
+/** How the settings' names begin. */
+export const SKIP_SETTING: Readonly<Record<SkippedBy, string>> = {
+  condition: 'Condition',
+  assertion: 'Assert',
+};
+
+/** How to find out which setting it is. */
+export const skipAdvice = (unit: string): string =>
+  `${systemctlText('status', unit)} names it; once it is met, start the unit`;

@@ -1,0 +1,59 @@
+/** Answers the questions that are asked of a cluster again and again: about its units, nodes and services. */
+import type { InstanceState, JudgedCluster, ObservedCluster, StepState } from './cluster.ts';
+import { type ClusterNode, type Inventory, instanceId, type NodeName } from './inventory.ts';
+import type { LogLine, UnitFacts } from './observation.ts';
+import { serviceByName } from './topology/graph.ts';
+import type { ServiceName, UnitName } from './topology.ts';
+import { unitIn } from './unit.ts';
+
+type WithFacts = Pick<ObservedCluster, 'facts'>;
+type WithInstances = Pick<JudgedCluster, 'instances'>;
+
+/** One service on one node. */
+type Place = { readonly service: ServiceName; readonly node: NodeName };
+
+/** The node as it is configured. */
+export const nodeByName = ({ nodes }: Pick<Inventory, 'nodes'>, name: NodeName): ClusterNode | undefined =>
+  nodes.find((node) => node.name === name);
+
+/** Commands can be sent to the node now. */
+export const isLinkUp = ({ facts }: WithFacts, node: NodeName): boolean =>
+  facts.links.get(node)?.state === 'up';
+
+/** The newest facts of a unit on a node, however old. */
+export const unitOn = ({ facts }: WithFacts, node: NodeName, unit: UnitName): UnitFacts | undefined =>
+  unitIn(facts.units.get(node), unit);
+
+/** The newest lines of a unit's log that the node has pushed, oldest first. */
+export const logLinesOn = ({ facts }: WithFacts, node: NodeName, unit: UnitName): readonly LogLine[] =>
+  facts.pushed.get(node)?.logs.get(unit) ?? [];
+
+export const instanceAt = (
+  { instances }: WithInstances,
+  { service, node }: Place,
+): InstanceState | undefined => instances.get(instanceId(service, node));
+
+/** The unit that tells how an instance is, the worst of several; without data from systemd, the documented one. */
+export const unitNameAt = (
+  cluster: Pick<JudgedCluster, 'topology' | 'instances'>,
+  place: Place,
+): UnitName | undefined =>
+  instanceAt(cluster, place)?.unit?.unit ?? serviceByName(cluster.topology, place.service)?.unit;
+
+/** A first-boot step on a node; undefined unless it has a problem. */
+export const stepOn = (
+  { nodes }: Pick<JudgedCluster, 'nodes'>,
+  node: NodeName,
+  unit: UnitName,
+): StepState | undefined => nodes.get(node)?.steps.find((step) => step.unit === unit);
+
+const grouped = new WeakMap<JudgedCluster['instances'], ReadonlyMap<ServiceName, readonly InstanceState[]>>();
+
+const NONE: readonly InstanceState[] = [];
+
+/** The instances of a service, in the inventory's order; the same list as long as no instance changes. */
+export const membersOf = ({ instances }: WithInstances, service: ServiceName): readonly InstanceState[] => {
+  const known = grouped.get(instances) ?? Map.groupBy(instances.values(), (instance) => instance.service);
+  grouped.set(instances, known);
+  return known.get(service) ?? NONE;
+};

@@ -1,0 +1,252 @@
+/** Reads systemd's state strings. No other file compares them: it asks for a phase, or calls a predicate. */
+import type { NodeUnits, Trigger, UnitFacts, UnmetConditions } from './observation.ts';
+import type { LoadFaultKind, SkippedBy } from './reason.ts';
+import type { UnitName } from './topology.ts';
+
+/**
+ * Where a unit is in its life.
+ * - `reloading`: it runs, and reads its configuration again.
+ * - `between-tries`: it has failed, and systemd waits before its next attempt to start it.
+ * - `unknown`: systemd could not be asked, or reports a state that is newer than this program.
+ */
+export type UnitPhase =
+  | 'running'
+  | 'reloading'
+  | 'starting'
+  | 'between-tries'
+  | 'stopping'
+  | 'failed'
+  | 'inactive'
+  | 'unknown';
+
+type Active = { readonly active: string; readonly sub?: string };
+
+export const phaseOf = ({ active, sub }: Active): UnitPhase => {
+  switch (active) {
+    case 'active':
+      return 'running';
+    case 'reloading':
+    // From systemd 257 on.
+    case 'refreshing':
+      return 'reloading';
+    case 'activating':
+      return sub?.startsWith('auto-restart') ? 'between-tries' : 'starting';
+    case 'deactivating':
+      return 'stopping';
+    case 'failed':
+    case 'inactive':
+      return active;
+    default:
+      return 'unknown';
+  }
+};
+
+// Each of these is false for a unit of which nothing is known.
+
+/** It runs, and does not reload. */
+export const isRunning = (unit: Active | undefined): boolean => unit?.active === 'active';
+
+/** It runs or reloads. */
+export const isUp = (unit: Active | undefined): boolean =>
+  unit !== undefined && (isRunning(unit) || phaseOf(unit) === 'reloading');
+
+/** It starts, or is between two tries. */
+export const isActivating = (unit: Active | undefined): boolean => unit?.active === 'activating';
+
+export const isBetweenTries = (unit: Active | undefined): boolean =>
+  unit !== undefined && phaseOf(unit) === 'between-tries';
+
+export const isStopping = (unit: Active | undefined): boolean => unit?.active === 'deactivating';
+
+/** It has failed and systemd has marked it so. See `isFailing` for one that systemd still tries. */
+export const hasFailed = (unit: Active | undefined): boolean => unit?.active === 'failed';
+
+export const isInactive = (unit: Active | undefined): boolean => unit?.active === 'inactive';
+
+/** systemd will start it again. From 254 on, a unit is inactive or failed for a moment before that. */
+export const awaitsAutoRestart = ({ sub }: UnitFacts): boolean => sub.includes('auto-restart');
+
+type Load = { readonly load: string };
+
+export const isLoaded = (unit: Load | undefined): boolean => unit?.load === 'loaded';
+
+/** The node has no such unit. */
+export const isMissing = (unit: Load | undefined): boolean => unit?.load === 'not-found';
+
+export const isMasked = (unit: Load | undefined): boolean => unit?.load === 'masked';
+
+/** Somebody has taken it off the node, as is done with a first-boot step that is no longer needed. */
+export const isRemoved = (unit: Load): boolean => isMissing(unit) || isMasked(unit);
+
+/** systemd cannot use its unit file. */
+export const hasBrokenFile = ({ load }: Load): boolean => load === 'error' || load === 'bad-setting';
+
+/** `systemctl show` cannot print it, so that nothing is known about it. */
+export const isUnreadable = (unit: Load | undefined): boolean => unit?.load === 'unreadable';
+
+/** An instance of a template that systemd has dropped from its memory. */
+export const isUnloaded = (unit: Load | undefined): boolean => unit?.load === 'unloaded';
+
+/** The node has the unit, and tells how it is. */
+export const isReported = (unit: Load): boolean => !isMissing(unit) && !isUnreadable(unit);
+
+/** Why systemd cannot run a unit at all; undefined when it can. */
+export const loadFaultOf = ({
+  load,
+  isFrozen,
+}: Load & Pick<UnitFacts, 'isFrozen'>): LoadFaultKind | undefined => {
+  if (isFrozen === true) return 'frozen';
+  return (['not-found', 'masked', 'bad-setting', 'error', 'no-manager'] as const).find((one) => one === load);
+};
+
+/** The boot does not start it. */
+export const isDisabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'disabled';
+
+/** An inactive timer, socket or path starts nothing. One that the node was not asked about counts as active. */
+export const isArmed = ({ active = 'active' }: Trigger): boolean => active === 'active';
+
+/** systemd has a job for the unit, waiting or running. */
+export const hasJob = ({ job = 0 }: UnitFacts): boolean => job > 0;
+
+/** Inactive as intended: its timer, socket or path starts it when there is something to do. */
+export const isOnCall = ({ active, triggers = [] }: UnitFacts): boolean =>
+  active === 'inactive' && triggers.some(isArmed);
+
+/** It does its work and ends, again and again: a backup, a renewal of certificates. */
+export const isRecurring = ({ type, triggers }: UnitFacts): boolean =>
+  type === 'oneshot' && triggers !== undefined;
+
+/**
+ * Inactive without a fault, and nothing will start it. From systemd 254 on, a restart passes `dead-before-auto-restart`.
+ */
+export const isIdle = (unit: UnitFacts): boolean =>
+  unit.active === 'inactive' && !hasJob(unit) && !awaitsAutoRestart(unit) && !isOnCall(unit);
+
+/**
+ * systemd has forgotten this instance of a template: it was stopped and does not start at boot. That is no fault as long as
+ * others run.
+ */
+export const isForgotten = (unit: UnitFacts): boolean => unit.load === 'unloaded' && isIdle(unit);
+
+/** The units of a service without those that systemd has forgotten; all of them if it has forgotten all. */
+export const inService = (units: readonly UnitFacts[]): readonly UnitFacts[] => {
+  const remembered = units.filter((unit) => !isForgotten(unit));
+  return remembered.length === 0 ? units : remembered;
+};
+
+/** Down, and systemd will not start it: a unit that is stopped because its dependency restarts stays stopped. */
+export const isDownForGood = (unit: UnitFacts): boolean =>
+  isIdle(unit) || (unit.active === 'failed' && !hasJob(unit));
+
+/** From this many automatic restarts on, another attempt does not count as a start: the verdict would flicker. */
+export const RESTARTS_TO_LOOP = 2;
+
+/** systemd has restarted it repeatedly: being up now is no sign that it stays up. */
+export const isLooping = (unit: UnitFacts): boolean => (unit.restarts ?? 0) >= RESTARTS_TO_LOOP;
+
+/** It comes up and crashes again and again: also while it is up, it counts as down. */
+export const isCrashing = ({ active, crashes }: UnitFacts): boolean =>
+  active !== 'failed' && (crashes?.count ?? 0) >= RESTARTS_TO_LOOP;
+
+/** It starts once more, after it has failed repeatedly. */
+export const isRetrying = (unit: UnitFacts): boolean =>
+  unit.active === 'activating' && !isBetweenTries(unit) && isLooping(unit);
+
+/** It failed repeatedly, and its next attempt waits for the units in After=, which may fail as well. */
+export const isHeldBetweenTries = (unit: UnitFacts): boolean =>
+  unit.active === 'inactive' && hasJob(unit) && isLooping(unit) && !['success', ''].includes(unit.result);
+
+/** It failed, or it is in a series of failing attempts. */
+export const isFailing = (unit: UnitFacts): boolean =>
+  unit.active === 'failed' ||
+  isCrashing(unit) ||
+  isBetweenTries(unit) ||
+  isRetrying(unit) ||
+  isHeldBetweenTries(unit);
+
+/**
+ * The boot should have started the unit, and systemd never tried: after an ordering cycle it drops a start. The same holds
+ * for a unit that was enabled since.
+ */
+export const wasDropped = (unit: UnitFacts): boolean =>
+  isIdle(unit) &&
+  unit.unitFile === 'enabled' &&
+  [unit.inactiveExitMs, unit.activeEnterMs, unit.inactiveEnterMs, unit.conditionMs].every((ms) => !ms);
+
+/** Nothing of it runs for long: it is inactive, or failing. systemd may still start it. */
+export const isOutOfService = (unit: UnitFacts): boolean => isInactive(unit) || isFailing(unit);
+
+/**
+ * Why the last start of an inactive unit did not happen; undefined when it ran or was never tried. A skipped start ends
+ * with success and leaves the InvocationID as it was. Limit: systemd 252 forgets a unit that no loaded unit refers to
+ * right after the skipped start.
+ */
+export const skippedBy = (unit: UnitFacts): SkippedBy | undefined => {
+  if (unit.active !== 'inactive' || (unit.job ?? 0) > 0) return undefined;
+  // An `ExecCondition=` runs after the other conditions are met, and has a result of its own.
+  if (unit.result === 'exec-condition') return 'condition';
+  if (unit.conditionMs === undefined) return undefined;
+  if (unit.condition === false) return 'condition';
+  return unit.assertion === false ? 'assertion' : undefined;
+};
+
+/**
+ * The condition for which systemd would skip the next start, too. Undefined when it was met since or cannot be checked:
+ * then only a start shows it.
+ */
+export const unmetNow = (unit: UnitFacts, conditions: UnmetConditions | undefined): string | undefined =>
+  skippedBy(unit) === undefined ? undefined : conditions?.get(unit.unit);
+
+/** A oneshot without `RemainAfterExit=` that has completed: it is never `active`. */
+const hasRun = (unit: UnitFacts): boolean =>
+  unit.type === 'oneshot' &&
+  unit.active === 'inactive' &&
+  unit.activeEnterMs === undefined &&
+  unit.result === 'success' &&
+  unit.exitHow === 1 &&
+  unit.exitCode === 0;
+
+/**
+ * The unit is inactive although its last start succeeded: it has done its work, or an unmet `Condition…=` says that there
+ * is none. systemd then starts what requires it. An unmet `Assert…=` is a failure.
+ */
+export const isStartDone = (unit: UnitFacts): boolean => {
+  const by = skippedBy(unit);
+  return by === undefined ? hasRun(unit) : by === 'condition';
+};
+
+const OVER_STATES: ReadonlySet<string> = new Set(['running', 'degraded', 'maintenance', 'stopping']);
+
+/** systemd has started all that it will start. If it does not report its state: no job is queued any more. */
+export const isBootOver = (snapshot: NodeUnits): boolean =>
+  snapshot.systemState === undefined
+    ? snapshot.units.every((unit) => !hasJob(unit) || isRecurring(unit))
+    : OVER_STATES.has(snapshot.systemState);
+
+/**
+ * A snapshot older than this is not used, ms. systemd is polled less often than endpoints, and over a link that
+ * reconnects with backoff.
+ */
+export const SNAPSHOT_FRESH_MS = 45_000;
+
+/** The snapshot, or undefined when it is too old to use. */
+export const freshPoll = (snapshot: NodeUnits | undefined, nowMs: number): NodeUnits | undefined =>
+  snapshot === undefined || nowMs - snapshot.atMs > SNAPSHOT_FRESH_MS ? undefined : snapshot;
+
+/**
+ * Time from `sinceMs` on the node's monotonic clock until `nowMs` on the local clock, ms; undefined when either is
+ * unknown.
+ */
+export const elapsedOnNode = (
+  snapshot: NodeUnits,
+  sinceMs: number | undefined,
+  nowMs: number,
+): number | undefined =>
+  snapshot.monotonicMs === undefined || sinceMs === undefined || sinceMs <= 0
+    ? undefined
+    : Math.max(0, snapshot.monotonicMs + (nowMs - snapshot.atMs) - sinceMs);
+
+export const unitIn = (
+  snapshot: Pick<NodeUnits, 'units'> | undefined,
+  name: UnitName,
+): UnitFacts | undefined => snapshot?.units.find(({ unit }) => unit === name);
