@@ -1,5 +1,5 @@
 /** Asks one node what its journal tells of its units. */
-import type { JournalEvent } from '../diagnose/logs/unit-records.ts';
+import type { JournalEvent } from '../diagnose/logs/model.ts';
 import { unitEvents } from '../history/journals/unit-events.ts';
 import type { ClusterNode } from '../model/inventory.ts';
 import type { NodeUnits } from '../model/observation.ts';

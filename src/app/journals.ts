@@ -3,7 +3,7 @@
  * operator wants to know.
  */
 import PQueue from 'p-queue';
-import type { JournalEvent } from '../diagnose/logs/unit-records.ts';
+import type { JournalEvent } from '../diagnose/logs/model.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { sentenceList } from '../model/text/durations.ts';
 import type { App } from './app.ts';

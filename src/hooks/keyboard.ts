@@ -3,9 +3,9 @@
  */
 
 import { createQuietTimer } from '../lib/quiet-timer.ts';
+import { awaitedQuiet } from '../state/dialog.ts';
 import { createDecoder, type Keys } from '../state/keys/decode.ts';
 import { paste, press } from '../state/keys/resolve.ts';
-import { awaitedQuiet } from '../state/quiet.ts';
 import type { AppState } from '../state/state.ts';
 import type { AppStore } from '../state/store.ts';
 

@@ -1,7 +1,7 @@
 /** Gives the app the size of the terminal, and what follows from it. */
 import { useWindowSize } from 'ink';
 import { useLayoutEffect, useMemo } from 'react';
-import { withRoom } from '../state/room.ts';
+import { withRoom } from '../state/outcome.ts';
 import { type AppState, isPage, shown, topFrame } from '../state/state.ts';
 import { type Frame, frameFor, roomOf } from './screen/layout.ts';
 import { useSelector, useStore } from './use-store.ts';

@@ -2,9 +2,8 @@
 import { isTrouble } from '../history/incident/trouble.ts';
 import { runningEntries } from './jobs.ts';
 import { withUi } from './outcome.ts';
-import { show } from './stack.ts';
+import { hasBootNews, show } from './stack.ts';
 import type { AppState } from './state.ts';
-import { hasBootNews } from './visible-views.ts';
 
 /** systemd starts up on most nodes, and nothing else is wrong. A restarted service or one rebooted node is not that. */
 const isClusterBooting = ({ cluster, facts }: AppState): boolean => {

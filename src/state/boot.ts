@@ -1,27 +1,19 @@
 /** Provides the rows of the first-boot view, and which node is unfolded in it. */
 
-import type { BootEntry, BootProgress, BootState, DriftRow, NodeBoot } from '../diagnose/first-boot/model.ts';
+import type { BootEntry, BootState, DriftRow, NodeBoot } from '../diagnose/first-boot/model.ts';
 import { bootProgress } from '../diagnose/first-boot/progress.ts';
-import type { ClusterState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { formatTook } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/node-ranges.ts';
+import { oncePer, shownCluster } from './derived.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 
-/** Cached per cluster state, because the view, its cursor and the keys all need it. */
-const cache = new WeakMap<ClusterState, BootProgress>();
-
 /** The boot progress that the screen shows now. */
-export const bootOf = (state: AppState): BootProgress => {
+export const bootOf = oncePer(shownCluster, (state) => {
   const { facts, cluster, nowMs } = shown(state);
-  const known = cache.get(cluster);
-  if (known !== undefined) return known;
-  const { topology, inventory } = state;
-  const progress = bootProgress({ topology, inventory, facts, cluster, nowMs });
-  cache.set(cluster, progress);
-  return progress;
-};
+  return bootProgress({ topology: state.topology, inventory: state.inventory, facts, cluster, nowMs });
+});
 
 export const bootNodeId = (node: NodeName): ResourceId => `node:${node}`;
 export const driftId = (row: DriftRow): ResourceId => `drift:${row.unit}`;
@@ -34,7 +26,7 @@ const FEW_LINES = 8;
 const FAULTS: readonly BootState[] = ['failed', 'left-behind', 'late'];
 
 /** A service or step with a row of its own. */
-export type BootLine = { readonly id: ResourceId; readonly entry: BootEntry };
+type BootLine = { readonly id: ResourceId; readonly entry: BootEntry };
 
 /** The rows of a node's chart. A small terminal has none, and neither have the targets at both ends of the chain. */
 export const bootLines = (state: AppState, { node, entries, at }: NodeBoot): readonly BootLine[] => {

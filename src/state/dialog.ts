@@ -1,5 +1,4 @@
 /** Handles the open question (dialog): what it asks for, the text typed into it, and the effect of the answer. */
-
 import { operationName } from '../act/plan/rollout-text.ts';
 import type { Plan } from '../model/action.ts';
 import { actionName } from '../model/actions/action-name.ts';
@@ -40,7 +39,7 @@ export const requestName = (plan: Plan | OperationPlan): string =>
 export const askedOf = (dialog: Dialog): unknown => planOf(dialog) ?? dialog.kind;
 
 /** True once the keyboard was quiet while this question was shown, so that a yes is meant for it. */
-export const isSeen = (dialog: Dialog): boolean => dialog.seen === askedOf(dialog);
+const isSeen = (dialog: Dialog): boolean => dialog.seen === askedOf(dialog);
 
 /** The reason to ask for, where the configuration requires one and the plan is not refused. */
 export const whyOf = ({ mode }: AppState, refusals: readonly string[] = []): { readonly why?: Why } =>
@@ -133,4 +132,30 @@ export const confirm = (state: AppState): Outcome => {
       ? { kind: 'run-operation', plan: dialog.plan, ...reasonOf(dialog) }
       : { kind: 'run-plan', plan: dialog.plan, ...reasonOf(dialog) };
   return { state: dropMarks(withUi(state, { dialog: undefined })), effects: [effect] };
+};
+
+/** Longer than the pause between two letters of a typed word. */
+const QUIET_MS = 400;
+/** On a slow link, a user may press the key for no again within this time, because the screen has not changed yet. */
+const AGAIN_MS = 1500;
+
+/** `of` identifies the wait: another value starts a new one. */
+type Wait = { readonly of: unknown; readonly ms: number };
+
+/** What waits for a quiet keyboard, and how long it must be quiet; undefined if nothing waits. */
+export const awaitedQuiet = ({ ui: { dialog, ignored } }: AppState): Wait | undefined => {
+  if (dialog !== undefined && questionOf(dialog) !== 'reason' && !isSeen(dialog)) {
+    return { of: askedOf(dialog), ms: QUIET_MS };
+  }
+  return ignored && { of: ignored, ms: ignored === 'answers' ? AGAIN_MS : QUIET_MS };
+};
+
+/** Runs when the keyboard was quiet: the open question accepts an answer, and ignored keys count again. */
+export const afterQuiet = (state: AppState): AppState => {
+  const { dialog } = state.ui;
+  const isAsked = dialog !== undefined && questionOf(dialog) !== 'reason';
+  return withUi(state, {
+    ignored: undefined,
+    ...(isAsked ? { dialog: { ...dialog, seen: askedOf(dialog) } } : {}),
+  });
 };

@@ -2,8 +2,7 @@
 
 import type { CutOffRollout } from '../act/audit/cut-off.ts';
 import type { FleetReport } from '../diagnose/fleet/headline.ts';
-import type { LogBatches, LogRequest, LogRow } from '../diagnose/logs/model.ts';
-import type { JournalEvent } from '../diagnose/logs/unit-records.ts';
+import type { JournalEvent, LogBatches, LogRequest, LogRow } from '../diagnose/logs/model.ts';
 import type { Act } from '../history/incident/acts.ts';
 import type { OverTrouble } from '../history/incident/troubled-times.ts';
 import type { ActionRequest, Job, Plan, Verb } from '../model/action.ts';
@@ -45,7 +44,7 @@ export type LogsCommand =
   | 'logs-page';
 
 /** Commands of the palette, and the one that opens it. */
-export type PaletteCommand =
+type PaletteCommand =
   | 'palette'
   | 'palette-up'
   | 'palette-down'
@@ -125,7 +124,7 @@ export type Command =
   | LogsCommand;
 
 /** What a recording holds of one moment. */
-export type RecordedMoment = Pick<
+type RecordedMoment = Pick<
   AppState,
   | 'topology'
   | 'inventory'

@@ -9,8 +9,8 @@ import { partsOf } from '../model/resource-ref.ts';
 import type { Operation, OperationRequest, OperationStep } from '../model/rollout.ts';
 import { plural } from '../model/text/durations.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
+import { nextStepsOf } from './derived.ts';
 import { markedTargets } from './marks.ts';
-import { nextStepsOf } from './next-steps.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { resolveTarget } from './resolve-target.ts';
 import { operationRowId, selectedRow } from './rows.ts';
@@ -24,6 +24,12 @@ const usesMarks = (verb: Verb): boolean =>
 /** The marked targets, for verbs that use marks. */
 export const markedFor = (state: AppState, verb: Verb): readonly ActionTarget[] =>
   usesMarks(verb) ? markedTargets(state) : [];
+
+/** The one target of the verb: the marked one, or else what the selected row offers; undefined if there is none. */
+export const singleTarget = (state: AppState, verb: Verb): ActionTarget | undefined => {
+  const resolved = resolveTarget(state, verb);
+  return markedFor(state, verb)[0] ?? ('target' in resolved ? resolved.target : undefined);
+};
 
 const ONE_AT_A_TIME = 1;
 

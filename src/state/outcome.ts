@@ -1,6 +1,6 @@
 /** Defines the result of an event, and helpers to build it. */
 import type { Effect } from './events.ts';
-import type { AppState, Ui, ViewState } from './state.ts';
+import type { AppState, Room, Ui, ViewState } from './state.ts';
 
 /** The new state, the requested effects, and a notice to show. */
 export type Outcome = {
@@ -19,3 +19,15 @@ export const replaceTop = (ui: Ui, frame: ViewState): Ui['stack'] => {
   const [first, ...rest] = ui.stack;
   return rest.length === 0 ? [frame] : [first, ...rest.slice(0, -1), frame];
 };
+
+/** The same state if nothing has changed. */
+export const withRoom = (state: AppState, { bodyRows, compact, roomy = false }: Room): AppState => {
+  const { ui } = state;
+  return ui.bodyRows === bodyRows && ui.compact === compact && ui.roomy === roomy
+    ? state
+    : withUi(state, { bodyRows, compact, roomy });
+};
+
+/** The object with only these fields. */
+export const pick = <T extends object, Key extends keyof T>(from: T, keys: readonly Key[]): Pick<T, Key> =>
+  Object.fromEntries(keys.map((key) => [key, from[key]])) as Pick<T, Key>;

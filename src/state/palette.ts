@@ -1,10 +1,62 @@
-/** Runs the entry chosen in the palette, through the same commands that keys send. */
+/** Runs the entry chosen in the palette: goes to its row, or sends the same command that a key sends. */
+import { refOf } from '../model/resource-ref.ts';
+import { serviceByName } from '../model/topology/graph.ts';
+import type { ServiceName } from '../model/topology.ts';
+import { unfoldBoot } from './boot.ts';
 import type { Choice, Command } from './events.ts';
-import { goTo } from './jump.ts';
-import { type Outcome, withoutEffects, withUi } from './outcome.ts';
-import { back, push } from './stack.ts';
-import { type AppState, frameOf, type ResourceId, topFrame } from './state.ts';
+import { selectId } from './move.ts';
+import { type Outcome, replaceTop, withoutEffects, withUi } from './outcome.ts';
+import { rowIds } from './rows.ts';
+import { parentOf } from './selection.ts';
+import { back, push, show } from './stack.ts';
+import { type AppState, frameOf, type ResourceId, topFrame, type ViewId } from './state.ts';
+import { targetOf } from './subjects.ts';
 import { runCommand } from './ui-reduce.ts';
+import { withFold } from './unfolded.ts';
+
+/** Puts the cursor on the row; undefined if the view has no such row. */
+const onRow = (state: AppState, id: ResourceId): AppState | undefined =>
+  rowIds(state, topFrame(state.ui)).includes(id) ? selectId(state, id) : undefined;
+
+/** Opens the view at the row, and clears the filters if they hide it. */
+const at = (state: AppState, view: ViewId, id: ResourceId): AppState | undefined => {
+  const there = show(state, view);
+  return (
+    onRow(there, id) ?? onRow(withUi(there, { filter: { text: '', editing: false }, onlyBroken: false }), id)
+  );
+};
+
+/** Unfolds what hides the row of an instance or a service. */
+const revealed = (state: AppState, id: ResourceId, service: ServiceName): AppState => {
+  const above = [`level:${serviceByName(state.topology, service)?.level}`, parentOf(id) ?? []].flat();
+  return withUi(state, { unfolded: above.reduce((now, one) => withFold(now, one, true), state.ui.unfolded) });
+};
+
+const place = (state: AppState, id: ResourceId): AppState | undefined => {
+  const target = targetOf(id);
+  switch (target?.kind) {
+    case 'node': {
+      const there = show(state, 'nodes');
+      // The anchor brings the node out of a folded group. It selects the node itself, not one of its services.
+      const frame = { ...topFrame(there.ui), anchor: { id, index: 0 }, column: undefined };
+      return at(withUi(there, { stack: replaceTop(there.ui, frame) }), 'nodes', id);
+    }
+    case 'step':
+      return at(withUi(state, { unfolded: unfoldBoot(state, target.node) }), 'first-boot', id);
+    case 'instance':
+      return at(revealed(state, id, target.service), 'tree', id);
+    case undefined: {
+      const ref = refOf(id);
+      return ref?.kind === 'service' ? at(revealed(state, id, ref.service), 'tree', id) : undefined;
+    }
+    default:
+      return target satisfies never;
+  }
+};
+
+/** Opens the detail page of something without a row of its own, such as a boot step in a small terminal. */
+export const goTo = (state: AppState, id: ResourceId): AppState =>
+  place(state, id) ?? push(state, frameOf('detail', id));
 
 /** The state with the detail page of `id` on top: commands then apply to `id`. */
 export const withDetailOf = (state: AppState, id: ResourceId): AppState => push(state, frameOf('detail', id));

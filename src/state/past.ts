@@ -2,7 +2,7 @@
 
 import type { ClusterEvent } from '../model/cluster.ts';
 import { runningEntries } from './jobs.ts';
-import { withUi } from './outcome.ts';
+import { pick, withUi } from './outcome.ts';
 import { eventRowId } from './rows.ts';
 import { type AppState, frameOf, type Present, shown, type Ui, type ViewState } from './state.ts';
 
@@ -29,21 +29,10 @@ export const withLater = (state: AppState, later: readonly ClusterEvent[]): AppS
   withUi({ ...state, later }, withEventsAt(state.ui, shown(state).events[0], later.length));
 
 /** How the operator looks at the cluster: this stays the same on the way into the past and back. */
-const viewOf = ({
-  stack,
-  remembered,
-  unfolded,
-  filter,
-  helpSearch,
-  helpInFull,
-  onlyBroken,
-  treeMode,
-  byTag,
-  palette,
-}: Ui): Partial<Ui> => ({
-  ...{ stack, remembered, unfolded, filter, helpSearch, helpInFull, onlyBroken, treeMode, byTag },
+const viewOf = (ui: Ui): Partial<Ui> => ({
+  ...pick(ui, ['unfolded', 'filter', 'helpSearch', 'helpInFull', 'onlyBroken', 'treeMode', 'byTag']),
   // Now may come by itself while the operator types: the letters must not become keys.
-  palette,
+  palette: ui.palette,
 });
 
 /** A state for moments of the past. Until the first one comes, it is a copy of now. */
@@ -51,7 +40,10 @@ export const pastOf = (state: AppState): AppState => ({
   ...state,
   ...shown(state),
   mode: { ...state.mode, readOnly: true, source: 'past' },
-  ...{ operations: [], config: undefined, held: undefined, earlier: undefined },
+  operations: [],
+  config: undefined,
+  held: undefined,
+  earlier: undefined,
   cutOff: undefined,
   now: presentOf(state),
   ui: { ...state.ui, marks: new Set(), notice: undefined, hint: false },

@@ -1,28 +1,92 @@
 /** Applies events to the state. The commands of keys are in ui-reduce.ts. */
 
-import { observe } from '../diagnose/facts/fold-facts.ts';
+import { diffEvents } from '../diagnose/events.ts';
+import { carriedFacts, observe } from '../diagnose/facts/fold-facts.ts';
 import { lagOf } from '../diagnose/facts/own-lag.ts';
+import { withFleet } from '../diagnose/fleet/headline.ts';
+import { judge } from '../diagnose/judge.ts';
 import type { Job } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
+import { share } from '../model/share.ts';
+import { expectedTargets } from '../model/topology/graph.ts';
 import { followBoot, keepView } from './auto-boot.ts';
-import { configured } from './configured.ts';
-import { isPlain, replanned, requestName, whyOf } from './dialog.ts';
-import { evaluate } from './evaluate.ts';
+import { afterQuiet, isPlain, replanned, requestName, whyOf } from './dialog.ts';
 import type { AppEvent } from './events.ts';
-import { closeLogs, takeBatches, takeSaved } from './logs/reduce.ts';
+import { closeLogs, reopenLogs, takeBatches, takeSaved } from './logs/reduce.ts';
 import { pinned } from './move.ts';
 import { withOperation } from './operations.ts';
-import { type Outcome, replaceTop, withoutEffects, withUi } from './outcome.ts';
+import { type Outcome, pick, replaceTop, withoutEffects, withRoom, withUi } from './outcome.ts';
 import { runChoice } from './palette.ts';
 import { lookAs, withLater } from './past.ts';
-import { afterQuiet } from './quiet.ts';
 import { resolveTarget } from './resolve-target.ts';
-import { withRoom } from './room.ts';
 import { rowIds } from './rows.ts';
 import { follow, locate } from './selection.ts';
 import { type AppState, type Dialog, type Notice, type NoticeTone, topFrame } from './state.ts';
 import { runCommand, typeText } from './ui-reduce.ts';
-import { undoEsc } from './undo.ts';
+
+export const EVENTS_KEPT = 1000;
+
+/** Judges the facts at the state's time and records an event for each change. */
+const evaluate = (state: AppState): AppState => {
+  const { topology, inventory, options, facts, nowMs } = state;
+  const judged = judge({ topology, inventory, facts, options, nowMs, previous: state.cluster });
+  const cluster = state.fleet === undefined ? judged : withFleet(judged, state.fleet, nowMs);
+  const fresh = diffEvents(state.cluster, cluster, (state.events[0]?.seq ?? 0) + 1);
+  return {
+    ...state,
+    cluster,
+    events:
+      fresh.length === 0 ? state.events : [...fresh.toReversed(), ...state.events].slice(0, EVENTS_KEPT),
+  };
+};
+
+type Configured = Extract<AppEvent, { readonly kind: 'configured' }>;
+
+const configured = (state: AppState, { topology, inventory, options, mode }: Configured): AppState => {
+  const { lag } = state.options;
+  const next = {
+    ...state,
+    mode,
+    // Unchanged options stay the same object, so that cached verdicts remain valid.
+    options: share(state.options, lag === undefined ? options : { ...options, lag }),
+  };
+  if (topology === state.topology && inventory === state.inventory) return evaluate(next);
+  const nodes = { before: state.inventory.nodes, now: inventory.nodes };
+  const facts = carriedFacts(state.facts, expectedTargets(topology, inventory), nodes);
+  const judged = evaluate({ ...next, topology, inventory, facts });
+  const marks = [...state.ui.marks].filter((id) => judged.cluster.instances.has(id));
+  // The paused view may show nodes and services that the new configuration does not have.
+  return { ...judged, held: undefined, ui: { ...judged.ui, marks: new Set(marks) } };
+};
+
+/** A restored question waits for a quiet keyboard again before it accepts a yes. */
+const askedAgain = (dialog: Dialog | undefined): Dialog | undefined =>
+  dialog && { ...dialog, seen: undefined };
+
+/** Restores from `before` everything that an Esc can change; changes from other sources stay. */
+const undoEsc = (state: AppState, before: AppState): Outcome => {
+  // The Esc has led from the past to now.
+  if (before.now !== undefined && state.now === undefined) {
+    return { state, effects: [{ kind: 'travel', to: { beforeMs: before.nowMs + 1 } }] };
+  }
+  const restored = withUi(state, {
+    ...pick(before.ui, [
+      'stack',
+      'remembered',
+      'filter',
+      'helpSearch',
+      'helpInFull',
+      'onlyBroken',
+      'marks',
+      'noted',
+      'palette',
+      'pageLines',
+      'ignored',
+    ]),
+    dialog: state.ui.dialog ?? askedAgain(before.ui.dialog),
+  });
+  return before.logs === undefined ? withoutEffects(restored) : reopenLogs(restored, before.logs);
+};
 
 const JOBS_KEPT = 200;
 export const NOTICE_MS = 6000;
@@ -60,19 +124,6 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => {
     case 'operation':
       return withoutEffects(withOperation(state, event.operation, JOBS_KEPT));
     case 'planned-operation':
-      return withoutEffects(
-        state.ui.dialog === undefined
-          ? withUi(state, {
-              dialog: {
-                kind: 'operation',
-                plan: event.plan,
-                typed: '',
-                ...whyOf(state, event.plan.refusals),
-                ...(event.recent === undefined || event.recent.length === 0 ? {} : { recent: event.recent }),
-              },
-            })
-          : state,
-      );
     case 'planned':
       return withoutEffects(
         state.ui.dialog === undefined ? withUi(state, { dialog: dialogOf(state, event) }) : state,
@@ -163,11 +214,14 @@ const atMoment = (
   state: AppState,
   { moment, isHeld }: Extract<AppEvent, { readonly kind: 'moment' }>,
 ): AppState => {
-  const { topology, inventory, options, facts, cluster, events, nowMs, utcOffsetMinutes } = moment;
-  const { jobs, operations } = moment;
+  const { facts, cluster, events, nowMs } = moment;
   return expireNotice({
     ...state,
-    ...{ topology, inventory, options, facts, cluster, events, jobs, operations, nowMs, utcOffsetMinutes },
+    ...pick(moment, ['topology', 'inventory', 'options', 'jobs', 'operations', 'utcOffsetMinutes']),
+    facts,
+    cluster,
+    events,
+    nowMs,
     later: [],
     laterActs: [],
     held: isHeld ? { facts, cluster, events, nowMs, fleet: undefined } : undefined,
@@ -186,18 +240,15 @@ const pressed = (state: AppState, run: (state: AppState) => Outcome): Outcome =>
 
 const dialogOf = (
   state: AppState,
-  { plan, recent = [] }: Extract<AppEvent, { readonly kind: 'planned' }>,
+  event: Extract<AppEvent, { readonly kind: 'planned' | 'planned-operation' }>,
 ): Dialog => {
+  const { recent = [] } = event;
+  const question = { typed: '', ...whyOf(state, event.plan.refusals), ...(recent.length > 0 && { recent }) };
+  if (event.kind === 'planned-operation') return { kind: 'operation', plan: event.plan, ...question };
+  const { plan } = event;
   const resolved = resolveTarget(state, plan.verb);
   const isOffered = resolved.kind === 'only' && targetName(resolved.target) === targetName(plan.target);
-  return {
-    kind: 'confirm',
-    plan,
-    typed: '',
-    ...whyOf(state, plan.refusals),
-    ...(recent.length === 0 ? {} : { recent }),
-    ...(isOffered ? { chosen: resolved.why } : {}),
-  };
+  return { kind: 'confirm', plan, ...question, ...(isOffered && { chosen: resolved.why }) };
 };
 
 /** Keeps the selected row at the same place on the screen when rows appear or disappear above it. */

@@ -1,15 +1,16 @@
-/** Renders the selected row as one line of plain text, for the clipboard. */
+/** Renders the selected row as plain text: one line for the clipboard, or an action with its log for a pager. */
 
 import { operationName } from '../act/plan/rollout-text.ts';
-import { isFromJournal } from '../diagnose/logs/unit-records.ts';
+import { isFromJournal } from '../diagnose/logs/model.ts';
+import { runLog } from '../diagnose/logs/runs.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import { isAct } from '../history/incident/act-events.ts';
-import { pendingText, targetName } from '../model/actions/action-name.ts';
+import { actionName, pendingText, targetName, unitLabel } from '../model/actions/action-name.ts';
 import { instanceId } from '../model/inventory.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { formatClock } from '../model/text/durations.ts';
 import { bootText } from './boot.ts';
-import { impactText } from './impact.ts';
+import { impactText } from './derived.ts';
 import { selectedOperation } from './operations.ts';
 import {
   eventRowId,
@@ -18,6 +19,7 @@ import {
   fleetRowsOf,
   jobRowId,
   selectedGroup,
+  selectedJob,
   selectedQueued,
   selectedRow,
   selectedStep,
@@ -111,4 +113,26 @@ const subjectText = (state: AppState, id: string | undefined): string | undefine
     default:
       return undefined;
   }
+};
+
+/** Undefined when no action is selected. */
+export const jobPage = (state: AppState): { readonly title: string; readonly text: string } | undefined => {
+  const job = selectedJob(state);
+  if (job === undefined) return undefined;
+  const { plan, startedAtMs, endedAtMs, runs, words, outcome } = job;
+  const isUnsent = job.isUnsent === true || job.phase === 'waiting';
+  const clock = (atMs: number): string => formatClock(atMs, state.utcOffsetMinutes);
+  const log = runLog(shown(state).facts, plan.target.node, runs ?? new Map());
+  const lines = [
+    actionName(plan),
+    '',
+    ...plan.commandLines.map((line) => `${isUnsent ? 'not sent' : 'ran     '} ${line}`),
+    `${isUnsent ? 'asked' : 'sent '}    ${clock(startedAtMs)}`,
+    ...(endedAtMs === undefined ? [] : [`ended    ${clock(endedAtMs)}`]),
+    `${outcome === undefined ? 'now    ' : 'outcome'}  ${words}`,
+    '',
+    ...(log.length === 0 ? ['No log line of its runs was heard.'] : []),
+    ...log.map(({ atMs, unit, text }) => `${clock(atMs)}  ${unitLabel(unit)}  ${text}`),
+  ];
+  return { title: actionName(plan), text: `${lines.join('\n')}\n` };
 };

@@ -6,7 +6,8 @@ import type { NextStep } from '../diagnose/next-steps/model.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import { filterOf } from '../diagnose/tree/filter.ts';
 import { causeRow, type TreeRow, treeRows } from '../diagnose/tree/rows.ts';
-import { inOrderOfTime, isAct } from '../history/incident/act-events.ts';
+import { type ActEvent, actEvent, inOrderOfTime, isAct } from '../history/incident/act-events.ts';
+import { type Act, actsOf } from '../history/incident/acts.ts';
 import type { ActionTarget, Job } from '../model/action.ts';
 import type { ClusterEvent, InstanceState, NodeState, Verdict } from '../model/cluster.ts';
 import { type ClusterNode, instanceId, type NodeName } from '../model/inventory.ts';
@@ -14,12 +15,10 @@ import { partsOf, refOf } from '../model/resource-ref.ts';
 import type { Operation } from '../model/rollout.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
 import { isTagged, nodesByTag } from '../model/topology/tags.ts';
-import { actEventsOf } from './acts.ts';
 import { bootRowIds, holderRow } from './boot.ts';
-import { jobEntries } from './jobs.ts';
-import { nextStepId, nextStepsOf } from './next-steps.ts';
+import { nextStepId, nextStepsOf, oncePer } from './derived.ts';
+import { jobEntries, type QueueRow, queueRowsOf } from './jobs.ts';
 import { groupNodes, type NodeGroup } from './node-groups.ts';
-import { type QueueRow, queueRowsOf } from './queue.ts';
 import { locate } from './selection.ts';
 import {
   type AppState,
@@ -33,15 +32,28 @@ import {
 import { subjectOf } from './subjects.ts';
 import { foldedLevelsOf, unfoldedOf } from './unfolded.ts';
 
-/** Computes a value once for each state: a single frame needs the same rows many times. */
-const oncePerState = <Value extends object>(compute: (state: AppState) => Value) => {
-  const known = new WeakMap<AppState, Value>();
-  return (state: AppState): Value => {
-    const value = known.get(state) ?? compute(state);
-    known.set(state, value);
-    return value;
+/** Each act once, newest first: those of this and other consoles, and those by hand. A rollout tells for its steps. */
+const actEventsOf = (state: AppState): readonly ActEvent[] => {
+  const { jobs, operations, later, laterActs, mode } = state;
+  const self = mode.source === 'past' ? 'the recording console' : 'this console';
+  const known = new Map<string, ActEvent>();
+  const add = (acts: readonly Act[], isRunning: boolean): void => {
+    for (const act of acts) known.set(act.id, actEvent(act, isRunning));
   };
+  const own = (act: Act): Act => (act.who === '' ? { ...act, who: self } : act);
+  add([...state.earlierActs, ...state.actsByHand], false);
+  add(laterActs.map(own), true);
+  // These are known best, because they are watched.
+  add(actsOf([], jobs, operations).map(own), true);
+  const lastMs = Math.max(shown(state).nowMs, later[0]?.atMs ?? 0, laterActs.at(-1)?.atMs ?? 0);
+  return [...known.values()]
+    .filter(({ atMs, act }) => atMs <= lastMs && !known.has(act.partOf ?? ''))
+    .toSorted((one, other) => other.atMs - one.atMs);
 };
+
+/** Computes a value once for each state: a single frame needs the same rows many times. */
+const oncePerState = <Value extends object>(compute: (state: AppState) => Value) =>
+  oncePer((state) => state, compute);
 
 /** Rows of the tree view. */
 export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
@@ -94,7 +106,7 @@ export type TagRow = {
 
 type GroupRow = NodeGroup & { readonly kind: 'group'; readonly isFolded: boolean };
 
-export type NodeRow =
+type NodeRow =
   | TagRow
   | GroupRow
   | { readonly kind: 'node'; readonly id: ResourceId; readonly node: NodeState };
@@ -234,6 +246,10 @@ export const selectedEvent = (state: AppState): ClusterEvent | undefined => {
   const id = selectedRow(state);
   return eventRowsOf(state).find((event) => eventRowId(event) === id);
 };
+
+/** The action under the cursor of the jobs view. */
+export const selectedJob = (state: AppState): Job | undefined =>
+  state.jobs.find((job) => jobRowId(job) === selectedRow(state));
 
 /** The systemd job under the cursor of the jobs view. */
 export const selectedQueued = (state: AppState): QueueRow | undefined => {

@@ -1,12 +1,24 @@
-/** Manages the stack of views: opens and closes them, and remembers the cursor in each. */
+/** Manages the views: which have a tab, how they open and close, and where the cursor was in each. */
 import { refOf } from '../model/resource-ref.ts';
+import { isBootOver } from '../model/unit.ts';
 import { toggledBoot } from './boot.ts';
 import { noteEnds } from './jobs.ts';
+import { MAIN_VIEWS, type MainView } from './main-views.ts';
 import { dropMarks } from './marks.ts';
 import { moveColumn } from './move.ts';
 import { replaceTop, withUi } from './outcome.ts';
 import { selectedGroup, selectedRow, selectedSubject } from './rows.ts';
-import { type AppState, frameOf, isPage, topFrame, type Ui, type ViewId, type ViewState } from './state.ts';
+import {
+  type AppState,
+  frameOf,
+  isPage,
+  type Shown,
+  shown,
+  topFrame,
+  type Ui,
+  type ViewId,
+  type ViewState,
+} from './state.ts';
 import { stopOf } from './what-if.ts';
 
 export const push = (state: AppState, frame: ViewState): AppState => {
@@ -100,3 +112,22 @@ export const show = (before: AppState, view: ViewId): AppState => {
   const frame = remembered.get(view) ?? frameOf(view);
   return withUi(state, { remembered, stack: view === 'tree' ? [home] : [home, frame], pageLines: 0 });
 };
+
+/** A node boots, or one of its first-boot steps is not done. A step that an outage has taken along is no news. */
+export const hasBootNews = ({ facts, cluster }: Shown): boolean => {
+  return (
+    [...facts.units.values()].some((snapshot) => !isBootOver(snapshot)) ||
+    [...cluster.nodes.values()].some(({ steps }) => steps.some(({ state }) => state !== 'held'))
+  );
+};
+
+const hasContent = (state: AppState, view: MainView): boolean => {
+  const { capabilities, flow } = state.topology;
+  if (view === 'impact') return capabilities.length + flow.length > 0;
+  // The summary of a boot that was watched stays.
+  return view !== 'first-boot' || state.ui.autoBoot !== 'due' || hasBootNews(shown(state));
+};
+
+/** The views that have something to say, and the one that is open, in the order of their keys. */
+export const visibleViews = (state: AppState): readonly MainView[] =>
+  MAIN_VIEWS.filter((view) => hasContent(state, view) || state.ui.stack.some((frame) => frame.view === view));

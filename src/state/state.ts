@@ -2,7 +2,7 @@
 
 import type { CutOffRollout } from '../act/audit/cut-off.ts';
 import type { FleetReport } from '../diagnose/fleet/headline.ts';
-import type { JournalEvent } from '../diagnose/logs/unit-records.ts';
+import type { JournalEvent } from '../diagnose/logs/model.ts';
 import type { Act } from '../history/incident/acts.ts';
 import type { OverTrouble } from '../history/incident/troubled-times.ts';
 import type { Job, Plan } from '../model/action.ts';
@@ -66,14 +66,9 @@ export type ActionDialog = Question & {
   readonly typed: string;
 };
 
-export type OperationDialog = Question & {
+export type OperationDialog = Omit<ActionDialog, 'kind' | 'plan' | 'chosen'> & {
   readonly kind: 'operation';
   readonly plan: OperationPlan;
-  /** As in `ActionDialog`. */
-  readonly recent?: readonly string[];
-  readonly wasRefused?: true;
-  readonly page?: number;
-  readonly typed: string;
 };
 
 /** Asks before a shell opens on a node: what is typed there runs there. */

@@ -5,7 +5,6 @@ import { actionName } from '../model/actions/action-name.ts';
 import { isVerb, type Verb } from '../model/actions/verbs.ts';
 import { confirm, editDialog, giveReason, turnDialog, UNSEEN, whyOf } from './dialog.ts';
 import type { Command, Destination } from './events.ts';
-import { jobPage, selectedJob } from './job-page.ts';
 import { editSearch, runLogsCommand } from './logs/reduce.ts';
 import { MAIN_VIEWS, type MainView } from './main-views.ts';
 import { toggleMarks } from './marks.ts';
@@ -14,20 +13,28 @@ import { goToNextProblem } from './next-problem.ts';
 import {
   hasEnded,
   holdOperation,
-  markedFor,
   restOfCutOff,
   selectedOperation,
   severalOf,
+  singleTarget,
   stepsLike,
 } from './operations.ts';
-import { type Outcome, withoutEffects, withUi } from './outcome.ts';
-import { resolveTarget } from './resolve-target.ts';
-import { rowText } from './row-text.ts';
-import { nodeToWatch, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
-import { resolveShellNode } from './shell-offer.ts';
-import { back, explainKeys, open, openWhatIf, show, toggle, toggleHelp, withHelpSearch } from './stack.ts';
+import { type Outcome, pick, withoutEffects, withUi } from './outcome.ts';
+import { resolveShellNode } from './resolve-target.ts';
+import { jobPage, rowText } from './row-text.ts';
+import { nodeToWatch, selectedEvent, selectedJob, selectedQueued, selectedStep } from './rows.ts';
+import {
+  back,
+  explainKeys,
+  open,
+  openWhatIf,
+  show,
+  toggle,
+  toggleHelp,
+  visibleViews,
+  withHelpSearch,
+} from './stack.ts';
 import { type AppState, type SteerDialog, searchesHelp, type ViewId } from './state.ts';
-import { visibleViews } from './visible-views.ts';
 
 /** Longest text of a filter or a search. */
 const TEXT_MAX = 80;
@@ -217,9 +224,7 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
 const act = (state: AppState, verb: Verb): Outcome => {
   const several = severalOf(state, verb);
   if (several !== undefined) return { state, effects: [{ kind: 'plan-operation', request: several }] };
-  const resolved = resolveTarget(state, verb);
-  const offered = resolved.kind === 'selected' || resolved.kind === 'only' ? resolved.target : undefined;
-  const target = markedFor(state, verb)[0] ?? offered;
+  const target = singleTarget(state, verb);
   return target === undefined
     ? withoutEffects(state)
     : { state, effects: [{ kind: 'plan', request: { verb, target } }] };
@@ -258,13 +263,8 @@ const changeBefore = (state: AppState): Destination => {
   return event === undefined ? 'change-before' : { beforeMs: event.atMs };
 };
 
-const holdNow = ({ facts, cluster, fleet, events, nowMs }: AppState): AppState['held'] => ({
-  facts,
-  cluster,
-  fleet,
-  events,
-  nowMs,
-});
+const holdNow = (state: AppState): AppState['held'] =>
+  pick(state, ['facts', 'cluster', 'fleet', 'events', 'nowMs']);
 
 /** Asks before a rollout is ended, a waiting job is taken back, or a job is no longer watched. Pausing never asks. */
 const cancelJob = (state: AppState): Outcome => {

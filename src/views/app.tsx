@@ -1,17 +1,27 @@
 /** The whole screen: header, tabs, the current view, the open dialog, footer. */
+
 import { Box } from 'ink';
 import { useMemo } from 'react';
 import { useFrame } from '../hooks/use-frame.ts';
 import { useSelector } from '../hooks/use-store.ts';
 import { ViewportContext } from '../hooks/use-viewport.ts';
 import { topFrame } from '../state/state.ts';
-import { Dialog } from './dialog.tsx';
+import { Confirm } from './confirm/confirm.tsx';
 import { Footer } from './frame/footer.tsx';
 import { Header, TinyScreen } from './frame/header.tsx';
 import { CutOffRollout, StatusLines } from './frame/status-lines.tsx';
 import { Tabs } from './frame/tabs.tsx';
+import { Palette } from './palette/palette.tsx';
 import { Region } from './parts/boxes.tsx';
 import { VIEWS } from './registry.ts';
+
+/** It is below the view, not over it, so that the rows that it is about stay visible if there is space. */
+const Dialog = () => {
+  const dialog = useSelector(({ ui }) => ui.dialog);
+  const palette = useSelector(({ ui }) => ui.palette);
+  if (dialog !== undefined) return <Confirm dialog={dialog} />;
+  return palette === undefined ? null : <Palette typed={palette.text} />;
+};
 
 const CurrentView = () => {
   const { View } = VIEWS[useSelector(({ ui }) => topFrame(ui).view)];

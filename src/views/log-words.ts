@@ -1,6 +1,7 @@
 /** Gives all views the log lines of a unit, the status of its journal, and notes on the node's clock. */
 
 import { skewMsOf } from '../diagnose/logs/align-clocks.ts';
+import { ERROR, WARNING } from '../diagnose/logs/model.ts';
 import type { Tone } from '../hooks/screen/theme.ts';
 import { unitLabel } from '../model/actions/action-name.ts';
 import type { InstanceState } from '../model/cluster.ts';
@@ -11,9 +12,6 @@ import { serviceByName } from '../model/topology/graph.ts';
 import { hasSeveral, unitsOf } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
 import { type AppState, shown } from '../state/state.ts';
-
-const ERROR = 3;
-const WARNING = 4;
 
 /** Only errors and warnings are coloured. */
 export const logTone = ({ priority }: LogLine): Tone =>

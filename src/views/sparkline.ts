@@ -24,7 +24,7 @@ export const sparkline = (history: readonly Sample[], columns: number, theme: Th
 export const hourColumns = (columns: number): number =>
   [60, 30, 20, 15, 12, 10, 6, 5].find((fitting) => fitting <= columns) ?? 0;
 
-export type Scale = {
+type Scale = {
   /** The minute at the right edge. */
   readonly minute: number;
   /** The value of the highest mark. */

@@ -17,7 +17,7 @@ export type Run = {
   readonly isFaint?: boolean;
 };
 
-export type Picture = {
+type Picture = {
   readonly columns: number;
   readonly lines: readonly (readonly Run[])[];
   /** What a screen reader says. Without it, the picture is for the eyes alone. */

@@ -98,3 +98,7 @@ const plainOf = (character: string): string => {
   const letter = character.normalize('NFD').charAt(0);
   return letter <= '~' ? letter : '?'.repeat(width(character));
 };
+
+/** The first text that fits, or the last one if none does. */
+export const firstFitting = (texts: readonly string[], columns: number): string =>
+  texts.find((text) => width(text) <= columns) ?? texts.at(-1) ?? '';

@@ -9,6 +9,17 @@ import type { NodeName } from '../model/inventory.ts';
 import type { LinkState, NodeRights } from '../model/observation.ts';
 import type { Operation } from '../model/rollout.ts';
 
+/** The order in which verdicts are counted. */
+export const WORST_FIRST: readonly Verdict[] = [
+  'down',
+  'late',
+  'degraded',
+  'blocked',
+  'starting',
+  'unknown',
+  'ok',
+];
+
 /** A node that does not answer while others do. Its services are unknown, but are shown as down: users do not get them. */
 export const isDead = ({ nodes }: ClusterState, name: NodeName): boolean => {
   const node = nodes.get(name);
@@ -19,24 +30,17 @@ export const isDead = ({ nodes }: ClusterState, name: NodeName): boolean => {
   );
 };
 
-/** A capability at risk still works, so it is no failure, but it needs attention. */
-export const capabilityVerdict = (state: CapabilityStatus): Verdict => {
-  switch (state) {
-    case 'at-risk':
-      return 'late';
-    case 'starting':
-    case 'unknown':
-      return state;
-    case 'lost':
-      return 'down';
-    case 'degraded':
-      return 'degraded';
-    case 'works':
-      return 'ok';
-    default:
-      return state satisfies never;
-  }
+const CAPABILITY_VERDICTS: Readonly<Record<CapabilityStatus, Verdict>> = {
+  works: 'ok',
+  // It still works, so it is no failure, but it needs attention.
+  'at-risk': 'late',
+  starting: 'starting',
+  unknown: 'unknown',
+  degraded: 'degraded',
+  lost: 'down',
 };
+
+export const capabilityVerdict = (state: CapabilityStatus): Verdict => CAPABILITY_VERDICTS[state];
 
 /** A node's ssh link as a short text and a verdict for its colour. If the link is up, names what it lacks. */
 export const linkLabel = (
@@ -61,26 +65,19 @@ export const linkLabel = (
   }
 };
 
-const outcomeVerdict = (outcome: JobOutcome): Verdict => {
-  switch (outcome) {
-    case 'succeeded':
-      return 'ok';
-    case 'failed':
-    case 'not-healthy':
-    case 'timeout':
-      return 'down';
-    case 'refused':
-    case 'cancelled':
-    case 'unknown':
-      return 'unknown';
-    default:
-      return outcome satisfies never;
-  }
+const OUTCOME_VERDICTS: Readonly<Record<JobOutcome, Verdict>> = {
+  succeeded: 'ok',
+  failed: 'down',
+  'not-healthy': 'down',
+  timeout: 'down',
+  refused: 'unknown',
+  cancelled: 'unknown',
+  unknown: 'unknown',
 };
 
 /** The verdict whose mark an action gets. A running action looks like something that is starting. */
 export const jobVerdict = (job: Job): Verdict =>
-  job.outcome === undefined ? 'starting' : outcomeVerdict(job.outcome);
+  job.outcome === undefined ? 'starting' : OUTCOME_VERDICTS[job.outcome];
 
 /** The colour of the text about an action: only good and bad outcomes are coloured. */
 export const jobTone = (job: Job): Tone => {

@@ -6,7 +6,7 @@ import { onTestFinished } from 'vitest';
 import type { Viewport } from '../../src/hooks/screen/layout.ts';
 import { createTheme, type Theme } from '../../src/hooks/screen/theme.ts';
 import { useKeys } from '../../src/hooks/use-keys.ts';
-import { awaitedQuiet } from '../../src/state/quiet.ts';
+import { awaitedQuiet } from '../../src/state/dialog.ts';
 import type { AppState } from '../../src/state/state.ts';
 import type { AppStore } from '../../src/state/store.ts';
 import { App } from '../../src/views/app.tsx';

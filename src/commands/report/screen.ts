@@ -1,11 +1,11 @@
 /** Draws what the console showed at a moment, as a picture for people who have no console. */
 
 import type { Moment } from '../../history/recording/moment.ts';
-import { initialState } from '../../state/initial.ts';
 import { BINDINGS } from '../../state/keys/bindings.ts';
 import type { KeyMap } from '../../state/state.ts';
+import { initialState } from '../../state/store.ts';
+import type { Screen } from '../../views/report/document.ts';
 import { pictureOf } from '../../views/report/picture.tsx';
-import type { Screen } from '../../views/report/screen.ts';
 import { sayHeadline } from '../../views/screen-reader/announce.ts';
 import { sayRows } from '../../views/screen-reader/say-view.tsx';
 

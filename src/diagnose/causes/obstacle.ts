@@ -11,8 +11,8 @@ import type { Reason } from '../../model/reason.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { reachedLimit } from '../facts/memory-limit.ts';
 import { clockFaultsOf, commonClockMs, usedUpDisks } from '../health/host-faults.ts';
-import { hasWorked, linesOfFailure } from '../logs/failed-run.ts';
 import { knownError, type Obstacle, setupError } from '../logs/known-errors.ts';
+import { hasWorked, linesOfFailure } from '../logs/runs.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { resultText } from '../reasons/unit-end.ts';
 

@@ -1,9 +1,7 @@
 /** Places the log entries of all nodes on one common clock. */
-import type { WallReading } from '../../model/observation.ts';
-import type { LogEntry, NodeClock } from './model.ts';
 
-/** When an entry was written, by the clocks of its node. */
-export type EntryTime = Pick<LogEntry, 'atUs' | 'monotonicUs' | 'boot'>;
+import type { WallReading } from '../../model/observation.ts';
+import type { EntryTime, NodeClock } from './model.ts';
 
 /** Smaller differences between the clocks are ignored: a snapshot itself takes time to arrive. */
 const SKEW_FROM_US = 2_000_000;
@@ -31,7 +29,7 @@ const disagreementUs = (ahead: number): number => (Math.abs(ahead) < SKEW_FROM_U
 export const skewMsOf = (wall: WallReading | undefined, clock: NodeClock | undefined): number =>
   Math.round(disagreementUs(aheadUs(wall, clock) ?? 0) / 1000);
 
-export type Placing = {
+type Placing = {
   /** µs since the epoch, one for each entry. */
   readonly keysUs: readonly number[];
   readonly skewMs: number;

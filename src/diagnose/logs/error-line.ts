@@ -1,8 +1,9 @@
 /** Finds the line of a unit's log that says why it failed. Pure. */
-import type { LogLine, UnitFacts } from '../../model/observation.ts';
-import { failedRun, linesOfFailure } from './failed-run.ts';
 
-const ERROR = 3;
+import type { LogLine, UnitFacts } from '../../model/observation.ts';
+import { ERROR, WARNING } from './model.ts';
+import { failedRun, linesOfFailure } from './runs.ts';
+
 /** What programs write to stderr has the priority of ordinary output, so the text has to tell. */
 const ERROR_TEXT =
   /\b(?:errors?|exceptions?|fatal|panic(?:ked)?|fail(?:ed|ures?|s)?|cannot|can't|could not|unable|refused|denied|invalid|corrupt(?:ed)?|missing|mismatch|not found|not permitted|no such|in use|no space|too many|out of memory|timed out|bad|unknown|unrecogni[sz]ed|unexpected|unsupported|illegal|undefined)\b/iu;
@@ -69,8 +70,6 @@ const SUMMARY =
   /\b(?:(?:test|check) failed|errors?(?:\(s\))? found in|contains errors|terminated abnormally)\b/iu;
 
 const isError = ({ priority, text }: LogLine): boolean => priority <= ERROR || isErrorText(text);
-
-const WARNING = 4;
 
 /** The line may tell why something failed. */
 export const mayExplain = (line: LogLine): boolean => line.priority <= WARNING || isError(line);

@@ -4,7 +4,7 @@ import type { LogRow } from './model.ts';
 /** syslog: 0 emergency … 7 debug; 7 is everything. */
 export const EVERY_PRIORITY = 7;
 
-export type LogFilter = {
+type LogFilter = {
   readonly priority: number;
   /** Only lines that contain this text; empty for all. */
   readonly only: string;

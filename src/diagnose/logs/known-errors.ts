@@ -1,7 +1,6 @@
 /** Errors that another start does not mend, as programs and systemd report them, and what mends them. */
-
 import type { LogLine } from '../../model/observation.ts';
-import { isBelowError, isErrorText } from './error-line.ts';
+import { endOfRun, isBelowError, isErrorText } from './error-line.ts';
 
 export type Obstacle = {
   /** "another process holds its port". */
@@ -147,7 +146,7 @@ const CONSEQUENCE =
   /\b(?:abort|bind|clos|exit|initiali[sz]|listen|load|open|quit|set-?up|shut|socket|start|stop|terminat|test failed|found in config)|^(?:npm|make)\b/iu;
 
 /** An error with a reason of its own. */
-export const isOwnError = (text: string): boolean =>
+const isOwnError = (text: string): boolean =>
   isErrorText(text) && !CONSEQUENCE.test(text) && !GOES_ON.test(text);
 
 /**
@@ -189,3 +188,13 @@ export const setupError = (exitCode: number): Obstacle | undefined => {
     }
   );
 };
+
+/** An error on exit may only follow from the one before. */
+const kindOf = (text: string): string => {
+  if (!isErrorText(text)) return '';
+  return isOwnError(text) ? 'an error ' : 'an error on exit ';
+};
+
+/** Of the line itself, only words that stand in this program are left. */
+export const gistOf = (text: string): string =>
+  endOfRun(text) ?? knownSign(text) ?? `${kindOf(text)}(text left out)`;

@@ -1,7 +1,13 @@
-/** Types of the merged log: what each node sends, and the rows that are kept. */
+/** Types of logs: what each node sends, the rows that are kept, and what journals tell of times that nobody recorded. */
+
+import type { ClusterEvent } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { LogLine } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
+
+/** Priorities of syslog; a smaller number is worse. */
+export const ERROR = 3;
+export const WARNING = 4;
 
 /** A journal entry with the times that place it among those of other nodes. */
 export type LogEntry = {
@@ -13,6 +19,9 @@ export type LogEntry = {
   /** 32 hex digits. */
   readonly boot?: string;
 };
+
+/** When an entry was written, by the clocks of its node. */
+export type EntryTime = Pick<LogEntry, 'atUs' | 'monotonicUs' | 'boot'>;
 
 /** What one node sent since the last batch, in its journal's order. */
 export type LogBatch = {
@@ -107,3 +116,32 @@ export type LogBatches = {
   /** Only the nodes whose source has changed. */
   readonly sources: ReadonlyMap<NodeName, LogSource>;
 };
+
+/** One thing that systemd wrote about a unit, or that its host has booted. `cut`: what is older was not read. */
+export type UnitRecord = EntryTime & {
+  /** Absent for the host. */
+  readonly unit?: UnitName;
+  readonly change:
+    | {
+        readonly kind: 'booted' | 'started' | 'finished' | 'stopped' | 'ended' | 'oom' | 'dependency' | 'cut';
+      }
+    /** A process of the unit ended badly. `how` is 1 for an exit code, 2 for a signal and 3 for a core dump. */
+    | { readonly kind: 'exited'; readonly how: number; readonly status: number }
+    /** `result` is systemd's, such as `exit-code` or `timeout`. */
+    | { readonly kind: 'failed'; readonly result: string };
+};
+
+/** A change that nobody judged: `to` only says whether it was for better or worse. */
+export type JournalEvent = ClusterEvent & {
+  readonly isFromJournal: true;
+  readonly change: UnitRecord['change']['kind'];
+  /** The reason without the mark. */
+  readonly told: string;
+  /** Absent for the host. */
+  readonly unit?: UnitName;
+};
+
+export const isFromJournal = (event: ClusterEvent): event is JournalEvent => 'isFromJournal' in event;
+
+/** Begins each reason, because a journal knows less than a recording. */
+export const MARK = 'journal: ';

@@ -2,8 +2,7 @@
 
 import { priorityLabel } from './filter-rows.ts';
 import type { LogMark, LogRow } from './model.ts';
-
-const WARNING = 4;
+import { WARNING } from './model.ts';
 
 /** The text of a mark between two lines. */
 export const markText = (node: string, mark: LogMark): string => {

@@ -1,4 +1,5 @@
 /** The words of the reasons that an instance can have, and a service as a whole. */
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceReason, ServiceReason } from '../../model/reason.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/fit-line.ts';
@@ -7,7 +8,6 @@ import { hostFaultText } from './host-text.ts';
 import { POWER } from './nodes.ts';
 import { END_FAULTS } from './our-side.ts';
 import { type CellRows, joined, type ReasonRows } from './row.ts';
-import { withoutSuffix } from './units.ts';
 
 const DISK_CELL = {
   full: 'disk full',
@@ -33,7 +33,7 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
   },
   units: {
     text: ({ down, total, first }, say) =>
-      `${down} of ${total} units: ${withoutSuffix(first.unit)} ${say.text(first.because)}`,
+      `${down} of ${total} units: ${unitLabel(first.unit)} ${say.text(first.because)}`,
     cell: ({ down, total }) => `${total - down}/${total} up`,
   },
   unchecked: { text: 'no health check', cell: 'no data' },

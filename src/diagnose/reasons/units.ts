@@ -1,15 +1,14 @@
 /** The words of the reasons that a systemd unit can have, and the instance or step that it runs. */
 
+import { unitLabel } from '../../model/actions/action-name.ts';
 import { LOAD_FAULTS } from '../../model/load-faults.ts';
 import type { ReasonOf, Start, UnitNoteKind, UnitReason, Waiting } from '../../model/reason.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
 import { type CellRows, joined } from './row.ts';
 import { resultText } from './unit-end.ts';
 
-export const withoutSuffix = (unit: string): string => unit.replace(/\.service$/u, '');
-
 const waitingText = ({ unit }: Waiting): string =>
-  unit === undefined ? 'queued by systemd' : `waits for ${withoutSuffix(unit)}`;
+  unit === undefined ? 'queued by systemd' : `waits for ${unitLabel(unit)}`;
 
 const UNIT_NOTES: Readonly<Record<UnitNoteKind, string>> = {
   'changed-on-disk': 'unit file changed on disk: daemon-reload',

@@ -1,6 +1,6 @@
 /** Finds in the nodes' journals what came first in a trouble that is older than the recording. Pure. */
 
-import type { JournalEvent } from '../../diagnose/logs/unit-records.ts';
+import type { JournalEvent } from '../../diagnose/logs/model.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { createBeginning } from '../incident/troubled-times.ts';
 

@@ -55,10 +55,8 @@ type Symbols = {
   /** Marks the targets of the next action. */
   readonly mark: string;
   readonly rule: string;
-  readonly bar: string;
   readonly dot: string;
   readonly none: string;
-  readonly cut: string;
   readonly caret: string;
   readonly spark: readonly string[];
   readonly sparkFailure: string;
@@ -105,10 +103,8 @@ const UNICODE: Symbols = {
   cursor: '❯',
   mark: '◆',
   rule: '─',
-  bar: '│',
   dot: '·',
   none: '–',
-  cut: '…',
   caret: '▏',
   spark: ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'],
   sparkFailure: '✖',
@@ -127,10 +123,8 @@ const ASCII: Symbols = {
   cursor: '*',
   mark: '=',
   rule: '-',
-  bar: '|',
   dot: '.',
   none: '-',
-  cut: '~',
   caret: '_',
   spark: ['_', '_', '.', '.', '-', '-', '=', '#'],
   sparkFailure: 'X',

@@ -1,5 +1,5 @@
 /** Reads from a node's journal how its units have started and ended, and when the host has booted. */
-import type { UnitRecord } from '../../diagnose/logs/unit-records.ts';
+import type { UnitRecord } from '../../diagnose/logs/model.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { JOURNAL_FIELDS, parseJournalLine } from './journal-line.ts';
 import { type JournalLink, type JournalQuery, queryJournal } from './journal-query.ts';

@@ -2,18 +2,21 @@
  * The key table. Dispatch, footer, help and docs/keys.md are all derived from it. Keys are named only in `tables` and
  * in the operator's own `keys` in the configuration.
  */
-import { questionOf } from '../dialog.ts';
+
+import { isUnfolded, matrixRows } from '../boot.ts';
+import { planOf, questionOf } from '../dialog.ts';
+import type { Command } from '../events.ts';
+import { selectedOperation, stepsLike } from '../operations.ts';
+import { selectedGroup, selectedJob, selectedRow, selectedStep } from '../rows.ts';
 import { type AppState, searchesHelp, topFrame } from '../state.ts';
 import type { Binding, Scope } from './binding.ts';
 import { chordLabel } from './chords.ts';
 import { withKeys } from './remap.ts';
 import { ACTING_KEYS, SELDOM_KEYS } from './tables/acting.ts';
-import { DIALOG_KEYS } from './tables/dialog.ts';
 import { EVERYWHERE_KEYS, LOG_IN_KEY } from './tables/everywhere.ts';
+import { DIALOG_KEYS, PALETTE_KEYS, TYPING_KEYS } from './tables/inputs.ts';
 import { LOGS_KEYS } from './tables/logs.ts';
 import { LOOKING_KEYS } from './tables/looking.ts';
-import { PALETTE_KEYS } from './tables/palette.ts';
-import { TYPING_KEYS } from './tables/typing.ts';
 
 /** The default table, without the configured keys. The footer shows keys in this order. */
 export const BINDINGS: readonly Binding[] = [
@@ -76,3 +79,67 @@ export const liveBindings = (state: AppState): readonly Binding[] => {
 export const hiddenBy = (nearer: readonly Binding[], binding: Binding): boolean =>
   binding.chords.length > 0 &&
   nearer.some((near) => binding.chords.every((chord) => near.chords.includes(chord)));
+
+/** Commands that change no node, but the actions of this console, or prepare one. */
+const ACTS_HERE: readonly Command[] = ['cancel-job', 'hold-operation', 'mark'];
+
+/**
+ * True when the binding may act now, otherwise the reason. This is the only read-only check among the keys;
+ * act/run/policy.ts enforces read-only for every action.
+ */
+export const availability = (state: AppState, binding: Binding): true | string => {
+  if (state.mode.source === 'past') {
+    const way = state.now === undefined ? '' : '; {now} returns to now';
+    if (binding.risk || ACTS_HERE.includes(binding.command)) {
+      return withKeyLabels(state, `this is the past: nothing can be changed${way}`);
+    }
+    if (binding.command === 'logs') return withKeyLabels(state, `a recording holds no logs${way}`);
+  }
+  if (binding.risk && state.mode.readOnly) return 'read-only: nothing can be changed from here';
+  const answer = binding.enabled?.(state) ?? true;
+  return answer === true ? true : withKeyLabels(state, answer);
+};
+
+/** The plan in the dialog is refused, so there is nothing to confirm. */
+export const isRefused = ({ ui: { dialog } }: AppState): boolean =>
+  dialog !== undefined && (planOf(dialog)?.refusals.length ?? 0) > 0;
+
+/** A row of the first-boot view's matrix unfolds; its other rows open a page. */
+const toggleTitle = (state: AppState, { title }: Binding): string => {
+  const id = selectedRow(state);
+  const row = matrixRows(state).find((one) => one.id === id);
+  if (row === undefined) return 'open';
+  return isUnfolded(state, row) ? 'fold' : title;
+};
+
+/** One question is about all steps that are alike. */
+const stepTitle = (state: AppState, { title }: Binding): string => {
+  const step = selectedStep(state);
+  const count = (step && stepsLike(state, step)?.targets.length) ?? 1;
+  return count === 1 ? title : count === 2 ? 'do both' : `do all ${count}`;
+};
+
+/** A key that toggles something is named after what it would do now. */
+export const titleOf = (state: AppState, binding: Binding): string => {
+  if (binding.command === 'cancel' && isRefused(state)) return 'close';
+  if (binding.command === 'cancel-job' && selectedOperation(state) !== undefined) return 'end';
+  if (binding.command === 'cancel-job' && selectedJob(state)?.phase === 'waiting') return 'cancel';
+  if (binding.command === 'hold-operation' && selectedOperation(state)?.asked === 'pause') return 'continue';
+  if (binding.command === 'now' && state.mode.source === 'past' && state.now === undefined) return 'end';
+  if (binding.command === 'pause' && state.held !== undefined) return 'continue';
+  if (binding.command === 'logs-follow' && state.logs?.held !== undefined) return 'follow';
+  if (binding.command === 'logs-previous' && state.logs?.mode === 'previous') return 'this boot';
+  if (binding.command === 'logs-run' && state.logs?.mode === 'run') return 'whole boot';
+  if (binding.command === 'logs-only' && state.logs?.onlyFound === true) return 'all lines';
+  if (binding.command === 'logs-wrap' && state.logs?.wrap === true) return 'cut';
+  if (binding.command === 'only-broken' && state.ui.onlyBroken) return 'show all';
+  const group = selectedGroup(state);
+  if (group && binding.command === 'open') return group.isFolded ? 'unfold' : 'fold';
+  if (group && binding.command === 'column-right') return 'unfold';
+  if (group && binding.command === 'column-left') return 'fold';
+  if (binding.command === 'take-step') return stepTitle(state, binding);
+  if (binding.command === 'toggle') return toggleTitle(state, binding);
+  if (binding.command === 'tree-mode' && state.ui.treeMode === 'dependencies') return 'by level';
+  if (binding.command === 'by-tag' && state.ui.byTag) return 'one list';
+  return binding.title;
+};

@@ -13,14 +13,19 @@ import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { isTagged } from '../../model/topology/tags.ts';
 import { bootOf } from '../boot.ts';
 import { askedOf, isAnswerable } from '../dialog.ts';
-import { selectedJob } from '../job-page.ts';
 import { runningEntries } from '../jobs.ts';
 import { canMark } from '../marks.ts';
-import type { ResolvedTarget } from '../offer-kinds.ts';
 import { hasEnded, markedFor, restOfCutOff, selectedOperation, severalOf } from '../operations.ts';
-import { resolveTarget } from '../resolve-target.ts';
-import { selectedGroup, selectedQueued, selectedRow, selectedStep, selectedSubject } from '../rows.ts';
-import { resolveShellNode } from '../shell-offer.ts';
+import type { ResolvedTarget } from '../resolve-target.ts';
+import { resolveShellNode, resolveTarget } from '../resolve-target.ts';
+import {
+  selectedGroup,
+  selectedJob,
+  selectedQueued,
+  selectedRow,
+  selectedStep,
+  selectedSubject,
+} from '../rows.ts';
 import { type AppState, showsHelpCard, topFrame } from '../state.ts';
 import { stopOf } from '../what-if.ts';
 
@@ -129,7 +134,7 @@ export const needsQueuedJob = (state: AppState): true | string => {
 
 export const needsRunningJob = (state: AppState): true | string => {
   if (selectedOperation(state) !== undefined) return needsRunningOperation(state);
-  const job = state.jobs.find((other) => `job:${other.id}` === selectedRow(state));
+  const job = selectedJob(state);
   if (job === undefined) return 'no action is selected';
   if (job.outcome !== undefined) return 'this action has ended';
   return job.from === undefined ? true : 'another console sent this action';

@@ -11,7 +11,7 @@ export type Keys = {
   readonly isEscUndone: boolean;
 };
 
-export type Decoder = {
+type Decoder = {
   /** `nowMs` comes from any monotonic clock. */
   readonly read: (chunk: string, nowMs: number) => Keys;
   /** The input ends with an Esc: either the key itself, or the start of a sequence. */

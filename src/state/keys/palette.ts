@@ -7,22 +7,27 @@ import { refOf } from '../../model/resource-ref.ts';
 import { parseClock } from '../../model/text/clock-time.ts';
 import { type Hit, search } from '../../model/text/fuzzy.ts';
 import type { AppEvent, Choice, Command } from '../events.ts';
-import { markedFor, severalOf } from '../operations.ts';
+import { severalOf, singleTarget } from '../operations.ts';
 import { withUi } from '../outcome.ts';
 import { withDetailOf } from '../palette.ts';
-import { resolveTarget } from '../resolve-target.ts';
+import { resolveShellNode } from '../resolve-target.ts';
 import { selectedSubject } from '../rows.ts';
-import { resolveShellNode } from '../shell-offer.ts';
 import type { AppState, ResourceId } from '../state.ts';
 import { subjectOf } from '../subjects.ts';
-import { availability } from './availability.ts';
 import type { Binding } from './binding.ts';
-import { BINDINGS, bindingsOf, hiddenBy, liveBindings, liveScopes } from './bindings.ts';
+import {
+  availability,
+  BINDINGS,
+  bindingsOf,
+  hiddenBy,
+  liveBindings,
+  liveScopes,
+  titleOf,
+} from './bindings.ts';
 import type { Chord } from './chords.ts';
 import { needsRecording } from './conditions.ts';
-import { titleOf } from './titles.ts';
 
-export type PaletteEntry = {
+type PaletteEntry = {
   /** Stays the same as long as the entry's text does. */
   readonly id: string;
   readonly words: string;
@@ -66,9 +71,7 @@ const lowerFirst = (text: string): string => `${text.slice(0, 1).toLowerCase()}$
 const actionText = (state: AppState, verb: Verb): string | undefined => {
   const several = severalOf(state, verb);
   if (several !== undefined) return `${verbPhrase(several.verb)} ${several.name}`;
-  const resolved = resolveTarget(state, verb);
-  const offered = resolved.kind === 'selected' || resolved.kind === 'only' ? resolved.target : undefined;
-  const target = markedFor(state, verb)[0] ?? offered;
+  const target = singleTarget(state, verb);
   return target && lowerFirst(actionTitle({ verb, target }));
 };
 

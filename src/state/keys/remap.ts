@@ -37,7 +37,7 @@ export const withKeys = (table: readonly Binding[], keys: KeyMap | undefined): r
 };
 
 /** A fault in a command's configured keys; `index` is the position in its list. */
-export type KeyFault = {
+type KeyFault = {
   readonly command: string;
   readonly index?: number;
   readonly message: string;

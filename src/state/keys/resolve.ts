@@ -1,13 +1,14 @@
 /** Resolves a chord to its meaning in the current state. No other code decides this. */
+
 import { planOf, questionOf } from '../dialog.ts';
 import type { AppEvent, Command } from '../events.ts';
 import type { AppState, Dialog } from '../state.ts';
-import { availability } from './availability.ts';
-import { bindingsOf, liveScopes, withKeyLabels } from './bindings.ts';
+import { availability, bindingsOf, liveScopes, withKeyLabels } from './bindings.ts';
 import { type Chord, chordLabel, isAlt, textOf } from './chords.ts';
 import { paletteEvent } from './palette.ts';
+import { INPUTS } from './remap.ts';
 
-export type Resolution =
+type Resolution =
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'refused'; readonly command: Command; readonly reason: string }
   | { readonly kind: 'text'; readonly text: string }
@@ -69,15 +70,7 @@ export const resolve = (state: AppState, chord: Chord): Resolution => {
 
 /** True while typed characters go into an input. */
 const takesText = (state: AppState): boolean =>
-  liveScopes(state).some(
-    (scope) =>
-      scope === 'filter' ||
-      scope === 'palette' ||
-      scope === 'logs-search' ||
-      scope === 'help-search' ||
-      scope === 'confirm-typed' ||
-      scope === 'confirm-reason',
-  );
+  liveScopes(state).some((scope) => INPUTS.includes(scope) && scope !== 'confirm');
 
 const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEvent | undefined => {
   switch (resolution.kind) {

@@ -112,7 +112,7 @@ const unitsEntry = ({ target, units, verb }: Plan, { topology, facts }: AppState
 };
 
 /** Warns that a group's votes are not reliable while it has more than one leader. */
-export const concurrentEntries = (
+const concurrentEntries = (
   quorum: readonly QuorumForecast[],
   { services }: ClusterState,
 ): readonly Entry[] => {
@@ -124,14 +124,18 @@ export const concurrentEntries = (
   return listed('', phrase === undefined ? [] : [phrase], 'degraded');
 };
 
-const quorumEntries = (plan: Plan, state: AppState, isBrief: boolean): readonly Entry[] => {
+export const quorumEntries = (
+  plan: Pick<Plan, 'quorum' | 'verb'>,
+  cluster: ClusterState,
+  isBrief: boolean,
+): readonly Entry[] => {
   const forecasts = plan.quorum.map(
     (forecast, index): Entry => ({
       label: index === 0 ? 'quorum' : '',
       ...forecastEntry(forecast, plan.verb, isBrief),
     }),
   );
-  return [...forecasts, ...concurrentEntries(plan.quorum, state.cluster)];
+  return [...forecasts, ...concurrentEntries(plan.quorum, cluster)];
 };
 
 /** Members that nobody watches may keep the quorum, so no loss is forecast. That is no promise to users. */
@@ -198,7 +202,7 @@ export const entriesOf = (
   // Two operators who repair the same thing at once disturb each other.
   const acts = [...besideAll([plan], state.cluster.atMs), ...(dialog.recent ?? [])];
   const recent = listed('recent', acts.slice(0, isBrief ? 1 : 2), 'degraded');
-  const quorum = quorumEntries(plan, state, isBrief || columns < NARROW);
+  const quorum = quorumEntries(plan, state.cluster, isBrief || columns < NARROW);
   const users = usersEntries(plan, isBrief);
   const { node } = plan.target;
   const rights = isUserUnit(plan.unit) ? undefined : state.facts.rights.get(node);

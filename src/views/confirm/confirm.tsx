@@ -4,13 +4,12 @@ import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Dialog, Why } from '../../state/state.ts';
-import { Banner } from '../parts/banner.tsx';
 import { Panel, Row, Stack } from '../parts/boxes.tsx';
-import { Cell, Label } from '../parts/text.tsx';
-import { TextInput } from '../parts/text-input.tsx';
+import { Banner } from '../parts/status.tsx';
+import { Cell, Label, TextInput } from '../parts/text.tsx';
+import type { NamePrompt, Prompt } from './confirmation.ts';
 import { confirmationFor, dialogTitle } from './confirmation.ts';
 import { type Entry, LABEL_COLUMNS, NARROW } from './entry.ts';
-import type { NamePrompt, Prompt } from './prompt.ts';
 
 type Narrow = { readonly isNarrow?: boolean };
 

@@ -1,16 +1,90 @@
 /** Decides what a confirmation shows at a given size: its entries, their page, and what it asks for. */
 
+import { riskWords } from '../../act/plan/risk.ts';
 import { operationTitle } from '../../act/plan/rollout-text.ts';
 import type { Size } from '../../hooks/screen/layout.ts';
 import { actionTitle } from '../../model/actions/action-name.ts';
-import { isPlain } from '../../state/dialog.ts';
+import { plural } from '../../model/text/durations.ts';
+import { isPlain, questionOf } from '../../state/dialog.ts';
 import type { AppState, Dialog, SteerDialog, Why } from '../../state/state.ts';
-import { wrap } from '../text.ts';
+import { width, wrap } from '../text.ts';
 import { entriesOf } from './confirm-entries.ts';
-import { cutTo, type EntryPage } from './cut.ts';
-import { type Detail, type Entry, isAskedFor, LABEL_COLUMNS, NARROW } from './entry.ts';
+import { type Detail, type Entry, inReadingOrder, isAskedFor, LABEL_COLUMNS, NARROW } from './entry.ts';
 import { operationEntries } from './operation-entries.ts';
-import { type Prompt, promptFor, promptHeight } from './prompt.ts';
+
+type EntryPage = {
+  readonly rows: readonly Entry[];
+  /** The last row of the page, which names the key for the next one; empty if there is no such row. */
+  readonly more: string;
+  /** Number of hidden rows, if `more` does not report them. */
+  readonly unsaid: number;
+};
+
+/** An entry that goes on at the next page stays at the end of this one. */
+const firstPage = (ordered: readonly Entry[], size: number): readonly Entry[] => {
+  const rows = ordered.slice(0, size);
+  const cutAt = ordered[size]?.label === '' ? rows.findLastIndex(({ label }) => label !== '') : size;
+  return [...inReadingOrder(rows.slice(0, cutAt)), ...rows.slice(cutAt)];
+};
+
+/**
+ * One page of at most `space` rows; page numbers wrap around. `rows` are entries of one row each, the most important
+ * first. `key` turns to the next page.
+ */
+export const cutTo = (rows: readonly Entry[], space: number, page: number, key: string): EntryPage => {
+  if (rows.length <= space) return { rows: inReadingOrder(rows), more: '', unsaid: 0 };
+  // Why it is refused matters more than a command that cannot run.
+  const commands = rows[0]?.label === 'refused' ? [] : rows.filter(isAskedFor);
+  const usual = Math.max(1, space - 1);
+  const isWhole = rows.slice(0, usual).filter(isAskedFor).length >= commands.length;
+  const ordered = isWhole ? rows : [...commands, ...rows.filter((row) => !isAskedFor(row))];
+  // No row announces further pages if the commands alone fill the first page, or if there is only one row.
+  const first = commands.length === space ? space : usual;
+  const starts = [0];
+  for (let at = first; at < ordered.length; at += usual) starts.push(at);
+  const from = starts.at(page % starts.length) ?? 0;
+  const size = from === 0 ? first : usual;
+  const shown = from === 0 ? firstPage(ordered, size) : ordered.slice(from, from + size);
+  if (size === space) return { rows: shown, more: '', unsaid: rows.length - shown.length };
+  const left = ordered.length - from - size;
+  const more = left > 0 ? `${plural(left, 'more line')}: ${key}` : `end: ${key} shows the start`;
+  return { rows: shown, more, unsaid: 0 };
+};
+
+export type NamePrompt = {
+  readonly kind: 'name';
+  /** What has to be typed. */
+  readonly name: string;
+  readonly typed: string;
+  readonly words: string;
+  /** Why a name is asked for: beside the words if the whole name still fits there, otherwise in rows above them. */
+  readonly riskBeside: string;
+  readonly riskAbove: readonly string[];
+};
+
+export type Prompt = NamePrompt | { readonly kind: 'reason' | 'refused' | 'yes-or-no' };
+
+export const promptFor = (dialog: Dialog, columns: number): Prompt => {
+  if (questionOf(dialog) === 'reason') return { kind: 'reason' };
+  if (isPlain(dialog)) return { kind: 'yes-or-no' };
+  const { refusals, typed: name, risk } = dialog.plan;
+  if (refusals.length > 0) return { kind: 'refused' };
+  if (name === undefined) return { kind: 'yes-or-no' };
+  const words = `Type ${name} to go on:`;
+  const sentence = risk === undefined ? '' : riskWords(risk).sentence;
+  // The caret needs a column, too.
+  const isBeside = sentence === '' || (columns >= NARROW && width(`${sentence} ${words} ${name}`) < columns);
+  return {
+    kind: 'name',
+    name,
+    typed: dialog.typed,
+    words,
+    riskBeside: isBeside ? sentence : '',
+    riskAbove: isBeside ? [] : wrap(sentence, columns),
+  };
+};
+
+const promptHeight = (prompt: Prompt): number => (prompt.kind === 'name' ? prompt.riskAbove.length + 1 : 1);
 
 /** Longer lines are hard to read. */
 const MAX_COLUMNS = 104;

@@ -9,11 +9,10 @@ import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text
 import type { Topology } from '../../model/topology.ts';
 import type { AppState, OperationDialog } from '../../state/state.ts';
 import {
-  concurrentEntries,
-  forecastEntry,
   isQuorumAtStake,
   limitEntries,
   mayRunEntries,
+  quorumEntries,
   skipEntries,
 } from './confirm-entries.ts';
 import {
@@ -121,15 +120,7 @@ export const operationEntries = (
     plan.leftOut.map(({ target, why }) => `${targetName(target)}: ${why}`),
     'degraded',
   );
-  const quorum = [
-    ...plan.quorum.map(
-      (forecast, index): Entry => ({
-        label: index === 0 ? 'quorum' : '',
-        ...forecastEntry(forecast, plan.verb, isBrief || columns < NARROW),
-      }),
-    ),
-    ...concurrentEntries(plan.quorum, cluster),
-  ];
+  const quorum = quorumEntries(plan, cluster, isBrief || columns < NARROW);
   const safer = plainWhen('safer', saferThanAll(plans, cluster, facts), 'degraded');
   const label = plan.gated ? 'meanwhile' : 'users';
   const users = listed(

@@ -1,6 +1,7 @@
 /** Shows the last lines of a unit's log, or why there are none. */
 
 import { Box } from 'ink';
+import { WARNING } from '../../diagnose/logs/model.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { InstanceState } from '../../model/cluster.ts';
@@ -30,7 +31,6 @@ const NODE_LINES_SHOWN = 12;
 const AROUND_TEXT = 13;
 /** Most rows for one warning or error; other lines have one row. */
 const BAD_ROWS = 3;
-const WARNING = 4;
 
 /** The last row holds the rest of the text, and is cut with a mark. */
 const shortText = ({ text, priority }: LogLine, columns: number): string => {

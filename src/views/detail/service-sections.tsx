@@ -1,20 +1,24 @@
-/** Shows what the topology knows about a service, together with its state: dependencies, quorum, impact. */
+/** The sections of a service's page: dependencies, quorum, instances, and what its loss or its stop would mean. */
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { capabilityWord } from '../../diagnose/impact/words.ts';
 import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
+import type { Cascade } from '../../diagnose/what-if/model.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
-import { useSelector } from '../../hooks/use-store.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import type { QuorumFault, ServiceState } from '../../model/cluster.ts';
-import { sentenceList } from '../../model/text/durations.ts';
-import { type Dependency, dependenciesOf, dependentsOf } from '../../model/topology/graph.ts';
-import { unitNames } from '../../model/topology/service-units.ts';
+import type { InstanceState, QuorumFault, ServiceState } from '../../model/cluster.ts';
+import { formatLatency, plural, sentenceList } from '../../model/text/durations.ts';
+import { type Dependency, dependenciesOf, dependentsOf, serviceByName } from '../../model/topology/graph.ts';
+import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
-import { Row } from '../parts/boxes.tsx';
-import { Field, Section } from '../parts/page.tsx';
+import { whatIfOf } from '../../state/what-if.ts';
+import { Row, Stack } from '../parts/boxes.tsx';
+import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
+import { width } from '../text.ts';
 import { ItemsField, Note } from './fields.tsx';
 
 /** From this width on, the reason of an unhealthy neighbour is shown beside it. */
@@ -135,4 +139,77 @@ export const AboutSection = ({ service }: Props) => {
       <Field label="stores in">{backend && `${backend.service}: ${backend.stores}`}</Field>
     </Section>
   );
+};
+
+/** If there are more instances than this, healthy ones are only counted. */
+const ALL_SHOWN = 12;
+/** From this width on, an instance with a reason has space for its latency, too. */
+const LATENCY_FROM_COLUMNS = 60;
+
+type InstanceListProps = {
+  readonly instances: readonly InstanceState[];
+  readonly namedBy: 'node' | 'service';
+};
+
+/** A preview has no latencies: they change with every poll, and a calm screen is still. */
+export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
+  const { none } = useTheme().symbols;
+  const isPreview = useIsPreview();
+  const isWide = useViewport().columns >= LATENCY_FROM_COLUMNS;
+  const notable =
+    instances.length > ALL_SHOWN ? instances.filter(({ verdict }) => verdict !== 'ok') : instances;
+  const listed = notable.slice(0, ALL_SHOWN);
+  const nameColumns = Math.max(6, ...listed.map((instance) => width(instance[namedBy])));
+  return (
+    <Stack paddingLeft={1}>
+      {listed.map(({ id, verdict, latencyMs, raft, reason, [namedBy]: name }) => (
+        <Row key={id}>
+          <Glyph verdict={verdict} />
+          <Cell width={nameColumns} marginLeft={1} marginRight={2}>
+            {name}
+          </Cell>
+          <Cell width={9} tone={verdict}>
+            {verdict}
+          </Cell>
+          {!isPreview && (isWide || reason === undefined) && (
+            <Cell width={7} marginRight={2} tone="faint" align="right">
+              {latencyMs === undefined ? none : formatLatency(latencyMs)}
+            </Cell>
+          )}
+          <Label>{[raft, reasonText(reason)].filter(Boolean).join(', ')}</Label>
+        </Row>
+      ))}
+      {listed.length < notable.length && (
+        <Cell tone="faint" marginLeft={2}>
+          {notable.length - listed.length} more like these
+        </Cell>
+      )}
+      {notable.length < instances.length && (
+        <Row gap={1}>
+          <Glyph verdict="ok" />
+          <Label tone="faint">{instances.length - notable.length} ok</Label>
+        </Row>
+      )}
+    </Stack>
+  );
+};
+
+/** "flaredb, iam and 3 first-boot steps stop with it."; nearest first. */
+const alongText = ({ stops, leftDown }: Cascade): string => {
+  const along = stops.filter(({ unit }) => leftDown.includes(unit));
+  const services = along.filter(({ kind }) => kind === 'service').map(({ name }) => name);
+  const steps = along.length - services.length;
+  const words = [...services.toReversed(), ...(steps === 0 ? [] : [plural(steps, 'first-boot step')])];
+  if (words.length === 0) return 'Nothing stops with it.';
+  return `${sentenceList(words)} ${along.length === 1 ? 'stops' : 'stop'} with it.`;
+};
+
+/** Nothing for a unit that does not run. */
+export const StopField = ({ instance: { service, node } }: { readonly instance: InstanceState }) => {
+  const state = useAppState();
+  const { sentence, cascades } = whatIfOf(state, { kind: 'instance', service, node });
+  const [cascade] = cascades;
+  const known = serviceByName(state.topology, service);
+  if (known === undefined || !cascade?.stops.some(({ unit }) => hasUnit(known, unit))) return null;
+  return <Field label="if it stops">{`${alongText(cascade)} ${sentence}`}</Field>;
 };

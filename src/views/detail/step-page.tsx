@@ -7,14 +7,13 @@ import type { NodeName } from '../../model/inventory.ts';
 import { formatTook } from '../../model/text/durations.ts';
 import { requiredBy } from '../../model/topology/graph.ts';
 import type { Step } from '../../model/topology.ts';
-import { BootMark } from '../first-boot/boot-mark.tsx';
+import { BootMark } from '../first-boot/boot-chart.tsx';
 import { bootTone } from '../first-boot/boot-words.ts';
 import { logOf } from '../log-words.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Background, Field, Page, Section } from '../parts/page.tsx';
 import { Cell, Label } from '../parts/text.tsx';
-import { UnitDrift } from './drift-fields.tsx';
-import { Title } from './fields.tsx';
+import { Title, UnitDrift } from './fields.tsx';
 import { LogSection } from './log-section.tsx';
 
 const timeText = ({ elapsedMs, documentedMs }: BootEntry): string =>

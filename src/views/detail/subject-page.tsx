@@ -20,22 +20,25 @@ import { Background, Field, Page, Section, useIsPreview } from '../parts/page.ts
 import { Glyph, Status } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { CheckSection } from './check-section.tsx';
-import { DriftWarning, NodeDrift, UnitDrift } from './drift-fields.tsx';
-import { FeedFields } from './feed-fields.tsx';
-import { Note, Title } from './fields.tsx';
-import { HostSection } from './host-section.tsx';
-import { InstanceList } from './instance-list.tsx';
+import { DriftWarning, NodeDrift, Note, Title, UnitDrift } from './fields.tsx';
 import { InstanceLogs, NodeLog } from './log-section.tsx';
-import { AboutSection, DependsSection, ImpactSection, QuorumSection } from './service-sections.tsx';
+import { FeedFields, HostSection } from './node-sections.tsx';
+import {
+  AboutSection,
+  DependsSection,
+  ImpactSection,
+  InstanceList,
+  QuorumSection,
+  StopField,
+} from './service-sections.tsx';
 import { StepPage } from './step-page.tsx';
-import { StopField } from './stop-field.tsx';
 import { LinkTrouble, UnitSection } from './unit-section.tsx';
 import { WhySection } from './why-section.tsx';
 
-type Judged = Pick<InstanceState, 'verdict' | 'reason' | 'sinceMs'>;
+type PageSubject = Pick<InstanceState, 'verdict' | 'reason' | 'sinceMs'>;
 
 /** What the first polls show may have been so for days. */
-const sinceText = (state: AppState, { verdict, sinceMs }: Judged): string => {
+const sinceText = (state: AppState, { verdict, sinceMs }: PageSubject): string => {
   const { nowMs, facts } = shown(state);
   const clock = formatClock(sinceMs, state.utcOffsetMinutes);
   const isFirst = verdict !== 'unknown' && sinceMs - facts.startedAtMs < state.options.firstPollMs;
@@ -47,7 +50,7 @@ const JudgedPage = ({
   name,
   subject,
   children,
-}: PropsWithChildren<{ readonly name: string; readonly subject: Judged }>) => (
+}: PropsWithChildren<{ readonly name: string; readonly subject: PageSubject }>) => (
   <Page
     title={
       <Title name={name}>

@@ -35,7 +35,6 @@ import {
 } from './unit-words.ts';
 
 const useNow = (): number => useSelector((state) => shown(state).nowMs);
-const bare = (unit: string): string => unit.replace(/\.service$/u, '');
 
 /** Why ssh gives no facts, and what would help. */
 export const LinkTrouble = ({ link }: { readonly link: LinkState | undefined }) => {
@@ -76,7 +75,7 @@ const BootSteps = ({ instance, snapshot }: Omit<Props, 'unit'>) => {
         <Fragment key={unit.unit}>
           <ItemsField
             label={index === 0 ? 'first boot' : ''}
-            items={[bare(unit.unit), active, ...(wrong ? wrongText(wrong, unit) : [])]}
+            items={[unitLabel(unit.unit), active, ...(wrong ? wrongText(wrong, unit) : [])]}
             tone={wrong && (wrong.state === 'failed' ? 'down' : 'degraded')}
           />
           <Field label="repair" tone="strong">
@@ -101,7 +100,7 @@ const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
   return (
     <>
       <Field label="why" tone="down">
-        {left && `it stopped with ${bare(left.after)}, and was not started again with it`}
+        {left && `it stopped with ${unitLabel(left.after)}, and was not started again with it`}
       </Field>
       <Field label="repair" tone="strong">
         {left && `systemctl start ${state.topology.firstBoot.ready.unit}: starts everything that is down`}

@@ -8,7 +8,7 @@ import { Row } from '../parts/boxes.tsx';
 import { List } from '../parts/list.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import { BootMark } from './boot-mark.tsx';
+import { BootMark } from './boot-chart.tsx';
 import { type MatrixColumn, matrixColumns, NAME_COLUMNS, rowName, rowNote, stateIn } from './matrix.ts';
 
 /** Left beside the marks for the cursor, the fold mark and the beginning of the note. */

@@ -5,25 +5,17 @@ import type { Verdict } from '../../model/cluster.ts';
 import { formatTook } from '../../model/text/durations.ts';
 
 /** The verdict that sets the mark and colour of a state; undefined while the entry's turn has not come. */
-export const bootVerdict = (state: BootState): Verdict | undefined => {
-  switch (state) {
-    case 'done':
-      return 'ok';
-    case 'failed':
-    case 'left-behind':
-      return 'down';
-    case 'starting':
-    case 'late':
-    case 'unknown':
-      return state;
-    case 'waiting':
-      return undefined;
-    default:
-      return state satisfies never;
-  }
+export const BOOT_VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {
+  done: 'ok',
+  failed: 'down',
+  'left-behind': 'down',
+  starting: 'starting',
+  late: 'late',
+  unknown: 'unknown',
+  waiting: undefined,
 };
 
-export const bootTone = (state: BootState): Tone => bootVerdict(state) ?? 'faint';
+export const bootTone = (state: BootState): Tone => BOOT_VERDICTS[state] ?? 'faint';
 
 /** Shorter delays beyond the documented time are ignored. */
 const OVER_MS = 2000;

@@ -1,13 +1,122 @@
 /** The first boot: how far the cluster is, all nodes at once, and the steps of the node that holds things up. */
+import { Box } from 'ink';
+import type { NodeBoot } from '../../diagnose/first-boot/model.ts';
+import { useCluster } from '../../hooks/use-cluster.ts';
+import { useSelection } from '../../hooks/use-selection.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { bootOf, unfoldedBoot } from '../../state/boot.ts';
-import { Region } from '../parts/boxes.tsx';
+import type { QuorumState } from '../../model/cluster.ts';
+import { instanceId } from '../../model/inventory.ts';
+import type { LogLine } from '../../model/observation.ts';
+import { bootLines, bootOf, unfoldedBoot } from '../../state/boot.ts';
+import { journalOf, logOf, logSkewMs, logTime, logTone, skewText } from '../log-words.ts';
+import { Region, Row, Stack } from '../parts/boxes.tsx';
+import { Glyph, Meter } from '../parts/status.tsx';
+import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { bootAnswer } from './answer.ts';
 import { BootChart } from './boot-chart.tsx';
-import { BootLog } from './boot-log.tsx';
 import { BootMatrix } from './boot-matrix.tsx';
-import { BootProgress } from './boot-progress.tsx';
 import { BootSummary, PastBoot } from './boot-times.tsx';
+
+/** A larger group is only counted. */
+const MARKED_MEMBERS = 7;
+
+const Quorum = ({ service, members, votes, expected, standing, leader }: QuorumState) => {
+  const { instances } = useCluster();
+  const note = standing === 'held' ? leader && `leader ${leader}` : standing;
+  return (
+    <Box columnGap={1}>
+      <Cell>{service}</Cell>
+      {members.length <= MARKED_MEMBERS && (
+        <Row>
+          {members.map((node) => (
+            <Glyph key={node} verdict={instances.get(instanceId(service, node))?.verdict ?? 'unknown'} />
+          ))}
+        </Row>
+      )}
+      <Cell>{`${votes} of ${expected}`}</Cell>
+      <Label tone={standing === 'lost' ? 'down' : 'faint'}>{note}</Label>
+    </Box>
+  );
+};
+
+const Quorums = () => {
+  const quorums = [...useCluster().services.values()].flatMap(({ quorum }) => quorum ?? []);
+  if (quorums.length === 0) return null;
+  return (
+    <Row paddingLeft={2} columnGap={3} overflow="hidden">
+      {quorums.map((quorum) => (
+        <Quorum key={quorum.service} {...quorum} />
+      ))}
+    </Row>
+  );
+};
+
+const BootProgress = () => {
+  const state = useAppState();
+  const { columns, compact } = useViewport();
+  const { phase, done, total } = bootOf(state);
+  const { verdict, sentence, short, second } = bootAnswer(state);
+  return (
+    <Stack paddingLeft={1}>
+      <Row columnGap={1}>
+        <Glyph verdict={verdict} />
+        {phase === 'booting' && (
+          <Row>
+            <Meter share={done / total} width={Math.floor(columns / (compact ? 8 : 4))} tone={verdict} />
+          </Row>
+        )}
+        <Label tone="strong">{compact ? short : sentence}</Label>
+      </Row>
+      <Box paddingLeft={2} height={compact ? 2 : 1} overflow="hidden" alignItems="flex-start">
+        {compact ? <Paragraph>{second}</Paragraph> : <Label>{second}</Label>}
+      </Box>
+      {!compact && phase !== 'unseen' && <Quorums />}
+    </Stack>
+  );
+};
+
+/** The last lines. The unit's own last line in its current run is always one: it says more than systemd's do. */
+const lastLines = (lines: readonly LogLine[], rows: number): readonly LogLine[] => {
+  const last = lines.slice(-rows);
+  const own = lines.findLast(
+    ({ from, invocation }) => from === 'unit' && invocation === lines.at(-1)?.invocation,
+  );
+  return own === undefined || last.includes(own) ? last : [own, ...last.slice(1)];
+};
+
+/** Follows the step under the cursor, or else the one that holds up the node. It fills its viewport. */
+const BootLog = ({ boot }: { readonly boot: NodeBoot }) => {
+  const state = useAppState();
+  const { selected } = useSelection();
+  const { rows, compact } = useViewport();
+  const entry = bootLines(state, boot).find(({ id }) => id === selected)?.entry ?? boot.at;
+  if (entry === undefined || entry.unit.endsWith('.target')) return null;
+  const all = logOf(state, boot.node, entry.unit);
+  const lines = lastLines(all, rows);
+  const journal = journalOf(state, boot.node);
+  const skewMs = logSkewMs(state, boot.node);
+  const skew = skewMs === 0 ? '' : `, ${compact ? '' : 'its clock is '}${skewText(skewMs)}`;
+  return (
+    <Box paddingLeft={1} columnGap={2}>
+      {!compact && <Cell tone="faint">log</Cell>}
+      <Box flexDirection="column" flexGrow={1} flexBasis={0}>
+        {lines.map((line) => (
+          <Label key={all.indexOf(line)}>
+            <Label tone="faint">{`${logTime(state, line)}${skew}`}</Label>{' '}
+            <Label tone={logTone(line)}>{line.text}</Label>
+          </Label>
+        ))}
+        {lines.length === 0 &&
+          (journal?.state === 'failed' ? (
+            <Label tone="degraded">no log: {journal.detail}</Label>
+          ) : (
+            <Label tone="faint">no lines of {entry.name} yet</Label>
+          ))}
+      </Box>
+    </Box>
+  );
+};
 
 const Boot = () => {
   const state = useAppState();

@@ -1,10 +1,8 @@
 /** Chooses the keys that the footer names, and finds the texts of the rows around it. Pure. */
 import { cutOffText, leftText } from '../../act/audit/cut-off.ts';
-import { availability } from '../../state/keys/availability.ts';
 import type { Binding } from '../../state/keys/binding.ts';
-import { keyLabel, liveBindings } from '../../state/keys/bindings.ts';
+import { availability, isRefused, keyLabel, liveBindings, titleOf } from '../../state/keys/bindings.ts';
 import { chordLabel } from '../../state/keys/chords.ts';
-import { isRefused, titleOf } from '../../state/keys/titles.ts';
 import { unreadCutOff } from '../../state/operations.ts';
 import { type AppState, searchesHelp } from '../../state/state.ts';
 import { width } from '../text.ts';

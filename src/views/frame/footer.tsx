@@ -7,8 +7,7 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { NoticeTone } from '../../state/state.ts';
 import { Row } from '../parts/boxes.tsx';
-import { Cell, Label } from '../parts/text.tsx';
-import { TextInput } from '../parts/text-input.tsx';
+import { Cell, Label, TextInput } from '../parts/text.tsx';
 import { type FooterKey, footerKeys, KEY_GAP, typedText } from './footer-words.ts';
 import { Greeting, useGreeting } from './status-lines.tsx';
 

@@ -7,7 +7,7 @@ import type { CauseParts } from '../../model/cluster.ts';
 import { formatAge, formatClock, formatDateTime } from '../../model/text/durations.ts';
 import { fitLine } from '../../model/text/fit-line.ts';
 import { anySignalEveryMs } from '../../model/topology/check-schedule.ts';
-import { driftOf } from '../../state/drift.ts';
+import { driftOf } from '../../state/derived.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { clip, width, wrap, wrapTo } from '../text.ts';
@@ -85,7 +85,7 @@ const earlierText = (state: AppState, columns: number): string => {
 };
 
 /** A labelled text, wrapped. */
-export type Note = { readonly label: string; readonly lines: readonly string[] };
+type Note = { readonly label: string; readonly lines: readonly string[] };
 
 /** Where no cause is listed: a note, where systemd differs from the topology, or what was wrong before. */
 const remarkOf = (state: AppState, columns: number): readonly [label: string, text: string] | undefined => {

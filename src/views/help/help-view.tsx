@@ -1,18 +1,77 @@
 /** The help: what each key does, why some are off now, and what the marks mean. */
+
 import { Box } from 'ink';
 import { filterOf } from '../../diagnose/tree/filter.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { problemLine } from '../../model/problem.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { showsHelpCard } from '../../state/state.ts';
-import { Stack } from '../parts/boxes.tsx';
+import { Row, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Page } from '../parts/page.tsx';
 import { Status } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
-import { ConfigProblems } from './config-problems.tsx';
-import { allSections, type KeyHelp, MEANINGS } from './help-words.ts';
-import { KeyCard } from './key-card.tsx';
+import { width } from '../text.ts';
+import { allSections, cardSections, type KeyHelp, MEANINGS } from './help-words.ts';
+
+/** Nothing while the configuration is sound. */
+const ConfigProblems = () => {
+  const config = useSelector((state) => state.config);
+  if (config?.kind !== 'bad') return null;
+  return (
+    <Stack marginBottom={1}>
+      <Label tone="strong">The new configuration is not used</Label>
+      {[...config.problems.entries()].map(([place, problem]) => (
+        <Stack key={place} paddingLeft={2}>
+          <Paragraph>{problemLine(problem)}</Paragraph>
+          <Paragraph tone="faint" paddingLeft={2}>{`remedy: ${sanitiseLine(problem.remedy)}`}</Paragraph>
+        </Stack>
+      ))}
+    </Stack>
+  );
+};
+
+const KEY_COLUMNS = 6;
+const GAPS = 2;
+
+/** Sections of keys in as many columns as fit, read downwards. Keys that are off now are faint. */
+const KeyCard = () => {
+  const theme = useTheme();
+  const { columns } = useViewport();
+  const sections = cardSections(useAppState(), theme.ascii);
+  // A screen reader hears no colour.
+  const words = ({ title, isOn }: KeyHelp): string =>
+    isOn || theme.glyph('ok') !== '' ? title : `${title}, off`;
+  const each =
+    KEY_COLUMNS + GAPS + Math.max(0, ...sections.flatMap(({ keys }) => keys.map(words).map(width)));
+  const across = Math.max(1, Math.floor((columns - 1) / each));
+  return (
+    <>
+      {sections.map(({ title, keys }) => (
+        <Stack key={title}>
+          <Label tone="strong">{title}</Label>
+          <Stack flexWrap="wrap" height={Math.ceil(keys.length / across)}>
+            {keys.map((key) => (
+              <Row key={key.id} width={each} gap={1}>
+                <Cell width={KEY_COLUMNS} align="right" tone={key.isOn ? 'key' : 'faint'}>
+                  {key.labels[0]}
+                </Cell>
+                <Label tone={key.isOn ? 'plain' : 'faint'}>{words(key)}</Label>
+              </Row>
+            ))}
+          </Stack>
+        </Stack>
+      ))}
+      <Box flexWrap="wrap" columnGap={2} paddingLeft={1}>
+        {MEANINGS.map(([verdict]) => (
+          <Status key={verdict} verdict={verdict} />
+        ))}
+      </Box>
+    </>
+  );
+};
 
 /** A narrower terminal shows only the first key of a command. */
 const ALL_KEYS_FROM_COLUMNS = 60;

@@ -1,11 +1,16 @@
 /** Chooses what the help says: which keys work beneath it, what each does, and what the marks mean. */
 import type { Verdict } from '../../model/cluster.ts';
-import { availability } from '../../state/keys/availability.ts';
 import type { Binding } from '../../state/keys/binding.ts';
-import { bindingsOf, hiddenBy, liveBindings, withKeyLabels } from '../../state/keys/bindings.ts';
+import {
+  availability,
+  bindingsOf,
+  hiddenBy,
+  liveBindings,
+  titleOf,
+  withKeyLabels,
+} from '../../state/keys/bindings.ts';
 import { chordLabel } from '../../state/keys/chords.ts';
 import { INPUTS } from '../../state/keys/remap.ts';
-import { titleOf } from '../../state/keys/titles.ts';
 import type { AppState } from '../../state/state.ts';
 import { topFrame } from '../../state/state.ts';
 
@@ -39,7 +44,7 @@ export type KeyHelp = {
   readonly searched: string;
 };
 
-export type KeySection = { readonly title: string; readonly keys: readonly KeyHelp[] };
+type KeySection = { readonly title: string; readonly keys: readonly KeyHelp[] };
 
 const keySection = (
   title: string,

@@ -3,16 +3,15 @@
 import { Box } from 'ink';
 import { capabilityWord } from '../../diagnose/impact/words.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
+import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { CapabilityState, CapabilityStatus } from '../../model/cluster.ts';
 import { Row } from '../parts/boxes.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
-import { width } from '../text.ts';
+import { firstFitting, width } from '../text.ts';
 import { capabilityVerdict } from '../verdict-words.ts';
 import { becauseText, capabilitySummary, helpWords } from './capability-words.ts';
-import { firstFitting } from './fit.ts';
-import { useServiceTitle } from './use-service-title.ts';
 
 const STATE_COLUMNS = 9;
 /** The mark, its gap, and the left margin of the page. */

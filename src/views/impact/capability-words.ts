@@ -2,8 +2,8 @@
 import { capabilityWord } from '../../diagnose/impact/words.ts';
 import type { CapabilityState, CapabilityStatus, Verdict, Wording } from '../../model/cluster.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import { firstFitting } from '../text.ts';
 import { capabilityVerdict } from '../verdict-words.ts';
-import { firstFitting } from './fit.ts';
 
 type TitleOf = (service: ServiceName) => string;
 

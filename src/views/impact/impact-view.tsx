@@ -2,14 +2,15 @@
 import { Box } from 'ink';
 import type { RequestPath } from '../../diagnose/impact/request-path.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
+import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { requestPathOf } from '../../state/impact.ts';
+import { requestPathOf } from '../../state/derived.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { Page } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
-import { wrap } from '../text.ts';
+import { firstFitting, wrap } from '../text.ts';
 import {
   AROUND_FOLDED,
   CapabilityHeading,
@@ -19,11 +20,42 @@ import {
   ShortList,
 } from './capabilities.tsx';
 import { foldCapabilities } from './capability-words.ts';
-import { firstFitting } from './fit.ts';
-import { impactLayout } from './impact-layout.ts';
-import { PathDiagram } from './path-diagram.tsx';
-import { pathStages } from './path-stages.ts';
-import { useServiceTitle } from './use-service-title.ts';
+import { PathDiagram, pathStages } from './path-diagram.tsx';
+
+/** The rows of the whole table, of the folded one, of the notes, of the answer with the path; and the number of stages. */
+type Heights = Readonly<Record<'table' | 'folded' | 'notes' | 'path' | 'stages', number>>;
+
+type Layout = {
+  /** Capabilities that need no explanation share a paragraph. */
+  readonly isFolded: boolean;
+  /** The hops of the path have labels. */
+  readonly isSpacious: boolean;
+  /** How many notes follow the answer. */
+  readonly notes: number;
+  /** Blank rows below the table. */
+  readonly gap: number;
+};
+
+/** The least important parts go first. If nothing fits in `rows`, the view scrolls, and keeps its notes. */
+const impactLayout = (rows: number, heights: Heights): Layout => {
+  const whole: Layout = { isFolded: false, isSpacious: false, notes: heights.notes, gap: 1 };
+  const folded: Layout = { ...whole, isFolded: true };
+  const height = ({ isFolded, isSpacious, notes, gap }: Layout): number =>
+    (isFolded ? heights.folded : heights.table) +
+    gap +
+    notes +
+    heights.path +
+    (isSpacious ? heights.stages + 2 : 0);
+  const choices = [
+    { ...whole, isSpacious: true },
+    whole,
+    folded,
+    { ...folded, notes: 1 },
+    { ...folded, notes: 0 },
+    { ...folded, notes: 0, gap: 0 },
+  ];
+  return choices.find((layout) => height(layout) <= rows) ?? folded;
+};
 
 /** The label of a note, and the margins. */
 const AROUND_NOTE = 16;

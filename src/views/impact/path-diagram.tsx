@@ -4,15 +4,33 @@ import { Box } from 'ink';
 import { Fragment } from 'react';
 import type { PathHop, RequestPath } from '../../diagnose/impact/request-path.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
+import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
-import { width } from '../text.ts';
-import { firstFitting } from './fit.ts';
-import { pathStages, type Stage } from './path-stages.ts';
-import { useServiceTitle } from './use-service-title.ts';
+import { firstFitting, width } from '../text.ts';
+
+/** A stage of the path: the hop that forwards the request, and the calls that its receiver makes. */
+type Stage = { readonly hop: PathHop; readonly calls: readonly (readonly PathHop[])[] };
+
+/** The call, followed by the calls that its receiver makes in turn. */
+const laterHops = (path: RequestPath, call: PathHop): readonly PathHop[] => {
+  const stages = path.hops.filter((one) => one.hop.kind === 'forward').map((one) => one.hop.to);
+  const next = path.hops.filter((one) => one.hop.kind === 'call' && one.hop.from === call.hop.to);
+  return stages.includes(call.hop.to) ? [call] : [call, ...next];
+};
+
+export const pathStages = (path: RequestPath): readonly Stage[] =>
+  path.hops
+    .filter((one) => one.hop.kind === 'forward')
+    .map((hop) => ({
+      hop,
+      calls: path.hops
+        .filter((one) => one.hop.kind === 'call' && one.hop.from === hop.hop.to)
+        .map((call) => laterHops(path, call)),
+    }));
 
 /** "├━ ● " before a stage, and "→ ● " before a call. */
 const PIPE_COLUMNS = 5;

@@ -1,7 +1,7 @@
 /** Everything known about an action or a rollout. */
 
 import { operationName, operationText } from '../../act/plan/rollout-text.ts';
-import { runLog } from '../../diagnose/logs/run-log.ts';
+import { runLog } from '../../diagnose/logs/runs.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import type { Job } from '../../model/action.ts';
 import { actionName, unitLabel } from '../../model/actions/action-name.ts';

@@ -1,31 +1,145 @@
 /** The jobs view: actions and rollouts with how they ended, and the jobs that the nodes' systemd has queued. */
-import { Fragment } from 'react';
+import { Box, Spacer } from 'ink';
+import { Fragment, memo } from 'react';
+import { stepLabel } from '../../act/plan/rollout-text.ts';
 import type { Act } from '../../history/incident/acts.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { unitLabel } from '../../model/actions/action-name.ts';
-import { formatClock, formatElapsed } from '../../model/text/durations.ts';
-import type { QueueRow } from '../../state/queue.ts';
+import { targetName, unitLabel } from '../../model/actions/action-name.ts';
+import type { Verdict } from '../../model/cluster.ts';
+import type { Operation, OperationStep, StepRole } from '../../model/rollout.ts';
+import { formatClock, formatElapsed, formatTook } from '../../model/text/durations.ts';
+import type { QueueRow } from '../../state/jobs.ts';
+import { jobOfStep } from '../../state/operations.ts';
 import type { Entry } from '../../state/state.ts';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
-import { ListRow } from '../parts/list.tsx';
-import { RowDetails } from '../parts/row-details.tsx';
+import { ListRow, RowDetails } from '../parts/list.tsx';
+import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import { ActionHeading, ActionRow, NAME_COLUMNS } from './action-row.tsx';
+import { jobTone, jobVerdict } from '../verdict-words.ts';
 import { JobDetails } from './job-details.tsx';
 import {
   HEADING_ROWS,
   type JobItem,
   jobItems,
   rowsPerAction,
+  stepSummary,
+  summarize,
   totalHeight,
   visibleItems,
 } from './job-list.ts';
-import { summarize } from './job-summary.ts';
-import { RolloutSteps } from './rollout-steps.tsx';
+
+const NAME_COLUMNS = 37;
+const TIME_COLUMNS = 8;
+
+const ActionHeading = () => (
+  <Row paddingLeft={3} paddingRight={1}>
+    <Cell tone="column" width={NAME_COLUMNS} marginRight={1}>
+      ACTION
+    </Cell>
+    {rowsPerAction(useViewport().columns) === 1 && <Cell tone="column">OUTCOME</Cell>}
+    <Spacer />
+    <Cell tone="column" width={TIME_COLUMNS}>
+      SENT
+    </Cell>
+    <Cell tone="column" width={TIME_COLUMNS} align="right">
+      TOOK
+    </Cell>
+  </Row>
+);
+
+type ActionRowProps = {
+  readonly verdict: Verdict;
+  readonly name: string;
+  /** What it does now, or how it ended. */
+  readonly words: string;
+  readonly tone?: Tone;
+  readonly sent: string;
+  readonly took: string;
+  readonly isSelected?: boolean;
+};
+
+const ActionRow = memo(({ verdict, name, words, tone, sent, took, isSelected }: ActionRowProps) => {
+  const { columns, compact } = useViewport();
+  const isOneRow = rowsPerAction(columns) === 1;
+  const outcome = <Label tone={tone}>{words}</Label>;
+  return (
+    <>
+      <ListRow isSelected={isSelected}>
+        <Box flexGrow={1} flexBasis={0} gap={1} marginRight={1}>
+          <Glyph verdict={verdict} />
+          {isOneRow ? <Cell width={NAME_COLUMNS}>{name}</Cell> : <Label>{name}</Label>}
+          {isOneRow && outcome}
+        </Box>
+        {!compact && <Cell tone="faint">{sent}</Cell>}
+        <Cell minWidth={compact ? 0 : TIME_COLUMNS} align="right" marginRight={1}>
+          {took}
+        </Cell>
+      </ListRow>
+      {!isOneRow && <Row paddingLeft={5}>{outcome}</Row>}
+    </>
+  );
+});
+
+const LABEL_MAX_COLUMNS = 24;
+
+const WAITING: Readonly<Record<StepRole, string>> = {
+  down: 'down',
+  alone: 'isolated leader',
+  follower: 'follower',
+  leader: 'leader now, goes last',
+  plain: '',
+};
+
+type RolloutProps = { readonly operation: Operation };
+
+const StepState = ({ operation, step }: RolloutProps & { readonly step: OperationStep }) => {
+  const state = useAppState();
+  const { dot } = useTheme().symbols;
+  if (step.state === 'waiting') return <Label tone="faint">{`${dot} ${WAITING[step.role]}`}</Label>;
+  if (step.state === 'skipped') return <Label tone="faint">{dot} not started</Label>;
+  const job = jobOfStep(state, operation, step);
+  const { expectedMs } = step.plan;
+  return (
+    <>
+      <Glyph verdict={job === undefined ? 'starting' : jobVerdict(job)} />
+      <Label tone={job && jobTone(job)}>
+        {stepSummary(job)}
+        {step.state === 'ended' && step.note !== undefined && (
+          <Label tone="faint">{`  (${step.note})`}</Label>
+        )}
+      </Label>
+      {step.state === 'running' && job !== undefined && (
+        <>
+          <Spacer />
+          <Cell marginRight={1}>
+            {formatElapsed(state.nowMs - job.startedAtMs)}
+            {expectedMs > 0 && ` of about ${formatTook(expectedMs)}`}
+          </Cell>
+        </>
+      )}
+    </>
+  );
+};
+
+const RolloutSteps = ({ operation }: RolloutProps) => {
+  const { rows } = useViewport();
+  const labelOf = ({ plan }: OperationStep): string => stepLabel(operation.plan, plan.target);
+  const labelWidth = Math.min(LABEL_MAX_COLUMNS, Math.max(...operation.steps.map(labelOf).map(width)));
+  return operation.steps.slice(0, rows).map((step) => (
+    <Row key={targetName(step.plan.target)} paddingLeft={5} gap={1}>
+      <Cell width={labelWidth} marginRight={1}>
+        {labelOf(step)}
+      </Cell>
+      <StepState operation={operation} step={step} />
+    </Row>
+  ));
+};
 
 type Selectable = { readonly isSelected: boolean };
 

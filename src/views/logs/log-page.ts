@@ -3,12 +3,12 @@
 import { evictedOf } from '../../diagnose/logs/buffer.ts';
 import { priorityLabel } from '../../diagnose/logs/filter-rows.ts';
 import type { LogRow } from '../../diagnose/logs/model.ts';
+import { WARNING } from '../../diagnose/logs/model.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { footIndex, type LogsState, logRows } from '../../state/logs/state.ts';
 import { clip, width, wrap } from '../text.ts';
 
-export const WARNING = 4;
 const NODE_MAX_COLUMNS = 12;
 const UNIT_MAX_COLUMNS = 22;
 const TEXT_MIN_COLUMNS = 8;

@@ -10,17 +10,10 @@ import { dayOf } from './log-page.ts';
 
 const NODES_NOTED = 3;
 
-const modeText = ({ mode }: LogsState): string => {
-  switch (mode) {
-    case 'boot':
-      return '';
-    case 'previous':
-      return 'boot before';
-    case 'run':
-      return 'this run';
-    default:
-      return mode satisfies never;
-  }
+const MODES: Readonly<Record<LogsState['mode'], string>> = {
+  boot: '',
+  previous: 'boot before',
+  run: 'this run',
 };
 
 type LogFlag = { readonly text: string; readonly tone: Tone };
@@ -58,7 +51,7 @@ export const logFlags = ({ nowMs, utcOffsetMinutes }: AppState, logs: LogsState)
   const level = priority >= EVERY_PRIORITY ? '' : `${priorityLabel(priority)}${priority === 0 ? '' : '+'}`;
   const flags: readonly LogFlag[] = [
     { text: day === dayOf(nowMs, utcOffsetMinutes) ? '' : day, tone: 'strong' },
-    { text: modeText(logs), tone: 'strong' },
+    { text: MODES[logs.mode], tone: 'strong' },
     { text: level, tone: 'strong' },
     { text: searchText(logs), tone: 'strong' },
     { text: shed === 0 ? '' : `${shed} dropped`, tone: 'degraded' },

@@ -1,18 +1,86 @@
 /** The logs view: one journal, or several merged. Only the visible rows are rendered. */
+
 import { Box } from 'ink';
-import { Fragment } from 'react';
+import { Fragment, memo } from 'react';
+import { placesOf } from '../../diagnose/logs/filter-rows.ts';
+import { WARNING } from '../../diagnose/logs/model.ts';
 import { markText } from '../../diagnose/logs/text.ts';
+import type { Tone } from '../../hooks/screen/theme.ts';
 import { usePageLength } from '../../hooks/use-page-length.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
+import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { plural } from '../../model/text/durations.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { LogLine } from '../../model/observation.ts';
+import { formatClock, plural } from '../../model/text/durations.ts';
 import type { LogsState } from '../../state/logs/state.ts';
-import type { LogNote } from '../log-words.ts';
+import { type LogNote, logTone } from '../log-words.ts';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
-import { Cell, Label, Paragraph } from '../parts/text.tsx';
-import { firstPageLength, logFormat, logPage } from './log-page.ts';
-import { Divider, LogRow } from './log-row.tsx';
+import { Cell, Highlight, Label, Paragraph } from '../parts/text.tsx';
+import {
+  firstPageLength,
+  fittedText,
+  type LogFormat,
+  logFormat,
+  logPage,
+  priorityPrefix,
+} from './log-page.ts';
 import { emptyText, logFlags, logNotes } from './log-status.ts';
+
+/** Stands between two lines: for a new day, a reboot, or lines that are missing. */
+const Divider = memo(({ tone, children }: { readonly tone: Tone; readonly children: string }) => (
+  <Row paddingLeft={1}>
+    <Label tone={tone}>-- {children} --</Label>
+  </Row>
+));
+
+/** systemd's messages about a unit are fainter than the unit's own. */
+const toneOf = (line: LogLine): Tone =>
+  line.priority > WARNING && line.from === 'systemd' ? 'faint' : logTone(line);
+
+type LogRowProps = LogFormat & {
+  readonly node: string;
+  readonly line: LogLine;
+  readonly search: string;
+  /** The search stands on this line. */
+  readonly isFound: boolean;
+};
+
+const LogRow = memo(({ node, line, search, isFound, ...format }: LogRowProps) => {
+  const { cursor } = useTheme().symbols;
+  const { utcOffsetMinutes, hasMillis, nodeWidth, unitWidth } = format;
+  const fitted = fittedText(line, format).join('\n');
+  // The name of the priority is not part of the line, so the search ignores it.
+  const start = priorityPrefix(line).length;
+  const text = fitted.slice(start);
+  return (
+    <Box flexShrink={0}>
+      <Cell tone="key" width={1}>
+        {isFound && cursor}
+      </Cell>
+      <Cell tone="faint" marginRight={1}>
+        {formatClock(line.atMs, utcOffsetMinutes)}
+        {hasMillis && `.${String(line.atMs % 1000).padStart(3, '0')}`}
+      </Cell>
+      {nodeWidth > 0 && (
+        <Cell tone="column" width={nodeWidth} marginRight={1}>
+          {node}
+        </Cell>
+      )}
+      {unitWidth > 0 && (
+        <Cell tone="column" width={unitWidth} marginRight={1}>
+          {unitLabel(line.unit)}
+        </Cell>
+      )}
+      <Cell tone={toneOf(line)}>
+        {fitted.slice(0, start)}
+        <Highlight ranges={placesOf(text, search)} tone="cursor">
+          {text}
+        </Highlight>
+      </Cell>
+    </Box>
+  );
+});
 
 const NOTE_MAX_ROWS = 3;
 

@@ -1,11 +1,13 @@
 /** The nodes view: every service on every node, and the ssh link to each. Of many nodes, the exceptions come first. */
 
+import { Box } from 'ink';
+import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import type { Verdict } from '../../model/cluster.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { plural } from '../../model/text/durations.ts';
+import { nodesByTag } from '../../model/topology/tags.ts';
 import type { NodeGroup } from '../../state/node-groups.ts';
 import { nodeRowId, nodeRowsOf, selectedGroup, selectedSubject, type TagRow } from '../../state/rows.ts';
 import { topFrame } from '../../state/state.ts';
@@ -14,14 +16,38 @@ import { Region, Row } from '../parts/boxes.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Preview } from '../parts/page.tsx';
 import { Status } from '../parts/status.tsx';
-import { Cell, Label } from '../parts/text.tsx';
+import { Cell, Label, Paragraph } from '../parts/text.tsx';
+import { WORST_FIRST } from '../verdict-words.ts';
 import { calmTone, NodeCells } from './node-cells.tsx';
 import { type Columns, nodeColumns, shortTitles } from './node-columns.ts';
-import { NodeMap } from './node-map.tsx';
+
+const NodeMap = () => {
+  const inventory = useSelector((state) => state.inventory);
+  const { nodes } = useCluster();
+  const { glyph, symbols } = useTheme();
+  return (
+    <Box flexWrap="wrap" flexShrink={0} columnGap={2} paddingX={1} marginBottom={1}>
+      {nodesByTag(inventory.nodes).map(({ tag, nodes: members }) => (
+        <Box key={tag ?? ''} gap={1}>
+          {tag !== undefined && <Cell tone="faint">{tag}</Cell>}
+          <Paragraph>
+            {members.map(({ name }) => {
+              const verdict = nodes.get(name)?.verdict ?? 'unknown';
+              return (
+                <Label key={name} tone={verdict === 'ok' ? 'faint' : verdict}>
+                  {verdict === 'ok' ? symbols.dot : glyph(verdict)}
+                </Label>
+              );
+            })}
+          </Paragraph>
+        </Box>
+      ))}
+    </Box>
+  );
+};
 
 /** In fewer rows, a page says too little. */
 const PAGE_FROM_ROWS = 5;
-const WORST_FIRST: readonly Verdict[] = ['down', 'late', 'degraded', 'blocked', 'starting', 'unknown', 'ok'];
 
 const Heading = ({ columns }: { readonly columns: Columns }) => {
   const services = useSelector(({ topology }) => topology.services);

@@ -7,10 +7,8 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import { chordLabel } from '../../state/keys/chords.ts';
 import { type PaletteHit, paletteHits, paletteIndex } from '../../state/keys/palette.ts';
 import { Rule, Stack } from '../parts/boxes.tsx';
-import { Highlight } from '../parts/highlight.tsx';
 import { ListRow } from '../parts/list.tsx';
-import { Cell, Label } from '../parts/text.tsx';
-import { TextInput } from '../parts/text-input.tsx';
+import { Cell, Highlight, Label, TextInput } from '../parts/text.tsx';
 
 /** A longer list is not needed: another letter narrows it, and the view behind the palette stays visible. */
 const LISTED_MAX = 12;

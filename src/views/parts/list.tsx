@@ -95,3 +95,14 @@ export const EmptyList = ({ children }: { readonly children: string }) => {
     </Stack>
   );
 };
+
+/** The list comes first: of the `listRows` that it wants, it gives up only those beyond half of the viewport. */
+export const RowDetails = ({ listRows, children }: PropsWithChildren<{ readonly listRows: number }>) => {
+  const { rows } = useViewport();
+  const maxHeight = rows === Infinity ? undefined : Math.max(rows - listRows, Math.floor(rows / 2));
+  return (
+    <Stack maxHeight={maxHeight} overflowY="hidden" paddingX={1}>
+      {children}
+    </Stack>
+  );
+};

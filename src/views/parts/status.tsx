@@ -1,9 +1,11 @@
-/** Shows verdicts and amounts: always by their shape, never by a colour alone. */
+/** Shows verdicts, amounts and the environment: always by their shape, never by a colour alone. */
 import { memo } from 'react';
 import type { Tone } from '../../hooks/screen/theme.ts';
+import { useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { Verdict } from '../../model/cluster.ts';
-import { Cell } from './text.tsx';
+import { clip } from '../text.ts';
+import { Cell, Label } from './text.tsx';
 
 /** The mark of a verdict: `●`, `✖`. */
 export const Glyph = memo(({ verdict }: { readonly verdict: Verdict }) => (
@@ -34,3 +36,14 @@ export const Meter = memo(({ share, width, tone }: MeterProps) => {
     </>
   );
 });
+
+const BANNER_MIN_COLUMNS = 6;
+
+/** Text on a coloured background, or in brackets where none can be drawn. Nothing unless it is configured. */
+export const Banner = ({ maxWidth }: { readonly maxWidth: number }) => {
+  const banner = useSelector(({ mode }) => mode.banner);
+  const { hasGrounds, ascii } = useTheme();
+  if (banner === undefined) return null;
+  const text = clip(banner.text, Math.max(BANNER_MIN_COLUMNS, maxWidth) - 2);
+  return <Label tone={`banner-${banner.color}`}>{hasGrounds && !ascii ? ` ${text} ` : `[${text}]`}</Label>;
+};

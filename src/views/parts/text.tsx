@@ -1,6 +1,6 @@
-/** Text in the tones of the theme: on one line, in a column, or wrapped. */
+/** Text in the tones of the theme: on one line, in a column, wrapped, with marked parts, or as it is typed. */
 import { Box, type BoxProps, Text, type TextProps, Transform } from 'ink';
-import { memo, type ReactNode } from 'react';
+import { Fragment, memo, type ReactNode } from 'react';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 
@@ -43,3 +43,35 @@ export const Paragraph = memo(({ tone, children, ...box }: Omit<LabelProps, 'wra
     </Transform>
   </Box>
 ));
+
+type HighlightProps = {
+  /** [start, end) in the text: in order, and without overlap. */
+  readonly ranges: readonly (readonly [number, number])[];
+  readonly tone: Tone;
+  /** For a terminal on which no tone can be seen. */
+  readonly hasBrackets?: boolean;
+  readonly children: string;
+};
+
+/** Text with some parts in another tone. It must stand within a `Label`. */
+export const Highlight = ({ ranges, tone, hasBrackets = false, children: text }: HighlightProps) => (
+  <>
+    {ranges.map(([start, end], index) => (
+      <Fragment key={start}>
+        {text.slice(ranges[index - 1]?.[1] ?? 0, start)}
+        <Label tone={tone}>{hasBrackets ? `[${text.slice(start, end)}]` : text.slice(start, end)}</Label>
+      </Fragment>
+    ))}
+    {text.slice(ranges.at(-1)?.[1] ?? 0)}
+  </>
+);
+
+/** The text and the caret. If space is short, the end of the text stays visible. */
+export const TextInput = ({ tone, children }: { readonly tone?: Tone; readonly children: string }) => (
+  <Box>
+    <Label tone={tone} wrap="truncate-start">
+      {children}
+    </Label>
+    <Cell tone="key">{useTheme().symbols.caret}</Cell>
+  </Box>
+);

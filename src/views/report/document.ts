@@ -1,6 +1,45 @@
 /** A document as data: it can be written as Markdown or as HTML. All of its texts are plain. */
-import { escapeMarkup } from '../svg.ts';
-import { PAPER_STYLE, type Screen, screenHtml } from './screen.ts';
+import { PALETTES } from '../../hooks/screen/palettes.ts';
+import { BACKGROUND, escapeMarkup, FOREGROUND, type Run, toSvg } from '../svg.ts';
+
+type Lines = readonly (readonly Run[])[];
+
+export type Screen = {
+  readonly lines: Lines;
+  /** The same for a phone. */
+  readonly narrow: Lines;
+  /** The same in withPauses, for who cannot see it. */
+  readonly spoken: readonly string[];
+};
+
+const { dark, light } = PALETTES;
+
+const drawing = (lines: Lines): string =>
+  toSvg({
+    columns: Math.max(...lines.map((line) => line.reduce((sum, run) => sum + run.columns, 0))),
+    lines,
+  });
+
+/** With a pause after each line. */
+const withPauses = (lines: readonly string[]): string =>
+  lines.map((line) => (/[.?!]$/u.test(line) ? line : `${line}.`)).join(' ');
+
+/** A page shows one of the two drawings. */
+const screenHtml = ({ lines, narrow, spoken }: Screen): string =>
+  `<div role="img" aria-label="${escapeMarkup(withPauses(spoken))}"><div class="broad">${drawing(lines)}</div><div class="narrow">${drawing(narrow)}</div></div>`;
+
+/** Dark colours on white: a dark background takes a lot of ink. */
+const PAPER: readonly (readonly [string | undefined, string | undefined])[] = [
+  [BACKGROUND, '#fff'],
+  [FOREGROUND, '#000'],
+  [dark.muted?.[0], light.muted?.[0]],
+  ...(['ok', 'degraded', 'starting', 'late', 'down'] as const).map(
+    (hue) => [dark.hues[hue][0], light.hues[hue][0]] as const,
+  ),
+];
+
+/** The rules for screens on paper. */
+const PAPER_STYLE = `svg{border:1px solid #999}${PAPER.map(([screen, paper]) => `svg [fill="${screen}"]{fill:${paper}}`).join('')}`;
 
 export type Block =
   | { readonly kind: 'heading'; readonly level: 1 | 2 | 3; readonly text: string }

@@ -1,8 +1,10 @@
 /** Tells in a report what the nodes' journals know of times that nobody recorded. Pure. */
-import type { JournalEvent } from '../../diagnose/logs/unit-records.ts';
+
+import type { JournalEvent } from '../../diagnose/logs/model.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { eventSubject } from '../../state/rows.ts';
 import type { Block } from './document.ts';
+import { heading, text } from './words.ts';
 
 /** More is no report any more. The first ones tell how it began. */
 const ROWS_MAX = 500;
@@ -30,12 +32,9 @@ export const journalBlocks = (
   clock: (atMs: number) => string,
 ): readonly Block[] => {
   const events = withoutPlainStarts(all);
-  const text = (words: string): Block => ({ kind: 'text', text: words });
   const left = events.length - ROWS_MAX;
   return [
-    ...(events.length + unread.length === 0
-      ? []
-      : [{ kind: 'heading' as const, level: 2 as const, text: 'What nobody recorded' }]),
+    ...(events.length + unread.length === 0 ? [] : [heading(2, 'What nobody recorded')]),
     ...(events.length === 0
       ? []
       : [

@@ -2,14 +2,14 @@
 import { styledCharsFromTokens, tokenize } from '@alcalzone/ansi-tokenize';
 import { createTheme, type Theme } from '../../hooks/screen/theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { withRoom } from '../../state/room.ts';
+import { withRoom } from '../../state/outcome.ts';
 import type { AppState } from '../../state/state.ts';
 import { Header } from '../frame/header.tsx';
 import { Rule } from '../parts/boxes.tsx';
 import { renderLines } from '../render-lines.tsx';
 import { FOREGROUND, type Run } from '../svg.ts';
 import { width } from '../text.ts';
-import { RecentChanges } from '../tree/below-tree.tsx';
+import { RecentChanges } from '../tree/home-view.tsx';
 import { Tree } from '../tree/tree.tsx';
 
 const dark = createTheme({ ascii: false, color: 'truecolor', name: 'dark' });

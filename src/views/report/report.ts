@@ -6,11 +6,9 @@ import type { SeenCause } from '../../history/incident/seen-causes.ts';
 import type { Span } from '../../history/incident/tracker.ts';
 import type { Evidence } from '../../model/cause.ts';
 import { formatClock, formatDateTime, formatZone } from '../../model/text/durations.ts';
-import { actionBlocks } from './action-blocks.ts';
-import type { Block } from './document.ts';
-import { endBlocks, timeBlocks } from './end-blocks.ts';
+import type { Block, Screen } from './document.ts';
+import { actionBlocks, endBlocks, timeBlocks } from './end-blocks.ts';
 import { journalBlocks, type Unrecorded } from './journal-blocks.ts';
-import type { Screen } from './screen.ts';
 import { actText, type Clock, durationText, heading, listSome, text } from './words.ts';
 
 export type Told = {
@@ -73,7 +71,8 @@ const lossRow = (losses: readonly Loss[], seenMs: number, clock: Clock): readonl
   const until = last.toMs === undefined ? 'and not over' : `until ${clock(last.toMs)}`;
   const isCut = losses.some((one) => one.isCut);
   return [
-    ...[first.title, first.state === 'lost' ? 'did not work' : 'worked in part'],
+    first.title,
+    first.state === 'lost' ? 'did not work' : 'worked in part',
     `${first.isOld ? 'before ' : ''}${clock(first.fromMs)}`,
     losses.length === 1
       ? `${first.isOld ? 'at least ' : ''}${lasted(first, seenMs)}`
@@ -224,7 +223,9 @@ export const reportBlocks = (
             kind: 'table' as const,
             head: ['began', 'lasted', 'what'],
             rows: all.map(({ incident }) => [
-              ...[clock(incident.fromMs), lasted(incident, incident.seenMs), incident.sentence],
+              clock(incident.fromMs),
+              lasted(incident, incident.seenMs),
+              incident.sentence,
             ]),
           },
         ]

@@ -26,12 +26,9 @@ const isWorthALine = ({ from, to, subject }: ClusterEvent): boolean =>
 
 /** The same change of a service on several nodes is said once. */
 const sayEvents = (events: readonly ClusterEvent[]): readonly string[] => {
-  const groups = new Map<string, ClusterEvent[]>();
-  for (const event of events) {
-    const { subject, to, reason } = event;
-    const key = subject.kind === 'instance' ? `${partsOf(subject.id).name} ${to} ${reason}` : `${event.seq}`;
-    groups.set(key, [...(groups.get(key) ?? []), event]);
-  }
+  const groups = Map.groupBy(events, ({ subject, to, reason, seq }) =>
+    subject.kind === 'instance' ? `${partsOf(subject.id).name} ${to} ${reason}` : seq,
+  );
   return [...groups.values()].map((group) => {
     const [first] = group;
     if (first === undefined) return '';

@@ -4,9 +4,8 @@ import { operationName } from '../../act/plan/rollout-text.ts';
 import type { NextStep } from '../../diagnose/next-steps/model.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { formatElapsed, plural } from '../../model/text/durations.ts';
-import { driftOf } from '../../state/drift.ts';
+import { driftOf, nextStepsOf } from '../../state/derived.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
-import { nextStepsOf } from '../../state/next-steps.ts';
 import { stepsLike } from '../../state/operations.ts';
 import { type AppState, shown } from '../../state/state.ts';
 

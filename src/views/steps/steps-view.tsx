@@ -6,13 +6,11 @@ import { useCluster } from '../../hooks/use-cluster.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { driftOf } from '../../state/drift.ts';
-import { nextStepId, nextStepsOf } from '../../state/next-steps.ts';
+import { driftOf, nextStepId, nextStepsOf } from '../../state/derived.ts';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
-import { List } from '../parts/list.tsx';
+import { List, RowDetails } from '../parts/list.tsx';
 import { Field, Section } from '../parts/page.tsx';
-import { RowDetails } from '../parts/row-details.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import {

@@ -1,22 +1,107 @@
 /** The what-if page: what a stop would do, according to current data. */
+
 import { capabilityWord } from '../../diagnose/impact/words.ts';
-import type { Loss, QuorumChange, Stop, Weight, WhatIf } from '../../diagnose/what-if/model.ts';
+import { laterText } from '../../diagnose/what-if/later.ts';
+import type {
+  Cascade,
+  Loss,
+  QuorumChange,
+  Stop,
+  StoppedUnit,
+  Weight,
+  WhatIf,
+} from '../../diagnose/what-if/model.ts';
 import { newEffects, noImpactText, votersText } from '../../diagnose/what-if/sentence.ts';
-import type { Tone } from '../../hooks/screen/theme.ts';
+import type { Theme, Tone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { plural } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { selectedSubject } from '../../state/rows.ts';
 import { stopOf, whatIfOf } from '../../state/what-if.ts';
-import { Note, Title } from '../detail/fields.tsx';
+import { ItemsField, Note, Title } from '../detail/fields.tsx';
 import { Row, Stack } from '../parts/boxes.tsx';
 import { Field, Page, Section } from '../parts/page.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
-import { CascadeSections } from './cascade-sections.tsx';
+
+type CascadeRow = { readonly unit: StoppedUnit; readonly prefix: string };
+
+/** Each unit once, below the unit that it requires, in the order of their start. */
+const cascadeRows = (stops: readonly StoppedUnit[], { branch }: Theme['symbols']): readonly CascadeRow[] => {
+  const started = stops.toReversed();
+  const drawn = new Set<string>();
+  const draw = (under: string | undefined, above: string): CascadeRow[] => {
+    const here = started.filter((unit) => unit.under === under);
+    return here.flatMap((unit, index) => {
+      // Units that require each other in a circle are drawn where the circle was entered.
+      if (drawn.has(unit.unit)) return [];
+      drawn.add(unit.unit);
+      const isLast = index === here.length - 1;
+      const own = under === undefined ? '' : `${above}${isLast ? branch.end : branch.tee} `;
+      const below = under === undefined ? '' : `${above}${isLast ? ' ' : branch.down} `;
+      return [{ unit, prefix: own }, ...draw(unit.unit, below)];
+    });
+  };
+  const rows = draw(undefined, '');
+  const rest = started.filter((unit) => !drawn.has(unit.unit));
+  return [...rows, ...rest.map((unit) => ({ unit, prefix: '' }))];
+};
+
+const stopNote = ({ kind, from }: StoppedUnit): string =>
+  ({ runs: kind === 'step' ? 'first-boot step' : '', coming: 'starting now', unseen: 'no data' })[from];
+
+/** Combines nodes on which exactly the same happens. */
+const alikeCascades = (cascades: readonly Cascade[]) =>
+  [...Map.groupBy(cascades, (cascade) => JSON.stringify({ ...cascade, node: '' })).values()].flatMap(
+    (alike) => alike.slice(-1).map((cascade) => ({ cascade, nodes: alike.map(({ node }) => node) })),
+  );
+
+const UnitTree = ({ stops }: { readonly stops: readonly StoppedUnit[] }) => {
+  const rows = cascadeRows(stops, useTheme().symbols);
+  const nameColumns = Math.max(...rows.map(({ unit, prefix }) => width(prefix + unit.name)));
+  return rows.map(({ unit, prefix }) => (
+    <Row key={unit.unit} paddingLeft={1} gap={2}>
+      <Cell tone="faint" width={String(stops.length).length} align="right">
+        {stops.indexOf(unit) + 1}
+      </Cell>
+      <Cell width={nameColumns}>
+        <Label tone="faint">{prefix}</Label>
+        {unit.name}
+      </Cell>
+      <Label tone="faint">{stopNote(unit)}</Label>
+    </Row>
+  ));
+};
+
+/** "On all 3 nodes 4 units stop per node, number 1 first" */
+const titleText = (units: number, nodes: readonly string[], total: number): string => {
+  const what = `${plural(units, 'unit stops', 'units stop')}${nodes.length > 1 ? ' per node' : ''}`;
+  return `On ${onNodes(nodes, total)} ${what}${units === 1 ? '' : ', number 1 first'}`;
+};
+
+/** A section for each group of nodes on which the same happens. */
+const CascadeSections = ({
+  stop,
+  cascades,
+}: {
+  readonly stop: Stop;
+  readonly cascades: readonly Cascade[];
+}) => {
+  const total = useSelector(({ inventory }) => inventory.nodes.length);
+  return alikeCascades(cascades).map(({ cascade, nodes }) => (
+    <Section key={cascade.node} title={titleText(cascade.stops.length, nodes, total)}>
+      <UnitTree stops={cascade.stops} />
+      <ItemsField label="stay up" items={cascade.stays.map(unitLabel)} />
+      <ItemsField label="down now" items={cascade.idle.map(unitLabel)} />
+      <Field label="later">{laterText(stop, cascade)}</Field>
+    </Section>
+  ));
+};
 
 /** From this width on, a capability's line names the services that cause the change. */
 const BECAUSE_FROM_COLUMNS = 60;

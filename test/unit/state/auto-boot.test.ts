@@ -1,8 +1,8 @@
 /** When the first-boot view opens by itself, and which views have a tab. */
 import { describe, expect, it } from 'vitest';
 import { press, resolve } from '../../../src/state/keys/resolve.ts';
+import { visibleViews } from '../../../src/state/stack.ts';
 import { topFrame } from '../../../src/state/state.ts';
-import { visibleViews } from '../../../src/state/visible-views.ts';
 import { type WatchedBoot, watchBoot } from '../../helpers/boot-cluster.ts';
 import { run } from '../demo/shells.ts';
 

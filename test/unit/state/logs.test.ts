@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { LogRequest, LogRow } from '../../../src/diagnose/logs/model.ts';
 import type { Command, Effect } from '../../../src/state/events.ts';
-import { availability } from '../../../src/state/keys/availability.ts';
-import { liveBindings } from '../../../src/state/keys/bindings.ts';
+import { availability, liveBindings } from '../../../src/state/keys/bindings.ts';
 import { footIndex, type LogsState, logRows, newSince } from '../../../src/state/logs/state.ts';
 import { logSubjectOf } from '../../../src/state/logs/subject.ts';
 import { topFrame } from '../../../src/state/state.ts';

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Operation, OperationPlan } from '../../../src/model/rollout.ts';
-import { availability } from '../../../src/state/keys/availability.ts';
-import { BINDINGS } from '../../../src/state/keys/bindings.ts';
+import { availability, BINDINGS } from '../../../src/state/keys/bindings.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { withPlanner } from '../../helpers/planner.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/state/events.ts';
 import { press, resolve } from '../../../src/state/keys/resolve.ts';
-import { resolveShellNode } from '../../../src/state/shell-offer.ts';
+import { resolveShellNode } from '../../../src/state/resolve-target.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
 

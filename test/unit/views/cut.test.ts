@@ -1,7 +1,7 @@
 /** Checks that every row of a confirmation that is longer than the screen can be reached. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { cutTo } from '../../../src/views/confirm/cut.ts';
+import { cutTo } from '../../../src/views/confirm/confirmation.ts';
 import type { Entry } from '../../../src/views/confirm/entry.ts';
 
 const rowsOf = (labels: readonly string[]): readonly Entry[] =>

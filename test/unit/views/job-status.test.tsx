@@ -1,7 +1,8 @@
 /** Tests the report on the newest action at the bottom of the screen. */
 import { expect, it } from 'vitest';
 import type { Job } from '../../../src/model/action.ts';
-import { hasJobStatus, JobStatus } from '../../../src/views/job-status.tsx';
+import { JobStatus } from '../../../src/views/frame/status-lines.tsx';
+import { hasJobStatus } from '../../../src/views/jobs/job-list.ts';
 import { textOf } from '../../helpers/mount.tsx';
 import { askedPlan, withPlanner } from '../../helpers/planner.ts';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { FeedState, LogLine, Observation } from '../../../src/model/observation.ts';
 import type { AppStore } from '../../../src/state/store.ts';
-import { FeedFields } from '../../../src/views/detail/feed-fields.tsx';
 import { InstanceLogs } from '../../../src/views/detail/log-section.tsx';
+import { FeedFields } from '../../../src/views/detail/node-sections.tsx';
 import { LogTail } from '../../../src/views/log-tail.tsx';
 import { Stack } from '../../../src/views/parts/boxes.tsx';
 import { openScreen } from '../../helpers/frame.tsx';

@@ -1,7 +1,7 @@
 /** Finds replacements for names, the same one for the same name, so that a copy is judged as the original was. Pure. */
 
 import { isIP } from 'node:net';
-import { gistOf } from '../../../diagnose/logs/gist.ts';
+import { gistOf } from '../../../diagnose/logs/known-errors.ts';
 import { partsOf } from '../../../model/resource-ref.ts';
 import { isUserUnit, systemdName, userUnit } from '../../../model/topology/user-units.ts';
 import { raftRole } from '../../../model/votes.ts';

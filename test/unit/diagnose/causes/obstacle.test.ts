@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { obstacleOf } from '../../../../src/diagnose/causes/obstacle.ts';
 import { errorLine } from '../../../../src/diagnose/logs/error-line.ts';
-import { gistOf } from '../../../../src/diagnose/logs/gist.ts';
+import { gistOf } from '../../../../src/diagnose/logs/known-errors.ts';
 import { saferThan } from '../../../../src/diagnose/next-steps/alternatives.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
 import type { FileSystem } from '../../../../src/model/host.ts';

@@ -1,7 +1,7 @@
 /** Reads what a real systemd 252 and a 257 wrote about the same units, and finds what came first. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import type { JournalEvent } from '../../../../src/diagnose/logs/unit-records.ts';
+import type { JournalEvent } from '../../../../src/diagnose/logs/model.ts';
 import { beginningIn } from '../../../../src/history/journals/beginning.ts';
 import { unitEvents } from '../../../../src/history/journals/unit-events.ts';
 import { parseChanges } from '../../../../src/observe/systemd/unit-changes.ts';

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { MAIN_VIEWS } from '../../../../src/state/main-views.ts';
 import { pageStep } from '../../../../src/state/move.ts';
 import { rowIds, selectedRow } from '../../../../src/state/rows.ts';
+import { visibleViews } from '../../../../src/state/stack.ts';
 import { topFrame } from '../../../../src/state/state.ts';
-import { visibleViews } from '../../../../src/state/visible-views.ts';
 import { mount } from '../../../helpers/mount.tsx';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 

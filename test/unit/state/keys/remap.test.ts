@@ -1,7 +1,12 @@
 /** Configured keys: where they act, where they are shown, and which are refused. */
 import { describe, expect, it } from 'vitest';
-import { availability } from '../../../../src/state/keys/availability.ts';
-import { BINDINGS, bindingsOf, keyLabel, withKeyLabels } from '../../../../src/state/keys/bindings.ts';
+import {
+  availability,
+  BINDINGS,
+  bindingsOf,
+  keyLabel,
+  withKeyLabels,
+} from '../../../../src/state/keys/bindings.ts';
 import { FORBIDDEN_CHORDS, readChord } from '../../../../src/state/keys/chords.ts';
 import { isFixed, keyFaults, remappable, withKeys } from '../../../../src/state/keys/remap.ts';
 import { press, resolve } from '../../../../src/state/keys/resolve.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { AuditEntry } from '../../../../src/act/audit/model.ts';
 import { diffEvents } from '../../../../src/diagnose/events.ts';
-import type { JournalEvent } from '../../../../src/diagnose/logs/unit-records.ts';
+import type { JournalEvent } from '../../../../src/diagnose/logs/model.ts';
 import { actsOf } from '../../../../src/history/incident/acts.ts';
 import { createIncident } from '../../../../src/history/incident/incident.ts';
 import { troubledTimes } from '../../../../src/history/incident/troubled-times.ts';

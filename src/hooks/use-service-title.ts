@@ -1,7 +1,7 @@
 /** Gives the impact view the names that users know services by. */
 
-import { useSelector } from '../../hooks/use-store.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { serviceByName } from '../model/topology/graph.ts';
+import { useSelector } from './use-store.ts';
 
 /** What is no service, such as the client of a request, is called by its name. */
 export const useServiceTitle = (): ((name: string) => string) => {

@@ -1,12 +1,14 @@
-/** Finds the run of a unit whose log says why the unit is down. Pure. */
+/** Finds the log lines of a unit's runs: of the one that failed, and of those that an action started. Pure. */
 
+import type { ClusterFacts } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import type { LogLine, UnitFacts } from '../../model/observation.ts';
+import type { UnitName } from '../../model/topology.ts';
 import { isBetweenTries } from '../../model/unit.ts';
+import { WARNING } from './model.ts';
 
 /** A run at least this long counts as a successful start. */
 const WORKED_MS = 60_000;
-/** syslog priority: warning and worse. */
-const WARNING = 4;
 
 /**
  * The last run worked until it ended. The restart count alone does not tell: systemd counts every restart since the
@@ -54,3 +56,22 @@ export const linesOfFailure = (unit: UnitFacts, lines: readonly LogLine[]): read
       (from === 'unit' || (unit.result === 'resources' && !SAYS_NOTHING.test(text))),
   );
 };
+
+/** InvocationIDs by unit. */
+export type Runs = ReadonlyMap<UnitName, string>;
+
+/** The stored log lines of these runs, oldest first; empty when the node's journal is not read. */
+export const runLog = (facts: ClusterFacts, node: NodeName, runs: Runs): readonly LogLine[] => {
+  const logs = facts.pushed.get(node)?.logs;
+  return [...runs]
+    .flatMap(([unit, run]) => (logs?.get(unit) ?? []).filter((line) => line.invocation === run))
+    .toSorted((one, other) => one.atMs - other.atMs);
+};
+
+/** The last line that the run's own processes logged; undefined when none is stored. */
+export const lastMessages = (facts: ClusterFacts, node: NodeName, runs: Runs): string | undefined =>
+  runLog(facts, node, runs).findLast((line) => line.from === 'unit')?.text;
+
+/** True while the node pushes its journal lines. */
+export const hearsLog = (facts: ClusterFacts, node: NodeName): boolean =>
+  facts.pushed.get(node)?.feeds.journal?.state === 'live';

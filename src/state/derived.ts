@@ -1,0 +1,55 @@
+/** Computes what the screen derives from the judged cluster, once for each: drift, the request path, the next steps. */
+import { findDrift } from '../diagnose/drift/drift.ts';
+import { requestPath } from '../diagnose/impact/request-path.ts';
+import { capabilityWord } from '../diagnose/impact/words.ts';
+import type { NextStep } from '../diagnose/next-steps/model.ts';
+import { nextSteps } from '../diagnose/next-steps/next-steps.ts';
+import type { ClusterState } from '../model/cluster.ts';
+import { type AppState, type ResourceId, shown } from './state.ts';
+
+/** Caches `compute` for each key: a frame, its cursor and the keys all need the same value. */
+export const oncePer = <Value extends object>(
+  keyOf: (state: AppState) => object,
+  compute: (state: AppState) => Value,
+) => {
+  const known = new WeakMap<object, Value>();
+  return (state: AppState): Value => {
+    const value = known.get(keyOf(state)) ?? compute(state);
+    known.set(keyOf(state), value);
+    return value;
+  };
+};
+
+export const shownCluster = (state: AppState): ClusterState => shown(state).cluster;
+
+/** The units whose dependencies on the nodes differ from the topology. */
+export const driftOf = oncePer(
+  (state) => shown(state).facts.relations,
+  (state) =>
+    findDrift({
+      topology: state.topology,
+      inventory: state.inventory,
+      relations: shown(state).facts.relations,
+    }),
+);
+
+export const requestPathOf = oncePer(shownCluster, (state) =>
+  requestPath(state.topology, shownCluster(state)),
+);
+
+/** "New VMs lost; Metrics lost. A create-VM request dies at …", to paste into a message. */
+export const impactText = (state: AppState): string => {
+  const touched = shown(state)
+    .cluster.capabilities.filter((capability) => capability.state !== 'works')
+    .map((capability) => `${capability.title} ${capabilityWord(capability.state)}`);
+  const what = touched.length === 0 ? 'Everything works.' : `${touched.join('; ')}.`;
+  return `${what} ${requestPathOf(state).sentence}`.trim();
+};
+
+/** The steps that would repair what is broken, in the order in which to do them. */
+export const nextStepsOf = oncePer(shownCluster, (state) => {
+  const { cluster, facts } = shown(state);
+  return nextSteps({ topology: state.topology, inventory: state.inventory, cluster, facts });
+});
+
+export const nextStepId = (step: NextStep): ResourceId => `next:${step.id}`;

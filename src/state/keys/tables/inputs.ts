@@ -1,0 +1,175 @@
+/** The keys of questions, of the palette and of text inputs. They are the same on every console. */
+import { reasonGiven } from '../../dialog.ts';
+import type { Binding } from '../binding.ts';
+import { confirmable, textIsNoYes } from '../conditions.ts';
+
+export const DIALOG_KEYS: readonly Binding[] = [
+  {
+    chords: ['enter'],
+    command: 'give-reason',
+    scopes: ['confirm-reason'],
+    title: 'continue',
+    help: 'Continue to the question, after a reason is typed.',
+    risk: true,
+    footer: true,
+    enabled: reasonGiven,
+  },
+  {
+    chords: ['n', 'esc', 'enter', 'q'],
+    command: 'cancel',
+    scopes: ['confirm'],
+    title: 'no (default)',
+    help: 'Close the dialog; nothing runs. Every other key that does not scroll does the same.',
+    footer: true,
+  },
+  {
+    chords: ['esc'],
+    command: 'cancel',
+    scopes: ['confirm-typed', 'confirm-reason'],
+    title: 'cancel (default)',
+    help: 'Close the dialog; nothing runs.',
+    footer: true,
+  },
+  {
+    // No typed text contains this key: if the `/` before "recovery" is lost, its letters must not restart anything.
+    chords: ['ctrl-y'],
+    command: 'confirm',
+    scopes: ['confirm', 'confirm-typed'],
+    title: 'yes, run it',
+    short: 'yes',
+    help: 'Run what the dialog shows. If it asks for a name, type the name first. Wait a moment after the question appears: a key pressed too early does not count.',
+    risk: true,
+    footer: true,
+    enabled: confirmable,
+  },
+  {
+    chords: ['y'],
+    command: 'confirm',
+    scopes: ['confirm'],
+    title: 'no answer',
+    help: 'Runs nothing and names the key for yes: a letter could be part of text typed into the wrong window.',
+    risk: true,
+    enabled: textIsNoYes,
+  },
+  {
+    chords: ['enter'],
+    command: 'confirm',
+    scopes: ['confirm-typed'],
+    title: 'no answer',
+    help: 'Runs nothing and says what is missing.',
+    risk: true,
+    enabled: textIsNoYes,
+  },
+  {
+    chords: ['down', 'pagedown'],
+    command: 'dialog-more',
+    scopes: ['confirm', 'confirm-typed', 'confirm-reason'],
+    title: 'scroll down',
+    help: 'Scroll down, if the dialog is longer than the screen.',
+  },
+  {
+    chords: ['up', 'pageup'],
+    command: 'dialog-less',
+    scopes: ['confirm', 'confirm-typed', 'confirm-reason'],
+    title: 'scroll up',
+    help: 'Scroll up.',
+  },
+];
+
+export const PALETTE_KEYS: readonly Binding[] = [
+  {
+    chords: ['enter'],
+    command: 'palette-choose',
+    scopes: ['palette'],
+    title: 'choose',
+    help: 'Run the selected action, as its key would, or go to the selected place. If the action is off, it says why.',
+    footer: true,
+  },
+  {
+    chords: ['esc'],
+    command: 'palette-close',
+    scopes: ['palette'],
+    title: 'close',
+    help: 'Close the palette without doing anything.',
+    footer: true,
+  },
+  {
+    chords: ['down', 'ctrl-n', 'tab'],
+    command: 'palette-down',
+    scopes: ['palette'],
+    title: 'next',
+    help: 'Select the next entry.',
+    footer: true,
+  },
+  {
+    chords: ['up', 'ctrl-p', 'shift-tab'],
+    command: 'palette-up',
+    scopes: ['palette'],
+    title: 'previous',
+    help: 'Select the previous entry.',
+    footer: true,
+  },
+  {
+    chords: ['pagedown'],
+    command: 'palette-page-down',
+    scopes: ['palette'],
+    title: 'page down',
+    help: 'Move down one page.',
+  },
+  {
+    chords: ['pageup'],
+    command: 'palette-page-up',
+    scopes: ['palette'],
+    title: 'page up',
+    help: 'Move up one page.',
+  },
+];
+
+export const TYPING_KEYS: readonly Binding[] = [
+  {
+    chords: ['enter'],
+    command: 'text-keep',
+    scopes: ['filter'],
+    title: 'keep',
+    help: 'Keep the filter and return to the rows.',
+    footer: true,
+  },
+  {
+    chords: ['esc'],
+    command: 'text-drop',
+    scopes: ['filter'],
+    title: 'clear',
+    help: 'Clear the filter.',
+    footer: true,
+  },
+  {
+    chords: ['enter'],
+    command: 'text-keep',
+    scopes: ['help-search'],
+    title: 'keep',
+    help: 'Keep the search and return to the help.',
+    footer: true,
+  },
+  {
+    chords: ['esc'],
+    command: 'text-drop',
+    scopes: ['help-search'],
+    title: 'clear',
+    help: 'Clear the search.',
+    footer: true,
+  },
+  {
+    chords: ['backspace', 'delete'],
+    command: 'text-erase',
+    scopes: ['filter', 'palette', 'logs-search', 'help-search', 'confirm-typed', 'confirm-reason'],
+    title: 'erase',
+    help: 'Erase the last character.',
+  },
+  {
+    chords: ['ctrl-u'],
+    command: 'text-clear',
+    scopes: ['filter', 'palette', 'logs-search', 'help-search', 'confirm-typed', 'confirm-reason'],
+    title: 'erase all',
+    help: 'Erase the whole input.',
+  },
+];
