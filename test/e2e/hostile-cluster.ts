@@ -64,7 +64,8 @@ const checkOf = (name: string, port: number, kind: Attack['check']): object =>
     ? { id: 'dns', kind, port, query: 'health.local', address: '127.0.0.1' }
     : {
         id: 'health',
-        kind: 'https-json',
+        kind: 'https',
+        json: true,
         port,
         path: '/health',
         fields: [

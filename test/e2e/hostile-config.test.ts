@@ -81,7 +81,7 @@ describe('plasmatop refuses', () => {
             after: ['--root=/'],
             data: '../etc',
             checks: [
-              { id: 'health', kind: 'https-json', port: 0, path: '/x HTTP/1.1\r\nHost: evil' },
+              { id: 'health', kind: 'https', json: true, port: 0, path: '/x HTTP/1.1\r\nHost: evil' },
               { id: 'dns', kind: 'dns', port: 53, query: '-x', address: 'localhost' },
             ],
           },

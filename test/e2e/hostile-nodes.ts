@@ -271,7 +271,7 @@ export const startHostileNodes = async (
         ...{ unit: UNIT, type: 'simple', start: '1s' },
         checks: [
           {
-            ...{ id: 'health', kind: 'https-json', port: web.port, path: '/health' },
+            ...{ id: 'health', kind: 'https', json: true, port: web.port, path: '/health' },
             fields: [{ name: 'status', role: 'status', equals: 'healthy' }],
           },
         ],

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { planOperation } from '../../src/act/rollout/plan.ts';
 import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
 import type { Job } from '../../src/model/action.ts';
-import type { JsonScalar } from '../../src/model/checks/http.ts';
+import type { JsonScalar } from '../../src/model/checks/check-kind.ts';
 import type { FeedName, Observation } from '../../src/model/observation.ts';
 import type { OperationStep } from '../../src/model/rollout.ts';
 import { expectedTargets } from '../../src/model/topology/graph.ts';

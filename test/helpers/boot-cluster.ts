@@ -2,7 +2,7 @@
 
 import type { Scenario, ScenarioName } from '../../src/demo/sim/scenarios.ts';
 import type { World } from '../../src/demo/sim/world.ts';
-import type { JsonScalar } from '../../src/model/checks/http.ts';
+import type { JsonScalar } from '../../src/model/checks/check-kind.ts';
 import type { CheckTarget } from '../../src/model/inventory.ts';
 import type { Observation, ProbeResult } from '../../src/model/observation.ts';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';
@@ -52,7 +52,7 @@ export const probed = (world: World, target: CheckTarget, atMs: number): ProbeRe
 export const answered = (world: World, target: CheckTarget, atMs: number): ProbeResult => {
   const { service, node, spec } = target;
   const good = answerOk(target, atMs, 0);
-  if (spec.kind !== 'https' || spec.body?.kind !== 'json') return good;
+  if (spec.kind !== 'https' || !spec.json) return good;
   const { status, body } = world.answer(node, service, spec);
   const json = JSON.parse(body) as Record<string, JsonScalar>;
   const answer = { kind: 'http' as const, status, body, json };

@@ -1,7 +1,7 @@
 /** Creates stores in named situations, from hand-written probe results that go through the real reducer and judge. */
 
 import { builtinTopology } from '../../src/config/topology/builtin.ts';
-import type { JsonScalar } from '../../src/model/checks/http.ts';
+import type { JsonScalar } from '../../src/model/checks/check-kind.ts';
 import { kindOf } from '../../src/model/checks/kinds.ts';
 import type { CheckTarget, ClusterNode, Inventory } from '../../src/model/inventory.ts';
 import type {
@@ -272,7 +272,7 @@ const SCRIPTS: Readonly<Record<Exclude<Situation, 'unseen'>, Script>> = {
   },
   'wide-glyphs': {
     probe: (target, atMs, round) =>
-      target.service === 'novanet' && target.spec.kind === 'https' && target.spec.body?.kind === 'json'
+      target.service === 'novanet' && target.spec.kind === 'https' && target.spec.json
         ? answerOk(target, atMs, round, { status: '障害が発生しています：経路なし' })
         : undefined,
   },

@@ -1,5 +1,4 @@
 /** Finds out how the health of a service can be asked, by asking. */
-import type { z } from 'zod';
 import { readAnswer } from '../../diagnose/facts/answer.ts';
 import { isHttp, valuesOf } from '../../model/checks/kinds.ts';
 import type { CheckTarget, ClusterNode, NodeName } from '../../model/inventory.ts';
@@ -8,11 +7,9 @@ import type { ServiceName } from '../../model/topology.ts';
 import { raftRole } from '../../model/votes.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import type { KnownSoftware } from '../topology/known/known-software.ts';
-import { checkSchema } from '../topology/schema.ts';
+import { checkSchema, type WrittenCheck } from '../topology/schema.ts';
 import type { DraftService } from './draft.ts';
 import { asksLogin, findLogin } from './find-login.ts';
-
-export type WrittenCheck = z.input<typeof checkSchema>;
 
 export type ChosenCheck = {
   readonly check: WrittenCheck;

@@ -7,7 +7,8 @@ import type { NodeName } from '../../model/inventory.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
-import { type AskedNode, type ChosenCheck, targetOf, WAYS, type WrittenCheck } from './choose-checks.ts';
+import type { WrittenCheck } from '../topology/schema.ts';
+import { type AskedNode, type ChosenCheck, targetOf, WAYS } from './choose-checks.ts';
 import type { Draft, DraftService } from './draft.ts';
 import type { Group, Groups } from './group-units.ts';
 

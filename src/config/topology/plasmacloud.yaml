@@ -56,9 +56,10 @@ services:
     quorum: { check: health, documented: 3/5 }
     checks:
       - id: health
-        kind: https-json
+        kind: https
         port: 2379
         path: /health
+        json: true
         fields:
           - { name: status, role: status, equals: healthy }
           # The document shows a leader and a follower. A learner is as well as they are, and has no vote.
@@ -130,9 +131,10 @@ services:
     quorum: { check: health, documented: 3/5 }
     checks:
       - id: health
-        kind: https-json
+        kind: https
         port: 2479
         path: /health
+        json: true
         fields:
           - { name: status, role: status, equals: healthy }
           - { name: raft, role: raft, oneOf: [leader, follower, learner], example: follower }
@@ -185,9 +187,10 @@ services:
     backend: { service: flaredb, stores: "users, roles, tokens" }
     checks:
       - id: health
-        kind: https-json
+        kind: https
         port: 8080
         path: /health
+        json: true
         fields:
           - { name: status, role: status, equals: healthy }
           - { name: database, role: link, service: flaredb, equals: connected }
@@ -216,9 +219,10 @@ services:
     start: 10s
     checks:
       - id: health
-        kind: https-json
+        kind: https
         port: 9090
         path: /health
+        json: true
         fields:
           - { name: status, role: status, equals: healthy }
           - { name: vms_running, role: info, unit: VMs, example: 42 }
@@ -246,9 +250,10 @@ services:
     start: 8s
     checks:
       - id: health
-        kind: https-json
+        kind: https
         port: 9091
         path: /health
+        json: true
         fields:
           - { name: status, role: status, equals: healthy }
           - { name: networks, role: info, unit: networks, example: 5 }
@@ -282,9 +287,10 @@ services:
         address: 127.0.0.1
       # Port 853 is DNS over TLS in the list of ports; the health table has the HTTPS answer on the same one.
       - id: https
-        kind: https-json
+        kind: https
         port: 853
         path: /health
+        json: true
         fields:
           - { name: status, role: status, equals: healthy }
     impact:
@@ -313,9 +319,10 @@ services:
     start: 5s
     checks:
       - id: health
-        kind: https-json
+        kind: https
         port: 9092
         path: /health
+        json: true
         fields:
           - { name: status, role: status, equals: healthy }
           - { name: backends, role: info, unit: backends, example: 3 }
@@ -346,9 +353,10 @@ services:
     start: 12s
     checks:
       - id: health
-        kind: https-json
+        kind: https
         port: 9093
         path: /health
+        json: true
         fields:
           - { name: status, role: status, equals: healthy }
           - { name: volumes, role: info, unit: volumes, example: 15 }
@@ -380,7 +388,7 @@ services:
     checks:
       # Port 10256 is called "Health" in the list of ports; the health table asks the Kubelet's port.
       - id: health
-        kind: https-text
+        kind: https
         port: 10250
         path: /healthz
         text: ok

@@ -1,6 +1,6 @@
 /** Checks what a schema cannot express in a topology: unknown references, duplicates, cycles and missing levels. */
 
-import type { BodyField } from '../../model/checks/http.ts';
+import type { BodyField } from '../../model/checks/check-kind.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import {
   fits,

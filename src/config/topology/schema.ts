@@ -2,9 +2,8 @@
 
 import parseJsonPath from 'jsonpath-rfc9535/parser';
 import * as z from 'zod';
-import { DNS_ERRORS } from '../../model/checks/dns.ts';
-import type { BodyField, BodyRule, HttpCheck, SamplesRule } from '../../model/checks/http.ts';
-import type { LineCheck } from '../../model/checks/line.ts';
+import type { SettingSchemas } from '../../model/checks/check-kind.ts';
+import { CHECK_KINDS, kindOf, type WrittenSettings } from '../../model/checks/kinds.ts';
 import { userUnit } from '../../model/topology/user-units.ts';
 import {
   type CheckSpec,
@@ -17,7 +16,6 @@ import type { WrittenService, WrittenTopology } from './complete.ts';
 import { durationSchema, lineSchema, listenSchema, orWord, portSchema, shortNameSchema } from './fields.ts';
 import {
   HOST_NAME,
-  isHostName,
   isUnitName,
   isUnitPattern,
   isUrlPath,
@@ -80,151 +78,57 @@ const fieldSchema = strict({
   example: z.union([lineSchema, z.number()]).exactOptional(),
 });
 
-const checkCommon = {
-  id: shortNameSchema,
-  port: portSchema,
-  host: listenSchema.exactOptional(),
-  fall: z.number().int().min(1).max(20).exactOptional(),
-};
-const slow = { slow: durationSchema.exactOptional() };
-const statusSchema = z.number().int().min(100).max(599);
-const address = {
-  path: z
+const SETTINGS: SettingSchemas = {
+  text: lineSchema,
+  urlPath: z
     .string()
     .refine(isUrlPath, {
       error: withRemedy('is not a URL path', 'start it with "/" and use no spaces or control characters'),
     })
     .meta({ pattern: URL_PATH.source }),
+  hostName: z.string().regex(HOST_NAME, withRemedy('is not a DNS name', 'write it like health.local')),
+  ipv4: z.ipv4(withRemedy('is not an IPv4 address', 'write the expected A record, like 127.0.0.1')),
+  regularExpression: lineSchema.refine(isPattern, {
+    error: withRemedy('is not a regular expression', 'write it like ^ready$, and \\ before ( ) [ ] . * + ?'),
+  }),
+  name: (_of, pattern, mistake) => z.string().regex(pattern, withRemedy(...mistake)),
+  flag: z.boolean(),
+  integer: z.number().int(),
+  choice: (words) => z.enum(words),
+  oneOrMore: (one, mistake) =>
+    z
+      .union([one, z.array(one).nonempty()], withRemedy(...mistake))
+      .transform((written) => (Array.isArray(written) ? written : [written])),
+  block: strict,
+  fields: z.array(fieldSchema).default([]),
 };
-const oneStatus = { status: statusSchema.default(200) };
 
-const patternSchema = lineSchema.refine(isPattern, {
-  error: withRemedy('is not a regular expression', 'write it like ^ready$, and \\ before ( ) [ ] . * + ?'),
-});
+/** The keys that every check has. */
+const everyCheck = {
+  id: shortNameSchema,
+  port: portSchema,
+  host: listenSchema.exactOptional(),
+  fall: z.number().int().min(1).max(20).exactOptional(),
+  slow: durationSchema.exactOptional(),
+};
 
-const GRPC_SERVICE = /^[A-Za-z0-9_][A-Za-z0-9_./-]{0,199}$/u;
-const serviceNameSchema = z
-  .string()
-  .regex(GRPC_SERVICE, {
-    error: withRemedy('is not a name of a gRPC service', 'write it like package.Service, or leave it out'),
-  })
-  .meta({ pattern: GRPC_SERVICE.source });
+/** A check as a file has it. */
+export type WrittenCheck = z.input<z.ZodObject<typeof everyCheck>> & WrittenSettings;
 
-const fields = z.array(fieldSchema).default([]);
-const wholeText = { text: lineSchema.exactOptional(), matches: patternSchema.exactOptional() };
-const sentSchema = z.union([lineSchema, z.array(lineSchema).nonempty()], {
-  error: withRemedy('is not a line to send', 'write it like PING, or several as [AUTH watch -, INFO]'),
-});
+const kindSchemas = CHECK_KINDS.map(({ names, settings }) =>
+  strict({ kind: z.enum(names), ...everyCheck, ...settings(SETTINGS) }),
+);
+type KindSchema = (typeof kindSchemas)[number];
 
 export const checkSchema = z
-  .discriminatedUnion('kind', [
-    strict({
-      kind: z.enum(['http', 'https']),
-      ...checkCommon,
-      path: address.path.default('/'),
-      status: z.union([statusSchema, z.array(statusSchema).nonempty()]).default(200),
-      ...wholeText,
-      samples: strict({
-        name: lineSchema,
-        by: lineSchema,
-        equals: lineSchema,
-        any: z.literal(true).exactOptional(),
-        otherwise: lineSchema,
-      }).exactOptional(),
-      fields,
-      ...slow,
-    }),
-    strict({ kind: z.literal('https-json'), ...checkCommon, ...address, ...oneStatus, fields, ...slow }),
-    strict({
-      kind: z.literal('https-text'),
-      ...checkCommon,
-      ...address,
-      ...oneStatus,
-      text: lineSchema,
-      ...slow,
-    }),
-    strict({
-      kind: z.literal('dns'),
-      ...checkCommon,
-      query: z
-        .string()
-        .refine(isHostName, { error: withRemedy('is not a DNS name', 'write it like health.local') })
-        .meta({ pattern: HOST_NAME.source }),
-      type: z.literal('A').default('A'),
-      address: z
-        .ipv4({
-          error: withRemedy('is not an IPv4 address', 'write the expected A record, like 127.0.0.1'),
-        })
-        .exactOptional(),
-      rcode: z.enum(DNS_ERRORS).exactOptional(),
-      ...slow,
-    }).refine(({ address: known, rcode }) => (known === undefined) !== (rcode === undefined), {
-      error: withRemedy('does not say which answer is right', 'write either address or rcode'),
-    }),
-    strict({ kind: z.literal('tcp'), ...checkCommon, tls: z.boolean().exactOptional(), ...slow }),
-    strict({
-      kind: z.literal('grpc'),
-      ...checkCommon,
-      service: serviceNameSchema.default(''),
-      tls: z.boolean().default(true),
-      ...slow,
-    }),
-    strict({ kind: z.literal('line'), ...checkCommon, send: sentSchema, ...wholeText, fields, ...slow }),
-    strict({ kind: z.literal('mongodb'), ...checkCommon, fields, ...slow }),
-    strict({ kind: z.enum(['mariadb', 'mysql']), ...checkCommon, fields, ...slow }),
-    strict({ kind: z.literal('ldap'), ...checkCommon, ...slow }),
-    strict({ kind: z.literal('mqtt'), ...checkCommon, ...slow }),
-    strict({ kind: z.literal('postgresql'), ...checkCommon, ...slow }),
-  ])
-  .transform(
-    ({ slow: slowMs, fall, ...written }): CheckSpec => ({
-      ...('path' in written ? httpCheck(written) : 'send' in written ? lineCheck(written) : written),
-      ...(slowMs === undefined ? {} : { slowMs }),
-      ...(fall === undefined ? {} : { fall }),
-    }),
-  );
-
-type WrittenHttp = Pick<HttpCheck, 'id' | 'port' | 'host' | 'path'> & {
-  readonly kind: 'http' | 'https' | 'https-json' | 'https-text';
-  readonly status: number | readonly number[];
-  readonly text?: string;
-  readonly matches?: string;
-  readonly samples?: SamplesRule;
-  readonly fields?: readonly BodyField[];
-};
-
-const bodyRule = ({
-  kind,
-  text,
-  matches,
-  samples,
-}: Pick<WrittenHttp, 'text' | 'matches' | 'samples'> & { readonly kind: string }): BodyRule | undefined => {
-  if (kind === 'https-json') return { kind: 'json' };
-  if (matches !== undefined) return { kind: 'pattern', pattern: matches };
-  if (samples !== undefined) return { kind: 'samples', ...samples };
-  return text === undefined ? undefined : { kind: 'text', text };
-};
-
-/** `https-json` and `https-text` are older names: HTTPS with a JSON object, or with a text. */
-const httpCheck = (written: WrittenHttp): HttpCheck => {
-  const { id, port, host, path, status, fields = [] } = written;
-  const body = bodyRule(written);
-  const kind = written.kind === 'http' ? 'http' : 'https';
-  const accepted = typeof status === 'number' ? [status] : status;
-  return {
-    ...{ id, kind, port, path, status: accepted, fields },
-    ...(host === undefined ? {} : { host }),
-    ...(body === undefined ? {} : { body }),
-  };
-};
-
-type WrittenLine = Pick<LineCheck, 'id' | 'port' | 'host' | 'kind' | 'fields'> &
-  Pick<WrittenHttp, 'text' | 'matches'> & { readonly send: string | readonly string[] };
-
-const lineCheck = ({ send, text, matches, ...written }: WrittenLine): LineCheck => {
-  const body = bodyRule({ kind: written.kind, ...(text && { text }), ...(matches && { matches }) });
-  return { ...written, send: [send].flat(), ...(body && { body }) };
-};
+  .discriminatedUnion('kind', kindSchemas as [KindSchema, ...KindSchema[]])
+  .transform(({ slow, ...written }, context) => {
+    // The compiler loses which settings belong to which name when it goes through the list of kinds.
+    const check = { ...written, ...(slow !== undefined && { slowMs: slow }) } as CheckSpec;
+    const mistake = kindOf(check).mistake?.(check);
+    if (mistake !== undefined) context.addIssue({ code: 'custom', message: withRemedy(...mistake) });
+    return check;
+  });
 
 /** Text alone is short for the most common kind of mitigation: other instances take over. */
 const mitigationSchema = orWord(

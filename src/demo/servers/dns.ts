@@ -1,7 +1,7 @@
 /** A DNS server over UDP for one instance. It answers only for the documented health name. */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { AUTHORITATIVE_ANSWER, decode, encode, type Packet } from 'dns-packet';
-import type { DnsCheck } from '../../model/checks/dns.ts';
+import type { Check } from '../../model/checks/kinds.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { RETRY_MS } from './port.ts';
@@ -12,7 +12,7 @@ export type DnsOptions = {
   readonly runner: Runner;
   readonly node: NodeName;
   readonly service: ServiceName;
-  readonly spec: DnsCheck;
+  readonly spec: Check<'dns'>;
   readonly port: number;
 };
 
@@ -20,7 +20,7 @@ const NXDOMAIN = 3;
 const TTL_SECONDS = 5;
 
 /** The answer to one query; undefined when it is not a query. */
-const dnsAnswer = (query: Buffer, spec: DnsCheck): Buffer | undefined => {
+const dnsAnswer = (query: Buffer, spec: Check<'dns'>): Buffer | undefined => {
   let packet: Packet;
   try {
     packet = decode(query);

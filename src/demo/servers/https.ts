@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
-import type { HttpCheck } from '../../model/checks/http.ts';
+import type { Check } from '../../model/checks/kinds.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { Issued } from './pki.ts';
@@ -14,7 +14,7 @@ export type HttpsEndpoint = {
   readonly service: ServiceName;
   readonly port: number;
   /** The checks that are answered on this port. */
-  readonly specs: readonly HttpCheck[];
+  readonly specs: readonly Check<'http'>[];
 };
 
 export type HttpsOptions = {

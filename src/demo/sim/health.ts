@@ -1,5 +1,5 @@
 /** Computes what a health endpoint answers from the state of the world. */
-import type { BodyField } from '../../model/checks/http.ts';
+import type { BodyField } from '../../model/checks/check-kind.ts';
 import { fieldsOf, kindOf } from '../../model/checks/kinds.ts';
 import type { CheckSpec, ServiceName } from '../../model/topology.ts';
 import type { RaftRole } from './raft.ts';

@@ -1,5 +1,5 @@
 /** Reads what a health answer says about its service: the fields of the body are compared with the topology. */
-import type { BodyField, JsonScalar } from '../../model/checks/http.ts';
+import type { BodyField, JsonScalar } from '../../model/checks/check-kind.ts';
 import { fieldsOf, kindOf, valuesOf } from '../../model/checks/kinds.ts';
 import type { RaftRole } from '../../model/cluster.ts';
 import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';

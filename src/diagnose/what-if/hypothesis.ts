@@ -3,7 +3,7 @@
  * Pure.
  */
 
-import type { JsonScalar } from '../../model/checks/http.ts';
+import type { JsonScalar } from '../../model/checks/check-kind.ts';
 import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, CheckSchedule, ClusterFacts, ClusterState, Sample } from '../../model/cluster.ts';
 import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';

@@ -1,3 +1,59 @@
+/** What a kind of health check consists of, and what several kinds have in common. */
+import type * as z from 'zod';
+
+export type JsonScalar = string | number | boolean | null;
+
+/**
+ * One value of a health answer.
+ * - `status`: must equal `equals` or be in `oneOf`, otherwise the instance is degraded.
+ * - `link`: the connection to another service; must equal `equals` if present.
+ * - `raft`: leader, follower or candidate; with `roles`, the word that means each of them.
+ * - `cluster-size`: the number of members that this one sees, or a JSONPath that finds each of them.
+ * - `info`: shown, not judged.
+ */
+export type BodyField = {
+  /** A field of a JSON object, a JSONPath that begins with `$`, a metric, or a column of a CSV table: `up{job="db"}`. */
+  readonly name: string;
+  readonly role: 'status' | 'link' | 'raft' | 'cluster-size' | 'info';
+  readonly equals?: string;
+  readonly oneOf?: readonly string[];
+  /** For `status`: what another value means, for people who do not know the program: "its last snapshot failed". */
+  readonly otherwise?: string;
+  /** For `raft`: the role that each value means. Other values say nothing, so that a second field may. */
+  readonly roles?: Readonly<Record<string, string>>;
+  /** For `link`: the service that it connects to. */
+  readonly service?: string;
+  /** For `info`: what its number counts, such as "VMs". The tree then shows it. */
+  readonly unit?: string;
+  /** For `info` and `cluster-size`: the documented example value. */
+  readonly example?: string | number;
+};
+
+/**
+ * The samples of a metric, or the cells of a column in a CSV table, must all have the value `equals`; with `any`, one of
+ * those that have the same label `by`. `otherwise` comes before the labels of those that do not: "no server for".
+ */
+export type SamplesRule = {
+  readonly name: string;
+  readonly by: string;
+  readonly equals: string;
+  readonly any?: boolean;
+  readonly otherwise: string;
+};
+
+/** What a check expects of the body of an answer. Any body will do if it names nothing. */
+export type BodyRules = {
+  /** Looked for in the body. */
+  readonly fields: readonly BodyField[];
+  /** The body is a JSON object. */
+  readonly json?: boolean;
+  /** All of the body, without white space at its ends. */
+  readonly text?: string;
+  /** A regular expression that the body contains. */
+  readonly matches?: string;
+  readonly samples?: SamplesRule;
+};
+
 /** What every health check has, whatever its kind. */
 export type CheckBase = {
   readonly id: string;
@@ -8,11 +64,41 @@ export type CheckBase = {
   readonly slowMs?: number;
 };
 
+/** What is wrong with a setting, as it reads after the written value, and how to mend it. */
+export type Mistake = readonly [message: string, remedy: string];
+
+type TextSchema = z.ZodType<string, string>;
+
+/**
+ * The schemas of which a kind builds its settings. They come in two sets: those for a topology file explain each
+ * mistake, and those for a recording say what each text tells about a cluster.
+ */
+export type SettingSchemas = {
+  /** Any words on one line. */
+  readonly text: TextSchema;
+  readonly urlPath: TextSchema;
+  readonly hostName: TextSchema;
+  readonly ipv4: TextSchema;
+  readonly regularExpression: TextSchema;
+  /** A name that must fit `pattern`. `of`: what it is the name of, such as "service". */
+  readonly name: (of: string, pattern: RegExp, mistake: Mistake) => TextSchema;
+  readonly flag: z.ZodBoolean;
+  readonly integer: z.ZodNumber;
+  readonly choice: <const Word extends string>(words: readonly Word[]) => z.ZodType<Word, Word>;
+  /** A list. A file may have a single value in its place. */
+  readonly oneOrMore: <T>(
+    one: z.ZodType<T, T>,
+    mistake: Mistake,
+  ) => z.ZodType<readonly T[], T | readonly T[]>;
+  readonly block: <Shape extends z.ZodRawShape>(shape: Shape) => z.ZodObject<Shape>;
+  readonly fields: z.ZodDefault<z.ZodType<readonly BodyField[], readonly BodyField[]>>;
+};
+
 /** What a member of a Raft group reports about itself. */
 export type Member = { readonly raft: string; readonly size: number };
 
-/** Everything about one kind of health check except its probe, which is in `src/observe/checks`. */
-export type CheckKind<Check, Answer> = {
+/** What the program says about the checks of one kind, and about their answers. */
+export type CheckWords<Check, Answer> = {
   readonly protocol: 'tcp' | 'udp';
   /** The request, in a form that an operator could run. */
   readonly request: (check: Check, host: string, port: number) => string;
@@ -23,4 +109,23 @@ export type CheckKind<Check, Answer> = {
   readonly answerText: (answer: Answer, isBrief: boolean) => string;
   /** The status code of a wrong answer, if the protocol has one. */
   readonly errorCode?: (answer: Answer, check: Check) => string | undefined;
+  /** What is wrong with its settings taken together; undefined if nothing is. */
+  readonly mistake?: (check: Check) => Mistake | undefined;
 };
+
+/** The schema of a kind's name and its settings. */
+export type KindSchema<Name, Shape extends z.ZodRawShape> = z.ZodObject<
+  { kind: z.ZodType<Name, Name> } & Shape
+>;
+
+/** A check with these settings, as the program holds it. */
+export type CheckWith<Name, Shape extends z.ZodRawShape> = CheckBase &
+  Readonly<z.output<KindSchema<Name, Shape>>>;
+
+/** Everything about one kind of health check except its probe, which is in `src/observe/checks`. */
+export type CheckKind<Name extends string, Shape extends z.ZodRawShape, Answer> = {
+  /** What a topology file may write after `kind:`. */
+  readonly names: readonly Name[];
+  /** Its keys in a topology file and in a recording, beside those that every check has. */
+  readonly settings: (schemas: SettingSchemas) => Shape;
+} & CheckWords<CheckWith<Name, Shape>, Answer>;

@@ -1,53 +1,329 @@
-/** Lists the kinds of health checks. */
-import type { CheckKind } from './check-kind.ts';
-import { type DnsAnswer, type DnsCheck, dns } from './dns.ts';
-import { type GrpcAnswer, type GrpcCheck, grpc } from './grpc.ts';
-import { type BodyField, type HttpAnswer, type HttpCheck, http, type JsonScalar } from './http.ts';
-import { type LdapCheck, ldap } from './ldap.ts';
-import { type LineCheck, line, type TextAnswer } from './line.ts';
-import { type MongodbCheck, mongodb } from './mongodb.ts';
-import { type MqttCheck, mqtt } from './mqtt.ts';
-import { type MysqlCheck, mysql } from './mysql.ts';
-import { type PostgresqlCheck, postgresql } from './postgresql.ts';
-import { type TcpAnswer, type TcpCheck, tcp } from './tcp.ts';
+/**
+ * The kinds of health checks: one entry each, with its settings and its words. The schemas of topology files and of
+ * recordings follow from these entries.
+ */
+import type * as z from 'zod';
+import { hostPort } from '../text/host-port.ts';
+import type {
+  BodyField,
+  BodyRules,
+  CheckKind,
+  CheckWith,
+  CheckWords,
+  JsonScalar,
+  KindSchema,
+  Member,
+  SettingSchemas,
+} from './check-kind.ts';
 
-export type AnyCheck =
-  | HttpCheck
-  | DnsCheck
-  | TcpCheck
-  | GrpcCheck
-  | LdapCheck
-  | LineCheck
-  | MongodbCheck
-  | MqttCheck
-  | MysqlCheck
-  | PostgresqlCheck;
+type Values = Readonly<Record<string, JsonScalar>>;
+
+export type HttpAnswer = {
+  readonly kind: 'http';
+  readonly status: number;
+  /** At most BODY_KEPT_CHARS characters; a cut is marked. */
+  readonly body: string;
+  /** The fields of the check by name, and the other top-level scalars of a JSON object. */
+  readonly json?: Values;
+};
+
+export type DnsAnswer = {
+  readonly kind: 'dns';
+  readonly rcode: string;
+  readonly addresses: readonly string[];
+};
+
+/** `isListed`: no connection was made this time, but the node says that the port listens as before. */
+type TcpAnswer = { readonly kind: 'tcp'; readonly isListed?: true };
+
+/** The states of the gRPC health service, by their numbers. */
+export const GRPC_STATES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'] as const;
+
+export type GrpcAnswer = { readonly kind: 'grpc'; readonly state: (typeof GRPC_STATES)[number] };
+
+/** The answer in any other protocol. */
+export type TextAnswer = {
+  readonly kind: 'text';
+  readonly body: string;
+  /** The fields of the check by name. */
+  readonly json?: Values;
+};
+
 /** The answer, whether or not it was the expected one. All text is sanitised and bounded. */
 export type Answer = HttpAnswer | DnsAnswer | TcpAnswer | GrpcAnswer | TextAnswer;
 
-const KINDS = {
-  http,
-  https: http,
-  dns,
-  tcp,
-  grpc,
-  ldap,
-  line,
-  mongodb,
-  mqtt,
-  mariadb: mysql,
-  mysql,
-  postgresql,
+/** Lets the compiler derive the type of a check from its settings. */
+const checkKind = <const Name extends string, Shape extends z.ZodRawShape, Own extends Answer>(
+  kind: CheckKind<Name, Shape, Own>,
+) => kind;
+
+const healthyValue = (field: BodyField, { raft, size }: Member): JsonScalar => {
+  const { role, equals, oneOf, roles, example } = field;
+  if (role === 'raft') return Object.entries(roles ?? {}).find(([, means]) => means === raft)?.[0] ?? raft;
+  return role === 'cluster-size' ? size : (equals ?? oneOf?.[0] ?? example ?? '');
 };
 
-export const kindOf = ({ kind }: AnyCheck): CheckKind<AnyCheck, Answer> =>
-  KINDS[kind] as CheckKind<AnyCheck, Answer>;
+const healthyFields = (fields: readonly BodyField[], member: Member): Values =>
+  Object.fromEntries(fields.map((field) => [field.name, healthyValue(field, member)]));
 
-export const isHttp = (check: AnyCheck): check is HttpCheck => 'path' in check;
+/** What else an answer needs; `lead` begins it: " and JSON". Empty if nothing. */
+const bodyText = ({ json, matches, samples, text, fields }: BodyRules, lead = 'with'): string => {
+  if (json) return ` ${lead} JSON`;
+  if (matches !== undefined) return ` ${lead} a match of /${matches}/`;
+  if (samples !== undefined) {
+    const { equals, any, name, by } = samples;
+    return ` ${lead} ${equals} in ${any ? `one ${name} per ${by}` : `each ${name}`}`;
+  }
+  if (text !== undefined) return ` ${lead} "${text}"`;
+  return fields.length === 0 ? '' : ` ${lead} ${fields.map(({ name }) => name).join(', ')}`;
+};
+
+/** The healthy answer of a service that tells values in a protocol of its own. */
+const healthyValues = ({ text, fields }: BodyRules, member: Member): TextAnswer => {
+  const json = healthyFields(fields, member);
+  return { kind: 'text', body: text ?? JSON.stringify(json), json };
+};
+
+const wholeText = ({ body }: TextAnswer): string => body.replace(/\s+/gu, ' ').trim();
+
+const valuesText = (answer: TextAnswer, isBrief: boolean): string =>
+  isBrief ? 'answered' : wholeText(answer);
+
+/** Checks the answer of an HTTP or HTTPS endpoint: its status, its text, or values in JSON or in Prometheus metrics. */
+const http = checkKind({
+  names: ['http', 'https'],
+  settings: ({
+    urlPath,
+    oneOrMore,
+    integer,
+    flag,
+    text,
+    regularExpression,
+    block,
+    fields,
+  }: SettingSchemas) => ({
+    path: urlPath.default('/'),
+    /** The status codes of a healthy service. */
+    status: oneOrMore(integer.min(100).max(599), [
+      'is not an HTTP status',
+      'write it like 200, or several as [200, 429]',
+    ]).default([200]),
+    json: flag.exactOptional(),
+    text: text.exactOptional(),
+    matches: regularExpression.exactOptional(),
+    samples: block({
+      name: text,
+      by: text,
+      equals: text,
+      any: flag.exactOptional(),
+      otherwise: text,
+    }).exactOptional(),
+    /** The body must then be JSON or metrics. */
+    fields,
+  }),
+  protocol: 'tcp',
+  request: ({ kind, path }, host, port) => `${kind}://${hostPort(host, port)}${path}`,
+  expectation: (check) =>
+    `${check.kind}://NODE:${check.port}${check.path} answers ${check.status.join(' or ')}${bodyText(check, 'and')}`,
+  healthyAnswer: ({ status: [status = 200], text, samples, fields }, member): HttpAnswer => {
+    if (samples !== undefined) return { kind: 'http', status, body: `${samples.name} ${samples.equals}` };
+    if (text !== undefined) return { kind: 'http', status, body: text };
+    const json = healthyFields(fields, member);
+    return { kind: 'http', status, body: JSON.stringify(json), json };
+  },
+  answerText: ({ status, body }, isBrief) =>
+    isBrief ? String(status) : `${status} ${body.replace(/\s+/gu, ' ')}`.trim(),
+  errorCode: ({ status }, check) => (check.status.includes(status) ? undefined : String(status)),
+});
+
+/** Checks that a DNS server knows an A record, or refuses the question as it should, over UDP. */
+const dns = checkKind({
+  names: ['dns'],
+  settings: ({ hostName, choice, ipv4 }: SettingSchemas) => ({
+    query: hostName,
+    type: choice(['A']).default('A'),
+    /** The A record that must be among the answers. */
+    address: ipv4.exactOptional(),
+    /** Instead of an address: an error that shows that the server works, although it does not know the name. */
+    rcode: choice(['REFUSED', 'NXDOMAIN']).exactOptional(),
+  }),
+  mistake: ({ address, rcode }) =>
+    (address === undefined) === (rcode === undefined)
+      ? ['does not say which answer is right', 'write either address or rcode']
+      : undefined,
+  protocol: 'udp',
+  request: ({ query, type }, host, port) => `dig @${host} -p ${port} ${query} ${type}`,
+  expectation: ({ port, query, type, address, rcode }) =>
+    `dig @NODE -p ${port} +short ${query} says ${rcode ?? address} (${type} record)`,
+  healthyAnswer: ({ address, rcode = 'NOERROR' }): DnsAnswer => ({
+    kind: 'dns',
+    rcode,
+    addresses: address === undefined ? [] : [address],
+  }),
+  answerText: ({ rcode, addresses }) => `${rcode} ${addresses.join(' ')}`.trim(),
+  errorCode: ({ rcode }) => rcode,
+});
+
+/** Checks that a TCP port accepts connections, with TLS if the service speaks it there. */
+const tcp = checkKind({
+  names: ['tcp'],
+  settings: ({ flag }: SettingSchemas) => ({ tls: flag.exactOptional() }),
+  protocol: 'tcp',
+  request: ({ tls }, host, port) => `${tls ? 'openssl s_client -connect' : 'tcp'} ${hostPort(host, port)}`,
+  expectation: ({ port, tls }) => `${tls ? 'TLS' : 'TCP'} port ${port} accepts`,
+  healthyAnswer: (): TcpAnswer => ({ kind: 'tcp' }),
+  answerText: ({ isListed }) => (isListed ? 'it listens, says the node' : 'connected'),
+});
+
+/** Asks the standard health service of a gRPC server (grpc.health.v1). */
+const grpc = checkKind({
+  names: ['grpc'],
+  settings: ({ name, flag }: SettingSchemas) => ({
+    /** The name that the server has registered; empty for the server as a whole. */
+    service: name('service', /^[A-Za-z0-9_][A-Za-z0-9_./-]{0,199}$/u, [
+      'is not a name of a gRPC service',
+      'write it like package.Service, or leave it out',
+    ]).default(''),
+    tls: flag.default(true),
+  }),
+  protocol: 'tcp',
+  request: ({ service, tls }, host, port) =>
+    [
+      `grpc-health-probe -addr ${hostPort(host, port)}`,
+      ...(tls ? ['-tls'] : []),
+      ...(service === '' ? [] : [`-service ${service}`]),
+    ].join(' '),
+  expectation: ({ port, service }) =>
+    `the gRPC health service on port ${port} says SERVING${service === '' ? '' : ` for ${service}`}`,
+  healthyAnswer: (): GrpcAnswer => ({ kind: 'grpc', state: 'SERVING' }),
+  answerText: ({ state }) => state,
+  errorCode: ({ state }) => (state === 'SERVING' ? undefined : state),
+});
+
+/** Sends lines to a service that speaks a protocol of its own, such as Redis, and checks values in its answer. */
+const line = checkKind({
+  names: ['line'],
+  settings: ({ oneOrMore, text, regularExpression, fields }: SettingSchemas) => ({
+    send: oneOrMore(text, [
+      'is not a line to send',
+      'write it like PING, or several as [AUTH watch -, INFO]',
+    ]),
+    text: text.exactOptional(),
+    matches: regularExpression.exactOptional(),
+    /** Looked for at the beginnings of the lines: `role:master`, `Mode: leader`, `STAT accepting_conns 1`. */
+    fields,
+  }),
+  protocol: 'tcp',
+  request: ({ send }, host, port) => `${send.join(', ')} to ${hostPort(host, port)}`,
+  expectation: (check) => `port ${check.port} answers ${check.send.join(', ')}${bodyText(check)}`,
+  healthyAnswer: healthyValues,
+  answerText: valuesText,
+});
+
+/** Asks MongoDB for its state, as each of its clients does before it logs in. */
+const mongodb = checkKind({
+  names: ['mongodb'],
+  // They are looked for in the answer to the command `hello`, with the `state` and the `primary` that follow from it.
+  settings: ({ fields }: SettingSchemas) => ({ fields }),
+  protocol: 'tcp',
+  request: (_, host, port) => `mongosh ${hostPort(host, port)} --eval 'db.hello()'`,
+  expectation: (check) => `MongoDB on port ${check.port} says hello${bodyText(check)}`,
+  healthyAnswer: healthyValues,
+  answerText: valuesText,
+});
+
+export const LOGGED_IN = 'logged in';
+
+/** Logs in to MariaDB or MySQL as a user without a password and without rights, and asks for values that all may see. */
+const mysql = checkKind({
+  // The two log in in different ways.
+  names: ['mariadb', 'mysql'],
+  // They are names of status or system variables in any case, or the `role` that follows from them.
+  settings: ({ fields }: SettingSchemas) => ({ fields }),
+  protocol: 'tcp',
+  request: ({ kind }, host, port) => `${kind} -h ${host} -P ${port} -u plasmatop -e 'show global status'`,
+  expectation: (check) =>
+    `${check.kind === 'mysql' ? 'MySQL' : 'MariaDB'} on port ${check.port} lets plasmatop log in${bodyText(check)}`,
+  healthyAnswer: ({ fields }, member) =>
+    healthyValues(fields.length === 0 ? { fields, text: LOGGED_IN } : { fields }, member),
+  answerText: valuesText,
+});
+
+export const HAS_ROOT_ENTRY = 'gives its root entry';
+
+/** Asks a directory server for its root entry, which everybody may read. */
+const ldap = checkKind({
+  names: ['ldap'],
+  settings: () => ({}),
+  protocol: 'tcp',
+  request: (_, host, port) => `ldapsearch -x -H ldap://${hostPort(host, port)} -s base -b '' 1.1`,
+  expectation: ({ port }) => `the directory on port ${port} ${HAS_ROOT_ENTRY}`,
+  healthyAnswer: (): TextAnswer => ({ kind: 'text', body: HAS_ROOT_ENTRY }),
+  answerText: wholeText,
+});
+
+export const ANSWERS_LOGINS = 'answers logins';
+
+/** Asks a broker of MQTT for a session, without a password. A refusal is an answer, too. */
+const mqtt = checkKind({
+  names: ['mqtt'],
+  settings: () => ({}),
+  protocol: 'tcp',
+  request: (_, host, port) => `MQTT CONNECT to ${hostPort(host, port)}`,
+  expectation: ({ port }) => `the broker on port ${port} ${ANSWERS_LOGINS}`,
+  healthyAnswer: (): TextAnswer => ({ kind: 'text', body: ANSWERS_LOGINS }),
+  answerText: wholeText,
+});
+
+export const ASKS_FOR_PASSWORD = 'asks for a password';
+
+/** Asks PostgreSQL for a login, as its clients do, and leaves when it wants the password. */
+const postgresql = checkKind({
+  names: ['postgresql'],
+  settings: () => ({}),
+  protocol: 'tcp',
+  request: (_, host, port) => `psql postgresql://plasmatop@${hostPort(host, port)}/postgres`,
+  expectation: ({ port }) => `PostgreSQL on port ${port} ${ASKS_FOR_PASSWORD}`,
+  healthyAnswer: (): TextAnswer => ({ kind: 'text', body: ASKS_FOR_PASSWORD }),
+  answerText: wholeText,
+});
+
+export const CHECK_KINDS = [http, dns, tcp, grpc, line, mongodb, mysql, ldap, mqtt, postgresql] as const;
+
+type AnyKind = (typeof CHECK_KINDS)[number];
+type Entry<Name, Shape> = { readonly names: readonly Name[]; readonly settings: (schemas: never) => Shape };
+
+type Held<Kind> =
+  Kind extends Entry<infer Name, infer Shape extends z.ZodRawShape> ? CheckWith<Name, Shape> : never;
+type Written<Kind> =
+  Kind extends Entry<infer Name, infer Shape extends z.ZodRawShape>
+    ? Readonly<z.input<KindSchema<Name, Shape>>>
+    : never;
+
+/** A check of any kind, with its defaults filled in. */
+export type AnyCheck = Held<AnyKind>;
+/** The kind and the settings of a check as a file has them. */
+export type WrittenSettings = Written<AnyKind>;
+
+/** A check of this kind, or of one that shares its entry. */
+export type Check<Name, Any = AnyCheck> = Any extends { readonly kind: infer Names }
+  ? Name extends Names
+    ? Any
+    : never
+  : never;
+
+const BY_NAME = Object.fromEntries(
+  CHECK_KINDS.flatMap((kind) => kind.names.map((name): [string, unknown] => [name, kind])),
+) as Readonly<Record<AnyCheck['kind'], CheckWords<AnyCheck, Answer>>>;
+
+export const kindOf = ({ kind }: AnyCheck): CheckWords<AnyCheck, Answer> => BY_NAME[kind];
+
+export const isHttp = (check: AnyCheck): check is Check<'http'> =>
+  check.kind === 'http' || check.kind === 'https';
 
 /** The fields that the check expects in the answer. */
 export const fieldsOf = (check: AnyCheck): readonly BodyField[] => ('fields' in check ? check.fields : []);
 
 /** The values of these fields, if the answer has any. */
-export const valuesOf = (answer: Answer | undefined): Readonly<Record<string, JsonScalar>> | undefined =>
+export const valuesOf = (answer: Answer | undefined): Values | undefined =>
   answer !== undefined && 'json' in answer ? answer.json : undefined;

@@ -7,13 +7,12 @@ import { isIP } from 'node:net';
 import { type DecodedPacket, decode, encode, RECURSION_DESIRED, streamEncode } from 'dns-packet';
 import type { Clock } from '../../lib/clock.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
-import type { DnsAnswer, DnsCheck } from '../../model/checks/dns.ts';
+import type { Check, DnsAnswer } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeResult } from '../../model/observation.ts';
-import { startDeadline } from './deadline.ts';
 import { failureOf, overdueFailure, type ProbeFailure, probeFailure, readOrFail } from './failure.ts';
 import { type Reaching, reach, reachTcp, type Way } from './reach.ts';
-import { startStopwatch } from './stopwatch.ts';
+import { startDeadline, startStopwatch } from './timing.ts';
 
 /** `decode` also returns `rcode`, which its published type lacks. */
 type Decoded = DecodedPacket & { readonly rcode: string };
@@ -30,7 +29,7 @@ const HEADER_BYTES = 12;
 const sameName = (left: string, right: string): boolean =>
   left.replace(/\.$/, '').toLowerCase() === right.replace(/\.$/, '').toLowerCase();
 
-const isOurQuestion = (packet: Decoded, spec: DnsCheck): boolean => {
+const isOurQuestion = (packet: Decoded, spec: Check<'dns'>): boolean => {
   const [question] = packet.questions ?? [];
   // Some servers send an error without the question; then only the id can identify it.
   if (question === undefined) return packet.rcode !== 'NOERROR';
@@ -49,7 +48,7 @@ const addressesOf = (packet: Decoded): string[] =>
     .slice(0, MAX_ADDRESSES);
 
 /** Parses a datagram as the answer to `spec` with this `id`; undefined when it answers another question. */
-export const readDnsAnswer = (message: Buffer, id: number, spec: DnsCheck): DnsReading | undefined => {
+export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): DnsReading | undefined => {
   if (message.length < HEADER_BYTES || message.readUInt16BE(0) !== id) return undefined;
   let packet: Decoded;
   try {
@@ -83,7 +82,7 @@ export const readDnsAnswer = (message: Buffer, id: number, spec: DnsCheck): DnsR
 /** Asks the target for the A record of `spec.query`; never rejects. `random` in [0, 1) gives the id of the question. */
 export const probeDns = (
   target: CheckTarget,
-  spec: DnsCheck,
+  spec: Check<'dns'>,
   options: {
     readonly timeoutMs: number;
     readonly clock: Clock;

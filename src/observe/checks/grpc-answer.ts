@@ -2,7 +2,9 @@
  * The request and the answer of the gRPC health service. Both are single messages with one field, and the connection is
  * that of the other HTTP checks: a gRPC library would bring its own, which knows neither our deadlines nor ssh.
  */
-import { GRPC_STATES, type GrpcAnswer, type GrpcCheck } from '../../model/checks/grpc.ts';
+
+import type { Check, GrpcAnswer } from '../../model/checks/kinds.ts';
+import { GRPC_STATES } from '../../model/checks/kinds.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
 import type { HttpReply } from './http-answer.ts';
@@ -16,7 +18,7 @@ const UNIMPLEMENTED = '12';
 const NOT_FOUND = '5';
 
 /** `HealthCheckRequest { string service = 1; }` */
-export const grpcRequest = ({ service }: GrpcCheck) => {
+export const grpcRequest = ({ service }: Check<'grpc'>) => {
   const name = Buffer.from(service);
   const { length } = name;
   const size = length < 0x80 ? [length] : [(length & 0x7f) | 0x80, length >> 7];
@@ -40,7 +42,7 @@ const stateOf = (body: Uint8Array): GrpcAnswer['state'] | undefined => {
 
 /** What the health service says, and the reason if that is not SERVING. */
 export const readGrpcReply = (
-  { service }: GrpcCheck,
+  { service }: Check<'grpc'>,
   { status, body, fields = {}, broken }: HttpReply,
 ): { readonly answer?: GrpcAnswer; readonly failure?: ProbeFailure } => {
   if (status !== 200 || fields['content-type']?.startsWith('application/grpc') !== true) {

@@ -1,9 +1,9 @@
 /** Compares an HTTP reply with what the check expects and selects the part to keep. Pure. */
 import { query } from 'jsonpath-rfc9535';
-import type { HttpAnswer, HttpCheck, JsonScalar, SamplesRule } from '../../model/checks/http.ts';
+import type { BodyRules, JsonScalar, SamplesRule } from '../../model/checks/check-kind.ts';
+import type { Check, HttpAnswer } from '../../model/checks/kinds.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { sanitiseBlock, sanitiseLine } from '../../model/text/sanitise.ts';
-import type { OwnSchedule } from '../../model/topology.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
 import { type Sample, sampleOf, samplesOf, shownSamples } from './metrics-text.ts';
 
@@ -19,8 +19,6 @@ const FIELDS_KEPT = 32;
 const FIELD_CHARS = 200;
 const NAME_CHARS = 64;
 const EXCERPT_CHARS = 60;
-
-export type HttpSpec = HttpCheck & OwnSchedule;
 
 /** The reply as received; none of it is trusted. */
 export type HttpReply = {
@@ -83,7 +81,7 @@ export const scalarFields = (
   return fields;
 };
 
-const statusSummary = (spec: HttpSpec, reply: HttpReply): string => {
+const statusSummary = (spec: Check<'http'>, reply: HttpReply): string => {
   const reason = STATUS_CODES[reply.status] ?? sanitiseLine(reply.statusText, EXCERPT_CHARS);
   const moved = reply.status >= 300 && reply.status < 400 && reply.location;
   return [
@@ -96,23 +94,27 @@ const statusSummary = (spec: HttpSpec, reply: HttpReply): string => {
 
 const excerpt = (text: string): string => sanitiseLine(text, EXCERPT_CHARS);
 
-/** What the check expects of a body, however it was asked for. */
-export type BodySpec = Pick<HttpSpec, 'body' | 'fields'>;
+/** The body must be JSON or a text, so that it cannot be metrics. */
+const isNoMetrics = ({ json, text, matches }: BodyRules): boolean => json || (text ?? matches) !== undefined;
 
-/** The status alone decides; the body is only shown. */
-export const isBodyIgnored = ({ body, fields }: BodySpec): boolean =>
-  body === undefined && fields.length === 0;
+/** The body may be metrics, of which programs report thousands. */
+export const readsMetrics = (rules: BodyRules): boolean =>
+  rules.samples !== undefined || (rules.fields.length > 0 && !isNoMetrics(rules));
 
 /** A pattern or a JSONPath of the topology can be slow even on a short answer. */
-export const hasOwnPattern = ({ body, fields }: BodySpec): boolean =>
-  body?.kind === 'pattern' || fields.some(({ name }) => name.startsWith('$') && /\.\.|\?/u.test(name));
+export const hasOwnPattern = ({ matches, fields }: BodyRules): boolean =>
+  matches !== undefined || fields.some(({ name }) => name.startsWith('$') && /\.\.|\?/u.test(name));
+
+/** The status alone decides; the body is only shown. */
+export const isBodyIgnored = (rules: BodyRules): boolean => !isNoMetrics(rules) && !readsMetrics(rules);
 
 /** The values that the fields of the check name, from JSON or from metrics; undefined when the body is neither. */
 export const valuesIn = (
-  { body, fields }: BodySpec,
+  rules: BodyRules,
   text: string,
   value: unknown,
 ): Readonly<Record<string, JsonScalar>> | undefined => {
+  const { fields } = rules;
   const names = fields.map(({ name }) => name);
   const paths = names.filter((name) => name.startsWith('$'));
   const sizes = fields.flatMap(({ name, role }) => (role === 'cluster-size' ? [name] : []));
@@ -127,8 +129,8 @@ export const valuesIn = (
     });
     return isObject(value) || found.length > 0 ? { ...own, ...Object.fromEntries(found) } : undefined;
   }
-  if (body !== undefined && body.kind !== 'samples') return undefined;
-  const samples = [...names, ...(body === undefined ? [] : [body.name])].flatMap((name) => {
+  if (!readsMetrics(rules)) return undefined;
+  const samples = names.concat(rules.samples?.name ?? []).flatMap((name) => {
     const sample = sampleOf(text, name);
     return sample === undefined ? [] : [[name, sample] as const];
   });
@@ -152,9 +154,9 @@ const ruledLines = (text: string, rule: SamplesRule): readonly string[] => {
 };
 
 /** The samples that the check reads: a program reports thousands of others before them. */
-const samplesText = ({ body, fields }: BodySpec, text: string): string => {
+const samplesText = ({ samples, fields }: BodyRules, text: string): string => {
   const lines = fields.flatMap(({ name }) => samplesOf(text, name).next().value?.line ?? []);
-  return [...lines, ...(body?.kind === 'samples' ? ruledLines(text, body) : [])].join('\n');
+  return [...lines, ...(samples === undefined ? [] : ruledLines(text, samples))].join('\n');
 };
 
 /** How many labels a failure names. */
@@ -171,41 +173,34 @@ const samplesFailure = (text: string, rule: SamplesRule): ProbeFailure | undefin
 };
 
 export const bodyFailure = (
-  spec: BodySpec,
+  rules: BodyRules,
   text: string | undefined,
   value: unknown,
   values: HttpAnswer['json'],
 ): ProbeFailure | undefined => {
   if (text === undefined) return probeFailure('body', 'not valid UTF-8');
   if (text.trim() === '') return probeFailure('body', 'empty body');
-  const { body, fields } = spec;
-  switch (body?.kind) {
-    case 'text':
-      return text.trim() === body.text
-        ? undefined
-        : probeFailure('body', `expected "${body.text}", got "${excerpt(text)}"`);
-    case 'pattern':
-      // The body comes from the node: a pattern that is slow on long texts must not stop the console.
-      return new RegExp(body.pattern, 'u').test(text.slice(0, BODY_KEPT_CHARS))
-        ? undefined
-        : probeFailure('body', `no match of /${body.pattern}/ in "${excerpt(text)}"`);
-    case 'samples':
-      return samplesFailure(text, body);
-    case 'json':
-      if (value === undefined) return probeFailure('body', `not JSON: ${excerpt(text)}`);
-      return isObject(value) ? undefined : probeFailure('body', `JSON, but not an object: ${excerpt(text)}`);
-    case undefined:
-      return fields.some(({ name }) => values !== undefined && Object.hasOwn(values, name))
-        ? undefined
-        : probeFailure('body', `no ${fields.map(({ name }) => name).join(', ')} in "${excerpt(text)}"`);
-    default:
-      return body satisfies never;
-  }
+  const { json, matches, samples, fields } = rules;
+  if (json && !isObject(value))
+    return probeFailure(
+      'body',
+      `${value === undefined ? 'not JSON' : 'JSON, but not an object'}: ${excerpt(text)}`,
+    );
+  // The body comes from the node: a pattern that is slow on long texts must not stop the console.
+  if (matches !== undefined && !new RegExp(matches, 'u').test(text.slice(0, BODY_KEPT_CHARS)))
+    return probeFailure('body', `no match of /${matches}/ in "${excerpt(text)}"`);
+  if (rules.text !== undefined && text.trim() !== rules.text)
+    return probeFailure('body', `expected "${rules.text}", got "${excerpt(text)}"`);
+  if (samples !== undefined) return samplesFailure(text, samples);
+  // Without another rule, the fields show that this is the right answer.
+  return isNoMetrics(rules) || fields.some(({ name }) => values !== undefined && Object.hasOwn(values, name))
+    ? undefined
+    : probeFailure('body', `no ${fields.map(({ name }) => name).join(', ')} in "${excerpt(text)}"`);
 };
 
 /** Returns the answer to keep and, when it is not the expected one, the reason. */
 export const readReply = (
-  spec: HttpSpec,
+  spec: Check<'http'>,
   reply: HttpReply,
 ): { readonly answer: HttpAnswer; readonly failure?: ProbeFailure } => {
   const encoding = reply.contentEncoding?.trim().toLowerCase();

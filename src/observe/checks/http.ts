@@ -5,12 +5,12 @@
 import { Client, type Dispatcher } from 'undici';
 import { codeOf } from '../../lib/error-code.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
+import type { Answer, Check } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeResult } from '../../model/observation.ts';
 import { hostPort } from '../../model/text/host-port.ts';
+import type { OwnSchedule } from '../../model/topology.ts';
 import { withCertificate } from './certificate.ts';
-import { startDeadline } from './deadline.ts';
-import { type ExchangeSpec, exchangeOf } from './exchange.ts';
 import {
   failureOf,
   overdueFailure,
@@ -19,8 +19,9 @@ import {
   readOrFail,
   type Stage,
 } from './failure.ts';
+import { grpcRequest, readGrpcReply } from './grpc-answer.ts';
 import type { HttpReply } from './http-answer.ts';
-import { hasOwnPattern } from './http-answer.ts';
+import { hasOwnPattern, readReply, readsMetrics } from './http-answer.ts';
 import {
   type Connection,
   createDialler,
@@ -30,8 +31,12 @@ import {
   usesTls,
 } from './http-connect.ts';
 import { createMask } from './mask.ts';
-import { startStopwatch } from './stopwatch.ts';
+import { startDeadline, startStopwatch } from './timing.ts';
 
+/** Longest body that is read. */
+const BODY_MAX_BYTES = 65_536;
+/** Programs report thousands of metrics in one answer. */
+const METRICS_MAX_BYTES = 64 * BODY_MAX_BYTES;
 /** The limit for everything received in one probe, against interim answers, status lines or chunks without end. */
 const ANSWER_SHARE = 4;
 
@@ -51,6 +56,33 @@ const unescapeText = (text: string): string => {
 
 /** What gRPC says in headers or trailers. */
 const GRPC_FIELDS = ['content-type', 'grpc-status', 'grpc-message'];
+
+type ExchangeSpec = Check<'http' | 'grpc'> & OwnSchedule;
+
+/** What a probe sends, how much it reads, and how it reads the answer. */
+type Exchange = {
+  readonly request: {
+    readonly method: 'GET' | 'POST';
+    readonly path: string;
+    readonly headers: Readonly<Record<string, string>>;
+    readonly body?: Buffer;
+  };
+  readonly maxBytes: number;
+  readonly read: (reply: HttpReply) => { readonly answer?: Answer; readonly failure?: ProbeFailure };
+};
+
+const exchangeOf = (spec: ExchangeSpec): Exchange =>
+  spec.kind === 'grpc'
+    ? {
+        request: grpcRequest(spec),
+        maxBytes: BODY_MAX_BYTES,
+        read: (reply) => readGrpcReply(spec, reply),
+      }
+    : {
+        request: { method: 'GET', path: spec.path, headers: { accept: '*/*' } },
+        maxBytes: readsMetrics(spec) ? METRICS_MAX_BYTES : BODY_MAX_BYTES,
+        read: (reply) => readReply(spec, reply),
+      };
 
 export type HttpProbe = {
   readonly probe: (target: CheckTarget, spec: ExchangeSpec, signal: AbortSignal) => Promise<ProbeResult>;

@@ -7,6 +7,7 @@ import { readAnswer } from '../../diagnose/facts/answer.ts';
 import { unreadResult } from '../../diagnose/facts/readable.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { tryRead } from '../../lib/try-read.ts';
+import type { Check } from '../../model/checks/kinds.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import type { ServiceName } from '../../model/topology.ts';
@@ -14,7 +15,8 @@ import { failureOf } from './failure.ts';
 import type { HttpProbe } from './http.ts';
 import type { Credentials, ProbeTls } from './http-connect.ts';
 import type { Way } from './reach.ts';
-import { startStopwatch } from './stopwatch.ts';
+import type { Talk } from './talk.ts';
+import { startStopwatch } from './timing.ts';
 import type { TlsProbe } from './tls.ts';
 import { createWays, type KnownWays } from './ways.ts';
 
@@ -41,6 +43,26 @@ export type Prober = {
   readonly probe: (target: CheckTarget, signal: AbortSignal) => Promise<ProbeResult>;
   /** Closes all connections. No probe may follow. */
   readonly close: () => Promise<void>;
+};
+
+/** The kinds that speak a protocol of their own over one TCP connection. */
+const TALKS = {
+  ldap: () => import('./ldap.ts'),
+  line: () => import('./line.ts'),
+  mariadb: () => import('./mysql.ts'),
+  mongodb: () => import('./mongodb.ts'),
+  mqtt: () => import('./mqtt.ts'),
+  mysql: () => import('./mysql.ts'),
+  postgresql: () => import('./postgresql.ts'),
+};
+
+export type TalkingCheck = Check<keyof typeof TALKS>;
+
+/** What this check says, and how it reads the answer. */
+export const loadTalk = async (check: TalkingCheck): Promise<Talk> => {
+  const { talk } = await TALKS[check.kind]();
+  // The compiler does not see that the module is the one of this check.
+  return talk(check as never);
 };
 
 const NO_SSH: Way = {
@@ -91,20 +113,9 @@ export const createProber = (options: ProberOptions): Prober => {
       case 'tcp':
         if (spec.tls) return (await loadTls())(target, timeoutMs, signal);
         return (await import('./tcp.ts')).probeTcp(target, { timeoutMs, clock, way: wayTo(target) }, signal);
-      case 'ldap':
-      case 'line':
-      case 'mongodb':
-      case 'mariadb':
-      case 'mqtt':
-      case 'mysql':
-      case 'postgresql': {
-        const [{ probeTcp }, { talkOf }] = await Promise.all([import('./tcp.ts'), import('./talk.ts')]);
-        const talk = talkOf(spec);
-        return probeTcp(target, { timeoutMs, clock, way: wayTo(target), talk }, signal);
-      }
       default: {
-        const never: never = spec;
-        return never;
+        const [{ probeTcp }, talk] = await Promise.all([import('./tcp.ts'), loadTalk(spec)]);
+        return probeTcp(target, { timeoutMs, clock, way: wayTo(target), talk }, signal);
       }
     }
   };

@@ -4,7 +4,6 @@ import type { Clock } from '../../lib/clock.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeResult } from '../../model/observation.ts';
-import { startDeadline } from './deadline.ts';
 import {
   failureOf,
   overdueFailure,
@@ -14,8 +13,8 @@ import {
   type Stage,
 } from './failure.ts';
 import { reachTcp, type Way } from './reach.ts';
-import { startStopwatch } from './stopwatch.ts';
 import type { Talk } from './talk.ts';
+import { startDeadline, startStopwatch } from './timing.ts';
 
 const ANSWER_MAX_BYTES = 65_536;
 /** All that has come is looked at with each piece. An honest answer comes in a few. */

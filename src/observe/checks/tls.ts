@@ -2,10 +2,9 @@
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import { withCertificate } from './certificate.ts';
-import { startDeadline } from './deadline.ts';
 import { failureOf, overdueFailure, type ProbeFailure } from './failure.ts';
 import { type Connection, createDialler, type DiallerOptions } from './http-connect.ts';
-import { startStopwatch } from './stopwatch.ts';
+import { startDeadline, startStopwatch } from './timing.ts';
 
 /** Makes the handshake and closes the connection. Rejects only if the configured certificates cannot be used. */
 export type TlsProbe = (target: CheckTarget, timeoutMs: number, signal: AbortSignal) => Promise<ProbeResult>;

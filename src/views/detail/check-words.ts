@@ -1,7 +1,7 @@
 /** Puts the results of a health check into words. */
 
 import type { Tone } from '../../hooks/screen/theme.ts';
-import type { BodyField } from '../../model/checks/http.ts';
+import type { BodyField } from '../../model/checks/check-kind.ts';
 import { type Answer, valuesOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts } from '../../model/cluster.ts';
 import type { Phases, ProbeResult } from '../../model/observation.ts';

@@ -133,7 +133,7 @@ describe('a wrong topology', () => {
   it.each([
     ['a unit without its kind', 'unit: store.service', 'unit: store'],
     ['a port beyond the last', /port: \d+/u, 'port: 70000'],
-    ['a check of an unknown kind', 'kind: https-json', 'kind: http3'],
+    ['a check of an unknown kind', 'kind: https', 'kind: http3'],
     ['an unknown key', 'longName:', 'nickname:'],
     ['a severity that there is not', /severity: \w+/u, 'severity: awful'],
   ])('is refused by the loader and by the published schema for %s', (_, from, to) => {

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { World as Simulation } from '../../../src/demo/sim/world.ts';
-import type { JsonScalar } from '../../../src/model/checks/http.ts';
+import type { JsonScalar } from '../../../src/model/checks/check-kind.ts';
 import type { ClusterState } from '../../../src/model/cluster.ts';
 import type { CheckTarget, ClusterNode } from '../../../src/model/inventory.ts';
 import type { Observation, ProbeResult } from '../../../src/model/observation.ts';
@@ -16,7 +16,7 @@ import { fail, judged, pass, START, seen, sick, worldOf } from './world.ts';
 const probed = (simulation: Simulation, target: CheckTarget, atMs: number): ProbeResult => {
   const { node, service, spec } = target;
   if (simulation.endpoint(node, service).kind !== 'open') return fail(atMs, 'refused');
-  if (spec.kind !== 'https' || spec.body?.kind !== 'json') return pass(target, atMs);
+  if (spec.kind !== 'https' || !spec.json) return pass(target, atMs);
   const { status, body } = simulation.answer(node, service, spec);
   const json = JSON.parse(body) as Record<string, JsonScalar>;
   return spec.status.includes(status) ? pass(target, atMs, json) : sick(atMs, json, status);

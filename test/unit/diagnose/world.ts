@@ -3,7 +3,7 @@
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { emptyFacts, observe } from '../../../src/diagnose/facts/fold-facts.ts';
 import { judge } from '../../../src/diagnose/judge.ts';
-import type { JsonScalar } from '../../../src/model/checks/http.ts';
+import type { JsonScalar } from '../../../src/model/checks/check-kind.ts';
 import { kindOf } from '../../../src/model/checks/kinds.ts';
 import type { ClusterFacts, ClusterState, InstanceState, JudgeOptions } from '../../../src/model/cluster.ts';
 import type { CheckTarget, InstanceId, Inventory } from '../../../src/model/inventory.ts';

@@ -1,6 +1,6 @@
 /** Describes software that many clusters run: how its health is asked, whether it votes, and what its loss means. */
 import type { z } from 'zod';
-import type { checkSchema, quorumSchema } from '../schema.ts';
+import type { quorumSchema, WrittenCheck } from '../schema.ts';
 
 export type KnownSoftware = {
   /** Names of its units without instance and type: `patroni` also stands for `patroni@15-main.service`. */
@@ -17,7 +17,7 @@ export type KnownSoftware = {
    * Of several with the same id, the first that is answered is used. Without a check, nothing is asked: the program has
    * no port, a new one after each start, or takes a check for an attack.
    */
-  readonly checks: readonly z.input<typeof checkSchema>[];
+  readonly checks: readonly WrittenCheck[];
   /** How an operator makes the program answer a check that it does not answer by default, by the id of the check. */
   readonly unanswered?: Readonly<Record<string, string>>;
   /** Without the name of a check, because a node may not answer that one: then the healthy members count. */

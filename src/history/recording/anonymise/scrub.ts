@@ -7,6 +7,7 @@ export type Replace = (text: string, told: Told) => string | undefined;
 
 const literalsOf = (schema: z.core.$ZodType): readonly unknown[] | undefined => {
   const { def } = (schema as z.core.$ZodTypes)._zod;
+  if (def.type === 'enum') return Object.values(def.entries);
   return def.type === 'literal' ? def.values : undefined;
 };
 

@@ -1,11 +1,11 @@
 /** The shape of a topology and of the nodes in a recording, which may come from anybody. */
 
 import * as z from 'zod';
-import { DNS_ERRORS } from '../../../model/checks/dns.ts';
-import type { AnyCheck } from '../../../model/checks/kinds.ts';
+import type { SettingSchemas } from '../../../model/checks/check-kind.ts';
+import { CHECK_KINDS } from '../../../model/checks/kinds.ts';
 import type { JudgeOptions } from '../../../model/cluster.ts';
 import type { Inventory } from '../../../model/inventory.ts';
-import { type Topology, UNIT_TYPES } from '../../../model/topology.ts';
+import { type CheckSpec, type Topology, UNIT_TYPES } from '../../../model/topology.ts';
 import * as say from './text.ts';
 
 const units = z.array(say.unit);
@@ -44,47 +44,32 @@ const fields = z.array(
     example: z.union([say.value, number]).optional(),
   }),
 );
-const body = z
-  .discriminatedUnion('kind', [
-    z.object({ kind: z.literal('json') }),
-    z.object({ kind: z.literal('text'), text }),
-    z.object({ kind: z.literal('pattern'), pattern: text }),
-    z.object({
-      kind: z.literal('samples'),
-      name: text,
-      by: text,
-      equals: text,
-      any: z.literal(true).optional(),
-      otherwise: text,
-    }),
-  ])
-  .optional();
-const http = {
-  ...check,
-  path: say.path,
-  status: z.array(number),
-  body,
-  fields,
+
+const SETTINGS: SettingSchemas = {
+  text,
+  urlPath: say.path,
+  hostName: say.host,
+  ipv4: say.host,
+  regularExpression: text,
+  name: (of) => say.name(of),
+  flag: z.boolean(),
+  integer: number,
+  choice: (words) => z.enum(words),
+  oneOrMore: (one) => z.array(one),
+  block: (shape) => z.object(shape),
+  fields: fields.default([]),
 };
-const checkSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('http'), ...http }),
-  z.object({ kind: z.literal('https'), ...http }),
-  z.object({
-    kind: z.literal('dns'),
-    ...check,
-    query: say.host,
-    type: z.literal('A'),
-    address: say.host.optional(),
-    rcode: z.enum(DNS_ERRORS).optional(),
-  }),
-  z.object({ kind: z.literal('tcp'), ...check, tls: z.boolean().optional() }),
-  z.object({ kind: z.literal('grpc'), ...check, service: say.service, tls: z.boolean() }),
-  z.object({ kind: z.literal('line'), ...check, send: z.array(text), body, fields }),
-  z.object({ kind: z.literal('mongodb'), ...check, fields }),
-  z.object({ kind: z.enum(['mariadb', 'mysql']), ...check, fields }),
-  z.object({ kind: z.enum(['ldap', 'mqtt']), ...check }),
-  z.object({ kind: z.literal('postgresql'), ...check }),
-]) satisfies z.ZodType<AnyCheck>;
+
+const kindSchemas = CHECK_KINDS.map(({ names, settings }) =>
+  z.object({ kind: z.enum(names), ...check, ...settings(SETTINGS) }),
+);
+type KindSchema = (typeof kindSchemas)[number];
+
+// The compiler loses which settings belong to which name when it goes through the list of kinds.
+const checkSchema = z.discriminatedUnion(
+  'kind',
+  kindSchemas as [KindSchema, ...KindSchema[]],
+) as z.ZodType<CheckSpec>;
 
 const serviceSchema = z.object({
   ...dependencies,

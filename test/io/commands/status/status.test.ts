@@ -66,7 +66,7 @@ nodes: [{ name: node01, address: 127.0.0.1 }]
 title: Test
 levels: [{ number: 1, title: Base, description: all }]
 capabilities: []
-services:${service('well', `kind: tcp, port: ${well.port}`)}${service('hangs', `kind: https-text, port: ${hangs.port}, path: /, text: ok`)}
+services:${service('well', `kind: tcp, port: ${well.port}`)}${service('hangs', `kind: https, port: ${hangs.port}, path: /, text: ok`)}
 `,
   );
   expect(told).toMatchObject({

@@ -13,7 +13,7 @@ import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
 import { isRefusal } from '../../../../src/diagnose/health/refusing.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import type { GrpcCheck } from '../../../../src/model/checks/grpc.ts';
+import type { Check } from '../../../../src/model/checks/kinds.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
@@ -44,7 +44,7 @@ afterEach(async () => {
 });
 afterAll(() => prober.close());
 
-const spec = (more: Partial<GrpcCheck> = {}): GrpcCheck => ({
+const spec = (more: Partial<Check<'grpc'>> = {}): Check<'grpc'> => ({
   kind: 'grpc',
   id: 'health',
   port: 50_051,

@@ -104,7 +104,7 @@ describe('a healthy endpoint', () => {
       ok: true,
       answer: { status: 200, body: 'ok\n' },
     });
-    expect(failureOf(await look(target(port, textSpec({ body: { kind: 'text', text: 'fine' } }))))).toBe(
+    expect(failureOf(await look(target(port, textSpec({ text: 'fine' }))))).toBe(
       'body: expected "fine", got "ok"',
     );
   });

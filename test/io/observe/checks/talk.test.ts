@@ -4,8 +4,8 @@ import type { Socket } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
 import { checkSchema } from '../../../../src/config/topology/schema.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { createProber } from '../../../../src/observe/checks/prober.ts';
-import { type Talk, type TalkSpec, talkOf } from '../../../../src/observe/checks/talk.ts';
+import { createProber, loadTalk, type TalkingCheck } from '../../../../src/observe/checks/prober.ts';
+import type { Talk } from '../../../../src/observe/checks/talk.ts';
 import { probeTcp } from '../../../../src/observe/checks/tcp.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { target } from '../../../unit/observe/checks/target.ts';
@@ -93,7 +93,7 @@ it.each(['isWhole', 'replies', 'read'])('ends only this check if its own %s thro
   const broken = () => {
     throw new Error('out of range');
   };
-  const talk = { ...talkOf(checkSchema.parse(info) as TalkSpec), [part]: broken };
+  const talk = { ...(await loadTalk(checkSchema.parse(info) as TalkingCheck)), [part]: broken };
   const options = { timeoutMs: 3_600_000, clock: systemClock, talk };
   const { signal } = new AbortController();
   expect(await probeTcp(target(port, checkSchema.parse(info)), options, signal)).toMatchObject({

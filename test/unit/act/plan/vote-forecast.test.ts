@@ -9,7 +9,7 @@ import { mongodb } from '../../../../src/config/topology/known/mongodb.ts';
 import { patroni } from '../../../../src/config/topology/known/patroni.ts';
 import { vault } from '../../../../src/config/topology/known/vault.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
-import type { JsonScalar } from '../../../../src/model/checks/http.ts';
+import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
 import { fieldsOf } from '../../../../src/model/checks/kinds.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { forecastEntry } from '../../../../src/views/confirm/confirm-entries.ts';

@@ -97,8 +97,7 @@ describe('the gate between two batches', () => {
     world.lead();
     world.poll(atMs, down);
     const checks = [...world.facts().checks.values()].filter(
-      ({ target }) =>
-        target.spec.kind === 'https' && target.spec.body?.kind === 'json' && !down.includes(target.instance),
+      ({ target }) => target.spec.kind === 'https' && target.spec.json && !down.includes(target.instance),
     );
     const answers = checks.flatMap(({ target, last }): Observation[] => {
       if (last?.answer?.kind !== 'http' || last.answer.json?.raft === undefined) return [];

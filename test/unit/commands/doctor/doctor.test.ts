@@ -107,7 +107,7 @@ describe('an ssh login', () => {
 
 describe('an endpoint', () => {
   const target = expectedTargets(builtinTopology(), sampleInventory(1)).find(
-    ({ spec }) => spec.kind === 'https' && spec.body?.kind === 'json',
+    ({ spec }) => spec.kind === 'https' && spec.json,
   );
   if (target === undefined) throw new Error('no such check');
   const now = 1_000_000_000_000;

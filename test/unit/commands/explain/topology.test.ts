@@ -53,7 +53,7 @@ describe('explain SERVICE', () => {
             case 'https':
               return [
                 `:${check.port}${check.path} answers ${check.status.join(' or ')}`,
-                check.body?.kind === 'text' ? `and "${check.body.text}"` : undefined,
+                check.text !== undefined ? `and "${check.text}"` : undefined,
                 ...check.fields.flatMap((field) => [field.name, field.equals, field.example?.toString()]),
               ];
             case 'dns':

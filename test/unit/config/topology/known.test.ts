@@ -10,7 +10,7 @@ import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { isHttp } from '../../../../src/model/checks/kinds.ts';
 import type { CheckSpec } from '../../../../src/model/topology.ts';
 import { readReply } from '../../../../src/observe/checks/http-answer.ts';
-import { type TalkSpec, talkOf } from '../../../../src/observe/checks/talk.ts';
+import { loadTalk, type TalkingCheck } from '../../../../src/observe/checks/prober.ts';
 
 const RECORDED = new URL('../../../fixtures/known/', import.meta.url);
 
@@ -196,13 +196,13 @@ const checkOf = (unit: string, id: string, request: string) => {
   return check;
 };
 
-const speaksItsOwn = (check: CheckSpec): check is TalkSpec & CheckSpec =>
+const speaksItsOwn = (check: CheckSpec): check is TalkingCheck & CheckSpec =>
   ['ldap', 'line', 'mariadb', 'mongodb', 'mqtt', 'mysql', 'postgresql'].includes(check.kind);
 
 /** Reads the answer as the probe of the check does. */
-const readRecorded = (check: ReturnType<typeof checkOf>, recorded: Recorded) => {
+const readRecorded = async (check: ReturnType<typeof checkOf>, recorded: Recorded) => {
   if (speaksItsOwn(check))
-    return talkOf(check).read(
+    return (await loadTalk(check)).read(
       'base64' in recorded ? Buffer.from(recorded.base64, 'base64') : Buffer.from(recorded.body),
     );
   if (!isHttp(check) || !('status' in recorded)) throw new Error(`${check.id} does not ask for this`);
@@ -218,10 +218,10 @@ describe('a recorded answer', () => {
     );
   });
 
-  it.each(Object.entries(ANSWERS))('%s is read as %j', (name, [unit, id, says, role]) => {
+  it.each(Object.entries(ANSWERS))('%s is read as %j', async (name, [unit, id, says, role]) => {
     const recorded: Recorded = JSON.parse(readFileSync(new URL(`${name}.json`, RECORDED), 'utf8'));
     const check = checkOf(unit, id, recorded.request.replace(/^GET https?:\/\/[^/]+/u, ''));
-    const { answer, failure } = readRecorded(check, recorded);
+    const { answer, failure } = await readRecorded(check, recorded);
     const common = { atMs: 0, phases: { totalMs: 1 }, answer };
     const reading = readAnswer(
       check,

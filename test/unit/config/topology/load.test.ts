@@ -25,7 +25,8 @@ services:
     quorum: { check: health, documented: 2/3 }
     checks:
       - id: health
-        kind: https-json
+        kind: https
+        json: true
         port: 2379
         path: /health
         slow: 300ms
@@ -85,7 +86,7 @@ describe('a good topology', () => {
             ],
             critical: { value: false },
             ports: [{ port: 2379, name: 'API', protocol: 'tcp' }],
-            checks: [{ kind: 'https', status: [200], body: { kind: 'json' }, slowMs: 300 }],
+            checks: [{ kind: 'https', status: [200], json: true, slowMs: 300 }],
           },
           { startMs: 2000, startAfter: 'store', checks: [{ kind: 'tcp', port: 80 }] },
         ],
@@ -111,20 +112,8 @@ const MISTAKES: readonly (readonly [string, string, string, RegExp, RegExp])[] =
   ['title: Store', 'titel: Store', 'titel', /unknown key "titel"/u, /did you mean title\?/u],
   ['    unit: store.service\n', '', 'name: store', /"unit" is missing/u, /add "unit:"/u],
   ['type: simple', 'type: sipmle', 'sipmle', /none of notify, .*simple/u, /did you mean simple\?/u],
-  [
-    'kind: https-json',
-    'kind: http-json',
-    'http-json',
-    /none of http, https, /u,
-    /did you mean https-json\?/u,
-  ],
-  [
-    'kind: tcp',
-    'kind: telepathy',
-    'telepathy',
-    /none of/u,
-    /use one of http, https, https-json, https-text, dns, tcp/u,
-  ],
+  ['kind: https', 'kind: htps', 'htps', /none of http, https, /u, /did you mean https\?/u],
+  ['kind: tcp', 'kind: telepathy', 'telepathy', /none of/u, /use one of http, https, dns, tcp/u],
   ['kind: tcp, ', '', '{ id: port', /"kind" is missing/u, /add "kind:"/u],
   ['start: 10s', 'start: soon', 'soon', /not a duration/u, /2s, 500ms/u],
   ['start: 10s', 'start: -1s', '-1s', /not a duration/u, /2s, 500ms/u],
@@ -367,7 +356,7 @@ describe('a mistake in a topology file', () => {
 
   it('is reported with its column', () => {
     expect(load(edit('type: simple', 'type: sipmle'))).toMatchObject([
-      { path: 'services[1].type', line: 40, column: 11 },
+      { path: 'services[1].type', line: 41, column: 11 },
     ]);
   });
 

@@ -8,7 +8,7 @@ import { judge } from '../../../../src/diagnose/judge.ts';
 import type { Inventory } from '../../../../src/model/inventory.ts';
 import { formatProblems } from '../../../../src/model/problem.ts';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
-import { cases } from '../../../helpers/cases.ts';
+import { cases, enough } from '../../../helpers/cases.ts';
 import { OPTIONS, START } from '../../diagnose/world.ts';
 
 const lines = readFileSync(
@@ -101,5 +101,5 @@ it('a randomly edited topology is either judged without an error or refused with
     { numRuns: cases(60) },
   );
   // With fewer files of either kind, the test would prove nothing.
-  expect(Math.min(counts.taken, counts.refused)).toBeGreaterThan(5);
+  expect(Math.min(counts.taken, counts.refused)).toBeGreaterThan(enough(5));
 });

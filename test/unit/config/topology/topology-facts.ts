@@ -16,12 +16,12 @@ const checkFacts = (service: Service, check: CheckSpec): string[] => {
       return [`${name} | check | dns | ${check.query} | ${check.type} | ${check.address}`];
     case 'http':
     case 'https':
-      if (check.body?.kind === 'text') {
-        const { port, path, status, body } = check;
-        return [`${name} | check | https | ${port} | ${path} | text ${body.text} | status ${status.join()}`];
+      if (check.text !== undefined) {
+        const { port, path, status, text } = check;
+        return [`${name} | check | https | ${port} | ${path} | text ${text} | status ${status.join()}`];
       }
       return [
-        `${name} | check | https | ${check.port} | ${check.path} | json`,
+        `${name} | check | https | ${check.port} | ${check.path} | ${check.json ? 'json' : 'anything'}`,
         ...check.fields.map(
           (field) =>
             `${name} | answer | ${check.port}${check.path} | ${field.name} | ${field.equals ?? field.example}`,

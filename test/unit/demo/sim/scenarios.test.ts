@@ -6,7 +6,7 @@ import { bodyOf, nodeNames, stateOf, topology, worldOf } from '../worlds.ts';
 const documented = (service: string): Record<string, unknown> => {
   const spec = topology.services
     .find((each) => each.name === service)
-    ?.checks.find((check) => check.kind === 'https' && check.body?.kind === 'json');
+    ?.checks.find((check) => check.kind === 'https' && check.json);
   if (spec?.kind !== 'https') return {};
   return Object.fromEntries(
     spec.fields.map(({ name, role, equals, example }) => [
@@ -34,9 +34,9 @@ describe('the scenario steady', () => {
       for (const node of nodeNames(3)) {
         expect(world.endpoint(node, service.name)).toEqual({ kind: 'open', delayMs: 0 });
         for (const spec of service.checks) {
-          if (spec.kind === 'https' && spec.body?.kind === 'text')
-            expect(world.answer(node, service.name, spec).body).toBe(spec.body.text);
-          if (spec.kind !== 'https' || spec.body?.kind !== 'json') continue;
+          if (spec.kind === 'https' && spec.text !== undefined)
+            expect(world.answer(node, service.name, spec).body).toBe(spec.text);
+          if (spec.kind !== 'https' || !spec.json) continue;
           expect(world.answer(node, service.name, spec).status).toBe(200);
           const body = JSON.parse(world.answer(node, service.name, spec).body) as Record<string, unknown>;
           const { raft: _, ...facts } = documented(service.name);

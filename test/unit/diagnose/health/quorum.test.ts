@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { votesNeeded } from '../../../../src/diagnose/health/quorum.ts';
-import type { JsonScalar } from '../../../../src/model/checks/http.ts';
+import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
 import type { QuorumState, ServiceState } from '../../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -254,7 +254,7 @@ describe('the voters of a group', () => {
       const services = known.services.map((service) => ({
         ...service,
         checks: service.checks.map((check) =>
-          check.kind !== 'https' || check.body?.kind !== 'json'
+          check.kind !== 'https' || !check.json
             ? check
             : {
                 ...check,

@@ -1,7 +1,7 @@
 /** Injects faults into the simulated cluster and polls it as the console does, with real facts and no sockets. */
 
 import type { ScenarioName } from '../../../../src/demo/sim/scenarios.ts';
-import type { JsonScalar } from '../../../../src/model/checks/http.ts';
+import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
 import type { ClusterState } from '../../../../src/model/cluster.ts';
 import type { CheckTarget, NodeName } from '../../../../src/model/inventory.ts';
 import type {

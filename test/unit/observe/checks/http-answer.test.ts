@@ -67,13 +67,12 @@ describe('scalarFields', () => {
 describe('readReply', () => {
   it('names the samples that have another value, and keeps only what it has read', () => {
     const samples = {
-      kind: 'samples',
       name: 'up{job="db"}',
       by: 'host',
       equals: '1',
       otherwise: 'no',
     } as const;
-    const spec = jsonSpec({ body: samples });
+    const spec = jsonSpec({ json: false, samples });
     const metrics = (values: Readonly<Record<string, number>>): string =>
       ['# HELP up', 'up{job="web",host="x"} 0']
         .concat(Object.entries(values).map(([host, value]) => `up{job="db",host="${host}"} ${value}`))
@@ -90,20 +89,24 @@ describe('readReply', () => {
 
   it('reads the rows of a CSV table, with quoted cells, and shows those of the wrong ones first', () => {
     const name = 'status{type="1"}';
-    const body = { kind: 'samples', name, by: 'pxname', equals: 'UP', otherwise: 'no' } as const;
+    const samples = { name, by: 'pxname', equals: 'UP', otherwise: 'no' };
     const rows = [
       ...['# pxname,svname,last_chk,status,type,', 'web,w1,"""a"", or b",UP 1/3,2,', 'web,BACKEND,,UP,1,'],
       ...['db,d1,"refused, twice",DOWN,2,', 'db,BACKEND,,DOWN,1,', ''],
     ];
-    const { answer, failure } = readReply(jsonSpec({ body, fields: [] }), reply(rows.join('\n')));
+    const { answer, failure } = readReply(
+      jsonSpec({ json: false, samples, fields: [] }),
+      reply(rows.join('\n')),
+    );
     expect(failure?.detail).toBe('no db');
     expect(answer.body).toBe('db/d1 DOWN\ndb/BACKEND DOWN\nweb/w1 UP 1/3\nweb/BACKEND UP');
-    const last = { ...body, name: 'status{last_chk="refused, twice"}' };
-    expect(readReply(jsonSpec({ body: last, fields: [] }), reply(rows.join('\r\n'))).failure?.detail).toBe(
-      'no db',
-    );
+    const last = { ...samples, name: 'status{last_chk="refused, twice"}' };
+    expect(
+      readReply(jsonSpec({ json: false, samples: last, fields: [] }), reply(rows.join('\r\n'))).failure
+        ?.detail,
+    ).toBe('no db');
     const one = { name: 'status{svname="w1"}', role: 'status', equals: 'UP' } as const;
-    const { body: _, ...spec } = jsonSpec({ fields: [one] });
+    const spec = jsonSpec({ json: false, fields: [one] });
     expect(readReply(spec, reply(rows.join('\n'))).answer.json).toEqual({ [one.name]: 'UP' });
   });
 

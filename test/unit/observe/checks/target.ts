@@ -1,13 +1,13 @@
 /** Builders of check targets on loopback for the probe tests. */
-import type { HttpCheck } from '../../../../src/model/checks/http.ts';
+import type { Check } from '../../../../src/model/checks/kinds.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { CheckSpec, OwnSchedule } from '../../../../src/model/topology.ts';
 
 type SpecOf<K extends CheckSpec['kind']> = Extract<CheckSpec, { kind: K }>;
 
-export const jsonSpec = (spec: Partial<HttpCheck & OwnSchedule> = {}): HttpCheck => ({
+export const jsonSpec = (spec: Partial<Check<'http'> & OwnSchedule> = {}): Check<'http'> => ({
   kind: 'https',
-  body: { kind: 'json' },
+  json: true,
   id: 'health',
   port: 2379,
   path: '/health',
@@ -16,9 +16,9 @@ export const jsonSpec = (spec: Partial<HttpCheck & OwnSchedule> = {}): HttpCheck
   ...spec,
 });
 
-export const textSpec = (spec: Partial<HttpCheck & OwnSchedule> = {}): HttpCheck => ({
+export const textSpec = (spec: Partial<Check<'http'> & OwnSchedule> = {}): Check<'http'> => ({
   kind: 'https',
-  body: { kind: 'text', text: 'ok' },
+  text: 'ok',
   fields: [],
   id: 'healthz',
   port: 10250,

@@ -1,9 +1,11 @@
 /** Writes a search for the root entry of a directory server, and reads its result (RFC 4511). */
+import { HAS_ROOT_ENTRY } from '../../model/checks/kinds.ts';
+import { type Refusal, readError, type Talk } from './talk.ts';
 
 const FILTER = Buffer.from('objectClass');
 
 /** The entry itself (scope 0), without its attributes ("1.1"), in the first message of the connection. */
-export const ldapRequest = Buffer.concat([
+const ldapRequest = Buffer.concat([
   Buffer.from([0x30, 0x2a, 2, 1, 1, 0x63, 0x25, 4, 0, 10, 1, 0, 10, 1, 0, 2, 1, 0, 2, 1, 0, 1, 1, 0]),
   Buffer.from([0x87, FILTER.length]),
   FILTER,
@@ -43,7 +45,7 @@ const resultIn = (received: Buffer): Buffer | undefined => {
   return undefined;
 };
 
-export const isWholeSearch = (received: Buffer): boolean => resultIn(received) !== undefined;
+const isWholeSearch = (received: Buffer): boolean => resultIn(received) !== undefined;
 
 /** Those that meet everybody. */
 const BUSY: ReadonlyMap<number, string> = new Map([
@@ -52,9 +54,7 @@ const BUSY: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** Why there is no entry; undefined if there is one. */
-export const ldapError = (
-  received: Buffer,
-): { readonly text: string; readonly isForAll: boolean } | undefined => {
+const ldapError = (received: Buffer): Refusal | undefined => {
   const result = resultIn(received);
   const code = result && first(result);
   if (code === undefined) return { text: 'no answer of a directory', isForAll: false };
@@ -65,3 +65,9 @@ export const ldapError = (
   const busy = BUSY.get(number);
   return { text: told || (busy ?? `LDAP result ${number}`), isForAll: busy !== undefined };
 };
+
+export const talk = (): Talk => ({
+  request: ldapRequest,
+  isWhole: isWholeSearch,
+  read: readError(ldapError, HAS_ROOT_ENTRY),
+});

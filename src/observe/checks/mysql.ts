@@ -2,7 +2,8 @@
  * Logs in to MariaDB or MySQL as `plasmatop`, without a password, and reads variables. After 100 connections in a row
  * without a login, the server refuses everything from the host that made them.
  */
-import type { MysqlCheck } from '../../model/checks/mysql.ts';
+import { type Check, LOGGED_IN } from '../../model/checks/kinds.ts';
+import { type Refusal, readText, refusal, type Talk } from './talk.ts';
 
 /** Each message has its length in three bytes, its number, and the rest. */
 const message = (number: number, body: Buffer): Buffer => {
@@ -23,7 +24,7 @@ const PLUGINS = { mariadb: 'mysql_native_password', mysql: 'caching_sha2_passwor
  * Sent before the greeting of the server: if it hangs, and the connection is given up, it still finds a login there
  * later and does not count the connection as broken.
  */
-export const mysqlLogin = (kind: MysqlCheck['kind']): Buffer => {
+const mysqlLogin = (kind: Check<'mysql'>['kind']): Buffer => {
   const head = Buffer.alloc(32);
   head.writeUInt32LE(CAPABILITIES, 0);
   head.writeUInt32LE(0xff_ffff, 4);
@@ -76,7 +77,7 @@ const parts = (received: Buffer): readonly [readonly Message[], readonly Message
 };
 
 /** All that the server should have got by now, after the login. */
-export const mysqlReplies = (received: Buffer, names: readonly string[]): readonly Buffer[] => {
+const mysqlReplies = (received: Buffer, names: readonly string[]): readonly Buffer[] => {
   const [before, after] = parts(received);
   const empty = before.filter(isEnd).map(({ number }) => message((number + 1) % 256, Buffer.alloc(0)));
   return after === undefined ? empty : [...empty, ...questions(names), QUIT];
@@ -85,18 +86,16 @@ export const mysqlReplies = (received: Buffer, names: readonly string[]): readon
 /** Two tables with two ends each. */
 const ENDS = 4;
 
-export const isWholeMysql = (received: Buffer): boolean => {
+const isWholeMysql = (received: Buffer): boolean => {
   const [before, after = []] = parts(received);
   return [...before, ...after].some(isError) || after.filter(isEnd).length >= ENDS;
 };
-
-export type MysqlError = { readonly text: string; readonly isForAll: boolean };
 
 /** Too many connections, shutdown, no memory, no thread. */
 const FOR_ALL = new Set([1040, 1053, 1037, 1038, 1041, 1135]);
 
 /** The error that it reports, such as "Too many connections"; undefined after a login. */
-export const mysqlError = (received: Buffer): MysqlError | undefined => {
+const mysqlError = (received: Buffer): Refusal | undefined => {
   const [before, after] = parts(received);
   const error = [...before, ...(after ?? [])].find(isError);
   if (error === undefined)
@@ -127,7 +126,7 @@ const roleOf = (values: ReadonlyMap<string, string>): string | undefined => {
  * The variables by their names in lower case, and the `role` of a server that is not in a Galera cluster. MariaDB has
  * the variables of Galera without a cluster, too, and then they say that it is disconnected.
  */
-export const mysqlValues = (received: Buffer): ReadonlyMap<string, string> => {
+const mysqlValues = (received: Buffer): ReadonlyMap<string, string> => {
   const [, after = []] = parts(received);
   let ends = 0;
   const rows = after.filter((one) => {
@@ -138,4 +137,24 @@ export const mysqlValues = (received: Buffer): ReadonlyMap<string, string> => {
   const role = roleOf(values);
   if (role === undefined) return values;
   return new Map([...values, ['role', role] as const].filter(([name]) => !name.startsWith('wsrep_')));
+};
+
+export const talk = (spec: Check<'mysql'>): Talk => {
+  const names = spec.fields.map(({ name }) => name.toLowerCase());
+  return {
+    request: mysqlLogin(spec.kind),
+    replies: (received) => mysqlReplies(received, names),
+    isWhole: isWholeMysql,
+    read: (received) => {
+      const error = mysqlError(received);
+      if (error !== undefined) return refusal(error);
+      const values = mysqlValues(received);
+      const wanted = spec.fields.flatMap(({ name }) => {
+        const value = values.get(name.toLowerCase());
+        return value === undefined ? [] : [[name, value]];
+      });
+      const text = names.length === 0 ? LOGGED_IN : `has no ${names.join(', ')}`;
+      return readText(spec, text, Object.fromEntries(wanted));
+    },
+  };
 };

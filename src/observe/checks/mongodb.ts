@@ -2,6 +2,8 @@
  * Writes MongoDB's command `hello`, and reads the answer. Every driver sends it before its login, to learn who is the
  * primary. A driver would do far more, and knows neither our deadlines nor ssh.
  */
+import type { Check } from '../../model/checks/kinds.ts';
+import { readText, type Talk } from './talk.ts';
 
 type Value = string | number | boolean | null;
 
@@ -26,7 +28,7 @@ const COMMAND = Buffer.concat([
   Buffer.from('admin\0'),
 ]);
 
-export const helloRequest = Buffer.concat([
+const helloRequest = Buffer.concat([
   int32(DOCUMENT_AT + 4 + COMMAND.length + 1),
   int32(0),
   int32(0),
@@ -37,7 +39,7 @@ export const helloRequest = Buffer.concat([
   Buffer.alloc(1),
 ]);
 
-export const isWholeMessage = (received: Buffer): boolean =>
+const isWholeMessage = (received: Buffer): boolean =>
   received.length >= 4 && received.length >= received.readInt32LE(0);
 
 /** More than a replica set can have members. */
@@ -107,10 +109,22 @@ const stateOf = (hello: Readonly<Record<string, Value>>): string => {
  * Its single values, its `state`, "none" as the `primary` of a member that knows none, and how many `voters` its set has
  * at least: the answer leaves out hidden members, and does not say whether passive ones vote.
  */
-export const readHello = (received: Buffer): Readonly<Record<string, Value>> => {
+const readHello = (received: Buffer): Readonly<Record<string, Value>> => {
   const hello = documentValues(received);
   if (hello.isWritablePrimary === undefined) return hello;
   const state = stateOf(hello);
   const voters = Number(hello.hosts ?? 0) + Number(hello.arbiters ?? 0);
   return { state, ...(state !== 'primary' && { primary: 'none' }), ...(voters > 0 && { voters }), ...hello };
 };
+
+export const talk = (spec: Check<'mongodb'>): Talk => ({
+  request: helloRequest,
+  isWhole: isWholeMessage,
+  read: (received) => {
+    const hello = readHello(received);
+    const values = spec.fields.flatMap(({ name }) =>
+      Object.hasOwn(hello, name) ? [[name, hello[name]]] : [],
+    );
+    return readText(spec, JSON.stringify(hello), Object.fromEntries(values));
+  },
+});

@@ -1,4 +1,6 @@
 /** Writes the first message of a login to PostgreSQL, and reads the answer. No password is ever sent. */
+import { ASKS_FOR_PASSWORD } from '../../model/checks/kinds.ts';
+import { type Refusal, readError, type Talk } from './talk.ts';
 
 /** Version 3.0 of the protocol. */
 const VERSION = Buffer.from([0, 3, 0, 0]);
@@ -6,7 +8,7 @@ const PARAMETERS = Buffer.from('user\0plasmatop\0database\0postgres\0\0');
 
 const size = Buffer.alloc(4);
 size.writeInt32BE(size.length + VERSION.length + PARAMETERS.length);
-export const loginRequest = Buffer.concat([size, VERSION, PARAMETERS]);
+const loginRequest = Buffer.concat([size, VERSION, PARAMETERS]);
 
 type Message = { readonly type: string; readonly body: Buffer };
 
@@ -30,16 +32,14 @@ const messagesIn = (received: Buffer): readonly Message[] => {
 const isRequest = ({ type, body }: Message): boolean => type === 'R' && body.some((byte) => byte !== 0);
 
 /** It ends with a request for a password, an error, or the word that the client may begin. */
-export const isWholeLogin = (received: Buffer): boolean =>
+const isWholeLogin = (received: Buffer): boolean =>
   messagesIn(received).some((message) => isRequest(message) || 'EZ'.includes(message.type));
-
-export type LoginError = { readonly text: string; readonly isForAll: boolean };
 
 /** The codes of errors that meet everybody: no resources (53), or it starts, recovers or shuts down (57). */
 const FOR_ALL = /^5[37]/u;
 
 /** The error that it reports, such as "the database system is starting up"; undefined if a login is possible. */
-export const loginError = (received: Buffer): LoginError | undefined => {
+const loginError = (received: Buffer): Refusal | undefined => {
   const error = messagesIn(received).find(({ type }) => type === 'E');
   if (error === undefined)
     return isWholeLogin(received) ? undefined : { text: 'no answer of PostgreSQL', isForAll: false };
@@ -49,3 +49,9 @@ export const loginError = (received: Buffer): LoginError | undefined => {
     fields.find((one) => one.startsWith(letter))?.slice(1);
   return { text: field('M') ?? 'an error without a message', isForAll: FOR_ALL.test(field('C') ?? '') };
 };
+
+export const talk = (): Talk => ({
+  request: loginRequest,
+  isWhole: isWholeLogin,
+  read: readError(loginError, ASKS_FOR_PASSWORD),
+});
