@@ -73,10 +73,14 @@ const cpuOfTree = async (pid: number): Promise<number> => {
 };
 
 const programs = [
-  await built('often', 'app/polling.ts', (source) =>
+  await built('often', 'observe/poll/questions.ts', (source) =>
     source.replace('HOST_MS = 12_000', `HOST_MS = ${12_000 / TIMES}`),
   ),
-  await built('never', 'observe/systemd/host.ts', () => 'export const askHost = async () => undefined;'),
+  await built(
+    'never',
+    'observe/systemd/ask-host.ts',
+    () => 'export const createHostQuestion = () => async () => undefined;',
+  ),
 ];
 const demo = await startDemo({
   ...{ nodes: 3, scenario: 'steady', speed: 1, clock: systemClock, random: Math.random },

@@ -61,5 +61,5 @@ export const createAskStarts =
         readings: facts.clocks.get(link.node) ?? [],
         sudo: options.sudo,
       });
-      options.inbox.observe({ kind: 'starts', node: link.node, starts });
+      options.inbox.observe({ kind: 'starts', node: link.node, answer: starts });
     });

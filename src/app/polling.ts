@@ -1,7 +1,4 @@
-/**
- * Creates the tasks that poll the cluster: every check, every node's systemd, its units' dependencies, the conditions of
- * skipped units, its disks and memory, and the account's rights.
- */
+/** Creates the tasks that poll the cluster: every check, every node's systemd, and every question to a node. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/types.ts';
 import { type Reading, readAnswer } from '../diagnose/facts/answer.ts';
@@ -9,69 +6,25 @@ import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
 import { isUnreachable } from '../diagnose/health/reachability.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { ClusterState } from '../model/cluster.ts';
-import { type CheckTarget, type ClusterNode, instanceId, type NodeName } from '../model/inventory.ts';
-import type { NodeUnits, Observation, ProbeResult } from '../model/observation.ts';
+import type { CheckTarget, NodeName } from '../model/inventory.ts';
+import type { NodeUnits, Observation, ProbeResult, UnitFacts } from '../model/observation.ts';
 import { share } from '../model/share.ts';
 import { scheduleOf } from '../model/topology/check-schedule.ts';
-import { dataFolders, expectedTargets, serviceByUnit, watchedUnits } from '../model/topology/graph.ts';
+import { expectedTargets, serviceByUnit } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
-import { isPattern, unitsThere } from '../model/topology/service-units.ts';
+import { isPattern } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
-import { isStartDone, skippedBy } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
+import type { NodeAsker } from '../observe/poll/ask-node.ts';
 import type { PollTask } from '../observe/poll/poller.ts';
-import type { Links } from '../observe/ssh/control.ts';
-import type { Link } from '../observe/ssh/types.ts';
-import { createHostQuestion } from '../observe/systemd/ask-host.ts';
-import { askConditions } from '../observe/systemd/conditions.ts';
-import { askNodeRights } from '../observe/systemd/node-rights.ts';
-import { askRelations, knownUnits } from '../observe/systemd/relations.ts';
+import type { Occasion } from '../observe/poll/questions.ts';
 import { sparingPorts } from './quiet-ports.ts';
-import { unitPoll } from './unit-look.ts';
 
-/** Dependencies change only when an administrator edits unit files, and systemd then signals a reload. */
-const RELATIONS_MS = 300_000;
-
-/** Disks and memory change slowly, and a question costs the node more than a look at its units. */
-const HOST_MS = 12_000;
-
-/** Rights may be granted or withdrawn at any time. */
-const RIGHTS_MS = 300_000;
-
-/** Nothing tells when a condition is met, such as a file that now exists. */
-const CONDITIONS_MS = 10_000;
-
-export const unitTaskId = (node: NodeName): string => `${node}#units`;
-export const relationsTaskId = (node: NodeName): string => `${node}#relations`;
-const conditionsTaskId = (node: NodeName): string => `${node}#conditions`;
-
-const hostTaskId = (node: NodeName): string => `${node}#host`;
-export const rightsTaskId = (node: NodeName): string => `${node}#rights`;
-
-/** A node with an ssh connection. */
-export type WatchedNode = {
-  readonly node: ClusterNode;
-  readonly link: Link;
-  /** Its units, and patterns for those that only the node knows. */
-  readonly units: readonly UnitName[];
-  /** Where its services keep their data. */
-  readonly folders: readonly string[];
-};
-
-export const watchedNodes = (
-  { topology, inventory }: Config,
-  links: Links | undefined,
-): readonly WatchedNode[] =>
-  inventory.nodes.flatMap((node) => {
-    const link = links?.link(node.name);
-    return link
-      ? [{ node, link, units: watchedUnits(topology, node), folders: dataFolders(topology, node) }]
-      : [];
-  });
+const taskId = (node: NodeName, question: string): string => `${node}#${question}`;
 
 export type PollTaskOptions = {
   readonly config: Config;
-  readonly nodes: readonly WatchedNode[];
+  readonly nodes: readonly NodeAsker[];
   readonly prober: Prober;
   readonly clock: Clock;
   /** `isRoutine`: the result is the same as the previous one. */
@@ -96,6 +49,10 @@ export type PollTasks = {
   readonly checkFailing: (node: NodeName) => void;
   /** Polls all checks and the systemd of one node now. */
   readonly nudgeNode: (node: NodeName) => void;
+  /** Takes a snapshot of one node now. */
+  readonly look: (node: NodeName) => void;
+  /** Asks one node the questions that are due on this occasion. */
+  readonly askAt: (node: NodeName, occasion: Occasion) => void;
 };
 
 /**
@@ -134,6 +91,22 @@ const isAsBefore = (now: NodeUnits, before: NodeUnits | undefined): boolean => {
   return before !== undefined && isDeepStrictEqual(gist(now), gist(before));
 };
 
+/** The units whose state or run is not that of the snapshot before. */
+const movedUnits = (now: NodeUnits, before: NodeUnits): ReadonlySet<UnitName> => {
+  const stateOf = ({ unit, active, sub, invocation }: UnitFacts) => `${unit} ${active} ${sub} ${invocation}`;
+  const known = new Set(before.units.map(stateOf));
+  return new Set(now.units.filter((facts) => !known.has(stateOf(facts))).map(({ unit }) => unit));
+};
+
+/** It changes when unit files are edited on the node's disk, and when its systemd reloads them. */
+const outdatedUnits = ({ units }: NodeUnits): string =>
+  units.flatMap(({ unit, needsReload }) => (needsReload ? [unit] : [])).join(' ');
+
+const hasNewUnits = (now: NodeUnits, before: NodeUnits | undefined): boolean => {
+  const known = new Set(before?.units.map(({ unit }) => unit));
+  return now.units.some(({ unit }) => !known.has(unit));
+};
+
 export const pollTasks = ({
   config,
   nodes,
@@ -167,10 +140,10 @@ export const pollTasks = ({
       onResponse(back);
     }
   };
-  const links = new Map(nodes.map(({ node, link }) => [node.name, link]));
+  const askers = new Map(nodes.map((asker) => [asker.node.name, asker]));
   const probe = sparingPorts({
     probe: prober.probe,
-    link: (node) => links.get(node),
+    link: (node) => askers.get(node)?.link,
     intervalMs: poll.intervalMs,
     clock,
   });
@@ -219,131 +192,90 @@ export const pollTasks = ({
     };
     nudge(targets.filter((target) => target.node === node && isFailing(target)).map(({ id }) => id));
   };
-  /** The units that are down because systemd skipped their start. A step with an unmet condition is done, not down. */
-  const skipped = new Map<NodeName, readonly UnitName[]>();
-  const noteSkipped = (node: NodeName, { units }: NodeUnits): void => {
-    const before = skipped.get(node) ?? [];
-    const now = units.flatMap((unit) =>
-      skippedBy(unit) !== undefined &&
-      (serviceByUnit(topology, unit.unit) !== undefined || !isStartDone(unit))
-        ? [unit.unit]
-        : [],
-    );
-    skipped.set(node, now);
-    if (now.some((unit) => !before.includes(unit))) nudge([conditionsTaskId(node)]);
+  const askAt = (node: NodeName, occasion: Occasion): void => {
+    const due = askers.get(node)?.questions.filter(({ dueAt }) => dueAt?.includes(occasion)) ?? [];
+    nudge(due.map(({ name }) => taskId(node, name)));
   };
-  /** The newest snapshots, which name the units that fit a pattern. */
-  const snapshots = new Map<NodeName, NodeUnits>();
-  const noteUnits = ({ node: { name: node }, units }: WatchedNode, snapshot: NodeUnits): void => {
-    const before = snapshots.get(node);
-    snapshots.set(node, snapshot);
-    // It changes when the first unit fails, and when the last one is mended. The host's answer says which.
-    if (before?.systemState !== snapshot.systemState) nudge([hostTaskId(node)]);
-    if (!units.some(isPattern)) return;
-    const known = new Set(before?.units.map(({ unit }) => unit));
-    if (snapshot.units.every(({ unit }) => known.has(unit))) return;
-    nudge([relationsTaskId(node), rightsTaskId(node)]);
-    if (before !== undefined) onNewUnits(node);
+
+  /** Runs the tasks whose last results a new snapshot has made outdated. */
+  const followUp = (asker: NodeAsker, now: NodeUnits, before: NodeUnits | undefined): void => {
+    const node = asker.node.name;
+    for (const { name, isDue } of asker.questions)
+      if (isDue?.(now, before, asker)) nudge([taskId(node, name)]);
+    if (asker.units.some(isPattern) && hasNewUnits(now, before)) {
+      askAt(node, 'new-units');
+      if (before !== undefined) onNewUnits(node);
+    }
+    if (before === undefined) {
+      checkFailing(node);
+      return;
+    }
+    const moved = movedUnits(now, before);
+    if (moved.size > 0) checkMoved(node, moved);
+    if (outdatedUnits(now) !== outdatedUnits(before)) askAt(node, 'reload');
   };
-  const conditionsTasks = nodes.map(
-    ({ node: { name: node }, link }): PollTask => ({
-      id: conditionsTaskId(node),
-      intervalMs: CONDITIONS_MS,
-      run: async (signal) => {
-        const asked = skipped.get(node) ?? [];
-        if (asked.length === 0) return true;
-        const unmet = link.state().state === 'up' ? await askConditions(link, asked, signal) : undefined;
-        if (unmet === undefined || signal.aborted) return false;
-        observe({ kind: 'conditions', node, asked, unmet });
-        return true;
-      },
-    }),
-  );
-  /** Units with a fault of their own. One that waits for others is as well as it can be. */
-  const unwellOn = (node: NodeName): ReadonlySet<UnitName> =>
-    new Set(
-      topology.services.flatMap(({ name, unit }) => {
-        const instance = cluster().instances.get(instanceId(name, node));
-        const isUnwell = ['degraded', 'late', 'down'].includes(instance?.verdict ?? '');
-        // Of several units, the worst one.
-        return isUnwell ? [instance?.unit?.unit ?? unit] : [];
-      }),
-    );
-  const unitTasks = nodes.map((watched): PollTask => {
-    const { node, link, units } = watched;
+
+  /** It reports a snapshot or, as the state of the node's link, why there is none. */
+  const snapshotTask = (asker: NodeAsker): PollTask => {
+    const { link } = asker;
+    const node = asker.node.name;
+    let before: NodeUnits | undefined;
+    // Set while the connection is up but systemd does not answer over it; this is also reported as a failure of the link.
+    let withoutData = false;
+    // A single timeout is not reported: systemd is asked again first.
+    let wasLate = false;
     return {
-      id: unitTaskId(node.name),
+      id: taskId(node, 'units'),
       intervalMs: poll.intervalMs,
-      run: unitPoll(node, link, units, {
-        clock,
-        observe: (observation) => {
-          const isRoutine =
-            observation.kind === 'units' && isAsBefore(observation.snapshot, snapshots.get(node.name));
-          observe(observation, isRoutine && !isAwaited());
-          if (observation.kind !== 'units') return;
-          noteSkipped(node.name, observation.snapshot);
-          noteUnits(watched, observation.snapshot);
-        },
-        onMoved: (moved) => checkMoved(node.name, moved),
-        onFirst: () => checkFailing(node.name),
-        onReloaded: () => nudge([relationsTaskId(node.name)]),
-        unwell: () => unwellOn(node.name),
-      }),
-    };
-  });
-  const named = knownUnits(topology);
-  const relationsTasks = nodes.map(
-    ({ node: { name: node }, link, units }): PollTask => ({
-      id: relationsTaskId(node),
-      intervalMs: RELATIONS_MS,
       run: async (signal) => {
-        // This task is requested again when the connection is up.
-        if (link.state().state !== 'up') return false;
-        const relations = await askRelations(link, unitsThere(units, snapshots.get(node)), named, signal);
-        if (relations === undefined || signal.aborted) return false;
-        observe({ kind: 'relations', node, units: relations });
-        return true;
-      },
-    }),
-  );
-
-  const rightsTasks = (asksRights(config) ? nodes : []).map(
-    ({ node: { name: node }, link, units }): PollTask => ({
-      id: rightsTaskId(node),
-      intervalMs: RIGHTS_MS,
-      run: async (signal) => {
-        if (link.state().state !== 'up') return false;
-        const atMs = clock.now();
-        const own = unitsThere(units, snapshots.get(node));
-        const rights = await askNodeRights(link, topology, own, config.ssh.sudo, signal);
+        const seen = await asker.look({ signal, isRepeated: true });
         if (signal.aborted) return false;
-        observe({ kind: 'rights', node, rights: { atMs, ...rights } });
-        return rights.by !== 'unknown';
-      },
-    }),
-  );
-
-  const hostTasks = nodes.map(({ node: { name: node }, link, folders }): PollTask => {
-    const ask = createHostQuestion();
-    return {
-      id: hostTaskId(node),
-      intervalMs: HOST_MS,
-      run: async (signal) => {
-        const host = link.state().state === 'up' ? await ask(link, folders, clock, signal) : undefined;
-        if (host === undefined || signal.aborted) return false;
-        observe({ kind: 'host', node, host }, !isAwaited());
+        const isLate = !seen.ok && seen.failure.kind === 'timeout';
+        const isFirstLate = isLate && !wasLate;
+        wasLate = isLate;
+        if (!seen.ok) {
+          if (link.state().state !== 'up' || isFirstLate) return false;
+          withoutData = true;
+          observe({
+            kind: 'link',
+            node,
+            link: { state: 'failed', sinceMs: clock.now(), failure: seen.failure },
+          });
+          return false;
+        }
+        const { snapshot } = seen;
+        observe({ kind: 'units', node, snapshot }, isAsBefore(snapshot, before) && !isAwaited());
+        followUp(asker, snapshot, before);
+        before = snapshot;
+        if (withoutData) observe({ kind: 'link', node, link: link.state() });
+        withoutData = false;
+        // For the next snapshot, because nothing else waits for it.
+        await asker.askMemory(signal);
         return true;
       },
     };
-  });
+  };
+
+  const questionTasks = ({ node, questions }: NodeAsker): readonly PollTask[] =>
+    questions.flatMap(({ name, everyMs, isRoutine = false, ask }) => {
+      const run: PollTask['run'] = async (signal) => {
+        const answer = await ask(signal);
+        if (answer === undefined || signal.aborted) return false;
+        observe(answer, isRoutine && !isAwaited());
+        return true;
+      };
+      return everyMs === undefined ? [] : [{ id: taskId(node.name, name), intervalMs: everyMs, run }];
+    });
 
   const nudgeNode = (node: NodeName): void =>
-    nudge([...targets.filter((target) => target.node === node).map(({ id }) => id), unitTaskId(node)]);
+    nudge([...targets.filter((target) => target.node === node).map(({ id }) => id), taskId(node, 'units')]);
 
   return {
-    all: [...probeTasks, ...unitTasks, ...relationsTasks, ...conditionsTasks, ...hostTasks, ...rightsTasks],
+    all: [...probeTasks, ...nodes.map(snapshotTask), ...nodes.flatMap(questionTasks)],
     checkMoved,
     checkFailing,
     nudgeNode,
+    look: (node) => nudge([taskId(node, 'units')]),
+    askAt,
   };
 };

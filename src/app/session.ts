@@ -19,11 +19,12 @@ import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { ActionRequest, Job, Plan } from '../model/action.ts';
 import type { NodeName } from '../model/inventory.ts';
-import type { LinkState } from '../model/observation.ts';
+import type { LinkState } from '../model/link.ts';
 import type { OperationPlan, OperationRequest } from '../model/rollout.ts';
 import { stableMs } from '../model/topology/check-schedule.ts';
 import { createProber } from '../observe/checks/prober.ts';
 import type { KnownWays } from '../observe/checks/ways.ts';
+import { nodeAskers } from '../observe/poll/ask-node.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
 import { createPoller } from '../observe/poll/poller.ts';
 import type { Links } from '../observe/ssh/control.ts';
@@ -33,7 +34,7 @@ import { createNodeFeeds } from '../observe/systemd/node-feeds.ts';
 import type { Effect } from '../state/events.ts';
 import type { AppStore } from '../state/store.ts';
 import { type AskNodes, createAskConditions, createAskStarts } from './obstacles.ts';
-import { pollTasks, relationsTaskId, rightsTaskId, unitTaskId, watchedNodes } from './polling.ts';
+import { asksRights, pollTasks } from './polling.ts';
 import { createRecent } from './recent.ts';
 import { reconsider } from './reconsider.ts';
 import { saveLogs } from './save-logs.ts';
@@ -103,17 +104,21 @@ export const createSession = ({
 }: SessionOptions): ClusterSession => {
   const { topology, inventory, poll, ssh } = config;
   const { observe } = inbox;
+  const link = (node: NodeName) => links?.link(node);
+  const cluster = () => store.getState().cluster;
+  const facts = () => store.getState().facts;
+  const subscribe = (listener: () => void) => store.subscribe(() => listener());
   const prober = createProber({
     tls: config.tls,
     credentials: config.credentials,
     timeoutMs: poll.timeoutMs,
     clock,
     random,
-    link: (node) => links?.link(node),
+    link,
     knownWays,
   });
 
-  const nodes = watchedNodes(config, links);
+  const nodes = nodeAskers(config, link, { clock, cluster, also: asksRights(config) ? ['rights'] : [] });
   const tasks = pollTasks({
     config,
     nodes,
@@ -121,7 +126,7 @@ export const createSession = ({
     clock,
     observe,
     isAwaited: () => (runner?.running().length ?? 0) > 0,
-    cluster: () => store.getState().cluster,
+    cluster,
     nudge: (ids) => poller.nudge(ids),
     onResponse: (node) => links?.noteResponse(node),
     onNewUnits: (node) => feeds.onNewUnits(node),
@@ -141,8 +146,8 @@ export const createSession = ({
         .facts.units.get(node)
         ?.units.find((facts) => facts.unit === unit),
     onMoved: tasks.checkMoved,
-    takeSnapshot: (node) => poller.nudge([unitTaskId(node)]),
-    onReloaded: (node) => poller.nudge([relationsTaskId(node)]),
+    takeSnapshot: tasks.look,
+    onReloaded: (node) => tasks.askAt(node, 'reload'),
   });
   const poller = createPoller({
     tasks: tasks.all,
@@ -151,9 +156,8 @@ export const createSession = ({
     stretch: () => store.getState().options.lag?.stretch ?? 1,
   });
 
-  const link = (node: NodeName) => links?.link(node);
   const askConditions = createAskConditions({ link, inbox });
-  const askStarts = createAskStarts({ link, inbox, sudo: ssh.sudo, facts: () => store.getState().facts });
+  const askStarts = createAskStarts({ link, inbox, sudo: ssh.sudo, facts });
   const askObstacles: AskNodes = async (plans) => {
     await Promise.all([askConditions(plans), askStarts(plans)]);
   };
@@ -165,7 +169,10 @@ export const createSession = ({
   const others =
     links &&
     createOthers({
-      ...{ topology, inventory, clock, self },
+      topology,
+      inventory,
+      clock,
+      self,
       link: links.link,
       user: personOf(currentOperator(process.env)),
       auditFile: config.audit.file,
@@ -182,17 +189,16 @@ export const createSession = ({
         askConditions: (plan) => askConditions([plan]),
         password: ssh.sudo && ssh.sudoAsks ? password : undefined,
         clock,
-        cluster: () => store.getState().cluster,
-        facts: () => store.getState().facts,
+        cluster,
+        facts,
         judging: () => store.getState().options,
-        subscribe: (listener) => store.subscribe(() => listener()),
+        subscribe,
         // As long as it takes to detect that a service is unhealthy.
         stableMs: (services) => stableMs(topology, poll, services),
         nudge: tasks.nudgeNode,
         onJob: (job) => {
           store.dispatch({ kind: 'job', job });
-          // The failure may mean that the account's rights have changed.
-          if (job.outcome === 'failed') poller.nudge([rightsTaskId(job.plan.target.node)]);
+          if (job.outcome === 'failed') tasks.askAt(job.plan.target.node, 'failed-action');
         },
       }),
     );
@@ -202,9 +208,9 @@ export const createSession = ({
     createOperations({
       clusterName: inventory.cluster,
       runner,
-      cluster: () => store.getState().cluster,
-      facts: () => store.getState().facts,
-      subscribe: (listener) => store.subscribe(() => listener()),
+      cluster,
+      facts,
+      subscribe,
       nudge: tasks.nudgeNode,
       clock,
       audit,
@@ -309,7 +315,8 @@ export const createSession = ({
       feeds.onLink(node, link);
       // systemd could not be polled until now, and these tasks have backed off.
       if (link.state !== 'up') return;
-      poller.nudge([unitTaskId(node), relationsTaskId(node), rightsTaskId(node)]);
+      tasks.look(node);
+      tasks.askAt(node, 'login');
       // So have the checks that go over ssh.
       tasks.checkFailing(node);
     },
@@ -329,9 +336,9 @@ export const createSession = ({
         topology,
         inventory,
         clock,
-        facts: () => store.getState().facts,
-        cluster: () => store.getState().cluster,
-        subscribe: (listener) => store.subscribe(() => listener()),
+        facts,
+        cluster,
+        subscribe,
         onJob: (job) => store.dispatch({ kind: 'job', job }),
         onCutOff: async (rollout) => {
           // The plan for the rest must know whether the last step is still open.

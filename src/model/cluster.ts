@@ -1,20 +1,19 @@
 /** Facts collected about a cluster, and the judgement made of them. */
 
+import type { LatestAnswers } from './answers.ts';
 import type { CauseId, Contradiction, RootCause } from './cause.ts';
 import type { HostFault, HostReadings } from './host.ts';
 import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './inventory.ts';
+import type { LinkState } from './link.ts';
 import type {
   FeedName,
   FeedState,
   JobEnd,
-  LinkState,
   LogLine,
-  NodeRights,
   NodeUnits,
   ProbeFailureKind,
   ProbeResult,
   UnitFacts,
-  UnitRelations,
   UnmetConditions,
   WallReading,
 } from './observation.ts';
@@ -69,7 +68,7 @@ export type PushedEvents = {
 };
 
 /** Everything that the reducer remembers. Maps are replaced, never mutated. */
-export type ClusterFacts = {
+export type ClusterFacts = LatestAnswers & {
   readonly startedAtMs: number;
   readonly checks: ReadonlyMap<CheckId, CheckFacts>;
   readonly units: ReadonlyMap<NodeName, NodeUnits>;
@@ -77,16 +76,10 @@ export type ClusterFacts = {
   readonly clocks: ReadonlyMap<NodeName, readonly ClockReading[]>;
   readonly links: ReadonlyMap<NodeName, LinkState>;
   readonly pushed: ReadonlyMap<NodeName, PushedEvents>;
-  /** Dependencies between units, as each node's systemd reports them; absent until it was asked. */
-  readonly relations: ReadonlyMap<NodeName, readonly UnitRelations[]>;
   /** Checked before each start, and again and again where systemd has skipped one. */
   readonly conditions: ReadonlyMap<NodeName, UnmetConditions>;
-  /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
-  readonly starts: ReadonlyMap<NodeName, ReadonlyMap<UnitName, readonly number[]>>;
   /** Disks, memory and load of each node; absent until it was asked. */
   readonly hosts: ReadonlyMap<NodeName, HostReadings>;
-  /** What we may do on each node; absent until it was checked. */
-  readonly rights: ReadonlyMap<NodeName, NodeRights>;
 };
 
 /** How often a check runs, and how many results in a row count. */

@@ -318,26 +318,32 @@ export type NodeRights =
 /** "ConditionPathExists=/etc/iam.yaml", by unit, where it was not met when it was last checked. */
 export type UnmetConditions = ReadonlyMap<UnitName, string>;
 
+/** What a node answers to the questions of which only the latest answer counts. `answers.ts` has one row for each. */
+export type Answers = {
+  /** The dependencies of those units that the node's systemd has loaded. */
+  readonly relations: readonly UnitRelations[];
+  /** What we may do on the node. */
+  readonly rights: NodeRights;
+  /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
+  readonly starts: ReadonlyMap<UnitName, readonly number[]>;
+};
+
+export type AnswerObservation<Name extends keyof Answers = keyof Answers> = {
+  [One in Name]: { readonly kind: One; readonly node: NodeName; readonly answer: Answers[One] };
+}[Name];
+
 export type Observation =
+  | AnswerObservation
   | { readonly kind: 'probe'; readonly check: CheckId; readonly result: ProbeResult }
   | { readonly kind: 'units'; readonly node: NodeName; readonly snapshot: NodeUnits }
   | { readonly kind: 'host'; readonly node: NodeName; readonly host: HostFacts }
   | { readonly kind: 'link'; readonly node: NodeName; readonly link: LinkState }
-  /** The dependencies of those units that the node's systemd has loaded. */
-  | { readonly kind: 'relations'; readonly node: NodeName; readonly units: readonly UnitRelations[] }
-  | { readonly kind: 'rights'; readonly node: NodeName; readonly rights: NodeRights }
   /** `unmet`: the conditions for which systemd would not start these of the `asked` units now. */
   | {
       readonly kind: 'conditions';
       readonly node: NodeName;
       readonly asked: readonly UnitName[];
       readonly unmet: UnmetConditions;
-    }
-  /** When the units that were asked for were started, since their start limits were last cleared, by our clock. */
-  | {
-      readonly kind: 'starts';
-      readonly node: NodeName;
-      readonly starts: ReadonlyMap<UnitName, readonly number[]>;
     }
   /** Pushed between two snapshots: one unit as it is at `atMs`. */
   | { readonly kind: 'unit'; readonly node: NodeName; readonly atMs: number; readonly unit: UnitFacts }

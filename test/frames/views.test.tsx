@@ -207,7 +207,7 @@ const withDrift = (store: AppStore): void => {
     });
   store.dispatch({
     kind: 'observed',
-    observations: inventory.nodes.map(({ name }) => ({ kind: 'relations', node: name, units: told(name) })),
+    observations: inventory.nodes.map(({ name }) => ({ kind: 'relations', node: name, answer: told(name) })),
     nowMs: NOW_MS,
   });
 };

@@ -3,26 +3,25 @@ import { asksRights } from '../../app/polling.ts';
 import type { Config } from '../../config/types.ts';
 import { findDrift } from '../../diagnose/drift/drift.ts';
 import { DRIFT_REMEDY, driftText } from '../../diagnose/drift/words.ts';
+import { emptyFacts, observe } from '../../diagnose/facts/fold-facts.ts';
 import { isSilent } from '../../diagnose/facts/host-samples.ts';
 import { hangFaultsOf } from '../../diagnose/health/host-faults.ts';
 import { HANG_REMEDY, hostFaultText, SILENT } from '../../diagnose/reasons/host-text.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isPowerless, rightsText } from '../../model/actions/permissions.ts';
 import { rulesOf } from '../../model/actions/sudo.ts';
+import type { ClusterFacts } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
-import type { NodeUnits } from '../../model/observation.ts';
+import type { NodeRights, NodeUnits } from '../../model/observation.ts';
 import { plural } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { dataFolders, watchedUnits } from '../../model/topology/graph.ts';
+import { watchedUnits } from '../../model/topology/graph.ts';
+import { createNodeAsker } from '../../observe/poll/ask-node.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
-import { askHost } from '../../observe/systemd/ask-host.ts';
 import { BusClient } from '../../observe/systemd/bus-client.ts';
 import { troubleOf } from '../../observe/systemd/feed.ts';
 import { journalWays, MISSING, refusalAtEnd } from '../../observe/systemd/journal.ts';
-import { askNodeRights } from '../../observe/systemd/node-rights.ts';
-import { askRelations, knownUnits } from '../../observe/systemd/relations.ts';
-import { takeSnapshot } from '../../observe/systemd/systemd.ts';
 import { bad, type Finding, ok, skipped } from './finding.ts';
 import { unitFindings } from './units.ts';
 
@@ -60,22 +59,20 @@ const clockFinding = async ({ link, clock, signal }: NodeSnapshot): Promise<Find
   return bad('warning', 'clock', words, 'synchronise both with NTP: timedatectl set-ntp true', ms);
 };
 
-const hostFindings = async ({
-  link,
-  config,
-  node,
-  clock,
-  signal,
-}: NodeSnapshot): Promise<readonly Finding[]> => {
-  const host = await askHost(link, dataFolders(config.topology, node), clock, signal);
+const hostFindings = ({ hosts }: ClusterFacts): readonly Finding[] => {
+  const [{ now: host } = {}] = hosts.values();
   if (host === undefined) return [];
   if (isSilent(host)) return [bad('warning', 'host', SILENT.words, SILENT.remedy)];
   const hanging = hangFaultsOf({ now: host }, host.atMs);
   return hanging.map((fault) => bad('warning', 'disks', hostFaultText(fault), HANG_REMEDY));
 };
 
-const rightsFinding = async ({ link, config, clock, signal, node }: NodeSnapshot): Promise<Finding> => {
-  const { ssh, topology } = config;
+const rightsFinding = (
+  { config, node }: NodeSnapshot,
+  rights: NodeRights | undefined,
+  ms: number | undefined,
+): Finding => {
+  const { ssh } = config;
   if (!asksRights(config)) {
     const why = config.readOnly
       ? 'readOnly is true, so no action can run'
@@ -84,29 +81,22 @@ const rightsFinding = async ({ link, config, clock, signal, node }: NodeSnapshot
         : 'ssh.checkRights is false';
     return ok('rights', `not checked: ${why}`);
   }
-  const startedMs = clock.monotonic();
-  const answer = await askNodeRights(link, topology, watchedUnits(topology, node), ssh.sudo, signal);
-  const ms = clock.monotonic() - startedMs;
   const check = ssh.sudo ? 'sudo' : 'rights';
-  if (answer.by === 'unknown') {
+  if (rights === undefined || rights.by === 'unknown') {
     const remedy = `try it by hand: ssh ${node.ssh ?? node.name} ${ssh.sudo ? 'sudo -n -l' : 'id'}`;
     return bad('warning', check, 'the node did not report what the account may do', remedy, ms);
   }
-  const rights = { atMs: clock.now(), ...answer };
   const words = rightsText(rights);
   if (words === '') return ok(check, 'every action is allowed', ms);
   const remedy = ssh.sudo
-    ? `copy the rules of docs/rights.md to ${rulesOf(node.name, answer.by === 'sudo' ? answer.systemctl : undefined)}`
+    ? `copy the rules of docs/rights.md to ${rulesOf(node.name, rights.by === 'sudo' ? rights.systemctl : undefined)}`
     : 'set ssh.sudo: true, or see docs/rights.md';
   return bad(isPowerless(rights) ? 'failed' : 'warning', check, words, remedy, ms);
 };
 
 /** Differences between the dependencies in this node's systemd and those in the topology. */
-const driftFindings = async ({ link, config, node, signal }: NodeSnapshot): Promise<readonly Finding[]> => {
+const driftFindings = ({ config, node }: NodeSnapshot, { relations }: ClusterFacts): readonly Finding[] => {
   const { topology, inventory } = config;
-  const answer = await askRelations(link, watchedUnits(topology, node), knownUnits(topology), signal);
-  if (answer === undefined) return [];
-  const relations = new Map([[node.name, answer]]);
   const drifts = findDrift({ topology, inventory: { ...inventory, nodes: [node] }, relations });
   return drifts.map((drift) => bad('warning', 'drift', driftText(drift), DRIFT_REMEDY));
 };
@@ -186,12 +176,12 @@ const signalsFinding = async ({ link, clock, signal }: NodeSnapshot): Promise<Fi
 export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding[]> => {
   const { link, clock, signal, node, config } = look;
   const startedMs = clock.monotonic();
-  const units = watchedUnits(config.topology, node);
-  const seen = await takeSnapshot(link, units, {
-    clock,
-    signal,
-    timeoutMs: config.ssh.connectTimeoutMs + ASK_MS,
-  });
+  const also = asksRights(config) ? ['rights'] : [];
+  const asker = createNodeAsker(
+    { node, link, clock, topology: config.topology, sudo: config.ssh.sudo },
+    { also },
+  );
+  const seen = await asker.look({ signal, timeoutMs: config.ssh.connectTimeoutMs + ASK_MS });
   if (!seen.ok) {
     const { kind, detail, remedy } = seen.failure;
     return [
@@ -205,16 +195,24 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
     ];
   }
   const systemd = systemdFinding(seen.snapshot, clock.monotonic() - startedMs);
+  let facts = emptyFacts([], [node], clock.now());
+  const tookMs = new Map<string, number>();
+  for (const { name, ask } of asker.questions) {
+    const askedMs = clock.monotonic();
+    const answer = await ask(signal);
+    tookMs.set(name, clock.monotonic() - askedMs);
+    if (answer !== undefined) facts = observe(facts, [answer]);
+  }
   return [
     systemd,
     ...unitFindings(node, config.ssh.sudo, seen.snapshot.units),
-    ...(await driftFindings(look)),
+    ...driftFindings(look, facts),
     await clockFinding(look),
-    ...(await hostFindings(look)),
-    await rightsFinding(look),
+    ...hostFindings(facts),
+    rightsFinding(look, facts.rights.get(node.name), tookMs.get('rights')),
     await journalFinding(look),
     config.ssh.follow
       ? await signalsFinding(look)
-      : ok('signals', `not followed: ssh.follow is false, ${plural(units.length, 'unit')} by polling`),
+      : ok('signals', `not followed: ssh.follow is false, ${plural(asker.units.length, 'unit')} by polling`),
   ];
 };

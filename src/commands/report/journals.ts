@@ -5,11 +5,9 @@ import type { Config } from '../../config/types.ts';
 import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
-import { watchedUnits } from '../../model/topology/graph.ts';
-import type { Links } from '../../observe/ssh/control.ts';
+import { nodeAskers } from '../../observe/poll/ask-node.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { askSudoActs } from '../../observe/systemd/sudo-acts.ts';
-import { takeSnapshot } from '../../observe/systemd/systemd.ts';
 import type { Unrecorded } from '../../views/report/journal-blocks.ts';
 import type { CommandContext } from '../context.ts';
 import { openLinks } from '../open-links.ts';
@@ -25,21 +23,6 @@ type Ask<Answer> = (
   snapshot: NodeUnits,
 ) => Promise<Answer | undefined>;
 
-const askNode = async <Answer>(
-  links: Links | undefined,
-  node: ClusterNode,
-  { topology }: Config,
-  { clock, stopped: signal }: CommandContext,
-  ask: Ask<Answer>,
-): Promise<Answer | undefined> => {
-  const link = links?.link(node.name);
-  if (link === undefined) return undefined;
-  // It also waits for the login.
-  const units = watchedUnits(topology, node);
-  const seen = await takeSnapshot(link, units, { clock, timeoutMs: LOGIN_MS, signal });
-  return seen.ok ? ask(link, node, seen.snapshot) : undefined;
-};
-
 /** The answer is undefined for the nodes without ssh, too. */
 const askNodes = async <Answer>(
   config: Config,
@@ -49,11 +32,16 @@ const askNodes = async <Answer>(
 ): Promise<readonly { readonly node: ClusterNode; readonly answer: Answer | undefined }[]> => {
   const links = await openLinks(config, context);
   const queue = new PQueue({ concurrency: AT_ONCE });
+  const { clock, stopped: signal } = context;
+  const askers = nodeAskers(config, links?.link, { clock, also: [] });
+  const askNode = async (node: ClusterNode): Promise<Answer | undefined> => {
+    const asker = askers.find((one) => one.node === node);
+    const seen = await asker?.look({ timeoutMs: LOGIN_MS, signal });
+    return asker && seen?.ok ? ask(asker.link, node, seen.snapshot) : undefined;
+  };
   try {
     return await Promise.all(
-      nodes.map((node) =>
-        queue.add(async () => ({ node, answer: await askNode(links, node, config, context, ask) })),
-      ),
+      nodes.map((node) => queue.add(async () => ({ node, answer: await askNode(node) }))),
     );
   } finally {
     await links?.close();
@@ -69,7 +57,12 @@ export const readJournals = async (
   const { clock, stopped: signal } = context;
   const answers = await askNodes(config, inventory.nodes, context, (link, node, snapshot) =>
     askJournal(link, {
-      ...{ topology, node, snapshot, withinMs: clock.now() - fromMs, sudo: ssh.sudo, signal },
+      topology,
+      node,
+      snapshot,
+      withinMs: clock.now() - fromMs,
+      sudo: ssh.sudo,
+      signal,
     }),
   );
   return {

@@ -1,19 +1,17 @@
 /** Reducer: folds observations into what is remembered about a cluster. It computes no verdicts. */
 
-import type { CheckFacts, ClockReading, ClusterFacts, PushedEvents, Sample } from '../../model/cluster.ts';
-import type { HostReadings } from '../../model/host.ts';
+import { type AnswerName, mapAnswers, REPLACES } from '../../model/answers.ts';
+import type { CheckFacts, ClockReading, ClusterFacts, Sample } from '../../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
+import type { LinkState } from '../../model/link.ts';
 import type {
-  LinkState,
-  NodeRights,
+  AnswerObservation,
   NodeUnits,
   Observation,
   ProbeFailureKind,
   ProbeResult,
-  UnitRelations,
 } from '../../model/observation.ts';
 import { share } from '../../model/share.ts';
-import type { UnitName } from '../../model/topology.ts';
 import { isAnswer, readAnswer } from './answer.ts';
 import { clockSetBack } from './clock-step.ts';
 import { withReading } from './host-samples.ts';
@@ -36,11 +34,9 @@ export const emptyFacts = (
   clocks: new Map(),
   links: new Map(nodes.map((node) => [node.name, { state: 'none' }])),
   pushed: new Map(),
-  relations: new Map(),
   conditions: new Map(),
-  starts: new Map(),
   hosts: new Map(),
-  rights: new Map(),
+  ...mapAnswers(() => new Map()),
 });
 
 /** A node and its ssh target. With another ssh target it counts as a different machine. */
@@ -96,11 +92,9 @@ export const carriedFacts = (
     clocks: kept(facts.clocks),
     links: new Map([...fresh.links, ...kept(facts.links)]),
     pushed: kept(facts.pushed),
-    relations: kept(facts.relations),
     conditions: kept(facts.conditions),
-    starts: kept(facts.starts),
     hosts: kept(facts.hosts),
-    rights: kept(facts.rights),
+    ...mapAnswers((name) => kept<unknown>(facts[name])),
   };
 };
 
@@ -180,132 +174,80 @@ const retried = (known: LinkState | undefined, link: LinkState): LinkState => {
   return after === undefined ? next : { ...next, after };
 };
 
+/** An answer that says nothing new leaves the old object, so that nothing that follows from it is computed again. */
+const isNewAnswer = <Name extends AnswerName>(
+  known: unknown,
+  { kind, answer }: AnswerObservation<Name>,
+): boolean => known === undefined || (REPLACES[kind](answer) && share(known, answer) !== known);
+
+type MapName = Exclude<keyof ClusterFacts, 'startedAtMs'>;
+type ValueIn<Facts> = Facts extends ReadonlyMap<string, infer Value> ? Value : never;
+
 /**
  * Folds a batch of observations into the facts. Each map that changes is copied once; if none changes, the same object
  * is returned. Observations about unknown checks or nodes are ignored. An observation older than the last one of its
  * check or node means that the wall clock was set back: the earlier facts then count as observed at that moment.
  */
 export const observe = (facts: ClusterFacts, observations: readonly Observation[]): ClusterFacts => {
-  let checks: Map<string, CheckFacts> | undefined;
-  let units: Map<NodeName, NodeUnits> | undefined;
-  let clocks: Map<NodeName, readonly ClockReading[]> | undefined;
-  let links: Map<NodeName, LinkState> | undefined;
-  let pushed: Map<NodeName, PushedEvents> | undefined;
-  let relations: Map<NodeName, readonly UnitRelations[]> | undefined;
-  let conditions: Map<NodeName, ReadonlyMap<UnitName, string>> | undefined;
-  let starts: Map<NodeName, ReadonlyMap<UnitName, readonly number[]>> | undefined;
-  let hosts: Map<NodeName, HostReadings> | undefined;
-  let rights: Map<NodeName, NodeRights> | undefined;
-
-  const folded = (): ClusterFacts => ({
-    startedAtMs: facts.startedAtMs,
-    checks: (checks as ClusterFacts['checks'] | undefined) ?? facts.checks,
-    units: units ?? facts.units,
-    clocks: clocks ?? facts.clocks,
-    links: links ?? facts.links,
-    pushed: pushed ?? facts.pushed,
-    relations: relations ?? facts.relations,
-    conditions: conditions ?? facts.conditions,
-    starts: starts ?? facts.starts,
-    hosts: hosts ?? facts.hosts,
-    rights: rights ?? facts.rights,
-  });
+  let next = facts;
+  const set = <Name extends MapName>(name: Name, key: string, value: ValueIn<ClusterFacts[Name]>): void => {
+    if (next[name] === facts[name]) next = { ...next, [name]: new Map<string, unknown>(facts[name]) };
+    (next[name] as Map<string, unknown>).set(key, value);
+  };
   // Observations of one check or node arrive in the order in which they were made.
   const afterSetBack = (atMs: number, index: number): ClusterFacts =>
-    observe(clockSetBack(folded(), atMs), observations.slice(index));
+    observe(clockSetBack(next, atMs), observations.slice(index));
 
   for (const [index, observation] of observations.entries()) {
+    if (observation.kind === 'probe') {
+      const { check, result } = observation;
+      const known = next.checks.get(check);
+      if (known === undefined) continue;
+      if (result.atMs < (known.last?.atMs ?? -Infinity)) return afterSetBack(result.atMs, index);
+      set('checks', check, keepVerdicts(known, result));
+      continue;
+    }
+    const { node } = observation;
+    if (!facts.links.has(node)) continue;
     switch (observation.kind) {
-      case 'probe': {
-        const known = (checks ?? facts.checks).get(observation.check);
-        if (known === undefined) break;
-        const { atMs } = observation.result;
-        if (atMs < (known.last?.atMs ?? -Infinity)) return afterSetBack(atMs, index);
-        checks ??= new Map(facts.checks);
-        checks.set(observation.check, keepVerdicts(known, observation.result));
-        break;
-      }
       case 'units': {
-        if (!facts.links.has(observation.node)) break;
-        const known = (units ?? facts.units).get(observation.node);
-        const { atMs } = observation.snapshot;
-        if (atMs < (known?.atMs ?? -Infinity)) return afterSetBack(atMs, index);
-        units ??= new Map(facts.units);
-        units.set(observation.node, continueFrom(observation.snapshot, known));
-        clocks ??= new Map(facts.clocks);
-        clocks.set(observation.node, readClock(clocks.get(observation.node), known, observation.snapshot));
-        break;
-      }
-      case 'link': {
-        const known = (links ?? facts.links).get(observation.node);
-        if (known === undefined) break;
-        links ??= new Map(facts.links);
-        links.set(observation.node, retried(known, observation.link));
-        break;
-      }
-      case 'relations': {
-        if (!facts.links.has(observation.node)) break;
-        // Relations hardly ever change. Keeping the old object saves a new comparison with the topology.
-        const known = (relations ?? facts.relations).get(observation.node);
-        if (share(known, observation.units) === known) break;
-        relations ??= new Map(facts.relations);
-        relations.set(observation.node, observation.units);
-        break;
-      }
-      case 'conditions': {
-        const { node, asked, unmet } = observation;
-        if (!facts.links.has(node)) break;
-        const known = (conditions ?? facts.conditions).get(node) ?? new Map<UnitName, string>();
-        const others = [...known].filter(([unit]) => !asked.includes(unit));
-        if (known.size === others.length && unmet.size === 0) break;
-        conditions ??= new Map(facts.conditions);
-        conditions.set(node, new Map([...others, ...unmet]));
-        break;
-      }
-      case 'starts':
-        if (!facts.links.has(observation.node)) break;
-        starts ??= new Map(facts.starts);
-        starts.set(observation.node, observation.starts);
-        break;
-      case 'host': {
-        if (!facts.links.has(observation.node)) break;
-        hosts ??= new Map(facts.hosts);
-        hosts.set(observation.node, withReading(hosts.get(observation.node), observation.host));
-        break;
-      }
-      case 'rights': {
-        if (!facts.links.has(observation.node)) break;
-        // A failed query does not erase rights that are already known.
-        if (observation.rights.by === 'unknown' && (rights ?? facts.rights).has(observation.node)) break;
-        rights ??= new Map(facts.rights);
-        rights.set(observation.node, observation.rights);
+        const { snapshot } = observation;
+        const known = next.units.get(node);
+        if (snapshot.atMs < (known?.atMs ?? -Infinity)) return afterSetBack(snapshot.atMs, index);
+        set('units', node, continueFrom(snapshot, known));
+        set('clocks', node, readClock(next.clocks.get(node), known, snapshot));
         break;
       }
       case 'unit': {
-        const known = (units ?? facts.units).get(observation.node);
-        const next = known && withUnit(known, observation.unit, observation.atMs);
-        if (next === undefined || next === known) break;
-        units ??= new Map(facts.units);
-        units.set(observation.node, next);
+        const known = next.units.get(node);
+        const changed = known && withUnit(known, observation.unit, observation.atMs);
+        if (changed !== undefined && changed !== known) set('units', node, changed);
         break;
       }
+      case 'link':
+        set('links', node, retried(next.links.get(node), observation.link));
+        break;
+      case 'conditions': {
+        const { asked, unmet } = observation;
+        const known = [...(next.conditions.get(node) ?? [])];
+        const others = known.filter(([unit]) => !asked.includes(unit));
+        if (others.length < known.length || unmet.size > 0)
+          set('conditions', node, new Map([...others, ...unmet]));
+        break;
+      }
+      case 'host':
+        set('hosts', node, withReading(next.hosts.get(node), observation.host));
+        break;
       case 'job-end':
       case 'log':
-      case 'feed': {
-        if (!facts.links.has(observation.node)) break;
-        pushed ??= new Map(facts.pushed);
-        pushed.set(observation.node, withPushed(pushed.get(observation.node) ?? NOTHING_PUSHED, observation));
+      case 'feed':
+        set('pushed', node, withPushed(next.pushed.get(node) ?? NOTHING_PUSHED, observation));
         break;
-      }
       default: {
-        const never: never = observation;
-        return never;
+        const { kind, answer } = observation;
+        if (isNewAnswer(next[kind].get(node), observation)) set(kind, node, answer);
       }
     }
   }
-
-  const isUnchanged = [checks, units, links, pushed, relations, conditions, starts, hosts, rights].every(
-    (changed) => changed === undefined,
-  );
-  return isUnchanged ? facts : folded();
+  return next;
 };

@@ -1,4 +1,5 @@
 /** Finds the nodes with new facts. Unchanged facts are the same objects as before, so references are compared. */
+import { ANSWER_NAMES } from '../../model/answers.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 
@@ -14,7 +15,7 @@ const checksThatDiffer = (before: ClusterFacts, facts: ClusterFacts, found: Set<
   for (const other of others) found.add(other.target.node);
 };
 
-/** Every node whose checks, snapshot, clock readings or link changed. The result may contain unchanged nodes, too. */
+/** Every node whose checks, snapshot, clock readings, link or answers changed. The result may contain unchanged nodes, too. */
 export const nodesWithNewFacts = (
   { nodes }: Inventory,
   before: ClusterFacts,
@@ -31,5 +32,6 @@ export const nodesWithNewFacts = (
   compare(before.clocks, facts.clocks);
   compare(before.links, facts.links);
   compare(before.hosts, facts.hosts);
+  for (const name of ANSWER_NAMES) compare<unknown>(before[name], facts[name]);
   return found;
 };

@@ -39,21 +39,15 @@ export const subjectOf = (observation: Observation): string | undefined => {
   switch (observation.kind) {
     case 'probe':
       return `probe ${observation.check}`;
-    case 'units':
-    case 'host':
-    case 'relations':
-    case 'rights':
-      return `${observation.kind} ${observation.node}`;
     case 'link':
     case 'conditions':
-    case 'starts':
     case 'unit':
     case 'job-end':
     case 'log':
     case 'feed':
       return undefined;
     default:
-      return observation satisfies never;
+      return `${observation.kind} ${observation.node}`;
   }
 };
 

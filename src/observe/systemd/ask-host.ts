@@ -106,6 +106,3 @@ export const createHostQuestion = (): AskHost => {
     return last?.host;
   };
 };
-
-/** Asks once. */
-export const askHost: AskHost = (...node) => createHostQuestion()(...node);

@@ -1,10 +1,12 @@
 /** Reads a node's journal once, to its end. */
 import type { NodeName } from '../../model/inventory.ts';
+import type { LogLine } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { type FeedTrouble, troubleOf } from './feed.ts';
 import { type JournalAsk, journalWays, MISSING, refusalAtEnd } from './journal.ts';
-import type { JournalIntake } from './journal-intake.ts';
+import { createJournalIntake, type JournalIntake } from './journal-intake.ts';
 
 const DETAIL_CHARS = 200;
 
@@ -67,4 +69,21 @@ const readOnce = async (
   const refusal = refusalAtEnd(end);
   if (refusal !== undefined) return refusal;
   return end.kind === 'exited' && end.exitCode === 0 ? undefined : troubleOf(end, 'journalctl', MISSING);
+};
+
+const LAST_LINES = 50;
+const LAST_LINES_MS = 5000;
+
+/** About fifty lines for each of these units, from the present boot; none if the journal cannot be read. */
+export const readLastLines = async (
+  link: Link,
+  units: readonly UnitName[],
+  sudo: boolean,
+  stopped: AbortSignal,
+): Promise<readonly LogLine[]> => {
+  const intake = createJournalIntake(new Set(units));
+  const ask = { units, follow: false, lines: LAST_LINES * units.length, boot: 0 };
+  const signal = AbortSignal.any([stopped, AbortSignal.timeout(LAST_LINES_MS)]);
+  await readJournal({ node: link.node, link, ask, sudo, intake, report: () => {}, signal });
+  return intake.drain().entries.map(({ line }) => line);
 };

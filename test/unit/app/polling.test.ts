@@ -6,7 +6,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type PollTaskOptions, pollTasks } from '../../../src/app/polling.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
+import { createNodeAsker } from '../../../src/observe/poll/ask-node.ts';
 import type { PollTask } from '../../../src/observe/poll/poller.ts';
+import type { AskedNode } from '../../../src/observe/poll/questions.ts';
 import { type Answers, fail, judged, pass, rounds, START, silentOn, worldOf } from '../diagnose/world.ts';
 
 const tasksOf = (
@@ -116,10 +118,13 @@ it('polls failing checks at once when systemd answers for the first time', async
   const ran = { ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 } as const;
   const answer = async () => ran;
   const link = { node: 'node02', state: () => ({ state: 'up', sinceMs: 0 }), run: answer, runLine: answer };
-  const node = worldOf(3).inventory.nodes[1];
+  const { topology, inventory } = worldOf(3);
+  const services = topology.services.filter(({ name }) => name === 'iam');
+  const only = { ...topology, services, firstBoot: { ...topology.firstBoot, steps: [] } };
+  const asked = { node: inventory.nodes[1], link, topology: only, clock: systemClock };
   const task = tasksOf([], [], {
     cluster: () => cluster,
-    nodes: [{ node, link, units: ['iam.service'] }] as unknown as PollTaskOptions['nodes'],
+    nodes: [createNodeAsker(asked as unknown as AskedNode, { also: [] })],
     nudge: (ids) => nudged.push([...ids]),
   }).find(({ id }) => id === 'node02#units');
   for (let polls = 0; polls < 2; polls += 1) await task?.run(new AbortController().signal);

@@ -1,7 +1,9 @@
 /** The shape of a snapshot in a recording: all facts, and what the judgement remembers. */
 import * as z from 'zod';
+import { ANSWER_NAMES, type AnswerName, type LatestAnswers } from '../../../model/answers.ts';
 import type { ClusterEvent, QuorumState } from '../../../model/cluster.ts';
 import {
+  answerSchemas,
   conditionsSchema,
   failureKindSchema,
   feedSchema,
@@ -9,11 +11,8 @@ import {
   jobEndSchema,
   linkSchema,
   logLineSchema,
-  relationsSchema,
   resultSchema,
-  rightsSchema,
   snapshotSchema,
-  startsSchema,
   wallSchema,
 } from './observation.ts';
 import * as say from './text.ts';
@@ -46,6 +45,10 @@ const checkFactsSchema = z.object({
   ),
 });
 
+const latestAnswers = Object.fromEntries(
+  ANSWER_NAMES.map((name) => [name, mapOf<string, unknown>(say.node, answerSchemas[name])]),
+) as unknown as { [Name in AnswerName]: z.ZodType<LatestAnswers[Name]> };
+
 export const factsSchema = z.object({
   startedAtMs: number,
   /** In the order of the topology and its nodes. */
@@ -63,9 +66,7 @@ export const factsSchema = z.object({
       jobEnds: mapOf(say.unit, jobEndSchema),
     }),
   ),
-  relations: mapOf(say.node, z.array(relationsSchema)),
   conditions: mapOf(say.node, conditionsSchema),
-  starts: mapOf(say.node, startsSchema),
   hosts: mapOf(
     say.node,
     z.object({
@@ -76,7 +77,7 @@ export const factsSchema = z.object({
       hour: z.array(z.object({ minute: number, load: maybe, memory: maybe, disk: maybe })),
     }),
   ),
-  rights: mapOf(say.node, rightsSchema),
+  ...latestAnswers,
 });
 
 const quorumSchema = z.object({

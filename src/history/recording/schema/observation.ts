@@ -1,17 +1,19 @@
 /** The shape of observations in a recording, which may come from anybody. */
 import * as z from 'zod';
+import { ANSWER_NAMES, type AnswerName } from '../../../model/answers.ts';
 import type { Answer } from '../../../model/checks/kinds.ts';
 import type { HostFacts } from '../../../model/host.ts';
+import type { LinkState, SshFailure } from '../../../model/link.ts';
 import type {
+  AnswerObservation,
+  Answers,
   FeedState,
   JobEnd,
-  LinkState,
   LogLine,
   NodeRights,
   NodeUnits,
   Observation,
   ProbeResult,
-  SshFailure,
   UnitFacts,
   UnitRelations,
   WallReading,
@@ -232,7 +234,7 @@ export const linkSchema = z.discriminatedUnion('state', [
   z.object({ state: z.literal('failed'), sinceMs: number, failure: sshFailureSchema, goneMs: maybe }),
 ]) satisfies z.ZodType<LinkState>;
 
-export const relationsSchema = z.object({
+const relationsSchema = z.object({
   unit: say.unit,
   requires: units,
   requisite: units,
@@ -243,7 +245,7 @@ export const relationsSchema = z.object({
   startLimit: z.object({ starts: number, withinMs: number }).optional(),
 }) satisfies z.ZodType<UnitRelations>;
 
-export const rightsSchema = z.discriminatedUnion('by', [
+const rightsSchema = z.discriminatedUnion('by', [
   z.object({
     by: z.literal('sudo'),
     atMs: number,
@@ -259,7 +261,12 @@ export const rightsSchema = z.discriminatedUnion('by', [
 ]) satisfies z.ZodType<NodeRights>;
 
 export const conditionsSchema = mapOf(say.unit, say.condition);
-export const startsSchema = mapOf(say.unit, z.array(number));
+
+export const answerSchemas: { readonly [Name in AnswerName]: z.ZodType<Answers[Name]> } = {
+  relations: z.array(relationsSchema),
+  rights: rightsSchema,
+  starts: mapOf(say.unit, z.array(number)),
+};
 
 export const jobEndSchema = z.object({
   atMs: number,
@@ -291,17 +298,21 @@ export const feedSchema = z.discriminatedUnion('state', [
 
 const of = <K extends Observation['kind']>(kind: K) => ({ kind: z.literal(kind), node: say.node });
 
+const answerObservations = ANSWER_NAMES.map(
+  (name) =>
+    z.object({ ...of(name), answer: answerSchemas[name] }) as z.ZodType<AnswerObservation> &
+      z.core.$ZodTypeDiscriminable,
+);
+
 export const observationSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('probe'), check: say.checkId, result: resultSchema }),
   z.object({ ...of('units'), snapshot: snapshotSchema }),
   z.object({ ...of('host'), host: hostSchema }),
   z.object({ ...of('link'), link: linkSchema }),
-  z.object({ ...of('relations'), units: z.array(relationsSchema) }),
-  z.object({ ...of('rights'), rights: rightsSchema }),
   z.object({ ...of('conditions'), asked: units, unmet: conditionsSchema }),
-  z.object({ ...of('starts'), starts: startsSchema }),
   z.object({ ...of('unit'), atMs: number, unit: unitSchema }),
   z.object({ ...of('job-end'), end: jobEndSchema }),
   z.object({ ...of('log'), lines: z.array(logLineSchema), dropped: number, wall: wallSchema.optional() }),
   z.object({ ...of('feed'), feed: z.enum(['bus', 'journal']), state: feedSchema }),
+  ...answerObservations,
 ]) satisfies z.ZodType<Observation>;

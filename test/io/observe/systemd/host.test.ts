@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { usedUpDisks } from '../../../../src/diagnose/health/host-faults.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { askHost, createHostQuestion } from '../../../../src/observe/systemd/ask-host.ts';
+import { createHostQuestion } from '../../../../src/observe/systemd/ask-host.ts';
 import { parseHost } from '../../../../src/observe/systemd/host.ts';
 import { toolOrSkip, toolPath } from '../../../helpers/tool.ts';
 
@@ -154,7 +154,7 @@ describe('a question to a real shell', () => {
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
   /** `path`: where commands are looked for first. */
-  const ask = (folders: readonly string[], path = directory, question = askHost) => {
+  const ask = (folders: readonly string[], path = directory, question = createHostQuestion()) => {
     const env = { PATH: `${path}:${process.env.PATH}` };
     const runLine = (line: string) =>
       new Promise((resolve) => {

@@ -105,7 +105,7 @@ describe('next steps and drift', () => {
       {
         kind: 'relations',
         node: 'node02',
-        units: [{ ...NONE, unit: 'iam.service', wants: ['flaredb.service'], after: ['flaredb.service'] }],
+        answer: [{ ...NONE, unit: 'iam.service', wants: ['flaredb.service'], after: ['flaredb.service'] }],
       },
     ]);
     expect(textOf({ ...world, facts })).toContain(

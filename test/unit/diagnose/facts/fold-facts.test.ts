@@ -42,7 +42,7 @@ describe('the cluster facts', () => {
     const relations = (node: string, unit: string): Observation => ({
       kind: 'relations',
       node,
-      units: [{ ...none, unit }],
+      answer: [{ ...none, unit }],
     });
     const facts = observe(world.facts, [
       relations('node01', 'iam.service'),

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
-import { ACCOUNT_LINE, askAccount, parseAccount } from '../../../../src/observe/systemd/account-rights.ts';
+import { ACCOUNT_LINE, askAccount, parseAccount } from '../../../../src/observe/systemd/rights.ts';
 import { run } from '../../demo/shells.ts';
 import { worldOf } from '../../demo/worlds.ts';
 

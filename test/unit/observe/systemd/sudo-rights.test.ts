@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ANY_UNIT, rightsKey, rightsQuestion } from '../../../../src/model/actions/permissions.ts';
 import { VERBS } from '../../../../src/model/actions/verbs.ts';
 import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
-import { askRights, parseRights, rightsLine } from '../../../../src/observe/systemd/sudo-rights.ts';
+import { askRights, parseRights, rightsLine } from '../../../../src/observe/systemd/rights.ts';
 import { topology } from '../../act/world.ts';
 
 const { signal } = new AbortController();

@@ -1,11 +1,8 @@
-/**
- * Asks a node's sudo which commands the account may run. `sudo -l` with a command does not run it, but answers with its
- * exit code.
- */
-
+/** Finds out what the account may do on a node: from sudo, or from systemd and polkit where sudo is not used. */
 import { ANY_UNIT, rightsKey, rightsQuestion } from '../../model/actions/permissions.ts';
 import { isSudoRefusal, refusesAll } from '../../model/actions/sudo.ts';
 import { VERBS, verbs } from '../../model/actions/verbs.ts';
+import type { NodeRights, Privilege } from '../../model/observation.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isPattern } from '../../model/topology/service-units.ts';
@@ -29,7 +26,7 @@ const PATH = /^(?:\/[\w.+-]{1,100}){1,10}\/systemctl$/mu;
 export type SudoRights = { readonly may: ReadonlyMap<string, boolean>; readonly systemctl?: string };
 
 /**
- * One line for the node's shell that prints each answer on its own line. It contains only fixed text and names from the
+ * One line for the node's shell that prints each answer on its own line; `sudo -l` does not run the command. It contains only fixed text and names from the
  * topology.
  */
 export const rightsLine = (questions: readonly Question[]): string =>
@@ -106,4 +103,79 @@ export const askRights = async (
   });
   const each = await ask(link, questions, signal);
   return each && { may: new Map([...may, ...each.may]), systemctl };
+};
+
+/** The polkit action for start, stop, restart and reset-failed alike; systemd passes the unit as a detail. */
+const ACTION = 'org.freedesktop.systemd1.manage-units';
+
+const MARK = {
+  begin: 'plasmatop:uid',
+  polkit: 'plasmatop:polkit',
+  may: 'plasmatop:may',
+  bus: 'plasmatop:bus',
+  end: 'plasmatop:end',
+} as const;
+
+/**
+ * A process may ask polkit about itself without rights, but only root may pass details, so the unit cannot be named.
+ * pkcheck does not prompt here.
+ */
+const CHECK = `exec pkcheck --action-id ${ACTION} --process "$$"`;
+const NAMES = ['busctl', '--system', '--no-pager', '--no-legend', '--acquired', '--activatable', 'list'];
+
+const echo = (mark: string): string => remoteCommand(['echo', mark]);
+
+/** One line for the node's shell. It contains only fixed text and changes nothing. */
+export const ACCOUNT_LINE = [
+  echo(MARK.begin),
+  'id -u',
+  echo(MARK.polkit),
+  `${remoteCommand(['sh', '-c', CHECK])} >/dev/null 2>&1 && ${echo(MARK.may)}`,
+  echo(MARK.bus),
+  `${remoteCommand(NAMES)} 2>/dev/null && ${echo(MARK.end)}`,
+].join('; ');
+
+const POLKIT_NAME = /^org\.freedesktop\.PolicyKit1(?:\s|$)/u;
+
+/**
+ * Parses the output of `ACCOUNT_LINE`; undefined when it is incomplete. Only a yes from pkcheck is certain: otherwise a
+ * rule may still allow single units (`untold`). Where polkit is not installed, systemd refuses (`none`).
+ */
+export const parseAccount = (stdout: string): Privilege | undefined => {
+  const lines = stdout.split('\n').map((line) => line.trimEnd());
+  const begin = lines.indexOf(MARK.begin);
+  const polkit = lines.indexOf(MARK.polkit, begin);
+  const bus = lines.indexOf(MARK.bus, polkit);
+  if (begin === -1 || polkit === -1 || bus === -1) return undefined;
+  const uid = lines.slice(begin + 1, polkit).find((line) => /^\d{1,10}$/u.test(line));
+  if (uid === undefined) return undefined;
+  if (uid === '0') return 'root';
+  if (lines.slice(polkit, bus).includes(MARK.may)) return 'polkit';
+  const end = lines.indexOf(MARK.end, bus);
+  if (end === -1) return undefined;
+  return lines.slice(bus, end).some((line) => POLKIT_NAME.test(line)) ? 'untold' : 'none';
+};
+
+/** Undefined when the rights cannot be determined. Never rejects. */
+export const askAccount = async (link: Link, signal: AbortSignal): Promise<Privilege | undefined> => {
+  const ran = await link.runLine(ACCOUNT_LINE, { timeoutMs: TIMEOUT_MS, signal });
+  return ran.ok && !ran.truncated ? parseAccount(ran.stdout) : undefined;
+};
+
+type WithoutTime<T> = T extends unknown ? Omit<T, 'atMs'> : never;
+
+/** Never rejects. */
+export const askNodeRights = async (
+  link: Link,
+  topology: Topology,
+  units: readonly UnitName[],
+  sudo: boolean,
+  signal: AbortSignal,
+): Promise<WithoutTime<NodeRights>> => {
+  if (sudo) {
+    const rights = await askRights(link, topology, units, signal);
+    return rights === undefined ? { by: 'unknown' } : { by: 'sudo', ...rights };
+  }
+  const privilege = await askAccount(link, signal);
+  return privilege === undefined ? { by: 'unknown' } : { by: 'account', privilege };
 };

@@ -1,0 +1,237 @@
+/** Runs every check and asks every question once, for a command that reports and ends. */
+import { judgeOptionsOf } from '../config/judge-options.ts';
+import type { Config } from '../config/types.ts';
+import { emptyFacts, failureOf, observe } from '../diagnose/facts/fold-facts.ts';
+import { lagOfPoll } from '../diagnose/facts/own-lag.ts';
+import { readable, unreadFailure } from '../diagnose/facts/readable.ts';
+import { judge } from '../diagnose/judge.ts';
+import type { Clock } from '../lib/clock.ts';
+import { tryRead } from '../lib/try-read.ts';
+import type { ClusterFacts, ClusterState, JudgeOptions } from '../model/cluster.ts';
+import type { CheckTarget, NodeName } from '../model/inventory.ts';
+import type { SshFailure } from '../model/link.ts';
+import type { Observation } from '../model/observation.ts';
+import { expectedTargets } from '../model/topology/graph.ts';
+import { askOnce, type NodeAsker, nodeAskers } from '../observe/poll/ask-node.ts';
+import { FIRST_CONTACT_SPACING_MS } from '../observe/poll/schedule.ts';
+import type { Links } from '../observe/ssh/control.ts';
+
+/** Pause before a failed check is polled again, long enough for a short packet loss to pass. */
+const AGAIN_MS = 250;
+/**
+ * Time for the systemd snapshots of eight nodes, connecting included. No more than eight log in at once, so more nodes
+ * take longer.
+ */
+const SSH_MS = 5000;
+const SSH_AT_ONCE = 8;
+const SSH_MAX_MS = 60_000;
+
+type OnceOptions = {
+  readonly clock: Clock;
+  /** In [0, 1). */
+  readonly random: () => number;
+  readonly stopped: AbortSignal;
+  /** Called with a sentence for each answer that could not be judged. */
+  readonly onFault: (fault: string) => void;
+};
+
+type ProbeObservation = Extract<Observation, { readonly kind: 'probe' }>;
+
+type JudgedFacts = { readonly cluster: ClusterState; readonly facts: ClusterFacts };
+
+/** Polls every check, failed ones up to `fall` times, and judges the results. */
+export const pollOnce = async (
+  config: Config,
+  links: Links | undefined,
+  context: OnceOptions,
+): Promise<JudgedFacts> => {
+  const { topology, inventory } = config;
+  const { clock, random, stopped } = context;
+  const { createProber } = await import('../observe/checks/prober.ts');
+  const prober = createProber({
+    tls: config.tls,
+    credentials: config.credentials,
+    timeoutMs: config.poll.timeoutMs,
+    clock,
+    random,
+    link: (node) => links?.link(node),
+  });
+  const probe = async (target: CheckTarget): Promise<ProbeObservation> => ({
+    kind: 'probe',
+    check: target.id,
+    result: await prober.probe(target, stopped),
+  });
+  const targets = expectedTargets(topology, inventory).map(lookedAtOnce);
+  let login: Promise<unknown> | undefined;
+  const loggedIn = (): Promise<unknown> | undefined => {
+    login ??= links?.preflight({ interactive: false, write: () => {}, signal: stopped });
+    return login;
+  };
+  // A check over ssh would otherwise use up its time with the login.
+  if (targets.some(({ via }) => via === 'ssh')) await loggedIn();
+  /** Behind a jump host, ssh may have to carry the check. A failure from before the login says too little. */
+  const attempt = async (target: CheckTarget): Promise<ProbeObservation> => {
+    const link = target.via === undefined ? links?.link(target.node) : undefined;
+    const wasLoggedIn = link?.state().state === 'up';
+    const seen = await probe(target);
+    if (seen.result.ok || link === undefined || wasLoggedIn || !(await link.isIndirect())) return seen;
+    await loggedIn();
+    return link.state().state === 'up' ? probe(target) : seen;
+  };
+  // systemd has been asked before this is judged, so the judge need not wait for its first poll.
+  const options = { ...judgeOptionsOf(config), firstPollMs: 0 };
+  const startedAtMs = clock.now();
+  const startedMs = clock.monotonic();
+  const startedServedMs = clock.served();
+  // This goes on until the slowest check has answered. The first results must not be stale by then; that takes three
+  // intervals, so the interval is at least half of the time taken.
+  const optionsNow = (): JudgeOptions => {
+    const tookMs = clock.monotonic() - startedMs;
+    const lag = lagOfPoll(tookMs, tookMs - (clock.served() - startedServedMs));
+    const intervalMs = Math.max(options.intervalMs, tookMs / 2);
+    return { ...options, intervalMs, ...(lag === undefined ? {} : { lag }) };
+  };
+  let first: JudgedFacts | undefined;
+  const askers = nodeAskers(config, links?.link, { clock, also: ['log'], cluster: () => first?.cluster });
+  try {
+    const probing = Promise.all(
+      targets.map(async (target, index) => {
+        // If all began at once, the handshakes of a big cluster would delay each other beyond the timeout.
+        await sleep(index * FIRST_CONTACT_SPACING_MS, stopped);
+        const fall = target.spec.fall ?? config.poll.fall;
+        return untilSure(target, { attempt, fall, signal: stopped });
+      }),
+    );
+    const silent = probing.then((seen) => silentNodes(targets, seen));
+    const timeoutMs = Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE));
+    const asking = Promise.all(askers.map((asker) => askNode(asker, silent, timeoutMs, stopped)));
+    const [answers, probes] = await Promise.all([asking, probing]);
+    const judged = (
+      before: ClusterFacts,
+      all: readonly Observation[],
+      previous?: ClusterState,
+    ): JudgedFacts => {
+      const attempt = (some: readonly Observation[]): JudgedFacts => {
+        const facts = observe(before, some);
+        const cluster = judge({
+          topology,
+          inventory,
+          facts,
+          options: optionsNow(),
+          nowMs: clock.now(),
+          previous,
+        });
+        return { cluster, facts };
+      };
+      const whole = tryRead(() => attempt(all));
+      if (whole.ok) return whole.value;
+      const { observations, faults } = readable(all, attempt);
+      for (const fault of faults) context.onFault(fault);
+      return attempt(observations);
+    };
+    first = judged(emptyFacts(targets, inventory.nodes, startedAtMs), [...answers, ...probes].flat());
+    const memories = Promise.all(askers.map((asker) => askMemory(asker, stopped)));
+
+    // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
+    const quorate = new Set(topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])));
+    // A check that does not answer is itself to blame only if its node, or another one, has answered since.
+    const passed = onePassedEach(targets, probes);
+    await sleep(AGAIN_MS, stopped);
+    const again = await Promise.all(
+      targets.filter((target) => quorate.has(target.service) || passed.has(target)).map(probe),
+    );
+    return judged(first.facts, [...(await memories).flat(), ...again], first.cluster);
+  } finally {
+    await prober.close();
+  }
+};
+
+/** A single poll has no interval. Results are judged by the time that the whole command took. */
+const lookedAtOnce = (target: CheckTarget): CheckTarget => {
+  const { intervalMs: _intervalMs, ...spec } = target.spec;
+  return { ...target, spec };
+};
+
+const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
+  new Promise((resolve) => {
+    if (signal.aborted) resolve();
+    else setTimeout(resolve, ms);
+  });
+
+/** Polls until one result is good or `fall` results are bad. */
+const untilSure = async (
+  target: CheckTarget,
+  {
+    attempt,
+    fall,
+    signal,
+  }: {
+    readonly attempt: (target: CheckTarget) => Promise<Observation>;
+    readonly fall: number;
+    readonly signal: AbortSignal;
+  },
+): Promise<Observation[]> => {
+  const seen: Observation[] = [];
+  while (seen.length < fall && !signal.aborted) {
+    if (seen.length > 0) await sleep(AGAIN_MS, signal);
+    const observation = await attempt(target);
+    seen.push(observation);
+    if (observation.kind === 'probe' && failureOf(target, observation.result) === undefined) break;
+  }
+  return seen;
+};
+
+/** One check that passed for each node, if there is one. */
+const onePassedEach = (
+  targets: readonly CheckTarget[],
+  seen: readonly (readonly Observation[])[],
+): ReadonlySet<CheckTarget> => {
+  const passed = targets.filter((_, index) =>
+    seen[index]?.some((one) => one.kind === 'probe' && one.result.ok),
+  );
+  return new Set(new Map(passed.map((target) => [target.node, target])).values());
+};
+
+/** The nodes without any check that passed. */
+const silentNodes = (
+  targets: readonly CheckTarget[],
+  seen: readonly (readonly Observation[])[],
+): ReadonlySet<NodeName> => {
+  const responded = new Set([...onePassedEach(targets, seen)].map(({ node }) => node));
+  return new Set(targets.flatMap(({ node }) => (responded.has(node) ? [] : [node])));
+};
+
+const failedLink = ({ node, clock }: NodeAsker, failure: SshFailure): Observation => ({
+  kind: 'link',
+  node: node.name,
+  link: { state: 'failed', sinceMs: clock.now(), failure },
+});
+
+/** The state of the node's link, its snapshot and its answers. Never rejects. */
+const askNode = async (
+  asker: NodeAsker,
+  silent: Promise<ReadonlySet<NodeName>>,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<readonly Observation[]> => {
+  const node = asker.node.name;
+  try {
+    const first = await asker.look({ timeoutMs, signal });
+    // Only an ssh answer that comes after the checks got none proves that the node is still there.
+    const seen = first.ok && (await silent).has(node) ? await asker.look({ timeoutMs, signal }) : first;
+    const link = asker.link.state();
+    // A connection can be up while systemd does not answer over it.
+    if (!seen.ok)
+      return [link.state === 'up' ? failedLink(asker, seen.failure) : { kind: 'link', node, link }];
+    const answers = await askOnce(asker, signal);
+    return [{ kind: 'link', node, link }, { kind: 'units', node, snapshot: seen.snapshot }, ...answers];
+  } catch (error) {
+    return [failedLink(asker, unreadFailure(error))];
+  }
+};
+
+/** Which units are not well is known only after a first judgement. Never rejects. */
+const askMemory = async (asker: NodeAsker, signal: AbortSignal): Promise<readonly Observation[]> => {
+  const snapshot = await asker.askMemory(signal).catch(() => undefined);
+  return snapshot === undefined ? [] : [{ kind: 'units', node: asker.node.name, snapshot }];
+};

@@ -1,0 +1,24 @@
+/** The facts of which only the latest answer of each node is kept. They share one way into the facts and the recording. */
+import type { NodeName } from './inventory.ts';
+import type { Answers } from './observation.ts';
+
+export type AnswerName = keyof Answers;
+
+/** Absent for a node that was not asked yet. */
+export type LatestAnswers = { readonly [Name in keyof Answers]: ReadonlyMap<NodeName, Answers[Name]> };
+
+const always = (): boolean => true;
+
+/** Whether an answer takes the place of the one before. */
+export const REPLACES: { readonly [Name in AnswerName]: (answer: Answers[Name]) => boolean } = {
+  relations: always,
+  // A failed query does not erase rights that are already known.
+  rights: ({ by }) => by !== 'unknown',
+  starts: always,
+};
+
+export const ANSWER_NAMES = Object.keys(REPLACES) as readonly AnswerName[];
+
+/** The answers with each map made by `make`, which must keep the kind of its values. */
+export const mapAnswers = (make: (name: AnswerName) => ReadonlyMap<NodeName, unknown>): LatestAnswers =>
+  Object.fromEntries(ANSWER_NAMES.map((name) => [name, make(name)])) as LatestAnswers;

@@ -1,0 +1,133 @@
+/** Asks one node for snapshots of its units, and the listed questions. The console and the commands share it. */
+import type { ClusterState } from '../../model/cluster.ts';
+import { type Inventory, instanceId } from '../../model/inventory.ts';
+import type { NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
+import { watchedUnits } from '../../model/topology/graph.ts';
+import { isUserUnit } from '../../model/topology/user-units.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
+import type { Links } from '../ssh/control.ts';
+import { createCommandQuestion } from '../systemd/failed-command.ts';
+import { instancesIn } from '../systemd/instances.ts';
+import { createMemoryQuestion } from '../systemd/memory.ts';
+import { type SnapshotResult, takeSnapshot } from '../systemd/systemd.ts';
+import { triggerNames } from '../systemd/triggers.ts';
+import { type AskedNode, QUESTIONS, type Question } from './questions.ts';
+
+type AskerOptions = {
+  /** The names of the questions that may call sudo and are wanted. All other questions are always asked. */
+  readonly also: readonly string[];
+  /** The newest judgement, if there is one. */
+  readonly cluster?: () => ClusterState | undefined;
+};
+
+/** A question to one node. `ask` resolves with undefined while the node is not connected, too. */
+type NodeQuestion = Omit<Question, 'begin'> & {
+  readonly ask: (signal: AbortSignal) => Promise<Observation | undefined>;
+};
+
+type LookOptions = {
+  readonly signal: AbortSignal;
+  readonly timeoutMs?: number;
+  /** The same snapshot is taken every few seconds. */
+  readonly isRepeated?: boolean;
+};
+
+export type NodeAsker = AskedNode & {
+  /** Its units, and patterns for those that only the node knows. */
+  readonly units: readonly UnitName[];
+  /** Takes a snapshot, which names the limit of a killed unit and the command of a failed one. It waits for the login. */
+  readonly look: (options: LookOptions) => Promise<SnapshotResult>;
+  /**
+   * Asks for the memory of the units that are judged not to do their work. Later snapshots have it. Resolves with the
+   * last snapshot and this added; with undefined if all units are well.
+   */
+  readonly askMemory: (signal: AbortSignal) => Promise<NodeUnits | undefined>;
+  readonly questions: readonly NodeQuestion[];
+};
+
+const isKilled = ({ result }: UnitFacts): boolean => result === 'oom-kill';
+
+export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOptions): NodeAsker => {
+  const { node, link, topology, clock } = asked;
+  const units = watchedUnits(topology, node);
+  const memory = createMemoryQuestion(link, clock);
+  const commands = createCommandQuestion(link);
+  let last: NodeUnits | undefined;
+
+  /** Units with a fault of their own. One that waits for others is as well as it can be. */
+  const unwellUnits = (): readonly UnitName[] =>
+    topology.services.flatMap(({ name, unit }) => {
+      const instance = cluster?.()?.instances.get(instanceId(name, node.name));
+      const isUnwell = ['degraded', 'late', 'down'].includes(instance?.verdict ?? '');
+      // Of several units, the worst one.
+      return isUnwell ? [instance?.unit?.unit ?? unit] : [];
+    });
+
+  const completed = (snapshot: NodeUnits): NodeUnits => {
+    const unwell = unwellUnits();
+    const complete = (facts: UnitFacts): UnitFacts =>
+      commands.complete(isKilled(facts) || unwell.includes(facts.unit) ? memory.complete(facts) : facts);
+    return { ...snapshot, units: snapshot.units.map(complete) };
+  };
+
+  return {
+    ...asked,
+    units,
+    look: async (options) => {
+      const known = last?.units ?? [];
+      const seen = await takeSnapshot(link, units, {
+        ...options,
+        clock,
+        triggers: triggerNames(known.filter(({ unit }) => !isUserUnit(unit))),
+        instances: instancesIn(known, units),
+      });
+      if (!seen.ok) return seen;
+      last = seen.snapshot;
+      const { signal } = options;
+      await Promise.all([memory.ask(last.units.filter(isKilled), signal), commands.ask(last.units, signal)]);
+      return { ok: true, snapshot: completed(seen.snapshot) };
+    },
+    askMemory: async (signal) => {
+      const names = unwellUnits();
+      const unwell = last?.units.filter(({ unit }) => names.includes(unit)) ?? [];
+      if (unwell.length === 0) return undefined;
+      await memory.ask(unwell, signal);
+      return last && completed(last);
+    },
+    questions: QUESTIONS.filter(({ name, usesSudo }) => !usesSudo || also.includes(name)).map(
+      ({ begin, ...question }): NodeQuestion => {
+        const ask = begin(asked);
+        return {
+          ...question,
+          ask: async (signal) => (link.state().state === 'up' ? ask(last, signal) : undefined),
+        };
+      },
+    ),
+  };
+};
+
+/** One for each node that has a link. */
+export const nodeAskers = (
+  {
+    topology,
+    inventory,
+    ssh,
+  }: { readonly topology: Topology; readonly inventory: Inventory; readonly ssh: Pick<AskedNode, 'sudo'> },
+  linkTo: Links['link'] | undefined,
+  options: AskerOptions & Pick<AskedNode, 'clock'>,
+): readonly NodeAsker[] =>
+  inventory.nodes.flatMap((node) => {
+    const link = linkTo?.(node.name);
+    return link
+      ? [createNodeAsker({ node, link, topology, sudo: ssh.sudo, clock: options.clock }, options)]
+      : [];
+  });
+
+/** Asks every question once, after a `look`. */
+export const askOnce = async ({ questions }: NodeAsker, signal: AbortSignal): Promise<Observation[]> => {
+  const ask = (some: readonly NodeQuestion[]) => Promise.all(some.map((question) => question.ask(signal)));
+  const polled = await ask(questions.filter(({ everyMs }) => everyMs !== undefined));
+  // What stands in for a feed does not wait for a free session, and sshd may allow only one.
+  const fed = await ask(questions.filter(({ everyMs }) => everyMs === undefined));
+  return [...polled, ...fed].filter((answer) => answer !== undefined);
+};

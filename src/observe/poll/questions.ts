@@ -1,0 +1,133 @@
+/** Lists what a node is asked beside the snapshot of its units. The console repeats each question; a command asks it once. */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { ClusterNode } from '../../model/inventory.ts';
+import type { NodeUnits, Observation } from '../../model/observation.ts';
+import { dataFolders, serviceByUnit, watchedUnits } from '../../model/topology/graph.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
+import { isFailing, isStartDone, skippedBy } from '../../model/unit.ts';
+import type { Link } from '../ssh/types.ts';
+import { createHostQuestion } from '../systemd/ask-host.ts';
+import { askConditions } from '../systemd/conditions.ts';
+import { readLastLines } from '../systemd/journal-read.ts';
+import { askRelations, knownUnits } from '../systemd/relations.ts';
+import { askNodeRights } from '../systemd/rights.ts';
+
+/** A node with an ssh connection, and what its questions may use. */
+export type AskedNode = {
+  readonly node: ClusterNode;
+  readonly link: Link;
+  readonly topology: Topology;
+  /** Commands may be run with `sudo -n`. */
+  readonly sudo: boolean;
+  readonly clock: Clock;
+};
+
+/** What an open console sees happen on a node. `new-units`: a pattern fits a unit that the node did not have before. */
+export type Occasion = 'login' | 'reload' | 'new-units' | 'failed-action';
+
+/**
+ * `snapshot`: the newest one; undefined before the first. Resolves with undefined if there is nothing to ask, or no
+ * answer.
+ */
+type Ask = (snapshot: NodeUnits | undefined, signal: AbortSignal) => Promise<Observation | undefined>;
+
+export type Question = {
+  readonly name: string;
+  /** How often the console asks, ms. Absent where the console gets the same from a feed. */
+  readonly everyMs?: number;
+  /** On these occasions the console asks at once. */
+  readonly dueAt?: readonly Occasion[];
+  /** Whether a new snapshot makes the console ask at once. */
+  readonly isDue?: (now: NodeUnits, before: NodeUnits | undefined, asked: AskedNode) => boolean;
+  /** The answer is different every time, and can wait for the next tick of the clock. */
+  readonly isRoutine?: true;
+  /** It may call sudo, which logs every call. So it is left out unless the caller names it. */
+  readonly usesSudo?: true;
+  /** Called once for each node, so that the question can remember what it has learnt there. */
+  readonly begin: (asked: AskedNode) => Ask;
+};
+
+/** The units that are down because systemd skipped their start. A step with an unmet condition is done, not down. */
+const skippedUnits = (topology: Topology, snapshot: NodeUnits | undefined): readonly UnitName[] =>
+  (snapshot?.units ?? [])
+    .filter((facts) => skippedBy(facts) !== undefined)
+    .filter((facts) => serviceByUnit(topology, facts.unit) !== undefined || !isStartDone(facts))
+    .map(({ unit }) => unit);
+
+const relations: Question = {
+  name: 'relations',
+  // Dependencies change only when an administrator edits unit files, and systemd then signals a reload.
+  everyMs: 300_000,
+  dueAt: ['login', 'reload', 'new-units'],
+  begin:
+    ({ node, link, topology }) =>
+    async (snapshot, signal) => {
+      const units = watchedUnits(topology, node, snapshot);
+      const answer = await askRelations(link, units, knownUnits(topology), signal);
+      return answer && { kind: 'relations', node: node.name, answer };
+    },
+};
+
+const conditions: Question = {
+  name: 'conditions',
+  // Nothing tells when a condition is met, such as a file that now exists.
+  everyMs: 10_000,
+  isDue: (now, before, { topology }) =>
+    skippedUnits(topology, now).some((unit) => !skippedUnits(topology, before).includes(unit)),
+  begin:
+    ({ node, link, topology }) =>
+    async (snapshot, signal) => {
+      const asked = skippedUnits(topology, snapshot);
+      const unmet = asked.length === 0 ? undefined : await askConditions(link, asked, signal);
+      return unmet && { kind: 'conditions', node: node.name, asked, unmet };
+    },
+};
+
+/** Disks and memory change slowly, and a question costs the node more than a look at its units. */
+const HOST_MS = 12_000;
+
+const host: Question = {
+  name: 'host',
+  everyMs: HOST_MS,
+  // It changes when the first unit fails, and when the last one is mended. The host's answer says which.
+  isDue: (now, before) => now.systemState !== before?.systemState,
+  isRoutine: true,
+  begin: ({ node, link, topology, clock }) => {
+    const ask = createHostQuestion();
+    return async (_, signal) => {
+      const host = await ask(link, dataFolders(topology, node), clock, signal);
+      return host && { kind: 'host', node: node.name, host };
+    };
+  },
+};
+
+const rights: Question = {
+  name: 'rights',
+  // Rights may be granted or withdrawn at any time, and a failed action may mean that they were.
+  everyMs: 300_000,
+  dueAt: ['login', 'new-units', 'failed-action'],
+  usesSudo: true,
+  begin:
+    ({ node, link, topology, sudo, clock }) =>
+    async (snapshot, signal) => {
+      const atMs = clock.now();
+      const found = await askNodeRights(link, topology, watchedUnits(topology, node, snapshot), sudo, signal);
+      return { kind: 'rights', node: node.name, answer: { atMs, ...found } };
+    },
+};
+
+/** The last lines of the failing units may say why they fail. */
+const log: Question = {
+  name: 'log',
+  usesSudo: true,
+  begin:
+    ({ node, link, sudo }) =>
+    async (snapshot, signal) => {
+      const units = (snapshot?.units ?? []).filter(isFailing).map(({ unit }) => unit);
+      const lines = units.length === 0 ? [] : await readLastLines(link, units, sudo, signal);
+      return lines.length === 0 ? undefined : { kind: 'log', node: node.name, lines, dropped: 0 };
+    },
+};
+
+export const QUESTIONS: readonly Question[] = [relations, conditions, host, rights, log];
