@@ -219,10 +219,10 @@ export const createSession = ({
 
   /** The present state that every plan is based on. */
   const planning = () => {
-    const { cluster, facts, options } = store.getState();
+    const { cluster } = store.getState();
     const running = [...(runner?.running() ?? []), ...(others?.open() ?? [])];
     const { sudo, sudoAsks } = ssh;
-    return { topology, inventory, cluster, sudo, sudoAsks, ssh, facts, options, running };
+    return { cluster, sudo, sudoAsks, ssh, running };
   };
   const plan = (request: ActionRequest): Plan => planAction({ ...request, ...planning() });
   const planAll = (request: OperationRequest): OperationPlan =>

@@ -20,6 +20,10 @@ export const nodeByName = ({ nodes }: Pick<Inventory, 'nodes'>, name: NodeName):
 export const isLinkUp = ({ facts }: WithFacts, node: NodeName): boolean =>
   facts.links.get(node)?.state === 'up';
 
+/** Neither the checks of the node nor ssh get through. */
+export const isOutOfReach = ({ nodes }: Pick<JudgedCluster, 'nodes'>, node: NodeName): boolean =>
+  nodes.get(node)?.reachable === false;
+
 /** The newest facts of a unit on a node, however old. */
 export const unitOn = ({ facts }: WithFacts, node: NodeName, unit: UnitName): UnitFacts | undefined =>
   unitIn(facts.units.get(node), unit);

@@ -66,6 +66,9 @@ export const isInactive = (unit: Active | undefined): boolean => unit?.active ==
 /** systemd will start it again. From 254 on, a unit is inactive or failed for a moment before that. */
 export const awaitsAutoRestart = ({ sub }: UnitFacts): boolean => sub.includes('auto-restart');
 
+/** Its start has got as far as `ExecStart=`. */
+export const runsMainCommand = ({ sub }: UnitFacts): boolean => sub === 'start';
+
 type Load = { readonly load: string };
 
 export const isLoaded = (unit: Load | undefined): boolean => unit?.load === 'loaded';
@@ -86,6 +89,9 @@ export const isUnreadable = (unit: Load | undefined): boolean => unit?.load === 
 
 /** An instance of a template that systemd has dropped from its memory. */
 export const isUnloaded = (unit: Load | undefined): boolean => unit?.load === 'unloaded';
+
+/** It belongs to an account whose own systemd does not run. */
+export const lacksManager = (unit: Load | undefined): boolean => unit?.load === 'no-manager';
 
 /** The node has the unit, and tells how it is. */
 export const isReported = (unit: Load): boolean => !isMissing(unit) && !isUnreadable(unit);
@@ -173,6 +179,13 @@ export const wasDropped = (unit: UnitFacts): boolean =>
   unit.unitFile === 'enabled' &&
   [unit.inactiveExitMs, unit.activeEnterMs, unit.inactiveEnterMs, unit.conditionMs].every((ms) => !ms);
 
+/** It does no work, and waiting will not help: nothing starts it, or systemd's next attempt would fail like the last. */
+export const staysDown = (unit: UnitFacts): boolean => isDownForGood(unit) || isFailing(unit);
+
+/** systemd is working on the unit, or will. */
+export const mayChange = (unit: UnitFacts): boolean =>
+  hasJob(unit) || awaitsAutoRestart(unit) || !(isRunning(unit) || isInactive(unit) || hasFailed(unit));
+
 /** Nothing of it runs for long: it is inactive, or failing. systemd may still start it. */
 export const isOutOfService = (unit: UnitFacts): boolean => isInactive(unit) || isFailing(unit);
 
@@ -245,6 +258,20 @@ export const elapsedOnNode = (
   snapshot.monotonicMs === undefined || sinceMs === undefined || sinceMs <= 0
     ? undefined
     : Math.max(0, snapshot.monotonicMs + (nowMs - snapshot.atMs) - sinceMs);
+
+type System = Pick<NodeUnits, 'systemState'>;
+
+export const isSystemBooting = ({ systemState }: System): boolean =>
+  systemState === 'initializing' || systemState === 'starting';
+
+/** The boot is over, and the node is neither in rescue mode nor shutting down. */
+export const isSystemUp = ({ systemState }: System): boolean =>
+  systemState === 'running' || systemState === 'degraded';
+
+/** Some unit has failed, watched or not. */
+export const isSystemDegraded = ({ systemState }: System): boolean => systemState === 'degraded';
+
+export const isSystemStopping = ({ systemState }: System): boolean => systemState === 'stopping';
 
 export const unitIn = (
   snapshot: Pick<NodeUnits, 'units'> | undefined,

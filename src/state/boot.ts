@@ -6,14 +6,11 @@ import type { NodeName } from '../model/inventory.ts';
 import { formatTook } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/node-ranges.ts';
 import { oncePer, shownCluster } from './derived.ts';
-import { type AppState, type ResourceId, shown } from './state.ts';
+import type { AppState, ResourceId } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 
 /** The boot progress that the screen shows now. */
-export const bootOf = oncePer(shownCluster, (state) => {
-  const { facts, cluster, nowMs } = shown(state);
-  return bootProgress({ topology: state.topology, inventory: state.inventory, facts, cluster, nowMs });
-});
+export const bootOf = oncePer(shownCluster, (state) => bootProgress(shownCluster(state)));
 
 export const bootNodeId = (node: NodeName): ResourceId => `node:${node}`;
 export const driftId = (row: DriftRow): ResourceId => `drift:${row.unit}`;

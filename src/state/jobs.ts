@@ -2,7 +2,9 @@
 
 import type { ActionTarget } from '../model/action.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { isLinkUp } from '../model/lookup.ts';
 import type { QueuedJob } from '../model/observation.ts';
+import { unitIn } from '../model/unit.ts';
 import { type AppState, type Entry, type ResourceId, shown } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 
@@ -64,10 +66,10 @@ export const queueRowsOf = (state: AppState): readonly QueueRow[] => {
   const { facts, cluster } = shown(state);
   const rows = state.inventory.nodes.flatMap(({ name: node }) => {
     const snapshot = facts.units.get(node);
-    if (cluster.nodes.get(node)?.link.state !== 'up') return [];
+    if (!isLinkUp(cluster, node)) return [];
     return (snapshot?.jobs ?? []).flatMap((job): QueueRow[] => {
       // A pushed event may have ended the job since the list was read.
-      const unit = snapshot?.units.find((one) => one.unit === job.unit);
+      const unit = unitIn(snapshot, job.unit);
       const target = targetOf(unitSubject(state, job.unit, node));
       const isOver = unit !== undefined && unit.job !== job.id;
       if (isOver || (target === undefined && job.state === 'waiting')) return [];

@@ -9,6 +9,7 @@ import { targetName, targetWord } from '../model/actions/action-name.ts';
 import { type Verb, type VerbSpec, verbs } from '../model/actions/verbs.ts';
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { nodeByName } from '../model/lookup.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { sentenceList } from '../model/text/durations.ts';
 import { serviceByName, serviceByUnit, stepByName, watchedUnits } from '../model/topology/graph.ts';
@@ -109,7 +110,7 @@ const selected = (state: AppState, verb: Verb, fits: UnitState, target: ActionTa
         : { kind: 'selected', target };
     }
     case 'node': {
-      const node = inventory.nodes.find(({ name }) => name === target.node);
+      const node = nodeByName(inventory, target.node);
       const here = node === undefined ? [] : watchedUnits(topology, node);
       const services = here
         .filter((unit) => !isUserUnit(unit))

@@ -6,7 +6,7 @@ import { runLog } from '../diagnose/logs/runs.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import { isAct } from '../history/incident/act-events.ts';
 import { actionName, pendingText, targetName, unitLabel } from '../model/actions/action-name.ts';
-import { instanceId } from '../model/inventory.ts';
+import { instanceAt } from '../model/lookup.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { formatClock } from '../model/text/durations.ts';
 import { bootText } from './boot.ts';
@@ -92,7 +92,7 @@ const subjectText = (state: AppState, id: string | undefined): string | undefine
     case 'step':
       return bootText(state, id);
     case 'instance': {
-      const instance = cluster.instances.get(instanceId(ref.service, ref.node));
+      const instance = instanceAt(cluster, ref);
       return instance && joined(instance.id, instance.verdict, reasonText(instance.reason));
     }
     case 'service': {

@@ -10,7 +10,8 @@ import { type ActEvent, actEvent, inOrderOfTime, isAct } from '../history/incide
 import { type Act, actsOf } from '../history/incident/acts.ts';
 import type { ActionTarget, Job } from '../model/action.ts';
 import type { ClusterEvent, InstanceState, NodeState, Verdict } from '../model/cluster.ts';
-import { type ClusterNode, instanceId, type NodeName } from '../model/inventory.ts';
+import type { ClusterNode, NodeName } from '../model/inventory.ts';
+import { instanceAt, nodeByName } from '../model/lookup.ts';
 import { partsOf, refOf } from '../model/resource-ref.ts';
 import type { Operation } from '../model/rollout.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
@@ -60,8 +61,6 @@ export const treeRowsOf = oncePerState((state): readonly TreeRow[] => {
   if (state.fleet !== undefined) return [];
   const anchored = refOf(state.ui.stack[0].anchor?.id);
   const rows = treeRows({
-    topology: state.topology,
-    inventory: state.inventory,
     cluster: shown(state).cluster,
     mode: state.ui.treeMode,
     unfolded: unfoldedOf(state),
@@ -167,7 +166,7 @@ export const eventSubject = (event: ClusterEvent): string => {
 const eventTags = ({ inventory }: AppState, { subject }: ClusterEvent): readonly string[] => {
   if (subject.kind !== 'instance' && subject.kind !== 'node') return [];
   const name = subject.kind === 'node' ? subject.name : partsOf(subject.id).node;
-  return inventory.nodes.find((node) => node.name === name)?.tags ?? [];
+  return nodeByName(inventory, name)?.tags ?? [];
 };
 
 /**
@@ -336,5 +335,5 @@ const eventTarget = ({ topology }: AppState, event: ClusterEvent | undefined): R
 /** The instance that a subject names, if it exists. */
 export const instanceOfSubject = (from: Shown, id: ResourceId | undefined): InstanceState | undefined => {
   const ref = refOf(id);
-  return ref?.kind === 'instance' ? from.cluster.instances.get(instanceId(ref.service, ref.node)) : undefined;
+  return ref?.kind === 'instance' ? instanceAt(from.cluster, ref) : undefined;
 };

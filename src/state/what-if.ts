@@ -25,14 +25,13 @@ const cache = new WeakMap<ClusterState, Map<string, WhatIf>>();
 
 /** The effect of the stop on the state that the screen shows. */
 export const whatIfOf = (state: AppState, stop: Stop): WhatIf => {
-  const { cluster, facts } = shown(state);
+  const { cluster } = shown(state);
   const known = cache.get(cluster) ?? new Map<string, WhatIf>();
   cache.set(cluster, known);
   const key = keyOf(stop);
   const found = known.get(key);
   if (found !== undefined) return found;
-  const { topology, inventory, options } = state;
-  const next = whatIf({ topology, inventory, cluster, facts, options }, stop);
+  const next = whatIf(cluster, stop);
   known.set(key, next);
   return next;
 };

@@ -50,7 +50,7 @@ const quorumsOf = (cluster: ClusterState): string[] =>
 const capabilitiesOf = (cluster: ClusterState): string[] =>
   cluster.capabilities.map(({ id, state }) => `${id} ${state}`);
 
-const foretell = ({ store }: WatchedBoot, stop: Stop): WhatIf => whatIf(store.getState(), stop);
+const foretell = ({ store }: WatchedBoot, stop: Stop): WhatIf => whatIf(store.getState().cluster, stop);
 
 /** Expects the console to show exactly what was forecast after the stop. */
 const compare = (watched: WatchedBoot, stop: Stop): void => {

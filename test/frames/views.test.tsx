@@ -70,17 +70,13 @@ const inThePast = (store: AppStore): void => {
 
 /** Adds a rolling restart: one step has ended, one is not healthy yet, and the leader's step comes last. */
 const withOperation = (store: AppStore): void => {
-  const { topology, inventory, cluster, facts, options } = store.getState();
+  const { cluster } = store.getState();
   const plan = planOperation({
     verb: 'restart',
     targets: ['node01', 'node02', 'node03'].map((node) => ({ kind: 'instance', service: 'chainfire', node })),
     name: 'chainfire on 3 nodes',
     batch: 1,
-    topology,
-    inventory,
     cluster,
-    facts,
-    options,
     sudo: true,
   });
   const words = ['recovered in 12 s: active after 2 s, healthy 10 s later', 'active, not healthy yet'];
@@ -115,13 +111,9 @@ const withOperation = (store: AppStore): void => {
 const withJob =
   (change: Partial<Job>) =>
   (store: AppStore): void => {
-    const { topology, inventory, cluster, facts, options } = store.getState();
+    const { cluster } = store.getState();
     const plan = planRestart({
-      topology,
-      inventory,
       cluster,
-      facts,
-      options,
       instance: 'chainfire@node02',
       sudo: true,
     });

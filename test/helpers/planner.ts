@@ -12,8 +12,7 @@ export const withPlanner = (store: AppStore, recent: readonly string[] = []): re
   store.onEffect((effect) => {
     effects.push(effect);
     if (effect.kind !== 'plan' && effect.kind !== 'plan-operation') return;
-    const { topology, inventory, cluster, facts, options } = store.getState();
-    const known = { topology, inventory, cluster, facts, options, sudo: true };
+    const known = { cluster: store.getState().cluster, sudo: true };
     if (effect.kind === 'plan') {
       store.dispatch({ kind: 'planned', plan: planAction({ ...effect.request, ...known }), recent });
     } else {

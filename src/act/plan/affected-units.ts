@@ -3,13 +3,18 @@
  * them. Pure.
  */
 
-import { deadUnits } from '../../diagnose/health/units-to-start.ts';
+import { isMute } from '../../diagnose/health/first-poll.ts';
+import { deadUnits, fileObstacle } from '../../diagnose/health/units-to-start.ts';
 import type { ActionRequest, LeftDown, PendingJob, Plan, Verb } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
-import type { NodeUnits, UnitFacts, UnmetConditions } from '../../model/observation.ts';
+import { instanceAt } from '../../model/lookup.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import {
+  closure,
+  ownerOfUnit,
   requiredBy,
   serviceByName,
   serviceByUnit,
@@ -19,19 +24,36 @@ import {
 import { isPattern, unitNames, unitsThere } from '../../model/topology/service-units.ts';
 import { isUserUnit } from '../../model/topology/user-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { hasJob, inService, isDownForGood, isFailing, isForgotten, isOnCall } from '../../model/unit.ts';
+import {
+  hasJob,
+  inService,
+  isDisabled,
+  isDownForGood,
+  isFailing,
+  isForgotten,
+  isOnCall,
+  unitIn,
+} from '../../model/unit.ts';
 import { isOffered } from './eligibility.ts';
 
-export type ReachInput = ActionRequest & {
+/** An action, with what is known of the node on which it would run. */
+export type Site = ActionRequest & {
+  readonly cluster: Cluster;
+  /** The cluster's topology as it holds on that node. */
   readonly topology: Topology;
-  /** The target's node; undefined when the inventory has no node of that name. */
+  /** Undefined when the inventory has no node of that name. */
   readonly known: ClusterNode | undefined;
   /** The newest systemd snapshot of that node. */
   readonly snapshot: NodeUnits | undefined;
-  /** The conditions that are not met on that node. */
-  readonly conditions?: UnmetConditions;
-  /** systemd no longer answers, so the snapshot does not say what is down. */
-  readonly isMute?: boolean;
+};
+
+/** The newest systemd data of a unit. For the name of a service, that is the unit which tells how the service is. */
+export const newestFacts = (
+  { cluster, topology, target, snapshot }: Site,
+  name: UnitName,
+): UnitFacts | undefined => {
+  const service = serviceByUnit(topology, name)?.name ?? '';
+  return unitIn(snapshot, name) ?? instanceAt(cluster, { service, node: target.node })?.unit;
 };
 
 export type Reach = Pick<Plan, 'units' | 'takesAlong' | 'leavesStopped' | 'starts' | 'leftDown' | 'pending'>;
@@ -42,7 +64,7 @@ const isStopped = (unit: UnitFacts | undefined): boolean => unit !== undefined &
 const isWaiting = (unit: UnitFacts | undefined): boolean => unit !== undefined && isOnCall(unit);
 
 /** Leaves out the units of services that the node does not run. */
-const onNode = ({ topology, known }: ReachInput, names: readonly UnitName[]): UnitName[] => {
+const onNode = ({ topology, known }: Site, names: readonly UnitName[]): UnitName[] => {
   const runs = known?.services ?? [];
   return names.filter((name) => {
     const service = serviceByUnit(topology, name)?.name ?? stepByName(topology, name)?.service;
@@ -51,19 +73,8 @@ const onNode = ({ topology, known }: ReachInput, names: readonly UnitName[]): Un
 };
 
 /** Why systemd would not start the unit at boot either; undefined when it would. */
-const obstacle = (unit: UnitFacts): string | undefined => {
-  switch (unit.load) {
-    case 'not-found':
-      return 'does not exist';
-    case 'masked':
-      return 'is masked';
-    case 'error':
-    case 'bad-setting':
-      return 'has a broken unit file';
-    default:
-      return unit.unitFile === 'disabled' && isStopped(unit) ? 'is disabled' : undefined;
-  }
-};
+const obstacle = (unit: UnitFacts): string | undefined =>
+  fileObstacle(unit) ?? (isDisabled(unit) && isStopped(unit) ? 'is disabled' : undefined);
 
 type FactsOf = (unit: UnitName) => UnitFacts | undefined;
 type Named = { readonly units: readonly UnitName[]; readonly leftDown: readonly LeftDown[] };
@@ -112,7 +123,7 @@ const remembered = (verb: Verb, units: readonly UnitName[], factsOf: FactsOf): r
 };
 
 /** The units of a service: of several, those that the verb is for, or all if it is for none of them. */
-const namedOfService = ({ topology, snapshot, verb }: ReachInput, name: string, factsOf: FactsOf): Named => {
+const namedOfService = ({ topology, snapshot, verb }: Site, name: string, factsOf: FactsOf): Named => {
   const service = serviceByName(topology, name);
   const there = service === undefined ? [`${name}.service`] : unitsThere(unitNames(service), snapshot);
   const all = remembered(verb, there, factsOf);
@@ -123,7 +134,7 @@ const namedOfService = ({ topology, snapshot, verb }: ReachInput, name: string, 
   return { units: chosen.length === 0 ? units : chosen, leftDown: [] };
 };
 
-const namedBy = (input: ReachInput, factsOf: FactsOf): Named => {
+const namedBy = (input: Site, factsOf: FactsOf): Named => {
   const { topology, target, verb, known, snapshot } = input;
   switch (target.kind) {
     case 'instance':
@@ -146,33 +157,30 @@ const namedBy = (input: ReachInput, factsOf: FactsOf): Named => {
  * The units that systemd starts along with `units` through Requires= and Wants=, because they are down and not starting
  * yet.
  */
-const pulledIn = (input: ReachInput, units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
+const pulledIn = (input: Site, units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
   const { topology, known, snapshot } = input;
-  const found = new Set(units);
-  for (const name of found) {
-    const unit = serviceByUnit(topology, name) ?? stepByName(topology, name);
-    for (const other of onNode(input, [...(unit?.requires ?? []), ...(unit?.wants ?? [])])) {
-      // A unit that is up is left out: it already has what it needs, or does not get it through this start.
-      if (isStopped(factsOf(other))) found.add(other);
-    }
-  }
+  const found = closure(units, (name) => {
+    const { requires = [], wants = [] } = ownerOfUnit(topology, name) ?? {};
+    // A unit that is up is left out: it already has what it needs, or does not get it through this start.
+    return onNode(input, [...requires, ...wants]).filter((other) => isStopped(factsOf(other)));
+  });
   const here = known === undefined ? [] : watchedUnits(topology, known, snapshot);
-  return here.filter((unit) => found.has(unit) && !units.includes(unit));
+  return here.filter((unit) => found.includes(unit) && !units.includes(unit));
 };
 
 /** The units that require any of `units`, nearest first. */
-const dependants = (input: ReachInput, units: readonly UnitName[]): readonly UnitName[] => {
+const dependants = (input: Site, units: readonly UnitName[]): readonly UnitName[] => {
   const isThere = (unit: UnitName): boolean => onNode(input, [unit]).length > 0;
   const all = units.flatMap((unit) => requiredBy(input.topology, unit, isThere));
   return unitsThere([...new Set(all)], input.snapshot).filter((name) => {
-    const unit = input.snapshot?.units.find((one) => one.unit === name);
+    const unit = unitIn(input.snapshot, name);
     return !units.includes(name) && !(unit !== undefined && isForgotten(unit));
   });
 };
 
 const pendingOf = (snapshot: NodeUnits | undefined, units: readonly UnitName[]): readonly PendingJob[] =>
   units.flatMap((name): PendingJob[] => {
-    const known = snapshot?.units.find((unit) => unit.unit === name);
+    const known = unitIn(snapshot, name);
     // The job list is as old as the snapshot, but a pushed event may have updated the unit itself since.
     const queued = snapshot?.jobs?.find((job) =>
       known === undefined ? job.unit === name : job.id === known.job && hasJob(known),
@@ -185,26 +193,27 @@ const pendingOf = (snapshot: NodeUnits | undefined, units: readonly UnitName[]):
 
 /** What a bring-up starts, and what it leaves down. */
 const deadBefore = (
-  { topology, verb, known, snapshot, conditions, isMute = false }: ReachInput,
+  { cluster: { facts }, topology, verb, known, snapshot }: Site,
   factsOf: FactsOf,
   { leftDown }: Named,
 ): Pick<Reach, 'starts' | 'leftDown'> => {
   if (verb !== 'bring-up' || known === undefined) return { starts: [], leftDown };
-  if (!isMute)
+  // While systemd does not answer, the snapshot does not say what is down.
+  if (!isMute(facts.links.get(known.name)))
     return snapshot === undefined
       ? { starts: [], leftDown }
-      : deadUnits(topology, known, snapshot, conditions);
+      : deadUnits(topology, known, snapshot, facts.conditions.get(known.name));
   const starts = watchedUnits(topology, known, snapshot).filter((unit) => {
     // Nobody could say later whether these are back.
     if (isUserUnit(unit) || isPattern(unit)) return false;
-    const facts = factsOf(unit);
-    return facts === undefined || obstacle(facts) === undefined;
+    const seen = factsOf(unit);
+    return seen === undefined || obstacle(seen) === undefined;
   });
   return { starts, leftDown };
 };
 
 /** The units whose queued starts end with the start of `units`, because they require them. */
-const startsBehind = (input: ReachInput, units: readonly UnitName[]): readonly UnitName[] => {
+const startsBehind = (input: Site, units: readonly UnitName[]): readonly UnitName[] => {
   const jobs = input.snapshot?.jobs ?? [];
   const isStarting = (name: UnitName): boolean =>
     jobs.some(({ unit, type }) => unit === name && type === 'start');
@@ -212,10 +221,10 @@ const startsBehind = (input: ReachInput, units: readonly UnitName[]): readonly U
 };
 
 /** Uses the newest snapshot of the node; without one, every unit counts as up. */
-export const reachOf = (input: ReachInput): Reach => {
+export const reachOf = (input: Site): Reach => {
   const { snapshot, verb } = input;
   const spec = verbs[verb];
-  const factsOf: FactsOf = (name) => snapshot?.units.find((unit) => unit.unit === name);
+  const factsOf: FactsOf = (name) => unitIn(snapshot, name);
   const named = namedBy(input, factsOf);
   const behind = spec.takesAlong || spec.pullsIn ? dependants(input, named.units) : [];
   const leavesStopped = spec.namesJobs

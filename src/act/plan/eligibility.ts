@@ -8,42 +8,48 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import {
+  awaitsAutoRestart,
+  hasFailed,
   hasJob,
+  isActivating,
   isBetweenTries,
   isDownForGood,
   isFailing,
   isIdle,
+  isInactive,
   isOnCall,
   isRecurring,
+  isStopping,
   isUp,
+  phaseOf,
+  runsMainCommand,
 } from '../../model/unit.ts';
 
 /** True for a unit that a key offers, and that an action on its whole node includes. Without data it counts as up. */
 export const isOffered = (verb: Verb, unit: UnitFacts | undefined): boolean => {
   const { fits } = verbs[verb];
-  if (fits === 'failed') return unit?.active === 'failed';
+  if (fits === 'failed') return hasFailed(unit);
   // A timer or a socket starts it: only work under way can be stopped.
   if (unit !== undefined && (isOnCall(unit) || isRecurring(unit)))
-    return fits === 'up' && (isUp(unit) || unit.active === 'activating');
-  const isDown = unit !== undefined && isDownForGood(unit);
-  return fits === undefined || isDown === (fits === 'down');
+    return fits === 'up' && (isUp(unit) || isActivating(unit));
+  const isStopped = unit !== undefined && isDownForGood(unit);
+  return fits === undefined || isStopped === (fits === 'down');
 };
 
 const workInstead = (what: string): string => `${what} does its work and ends: rerun does it now`;
 
 const mayStart = (unit: UnitFacts, what: string, isStep: boolean): true | string => {
   if (isRecurring(unit)) return workInstead(what);
-  if (isBetweenTries(unit) || (unit.active === 'inactive' && unit.sub.includes('auto-restart'))) {
+  if (isBetweenTries(unit) || (isInactive(unit) && awaitsAutoRestart(unit))) {
     return `systemd will start ${what} again: rerun starts it now`;
   }
-  switch (unit.active) {
-    case 'active':
+  switch (phaseOf(unit)) {
+    case 'running':
     case 'reloading':
-    case 'refreshing':
       return isStep ? `${what} has finished: rerun runs it again` : `${what} is already running`;
-    case 'activating':
+    case 'starting':
       return `${what} is already starting`;
-    case 'deactivating':
+    case 'stopping':
       return `${what} is stopping: wait until it ends`;
     default:
       return hasJob(unit) ? `${what} is queued: systemd will start it` : true;
@@ -51,23 +57,23 @@ const mayStart = (unit: UnitFacts, what: string, isStep: boolean): true | string
 };
 
 const mayStop = (unit: UnitFacts, what: string): true | string => {
-  if (unit.active === 'deactivating') return `${what} is already stopping`;
-  if (unit.active === 'failed' && !hasJob(unit)) return `${what} has failed: it is already down`;
+  if (isStopping(unit)) return `${what} is already stopping`;
+  if (hasFailed(unit) && !hasJob(unit)) return `${what} has failed: it is already down`;
   if (isOnCall(unit)) return `${what} is not running`;
   return isIdle(unit) ? `${what} is already down` : true;
 };
 
 const mayReset = (unit: UnitFacts, what: string): true | string => {
-  if (unit.active === 'failed') return true;
+  if (hasFailed(unit)) return true;
   return isFailing(unit)
     ? `${what} keeps failing, and systemd still tries it: rerun it`
     : `${what} has not failed`;
 };
 
 const mayRerun = (unit: UnitFacts, what: string, isStep: boolean): true | string => {
-  if (!isFailing(unit) || unit.sub === 'start') {
-    if (unit.active === 'activating') return `${what} is running`;
-    if (unit.active === 'deactivating') return `${what} is stopping`;
+  if (!isFailing(unit) || runsMainCommand(unit)) {
+    if (isActivating(unit)) return `${what} is running`;
+    if (isStopping(unit)) return `${what} is stopping`;
     if (hasJob(unit)) return `${what} is queued: systemd will run it`;
   }
   return isStep || isFailing(unit) || isRecurring(unit)

@@ -5,11 +5,11 @@ import { isRefusing } from '../../diagnose/health/refusing.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { isWorse, judgeEffects } from '../../diagnose/impact/capabilities.ts';
 import { isOut, type UnitsOut, whileOut } from '../../diagnose/what-if/consequences.ts';
-import type { CapabilityChange, Consequences, WhatIfInput } from '../../diagnose/what-if/model.ts';
+import type { CapabilityChange, Consequences } from '../../diagnose/what-if/model.ts';
 import { isWorsened, newEffects, undescribedText } from '../../diagnose/what-if/sentence.ts';
 import type { Job, Plan, QuorumForecast, Risk } from '../../model/action.ts';
 import { type VerbSpec, verbs } from '../../model/actions/verbs.ts';
-import type { CapabilityState, ClusterState } from '../../model/cluster.ts';
+import type { CapabilityState, Cluster } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
@@ -17,12 +17,13 @@ import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { isSameService, topologyAt } from '../../model/topology/same-unit.ts';
 import { hasSeveral, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName, Topology, UnitName } from '../../model/topology.ts';
-import { freshPoll } from '../../model/unit.ts';
+import { freshPoll, isActivating, isStopping } from '../../model/unit.ts';
 import { isVoter } from '../../model/votes.ts';
 import { bothRisks } from './risk.ts';
 import { countedMembers, doubtAbout, holdsVote, remainingMembers } from './vote-forecast.ts';
 
-export type Scope = WhatIfInput & {
+export type Scope = {
+  readonly cluster: Cluster;
   /** Actions that have not ended yet. */
   readonly running: readonly Job[];
   /** Plans that will have stopped units on this node by then. */
@@ -41,12 +42,12 @@ const elsewhere = ({ running, node }: Scope): readonly Job[] =>
   running.filter(({ phase, plan }) => phase !== 'done' && plan.target.node !== node);
 
 /** The unit is stopping or starting: its last good poll, and the vote in it, are from before that. */
-const isMoving = ({ active }: UnitFacts): boolean => active === 'deactivating' || active === 'activating';
+const isMoving = (unit: UnitFacts): boolean => isStopping(unit) || isActivating(unit);
 
 /** On another node, the units of a service may have other names, and the same unit may be another service. */
 const isAmong = (scope: Scope, units: readonly UnitName[], name: UnitName, node: NodeName): boolean => {
-  if (units.includes(name)) return isSameService(scope, name, scope.node, node);
-  const service = serviceByUnit(topologyAt(scope, node), name);
+  if (units.includes(name)) return isSameService(scope.cluster, name, scope.node, node);
+  const service = serviceByUnit(topologyAt(scope.cluster, node), name);
   return service !== undefined && hasSeveral(service) && units.some((unit) => hasUnit(service, unit));
 };
 
@@ -60,7 +61,7 @@ const outElsewhere = (scope: Scope, units: readonly UnitName[]): UnitsOut => {
     if (names.length > 0) out.set(node, [...(out.get(node) ?? []), ...names]);
   };
   for (const job of elsewhere(scope)) add(job.plan.target.node, interrupts(job));
-  for (const [node, snapshot] of scope.facts.units) {
+  for (const [node, snapshot] of scope.cluster.facts.units) {
     const fresh = node === scope.node ? undefined : freshPoll(snapshot, scope.cluster.atMs);
     const moving = (fresh?.units ?? []).filter(
       (unit) => isMoving(unit) && isAmong(scope, units, unit.unit, node),
@@ -92,9 +93,12 @@ const forecast = (scope: Scope, service: Service, spec: VerbSpec, found: Consequ
   const gains = (own === undefined || isVoter(own)) && (spec.interrupts ? !spec.leavesDown : holds !== true);
   const after = gains ? Math.min(expected, during + 1) : during;
   const away = [...outElsewhere(scope, unitNames(service))].flatMap(([node, units]) =>
-    isOut(scope, service, node, units) && counted.some((member) => member.node === node) ? [node] : [],
+    isOut(scope.cluster, service, node, units) && counted.some((member) => member.node === node)
+      ? [node]
+      : [],
   );
-  const doubt = spec.interrupts && holds !== false ? doubtAbout(scope, service, known, remaining) : undefined;
+  const doubt =
+    spec.interrupts && holds !== false ? doubtAbout(scope.cluster, service, known, remaining) : undefined;
   return [
     {
       service: service.name,
@@ -151,8 +155,8 @@ const usersOf = (topology: Topology, spec: VerbSpec, found: Consequences): reado
 const isTaken = ({ before, during }: CapabilityChange): boolean =>
   during === 'lost' && (before === 'works' || before === 'at-risk' || before === 'degraded');
 
-const isSeenWorking = ({ instances }: ClusterState, service: ServiceName): boolean =>
-  membersOf({ instances }, service).some(
+const isSeenWorking = (cluster: Cluster, service: ServiceName): boolean =>
+  membersOf(cluster, service).some(
     (instance) => instance.verdict === 'ok' || (instance.verdict === 'degraded' && !isRefusing(instance)),
   );
 
@@ -161,14 +165,14 @@ const isSeenWorking = ({ instances }: ClusterState, service: ServiceName): boole
  * topology where that says what users lose.
  */
 const lastInstances = (
-  { topology, cluster }: Scope,
+  { cluster }: Scope,
   spec: VerbSpec,
   { touched, gone, during }: Consequences,
 ): readonly ServiceName[] =>
   touched.filter((name) => {
     const { standing = 'held' } = cluster.services.get(name)?.quorum ?? {};
     if (standing !== 'held' || !isSeenWorking(cluster, name) || isSeenWorking(during, name)) return false;
-    const impact = serviceByName(topology, name)?.impact ?? [];
+    const impact = serviceByName(cluster.topology, name)?.impact ?? [];
     // Instances that start or give no data keep a loss out of the forecast for users, but may never work.
     const isHidden = !gone.includes(name) && impact.some(({ severity }) => severity === 'lost');
     return spec.leavesDown || impact.length === 0 || isHidden;
@@ -187,7 +191,7 @@ const riskOf = (
     return { kind: 'split' };
   // A member without a vote takes none away: restarting it is how a lost quorum is repaired.
   const takesVote = (name: ServiceName): boolean => {
-    const service = serviceByName(scope.topology, name);
+    const service = serviceByName(scope.cluster.topology, name);
     return service === undefined || holdsVote(scope.cluster, service, scope.node) !== false;
   };
   if (quorum.some(({ breaks, service }) => breaks && takesVote(service))) return { kind: 'quorum' };
@@ -213,9 +217,9 @@ const riskOf = (
  */
 export const meanwhile = (scope: Scope, spec: VerbSpec, units: readonly UnitName[]): Meanwhile => {
   if (units.length === 0) return { quorum: [], users: [] };
-  const { topology } = scope;
-  const found = whileOut(scope, outOf(scope, spec.interrupts ? units : []));
-  const quorum = topologyAt(scope, scope.node)
+  const { topology } = scope.cluster;
+  const found = whileOut(scope.cluster, outOf(scope, spec.interrupts ? units : []));
+  const quorum = topologyAt(scope.cluster, scope.node)
     .services.filter(
       (service) => service.quorum !== undefined && units.some((unit) => hasUnit(service, unit)),
     )

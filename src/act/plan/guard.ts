@@ -12,10 +12,11 @@ import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { LinkState, SshFailure } from '../../model/observation.ts';
 import type { LoadFaultKind } from '../../model/reason.ts';
-import { serviceByName, serviceByUnit, stepByName } from '../../model/topology/graph.ts';
+import { closure, requirementsOf, serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { isPattern } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { isFailing } from '../../model/unit.ts';
+import { isFailing, isInactive, isMasked, isMissing, isUnloaded, lacksManager } from '../../model/unit.ts';
+import { newestFacts } from './affected-units.ts';
 import type { GuardInput } from './guard-input.ts';
 import { isCalm } from './turn.ts';
 import { verbRefusals } from './verb-guard.ts';
@@ -86,43 +87,35 @@ const kindRefusal = ({ verb, target }: GuardInput): string[] => {
   }
 };
 
-const unitRefusal = ({ factsOf, target, units }: GuardInput): string[] =>
-  units.flatMap((unit) => {
-    switch (factsOf(unit)?.load) {
-      case 'not-found':
-        return [`${unit} does not exist on ${target.node}`];
-      case 'masked':
-        return [`${unit} is masked on ${target.node}: systemctl unmask it first`];
-      case 'no-manager':
-        return [`systemd does not run for this account on ${target.node}: loginctl enable-linger starts it`];
-      default:
-        // systemctl would take it for all units that fit, which nobody has seen.
-        if (!isPattern(unit)) return [];
-        return factsOf(unit)?.load === 'unloaded'
-          ? [`no ${unit} runs on ${target.node}: start one by its name, with systemctl`]
-          : [`the units ${unit} on ${target.node} are not known yet`];
-    }
+const unitRefusal = (input: GuardInput): string[] =>
+  input.units.flatMap((unit) => {
+    const { node } = input.target;
+    const facts = newestFacts(input, unit);
+    if (isMissing(facts)) return [`${unit} does not exist on ${node}`];
+    if (isMasked(facts)) return [`${unit} is masked on ${node}: systemctl unmask it first`];
+    if (lacksManager(facts))
+      return [`systemd does not run for this account on ${node}: loginctl enable-linger starts it`];
+    // systemctl would take it for all units that fit, which nobody has seen.
+    if (!isPattern(unit)) return [];
+    return isUnloaded(facts)
+      ? [`no ${unit} runs on ${node}: start one by its name, with systemctl`]
+      : [`the units ${unit} on ${node} are not known yet`];
   });
 
 /** The units that `units` require, directly or through others. */
-const requiredUnits = ({ topology, units }: GuardInput): readonly UnitName[] => {
-  const found = new Set(units);
-  for (const unit of found)
-    for (const other of (serviceByUnit(topology, unit) ?? stepByName(topology, unit))?.requires ?? [])
-      found.add(other);
-  return [...found].filter((unit) => !units.includes(unit));
-};
+const requiredUnits = ({ topology, units }: GuardInput): readonly UnitName[] =>
+  closure(units, (unit) => requirementsOf(topology, unit)).filter((unit) => !units.includes(unit));
 
 /**
  * Refuses what systemd would refuse, also for a unit that still runs. It starts nothing if it cannot load a unit of the
  * transaction: one that is named, required, or restarted along with them. Version 257 does not even stop a frozen one.
  */
 const transactionRefusal = (input: GuardInput): string[] => {
-  const { verb, target, units, takesAlong, factsOf } = input;
+  const { verb, target, units, takesAlong } = input;
   const { needsHealth = false, interrupts = false } = verbs[verb];
   const among = (names: readonly UnitName[], ...kinds: readonly LoadFaultKind[]): string[] =>
     names.flatMap((unit) => {
-      const facts = factsOf(unit);
+      const facts = newestFacts(input, unit);
       const fault = facts && loadFault(facts);
       return fault !== undefined && kinds.includes(fault.kind)
         ? [`${unit} on ${target.node}: ${fault.words} – ${fault.advice(unit)}`]
@@ -137,14 +130,15 @@ const transactionRefusal = (input: GuardInput): string[] => {
 };
 
 /** Refuses an action that conflicts with a systemd job that is already queued or running for a unit it names. */
-const pendingRefusal = ({ pending, units, verb, factsOf, target }: GuardInput): string[] => {
+const pendingRefusal = (input: GuardInput): string[] => {
+  const { pending, units, verb, target } = input;
   const own = pending.filter(({ unit }) => units.includes(unit));
   return own.flatMap((job) => {
-    const facts = factsOf(job.unit);
+    const facts = newestFacts(input, job.unit);
     // Jobs from systemd's automatic restarts do not count: they come and go, and the operator must be able to end the
     // loop.
     const isItsOwn = facts !== undefined && isFailing(facts);
-    const isWaiting = (job.state ?? (facts?.active === 'inactive' ? 'waiting' : 'running')) === 'waiting';
+    const isWaiting = (job.state ?? (isInactive(facts) ? 'waiting' : 'running')) === 'waiting';
     const isStart = (job.type ?? 'start') === 'start';
     const collides =
       verb === 'restart'
@@ -161,9 +155,8 @@ const pendingRefusal = ({ pending, units, verb, factsOf, target }: GuardInput): 
  * if ssh does not reach it either.
  */
 export const refusalsFor = (input: GuardInput): string[] => {
-  const { topology, inventory, cluster, target, running } = input;
+  const { topology, known, cluster, target, running } = input;
   const { node } = target;
-  const known = inventory.nodes.find((candidate) => candidate.name === node);
   if (known === undefined) return [`there is no node ${node}`];
   const strange = [...foreignNodeRefusal(topology, target, known), ...kindRefusal(input)];
   if (strange.length > 0) return strange;

@@ -1,52 +1,33 @@
 /** Plans an action before the operator is asked: its commands, the units it affects and what it costs. Pure. */
 
-import { isMute } from '../../diagnose/health/first-poll.ts';
 import type { ActionRequest, Beside, Job, PendingJob, Plan, Skipped } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
 import { expectedMs } from '../../model/actions/expected-ms.ts';
 import { clearable } from '../../model/actions/permissions.ts';
 import { verbCommands, verbs } from '../../model/actions/verbs.ts';
-import type { ClusterFacts, ClusterState, JudgeOptions } from '../../model/cluster.ts';
-import { type Inventory, instanceId } from '../../model/inventory.ts';
-import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import type { ClusterState } from '../../model/cluster.ts';
+import { nodeByName } from '../../model/lookup.ts';
 import { type SshLineSettings, sshCommandLine } from '../../model/text/shell-quote.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isSameService, topologyOn } from '../../model/topology/same-unit.ts';
 import { isUserUnit } from '../../model/topology/user-units.ts';
-import type { Topology, UnitName } from '../../model/topology.ts';
-import { reachOf } from './affected-units.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { newestFacts, reachOf, type Site } from './affected-units.ts';
 import { meanwhile, type Scope, withStopped } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
 import { turnOf } from './turn.ts';
 
 export type PlanInput = ActionRequest & {
-  readonly topology: Topology;
-  readonly inventory: Inventory;
   readonly cluster: ClusterState;
   readonly sudo: boolean;
   /** sudo on the nodes asks for a password. */
   readonly sudoAsks?: boolean;
   /** ssh settings for the command line that is shown; by default plain ssh. */
   readonly ssh?: SshLineSettings;
-  /** The facts and options that `cluster` was judged from. */
-  readonly facts: ClusterFacts;
-  readonly options: JudgeOptions;
   /** Unfinished actions; none by default. */
   readonly running?: readonly Job[];
   /** Plans that will have stopped units on the same node by then; none by default. */
   readonly gone?: readonly Plan[];
-};
-
-/** The newest systemd data of a unit. */
-const factsOf = (
-  { cluster, target, topology }: PlanInput,
-  snapshot: NodeUnits | undefined,
-  name: UnitName,
-): UnitFacts | undefined => {
-  const seen = snapshot?.units.find((unit) => unit.unit === name);
-  const service = serviceByUnit(topology, name)?.name;
-  if (seen !== undefined || service === undefined) return seen;
-  return cluster.instances.get(instanceId(service, target.node))?.unit;
 };
 
 /**
@@ -59,7 +40,7 @@ const besideOf = (input: PlanInput, interrupts: boolean, units: readonly UnitNam
     const isHere = plan.target.node === target.node;
     const isAlike = isHere || (interrupts && verbs[plan.verb].interrupts);
     const isShared = [...plan.units, ...plan.takesAlong].some(
-      (unit) => units.includes(unit) && isSameService(input, unit, plan.target.node, target.node),
+      (unit) => units.includes(unit) && isSameService(input.cluster, unit, plan.target.node, target.node),
     );
     return isAlike && isShared
       ? [{ id, from, verb: plan.verb, target: plan.target, sinceMs: startedAtMs }]
@@ -72,13 +53,13 @@ const besideOf = (input: PlanInput, interrupts: boolean, units: readonly UnitNam
  * work is done, and such a condition often says so.
  */
 const skippedIn = (
-  { facts, topology, target }: PlanInput,
+  { cluster, target }: PlanInput,
   named: readonly UnitName[],
   units: readonly UnitName[],
 ): readonly Skipped[] =>
   units.flatMap((unit) => {
-    const condition = facts.conditions.get(target.node)?.get(unit);
-    const counts = named.includes(unit) || serviceByUnit(topology, unit) !== undefined;
+    const condition = cluster.facts.conditions.get(target.node)?.get(unit);
+    const counts = named.includes(unit) || serviceByUnit(cluster.topology, unit) !== undefined;
     return condition !== undefined && counts ? [{ unit, condition }] : [];
   });
 
@@ -90,38 +71,20 @@ const jobIds = (pending: readonly PendingJob[], units: readonly UnitName[]): rea
 
 /** Plans one action from its arguments alone. `refusals` says why it may not run. */
 export const planAction = (request: PlanInput): Plan => {
-  const { inventory, cluster, options, verb, target, sudo, ssh, running = [], gone = [] } = request;
+  const { cluster, verb, target, sudo, ssh, running = [], gone = [] } = request;
   const { node } = target;
-  const snapshot = request.facts.units.get(node);
   const spec = verbs[verb];
-  const known = inventory.nodes.find((candidate) => candidate.name === node);
-  const topology = topologyOn(request.topology, known);
-  const input = { ...request, topology };
-  const reach = reachOf({
-    topology,
-    verb,
-    target,
-    known,
-    snapshot,
-    conditions: input.facts.conditions.get(node),
-    isMute: isMute(input.facts.links.get(node)),
-  });
+  const known = nodeByName(cluster.inventory, node);
+  const topology = topologyOn(cluster.topology, known);
+  const site: Site = { verb, target, cluster, topology, known, snapshot: cluster.facts.units.get(node) };
+  const reach = reachOf(site);
   const { units, takesAlong, starts } = reach;
   const about = [...units, ...takesAlong, ...starts];
-  const skips = spec.needsHealth ? skippedIn(input, units, about) : [];
+  const skips = spec.needsHealth ? skippedIn(request, units, about) : [];
 
   const out = spec.interrupts ? [...units, ...takesAlong] : spec.pullsIn ? [...units, ...starts] : [];
   const { costs, behind } = turnOf(request, { verb, target, ...reach }, (beside) => {
-    const scope: Scope = {
-      topology: request.topology,
-      inventory,
-      cluster,
-      facts: input.facts,
-      options,
-      gone,
-      node,
-      running: beside,
-    };
+    const scope: Scope = { cluster, gone, node, running: beside };
     const costs = meanwhile(scope, spec, out);
     // What systemd does not start again is as good as stopped.
     const stopped = spec.interrupts ? skips.map(({ unit }) => unit) : [];
@@ -131,13 +94,11 @@ export const planAction = (request: PlanInput): Plan => {
   const comesBack = spec.needsHealth ? about : [];
   // The account's own systemd obeys it without sudo.
   const isOwn = units.some(isUserUnit);
-  const rights = isOwn ? undefined : input.facts.rights.get(node);
+  const rights = isOwn ? undefined : cluster.facts.rights.get(node);
   // Targets have no start limit.
   const limited = comesBack.filter((unit) => !unit.endsWith('.target'));
-  const account = isOwn
-    ? (factsOf(input, snapshot, units[0] ?? '')?.account ?? { lingers: false })
-    : undefined;
-  const mode = !sudo || isOwn ? 'none' : input.sudoAsks ? 'asks' : 'silent';
+  const account = isOwn ? (newestFacts(site, units[0] ?? '')?.account ?? { lingers: false }) : undefined;
+  const mode = !sudo || isOwn ? 'none' : request.sudoAsks ? 'asks' : 'silent';
   const names = spec.namesJobs ? jobIds(reach.pending, units) : units;
   const commands = verbCommands(spec, { names, cleared: clearable(rights, limited), sudo: mode, account });
   const beside = besideOf(request, spec.interrupts === true, about);
@@ -159,19 +120,7 @@ export const planAction = (request: PlanInput): Plan => {
     ),
     expectedMs: expectedMs(topology, comesBack),
     ...rest,
-    refusals: refusalsFor({
-      ...reach,
-      topology,
-      inventory,
-      cluster,
-      verb,
-      target,
-      factsOf: (unit) => factsOf(input, snapshot, unit),
-      snapshot,
-      commands,
-      rights,
-      running,
-    }),
+    refusals: refusalsFor({ ...site, ...reach, commands, rights, running }),
     ...(skips.length === 0 ? {} : { skips }),
     ...(risk === undefined ? {} : { risk, typed: targetWord(target) }),
     ...(behind.length === 0

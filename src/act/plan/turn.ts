@@ -5,9 +5,9 @@
 
 import type { Job, Plan, Risk } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { Inventory } from '../../model/inventory.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { isSameService } from '../../model/topology/same-unit.ts';
-import type { Topology, UnitName } from '../../model/topology.ts';
+import type { UnitName } from '../../model/topology.ts';
 import { isHigherRisk } from './risk.ts';
 
 type Touching = Pick<Plan, 'verb' | 'target' | 'units' | 'takesAlong' | 'starts'>;
@@ -22,11 +22,7 @@ const touched = ({ units, takesAlong, starts }: Touching): readonly UnitName[] =
   ...starts,
 ];
 
-type Cluster = {
-  readonly topology: Topology;
-  readonly inventory: Inventory;
-  readonly running?: readonly Job[];
-};
+type Present = { readonly cluster: Cluster; readonly running?: readonly Job[] };
 
 /** Both affect the same unit, and on two nodes it belongs to the same service. */
 const isShared = (cluster: Cluster, one: Touching, other: Touching): boolean =>
@@ -36,14 +32,14 @@ const isShared = (cluster: Cluster, one: Touching, other: Touching): boolean =>
   );
 
 /** Actions on the same node that share units with this one: if both ran, their effects could not be told apart. */
-const before = (cluster: Cluster, plan: Touching): readonly Job[] =>
-  (cluster.running ?? []).filter(
+const before = ({ cluster, running = [] }: Present, plan: Touching): readonly Job[] =>
+  running.filter(
     (job) => isCalm(job) && job.plan.target.node === plan.target.node && isShared(cluster, job.plan, plan),
   );
 
 /** Actions on other nodes that interrupt the same units there. */
-const alike = (cluster: Cluster, plan: Touching): readonly Job[] =>
-  (cluster.running ?? []).filter(
+const alike = ({ cluster, running = [] }: Present, plan: Touching): readonly Job[] =>
+  running.filter(
     (job) =>
       isCalm(job) &&
       job.plan.target.node !== plan.target.node &&
@@ -58,14 +54,14 @@ type Costs = { readonly risk?: Risk };
  * end lowers its risk. `costs` computes the cost beside the given running actions.
  */
 export const turnOf = <C extends Costs>(
-  cluster: Cluster,
+  present: Present,
   plan: Touching,
   costs: (running: readonly Job[]) => C,
 ): { readonly costs: C; readonly behind: readonly Job[] } => {
-  const { running = [] } = cluster;
-  const here = before(cluster, plan);
+  const { running = [] } = present;
+  const here = before(present, plan);
   const now = costs(running);
-  const others = now.risk === undefined ? [] : alike(cluster, plan);
+  const others = now.risk === undefined ? [] : alike(present, plan);
   if (others.length === 0) return { costs: now, behind: here };
   const later = costs(running.filter((job) => !others.includes(job)));
   return isHigherRisk(now.risk, later.risk)

@@ -1,13 +1,13 @@
 /** Counts the votes that an action can rely on, and says where they or the size of the group are not known. Pure. */
 
 import { votesNeeded, withRoles } from '../../diagnose/health/quorum.ts';
-import type { WhatIfInput } from '../../diagnose/what-if/model.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
-import type { ClusterState, InstanceState, QuorumState } from '../../model/cluster.ts';
+import type { Cluster, ClusterState, InstanceState, QuorumState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { CheckSpec, Service } from '../../model/topology.ts';
+import { isRunning } from '../../model/unit.ts';
 import { isLed, isVoter, isVoting } from '../../model/votes.ts';
 
 const membersWithRoles = (cluster: ClusterState, service: Service): readonly InstanceState[] =>
@@ -44,7 +44,7 @@ export const holdsVote = (cluster: ClusterState, service: Service, node: NodeNam
   if (own === undefined || quorum === undefined) return undefined;
   // Who leads or follows has a majority behind it. If too few are seen to, members that run and tell no role may vote.
   const mayVote = (member: InstanceState): boolean =>
-    isLed(member) || (isVoter(member) && member.raft === undefined && member.unit?.active === 'active');
+    isLed(member) || (isVoter(member) && member.raft === undefined && isRunning(member.unit));
   const led = members.filter(isLed).length;
   const isHidden = led > 0 && led < quorum.needed && members.filter(mayVote).length >= quorum.needed;
   if (isHidden && mayVote(own)) return undefined;
@@ -73,7 +73,7 @@ const followsInName = (service: Service, { raft, checks }: InstanceState): boole
   );
 
 /** Nodes of which nobody knows what runs there: none of their services is named, and they have never answered. */
-const unreadNodes = ({ inventory, facts }: WhatIfInput): readonly NodeName[] =>
+const unreadNodes = ({ inventory, facts }: Cluster): readonly NodeName[] =>
   inventory.nodes.flatMap(({ name, services }) =>
     services.length === 0 && !facts.units.has(name) ? [name] : [],
   );
@@ -88,7 +88,7 @@ const named = (nodes: readonly NodeName[]): string =>
  * member". Undefined if they are enough in the worst case, too.
  */
 export const doubtAbout = (
-  input: WhatIfInput,
+  cluster: Cluster,
   service: Service,
   { expected, needed, members }: QuorumState,
   remaining: readonly InstanceState[],
@@ -98,11 +98,11 @@ export const doubtAbout = (
   const unwell = remaining.filter((member) => followsInName(service, member)).map(({ node }) => node);
   const sure = remaining.length - unwell.length;
   if (unwell.length > 0 && sure < needed) return `${named(unwell)} may not vote while unhealthy`;
-  const all = membersOf(input.cluster, service.name);
+  const all = membersOf(cluster, service.name);
   if (!needsMajority || all.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
   if (all.filter(({ raft }) => raft === 'follower').length === members.length)
     return 'its leader is not watched, so its size is not known';
-  const unread = unreadNodes(input);
+  const unread = unreadNodes(cluster);
   return unread.length > 0 && sure < votesNeeded(expected + unread.length)
     ? `it may have members on ${named(unread)}, which gave no answer`
     : undefined;

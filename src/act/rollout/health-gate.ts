@@ -6,15 +6,9 @@ import { isAnswer, readAnswer } from '../../diagnose/facts/answer.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { ActionTarget } from '../../model/action.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
-import type {
-  CheckFacts,
-  ClusterFacts,
-  ClusterState,
-  InstanceState,
-  QuorumState,
-} from '../../model/cluster.ts';
+import type { CheckFacts, Cluster, ClusterState, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { membersOf } from '../../model/lookup.ts';
+import { isLinkUp, membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { votesAmong } from '../../model/votes.ts';
@@ -42,8 +36,8 @@ const troubleOf = (cluster: ClusterState): readonly string[] => [
   ...[...cluster.nodes.values()].flatMap(({ name, steps }) => steps.map(({ unit }) => stepId(unit, name))),
 ];
 
-const votersOf = ({ instances }: ClusterState, { service, needed }: QuorumState): ReadonlySet<NodeName> =>
-  new Set(votesAmong(membersOf({ instances }, service), needed).map(({ node }) => node));
+const votersOf = (cluster: Cluster, { service, needed }: QuorumState): ReadonlySet<NodeName> =>
+  new Set(votesAmong(membersOf(cluster, service), needed).map(({ node }) => node));
 
 /**
  * Records the present state. Keeps what was better in `before` and counts the votes of `mended` targets: the next batch
@@ -96,21 +90,19 @@ const isSeen = ({ target, last }: CheckFacts, sinceMs: number): boolean =>
  */
 const unseenVoter = (
   { service, members }: QuorumState,
-  facts: ClusterFacts,
   cluster: ClusterState,
   sinceMs: number,
 ): NodeName | undefined =>
   members.find((node) => {
     const member = cluster.instances.get(instanceId(service, node));
     if (member?.raft === undefined) return false;
-    const polls = member.checks.flatMap(({ id }) => facts.checks.get(id) ?? []).filter(reportsVotes);
+    const polls = member.checks.flatMap(({ id }) => cluster.facts.checks.get(id) ?? []).filter(reportsVotes);
     return polls.some((snapshot) => !isSeen(snapshot, sinceMs));
   });
 
 const quorumWait = (
   quorum: QuorumState,
   wanted: { readonly voters: ReadonlySet<NodeName>; readonly held: boolean },
-  facts: ClusterFacts,
   cluster: ClusterState,
   sinceMs: number,
 ): string | undefined => {
@@ -123,7 +115,7 @@ const quorumWait = (
   if (wanted.held && faults.some(({ kind }) => kind === 'no-leader')) {
     return `${goal}: ${service} has no leader`;
   }
-  const unseen = unseenVoter(quorum, facts, cluster, sinceMs);
+  const unseen = unseenVoter(quorum, cluster, sinceMs);
   return unseen === undefined ? undefined : `${goal}: ${service} on ${unseen} has not answered yet`;
 };
 
@@ -147,7 +139,6 @@ const waitsForNext = (
  */
 export const gateStatus = (
   baseline: Baseline,
-  facts: ClusterFacts,
   cluster: ClusterState,
   sinceMs: number,
   touched: ReadonlySet<NodeName>,
@@ -159,7 +150,7 @@ export const gateStatus = (
     const voters = [...wanted.voters].filter(
       (node) => !waitsForNext(cluster.instances.get(instanceId(name, node)), baseline, next),
     );
-    const words = quorumWait(quorum, { ...wanted, voters: new Set(voters) }, facts, cluster, sinceMs);
+    const words = quorumWait(quorum, { ...wanted, voters: new Set(voters) }, cluster, sinceMs);
     if (words !== undefined) return { open: false, words };
   }
   const unhealthy = [...cluster.instances.values()].find(
@@ -177,7 +168,7 @@ export const gateStatus = (
   if (fresh !== undefined) {
     return { open: false, words: `waiting for ${fresh.where}: ${causeText(fresh)}, new since this began` };
   }
-  const cut = next.filter((node) => cluster.nodes.get(node)?.link.state !== 'up');
+  const cut = next.filter((node) => !isLinkUp(cluster, node));
   if (cut.length > 0) return { open: false, words: `waiting for ssh to ${sentenceList(cut)}` };
   return { open: true };
 };

@@ -6,7 +6,7 @@
 import { loneLeader } from '../../diagnose/next-steps/alternatives.ts';
 import type { ActionTarget } from '../../model/action.ts';
 import type { ClusterState } from '../../model/cluster.ts';
-import { instanceId } from '../../model/inventory.ts';
+import { instanceAt } from '../../model/lookup.ts';
 import type { StepRole } from '../../model/rollout.ts';
 
 const RANK: Readonly<Record<StepRole, number>> = {
@@ -25,7 +25,7 @@ export const roleOf = (cluster: ClusterState, target: ActionTarget): StepRole =>
     const leads = [...cluster.services.values()].some(({ quorum }) => quorum?.leader === target.node);
     return leads ? 'leader' : 'plain';
   }
-  const instance = cluster.instances.get(instanceId(target.service, target.node));
+  const instance = instanceAt(cluster, target);
   // While this leader still leads, restarting another member may take a vote that the real group needs.
   if (loneLeader(target.service, cluster)?.node === target.node) return 'alone';
   if (instance?.raft === 'leader' || cluster.services.get(target.service)?.quorum?.leader === target.node) {

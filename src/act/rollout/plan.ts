@@ -5,10 +5,10 @@
 import type { ActionTarget, Job, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { ClusterState } from '../../model/cluster.ts';
-import { instanceId } from '../../model/inventory.ts';
+import type { Cluster, ClusterState } from '../../model/cluster.ts';
+import { instanceAt } from '../../model/lookup.ts';
 import type { Operation, OperationPlan, OperationRequest, PlannedStep } from '../../model/rollout.ts';
-import { isDownForGood, isFailing } from '../../model/unit.ts';
+import { staysDown } from '../../model/unit.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
 import { operationName } from '../plan/rollout-text.ts';
 import { afterMending, highestRisk, together, worstOf } from './forecast.ts';
@@ -63,10 +63,9 @@ const unfinishedRollout = (
 };
 
 /** It does no work, and systemd's next attempt would fail like the last ones. */
-const isDown = ({ instances }: ClusterState, target: ActionTarget): boolean => {
-  const unit =
-    target.kind === 'instance' ? instances.get(instanceId(target.service, target.node))?.unit : undefined;
-  return unit !== undefined && (isDownForGood(unit) || isFailing(unit));
+const isTargetDown = (cluster: Cluster, target: ActionTarget): boolean => {
+  const unit = target.kind === 'instance' ? instanceAt(cluster, target)?.unit : undefined;
+  return unit !== undefined && staysDown(unit);
 };
 
 /** Its group has its quorum as soon as this member is back, whatever the others do. */
@@ -77,7 +76,7 @@ const oneIsEnough = ({ services }: ClusterState, target: ActionTarget): boolean 
 
 /** `gated`: each batch waits until the one before it is healthy. */
 const planSteps = (input: OperationInput, gated: boolean): OperationPlan => {
-  const { verb, name, topology, cluster, running = [], operations = [] } = input;
+  const { verb, name, cluster, running = [], operations = [] } = input;
   const { minGateMs = MIN_GATE_MS } = input;
   const { interrupts = false, leavesDown = false } = verbs[verb];
   const batch = Math.max(1, Math.floor(input.batch));
@@ -132,7 +131,7 @@ const planSteps = (input: OperationInput, gated: boolean): OperationPlan => {
               one.target,
               side.map((step) => step.plan),
             );
-      side.push({ plan: afterMending(topology, planned, steps), role: roleOf(cluster, one.target) });
+      side.push({ plan: afterMending(cluster.topology, planned, steps), role: roleOf(cluster, one.target) });
     }
     steps.push(...together(side));
   }
@@ -164,7 +163,7 @@ const planSteps = (input: OperationInput, gated: boolean): OperationPlan => {
 export const planOperation = (input: OperationInput): OperationPlan => {
   const { interrupts = false, leavesDown = false } = verbs[input.verb];
   const mayWait = interrupts && !leavesDown;
-  if (!mayWait || !input.targets.every((target) => isDown(input.cluster, target))) {
+  if (!mayWait || !input.targets.every((target) => isTargetDown(input.cluster, target))) {
     return planSteps(input, mayWait);
   }
   // What is down already has nothing to lose. Members of a group may even have to start together: etcd is ready only

@@ -156,7 +156,7 @@ export const createOperations = (options: OperationsOptions): Operations => {
       },
       sinceMs,
       (_, since) => {
-        const status = gateStatus(baseline, options.facts(), options.cluster(), since, touched, next());
+        const status = gateStatus(baseline, options.cluster(), since, touched, next());
         if (status.open) return { kind: 'end', end: 'open' };
         words = status.words;
         progress.say('gate', words);

@@ -77,7 +77,7 @@ const WRITING = 'writing the audit record';
 const TAKEN_BACK = 'cancelled: nothing was sent';
 
 export const createRunner = (options: RunnerOptions): Runner => {
-  const { topology, inventory, clock, audit } = options;
+  const { inventory, clock, audit } = options;
   const jobs = new Map<string, { job: Job; readonly abort: AbortController }>();
   const executing = new Set<Promise<Job>>();
   /** Called when any job has changed or ended. */
@@ -129,10 +129,6 @@ export const createRunner = (options: RunnerOptions): Runner => {
     const fresh = planAction({
       verb: plan.verb,
       target: plan.target,
-      facts: options.facts(),
-      options: options.judging(),
-      topology,
-      inventory,
       cluster: options.cluster(),
       sudo: plan.commands[0]?.[0] === 'sudo',
       running: [...before, ...(options.others?.open() ?? [])],

@@ -87,13 +87,13 @@ export const untilSeen = (
       resolve(result);
     };
     const check = (state: AppState): void => {
-      if (isLookedAt(state, new Map(), true, needed)) end('seen');
+      if (isLookedAt(state.cluster, new Map(), true, needed)) end('seen');
     };
     const onStopped = (): void => end('stopped');
     const unsubscribe = store.subscribe(check);
     const endDeadline = afterServed(timeoutMs, () => {
       const state = store.getState();
-      end(isLookedAt(state, new Map(), true) ? 'seen' : { missing: missingText(state) });
+      end(isLookedAt(state.cluster, new Map(), true) ? 'seen' : { missing: missingText(state) });
     });
     stopped.addEventListener('abort', onStopped, { once: true });
     if (stopped.aborted) end('stopped');

@@ -3,9 +3,9 @@
 import { capabilityWord } from '../../diagnose/impact/words.ts';
 import { allHealthy } from '../../diagnose/what-if/all-well.ts';
 import { laterText } from '../../diagnose/what-if/later.ts';
-import type { QuorumChange, WhatIf, WhatIfInput } from '../../diagnose/what-if/model.ts';
+import type { QuorumChange, WhatIf } from '../../diagnose/what-if/model.ts';
 import { whatIf } from '../../diagnose/what-if/what-if.ts';
-import type { CapabilityStatus } from '../../model/cluster.ts';
+import type { CapabilityStatus, Cluster } from '../../model/cluster.ts';
 import type { ClusterNode, Inventory } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/fit-line.ts';
@@ -19,19 +19,21 @@ const hosts = (inventory: Inventory, { name }: Service): readonly ClusterNode[] 
 
 /** What a stop would do on one node, and everywhere. If the nodes run different services, `one` is the worst case. */
 const stopsOf = (
-  input: WhatIfInput,
+  cluster: Cluster,
   service: Service,
 ): { readonly one: WhatIf | undefined; readonly all: WhatIf; readonly isAlike: boolean } => {
-  const kinds = Map.groupBy(hosts(input.inventory, service), ({ services }) => services.join(' '));
+  const kinds = Map.groupBy(hosts(cluster.inventory, service), ({ services }) => services.join(' '));
   const found = [...kinds.values()].flatMap(([first]) =>
-    first === undefined ? [] : [whatIf(input, { kind: 'instance', service: service.name, node: first.name })],
+    first === undefined
+      ? []
+      : [whatIf(cluster, { kind: 'instance', service: service.name, node: first.name })],
   );
   const cost = ({ weight, capabilities, cascades }: WhatIf): number =>
     (weight === 'harm' ? 2000 : weight === 'risk' ? 1000 : 0) +
     capabilities.length * 20 +
     (cascades[0]?.stops.length ?? 0);
   const [one] = found.toSorted((a, b) => cost(b) - cost(a));
-  const all = whatIf(input, { kind: 'service', service: service.name });
+  const all = whatIf(cluster, { kind: 'service', service: service.name });
   return { one, all, isAlike: kinds.size < 2 };
 };
 
@@ -112,9 +114,9 @@ export const stopSection = (topology: Topology, inventory: Inventory, service: S
 
 /** For each service a sentence on what its stop does on one node, and one on its stop everywhere. */
 export const stopOverview = (topology: Topology, inventory: Inventory): readonly Part[] => {
-  const input = allHealthy(topology, inventory);
+  const cluster = allHealthy(topology, inventory);
   const placed = topology.services.filter((service) => hosts(inventory, service).length > 0);
-  const rows = placed.map((service) => ({ name: service.name, ...stopsOf(input, service) }));
+  const rows = placed.map((service) => ({ name: service.name, ...stopsOf(cluster, service) }));
   const rest = assumed(inventory.nodes.length);
   return [
     ...block(

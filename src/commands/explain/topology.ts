@@ -10,6 +10,7 @@ import {
   requiredBy,
   serviceByName,
   serviceByUnit,
+  serviceTitle,
 } from '../../model/topology/graph.ts';
 import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type {
@@ -248,7 +249,7 @@ const titleOf = (topology: Topology, name: string): string => {
     case 'worker-node':
       return 'Worker Node';
     default:
-      return serviceByName(topology, name)?.title ?? name;
+      return serviceTitle(topology, name);
   }
 };
 

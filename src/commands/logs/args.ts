@@ -1,8 +1,10 @@
 /** Parses the arguments of `plasmatop logs`: what to read, from which nodes, and since when. Pure. */
+
 import type { Config } from '../../config/types.ts';
 import type { LogPart } from '../../diagnose/logs/model.ts';
 import type { ActionTarget } from '../../model/action.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { nodeByName } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { serviceByName, stepByName, watchedUnits } from '../../model/topology/graph.ts';
@@ -148,7 +150,7 @@ export const parseLogs = (words: readonly string[], flags: LogsFlags, config: Co
   if ('ok' in how) return how;
   const all = partsOf(config, parsed.targets);
   const hasSsh = (name: NodeName): boolean =>
-    config.ssh.enabled && config.inventory.nodes.find((node) => node.name === name)?.ssh !== undefined;
+    config.ssh.enabled && nodeByName(config.inventory, name)?.ssh !== undefined;
   const parts = all.filter(({ node }) => hasSsh(node));
   const leftOut = all.map(({ node }) => node).filter((node) => !hasSsh(node));
   if (parts.length === 0) {

@@ -2,6 +2,7 @@
  * Converts the cluster state to the text format of Prometheus. Label values come only from the configuration and closed
  * sets, never from a node.
  */
+
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { disksOf, isFresh } from '../../diagnose/facts/host-samples.ts';
 import type {
@@ -15,6 +16,7 @@ import type { CheckTarget, Inventory } from '../../model/inventory.ts';
 import type { Observation } from '../../model/observation.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
+import { isRunning } from '../../model/unit.ts';
 import { METRICS, type Metric, type MetricName } from './table.ts';
 
 /** Bucket limits in seconds: from one millisecond to the longest timeout in practical use. */
@@ -141,7 +143,7 @@ const fillReasons = ({ set }: Gauges, { cluster }: Known): void => {
   for (const { service, node, verdict, sinceMs, blockedBy, unit, raft } of cluster.instances.values()) {
     const labels = { service, node };
     if (raft !== undefined) set('plasmatop_raft_role', { ...labels, role: raft }, 1);
-    if (unit !== undefined && unit.active !== 'active') {
+    if (unit !== undefined && !isRunning(unit)) {
       const state = knownWord(UNIT_STATES, unit.active);
       const result = knownWord(UNIT_RESULTS, unit.result);
       set('plasmatop_unit_state', { ...labels, state, result }, 1);

@@ -4,6 +4,7 @@ import { suggestName } from '../../config/topology/names.ts';
 import type { Config } from '../../config/types.ts';
 import type { WaitGoal } from '../../diagnose/wait/model.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
+import { nodeByName } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Service, Step } from '../../model/topology.ts';
@@ -61,8 +62,7 @@ const askable = (
   { inventory, ssh }: WaitConfig,
   goalOf: (nodes: readonly NodeName[]) => WaitGoal,
 ): ParsedGoal => {
-  const hasSsh = (name: NodeName): boolean =>
-    ssh.enabled && inventory.nodes.find((node) => node.name === name)?.ssh !== undefined;
+  const hasSsh = (name: NodeName): boolean => ssh.enabled && nodeByName(inventory, name)?.ssh !== undefined;
   const nodes = names.filter(hasSsh);
   if (nodes.length > 0) {
     const leftOut = names.filter((name) => !hasSsh(name));

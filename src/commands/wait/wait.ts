@@ -1,4 +1,5 @@
 /** `plasmatop wait`: waits until the goal is reached or can no longer be reached; writes a line per change. */
+
 import { tmpdir } from 'node:os';
 import { type App, createApp } from '../../app/app.ts';
 import type { Config } from '../../config/types.ts';
@@ -6,11 +7,13 @@ import { bootProgress } from '../../diagnose/first-boot/progress.ts';
 import { changesSince, type Reported } from '../../diagnose/wait/changes.ts';
 import type { WaitMemory } from '../../diagnose/wait/final.ts';
 import { holderOf, remedyFor } from '../../diagnose/wait/holder.ts';
-import type { FinalFailure, WaitInput, WaitOutcome } from '../../diagnose/wait/model.ts';
+import type { FinalFailure, WaitOutcome } from '../../diagnose/wait/model.ts';
 import { isLookedAt, waitState } from '../../diagnose/wait/state.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
 import { afterServed } from '../../lib/served.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { nodeByName } from '../../model/lookup.ts';
 import { remoteSequence, shellQuote, sshCommandLine } from '../../model/text/shell-quote.ts';
 import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
 import { searchConfig } from '../load-config.ts';
@@ -89,17 +92,17 @@ const untilItHolds = (
 
     let reported: Reported = new Map();
     let memory: WaitMemory = new Map();
-    let last: WaitOutcome = waitState(app.store.getState(), goal, memory).outcome;
+    let last: WaitOutcome = waitState(app.store.getState().cluster, goal, memory).outcome;
 
-    const finish = (outcome: WaitEnd['outcome'], code: number, input: WaitInput): void => {
+    const finish = (outcome: WaitEnd['outcome'], code: number, cluster: Cluster): void => {
       unsubscribe();
       clearTimeout(deadline);
       endDeadline?.();
       stopped.removeEventListener('abort', onStopped);
       const missing = last.kind === 'holds' ? [] : last.missing;
-      const heldBy = outcome === 'holds' ? undefined : holderOf(input, goal, missing);
+      const heldBy = outcome === 'holds' ? undefined : holderOf(cluster, goal, missing);
       const slowest =
-        outcome === 'holds' && goal.kind === 'ready' ? slowestSince(beganAtMs, input) : undefined;
+        outcome === 'holds' && goal.kind === 'ready' ? slowestSince(beganAtMs, cluster) : undefined;
       const end: WaitEnd = {
         outcome,
         afterMs: clock.monotonic() - beganMs,
@@ -114,27 +117,27 @@ const untilItHolds = (
       resolve(code);
     };
 
-    const step = (input: WaitInput): void => {
-      const now = waitState(input, goal, memory);
+    const step = (cluster: Cluster): void => {
+      const now = waitState(cluster, goal, memory);
       last = now.outcome;
       memory = now.memory;
       const found = changesSince(reported, now.items);
       reported = found.reported;
-      for (const change of found.changes) write(writer.change(change, input.nowMs));
-      if (last.kind === 'holds') finish('holds', exitCode.ok, input);
-      else if (last.kind === 'failed') finish('failed', exitCode.failed, input);
-      else if (timeoutMs === 0 && isLookedAt(input, memory, config.ssh.enabled, reachable(input))) {
-        finish('timeout', exitCode.timeout, input);
+      for (const change of found.changes) write(writer.change(change, cluster.atMs));
+      if (last.kind === 'holds') finish('holds', exitCode.ok, cluster);
+      else if (last.kind === 'failed') finish('failed', exitCode.failed, cluster);
+      else if (timeoutMs === 0 && isLookedAt(cluster, memory, config.ssh.enabled, reachable(cluster))) {
+        finish('timeout', exitCode.timeout, cluster);
       }
     };
 
-    const onStopped = (): void => finish('stopped', exitCode.timeout, app.store.getState());
-    const unsubscribe = app.store.subscribe(step);
+    const onStopped = (): void => finish('stopped', exitCode.timeout, app.store.getState().cluster);
+    const unsubscribe = app.store.subscribe(({ cluster }) => step(cluster));
     const snapshotMs = Math.min(
       SNAPSHOTS_MAX_MS,
       SNAPSHOT_MS * Math.ceil(inventory.nodes.length / SNAPSHOTS_AT_ONCE),
     );
-    const onTime = (): void => finish('timeout', exitCode.timeout, app.store.getState());
+    const onTime = (): void => finish('timeout', exitCode.timeout, app.store.getState().cluster);
     // A given --timeout is kept exactly. With --timeout 0 delays of this process itself do not count.
     const deadline = timeoutMs === 0 ? undefined : setTimeout(onTime, timeoutMs);
     const endDeadline = timeoutMs === 0 ? afterServed(snapshotMs, onTime) : undefined;
@@ -146,12 +149,12 @@ const untilItHolds = (
   });
 
 /** The nodes that answer: for their systemd it is worth waiting, even if it is late. */
-const reachable = ({ cluster }: WaitInput): readonly NodeName[] =>
+const reachable = (cluster: Cluster): readonly NodeName[] =>
   [...cluster.nodes.values()].flatMap((node) => (node.reachable ? [node.name] : []));
 
 /** The slowest entry of a first boot that ended during this wait. */
-const slowestSince = (beganAtMs: number, input: WaitInput): WaitEnd['slowest'] => {
-  const { nodes, slowest } = bootProgress(input);
+const slowestSince = (beganAtMs: number, cluster: Cluster): WaitEnd['slowest'] => {
+  const { nodes, slowest } = bootProgress(cluster);
   const isOfNow = nodes.some(({ readyAtMs }) => readyAtMs !== undefined && readyAtMs >= beganAtMs);
   return isOfNow && slowest !== undefined
     ? { name: slowest.name, node: slowest.node, tookMs: slowest.tookMs }
@@ -163,7 +166,7 @@ const remedyLine = (failure: FinalFailure, { topology, inventory, ssh }: Config)
   const commands = remedyFor(failure, topology.firstBoot.ready.unit).map((words) =>
     ssh.sudo ? ['sudo', '-n', ...words] : words,
   );
-  const target = inventory.nodes.find(({ name }) => name === failure.node)?.ssh ?? failure.node;
+  const target = nodeByName(inventory, failure.node)?.ssh ?? failure.node;
   const [only, ...more] = commands;
   if (only !== undefined && more.length === 0) return sshCommandLine(target, only, ssh);
   return `${sshCommandLine(target, [], ssh)}${shellQuote(remoteSequence(commands))}`;

@@ -4,7 +4,14 @@
  */
 
 import type { CrashSeries, UnitFacts } from '../../model/observation.ts';
-import { isBetweenTries, isIdle, isUp, RESTARTS_TO_LOOP } from '../../model/unit.ts';
+import {
+  awaitsAutoRestart,
+  hasFailed,
+  isBetweenTries,
+  isIdle,
+  isUp,
+  RESTARTS_TO_LOOP,
+} from '../../model/unit.ts';
 import { endOf } from './memory-limit.ts';
 
 /** The least time for which a unit must be up before it no longer keeps crashing, ms. */
@@ -57,10 +64,7 @@ export const withCrashes = (
 ): UnitFacts => {
   if (nowMs === undefined) return unit;
   // A oneshot is up because it has ended well, after however many tries.
-  const isOver =
-    unit.type === 'oneshot' ||
-    isIdle(unit) ||
-    (unit.active === 'failed' && !unit.sub.includes('auto-restart'));
+  const isOver = unit.type === 'oneshot' || isIdle(unit) || (hasFailed(unit) && !awaitsAutoRestart(unit));
   const series = isOver ? undefined : known === undefined ? begun(unit, nowMs) : continued(unit, known);
   return series === undefined || isSteady(unit, series, nowMs) ? unit : { ...unit, crashes: series };
 };

@@ -5,7 +5,7 @@
 import type { PushedEvents } from '../../model/cluster.ts';
 import type { LogLine, NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isRecurring } from '../../model/unit.ts';
+import { hasFailed, isActivating, isRecurring, unitIn } from '../../model/unit.ts';
 import { withCrashes } from './crash-series.ts';
 import { endOf } from './memory-limit.ts';
 
@@ -25,8 +25,8 @@ const isNewer = (a: UnitFacts, b: UnitFacts): boolean => (a.stateChangeMs ?? 0) 
 /** The unit with what its previous facts of the same boot add. `nowMs`: the node's monotonic clock. */
 const withPast = (unit: UnitFacts, known: UnitFacts | undefined, nowMs: number | undefined): UnitFacts => {
   const next = withCrashes(unit, known, nowMs);
-  if (!isRecurring(unit) || unit.active !== 'activating') return next;
-  const failedRun = known?.active === 'failed' ? endOf(known) : known?.failedRun;
+  if (!isRecurring(unit) || !isActivating(unit)) return next;
+  const failedRun = known !== undefined && hasFailed(known) ? endOf(known) : known?.failedRun;
   return failedRun === undefined ? next : { ...next, failedRun };
 };
 
@@ -35,7 +35,7 @@ const withPast = (unit: UnitFacts, known: UnitFacts | undefined, nowMs: number |
  * is ignored. So is a push older than the snapshot's state: it may have queued behind the snapshot's answer.
  */
 export const withUnit = (snapshot: NodeUnits, pushed: UnitFacts, atMs: number): NodeUnits => {
-  const known = snapshot.units.find((unit) => unit.unit === pushed.unit);
+  const known = unitIn(snapshot, pushed.unit);
   if (known === undefined || isNewer(known, pushed)) return snapshot;
   const { monotonicMs } = snapshot;
   const nowMs = monotonicMs && Math.max(monotonicMs, pushed.stateChangeMs ?? 0);

@@ -1,11 +1,12 @@
 /** Reads the state of every unit in one node's boot from systemd, with times since that boot began. */
 
-import type { ClusterState } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { type ClusterNode, instanceId } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
-import { stepByName } from '../../model/topology/graph.ts';
+import { isStep, stepByName } from '../../model/topology/graph.ts';
+import { topologyOn } from '../../model/topology/same-unit.ts';
 import { hasSeveral, hasUnit } from '../../model/topology/service-units.ts';
 import {
   isActiveAtOnce,
@@ -18,9 +19,14 @@ import {
   elapsedOnNode,
   isBootOver,
   isFailing,
+  isInactive,
   isOnCall,
   isRecurring,
+  isRemoved,
   isStartDone,
+  isStopping,
+  isUnreadable,
+  phaseOf,
   skippedBy,
 } from '../../model/unit.ts';
 import { failureOf } from '../health/unit-verdict.ts';
@@ -61,9 +67,6 @@ export type NodeReading = {
   /** When the first unit of the boot started, on the node's clock. */
   readonly begunMs: number | undefined;
 };
-
-const isStep = (of: Service | Step): of is Step => 'remainAfterExit' in of;
-const documentedOf = (of: Service | Step | undefined): number | undefined => of?.startMs;
 
 /** The units of a node's boot: the documented chain in its order, then the other services. */
 const bootUnits = (topology: Topology, node: ClusterNode): BootUnit[] => {
@@ -121,7 +124,7 @@ const downState = (unit: UnitFacts, of: Service | Step, over: boolean, snapshot:
 
 /** A daemon that was just executed and does not answer its checks yet. */
 const isWarming = (of: Service | Step, upMs: number | undefined, answers: boolean): boolean =>
-  isActiveAtOnce(of.type) && !answers && upMs !== undefined && upMs <= (documentedOf(of) ?? 0);
+  isActiveAtOnce(of.type) && !answers && upMs !== undefined && upMs <= (of.startMs ?? 0);
 
 const stateOf = (
   unit: UnitFacts,
@@ -132,19 +135,18 @@ const stateOf = (
   snapshot: NodeUnits,
 ): BootState => {
   if (loadFault(unit) !== undefined || isFailing(unit)) return 'failed';
-  switch (unit.active) {
-    case 'active':
+  switch (phaseOf(unit)) {
+    case 'running':
       return isWarming(of, startingMs, answers) ? 'starting' : 'done';
     case 'reloading':
-    case 'refreshing':
       return 'done';
-    case 'activating': {
-      const documentedMs = documentedOf(of);
+    case 'starting': {
+      const documentedMs = of.startMs;
       const isLate = documentedMs !== undefined && startingMs !== undefined && startingMs > 2 * documentedMs;
       return isLate ? 'late' : 'starting';
     }
     case 'inactive':
-    case 'deactivating':
+    case 'stopping':
       return downState(unit, of, over, snapshot);
     default:
       return 'unknown';
@@ -196,23 +198,23 @@ const entryTextOf = (
     }
     case 'starting':
     case 'late': {
-      const progress = progressText(elapsedMs, documentedOf(of));
+      const progress = progressText(elapsedMs, of.startMs);
       return entryText(progress === '' ? state : `${state} ${progress}`, progress);
     }
     case 'left-behind': {
-      if (unit.active === 'deactivating') return entryText('stopping');
+      if (isStopping(unit)) return entryText('stopping');
       const by = skippedBy(unit);
       return entryText(
         by === undefined ? 'down, and nothing will start it' : reasonText({ kind: 'skipped', by }),
       );
     }
     case 'waiting':
-      return entryText(unit.active === 'deactivating' ? 'stopping' : queueText(jobType(unit, snapshot)));
+      return entryText(isStopping(unit) ? 'stopping' : queueText(jobType(unit, snapshot)));
     case 'done':
       return entryText(doneText(unit, isOfBoot, elapsedMs));
     case 'unknown':
       return entryText(
-        unit.load === 'unreadable' ? reasonText({ kind: 'unit-note', how: 'unreadable' }) : unit.active,
+        isUnreadable(unit) ? reasonText({ kind: 'unit-note', how: 'unreadable' }) : unit.active,
       );
     default:
       return state satisfies never;
@@ -244,7 +246,7 @@ const readUnit = (
   // For a unit that is down, the start time belongs to an earlier run, if there was one.
   const isBegun = state !== 'waiting' && state !== 'left-behind' && isOfBoot;
   const beginMs = isBegun ? since(unit.inactiveExitMs, begunMs) : undefined;
-  const upMs = unit.active === 'inactive' ? unit.inactiveEnterMs : unit.activeEnterMs;
+  const upMs = isInactive(unit) ? unit.inactiveEnterMs : unit.activeEnterMs;
   const endMs = state === 'done' && isOfBoot ? since(upMs, begunMs) : undefined;
   const tookMs =
     isAtOnce || beginMs === undefined || endMs === undefined ? undefined : Math.max(0, endMs - beginMs);
@@ -298,13 +300,9 @@ const readReady = (boot: BootUnit, readings: readonly Reading[], over: boolean):
  * Reads one node's snapshot. Timers' jobs, and steps that do not exist on the node, are left out; the state of targets
  * is derived from the units around them. Without a snapshot everything is unknown.
  */
-export const readNode = (
-  topology: Topology,
-  node: ClusterNode,
-  snapshot: NodeUnits | undefined,
-  cluster: ClusterState,
-  nowMs: number,
-): NodeReading => {
+export const readNode = (cluster: Cluster, node: ClusterNode): NodeReading => {
+  const topology = topologyOn(cluster.topology, node);
+  const snapshot = cluster.facts.units.get(node.name);
   const boots = bootUnits(topology, node);
   if (snapshot === undefined) return { over: false, readings: boots.map(unseen), begunMs: undefined };
   const facts = new Map(snapshot.units.map((unit) => [unit.unit, unit]));
@@ -314,7 +312,7 @@ export const readNode = (
     snapshot,
     over,
     begunMs,
-    nowMs,
+    nowMs: cluster.atMs,
     answers: (of, unit) => {
       const instance = cluster.instances.get(instanceId(of.name, node.name));
       const isProven = instance?.provenMs !== undefined && instance.provenMs === unit.activeEnterMs;
@@ -335,7 +333,7 @@ export const readNode = (
       : facts.get(boot.unit);
     if (unit === undefined) return [unseen(boot)];
     // A node may have removed or masked the steps that it no longer needs.
-    if (isStep(boot.of) && (unit.load === 'not-found' || unit.load === 'masked')) return [];
+    if (isStep(boot.of) && isRemoved(unit)) return [];
     // A timer's job runs when its time has come, and no boot waits for it.
     if (!isStep(boot.of) && isRecurring(unit)) return [];
     return [readUnit(boot, boot.of, unit, context)];

@@ -3,8 +3,8 @@
  * times.
  */
 
-import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
-import type { Service, Step, Topology, UnitName } from '../../model/topology.ts';
+import { isStep, ownerOfUnit, serviceByName } from '../../model/topology/graph.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
 import type { Reading } from './entries.ts';
 
 /** The time of a unit without a documented one, and the time left for a unit that has used up its documented one. */
@@ -31,19 +31,16 @@ type Edges = {
   readonly needs: readonly UnitName[];
 };
 
-const isStep = (of: Service | Step): of is Step => 'remainAfterExit' in of;
-
 const edgesOf = (topology: Topology, reading: Reading, all: readonly Reading[]): Edges => {
   const { steps, ready } = topology.firstBoot;
   if (reading.unit === ready.unit) {
     return { after: [], needs: all.map((one) => one.unit).filter((unit) => unit !== ready.unit) };
   }
-  const of: Service | Step | undefined =
-    stepByName(topology, reading.unit) ?? serviceByUnit(topology, reading.unit);
+  const of = ownerOfUnit(topology, reading.unit);
   if (of === undefined) return { after: [], needs: [] };
   const before = steps.filter((step) => step.before.includes(reading.unit)).map((step) => step.unit);
   // A step itself waits for the service that it sets up.
-  const set = isStep(of) ? topology.services.find((service) => service.name === of.service) : undefined;
+  const set = isStep(of) ? serviceByName(topology, of.service ?? '') : undefined;
   return {
     after: [...of.after, ...of.requires, ...before],
     needs: set === undefined ? [] : [set.unit],

@@ -2,10 +2,11 @@
  * Computes the progress of a cluster's boot from the systemd snapshots: how far it is, what holds it up, and when it is
  * ready.
  */
-import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
-import type { ClusterNode, Inventory } from '../../model/inventory.ts';
+
+import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
+import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
-import type { Topology } from '../../model/topology.ts';
+import { sshFailureOf } from '../health/first-poll.ts';
 import { driftOf } from './drift.ts';
 import { readNode } from './entries.ts';
 import { forecastOf } from './forecast.ts';
@@ -18,21 +19,13 @@ const SAME_MS = 1000;
 const ONE_BOOT_MS = 10 * 60_000;
 const LONG_AGO_MS = 60 * 60_000;
 
-export type BootInput = {
-  readonly topology: Topology;
-  readonly inventory: Inventory;
-  readonly facts: ClusterFacts;
-  readonly cluster: ClusterState;
-  readonly nowMs: number;
-};
+type OwnBoot = Omit<NodeBoot, 'earlier' | 'last'>;
 
-type Draft = Omit<NodeBoot, 'earlier' | 'last'>;
-
-const nodeDraft = (node: ClusterNode, input: BootInput): Draft => {
-  const { facts, cluster, nowMs } = input;
-  const topology = topologyOn(input.topology, node);
+const bootOn = (node: ClusterNode, cluster: Cluster): OwnBoot => {
+  const { facts, atMs: nowMs } = cluster;
+  const topology = topologyOn(cluster.topology, node);
   const snapshot = facts.units.get(node.name);
-  const { over, readings, begunMs } = readNode(topology, node, snapshot, cluster, nowMs);
+  const { over, readings, begunMs } = readNode(cluster, node);
   const elapsedMs =
     snapshot?.monotonicMs === undefined || begunMs === undefined
       ? undefined
@@ -69,27 +62,22 @@ const nodeDraft = (node: ClusterNode, input: BootInput): Draft => {
 };
 
 /** Compares the nodes: which belong to the newest boot, and which is the last. */
-const compared = (drafts: readonly Draft[]): NodeBoot[] => {
-  const newest = Math.max(...drafts.map((draft) => draft.begunAtMs ?? -Infinity));
-  const isEarlier = ({ begunAtMs }: Draft): boolean =>
+const compared = (boots: readonly OwnBoot[]): NodeBoot[] => {
+  const newest = Math.max(...boots.map((boot) => boot.begunAtMs ?? -Infinity));
+  const isEarlier = ({ begunAtMs }: OwnBoot): boolean =>
     begunAtMs !== undefined && begunAtMs < newest - ONE_BOOT_MS;
-  const here = drafts.filter((draft) => draft.readyAtMs !== undefined && !isEarlier(draft));
+  const here = boots.filter((boot) => boot.readyAtMs !== undefined && !isEarlier(boot));
   const ordered = here.toSorted((a, b) => (b.readyAtMs ?? 0) - (a.readyAtMs ?? 0));
   const lead = (ordered[0]?.readyAtMs ?? 0) - (ordered[1]?.readyAtMs ?? Infinity);
   // While an entry fails, it is not known which node will be the last.
-  const isAllKnown = drafts.every(
-    (draft) => !draft.seen || isEarlier(draft) || draft.readyAtMs !== undefined,
-  );
+  const isAllKnown = boots.every((boot) => !boot.seen || isEarlier(boot) || boot.readyAtMs !== undefined);
   const last = isAllKnown && lead >= SAME_MS ? ordered[0] : undefined;
-  return drafts.map((draft) => ({ ...draft, earlier: isEarlier(draft), last: draft === last }));
+  return boots.map((boot) => ({ ...boot, earlier: isEarlier(boot), last: boot === last }));
 };
 
 /** A node without a snapshot will still get one, unless ssh does not reach it. */
-const isExpected = (node: ClusterNode, facts: ClusterFacts): boolean => {
-  const link = facts.links.get(node.name);
-  const isFailing = link?.state === 'failed' || (link?.state === 'connecting' && link.after !== undefined);
-  return node.ssh !== undefined && !isFailing;
-};
+const isExpected = (node: ClusterNode, facts: ClusterFacts): boolean =>
+  node.ssh !== undefined && sshFailureOf(facts.links.get(node.name)) === undefined;
 
 const holderOf = ({ node }: NodeBoot, entry: BootEntry): Holder => ({
   node,
@@ -113,16 +101,17 @@ const heldBy = (nodes: readonly NodeBoot[]): Holder | undefined => {
   return unseen === undefined || entry === undefined ? undefined : holderOf(unseen, entry);
 };
 
-const etaOf = (nodes: readonly NodeBoot[], input: BootInput): number | undefined => {
+const etaOf = (nodes: readonly NodeBoot[], cluster: Cluster): number | undefined => {
   const seen = nodes.filter((node) => node.seen);
   if (seen.length === 0 || seen.some((node) => node.remainingMs === undefined)) return undefined;
   const etaMs = Math.max(...seen.map((node) => node.remainingMs ?? 0));
-  const coming = input.inventory.nodes.filter(
-    (node) => !input.facts.units.has(node.name) && isExpected(node, input.facts),
+  const unseen = new Set(nodes.flatMap(({ node, seen }) => (seen ? [] : [node])));
+  const coming = cluster.inventory.nodes.filter(
+    (node) => unseen.has(node.name) && isExpected(node, cluster.facts),
   );
   const whole = coming.map((node) => {
-    const topology = topologyOn(input.topology, node);
-    const { readings } = readNode(topology, node, undefined, input.cluster, input.nowMs);
+    const topology = topologyOn(cluster.topology, node);
+    const { readings } = readNode(cluster, node);
     return forecastOf(topology, readings).get(topology.firstBoot.ready.unit)?.endsInMs ?? 0;
   });
   const isSeenReady = seen.every((node) => node.done === node.entries.length);
@@ -130,7 +119,7 @@ const etaOf = (nodes: readonly NodeBoot[], input: BootInput): number | undefined
   return isSeenReady ? undefined : Math.max(etaMs, ...whole);
 };
 
-const phaseOf = (nodes: readonly NodeBoot[]): BootPhase => {
+const bootPhase = (nodes: readonly NodeBoot[]): BootPhase => {
   const seen = nodes.filter((node) => node.seen);
   if (seen.length === 0) return 'unseen';
   if (seen.some((node) => !node.over)) return 'booting';
@@ -141,14 +130,14 @@ const phaseOf = (nodes: readonly NodeBoot[]): BootPhase => {
  * The boot ended long ago, before the console started. For nodes without a known clock every finished boot counts as
  * past.
  */
-const isPast = (nodes: readonly NodeBoot[], { facts, nowMs }: BootInput): boolean =>
+const isPast = (nodes: readonly NodeBoot[], { facts, atMs }: Cluster): boolean =>
   nodes.every((node) => {
     if (!node.seen) return true;
     if (!node.over) return false;
     if (node.begunAtMs === undefined) return true;
     const ends = node.entries.map((entry) => entry.endMs ?? entry.beginMs ?? 0);
     const endedAtMs = node.begunAtMs + Math.max(0, ...ends);
-    return endedAtMs < facts.startedAtMs && endedAtMs < nowMs - LONG_AGO_MS;
+    return endedAtMs < facts.startedAtMs && endedAtMs < atMs - LONG_AGO_MS;
   });
 
 const tookOf = (nodes: readonly NodeBoot[]): number | undefined => {
@@ -171,15 +160,16 @@ const slowestOf = (drift: readonly DriftRow[]): BootProgress['slowest'] => {
 };
 
 /**
- * The progress of the boot as of `nowMs`. Pure; never throws. The estimate is never negative, and the entry that holds
+ * The progress of the boot on all nodes, or `only` on some. Pure; never throws. The estimate is never negative, and the entry that holds
  * up the cluster is never a done one.
  */
-export const bootProgress = (input: BootInput): BootProgress => {
-  const nodes = compared(input.inventory.nodes.map((node) => nodeDraft(node, input)));
-  const phase = phaseOf(nodes);
+export const bootProgress = (cluster: Cluster, only?: readonly NodeName[]): BootProgress => {
+  const asked = cluster.inventory.nodes.filter(({ name }) => only?.includes(name) ?? true);
+  const nodes = compared(asked.map((node) => bootOn(node, cluster)));
+  const phase = bootPhase(nodes);
   const done = nodes.reduce((sum, node) => sum + node.done, 0);
   const drift = driftOf(nodes);
-  const etaMs = phase === 'ready' || phase === 'unseen' ? undefined : etaOf(nodes, input);
+  const etaMs = phase === 'ready' || phase === 'unseen' ? undefined : etaOf(nodes, cluster);
   const holder = phase === 'ready' || phase === 'unseen' ? undefined : heldBy(nodes);
   const tookMs = phase === 'ready' ? tookOf(nodes) : undefined;
   const slowest = slowestOf(drift);
@@ -188,7 +178,7 @@ export const bootProgress = (input: BootInput): BootProgress => {
     nodes,
     done,
     total: nodes.reduce((sum, node) => sum + node.entries.length, 0),
-    past: phase !== 'booting' && phase !== 'unseen' && isPast(nodes, input),
+    past: phase !== 'booting' && phase !== 'unseen' && isPast(nodes, cluster),
     etaMs,
     heldBy: holder,
     tookMs,

@@ -24,8 +24,8 @@ export const buildEntries = (
   readings: readonly Reading[],
   forecasts: ReadonlyMap<UnitName, Forecast>,
   elapsedMs: number | undefined,
-): BootEntry[] => {
-  return readings.map((reading): BootEntry => {
+): BootEntry[] =>
+  readings.map((reading): BootEntry => {
     const { unit, name, inChain, state, documentedMs, beginMs, endMs } = reading;
     const forecast = forecasts.get(unit);
     const holder = forecast?.holder ?? reading;
@@ -54,4 +54,3 @@ export const buildEntries = (
       ...waitText(reading, holder),
     };
   });
-};

@@ -1,10 +1,21 @@
 /** Finds a node's first-boot steps that failed, were left behind or are held, and the step that a service lacks. */
+
 import type { StepState } from '../../model/cluster.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Step, Topology } from '../../model/topology.ts';
-import { isBootOver, isFailing, isIdle, isStartDone, skippedBy, unitIn } from '../../model/unit.ts';
+import {
+  hasFailed,
+  isBootOver,
+  isDisabled,
+  isFailing,
+  isIdle,
+  isRemoved,
+  isStartDone,
+  skippedBy,
+  unitIn,
+} from '../../model/unit.ts';
 import { endOf } from '../facts/memory-limit.ts';
 import { inactiveReasonOf } from './inactive-reason.ts';
 
@@ -12,14 +23,14 @@ type Found = Pick<StepState, 'state' | 'reason' | 'by'>;
 
 const failure = (unit: UnitFacts): Reason => ({
   kind: 'step-failed',
-  final: unit.active === 'failed',
+  final: hasFailed(unit),
   end: endOf(unit),
   tries: (unit.restarts ?? 0) + 1,
 });
 
 const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): Found | undefined => {
   // Steps are removed from a node that no longer needs them.
-  if (unit.load === 'not-found' || unit.load === 'masked') return undefined;
+  if (isRemoved(unit)) return undefined;
   const fault = loadFault(unit);
   if (fault !== undefined) return { state: 'failed', reason: { kind: 'unusable', load: fault.kind } };
   if (isFailing(unit)) return { state: 'failed', reason: failure(unit) };
@@ -29,7 +40,7 @@ const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): Found | un
       reason: { kind: 'step-failed', final: true, end: { result: 'assert' }, tries: 1 },
     };
   }
-  if (!isIdle(unit) || unit.unitFile === 'disabled' || isStartDone(unit)) return undefined;
+  if (!isIdle(unit) || isDisabled(unit) || isStartDone(unit)) return undefined;
   const inactive = inactiveReasonOf(unit, step.requires, snapshot);
   switch (inactive.kind) {
     case 'held':

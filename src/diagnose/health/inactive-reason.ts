@@ -6,7 +6,7 @@
 import type { LeftBehind } from '../../model/cluster.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isOnCall, isStartDone, isUp, unitIn } from '../../model/unit.ts';
+import { isOnCall, isReported, isStartDone, isUp, unitIn } from '../../model/unit.ts';
 
 /**
  * `held`: a unit that it requires is not up. `left-behind`: all units that it requires are up, but one of them went
@@ -46,7 +46,7 @@ export const inactiveReasonOf = (
 ): InactiveReason => {
   const required = requires.flatMap((name) => {
     const found = unitIn(snapshot, name);
-    return found === undefined || ['not-found', 'unreadable'].includes(found.load) ? [] : [found];
+    return found === undefined || !isReported(found) ? [] : [found];
   });
   const missing = required.find((other) => !isUp(other) && !isStartDone(other) && !isOnCall(other));
   if (missing !== undefined) return { kind: 'held', by: missing.unit };

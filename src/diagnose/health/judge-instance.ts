@@ -12,8 +12,11 @@ import {
   freshPoll,
   isCrashing,
   isFailing,
+  isInactive,
   isOnCall,
   isRecurring,
+  isStopping,
+  isUnreadable,
   isUp,
   unitIn,
 } from '../../model/unit.ts';
@@ -53,7 +56,7 @@ const fromUnit = (input: InstanceInput, unit: UnitFacts | undefined): Words | un
 /** A service without checks is judged by its unit alone. */
 const unchecked = (input: InstanceInput, unit: UnitFacts | undefined): Words => {
   if (unit === undefined) return plain('unknown', { kind: 'unchecked' });
-  if (unit.load === 'unreadable') return plain('unknown', { kind: 'unit-note', how: 'unreadable' });
+  if (isUnreadable(unit)) return plain('unknown', { kind: 'unit-note', how: 'unreadable' });
   return (
     fromUnit(input, unit) ??
     (isUp(unit) || isOnCall(unit) || isRecurring(unit)
@@ -77,7 +80,7 @@ const notForLong = (
   const unit = known && unitIn(known, service.unit);
   if (known === undefined || unit === undefined) return undefined;
   if (isCrashing(unit)) return judgeUnit(service, unit, known, nowMs);
-  if (unit.active !== 'deactivating') return undefined;
+  if (!isStopping(unit)) return undefined;
   const { elapsedMs = 0 } = stopping(unit, known, known.atMs);
   return elapsedMs < LONG_STOP_MS ? undefined : plain('degraded', stopping(unit, known, nowMs));
 };
@@ -157,7 +160,7 @@ const okLabel = ({ checks }: Service, unit: UnitFacts | undefined, latencyMs: nu
   if (latencyMs !== undefined) return formatLatency(latencyMs);
   if (checks.length > 0) return '';
   if (unit === undefined || isUp(unit)) return 'active';
-  if (unit.active !== 'inactive') return 'running';
+  if (!isInactive(unit)) return 'running';
   // Its timer may not have elapsed since the boot.
   return isRecurring(unit) && unit.inactiveEnterMs ? 'done' : 'on call';
 };

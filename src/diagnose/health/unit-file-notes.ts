@@ -1,7 +1,9 @@
 /** Describes what needs attention about a unit that systemd can run, and the remedy. */
+
 import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitNoteKind } from '../../model/reason.ts';
 import { isUserUnit, systemctlText } from '../../model/topology/user-units.ts';
+import { isDisabled, isUnreadable } from '../../model/unit.ts';
 
 /** Something about a unit that runs and needs attention all the same. */
 export type UnitNote = { readonly how: UnitNoteKind; readonly advice: string };
@@ -26,11 +28,11 @@ export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => [
         },
       ]
     : []),
-  ...(facts.load === 'unreadable' ? [{ how: 'unreadable' as const, advice: unreadableAdvice(facts) }] : []),
+  ...(isUnreadable(facts) ? [{ how: 'unreadable' as const, advice: unreadableAdvice(facts) }] : []),
   ...(facts.needsReload === true
     ? [{ how: 'changed-on-disk' as const, advice: 'its file changed on disk: systemctl daemon-reload' }]
     : []),
-  ...(facts.unitFile === 'disabled'
+  ...(isDisabled(facts)
     ? [
         {
           how: 'disabled' as const,

@@ -7,16 +7,21 @@ import type { Reason, ReasonOf, Start, Waiting } from '../../model/reason.ts';
 import type { Service } from '../../model/topology.ts';
 import {
   elapsedOnNode,
+  hasFailed,
   isBetweenTries,
   isBootOver,
   isCrashing,
+  isDisabled,
   isHeldBetweenTries,
   isIdle,
   isOnCall,
   isRecurring,
+  isReported,
   isRetrying,
+  isUnloaded,
   isUp,
   skippedBy,
+  unitIn,
   wasDropped,
 } from '../../model/unit.ts';
 import { endOf } from '../facts/memory-limit.ts';
@@ -34,8 +39,8 @@ export type UnitVerdict = {
 
 const waitsFor = (service: Service, snapshot: NodeUnits): Waiting => {
   const unit = service.after.find((name) => {
-    const other = snapshot.units.find((candidate) => candidate.unit === name);
-    return other !== undefined && !['not-found', 'unreadable'].includes(other.load) && !isUp(other);
+    const other = unitIn(snapshot, name);
+    return other !== undefined && isReported(other) && !isUp(other);
   });
   return { kind: 'waiting', unit };
 };
@@ -90,7 +95,7 @@ export const failureOf = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): 
     restarts: unit.restarts ?? 0,
     nextTryMs: isWaiting ? nextTryMs(unit, snapshot, nowMs) : undefined,
   } as const;
-  if (unit.active === 'failed') return { ...common, state: 'failed' };
+  if (hasFailed(unit)) return { ...common, state: 'failed' };
   if (isCrashing(unit) && unit.crashes !== undefined) {
     const { count, firstMs, lastMs, end = { result: '' } } = unit.crashes;
     const withinMs = firstMs === undefined ? undefined : lastMs - firstMs;
@@ -151,11 +156,11 @@ const idle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): UnitVerdi
   const by = skippedBy(unit);
   if (by !== undefined) return { ...down({ kind: 'skipped', by }), explainable: false };
   // A unit that is disabled at boot is not started by the boot target either.
-  if (unit.unitFile === 'disabled') return down({ kind: 'stopped', how: 'disabled' });
+  if (isDisabled(unit)) return down({ kind: 'stopped', how: 'disabled' });
   const isOver = isBootOver(snapshot);
   const inactive = isOver ? inactiveReasonOf(unit, service.requires, snapshot) : undefined;
   if (inactive?.kind !== 'left-behind') {
-    if (unit.inactiveEnterMs || unit.load === 'unloaded')
+    if (unit.inactiveEnterMs || isUnloaded(unit))
       return down({ kind: 'stopped', how: 'stopped', end: endOf(unit) });
     return down({ kind: 'stopped', how: isOver && wasDropped(unit) ? 'dropped' : 'not-since-boot' });
   }
@@ -203,7 +208,7 @@ export const judgeUnit = (
 export const contradiction = (unit: UnitFacts): Reason | undefined => {
   const fault = loadFault(unit);
   if (fault !== undefined) return { kind: 'contradicted', unit: fault.kind };
-  if (unit.active === 'failed') return { kind: 'contradicted', unit: 'failed' };
+  if (hasFailed(unit)) return { kind: 'contradicted', unit: 'failed' };
   if (isBetweenTries(unit)) return { kind: 'contradicted', unit: 'restarting' };
   return isIdle(unit) ? { kind: 'contradicted', unit: 'stopped' } : undefined;
 };

@@ -8,13 +8,32 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, UnitFacts, UnmetConditions } from '../../model/observation.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { serviceByUnit, stepByName, watchedUnits } from '../../model/topology/graph.ts';
+import { requirementsOf, stepByName, watchedUnits } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import { isUserUnit } from '../../model/topology/user-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { hasJob, isIdle, isStartDone, unmetNow } from '../../model/unit.ts';
+import {
+  hasBrokenFile,
+  hasFailed,
+  hasJob,
+  isDisabled,
+  isIdle,
+  isLoaded,
+  isMasked,
+  isMissing,
+  isStartDone,
+  unitIn,
+  unmetNow,
+} from '../../model/unit.ts';
 
 export type DeadUnits = { readonly starts: readonly UnitName[]; readonly leftDown: readonly LeftDown[] };
+
+/** What is wrong with its unit file, so that nothing starts it. */
+export const fileObstacle = (unit: UnitFacts): string | undefined => {
+  if (isMissing(unit)) return 'does not exist';
+  if (isMasked(unit)) return 'is masked';
+  return hasBrokenFile(unit) ? 'has a broken unit file' : undefined;
+};
 
 /** Why a start of the boot target does not start this unit; undefined when it does. */
 const obstacle = (
@@ -22,21 +41,17 @@ const obstacle = (
   unit: UnitFacts,
   conditions: UnmetConditions | undefined,
 ): string | undefined => {
-  const isStep = stepByName(topology, unit.unit) !== undefined;
   // Steps are removed from a node that no longer needs them.
-  if (unit.load === 'not-found') return isStep ? undefined : 'does not exist';
-  if (unit.load === 'masked') return 'is masked';
-  if (unit.load === 'error' || unit.load === 'bad-setting') return 'has a broken unit file';
+  if (isMissing(unit) && stepByName(topology, unit.unit) !== undefined) return undefined;
+  const ofFile = fileObstacle(unit);
+  if (ofFile !== undefined) return ofFile;
   if (isIdle(unit) && unit.triggers !== undefined)
     return `waits for ${unit.triggers[0]?.unit}, which is stopped`;
   const unmet = unmetNow(unit, conditions);
   if (unmet !== undefined) return `has an unmet ${unmet}`;
   // systemd would try to start it, but refuses when the start limit was reached, and it does not report that.
-  return unit.active === 'failed' && !hasJob(unit) ? 'has failed' : undefined;
+  return hasFailed(unit) && !hasJob(unit) ? 'has failed' : undefined;
 };
-
-const requirements = (topology: Topology, name: UnitName): readonly UnitName[] =>
-  (serviceByUnit(topology, name) ?? stepByName(topology, name))?.requires ?? [];
 
 /**
  * Uses the node's newest snapshot, and the conditions that are not met there. Both lists are empty when everything is up
@@ -51,7 +66,7 @@ export const deadUnits = (
   const topology = topologyOn(whole, node);
   // The boot target starts none of the account's own systemd.
   const order = watchedUnits(topology, node, snapshot).filter((unit) => !isUserUnit(unit));
-  const known = order.flatMap((name) => snapshot.units.find((unit) => unit.unit === name) ?? []);
+  const known = order.flatMap((name) => unitIn(snapshot, name) ?? []);
   const satisfied = new Set(known.filter(isStartDone).map(({ unit }) => unit));
   const units = known.filter(({ unit }) => !satisfied.has(unit) || stepByName(topology, unit) === undefined);
   const why = new Map<UnitName, string>();
@@ -59,13 +74,13 @@ export const deadUnits = (
     const words = obstacle(topology, unit, conditions);
     if (words !== undefined) why.set(unit.unit, words);
   }
-  const dead = units.filter((unit) => unit.load === 'loaded' && isIdle(unit));
-  const needed = new Set(dead.flatMap((unit) => requirements(topology, unit.unit)));
+  const dead = units.filter((unit) => isLoaded(unit) && isIdle(unit));
+  const needed = new Set(dead.flatMap((unit) => requirementsOf(topology, unit.unit)));
   for (const unit of dead) {
-    if (unit.unitFile === 'disabled' && !needed.has(unit.unit)) why.set(unit.unit, 'is disabled');
+    if (isDisabled(unit) && !needed.has(unit.unit)) why.set(unit.unit, 'is disabled');
   }
   const blocked = (name: UnitName, seen: ReadonlySet<UnitName>): UnitName | undefined => {
-    for (const required of requirements(topology, name)) {
+    for (const required of requirementsOf(topology, name)) {
       if (seen.has(required) || satisfied.has(required)) continue;
       if (why.has(required)) return required;
       const deeper = blocked(required, new Set([...seen, required]));

@@ -13,7 +13,7 @@ import type {
 import type { ClusterNode, InstanceId } from '../../model/inventory.ts';
 import { share, shareMap } from '../../model/share.ts';
 import type { Placement, Placements } from '../../model/topology/placements.ts';
-import { freshPoll, SNAPSHOT_FRESH_MS } from '../../model/unit.ts';
+import { freshPoll, isActivating, isStopping, SNAPSHOT_FRESH_MS } from '../../model/unit.ts';
 import { nodesWithNewFacts } from '../facts/new-facts.ts';
 import { staleAfterMs } from './check-verdict.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
@@ -70,7 +70,7 @@ const isLasting = ({ answers, awaitsFirstPoll, power, isUndecided, steps }: Node
  */
 const showsTime = ({ verdict, reason, unit }: InstanceReading): boolean => {
   if (verdict === 'ok') return reason?.kind === 'certificate-ends';
-  return verdict !== 'down' || unit?.active === 'activating' || unit?.active === 'deactivating';
+  return verdict !== 'down' || isActivating(unit) || isStopping(unit);
 };
 
 /**

@@ -2,6 +2,7 @@
 
 import type { Verdict, Wording } from '../../model/cluster.ts';
 import { fitLine } from '../../model/text/fit-line.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
 import type { FlowHop, Service, ServiceName, Topology } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
 import type { ImpactInput, ServiceImpact } from './service-impact.ts';
@@ -43,7 +44,7 @@ type Context = {
 };
 
 const serviceOf = ({ topology }: Context, name: ServiceName): Service | undefined =>
-  topology.services.find((service) => service.name === name);
+  serviceByName(topology, name);
 
 const titleOf = (context: Context, name: ServiceName): string => serviceOf(context, name)?.title ?? name;
 

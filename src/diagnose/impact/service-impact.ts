@@ -10,10 +10,11 @@ import type {
   Wording,
 } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { membersOf } from '../../model/lookup.ts';
+import { isOutOfReach, membersOf } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { allNodes, listNodes } from '../../model/text/fit-line.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
 import { isRefusing } from '../health/refusing.ts';
@@ -84,7 +85,7 @@ const wordingOrLeast = (words: string, least: string): Wording => wording(words,
 
 /** Where a service does not work: "down on node02, unreachable on node03"; undefined if there is no such node. */
 export const outText = ({ out, total }: ServiceImpact, state: ImpactInput): Wording | undefined => {
-  const unreachableNodes = out.filter((node) => state.nodes.get(node)?.reachable === false);
+  const unreachableNodes = out.filter((node) => isOutOfReach(state, node));
   const down = out.filter((node) => !unreachableNodes.includes(node));
   const downOn = `down ${onOf(down, total)}`;
   const unreachableOn = `unreachable ${onOf(unreachableNodes, total)}`;
@@ -98,7 +99,7 @@ export const outText = ({ out, total }: ServiceImpact, state: ImpactInput): Word
 const lostText = (topology: Topology, state: ServiceState, members: readonly Member[]): Wording => {
   const { quorum, verdict, blockedBy } = state;
   if (verdict === 'blocked' && blockedBy !== undefined) {
-    const title = topology.services.find((service) => service.name === blockedBy.service)?.title;
+    const title = serviceByName(topology, blockedBy.service)?.title;
     const by = `by ${title ?? blockedBy.service}`;
     return wordingOrLeast(`blocked ${by}`, by);
   }
@@ -237,7 +238,7 @@ export const serviceImpactOf = (
     return { service: service.name, ...WORKS, slow: false, out: [], working: total, total };
   }
   const members = here.map((instance): Member => {
-    const unreachable = all.nodes.get(instance.node)?.reachable === false;
+    const unreachable = isOutOfReach(all, instance.node);
     // A split is a risk of the group and no fault of this member: each side goes on working.
     return {
       ...instance,

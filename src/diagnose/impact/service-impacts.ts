@@ -1,6 +1,6 @@
 /** Judges the impact of each service, also of those that lose only what they need: their own checks may not notice. */
 
-import { needsOf } from '../../model/topology/graph.ts';
+import { needsOf, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { type ImpactInput, type ServiceImpact, serviceImpactOf } from './service-impact.ts';
 
@@ -39,8 +39,7 @@ const withoutNeeds = (
 /** The same impacts, with services made worse whose `needs` are lost, directly or through others. */
 const passedOn = (topology: Topology, impacts: Impacts): Impacts => {
   if (![...impacts.values()].some(({ kind }) => kind === 'lost')) return impacts;
-  const titleOf = (name: ServiceName): string =>
-    topology.services.find((service) => service.name === name)?.title ?? name;
+  const titleOf = (name: ServiceName): string => serviceTitle(topology, name);
   const found = new Map(impacts);
   // Each round goes one step further. An impact only gets worse, so this also ends where services need each other.
   for (;;) {

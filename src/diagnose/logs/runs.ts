@@ -4,7 +4,7 @@ import type { ClusterFacts } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { LogLine, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isBetweenTries } from '../../model/unit.ts';
+import { isActivating, isBetweenTries } from '../../model/unit.ts';
 import { WARNING } from './model.ts';
 
 /** A run at least this long counts as a successful start. */
@@ -32,7 +32,7 @@ export const failedRun = (unit: UnitFacts, lines: readonly LogLine[]): string | 
   const before = lines.findLast(
     ({ invocation }) => invocation !== undefined && invocation !== newest,
   )?.invocation;
-  if (unit.active === 'activating' && !isBetweenTries(unit)) return before;
+  if (isActivating(unit) && !isBetweenTries(unit)) return before;
   const hasEnd = (run: string | undefined): boolean =>
     lines.some(
       ({ from, invocation, priority }) =>

@@ -2,8 +2,9 @@
 
 import type { RootCause } from '../../model/cause.ts';
 import type { ClusterState, InstanceState, ServiceState, Verdict } from '../../model/cluster.ts';
-import type { Inventory, NodeName } from '../../model/inventory.ts';
-import type { Service, Topology } from '../../model/topology.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { membersOf } from '../../model/lookup.ts';
+import type { Service } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
 import { dependencyRows } from './dependency-rows.ts';
 import { type Filter, filterOf } from './filter.ts';
@@ -12,8 +13,6 @@ import { type Candidate, type Guide, serviceRows, type TreeRow } from './tree-ro
 export type { Guide, ServiceRow, TreeRow } from './tree-row.ts';
 
 export type TreeInput = {
-  readonly topology: Topology;
-  readonly inventory: Inventory;
   readonly cluster: ClusterState;
   readonly mode: 'levels' | 'dependencies';
   /** Ids of unfolded rows; services start folded. */
@@ -54,7 +53,7 @@ const consider = (
 ): Candidate | undefined => {
   const state = input.cluster.services.get(service.name);
   if (state === undefined) return undefined;
-  const instances = state.instances.flatMap((id) => input.cluster.instances.get(id) ?? []);
+  const instances = membersOf(input.cluster, service.name);
   const isHit = matches === undefined || matches(serviceText(service, state));
   const hits = isHit
     ? instances
@@ -73,10 +72,10 @@ const consider = (
 
 const select = (input: TreeInput): Selection => {
   const matches = filterOf(input.filter);
-  const tagsOf = new Map(input.inventory.nodes.map(({ name, tags }) => [name, tags]));
+  const tagsOf = new Map(input.cluster.inventory.nodes.map(({ name, tags }) => [name, tags]));
   const candidates: Candidate[] = [];
   let hidden = 0;
-  for (const service of input.topology.services) {
+  for (const service of input.cluster.topology.services) {
     const candidate = consider(service, input, tagsOf, matches);
     if (candidate === undefined) continue;
     const isHealthy = candidate.opened ? candidate.shown.length === 0 : candidate.state.verdict === 'ok';
@@ -134,7 +133,7 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   const services =
     input.mode === 'levels'
       ? levelRows(input, candidates)
-      : dependencyRows(input.topology, input.unfolded, candidates);
+      : dependencyRows(input.cluster.topology, input.unfolded, candidates);
   const rows = services.length === 0 ? [] : [...services, ...nodeRows(input)];
   if (hidden === 0) return rows;
   return [

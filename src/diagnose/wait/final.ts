@@ -1,16 +1,28 @@
 /** Finds units that will not start by themselves. A unit that systemd will try again is never among them. */
 
+import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
-import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
-import type { Service, Step, Topology, UnitName } from '../../model/topology.ts';
-import { hasJob, isStartDone, skippedBy } from '../../model/unit.ts';
+import { closure, ownerOfUnit, requirementsOf, stepByName } from '../../model/topology/graph.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
+import {
+  hasFailed,
+  isInactive,
+  isMasked,
+  isMissing,
+  isRunning,
+  isStartDone,
+  isSystemUp,
+  mayChange,
+  skippedBy,
+  unitIn,
+} from '../../model/unit.ts';
 import { failureOf } from '../health/unit-verdict.ts';
 import { reasonText } from '../reasons/text.ts';
 import { failedText } from '../reasons/units.ts';
-import { freshPoll } from './is-current.ts';
-import type { FinalFailure, WaitInput } from './model.ts';
+import { currentSnapshot } from './is-current.ts';
+import type { FinalFailure } from './model.ts';
 
 /** A final failure in one snapshot; a second snapshot must confirm it. */
 export type Suspect = FinalFailure & {
@@ -25,71 +37,45 @@ export type Suspect = FinalFailure & {
 /** Suspects as they were first seen, by node and unit. */
 export type WaitMemory = ReadonlyMap<string, Pick<Suspect, 'mark' | 'newestMs'>>;
 
-const OVER_STATES: ReadonlySet<string> = new Set(['running', 'degraded']);
-
-const documented = (topology: Topology, unit: UnitName): Service | Step | undefined =>
-  serviceByUnit(topology, unit) ?? stepByName(topology, unit);
-
-/** The unit and all units that `next` leads to from it, the furthest first. */
-const closure = (
-  topology: Topology,
-  unit: UnitName,
-  next: (of: Service | Step) => readonly UnitName[],
-): UnitName[] => {
-  const found = new Set([unit]);
-  for (const name of found) {
-    const of = documented(topology, name);
-    if (of === undefined) continue;
-    for (const other of next(of)) if (documented(topology, other) !== undefined) found.add(other);
-  }
-  return [...found].reverse();
-};
-
-/** The unit and everything that it requires, the required units first. */
+/** The unit and the documented units that it requires, the required units first. */
 export const withRequired = (topology: Topology, unit: UnitName): UnitName[] =>
-  closure(topology, unit, ({ requires }) => requires);
-
-/** systemd is working on the unit, or will. `failed-before-auto-restart` is a state of systemd ≥ 254. */
-const isMoving = (unit: UnitFacts): boolean =>
-  hasJob(unit) ||
-  unit.sub.includes('auto-restart') ||
-  !['active', 'inactive', 'failed'].includes(unit.active);
+  closure([unit], (name) =>
+    requirementsOf(topology, name).filter((other) => ownerOfUnit(topology, other)),
+  ).reverse();
 
 /**
  * The unit is down after a finished boot, and no unit that it depends on or comes after is still starting. While one
  * is, that one is the better place to look, although its end would not start this unit either.
  */
 const isLeftBehind = (topology: Topology, unit: UnitFacts, snapshot: NodeUnits): boolean => {
-  if (unit.active !== 'inactive' || !OVER_STATES.has(snapshot.systemState ?? '')) return false;
-  const facts = new Map(snapshot.units.map((one) => [one.unit, one]));
-  return closure(topology, unit.unit, ({ requires, after }) => [...requires, ...after]).every((name) => {
-    const other = facts.get(name);
-    return other === undefined || !isMoving(other);
-  });
+  if (!isInactive(unit) || !isSystemUp(snapshot)) return false;
+  const before = (name: UnitName): readonly UnitName[] => {
+    const { requires = [], after = [] } = ownerOfUnit(topology, name) ?? {};
+    return [...requires, ...after].filter((other) => ownerOfUnit(topology, other));
+  };
+  return !closure([unit.unit], before)
+    .flatMap((name) => unitIn(snapshot, name) ?? [])
+    .some(mayChange);
 };
-
-const loadKind = (load: string): FinalFailure['kind'] =>
-  load === 'not-found' || load === 'masked' ? load : 'broken';
-
-type Found = Pick<Suspect, 'kind' | 'words'>;
 
 /** How a unit has finally failed in this snapshot; undefined when it is up or may still start. */
 const finalOf = (
-  { topology, nowMs }: WaitInput,
+  { topology, atMs }: Cluster,
   unit: UnitFacts,
   snapshot: NodeUnits,
   leftBehind: boolean,
-): Found | undefined => {
-  if (unit.active === 'active' || isMoving(unit)) return undefined;
+): Pick<Suspect, 'kind' | 'words'> | undefined => {
+  if (isRunning(unit) || mayChange(unit)) return undefined;
   if (isStartDone(unit) && stepByName(topology, unit.unit) !== undefined) return undefined;
   const unusable = loadFault(unit)?.words;
-  if (unusable !== undefined) return { kind: loadKind(unit.load), words: unusable };
+  if (unusable !== undefined)
+    return { kind: isMissing(unit) ? 'not-found' : isMasked(unit) ? 'masked' : 'broken', words: unusable };
   const by = skippedBy(unit);
   if (by !== undefined) return { kind: 'skipped', words: reasonText({ kind: 'skipped', by }) };
-  if (unit.active === 'failed') {
+  if (hasFailed(unit)) {
     return {
       kind: 'failed',
-      words: failedText(failureOf(unit, snapshot, nowMs), false) || 'failed',
+      words: failedText(failureOf(unit, snapshot, atMs), false) || 'failed',
     };
   }
   return leftBehind && isLeftBehind(topology, unit, snapshot)
@@ -98,27 +84,27 @@ const finalOf = (
 };
 
 /** True when systemd will not try a failed unit again. */
-export const isFinal = (input: WaitInput, unit: UnitFacts, snapshot: NodeUnits): boolean =>
-  finalOf(input, unit, snapshot, false) !== undefined;
+export const isFinal = (cluster: Cluster, unit: UnitFacts, snapshot: NodeUnits): boolean =>
+  finalOf(cluster, unit, snapshot, false) !== undefined;
 
 /** The first of `units` on a node that has finally failed. With `leftBehind`, being down after the boot counts too. */
 export const suspectAmong = (
-  input: WaitInput,
+  cluster: Cluster,
   node: NodeName,
   units: readonly UnitName[],
   leftBehind: boolean,
 ): Suspect | undefined => {
-  const snapshot = freshPoll(input, node);
+  const snapshot = currentSnapshot(cluster, node);
   if (snapshot === undefined) return undefined;
   for (const name of units) {
-    const unit = snapshot.units.find((one) => one.unit === name);
-    const found = unit === undefined ? undefined : finalOf(input, unit, snapshot, leftBehind);
+    const unit = unitIn(snapshot, name);
+    const found = unit === undefined ? undefined : finalOf(cluster, unit, snapshot, leftBehind);
     if (unit === undefined || found === undefined) continue;
     return {
       ...found,
       node,
       unit: name,
-      name: documented(input.topology, name)?.name ?? name,
+      name: ownerOfUnit(cluster.topology, name)?.name ?? name,
       mark: [snapshot.bootId, found.kind, unit.stateChangeMs, unit.invocation].join(' '),
       atMs: snapshot.atMs,
       newestMs: Math.max(snapshot.atMs, ...(snapshot.pushedMs?.values() ?? [])),

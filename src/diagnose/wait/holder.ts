@@ -1,13 +1,13 @@
 /** Finds what holds up the missing items, and the commands that fix a unit that will not start by itself. */
 
+import type { Cluster } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { BootEntry } from '../first-boot/model.ts';
 import { bootProgress } from '../first-boot/progress.ts';
 import { reasonText } from '../reasons/text.ts';
-import { freshPoll } from './is-current.ts';
-import { bootsOf } from './items.ts';
-import type { FinalFailure, WaitGoal, WaitHolder, WaitInput, WaitItem } from './model.ts';
+import { currentSnapshot } from './is-current.ts';
+import type { FinalFailure, WaitGoal, WaitHolder, WaitItem } from './model.ts';
 
 const holderIn = (entries: readonly BootEntry[], item: WaitItem): WaitHolder | undefined => {
   const entry = entries.find((one) => one.unit === item.unit);
@@ -16,7 +16,7 @@ const holderIn = (entries: readonly BootEntry[], item: WaitItem): WaitHolder | u
   return { node: item.node, name: holder.name, words: holder.words };
 };
 
-const blockerOf = ({ cluster }: WaitInput, { node, name }: WaitItem): WaitHolder | undefined => {
+const blockerOf = (cluster: Cluster, { node, name }: WaitItem): WaitHolder | undefined => {
   const blocker = node === undefined ? undefined : cluster.instances.get(instanceId(name, node))?.blockedBy;
   if (blocker === undefined) return undefined;
   const { service, node: at } = blocker;
@@ -27,13 +27,13 @@ const blockerOf = ({ cluster }: WaitInput, { node, name }: WaitItem): WaitHolder
 
 /** Only nodes with a fresh snapshot can hold up the boot. */
 const bootHolder = (
-  input: WaitInput,
+  cluster: Cluster,
   goal: Extract<WaitGoal, { readonly kind: 'ready' }>,
 ): WaitHolder | undefined => {
-  const nodes = input.inventory.nodes.filter(
-    ({ name }) => goal.nodes.includes(name) && freshPoll(input, name) !== undefined,
+  const progress = bootProgress(
+    cluster,
+    goal.nodes.filter((name) => currentSnapshot(cluster, name) !== undefined),
   );
-  const progress = bootProgress({ ...input, inventory: { ...input.inventory, nodes } });
   const { heldBy } = progress;
   const entry = progress.nodes
     .find(({ node }) => node === heldBy?.node)
@@ -48,18 +48,18 @@ const bootHolder = (
  * other unit holds them up.
  */
 export const holderOf = (
-  input: WaitInput,
+  cluster: Cluster,
   goal: WaitGoal,
   missing: readonly WaitItem[],
 ): WaitHolder | undefined => {
-  if (goal.kind === 'ready') return bootHolder(input, goal);
+  if (goal.kind === 'ready') return bootHolder(cluster, goal);
   for (const item of missing) {
     const { node } = item;
     if (node === undefined) continue;
-    const blocker = blockerOf(input, item);
+    const blocker = blockerOf(cluster, item);
     if (blocker !== undefined) return blocker;
-    if (freshPoll(input, node) === undefined) continue;
-    const [boot] = bootsOf(input, [node]);
+    if (currentSnapshot(cluster, node) === undefined) continue;
+    const [boot] = bootProgress(cluster, [node]).nodes;
     const holder = boot === undefined ? undefined : holderIn(boot.entries, item);
     if (holder !== undefined) return holder;
   }

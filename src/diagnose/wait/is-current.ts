@@ -1,9 +1,9 @@
 /** Decides whether the systemd snapshot of a node is still current. */
 
+import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { sshFailureOf } from '../health/first-poll.ts';
-import type { WaitInput } from './model.ts';
 
 /**
  * A slow node may take several seconds for a snapshot. An older one is not current, unless three intervals are longer.
@@ -17,11 +17,11 @@ const MAY_PASS: readonly SshFailureKind[] = ['timeout', 'closed', 'busy'];
 export const mayPass = ({ kind }: SshFailure): boolean => MAY_PASS.includes(kind);
 
 /** The newest systemd snapshot of a node; undefined when it is too old or the connection is lost. */
-export const freshPoll = ({ facts, options, nowMs }: WaitInput, node: NodeName): NodeUnits | undefined => {
+export const currentSnapshot = ({ facts, options, atMs }: Cluster, node: NodeName): NodeUnits | undefined => {
   const snapshot = facts.units.get(node);
   if (snapshot === undefined || sshFailureOf(facts.links.get(node)) !== undefined) return undefined;
   const { intervalMs, lag } = options;
   const freshMs = Math.max(FRESH_MS, FRESH_INTERVALS * intervalMs) + (lag?.slackMs ?? 0);
-  const isFresh = nowMs - snapshot.atMs <= freshMs;
+  const isFresh = atMs - snapshot.atMs <= freshMs;
   return isFresh ? snapshot : undefined;
 };

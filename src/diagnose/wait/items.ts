@@ -1,55 +1,51 @@
 /** Lists the items of a goal with their current state: one per node, unit, instance and quorum. */
 
-import type { InstanceState } from '../../model/cluster.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
+import { unitOn } from '../../model/lookup.ts';
 import { formatAge, formatTook, plural } from '../../model/text/durations.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import { isStopping, unitIn } from '../../model/unit.ts';
 import type { BootEntry, NodeBoot } from '../first-boot/model.ts';
 import { bootProgress } from '../first-boot/progress.ts';
 import { sshFailureOf } from '../health/first-poll.ts';
 import { reasonText } from '../reasons/text.ts';
 import { isFinal } from './final.ts';
-import { freshPoll } from './is-current.ts';
-import { NOT_SEEN, type WaitGoal, type WaitInput, type WaitItem, type WaitState } from './model.ts';
+import { currentSnapshot } from './is-current.ts';
+import { NOT_SEEN, type WaitGoal, type WaitItem, type WaitState } from './model.ts';
 
 type NodesGoal = Extract<WaitGoal, { readonly kind: 'ready' | 'step' }>;
 
-/** The boot of these nodes only, in the order of the inventory. */
-export const bootsOf = (input: WaitInput, names: readonly NodeName[]): readonly NodeBoot[] => {
-  const nodes = input.inventory.nodes.filter((node) => names.includes(node.name));
-  return bootProgress({ ...input, inventory: { ...input.inventory, nodes } }).nodes;
-};
-
-const stateOf = (input: WaitInput, node: NodeName, entry: BootEntry): WaitState => {
+const stateOf = (cluster: Cluster, node: NodeName, entry: BootEntry): WaitState => {
   if (entry.state !== 'failed') return entry.state;
-  const snapshot = freshPoll(input, node);
-  const unit = snapshot?.units.find((one) => one.unit === entry.unit);
-  return snapshot !== undefined && unit !== undefined && isFinal(input, unit, snapshot)
+  const snapshot = currentSnapshot(cluster, node);
+  const unit = unitIn(snapshot, entry.unit);
+  return snapshot !== undefined && unit !== undefined && isFinal(cluster, unit, snapshot)
     ? 'failed'
     : 'failing';
 };
 
 /** The text without the state, which has its own column. */
-const wordsOf = (input: WaitInput, { unit, state, endMs, detail }: BootEntry): string => {
-  if (unit === input.topology.firstBoot.ready.unit && state === 'done') {
+const wordsOf = (cluster: Cluster, { unit, state, endMs, detail }: BootEntry): string => {
+  if (unit === cluster.topology.firstBoot.ready.unit && state === 'done') {
     return endMs === undefined ? '' : `after ${formatTook(endMs)}`;
   }
   return detail;
 };
 
-const entryItem = (input: WaitInput, node: NodeName, entry: BootEntry): WaitItem => {
-  const unit = input.facts.units.get(node)?.units.find((one) => one.unit === entry.unit);
+const entryItem = (cluster: Cluster, node: NodeName, entry: BootEntry): WaitItem => {
+  const unit = unitOn(cluster, node, entry.unit);
   const isFailed = entry.state === 'failed';
   return {
     what: 'unit',
     node,
     name: entry.name,
     unit: entry.unit,
-    state: stateOf(input, node, entry),
+    state: stateOf(cluster, node, entry),
     ok: entry.state === 'done',
-    words: wordsOf(input, entry),
+    words: wordsOf(cluster, entry),
     elapsedMs: entry.elapsedMs,
     documentedMs: entry.documentedMs,
     ...(isFailed && unit?.restarts !== undefined ? { count: unit.restarts } : {}),
@@ -57,10 +53,10 @@ const entryItem = (input: WaitInput, node: NodeName, entry: BootEntry): WaitItem
 };
 
 /** The item for a node's systemd: while it cannot be reached, no items follow for its units. */
-const bootItem = (input: WaitInput, { node, seen, done, entries, snapshotAgeMs = 0 }: NodeBoot): WaitItem => {
+const bootItem = (cluster: Cluster, { node, seen, done, entries, snapshotAgeMs = 0 }: NodeBoot): WaitItem => {
   const item = { what: 'node', node, name: 'node' } as const;
-  const failure = sshFailureOf(input.facts.links.get(node));
-  if (freshPoll(input, node) !== undefined) {
+  const failure = sshFailureOf(cluster.facts.links.get(node));
+  if (currentSnapshot(cluster, node) !== undefined) {
     return { ...item, state: 'seen', ok: true, words: `${done} of ${entries.length} done` };
   }
   if (!seen) return { ...item, state: 'unseen', ok: false, words: failure?.detail ?? NOT_SEEN };
@@ -73,31 +69,31 @@ const bootItem = (input: WaitInput, { node, seen, done, entries, snapshotAgeMs =
   };
 };
 
-const bootItems = (input: WaitInput, boot: NodeBoot): WaitItem[] => {
-  const node = bootItem(input, boot);
+const bootItems = (cluster: Cluster, boot: NodeBoot): WaitItem[] => {
+  const node = bootItem(cluster, boot);
   if (!node.ok) return [node];
-  const { unit: readyUnit } = input.topology.firstBoot.ready;
+  const { unit: readyUnit } = cluster.topology.firstBoot.ready;
   const isReady = (entry: BootEntry): boolean => entry.unit === readyUnit;
   const units = boot.entries.filter((entry) => !entry.unit.endsWith('.target'));
   const ready = boot.entries.filter(isReady);
   return [
     node,
     ...[...units.filter((entry) => !isReady(entry)), ...ready].map((entry) =>
-      entryItem(input, boot.node, entry),
+      entryItem(cluster, boot.node, entry),
     ),
   ];
 };
 
-const stepItems = (input: WaitInput, goal: Extract<WaitGoal, { readonly kind: 'step' }>): WaitItem[] => {
-  const boots = bootsOf(input, goal.nodes);
+const stepItems = (cluster: Cluster, goal: Extract<WaitGoal, { readonly kind: 'step' }>): WaitItem[] => {
+  const boots = bootProgress(cluster, goal.nodes).nodes;
   const entryOn = (boot: NodeBoot) => boot.entries.find((entry) => entry.unit === goal.unit);
   // A step may be absent on some nodes, but not on all: then it never ran.
   const isAnywhere = boots.some((boot) => entryOn(boot) !== undefined);
   return boots.flatMap((boot): WaitItem[] => {
-    const node = bootItem(input, boot);
+    const node = bootItem(cluster, boot);
     if (!node.ok) return [node];
     const entry = entryOn(boot);
-    if (entry !== undefined) return [node, entryItem(input, boot.node, entry)];
+    if (entry !== undefined) return [node, entryItem(cluster, boot.node, entry)];
     const { name, unit } = goal;
     const gone = { what: 'unit', node: boot.node, name, unit, words: 'no such unit' } as const;
     return [node, { ...gone, state: isAnywhere ? 'absent' : 'failed', ok: isAnywhere }];
@@ -105,7 +101,7 @@ const stepItems = (input: WaitInput, goal: Extract<WaitGoal, { readonly kind: 's
 };
 
 /** The quorum is ok when it is held and its members do not contradict each other. */
-const quorumItem = ({ cluster }: WaitInput, service: ServiceName): WaitItem[] => {
+const quorumItem = (cluster: Cluster, service: ServiceName): WaitItem[] => {
   const state = cluster.services.get(service);
   const quorum = state?.quorum;
   if (state === undefined || quorum === undefined) return [];
@@ -127,22 +123,22 @@ const quorumItem = ({ cluster }: WaitInput, service: ServiceName): WaitItem[] =>
   ];
 };
 
-const quorumItems = (input: WaitInput): WaitItem[] =>
-  input.topology.services.flatMap(({ name }) => quorumItem(input, name));
+const quorumItems = (cluster: Cluster): WaitItem[] =>
+  cluster.topology.services.flatMap(({ name }) => quorumItem(cluster, name));
 
 /** Every check has passed as often in a row as `rise` requires, and systemd is not stopping the unit. */
-const isSettled = ({ topology, facts, options }: WaitInput, instance: InstanceState): boolean =>
-  instance.unit?.active !== 'deactivating' &&
+const isSettled = ({ topology, facts, options }: Cluster, instance: InstanceState): boolean =>
+  !isStopping(instance.unit) &&
   (serviceByName(topology, instance.service)?.checks ?? []).every(
     (spec) =>
       (facts.checks.get(`${instance.id}#${spec.id}`)?.passesInRow ?? 0) >= scheduleOf(spec, options).rise,
   );
 
-const instanceItem = (input: WaitInput, service: ServiceName, node: NodeName): WaitItem => {
-  const instance = input.cluster.instances.get(instanceId(service, node));
-  const unit = serviceByName(input.topology, service)?.unit;
+const instanceItem = (cluster: Cluster, service: ServiceName, node: NodeName): WaitItem => {
+  const instance = cluster.instances.get(instanceId(service, node));
+  const unit = serviceByName(cluster.topology, service)?.unit;
   const isHealthy = instance?.verdict === 'ok';
-  const isSettling = isHealthy && !isSettled(input, instance);
+  const isSettling = isHealthy && !isSettled(cluster, instance);
   return {
     what: 'instance',
     node,
@@ -154,7 +150,7 @@ const instanceItem = (input: WaitInput, service: ServiceName, node: NodeName): W
   };
 };
 
-const reachItem = ({ cluster }: WaitInput, node: NodeName): WaitItem => {
+const reachItem = (cluster: Cluster, node: NodeName): WaitItem => {
   const state = cluster.nodes.get(node);
   const ok = state?.reachable !== false;
   return {
@@ -167,12 +163,12 @@ const reachItem = ({ cluster }: WaitInput, node: NodeName): WaitItem => {
   };
 };
 
-const instanceItems = (input: WaitInput, node: NodeName, services: readonly ServiceName[]): WaitItem[] => {
-  const reach = reachItem(input, node);
-  return reach.ok ? [reach, ...services.map((service) => instanceItem(input, service, node))] : [reach];
+const instanceItems = (cluster: Cluster, node: NodeName, services: readonly ServiceName[]): WaitItem[] => {
+  const reach = reachItem(cluster, node);
+  return reach.ok ? [reach, ...services.map((service) => instanceItem(cluster, service, node))] : [reach];
 };
 
-const clusterItem = ({ cluster }: WaitInput): WaitItem => ({
+const clusterItem = (cluster: Cluster): WaitItem => ({
   what: 'cluster',
   name: 'cluster',
   state: cluster.verdict,
@@ -185,22 +181,25 @@ export const isOfSystemd = (goal: WaitGoal): goal is NodesGoal =>
   goal.kind === 'ready' || goal.kind === 'step';
 
 /** All items of a goal in the order in which they are shown: by node, each in boot order, the cluster last. */
-export const itemsOf = (input: WaitInput, goal: WaitGoal): WaitItem[] => {
+export const itemsOf = (cluster: Cluster, goal: WaitGoal): WaitItem[] => {
   switch (goal.kind) {
     case 'ready':
-      return [...bootsOf(input, goal.nodes).flatMap((boot) => bootItems(input, boot)), ...quorumItems(input)];
+      return [
+        ...bootProgress(cluster, goal.nodes).nodes.flatMap((boot) => bootItems(cluster, boot)),
+        ...quorumItems(cluster),
+      ];
     case 'step':
-      return stepItems(input, goal);
+      return stepItems(cluster, goal);
     case 'service':
       return [
-        ...goal.nodes.flatMap((node) => instanceItems(input, node, [goal.service])),
-        ...(goal.whole ? quorumItem(input, goal.service) : []),
+        ...goal.nodes.flatMap((node) => instanceItems(cluster, node, [goal.service])),
+        ...(goal.whole ? quorumItem(cluster, goal.service) : []),
       ];
     case 'healthy':
       return [
-        ...input.inventory.nodes.flatMap((node) => instanceItems(input, node.name, node.services)),
-        ...quorumItems(input),
-        clusterItem(input),
+        ...cluster.inventory.nodes.flatMap((node) => instanceItems(cluster, node.name, node.services)),
+        ...quorumItems(cluster),
+        clusterItem(cluster),
       ];
     default:
       return goal satisfies never;

@@ -1,8 +1,8 @@
 /** Types of `wait`: the goals, the items that a goal consists of, and the outcome. */
 
-import type { ClusterFacts, ClusterState, JudgeOptions, QuorumState, Verdict } from '../../model/cluster.ts';
-import type { Inventory, NodeName } from '../../model/inventory.ts';
-import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
+import type { QuorumState, Verdict } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { ServiceName, UnitName } from '../../model/topology.ts';
 import type { BootState } from '../first-boot/model.ts';
 
 /** `whole`: on every node that runs it, for a service including its quorum; otherwise only on the named node. */
@@ -92,13 +92,4 @@ export type WaitHolder = {
   readonly node?: NodeName;
   readonly name: string;
   readonly words: string;
-};
-
-export type WaitInput = {
-  readonly topology: Topology;
-  readonly inventory: Inventory;
-  readonly facts: ClusterFacts;
-  readonly cluster: ClusterState;
-  readonly options: JudgeOptions;
-  readonly nowMs: number;
 };

@@ -1,5 +1,6 @@
 /** Evaluates a goal: reached, not yet reached with what is missing, or finally failed. */
 
+import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isSure } from '../../model/topology/check-schedule.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
@@ -7,7 +8,7 @@ import { sshFailureOf } from '../health/first-poll.ts';
 import { confirm, type Suspect, suspectAmong, type WaitMemory, withRequired } from './final.ts';
 import { mayPass } from './is-current.ts';
 import { isOfSystemd, itemsOf } from './items.ts';
-import type { WaitGoal, WaitInput, WaitItem, WaitOutcome, WaitState } from './model.ts';
+import type { WaitGoal, WaitItem, WaitOutcome, WaitState } from './model.ts';
 
 export type WaitStep = {
   readonly items: readonly WaitItem[];
@@ -41,12 +42,12 @@ const rank = ({ what, state }: WaitItem): number => {
 };
 
 /** The units that have finally failed among those that the missing items need. */
-const suspectsOf = (input: WaitInput, goal: WaitGoal, missing: readonly WaitItem[]): Suspect[] => {
+const suspectsOf = (cluster: Cluster, goal: WaitGoal, missing: readonly WaitItem[]): Suspect[] => {
   const leftBehind = isOfSystemd(goal);
   const found = new Map<string, Suspect>();
   for (const { node, unit } of missing) {
     if (node === undefined || unit === undefined) continue;
-    const here = { ...input, topology: topologyAt(input, node) };
+    const here = { ...cluster, topology: topologyAt(cluster, node) };
     const suspect = suspectAmong(here, node, withRequired(here.topology, unit), leftBehind);
     if (suspect !== undefined) found.set(`${node} ${suspect.unit}`, suspect);
   }
@@ -56,16 +57,16 @@ const suspectsOf = (input: WaitInput, goal: WaitGoal, missing: readonly WaitItem
 };
 
 /**
- * The goal as of `input.nowMs`; `memory` comes from the previous step. The goal is reached only when nothing is
+ * The goal as of the judgement; `memory` comes from the previous step. The goal is reached only when nothing is
  * missing.
  */
-export const waitState = (input: WaitInput, goal: WaitGoal, memory: WaitMemory): WaitStep => {
-  const items = itemsOf(input, goal);
+export const waitState = (cluster: Cluster, goal: WaitGoal, memory: WaitMemory): WaitStep => {
+  const items = itemsOf(cluster, goal);
   const missing = items.filter((item) => !item.ok).sort((a, b) => rank(a) - rank(b));
   if (items.length > 0 && missing.length === 0) {
     return { items, outcome: { kind: 'holds' }, memory: new Map() };
   }
-  const found = confirm(suspectsOf(input, goal, missing), memory, input.options.intervalMs);
+  const found = confirm(suspectsOf(cluster, goal, missing), memory, cluster.options.intervalMs);
   const [suspect] = found.confirmed;
   if (suspect !== undefined) {
     const { node, unit, name, kind, words } = suspect;
@@ -81,7 +82,7 @@ export const waitState = (input: WaitInput, goal: WaitGoal, memory: WaitMemory):
  * connected and have a snapshot, or fail for a lasting reason.
  */
 export const isLookedAt = (
-  { inventory, facts, options }: WaitInput,
+  { inventory, facts, options }: Cluster,
   memory: WaitMemory,
   ssh: boolean,
   needed: readonly NodeName[] = [],

@@ -1,6 +1,7 @@
 /** Builds a healthy cluster from its topology alone, to show what a stop does when nothing else is wrong. Pure. */
+
 import { kindOf } from '../../model/checks/kinds.ts';
-import type { JudgeOptions } from '../../model/cluster.ts';
+import type { Cluster, JudgeOptions } from '../../model/cluster.ts';
 import type { ClusterNode, Inventory, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, Observation } from '../../model/observation.ts';
 import { expectedTargets, watchedUnits } from '../../model/topology/graph.ts';
@@ -8,7 +9,6 @@ import { servicesAlike } from '../../model/topology/same-unit.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { emptyFacts, observe } from '../facts/fold-facts.ts';
 import { judge } from '../judge.ts';
-import type { WhatIfInput } from './model.ts';
 
 /** Up for a day, so that no unit counts as starting. */
 const UP_MS = 86_400_000;
@@ -64,11 +64,11 @@ const healthySnapshot = (topology: Topology, node: ClusterNode): NodeUnits => {
 };
 
 /** A cluster in which every check passes, every unit runs and every quorum is complete. */
-export const allHealthy = (topology: Topology, inventory: Inventory): WhatIfInput => {
+export const allHealthy = (topology: Topology, inventory: Inventory): Cluster => {
   const targets = expectedTargets(topology, inventory);
-  const membersOf = (service: ServiceName): readonly NodeName[] =>
+  const hostsOf = (service: ServiceName): readonly NodeName[] =>
     inventory.nodes.flatMap(({ name, services }) => (services.includes(service) ? [name] : []));
-  const members = new Map(topology.services.map(({ name }) => [name, membersOf(name)]));
+  const members = new Map(topology.services.map(({ name }) => [name, hostsOf(name)]));
   const facts = observe(emptyFacts(targets, inventory.nodes, 0), [
     ...inventory.nodes.flatMap((node): Observation[] => [
       { kind: 'link', node: node.name, link: { state: 'up', sinceMs: 0 } },
@@ -87,6 +87,5 @@ export const allHealthy = (topology: Topology, inventory: Inventory): WhatIfInpu
       };
     }),
   ]);
-  const cluster = judge({ topology, inventory, facts, options: OPTIONS, nowMs: UP_MS, previous: undefined });
-  return { topology, inventory, facts, cluster, options: OPTIONS };
+  return judge({ topology, inventory, facts, options: OPTIONS, nowMs: UP_MS });
 };

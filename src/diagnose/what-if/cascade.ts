@@ -3,35 +3,35 @@
  * Pure.
  */
 
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { instanceId } from '../../model/inventory.ts';
+import { unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { requiredBy, serviceByUnit, stepByName, watchedUnits } from '../../model/topology/graph.ts';
-import { topologyOn } from '../../model/topology/same-unit.ts';
+import {
+  ownerOfUnit,
+  requiredBy,
+  requirementsOf,
+  serviceByUnit,
+  watchedUnits,
+} from '../../model/topology/graph.ts';
+import { topologyAt, topologyOn } from '../../model/topology/same-unit.ts';
 import { fits, unitsThere } from '../../model/topology/service-units.ts';
-import type { Service, Step, Topology, UnitName } from '../../model/topology.ts';
-import type { Cascade, StopFrom, StoppedUnit, WhatIfInput } from './model.ts';
-
-type Known = Service | Step;
-
-const knownOf = (topology: Topology, units: readonly UnitName[]): ReadonlyMap<UnitName, Known> =>
-  new Map(
-    units.flatMap((unit) => {
-      const known = serviceByUnit(topology, unit) ?? stepByName(topology, unit);
-      return known === undefined ? [] : [[unit, known] as const];
-    }),
-  );
+import type { Topology, UnitName } from '../../model/topology.ts';
+import { hasFailed, hasJob, isActivating, isInactive, isMissing } from '../../model/unit.ts';
+import type { Cascade, StopFrom, StoppedUnit } from './model.ts';
 
 /** For each unit, those of `units` that it starts after, including through their Before=. */
 const afterWithin = (
+  topology: Topology,
   units: readonly UnitName[],
-  known: ReadonlyMap<UnitName, Known>,
 ): ReadonlyMap<UnitName, readonly UnitName[]> =>
   new Map(
     units.map((unit) => {
-      const reported = known.get(unit)?.after ?? [];
+      const reported = ownerOfUnit(topology, unit)?.after ?? [];
       const isBefore = (other: UnitName): boolean => {
-        const one = known.get(other);
+        const one = ownerOfUnit(topology, other);
         return one !== undefined && 'before' in one && one.before.includes(unit);
       };
       return [unit, units.filter((other) => other !== unit && (reported.includes(other) || isBefore(other)))];
@@ -58,20 +58,16 @@ const startOrder = (
   return [...ordered];
 };
 
-const fromFacts = ({ active, job, load }: UnitFacts): StopFrom | undefined => {
-  if (load === 'not-found') return undefined;
-  if (active === 'inactive' || active === 'failed') return job ? 'coming' : undefined;
-  return active === 'activating' ? 'coming' : 'runs';
+const fromFacts = (unit: UnitFacts): StopFrom | undefined => {
+  if (isMissing(unit)) return undefined;
+  if (isInactive(unit) || hasFailed(unit)) return hasJob(unit) ? 'coming' : undefined;
+  return isActivating(unit) ? 'coming' : 'runs';
 };
 
 /** The unit's state before the stop; undefined when it is already down or does not exist. */
-const stopFrom = (
-  { cluster, facts, topology }: WhatIfInput,
-  node: NodeName,
-  unit: UnitName,
-): StopFrom | undefined => {
-  const seen = facts.units.get(node)?.units.find((other) => other.unit === unit);
-  const service = serviceByUnit(topology, unit)?.name;
+const stopFrom = (cluster: Cluster, node: NodeName, unit: UnitName): StopFrom | undefined => {
+  const seen = unitOn(cluster, node, unit);
+  const service = serviceByUnit(topologyAt(cluster, node), unit)?.name;
   const instance = service === undefined ? undefined : cluster.instances.get(instanceId(service, node));
   // An instance has unit facts only while the snapshot is fresh; otherwise its checks are newer than the snapshot.
   if (instance?.unit !== undefined) return fromFacts(seen ?? instance.unit);
@@ -81,24 +77,19 @@ const stopFrom = (
   return seen === undefined ? 'unseen' : fromFacts(seen);
 };
 
-const bare = (unit: UnitName): string => unit.replace(/\.service$/u, '');
-
 /** What stopping `targets` does on this node; undefined when there is nothing to stop. */
 export const cascadeOn = (
-  input: WhatIfInput,
+  cluster: Cluster,
   node: ClusterNode,
   targets: readonly UnitName[],
 ): Cascade | undefined => {
-  const topology = topologyOn(input.topology, node);
-  const snapshot = input.facts.units.get(node.name);
+  const topology = topologyOn(cluster.topology, node);
+  const snapshot = cluster.facts.units.get(node.name);
   const here = watchedUnits(topology, node, snapshot);
-  const known = knownOf(topology, here);
   const isKnown = (unit: UnitName): boolean => here.some((one) => fits(unit, one));
   const required = targets.flatMap((target) => requiredBy(topology, target, isKnown));
   const closure = new Set([...targets, ...unitsThere(required, snapshot)]);
-  const froms = new Map(
-    here.map((unit) => [unit, stopFrom({ ...input, topology }, node.name, unit)] as const),
-  );
+  const froms = new Map(here.map((unit) => [unit, stopFrom(cluster, node.name, unit)] as const));
   const touched = here.filter((unit) => closure.has(unit));
   const stopping = touched.filter((unit) => froms.get(unit) !== undefined);
   // Steps without a snapshot are not worth reporting on their own.
@@ -106,21 +97,21 @@ export const cascadeOn = (
     froms.get(unit) !== 'unseen' || serviceByUnit(topology, unit) !== undefined;
   if (!stopping.some(isReported)) return undefined;
 
-  const order = startOrder(stopping, afterWithin(stopping, known));
+  const order = startOrder(stopping, afterWithin(topology, stopping));
   const toStopped = (unit: UnitName): StoppedUnit => {
-    const required = known.get(unit)?.requires ?? [];
+    const required = requirementsOf(topology, unit);
     const under = order.findLast((other) => other !== unit && required.includes(other));
     return {
       unit,
-      name: bare(unit),
+      name: unitLabel(unit),
       kind: serviceByUnit(topology, unit) === undefined ? 'step' : 'service',
       from: froms.get(unit) ?? 'unseen',
       under,
     };
   };
   const isTied = (unit: UnitName): boolean => {
-    const ties = [...(known.get(unit)?.wants ?? []), ...(known.get(unit)?.after ?? [])];
-    return ties.some((other) => stopping.includes(other));
+    const { wants = [], after = [] } = ownerOfUnit(topology, unit) ?? {};
+    return [...wants, ...after].some((other) => stopping.includes(other));
   };
   return {
     node: node.name,

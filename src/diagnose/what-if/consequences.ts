@@ -3,8 +3,15 @@
  * judged as usual: so the forecast agrees with what the screen shows during a real stop. Pure.
  */
 
-import type { CapabilityState, ClusterFacts, ClusterState, QuorumState } from '../../model/cluster.ts';
+import type {
+  CapabilityState,
+  Cluster,
+  ClusterFacts,
+  ClusterState,
+  QuorumState,
+} from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
+import { isOutOfReach, membersOf } from '../../model/lookup.ts';
 import {
   type Dependency,
   dependentsOf,
@@ -22,18 +29,14 @@ import { byItself } from '../health/split.ts';
 import { judgeEffects } from '../impact/capabilities.ts';
 import { judge } from '../judge.ts';
 import { type Stopped, withoutFunction, withStopped } from './hypothesis.ts';
-import type { CapabilityChange, Consequences, Loss, QuorumChange, WhatIfInput } from './model.ts';
+import type { CapabilityChange, Consequences, Loss, QuorumChange } from './model.ts';
 
 /** The stopped units, by node. */
 export type UnitsOut = ReadonlyMap<NodeName, readonly UnitName[]>;
 
-/** True for a node that cannot be reached: no change is forecast for it. */
-export const isUnreachable = (cluster: ClusterState, node: NodeName): boolean =>
-  cluster.nodes.get(node)?.reachable === false;
-
 /** Whether the service ends on this node while these units are stopped: of several, another one may still run. */
 export const isOut = (
-  { facts }: Pick<WhatIfInput, 'facts'>,
+  { facts }: Cluster,
   service: Service,
   node: NodeName,
   stopped: readonly UnitName[],
@@ -43,15 +46,14 @@ export const isOut = (
     unitsOf(service, facts.units.get(node)).every((unit) => !isUp(unit) || stopped.includes(unit.unit)));
 
 /** The units and instances that stop, without those on unreachable nodes. */
-const stoppedOf = (input: WhatIfInput, out: UnitsOut): Stopped => {
-  const { cluster } = input;
-  const seen = [...out].filter(([node, units]) => units.length > 0 && !isUnreachable(cluster, node));
+const stoppedOf = (cluster: Cluster, out: UnitsOut): Stopped => {
+  const seen = [...out].filter(([node, units]) => units.length > 0 && !isOutOfReach(cluster, node));
   return {
     instances: new Set(
       seen.flatMap(([node, units]) =>
         units.flatMap((unit): InstanceId[] => {
-          const service = serviceByUnit(topologyAt(input, node), unit);
-          return service !== undefined && isOut(input, service, node, units)
+          const service = serviceByUnit(topologyAt(cluster, node), unit);
+          return service !== undefined && isOut(cluster, service, node, units)
             ? [instanceId(service.name, node)]
             : [];
         }),
@@ -65,24 +67,26 @@ const stoppedOf = (input: WhatIfInput, out: UnitsOut): Stopped => {
 const lostServices = (cluster: ClusterState): ReadonlySet<ServiceName> =>
   new Set(
     [...cluster.services.values()]
-      .filter(({ instances, quorum }) => {
-        const members = instances.flatMap((id) => cluster.instances.get(id) ?? []);
-        return isFunctionLost(
-          members.map((member) => ({ ...member, unreachable: isUnreachable(cluster, member.node) })),
+      .filter(({ name, quorum }) =>
+        isFunctionLost(
+          membersOf(cluster, name).map((member) => ({
+            ...member,
+            unreachable: isOutOfReach(cluster, member.node),
+          })),
           quorum,
-        );
-      })
+        ),
+      )
       .map(({ name }) => name),
   );
 
 /** A service that needs several others goes on with a part of its work until all of them are lost. */
 const failsWithout = (
-  { topology }: WhatIfInput,
   dependent: Dependency,
   during: ClusterState,
   lost: ReadonlySet<ServiceName>,
 ): boolean => {
   if (dependent.by !== 'needs') return isHard(dependent);
+  const { topology } = during;
   const { vital } = needsOf(topology, serviceByName(topology, dependent.service) ?? { needs: [] });
   const watched = vital.filter((name) => (during.services.get(name)?.instances.length ?? 0) > 0);
   return watched.length > 0 && watched.every((name) => lost.has(name));
@@ -90,16 +94,15 @@ const failsWithout = (
 
 /** The instances that fail without the service. Where its unit is another service, they require that one instead. */
 const failingWithout = (
-  input: WhatIfInput,
   gone: ServiceName,
   during: ClusterState,
   lost: ReadonlySet<ServiceName>,
 ): ReadonlySet<InstanceId> => {
-  const { topology } = input;
+  const { topology } = during;
   const isAnywhere = !servicesAlike(topology).has(gone);
   const isThere = (id: InstanceId): boolean =>
     during.instances.has(instanceId(gone, during.instances.get(id)?.node ?? ''));
-  const failing = dependentsOf(topology, gone).filter((one) => failsWithout(input, one, during, lost));
+  const failing = dependentsOf(topology, gone).filter((one) => failsWithout(one, during, lost));
   return new Set(
     failing.flatMap(({ service, by }) =>
       (during.services.get(service)?.instances ?? []).filter(
@@ -110,30 +113,27 @@ const failingWithout = (
 };
 
 /** The cluster once the effects of the stop have spread: each service that fails takes along those that need it. */
-const settled = (input: WhatIfInput, stopped: Stopped): ClusterState => {
-  const { topology, inventory, cluster, options } = input;
+const settled = (cluster: Cluster, stopped: Stopped): ClusterState => {
+  const { topology, inventory, options } = cluster;
   const judged = (facts: ClusterFacts): ClusterState =>
     judge({ topology, inventory, facts, options, nowMs: cluster.atMs, previous: cluster, isSupposed: true });
   const shown = new Set(lostServices(cluster));
-  let facts = withStopped(input, stopped);
-  let during = judged(facts);
+  let during = judged(withStopped(cluster, stopped));
   for (;;) {
     const lost = lostServices(during);
     const [gone] = [...lost].filter((name) => !shown.has(name));
     if (gone === undefined) return during;
     shown.add(gone);
-    const needs = failingWithout(input, gone, during, lost);
-    const next = withoutFunction(facts, during, gone, needs, options);
-    if (next === facts) continue;
-    facts = next;
-    during = judged(facts);
+    const needs = failingWithout(gone, during, lost);
+    const next = withoutFunction(during, gone, needs);
+    if (next !== during.facts) during = judged(next);
   }
 };
 
 const unseenMembers = (cluster: ClusterState, quorum: QuorumState): readonly NodeName[] =>
   quorum.members.filter((node) => {
     const member = cluster.instances.get(instanceId(quorum.service, node));
-    return member?.verdict === 'unknown' && member.raft === undefined && !isUnreachable(cluster, node);
+    return member?.verdict === 'unknown' && member.raft === undefined && !isOutOfReach(cluster, node);
   });
 
 const quorumChanges = (
@@ -183,10 +183,10 @@ const capabilityChanges = (
   });
 
 /** What changes while these units are stopped, judged from the current facts. */
-export const whileOut = (input: WhatIfInput, out: UnitsOut): Consequences => {
-  const { topology, cluster, inventory } = input;
-  const stopped = stoppedOf(input, out);
-  const during = stopped.units.size === 0 ? cluster : settled(input, stopped);
+export const whileOut = (cluster: Cluster, out: UnitsOut): Consequences => {
+  const { topology, inventory } = cluster;
+  const stopped = stoppedOf(cluster, out);
+  const during = stopped.units.size === 0 ? cluster : settled(cluster, stopped);
   const lostBefore = lostServices(cluster);
   const losses = lossesOf(cluster, during, stopped);
   const stops = [...stopped.instances].flatMap((id) => cluster.instances.get(id)?.service ?? []);
@@ -197,7 +197,7 @@ export const whileOut = (input: WhatIfInput, out: UnitsOut): Consequences => {
     effects: capabilityChanges(judgeEffects(topology, cluster), judgeEffects(topology, during)),
     touched: [...new Set([...stops, ...losses.map(({ service }) => service)])],
     gone: [...lostServices(during)].filter((name) => !lostBefore.has(name)),
-    unreachable: inventory.nodes.map((node) => node.name).filter((name) => isUnreachable(cluster, name)),
+    unreachable: inventory.nodes.map((node) => node.name).filter((name) => isOutOfReach(cluster, name)),
     during,
   };
 };

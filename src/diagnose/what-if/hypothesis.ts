@@ -5,13 +5,19 @@
 
 import type { JsonScalar } from '../../model/checks/check-kind.ts';
 import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
-import type { CheckFacts, CheckSchedule, ClusterFacts, ClusterState, Sample } from '../../model/cluster.ts';
+import type {
+  CheckFacts,
+  CheckSchedule,
+  Cluster,
+  ClusterFacts,
+  ClusterState,
+  Sample,
+} from '../../model/cluster.ts';
 import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, ProbeResult, UnitFacts } from '../../model/observation.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { isVotelessRole } from '../../model/votes.ts';
-import type { WhatIfInput } from './model.ts';
 
 type Failed = Extract<ProbeResult, { readonly ok: false }>;
 
@@ -113,8 +119,8 @@ export type Stopped = {
 };
 
 /** The facts after everything in `stopped` has stopped. */
-export const withStopped = ({ facts, cluster, options }: WhatIfInput, stopped: Stopped): ClusterFacts => {
-  const { atMs } = cluster;
+export const withStopped = (cluster: Cluster, stopped: Stopped): ClusterFacts => {
+  const { facts, options, atMs } = cluster;
   const checks = new Map<CheckId, CheckFacts>();
   for (const [id, known] of facts.checks) {
     const isStopped = stopped.instances.has(known.target.instance);
@@ -152,16 +158,15 @@ const isAnswering = (cluster: ClusterState, id: InstanceId): boolean => {
  * their answers. Returns the same object when nothing changes.
  */
 export const withoutFunction = (
-  facts: ClusterFacts,
-  cluster: ClusterState,
+  cluster: Cluster,
   lost: ServiceName,
   needs: ReadonlySet<InstanceId>,
-  common: CheckSchedule,
 ): ClusterFacts => {
+  const { facts, options } = cluster;
   const checks = new Map<CheckId, CheckFacts>();
   const speaking = new Set<InstanceId>();
-  for (const { target, ...known } of facts.checks.values()) {
-    if (fieldsTo({ target, ...known }, lost).length > 0) speaking.add(target.instance);
+  for (const known of facts.checks.values()) {
+    if (fieldsTo(known, lost).length > 0) speaking.add(known.target.instance);
   }
   for (const [id, known] of facts.checks) {
     const { instance, service } = known.target;
@@ -178,7 +183,7 @@ export const withoutFunction = (
     for (const name of links) changes[name] = 'disconnected';
     const isSilentNeed = needs.has(instance) && !speaking.has(instance);
     if (!isElecting && links.length === 0 && !isSilentNeed) continue;
-    checks.set(id, failing(known, unavailable(known, changes, cluster.atMs), common));
+    checks.set(id, failing(known, unavailable(known, changes, cluster.atMs), options));
   }
   return checks.size === 0 ? facts : { ...facts, checks: new Map([...facts.checks, ...checks]) };
 };

@@ -1,7 +1,6 @@
 /** Describes what stays down after a stop when only the target is started again. */
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cascade, Stop } from './model.ts';
-
-const bare = (unit: string): string => unit.replace(/\.service$/u, '');
 
 /** "the other 5 stay down if only chainfire is started: bring up the node"; empty when nothing stays down. */
 export const laterText = (stop: Stop, { leftDown }: Cascade): string => {
@@ -9,7 +8,7 @@ export const laterText = (stop: Stop, { leftDown }: Cascade): string => {
   if (leftDown.length === 0) return '';
   const rest =
     leftDown.length === 1
-      ? `${bare(leftDown[0] ?? '')} stays down`
+      ? `${unitLabel(leftDown[0] ?? '')} stays down`
       : `the other ${leftDown.length} stay down`;
   return `${rest} if only ${stop.service} is started: bring up the node`;
 };

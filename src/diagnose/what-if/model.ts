@@ -2,30 +2,15 @@
  * Types for the effects of a stop: the units that systemd stops, the votes, the services that fail elsewhere, and what
  * users lose.
  */
-import type {
-  CapabilityState,
-  ClusterFacts,
-  ClusterState,
-  JudgeOptions,
-  QuorumState,
-} from '../../model/cluster.ts';
-import type { InstanceId, Inventory, NodeName } from '../../model/inventory.ts';
-import type { CapabilityId, ServiceName, Topology, UnitName } from '../../model/topology.ts';
+import type { CapabilityState, ClusterState, QuorumState } from '../../model/cluster.ts';
+import type { InstanceId, NodeName } from '../../model/inventory.ts';
+import type { CapabilityId, ServiceName, UnitName } from '../../model/topology.ts';
 
 /** What is stopped: one instance, a service on all its nodes, or everything on a node. */
 export type Stop =
   | { readonly kind: 'instance'; readonly service: ServiceName; readonly node: NodeName }
   | { readonly kind: 'service'; readonly service: ServiceName }
   | { readonly kind: 'node'; readonly node: NodeName };
-
-export type WhatIfInput = {
-  readonly topology: Topology;
-  readonly inventory: Inventory;
-  /** The state judged from `facts`, with which the forecast is compared. */
-  readonly cluster: ClusterState;
-  readonly facts: ClusterFacts;
-  readonly options: JudgeOptions;
-};
 
 /**
  * `runs`: up, or between two attempts. `coming`: starting, or its job is queued. `unseen`: there is no snapshot of its

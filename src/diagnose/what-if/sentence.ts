@@ -1,14 +1,15 @@
 /** Summarises a stop in one or two sentences: whether it is safe, what breaks, and what users notice. */
 
-import type { InstanceState } from '../../model/cluster.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
-import type { ServiceName, Topology } from '../../model/topology.ts';
+import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
+import type { Topology } from '../../model/topology.ts';
 import { asSentence, clause, forUsers } from '../headline/user-impact.ts';
 import { isWorse } from '../impact/capabilities.ts';
-import type { CapabilityChange, QuorumChange, Stop, Weight, WhatIf, WhatIfInput } from './model.ts';
+import type { CapabilityChange, QuorumChange, Stop, Weight, WhatIf } from './model.ts';
 
-type Found = Omit<WhatIf, 'weight' | 'sentence'>;
+type StopEffects = Omit<WhatIf, 'weight' | 'sentence'>;
 
 const FEW = 3;
 
@@ -16,16 +17,17 @@ const FEW = 3;
 export const isWorsened = ({ before, during }: CapabilityChange): boolean =>
   (during === 'lost' || during === 'degraded') && isWorse(during, before);
 
-const worsened = ({ capabilities }: Found): readonly CapabilityChange[] => capabilities.filter(isWorsened);
+const worsened = ({ capabilities }: StopEffects): readonly CapabilityChange[] =>
+  capabilities.filter(isWorsened);
 
 /** The topology's own sentences about what users lose, where they belong to no capability. */
-export const newEffects = ({ effects }: Pick<Found, 'effects'>): readonly string[] =>
+export const newEffects = ({ effects }: Pick<StopEffects, 'effects'>): readonly string[] =>
   effects.filter(isWorsened).map(({ title }) => `${title}.`);
 
 /** "impact not described"; undefined if the topology describes the impact of every affected service. */
 export const undescribedText = (
   topology: Topology,
-  { touched }: Pick<Found, 'touched'>,
+  { touched }: Pick<StopEffects, 'touched'>,
 ): string | undefined => {
   const names = touched.filter((name) => serviceByName(topology, name)?.impact.length === 0);
   if (names.length === 0) return undefined;
@@ -34,20 +36,20 @@ export const undescribedText = (
 };
 
 /** Said where no loss is forecast: "No user impact." */
-export const noImpactText = (topology: Topology, found: Pick<Found, 'touched'>): string =>
+export const noImpactText = (topology: Topology, found: Pick<StopEffects, 'touched'>): string =>
   asSentence(`${undescribedText(topology, found) ?? 'no user impact'}.`);
 
-const broken = ({ quorums }: Found): readonly QuorumChange[] =>
+const broken = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ was, becomes }) => becomes === 'lost' && was !== 'lost');
 
-const hanging = ({ quorums }: Found): readonly QuorumChange[] =>
+const hanging = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ becomes }) => becomes === 'unknown');
 
-const lostAlready = ({ quorums }: Found): readonly QuorumChange[] =>
+const lostAlready = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ was, becomes }) => was === 'lost' && becomes === 'lost');
 
 /** How severe the effects of the stop are. */
-export const weightOf = (found: Found): Weight => {
+export const weightOf = (found: StopEffects): Weight => {
   const { stop, cascades, unreachable } = found;
   if (cascades.length === 0) {
     return stop.kind !== 'service' && unreachable.includes(stop.node) ? 'unseen' : 'nothing';
@@ -57,15 +59,12 @@ export const weightOf = (found: Found): Weight => {
   return isDoubtful ? 'risk' : 'safe';
 };
 
-const titleOf = (topology: Topology, name: ServiceName): string =>
-  serviceByName(topology, name)?.title ?? name;
-
 const subjectOf = (topology: Topology, stop: Stop): string => {
   switch (stop.kind) {
     case 'instance':
-      return `${titleOf(topology, stop.service)} on ${stop.node}`;
+      return `${serviceTitle(topology, stop.service)} on ${stop.node}`;
     case 'service':
-      return titleOf(topology, stop.service);
+      return serviceTitle(topology, stop.service);
     case 'node':
       return stop.node;
     default:
@@ -76,7 +75,7 @@ const subjectOf = (topology: Topology, stop: Stop): string => {
 const SENTENCE_CHARS = 90;
 
 /** "New VMs, API logins and metrics would fail. Pods would be degraded." */
-const usersText = (found: Found): readonly string[] => {
+const usersText = (found: StopEffects): readonly string[] => {
   const worse = worsened(found);
   const lost = forUsers(worse.filter(({ during }) => during === 'lost'));
   const degraded = forUsers(worse.filter(({ during }) => during === 'degraded'));
@@ -92,30 +91,30 @@ const votesText = ({ during, expected }: QuorumChange): string => `${during} of 
 const works = ({ verdict }: InstanceState): boolean => verdict === 'ok' || verdict === 'degraded';
 
 /** What keeps working: the remaining votes, or the instances. */
-const staying = ({ topology }: WhatIfInput, { quorums, stop, during }: Found): string => {
+const staying = ({ topology }: Cluster, { quorums, stop, during }: StopEffects): string => {
   const [first, ...others] = quorums;
   if (first !== undefined) {
     const isSame = others.every((other) => votesText(other) === votesText(first));
     return isSame ? `quorum stays ${votesText(first)}` : 'every quorum holds';
   }
   if (stop.kind === 'node') return 'every service works elsewhere';
-  const all = [...during.instances.values()].filter((instance) => instance.service === stop.service);
-  return `${all.filter(works).length} of ${all.length} ${titleOf(topology, stop.service)} stay`;
+  const all = membersOf(during, stop.service);
+  return `${all.filter(works).length} of ${all.length} ${serviceTitle(topology, stop.service)} stay`;
 };
 
-const harmText = (input: WhatIfInput, found: Found): readonly string[] => {
+const harmText = (cluster: Cluster, found: StopEffects): readonly string[] => {
   const [quorum] = broken(found);
   const users = usersText(found);
-  const usersLines = users.length > 0 ? users : [noImpactText(input.topology, found)];
+  const usersLines = users.length > 0 ? users : [noImpactText(cluster.topology, found)];
   if (quorum !== undefined) {
     return [
-      `Breaks ${titleOf(input.topology, quorum.service)}'s quorum: ${votesText(quorum)}.`,
+      `Breaks ${serviceTitle(cluster.topology, quorum.service)}'s quorum: ${votesText(quorum)}.`,
       ...usersLines,
     ];
   }
-  const gone = found.gone.map((name) => titleOf(input.topology, name));
+  const gone = found.gone.map((name) => serviceTitle(cluster.topology, name));
   const isHeld = found.quorums.length > 0 && found.quorums.every(({ becomes }) => becomes === 'held');
-  const votes = isHeld ? staying(input, found) : '';
+  const votes = isHeld ? staying(cluster, found) : '';
   return [
     ...(gone.length === 0 ? [] : [`No ${sentenceList(gone)} would be left.`]),
     ...usersLines,
@@ -129,23 +128,23 @@ export const votersText = ({ unseen }: QuorumChange): string =>
     ? 'members outside this inventory vote'
     : `${sentenceList(unseen)} ${unseen.length === 1 ? 'votes' : 'vote'}`;
 
-const riskSummary = ({ topology }: WhatIfInput, found: Found): string => {
+const riskSummary = ({ topology }: Cluster, found: StopEffects): string => {
   const [hangs] = hanging(found);
   if (hangs !== undefined) {
-    const title = titleOf(topology, hangs.service);
+    const title = serviceTitle(topology, hangs.service);
     return `${title} keeps its quorum only if ${votersText(hangs)}: ${votesText(hangs)} seen.`;
   }
   const [lost] = lostAlready(found);
   if (lost !== undefined) {
-    const title = titleOf(topology, lost.service);
+    const title = serviceTitle(topology, lost.service);
     return `${title}'s quorum is already lost: ${votesText(lost)} left. ${undescribedText(topology, found) === undefined ? 'No further user impact.' : noImpactText(topology, found)}`;
   }
-  return `No ${sentenceList(found.gone.map((name) => titleOf(topology, name)))} would be left. ${noImpactText(topology, found)}`;
+  return `No ${sentenceList(found.gone.map((name) => serviceTitle(topology, name)))} would be left. ${noImpactText(topology, found)}`;
 };
 
 /** The summary, ending in a full stop. */
-export const sentenceOf = (input: WhatIfInput, found: Found, weight: Weight): string => {
-  const subject = subjectOf(input.topology, found.stop);
+export const sentenceOf = (cluster: Cluster, found: StopEffects, weight: Weight): string => {
+  const subject = subjectOf(cluster.topology, found.stop);
   switch (weight) {
     case 'nothing':
       return found.stop.kind === 'node'
@@ -154,12 +153,12 @@ export const sentenceOf = (input: WhatIfInput, found: Found, weight: Weight): st
     case 'unseen':
       return `${found.stop.kind === 'instance' ? found.stop.node : subject} is unreachable: the effect of a stop is not known.`;
     case 'harm':
-      return harmText(input, found).join(' ');
+      return harmText(cluster, found).join(' ');
     case 'risk':
-      return riskSummary(input, found);
+      return riskSummary(cluster, found);
     case 'safe': {
       const safe = found.unreachable.length === 0 ? 'Safe' : 'Safe as far as is known';
-      return `${safe}: ${staying(input, found)}, ${undescribedText(input.topology, found) ?? 'no user impact'}.`;
+      return `${safe}: ${staying(cluster, found)}, ${undescribedText(cluster.topology, found) ?? 'no user impact'}.`;
     }
     default:
       return weight satisfies never;

@@ -1,6 +1,6 @@
 /** Computes how long units take to come back, from the documented start times. */
 
-import { serviceByUnit, stepByName } from '../topology/graph.ts';
+import { ownerOfUnit } from '../topology/graph.ts';
 import type { Topology, UnitName } from '../topology.ts';
 
 /**
@@ -14,7 +14,7 @@ export const expectedMs = (topology: Topology, units: readonly UnitName[]): numb
     if (known !== undefined) return known;
     // Set before the dependencies are visited, so that a cycle ends.
     readyMs.set(name, 0);
-    const unit = serviceByUnit(topology, name) ?? stepByName(topology, name);
+    const unit = ownerOfUnit(topology, name);
     const waitsFor = [...(unit?.requires ?? []), ...(unit?.after ?? [])].filter((other) =>
       units.includes(other),
     );

@@ -58,6 +58,27 @@ export const serviceByUnit = (topology: Topology, unit: UnitName): Service | und
 export const stepByName = (topology: Topology, name: string): Step | undefined =>
   topology.firstBoot.steps.find((step) => step.unit === name || step.name === name);
 
+/** The service or first-boot step that has this unit. */
+export const ownerOfUnit = (topology: Topology, unit: UnitName): Service | Step | undefined =>
+  serviceByUnit(topology, unit) ?? stepByName(topology, unit);
+
+export const isStep = (owner: Service | Step): owner is Step => 'remainAfterExit' in owner;
+
+/** The proper name of a service; an unknown name stays as it is. */
+export const serviceTitle = (topology: Topology, name: ServiceName): string =>
+  serviceByName(topology, name)?.title ?? name;
+
+/** `starts`, and everything that `next` leads to from them, directly or through others; nearest first. */
+export const closure = <T>(starts: Iterable<T>, next: (one: T) => Iterable<T>): T[] => {
+  const found = new Set(starts);
+  for (const one of found) for (const other of next(one)) found.add(other);
+  return [...found];
+};
+
+/** What a unit requires directly. */
+export const requirementsOf = (topology: Topology, unit: UnitName): readonly UnitName[] =>
+  ownerOfUnit(topology, unit)?.requires ?? [];
+
 /**
  * Every unit that systemd stops and restarts together with `unit`, because it requires it directly or through others:
  * nearest first, services before first-boot steps at the same distance. `unit` itself is not included. `isThere`:
@@ -120,30 +141,22 @@ export const dependentsOf = (topology: Topology, name: ServiceName): Dependency[
   });
 
 /** Every service without which this one cannot run: hard dependencies followed to the end, nearest first, itself excluded. */
-export const hardClosure = (topology: Topology, name: ServiceName): ServiceName[] => {
-  const found = new Set<ServiceName>([name]);
-  for (const current of found) {
-    for (const dependency of dependenciesOf(topology, current)) {
-      if (isHard(dependency)) found.add(dependency.service);
-    }
-  }
-  found.delete(name);
-  return [...found];
-};
+export const hardClosure = (topology: Topology, name: ServiceName): ServiceName[] =>
+  closure([name], (one) =>
+    dependenciesOf(topology, one)
+      .filter(isHard)
+      .map(({ service }) => service),
+  ).slice(1);
 
 /** Every service whose unit systemd starts only after this one's, directly or through others, itself excluded. */
 export const startedAfter = (topology: Topology, name: ServiceName): ReadonlySet<ServiceName> => {
   const own = serviceByName(topology, name);
-  const found = new Set<UnitName>(own === undefined ? [] : unitNames(own));
-  for (const before of found) {
-    for (const service of topology.services) {
-      if (!service.after.some((unit) => fits(before, unit))) continue;
-      for (const unit of unitNames(service)) found.add(unit);
-    }
-  }
+  const found = closure(own === undefined ? [] : unitNames(own), (before) =>
+    topology.services.filter(({ after }) => after.some((unit) => fits(before, unit))).flatMap(unitNames),
+  );
   return new Set(
     topology.services
-      .filter((service) => found.has(service.unit) && own !== undefined && !hasUnit(own, service.unit))
+      .filter((service) => found.includes(service.unit) && own !== undefined && !hasUnit(own, service.unit))
       .map((service) => service.name),
   );
 };

@@ -1,6 +1,8 @@
 /** Tells which units belong to a service: one, several, or all of a node that fit `ceph-osd@*.service`. Pure. */
+
 import type { NodeUnits, UnitFacts } from '../observation.ts';
 import type { Service, Step, UnitName } from '../topology.ts';
+import { unitIn } from '../unit.ts';
 
 /** A unit name, or a pattern for the instances of a template. */
 type Named = { readonly unit: UnitName; readonly moreUnits?: readonly UnitName[] };
@@ -69,6 +71,4 @@ export const unitsOf = (
   service: Service | Step,
   snapshot: Pick<NodeUnits, 'units'> | undefined,
 ): readonly UnitFacts[] =>
-  unitsThere(unitNames(service), snapshot).flatMap(
-    (name) => snapshot?.units.find(({ unit }) => unit === name) ?? [],
-  );
+  unitsThere(unitNames(service), snapshot).flatMap((name) => unitIn(snapshot, name) ?? []);

@@ -8,6 +8,7 @@ import type { ActionTarget, Verb } from '../../model/action.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { verbBarred } from '../../model/actions/permissions.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { nodeByName } from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { isTagged } from '../../model/topology/tags.ts';
@@ -68,7 +69,7 @@ const whyNoTarget = (
 };
 
 const mayBringUp = ({ inventory, facts, topology }: AppState, node: NodeName): true | string => {
-  const known = inventory.nodes.find((one) => one.name === node);
+  const known = nodeByName(inventory, node);
   const snapshot = facts.units.get(node);
   // The last snapshot is from before systemd fell silent.
   if (known === undefined || snapshot === undefined || isMute(facts.links.get(node))) return true;

@@ -141,22 +141,15 @@ export const bench = async (
     planOf: (request) => ({
       ...planAction({
         ...request,
-        topology,
-        inventory,
         cluster: world.cluster(),
-        facts: world.facts(),
-        options: world.judging(),
-        ...{ sudo: true, sudoAsks },
+        sudo: true,
+        sudoAsks,
       }),
       expectedMs: 0,
     }),
     plan: (instance = 'fiberlb@node02') => ({
       ...planRestart({
-        topology,
-        inventory,
         cluster: world.cluster(),
-        facts: world.facts(),
-        options: world.judging(),
         instance,
         sudo: true,
       }),

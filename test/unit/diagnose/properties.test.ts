@@ -544,7 +544,7 @@ describe('tree rows', () => {
   const rowsOf = (
     world: World,
     ask: Omit<Parameters<typeof treeRows>[0], 'topology' | 'inventory' | 'cluster'>,
-  ) => treeRows({ topology: world.topology, inventory: world.inventory, cluster: judged(world), ...ask });
+  ) => treeRows({ cluster: judged(world), ...ask });
   const opened = (world: World, open: boolean): ReadonlySet<string> =>
     new Set(open ? world.topology.services.map((service) => `service:${service.name}`) : []);
 

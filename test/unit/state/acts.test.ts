@@ -24,10 +24,12 @@ const openEvents = () => {
 
 test('each act has one row, in the order of time, with who did it and how it ended', () => {
   const { store, rows, acts } = openEvents();
-  const { topology, inventory, cluster, facts, options } = store.getState();
+  const { cluster } = store.getState();
   const changes = rows().length;
   const plan = planRestart({
-    ...{ instance: 'chainfire@node02', topology, inventory, cluster, facts, options, sudo: true },
+    instance: 'chainfire@node02',
+    cluster,
+    sudo: true,
   });
   const job = { id: 'own', plan, phase: 'watching', words: '', startedAtMs: NOW_MS - 1 } as const;
   store.dispatch({ kind: 'job', job });

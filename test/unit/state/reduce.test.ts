@@ -39,13 +39,9 @@ const observing = (
 };
 
 const jobOf = (store: AppStore, change: Partial<Job>): Job => {
-  const { topology, inventory, cluster, facts, options } = store.getState();
+  const { cluster } = store.getState();
   const plan = planRestart({
-    topology,
-    inventory,
     cluster,
-    facts,
-    options,
     instance: 'iam@node02',
     sudo: true,
   });

@@ -2,16 +2,12 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { failureSummary, recoveredText } from '../../../../src/act/outcome/outcome-text.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
-import { healthyWorld, inventoryOf, options, topology } from '../world.ts';
+import { healthyWorld, inventoryOf } from '../world.ts';
 
 const world = healthyWorld(inventoryOf(3), 1_800_000_000_000);
 const planOf = (instance: `${string}@${string}`) =>
   planRestart({
-    topology,
-    inventory: world.inventory,
     cluster: world.cluster(),
-    facts: world.facts(),
-    options,
     instance,
     sudo: true,
   });

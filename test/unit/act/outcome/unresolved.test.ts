@@ -6,7 +6,7 @@ import { findingOf, isUnresolved } from '../../../../src/act/outcome/unresolved.
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
-import { createWorld, healthyWorld, inventoryOf, options, topology, type World } from '../world.ts';
+import { createWorld, healthyWorld, inventoryOf, topology, type World } from '../world.ts';
 
 const SENT = Date.UTC(2026, 10, 23, 9);
 const LATER = SENT + 60_000;
@@ -396,11 +396,7 @@ describe('the lookup of an unresolved action', () => {
 describe('recent actions of others', () => {
   const world = healthyWorld(inventoryOf(3), SENT);
   const plan = planRestart({
-    topology,
-    inventory: inventoryOf(3),
     cluster: world.cluster(),
-    facts: world.facts(),
-    options,
     instance: 'fiberlb@node02',
     sudo: true,
   });

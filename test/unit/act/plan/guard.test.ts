@@ -4,7 +4,7 @@ import type { Job } from '../../../../src/model/action.ts';
 import { type Inventory, instanceId } from '../../../../src/model/inventory.ts';
 import type { NodeRights, ProbeResult } from '../../../../src/model/observation.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
-import { createWorld, healthyWorld, inventoryOf, options, topology, type World } from '../world.ts';
+import { createWorld, healthyWorld, inventoryOf, topology, type World } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
 
@@ -20,10 +20,9 @@ const refusals = (
     verb: 'restart',
     target: { kind: 'instance', service, node },
     topology,
-    inventory,
+    known: inventory.nodes.find(({ name }) => name === node),
     cluster: world.cluster(),
     units: [unit],
-    factsOf: (name) => snapshot?.units.find((one) => one.unit === name),
     snapshot,
     takesAlong: [],
     leavesStopped: [],
@@ -40,11 +39,7 @@ const jobOn = (world: World, phase: Job['phase'], isOver = phase === 'watching')
   ...(isOver ? { isOver } : {}),
   id: '1',
   plan: planRestart({
-    topology,
-    inventory: world.inventory,
     cluster: world.cluster(),
-    facts: world.facts(),
-    options,
     instance: 'flaredb@node02',
     sudo: true,
   }),

@@ -7,16 +7,12 @@ import { verbCommands, verbs } from '../../../../src/model/actions/verbs.ts';
 import type { InstanceId, Inventory } from '../../../../src/model/inventory.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { instanceTarget, planRestart } from '../../../helpers/plan-restart.ts';
-import { createWorld, healthyWorld, inventoryOf, options, topology, type World } from '../world.ts';
+import { createWorld, healthyWorld, inventoryOf, topology, type World } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
 const plan = (world: World, instance: InstanceId, sudo = true): Plan =>
   planRestart({
-    topology,
-    inventory: world.inventory,
     cluster: world.cluster(),
-    facts: world.facts(),
-    options,
     instance,
     sudo,
   });
@@ -115,11 +111,7 @@ describe('the plan of a restart', () => {
     }));
     const facts = { ...world.facts(), units: new Map([['node02', { atMs: NOW, units }]]) };
     const planned = planRestart({
-      topology,
-      inventory: world.inventory,
-      cluster: world.cluster(),
-      facts,
-      options,
+      cluster: { ...world.cluster(), facts },
       instance: 'chainfire@node02',
       sudo: true,
     });
@@ -160,11 +152,7 @@ describe('the plan of a restart', () => {
   describe('while another restart has not ended', () => {
     const beside = (world: World, instance: InstanceId, other: InstanceId, phase: Job['phase']): Plan =>
       planRestart({
-        topology,
-        inventory: world.inventory,
         cluster: world.cluster(),
-        facts: world.facts(),
-        options,
         instance,
         sudo: true,
         running: [{ id: '1', plan: plan(world, other), phase, startedAtMs: NOW, words: '', isOver: true }],
@@ -295,11 +283,7 @@ describe('the plan of a restart', () => {
   it('shows the exact command, with the configured ssh options', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const planned = planRestart({
-      topology,
-      inventory: world.inventory,
       cluster: world.cluster(),
-      facts: world.facts(),
-      options,
       instance: 'iam@node01',
       sudo: true,
       ssh: { configFile: '/etc/plasmatop/ssh_config', user: 'ops', options: [] },

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import type { ActionTarget } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { healthyWorld, inventoryOf, options, topology } from '../world.ts';
+import { healthyWorld, inventoryOf } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
 const JOIN = 'flaredb-cluster-join.service';
@@ -17,11 +17,7 @@ const plan = (target: ActionTarget, units: Readonly<Record<string, Partial<UnitF
   return planAction({
     verb: 'rerun',
     target,
-    topology,
-    inventory: world.inventory,
     cluster: world.cluster(),
-    facts: world.facts(),
-    options,
     sudo: true,
   });
 };

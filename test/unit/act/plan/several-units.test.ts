@@ -12,9 +12,11 @@ const plan = (
   world = poolWorld(changes),
 ): Plan =>
   planAction({
-    ...{ verb, target: { kind: 'instance', service, node: 'node01' }, sudo: false },
-    ...{ topology: world.topology, inventory: world.inventory, facts: world.facts },
-    ...{ cluster: judged(world), options: world.options },
+    verb,
+    target: { kind: 'instance', service, node: 'node01' },
+    sudo: false,
+
+    cluster: judged(world),
   });
 const all = ['worker@1.service', 'worker@2.service', 'worker@3.service', 'worker@10.service'];
 

@@ -6,7 +6,7 @@ import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
 import { run } from '../../demo/shells.ts';
 import { worldOf } from '../../demo/worlds.ts';
-import { healthyWorld, inventoryOf, options, topology } from '../world.ts';
+import { healthyWorld, inventoryOf } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
 const node = 'node02';
@@ -22,10 +22,10 @@ const commandsOf = (
   const world = healthyWorld(inventoryOf(3), NOW);
   world.look(NOW, node, units);
   return planAction({
-    ...{ verb, target, topology, options, sudo: true },
-    inventory: world.inventory,
+    verb,
+    target,
+    sudo: true,
     cluster: world.cluster(),
-    facts: world.facts(),
   }).commands.map(remoteCommand);
 };
 

@@ -4,7 +4,7 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import type { ActionTarget, Job, Plan, Verb } from '../../../../src/model/action.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { QueuedJob, UnitFacts } from '../../../../src/model/observation.ts';
-import { healthyWorld, inventoryOf, options, topology } from '../world.ts';
+import { healthyWorld, inventoryOf, topology } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
 const node = 'node02';
@@ -40,11 +40,7 @@ const plan = (verb: Verb, target: ActionTarget, given: Given = {}): Plan => {
   return planAction({
     verb,
     target,
-    topology,
-    inventory: world.inventory,
-    cluster: world.cluster(),
-    facts,
-    options,
+    cluster: { ...world.cluster(), facts },
     sudo: true,
     running: given.running,
   });
@@ -416,8 +412,10 @@ it('can only bring up a node whose systemd does not answer: the last snapshot no
   world.link(NOW, node, { state: 'failed', sinceMs: NOW, failure });
   const planned = (verb: Verb, target: ActionTarget): Plan =>
     planAction({
-      ...{ verb, target, topology, options, sudo: true },
-      ...{ inventory: world.inventory, cluster: world.cluster(), facts: world.facts() },
+      verb,
+      target,
+      sudo: true,
+      cluster: world.cluster(),
     });
   const bringUp = planned('bring-up', whole);
   expect(bringUp.refusals).toEqual([]);

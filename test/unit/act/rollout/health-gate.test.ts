@@ -13,7 +13,7 @@ const sight = (
   sinceMs = NOW,
   next: readonly string[] = [],
   touched: readonly string[] = [],
-): Gate => gateStatus(baseline, world.facts(), world.cluster(), sinceMs, new Set(touched), next);
+): Gate => gateStatus(baseline, world.cluster(), sinceMs, new Set(touched), next);
 
 describe('the gate between two batches', () => {
   it('opens when the cluster is as healthy as before', () => {

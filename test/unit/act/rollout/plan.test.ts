@@ -6,7 +6,7 @@ import type { OperationPlan } from '../../../../src/model/rollout.ts';
 import { operationEntries } from '../../../../src/views/confirm/operation-entries.ts';
 import { instanceTarget } from '../../../helpers/plan-restart.ts';
 import { splitBrain } from '../../../helpers/split-brain.ts';
-import { healthyWorld, inventoryOf, options, topology, type World } from '../world.ts';
+import { healthyWorld, inventoryOf, topology, type World } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
 
@@ -20,11 +20,7 @@ const planned = (
     targets: instances.map(instanceTarget),
     name: `${instances.length} marked`,
     batch: 1,
-    topology,
-    inventory: world.inventory,
     cluster: world.cluster(),
-    facts: world.facts(),
-    options,
     sudo: true,
     ...changes,
   });

@@ -7,7 +7,7 @@ import { createOperations, type Operations } from '../../../../src/act/rollout/r
 import type { Job, JobOutcome, Plan } from '../../../../src/model/action.ts';
 import { instanceId, type NodeName } from '../../../../src/model/inventory.ts';
 import type { Operation, OperationPlan, OperationRequest } from '../../../../src/model/rollout.ts';
-import { healthyWorld, inventoryOf, options, topology, type World } from '../world.ts';
+import { healthyWorld, inventoryOf, type World } from '../world.ts';
 
 const START = 1_800_000_000_000;
 const SNAPSHOT_MS = 2000;
@@ -157,11 +157,7 @@ export const rolling = ({
         name: `chainfire on ${nodes} nodes`,
         batch,
         ...other,
-        topology,
-        inventory,
         cluster: world.cluster(),
-        facts: world.facts(),
-        options,
         sudo: true,
       }),
   };

@@ -44,9 +44,11 @@ describe('a quorum that others need', () => {
   ])('is named by the question about a restart of the database, %s', (_, count) => {
     const world = rounds(healthy(), count, firstOf(etcdLost, noPrimary));
     const cluster = judged(world);
-    const { inventory, facts, options } = world;
+    const { facts } = world;
     const plan = planAction({
-      ...{ topology: shop, inventory, facts, options, cluster, sudo: false, verb: 'restart' },
+      cluster,
+      sudo: false,
+      verb: 'restart',
       target: { kind: 'instance', service: 'patroni', node: 'node01' },
     });
     expect(saferThan(plan, cluster, facts)).toBe(

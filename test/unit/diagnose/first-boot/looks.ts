@@ -31,7 +31,7 @@ export const progressOf = (...polls: readonly (Omit<NodeUnits, 'atMs'> | undefin
         : [{ kind: 'units' as const, node, snapshot: { ...snapshot, atMs: world.nowMs } }];
     }),
   );
-  return bootProgress({ ...facts, cluster: judged(facts) });
+  return bootProgress(judged(facts));
 };
 
 export const entryOf = (progress: BootProgress, name: string, node = 0): BootEntry => {

@@ -40,7 +40,7 @@ describe('the boot progress of a random cluster', () => {
     fc.assert(
       fc.property(histories, (history) => {
         for (const world of reported(history, judged)) {
-          expectSound(bootProgress({ ...world, cluster: judged(world) }));
+          expectSound(bootProgress(judged(world)));
         }
       }),
       { numRuns: cases(30, 4) },
@@ -127,7 +127,7 @@ describe('a boot without faults', () => {
         let done = 0;
         for (let afterMs = firstMs; afterMs < readyMs + 2 * stepMs; afterMs += stepMs) {
           world = lookedAt(world, schedules, lags, afterMs);
-          const progress = bootProgress({ ...world, cluster: judged(world) });
+          const progress = bootProgress(judged(world));
           expectSound(progress);
           expect(progress.done).toBeGreaterThanOrEqual(done);
           done = progress.done;

@@ -11,7 +11,7 @@ const momentsOf = (options: Parameters<typeof watchBoot>[0], untilMs: number): M
   const moments: Moment[] = [];
   for (let atMs = 1000; atMs <= untilMs; atMs += 1000) {
     boot.watch(atMs);
-    moments.push({ atMs, progress: bootProgress(boot.store.getState()) });
+    moments.push({ atMs, progress: bootProgress(boot.store.getState().cluster) });
   }
   return moments;
 };
@@ -90,7 +90,7 @@ test('a failed join step holds its node back, and the boot has no estimated end'
 test('the boot of a cluster that has been up for days is past and complete on every node', () => {
   const boot = watchBoot({ scenario: 'steady' });
   boot.watch(1000);
-  const progress = bootProgress(boot.store.getState());
+  const progress = bootProgress(boot.store.getState().cluster);
   expect(progress).toMatchObject({ phase: 'ready', past: true });
   expect(progress.drift.every((row) => row.done === 3)).toBe(true);
 });

@@ -103,7 +103,7 @@ describe('a failed unit beside healthy services', () => {
   test('is a warning: it pages nobody and holds up no wait', () => {
     const world = failedOn(healthy, 'slurmctld.service');
     expect(pages(world)).toBe(false);
-    const { outcome } = waitState({ ...world, cluster: judged(world) }, { kind: 'healthy' }, new Map());
+    const { outcome } = waitState(judged(world), { kind: 'healthy' }, new Map());
     expect(outcome.kind).toBe('holds');
   });
 

@@ -79,7 +79,7 @@ describe('a lost cache', () => {
 
   test('is foretold by the question what a stop would do', () => {
     const world = worldWith({});
-    const { sentence } = whatIf({ ...world, cluster: judged(world) }, { kind: 'service', service: 'redis' });
+    const { sentence } = whatIf(judged(world), { kind: 'service', service: 'redis' });
     expect(sentence).toBe(
       'No Redis would be left. Orders would be degraded. Programs lose their sessions, queues and caches.',
     );

@@ -79,7 +79,7 @@ describe('a service that needs a lost quorum', () => {
 
   test('loses what the forecast of the same stop says', () => {
     const world = worldIn(NAMED);
-    const found = whatIf({ ...world, cluster: judged(world) }, { kind: 'service', service: 'etcd' });
+    const found = whatIf(judged(world), { kind: 'service', service: 'etcd' });
     expect(found.sentence).toBe(
       "Breaks etcd's quorum: 0 of 2. Orders would fail. Shop pages would be degraded. PostgreSQL is read-only.",
     );
@@ -97,7 +97,7 @@ describe('a service that needs a lost quorum', () => {
 describe('the forecast of a stop', () => {
   const stops = (impacts: Impacts, service: string): string => {
     const world = worldIn(impacts);
-    return whatIf({ ...world, cluster: judged(world) }, { kind: 'service', service }).sentence;
+    return whatIf(judged(world), { kind: 'service', service }).sentence;
   };
 
   test('says what is lost without naming a capability', () => {
@@ -110,10 +110,7 @@ describe('the forecast of a stop', () => {
   test('does not call a service harmless whose impact nobody has described', () => {
     expect(stops(PLAIN, 'carts')).toBe('No carts would be left. Impact not described.');
     const world = worldIn(PLAIN);
-    const one = whatIf(
-      { ...world, cluster: judged(world) },
-      { kind: 'instance', service: 'carts', node: 'node01' },
-    );
+    const one = whatIf(judged(world), { kind: 'instance', service: 'carts', node: 'node01' });
     expect(one.sentence).toBe('Safe: 1 of 2 carts stay, impact not described.');
   });
 });

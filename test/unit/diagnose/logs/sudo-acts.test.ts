@@ -8,7 +8,7 @@ import {
   type SudoAct,
 } from '../../../../src/diagnose/logs/sudo-acts.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
-import { healthyWorld, inventoryOf, options, topology } from '../../act/world.ts';
+import { healthyWorld, inventoryOf } from '../../act/world.ts';
 
 const WALL_MS = 1_700_000_000_000;
 const said = (command: string, before = 'PWD=/home/alice ; USER=root'): string =>
@@ -140,11 +140,7 @@ describe('the parser of sudo entries in the journal', () => {
 describe('recent sudo actions of others', () => {
   const world = healthyWorld(inventoryOf(3), WALL_MS);
   const plan = planRestart({
-    topology,
-    inventory: inventoryOf(3),
     cluster: world.cluster(),
-    facts: world.facts(),
-    options,
     instance: 'fiberlb@node02',
     sudo: true,
   });

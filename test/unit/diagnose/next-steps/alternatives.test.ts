@@ -6,12 +6,8 @@ import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts'
 import { splitBrain } from '../../../helpers/split-brain.ts';
 
 const safer = (situation: Situation, instance: InstanceId): string | undefined => {
-  const { topology, inventory, cluster, facts, options } = sampleStore(situation).getState();
-  return saferThan(
-    planRestart({ topology, inventory, cluster, facts, options, instance, sudo: true }),
-    cluster,
-    facts,
-  );
+  const { cluster, facts } = sampleStore(situation).getState();
+  return saferThan(planRestart({ cluster, instance, sudo: true }), cluster, facts);
 };
 
 describe('the safer alternative to a restart', () => {
@@ -29,17 +25,13 @@ describe('the safer alternative to a restart', () => {
   });
 
   it('is to renew an expired certificate, which a restart does not fix', () => {
-    const { topology, inventory, cluster, facts, options } = sampleStore('healthy').getState();
+    const { cluster, facts } = sampleStore('healthy').getState();
     const instances = new Map(cluster.instances);
     const old = instances.get('iam@node02');
     if (old === undefined) throw new Error('no such instance');
     instances.set(old.id, { ...old, verdict: 'down', certificateNotAfterMs: cluster.atMs });
     const plan = planRestart({
-      topology,
-      inventory,
       cluster,
-      facts,
-      options,
       instance: 'iam@node02',
       sudo: true,
     });
@@ -49,10 +41,9 @@ describe('the safer alternative to a restart', () => {
   });
 
   it('is to find the network fault for every member of a split group, and for no other service', () => {
-    const { topology, inventory, cluster, facts, options } = sampleStore('healthy').getState();
+    const { cluster, facts } = sampleStore('healthy').getState();
     const split = splitBrain(cluster);
-    const plan = (instance: InstanceId) =>
-      planRestart({ topology, inventory, cluster, facts, options, instance, sudo: true });
+    const plan = (instance: InstanceId) => planRestart({ cluster, instance, sudo: true });
     for (const instance of ['chainfire@node01', 'chainfire@node02', 'chainfire@node03'] as const) {
       expect(saferThan(plan(instance), split, facts)).toBe(
         'find the network fault between node01 and node03 first: changes on one side may be lost',
@@ -62,17 +53,13 @@ describe('the safer alternative to a restart', () => {
   });
 
   it('is to restart a member that is already down before one that still votes', () => {
-    const { topology, inventory, cluster, facts, options } = sampleStore('healthy').getState();
+    const { cluster, facts } = sampleStore('healthy').getState();
     const instances = new Map(cluster.instances);
     const dead = instances.get('chainfire@node03');
     if (dead === undefined) throw new Error('no such instance');
     instances.set(dead.id, { ...dead, verdict: 'down' });
     const plan = planRestart({
-      topology,
-      inventory,
       cluster,
-      facts,
-      options,
       instance: 'chainfire@node01',
       sudo: true,
     });
@@ -84,10 +71,8 @@ describe('the safer alternative to a restart', () => {
 
 describe('the safer alternative to several restarts', () => {
   const saferAll = (situation: Situation, instances: readonly InstanceId[]): string | undefined => {
-    const { topology, inventory, cluster, facts, options } = sampleStore(situation).getState();
-    const plans = instances.map((instance) =>
-      planRestart({ topology, inventory, cluster, facts, options, instance, sudo: true }),
-    );
+    const { cluster, facts } = sampleStore(situation).getState();
+    const plans = instances.map((instance) => planRestart({ cluster, instance, sudo: true }));
     return saferThanAll(plans, cluster, facts);
   };
 

@@ -3,7 +3,7 @@ import { lastStartNote, startLimitDoubt } from '../../../../src/diagnose/next-st
 import { ANY_UNIT, rightsKey, rightsQuestion } from '../../../../src/model/actions/permissions.ts';
 import type { NodeRights, StartLimit, UnitFacts } from '../../../../src/model/observation.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
-import { healthyWorld, inventoryOf, options, topology } from '../../act/world.ts';
+import { healthyWorld, inventoryOf } from '../../act/world.ts';
 
 const NOW = 1_800_000_000_000;
 const node = 'node02';
@@ -45,8 +45,9 @@ const doubt = ({ agoS, startLimit = FIVE, mayReset = false }: Case): string | un
   );
   const facts = world.facts();
   const plan = planRestart({
-    ...{ topology, options, facts, inventory: world.inventory, cluster: world.cluster() },
-    ...{ sudo: true, instance: `fiberlb@${node}` },
+    cluster: { ...world.cluster(), facts },
+    sudo: true,
+    instance: `fiberlb@${node}`,
   });
   expect(plan.refusals).toEqual([]);
   return startLimitDoubt([plan], facts, NOW);

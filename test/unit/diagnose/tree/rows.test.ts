@@ -13,8 +13,6 @@ const broken = rounds(healthy, 2, (target, atMs) => {
 
 const rowsOf = (world: World, asked: Partial<TreeInput> = {}): readonly TreeRow[] =>
   treeRows({
-    topology: world.topology,
-    inventory: world.inventory,
     cluster: judged(world),
     mode: 'levels',
     unfolded: new Set(),

@@ -71,7 +71,7 @@ export const lookedAgain = (world: World, changes: Changes = {}, more: Partial<N
   lookedAll(rounds(world, 1), changes, more);
 
 export const stepOf = (world: World, goal: WaitGoal, memory: WaitMemory = new Map()): WaitStep =>
-  waitState({ ...world, cluster: judged(world) }, goal, memory);
+  waitState(judged(world), goal, memory);
 
 /** The outcome of the second of two snapshots that show the same. */
 export const twice = (

@@ -1,12 +1,14 @@
 /** Checks properties of every wait goal, for any observations. */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
 import { changesSince } from '../../../../src/diagnose/wait/changes.ts';
 import type { WaitMemory } from '../../../../src/diagnose/wait/final.ts';
 import { holderOf } from '../../../../src/diagnose/wait/holder.ts';
-import type { WaitGoal, WaitInput } from '../../../../src/diagnose/wait/model.ts';
+import type { WaitGoal } from '../../../../src/diagnose/wait/model.ts';
 import { waitState } from '../../../../src/diagnose/wait/state.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { type History, histories, reported as toldWorlds } from '../arbitrary.ts';
 import { judged, type World } from '../world.ts';
@@ -36,20 +38,17 @@ const withLastRepeated = ({ world, batches }: History): History => {
 
 /** Evaluates every goal on each state of every generated history and passes the result to `look`. */
 const forEachStep = (
-  look: (world: WaitInput, goal: WaitGoal, step: ReturnType<typeof waitState>, index: number) => void,
+  look: (cluster: Cluster, goal: WaitGoal, step: ReturnType<typeof waitState>, index: number) => void,
 ): void => {
   fc.assert(
     fc.property(histories, (history) => {
-      const moments = toldWorlds(withLastRepeated(history), judged).map((world) => ({
-        ...world,
-        cluster: judged(world),
-      }));
+      const moments = toldWorlds(withLastRepeated(history), judged).map((world) => judged(world));
       for (const goal of goalsOf(history.world)) {
         let memory: WaitMemory = new Map();
-        for (const [index, world] of moments.entries()) {
-          const step = waitState(world, goal, memory);
+        for (const [index, cluster] of moments.entries()) {
+          const step = waitState(cluster, goal, memory);
           memory = step.memory;
-          look(world, goal, step, index);
+          look(cluster, goal, step, index);
         }
       }
     }),
@@ -68,12 +67,11 @@ describe('a wait goal', () => {
 
   test('holds only if the verdicts of the cluster agree', () => {
     let held = 0;
-    forEachStep((world, goal, { outcome }) => {
+    forEachStep((cluster, goal, { outcome }) => {
       if (outcome.kind !== 'holds') return;
       held += 1;
-      const { cluster } = world;
       if (goal.kind === 'healthy') expect(cluster.verdict).toBe('ok');
-      if (goal.kind === 'ready') expect(bootProgress(world).phase).toBe('ready');
+      if (goal.kind === 'ready') expect(bootProgress(cluster).phase).toBe('ready');
       if (goal.kind !== 'service') return;
       for (const node of goal.nodes) {
         expect(cluster.instances.get(`${goal.service}@${node}`)?.verdict).toBe('ok');
@@ -84,12 +82,12 @@ describe('a wait goal', () => {
 
   test('fails only for a unit that the newest snapshot shows as down, without a job or a next try', () => {
     let failed = 0;
-    forEachStep((world, _, { outcome }, index) => {
+    forEachStep((cluster, _, { outcome }, index) => {
       if (outcome.kind !== 'failed') return;
       failed += 1;
       expect(index).toBeGreaterThan(0);
       const { node, unit: name } = outcome.failure;
-      const unit = world.facts.units.get(node)?.units.find((one) => one.unit === name);
+      const unit = cluster.facts.units.get(node)?.units.find((one) => one.unit === name);
       expect(['failed', 'inactive']).toContain(unit?.active);
       expect(unit?.job ?? 0).toBe(0);
       expect(unit?.sub).not.toContain('auto-restart');
@@ -99,11 +97,11 @@ describe('a wait goal', () => {
 
   test('names what holds it up, and reports each change once', () => {
     let named = 0;
-    forEachStep((world, goal, { items, outcome }) => {
+    forEachStep((cluster, goal, { items, outcome }) => {
       const first = changesSince(new Map(), items);
       expect(changesSince(first.reported, items).changes).toEqual([]);
       if (outcome.kind === 'holds') return;
-      const holder = holderOf(world, goal, outcome.missing);
+      const holder = holderOf(cluster, goal, outcome.missing);
       expect(holder?.name).not.toBe('');
       if (holder !== undefined) named += 1;
     });

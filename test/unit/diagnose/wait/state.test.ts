@@ -1,9 +1,11 @@
 /** Checks when a wait goal holds, what is missing, and when it has failed for good. */
+
 import { describe, expect, test } from 'vitest';
 import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
 import { holderOf } from '../../../../src/diagnose/wait/holder.ts';
 import type { WaitGoal } from '../../../../src/diagnose/wait/model.ts';
 import { isLookedAt, waitState } from '../../../../src/diagnose/wait/state.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { LinkState, SshFailureKind } from '../../../../src/model/observation.ts';
 import { watchBoot } from '../../../helpers/boot-cluster.ts';
 import { deepTest } from '../../../helpers/cases.ts';
@@ -63,7 +65,7 @@ describe('a missing item', () => {
         { name: 'ready', state: 'waiting' },
       ],
     });
-    const holder = holderOf({ ...world, cluster: judged(world) }, ready(world), []);
+    const holder = holderOf(judged(world), ready(world), []);
     expect(holder).toEqual({ node: NODE3, name: 'flaredb', words: 'starting 0:07 of 0:15' });
   });
 
@@ -313,7 +315,6 @@ describe('no permanent failure', () => {
 });
 
 describe('the first poll', () => {
-  const input = (world: World) => ({ ...world, cluster: judged(world) });
   const withoutSsh = (world: World): World => ({
     ...world,
     inventory: {
@@ -324,11 +325,11 @@ describe('the first poll', () => {
 
   test('is complete once all checks have results and all nodes with ssh have a snapshot', () => {
     const probed = rounds(worldOf(3), 1);
-    expect(isLookedAt(input(worldOf(3)), new Map(), false)).toBe(false);
-    expect(isLookedAt(input(probed), new Map(), false)).toBe(true);
-    expect(isLookedAt(input(probed), new Map(), true)).toBe(false);
-    expect(isLookedAt(input(withoutSsh(probed)), new Map(), true)).toBe(true);
-    expect(isLookedAt(input(lookedAll(probed)), new Map(), true)).toBe(true);
+    expect(isLookedAt(judged(worldOf(3)), new Map(), false)).toBe(false);
+    expect(isLookedAt(judged(probed), new Map(), false)).toBe(true);
+    expect(isLookedAt(judged(probed), new Map(), true)).toBe(false);
+    expect(isLookedAt(judged(withoutSsh(probed)), new Map(), true)).toBe(true);
+    expect(isLookedAt(judged(lookedAll(probed)), new Map(), true)).toBe(true);
   });
 
   test('is not complete while ssh to a needed node has only timed out', () => {
@@ -341,15 +342,14 @@ describe('the first poll', () => {
         node,
         link: { state: 'up', sinceMs: 1 } as const,
       }));
-      return input(
+      return judged(
         seen(
           all,
           [...nodes, { node: 'node02', link }].map((one) => ({ kind: 'link' as const, ...one })),
         ),
       );
     };
-    const isSeen = (state: ReturnType<typeof input>, ...needed: string[]) =>
-      isLookedAt(state, new Map(), true, needed);
+    const isSeen = (state: Cluster, ...needed: string[]) => isLookedAt(state, new Map(), true, needed);
     expect(isSeen(reported('timeout', 'failed'))).toBe(true);
     expect(isSeen(reported('timeout', 'failed'), 'node01')).toBe(true);
     expect(isSeen(reported('timeout', 'failed'), 'node02')).toBe(false);
@@ -361,7 +361,7 @@ describe('the first poll', () => {
   test('is not complete while a failure awaits its second snapshot', () => {
     const world = lookedAgain(wellWorld(), { iam: failed });
     const { memory } = stepOf(world, ready(world));
-    expect(isLookedAt(input(world), memory, true)).toBe(false);
+    expect(isLookedAt(judged(world), memory, true)).toBe(false);
   });
 });
 
@@ -371,7 +371,7 @@ describe('a simulated boot', () => {
     let memory = new Map() as Parameters<typeof waitState>[2];
     return Array.from({ length: 180 }, (_, second) => {
       boot.watch((second + 1) * 1000);
-      const state = boot.store.getState();
+      const state = boot.store.getState().cluster;
       const step = waitState(state, goalOf(state.inventory.nodes.map(({ name }) => name)), memory);
       memory = step.memory;
       return { outcome: step.outcome, phase: bootProgress(state).phase };

@@ -25,7 +25,7 @@ describe('a healthy cluster built from a topology', () => {
     ]),
     ['nodes that run different things', mixed],
   ])('%s', (_, inventory) => {
-    const { cluster } = allHealthy(topology, inventory);
+    const cluster = allHealthy(topology, inventory);
     expect(cluster.causes).toEqual([]);
     expect(cluster.contradictions).toEqual([]);
     const count = inventory.nodes.reduce((sum, { services }) => sum + services.length, 0);
@@ -45,7 +45,7 @@ describe('a healthy cluster built from a topology', () => {
       const steps = topology.firstBoot.steps.map((step) => unit(step.unit, { sub: 'exited' }));
       return looked(state, name, [...units, ...steps]);
     }, world);
-    const input = { ...all, cluster: judged(all) };
+    const input = judged(all);
     const well = allHealthy(topology, plainInventory(topology, 3));
     for (const { name: service } of topology.services) {
       for (const stop of [

@@ -29,7 +29,7 @@ const stopsIn = ({ inventory, topology }: World): Stop[] => [
   ...topology.services.map(({ name }): Stop => ({ kind: 'service', service: name })),
 ];
 
-const stopped = ({ world, cluster }: Moment, stop: Stop): WhatIf => whatIf({ ...world, cluster }, stop);
+const stopped = ({ cluster }: Moment, stop: Stop): WhatIf => whatIf(cluster, stop);
 
 /** Runs `check` for any stop at the end of any generated history. */
 const always = (check: (moment: Moment, stop: Stop) => void): void => {
@@ -101,7 +101,7 @@ describe('a stop', () => {
           }),
         ),
       };
-      const again = whatIf({ ...world, facts, cluster: during }, stop);
+      const again = whatIf({ ...during, facts }, stop);
       expect(again.cascades).toEqual([]);
       expect(again.capabilities).toEqual([]);
     });

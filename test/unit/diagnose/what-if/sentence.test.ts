@@ -9,7 +9,7 @@ import { fail, judged, looked, pass, rounds, seen, sick, unit, type World, world
 type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 
 const on = (service: string, node: string): Stop => ({ kind: 'instance', service, node });
-const reported = (world: World, stop: Stop): WhatIf => whatIf({ ...world, cluster: judged(world) }, stop);
+const reported = (world: World, stop: Stop): WhatIf => whatIf(judged(world), stop);
 const well = (nodes: number): World => rounds(worldOf(nodes), 3);
 const troubled = (nodes: number, answers: Answers): World => rounds(well(nodes), 3, answers);
 

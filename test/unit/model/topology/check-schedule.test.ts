@@ -108,7 +108,7 @@ describe('a check with its own schedule', () => {
   test('counts as polled once it has failed as often as its schedule requires', () => {
     const one = (fall: number) => {
       const world = round(worldOf(3, undefined, paced({ plasmavmc: { fall } })), silentOn(VMC));
-      return isLookedAt({ ...world, cluster: judged(world) }, new Map(), false);
+      return isLookedAt(judged(world), new Map(), false);
     };
     expect(one(1)).toBe(true);
     expect(one(2)).toBe(false);
@@ -183,7 +183,7 @@ test('a new schedule keeps the results of a check, but a new port discards them'
 test('a forecast counts a stopped service as down even if its check needs many failures', () => {
   const world = rounds(worldOf(3, undefined, paced({ plasmavmc: { fall: 6 } })), 3);
   const units = new Map([['node02', ['plasmavmc.service']]]);
-  const { during } = whileOut({ ...world, cluster: judged(world) }, units);
+  const { during } = whileOut(judged(world), units);
   expect(during.instances.get(VMC)?.verdict).toBe('down');
 });
 

@@ -83,9 +83,12 @@ const healthy = (answers: Answers = roles): World => {
 
 const planOn = (node: string, service: string, running: readonly Job[] = [], world = healthy()): Plan =>
   planAction({
-    ...{ verb: 'restart', target: { kind: 'instance', service, node }, sudo: false, running },
-    ...{ topology, inventory: world.inventory, facts: world.facts },
-    ...{ cluster: judged(world), options: world.options },
+    verb: 'restart',
+    target: { kind: 'instance', service, node },
+    sudo: false,
+    running,
+
+    cluster: judged(world),
   });
 
 describe('two clusters whose members run as the same unit', () => {
@@ -138,10 +141,7 @@ describe('two clusters whose members run as the same unit', () => {
   });
 
   it('stop only what requires them on their own nodes', () => {
-    const { gone, losses, cascades } = whatIf(
-      { ...healthy(), cluster: judged(healthy()) },
-      { kind: 'service', service: 'users' },
-    );
+    const { gone, losses, cascades } = whatIf(judged(healthy()), { kind: 'service', service: 'users' });
     expect(cascades.map(({ node }) => node)).toEqual(['node03', 'node04']);
     expect(gone).toEqual(['users']);
     expect(losses.filter(({ node }) => ['node01', 'node02'].includes(node))).toEqual([]);

@@ -260,7 +260,10 @@ describe('any keys, in any order', () => {
 
   it('send nothing to a node if they are ordinary text, however it arrives', () => {
     const plan = planOperation({
-      ...{ verb: 'restart', name: 'chainfire on 1 node', batch: 1, sudo: true },
+      verb: 'restart',
+      name: 'chainfire on 1 node',
+      batch: 1,
+      sudo: true,
       targets: [{ kind: 'instance', service: 'chainfire', node: 'node01' }],
       ...(states.get('healthy') ?? sampleStore('healthy').getState()),
     });
