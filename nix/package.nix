@@ -38,6 +38,7 @@ buildNpmPackage {
     makeWrapper ${lib.getExe nodejs_24} $out/bin/plasmatop \
       --add-flags "--max-semi-space-size=2 $out/lib/plasmatop/bin/plasmatop.js" \
       --suffix PATH : ${lib.makeBinPath [ openssh ]}
+    install -Dm644 -t $out/share/doc/plasmatop/known known/*.yaml
     installManPage man/plasmatop.1
     for shell in bash zsh fish; do
       $out/bin/plasmatop completion $shell > plasmatop.$shell

@@ -3,10 +3,18 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
+import { builtinTopology } from '../src/config/topology/builtin.ts';
+import { shippedSoftware } from '../src/config/topology/known.ts';
 import { standIn } from './fast-ink/index.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+
+/** The source of a string with the value as JSON. */
+const asJson = (value) => JSON.stringify(JSON.stringify(value));
+
+/** The YAML files that belong to the program are read and checked once, here. A mistake in one ends the build. */
+const shipped = { PLASMATOP_KNOWN: asJson(shippedSoftware()), PLASMATOP_TOPOLOGY: asJson(builtinTopology()) };
 
 /** Puts these contents in the place of every module that `name` matches. */
 const replace = (name, contents) => ({
@@ -70,6 +78,7 @@ const bundle = (input, { plugins, ...output }) =>
       define: {
         'process.env.NODE_ENV': '"production"',
         PLASMATOP_VERSION: JSON.stringify(version),
+        ...shipped,
         // An ES module does not have these two, which CommonJS dependencies ask for.
         __filename: 'import.meta.filename',
         __dirname: 'import.meta.dirname',

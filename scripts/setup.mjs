@@ -120,6 +120,7 @@ const install = async (scope) => {
 const build = () => {
   const wanted = hashFiles([
     ...filesBelow(at('src')),
+    ...filesBelow(at('known')),
     ...filesBelow(at('scripts', 'fast-ink')),
     at('scripts', 'build.mjs'),
     at('package.json'),

@@ -46,7 +46,8 @@ const layOut = (tree, zshFolder, executable, licences) => {
     mkdirSync(dirname(join(tree, name)), { recursive: true });
     writeFileSync(join(tree, name), content);
   }
-  cpSync(join(root, 'docs'), join(tree, 'usr/share/doc/plasmatop/docs'), { recursive: true });
+  for (const name of ['docs', 'known'])
+    cpSync(join(root, name), join(tree, 'usr/share/doc/plasmatop', name), { recursive: true });
   mkdirSync(join(tree, 'usr/bin'));
   cpSync(executable, join(tree, 'usr/bin/plasmatop'));
 };

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { fail, npmCommand, root, run } from '../setup.mjs';
 
-const COPIED = ['bin', 'docs', 'man', 'README.md', 'CHANGELOG.md', 'LICENSE'];
+const COPIED = ['bin', 'docs', 'known', 'man', 'README.md', 'CHANGELOG.md', 'LICENSE'];
 
 /** What of dist/ is released: the bundles and their licences, without source maps. */
 const bundles = readdirSync(join(root, 'dist')).filter((name) => /\.(js|txt)$/.test(name));

@@ -9,7 +9,7 @@ import type { Topology } from '../model/topology.ts';
 import { type Surroundings, trustDirectory } from './discover.ts';
 import { NO_OTHERS, readSafeText } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
-import { KNOWN } from './topology/known/index.ts';
+import { shippedSoftware } from './topology/known.ts';
 
 /** A setting that needs trust. `at`: its place in the configuration. `does`: "runs page-me on this host". */
 export type Power = { readonly at: readonly string[]; readonly does: string };
@@ -31,12 +31,13 @@ export const programDigest = (path: string): string | undefined => {
   }
 };
 
-/** A line may be any command of the service. Those of known software only ask. */
+/** A line may be any command of the service. Those of the files that come with plasmatop only ask. */
 const ownLines = ({ services }: Topology): readonly string[] => {
   const sent = (checks: readonly object[]): readonly string[] =>
     checks.flatMap((check) => ('send' in check ? [check.send].flat().map(String) : []));
-  const known = new Set(['PING', ...KNOWN.flatMap(({ checks }) => sent(checks))]);
-  return [...new Set(services.flatMap(({ checks }) => sent(checks)))].filter((line) => !known.has(line));
+  const isKnown = (line: string): boolean =>
+    line === 'PING' || shippedSoftware().some(({ checks }) => sent(checks).includes(line));
+  return [...new Set(services.flatMap(({ checks }) => sent(checks)))].filter((line) => !isKnown(line));
 };
 
 const powersOf = (written: Partial<ConfigFile>, topology: Topology | undefined): readonly Power[] => {

@@ -6,7 +6,7 @@ import type { ProbeResult } from '../../model/observation.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { raftRole } from '../../model/votes.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
-import type { KnownSoftware } from '../topology/known/known-software.ts';
+import type { KnownSoftware } from '../topology/known.ts';
 import { checkSchema, type WrittenCheck } from '../topology/schema.ts';
 import type { DraftService } from './draft.ts';
 import { asksLogin, findLogin } from './find-login.ts';

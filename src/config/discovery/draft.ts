@@ -1,8 +1,8 @@
 /** Concludes from the answers of all nodes which services a cluster has, and who needs whom. Pure. */
 import type { NodeName } from '../../model/inventory.ts';
 import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
-import { knownSoftware } from '../topology/known/index.ts';
-import type { KnownSoftware } from '../topology/known/known-software.ts';
+import type { KnownSoftware } from '../topology/known.ts';
+import { knownSoftware } from '../topology/known.ts';
 import { type Groups, type GroupUnits, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
 import type { FoundSockets, FoundUnit, Listener } from './node-answers.ts';
 import { isLoopback, type Places, placesOf } from './places.ts';

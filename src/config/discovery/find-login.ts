@@ -4,7 +4,7 @@
  */
 import { valuesOf } from '../../model/checks/kinds.ts';
 import type { ProbeResult } from '../../model/observation.ts';
-import type { KnownSoftware } from '../topology/known/known-software.ts';
+import type { KnownSoftware } from '../topology/known.ts';
 
 type Check = KnownSoftware['checks'][number];
 

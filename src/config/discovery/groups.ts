@@ -43,7 +43,8 @@ export const askGroup = async (
     const name = valuesOf(answer)?.[how.field];
     return typeof name === 'string' && name !== '' ? { name, ids: [name] } : undefined;
   }
-  const { port, path, member: id } = how;
+  const { port, path } = how;
+  const id = new RegExp(how.member, 'gu');
   for (const way of WAYS) {
     for (const kind of ['http', 'https'] as const) {
       const { answer } = await ask({ id: 'members', kind, port, path, ...way });

@@ -2,11 +2,11 @@
 
 import type { NodeName } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
-import { dataFolder } from '../../model/topology/graph.ts';
+import { dataFolder, isDispensable } from '../../model/topology/graph.ts';
 import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
 import { inlineYaml } from '../reference.ts';
 import type { NodeEntry } from '../schema.ts';
-import { knownSoftware } from '../topology/known/index.ts';
+import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
 import type { ChosenCheck } from './choose-checks.ts';
 import type { Draft, DraftService, NodeFindings } from './draft.ts';
 
@@ -40,7 +40,7 @@ export const modelNode = (service: DraftService): NodeName | undefined => {
   return [...service.ports].find(([, ports]) => ports === documented)?.[0];
 };
 
-const startText = ({ known, unit }: DraftService): string | undefined => {
+const startText = ({ known, unit }: DraftService): KnownSoftware['start'] => {
   if (known?.start !== undefined) return known.start;
   return unit.startMs === undefined ? undefined : `${Math.max(1, Math.ceil(unit.startMs / 1000))}s`;
 };
@@ -49,18 +49,17 @@ const startText = ({ known, unit }: DraftService): string | undefined => {
  * What its loss means: what becomes of a program that needs nothing else, else what is known of the software itself.
  * Those that need a cache go on without it, and a load balancer without one of its backends does.
  */
-const losses = (service: DraftService, { services }: Draft): readonly string[] => {
-  const { known } = service;
-  if (known?.isCache) return [known.loss ?? ''];
+const losses = (service: DraftService, { services }: Draft): NonNullable<KnownSoftware['impact']> => {
+  const own = service.known?.impact ?? [];
+  if (isDispensable(own)) return own;
   const above = services.filter(
     (other) => other.needs.has(service.name) && other.known?.cutOff !== undefined,
   );
   const only = above.filter((other) => other.needs.size === 1);
-  const cutOff = (only.length > 0 || known?.loss !== undefined ? only : above).flatMap(
+  const cutOff = (only.length > 0 || own.length > 0 ? only : above).flatMap(
     (other) => other.known?.cutOff ?? [],
   );
-  if (cutOff.length > 0) return [...new Set(cutOff)];
-  return known?.loss === undefined ? [] : [known.loss];
+  return cutOff.length === 0 ? own : [...new Set(cutOff)].map((text) => ({ severity: 'lost', text }));
 };
 
 type Ties = { readonly requires: readonly string[]; readonly wants: readonly string[] };
@@ -140,7 +139,7 @@ const serviceLines = (
 ): readonly string[] => {
   const { name, unit, known, needs } = service;
   const chosen = checks.get(name) ?? [];
-  const text = losses(service, draft);
+  const impact = losses(service, draft);
   const unitOf = (other: string) => draft.services.find((one) => one.name === other)?.unit.unit ?? '';
   const seen = [...needs].filter(([other]) => !requires.includes(unitOf(other)));
   const rows = [
@@ -176,16 +175,11 @@ const serviceLines = (
             ({ check, source, isOff }) => `  ${isOff ? '# ' : ''}- ${inlineYaml(check)} # ${source}`,
           ),
         ]),
-    ...(text.length === 0
+    ...(impact.length === 0
       ? [
           '# What do users lose without it? impact: [{ severity: lost, text: Nobody can log in, capabilities: [login] }]',
         ]
-      : [
-          'impact:',
-          ...text.map(
-            (one) => `  - ${inlineYaml({ severity: known?.isCache ? 'degraded' : 'lost', text: one })}`,
-          ),
-        ]),
+      : ['impact:', ...impact.map((row) => `  - ${inlineYaml(row)}`)]),
   ];
   return rows.map((row, index) => `${index === 0 ? '  - ' : '    '}${row}`);
 };

@@ -1,11 +1,25 @@
-/**
- * Provides PlasmaCloud's topology without parsing YAML at start-up: the JSON is generated from plasmacloud.yaml, which
- * is checked at that time.
- */
+/** Provides PlasmaCloud's topology, which is plasmacloud.yaml. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { formatProblems } from '../../model/problem.ts';
 import type { Topology } from '../../model/topology.ts';
-import generated from './plasmacloud.generated.json' with { type: 'json' };
+import { loadTopology } from './load.ts';
 
-export const builtinTopology = (): Topology =>
-  // TypeScript types the values in a JSON module as plain strings. scripts/generate-topology.ts wrote this file from a
-  // Topology, so the cast is safe.
-  generated as unknown as Topology;
+/** The build puts it here as JSON: to parse and check the file would delay each start. */
+declare const PLASMATOP_TOPOLOGY: string | undefined;
+
+const readSource = (): Topology => {
+  const path = join(import.meta.dirname, 'plasmacloud.yaml');
+  const loaded = loadTopology({ path, text: readFileSync(path, 'utf8') });
+  if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
+  return loaded.topology;
+};
+
+let builtin: Topology | undefined;
+
+/** It is the same object each time. Outside the built program, it throws the mistakes of the file. */
+export const builtinTopology = (): Topology => {
+  builtin ??=
+    typeof PLASMATOP_TOPOLOGY === 'string' ? (JSON.parse(PLASMATOP_TOPOLOGY) as Topology) : readSource();
+  return builtin;
+};

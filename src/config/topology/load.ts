@@ -1,15 +1,89 @@
 /**
- * Reads a topology file: parses the YAML, checks it against the schema, then checks its references. Either accepts it
- * as a whole or reports all problems.
+ * Reads a topology file: checks it against the schema, adds what follows from the rest, then checks its references.
+ * Either accepts it as a whole or reports all problems.
  */
-
 import type { Problem } from '../../model/problem.ts';
-import type { Topology } from '../../model/topology.ts';
-import { withCaches } from './caches.ts';
-import { complete } from './complete.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { isDispensable } from '../../model/topology/graph.ts';
+import { hasUnit } from '../../model/topology/service-units.ts';
+import type { Level, Service, ServiceName, Topology } from '../../model/topology.ts';
+import { knownSoftware } from './known.ts';
 import { checkReferences } from './references.ts';
-import { topologySchema } from './schema.ts';
+import { topologySchema, type WrittenService, type WrittenTopology } from './schema.ts';
 import { parseYaml, sortProblems } from './source.ts';
+
+const dependsOn = (service: WrittenService, other: WrittenService): boolean =>
+  service.needs.includes(other.name) ||
+  [...service.requires, ...service.wants].some((unit) => hasUnit(other, unit) && !hasUnit(service, unit));
+
+/** The level of each service: as written, or one above the highest level that it depends on, also by Wants=. */
+const levelsOf = (services: readonly WrittenService[]): ReadonlyMap<ServiceName, number> => {
+  const levels = new Map<ServiceName, number>();
+  const entered = new Set<WrittenService>();
+  const levelOf = (service: WrittenService): number => {
+    const known = service.level ?? levels.get(service.name);
+    if (known !== undefined) return known;
+    entered.add(service);
+    const below = services.filter((other) => dependsOn(service, other));
+    // A circle of needs is cut where it closes.
+    const open = below.filter((other) => levels.has(other.name) || !entered.has(other));
+    const level = 1 + Math.max(0, ...open.map(levelOf));
+    levels.set(service.name, level);
+    return level;
+  };
+  for (const service of services) levels.set(service.name, levelOf(service));
+  return levels;
+};
+
+/** More names than this are only counted. */
+const NAMED_MAX = 4;
+
+/** "needs db and cache": what the services of this level need of the level below. */
+const needsText = (number: number, services: readonly Service[]): string => {
+  const own = services.filter(({ level }) => level === number);
+  const names = services
+    .filter((other) => other.level === number - 1 && own.some((service) => dependsOn(service, other)))
+    .map(({ name }) => name);
+  const listed = names.length > NAMED_MAX ? [...names.slice(0, NAMED_MAX - 1), 'others'] : names;
+  return names.length === 0 ? 'needs other services' : `needs ${sentenceList(listed)}`;
+};
+
+const levelNamed = (number: number, services: readonly Service[]): Level => ({
+  number,
+  title: number === 1 ? 'Base' : `On top of level ${number - 1}`,
+  description: number === 1 ? 'needs no other service' : needsText(number, services),
+});
+
+/** Programs go on without a known cache, only worse, unless the file says something else of its loss. */
+const completeImpact = ({ impact, unit }: WrittenService): Service['impact'] => {
+  const known = impact.length > 0 ? [] : (knownSoftware(unit)?.impact ?? []);
+  return isDispensable(known) ? known.map((row) => ({ ...row, capabilities: [] })) : impact;
+};
+
+/** Fills in the title, the levels and the loss of caches. A level that a service names must be described, unless none is. */
+const complete = (written: WrittenTopology): Topology => {
+  const levels = levelsOf(written.services);
+  const services = written.services.map((service) => ({
+    ...service,
+    level: levels.get(service.name) ?? 1,
+    impact: completeImpact(service),
+  }));
+  const isDescribed = (number: number): boolean => written.levels.some((level) => level.number === number);
+  const added = new Set(
+    written.services.flatMap(({ name, level }) =>
+      level === undefined || written.levels.length === 0 ? (levels.get(name) ?? []) : [],
+    ),
+  );
+  return {
+    ...written,
+    title: written.title ?? written.name,
+    services,
+    levels: [
+      ...written.levels,
+      ...[...added].filter((number) => !isDescribed(number)).map((number) => levelNamed(number, services)),
+    ].toSorted((a, b) => a.number - b.number),
+  };
+};
 
 export type LoadedTopology =
   | { readonly ok: true; readonly topology: Topology }
@@ -19,7 +93,7 @@ export type LoadedTopology =
 export const loadTopology = (source: { readonly path?: string; readonly text: string }): LoadedTopology => {
   const parsed = parseYaml({ file: source.path, text: source.text, schema: topologySchema });
   if (!parsed.ok) return parsed;
-  const topology = withCaches(complete(parsed.value));
+  const topology = complete(parsed.value);
   const problems: Problem[] = [];
   checkReferences(topology, (path, message, remedy) => {
     problems.push(parsed.problemAt(path, message, remedy));

@@ -2,8 +2,7 @@
 # Source: "Service Dependencies Diagram", version 1.0, 2025-12-10. Where that document's prose, its pictures and its
 # unit excerpts differ, the unit facts (After, Requires, Wants) win and a comment here says so.
 #
-# `node scripts/generate-topology.ts` turns this file into plasmacloud.generated.json, which the program loads;
-# a test fails when the two differ. docs/topology.md describes the format.
+# The build checks this file and puts it into the program. docs/topology.md describes the format.
 
 name: plasmacloud
 title: PlasmaCloud

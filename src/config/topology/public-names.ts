@@ -4,7 +4,7 @@
  */
 import { ROLE_WORDS } from '../../model/votes.ts';
 import { builtinTopology } from './builtin.ts';
-import { KNOWN } from './known/index.ts';
+import { shippedSoftware } from './known.ts';
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/u);
 
@@ -68,7 +68,7 @@ const textsIn = (value: unknown): readonly string[] => {
 const withoutType = (unit: string): string => unit.replace(/\.(?:service|target)$/u, '');
 
 export const publicNames = (): ReadonlySet<string> => {
-  const texts = [...textsIn(builtinTopology()), ...textsIn(KNOWN)];
+  const texts = [...textsIn(builtinTopology()), ...textsIn(shippedSoftware())];
   return new Set([
     ...[...STATES, ...UNITS, ...SERVICES, ...REST, ...ROLE_WORDS],
     ...texts,

@@ -9,10 +9,10 @@ import {
   type CheckSpec,
   type Service,
   type Step,
+  type Topology,
   UNIT_TYPES,
   type UnitDependencies,
 } from '../../model/topology.ts';
-import type { WrittenService, WrittenTopology } from './complete.ts';
 import { durationSchema, lineSchema, listenSchema, orWord, portSchema, shortNameSchema } from './fields.ts';
 import {
   HOST_NAME,
@@ -24,6 +24,13 @@ import {
   URL_PATH,
 } from './names.ts';
 import { strict, withRemedy } from './source.ts';
+
+/** load.ts adds what follows from the rest. */
+export type WrittenService = Omit<Service, 'level'> & { readonly level?: number };
+export type WrittenTopology = Omit<Topology, 'title' | 'services'> & {
+  readonly title?: string;
+  readonly services: readonly WrittenService[];
+};
 
 const unitSchema = z
   .string()
@@ -78,7 +85,7 @@ const fieldSchema = strict({
   example: z.union([lineSchema, z.number()]).exactOptional(),
 });
 
-const SETTINGS: SettingSchemas = {
+export const SETTINGS: SettingSchemas = {
   text: lineSchema,
   urlPath: z
     .string()
@@ -120,15 +127,18 @@ const kindSchemas = CHECK_KINDS.map(({ names, settings }) =>
 );
 type KindSchema = (typeof kindSchemas)[number];
 
-export const checkSchema = z
-  .discriminatedUnion('kind', kindSchemas as [KindSchema, ...KindSchema[]])
-  .transform(({ slow, ...written }, context) => {
-    // The compiler loses which settings belong to which name when it goes through the list of kinds.
-    const check = { ...written, ...(slow !== undefined && { slowMs: slow }) } as CheckSpec;
-    const mistake = kindOf(check).mistake?.(check);
-    if (mistake !== undefined) context.addIssue({ code: 'custom', message: withRemedy(...mistake) });
-    return check;
-  });
+// The compiler loses which settings belong to which name when it goes through the list of kinds.
+const anyKind = z.discriminatedUnion('kind', kindSchemas as [KindSchema, ...KindSchema[]]) as z.ZodType<
+  CheckSpec & { readonly slow?: number },
+  WrittenCheck
+>;
+
+export const checkSchema = anyKind.transform(({ slow, ...written }, context) => {
+  const check: CheckSpec = slow === undefined ? written : { ...written, slowMs: slow };
+  const mistake = kindOf(check).mistake?.(check);
+  if (mistake !== undefined) context.addIssue({ code: 'custom', message: withRemedy(...mistake) });
+  return check;
+});
 
 /** Text alone is short for the most common kind of mitigation: other instances take over. */
 const mitigationSchema = orWord(
@@ -144,6 +154,13 @@ export const quorumSchema = strict({
   check: shortNameSchema.exactOptional(),
   documented: lineSchema.exactOptional(),
   votes: z.number().int().min(1).exactOptional(),
+});
+
+export const impactSchema = strict({
+  severity: z.enum(['lost', 'degraded', 'works']),
+  text: lineSchema,
+  capabilities: z.array(shortNameSchema).default([]),
+  perNode: z.boolean().exactOptional(),
 });
 
 const excerptSchema = z.string().min(1).max(20_000);
@@ -191,16 +208,7 @@ const serviceSchema = strict({
   backend: strict({ service: shortNameSchema, stores: lineSchema }).exactOptional(),
   quorum: quorumSchema.exactOptional(),
   checks: z.array(checkSchema).default([]),
-  impact: z
-    .array(
-      strict({
-        severity: z.enum(['lost', 'degraded', 'works']),
-        text: lineSchema,
-        capabilities: z.array(shortNameSchema).default([]),
-        perNode: z.boolean().exactOptional(),
-      }),
-    )
-    .default([]),
+  impact: z.array(impactSchema).default([]),
   mitigations: z.array(mitigationSchema).default([]),
   excerpt: excerptSchema.exactOptional(),
 }).transform(
@@ -237,7 +245,7 @@ const stepSchema = strict({
   }),
 );
 
-/** A whole topology file. complete.ts adds what follows from the rest. */
+/** A whole topology file. */
 export const topologySchema: z.ZodType<WrittenTopology> = strict({
   name: shortNameSchema,
   title: lineSchema.exactOptional(),

@@ -15,8 +15,9 @@ export type Report = (path: Path, message: string, remedy: string) => void;
 
 export type ProblemAt = (path: Path, message: string, remedy: string, at?: 'value' | 'key') => Problem;
 
+/** `written`: the value as the file has it, without defaults. */
 export type Parsed<T> =
-  | { readonly ok: true; readonly value: T; readonly problemAt: ProblemAt }
+  | { readonly ok: true; readonly value: T; readonly written: unknown; readonly problemAt: ProblemAt }
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
 /**
@@ -102,7 +103,7 @@ export const parseYaml = <T>(source: {
     return { ok: false, problems: [problemAt([], message, 'write the values out instead of using aliases')] };
   }
   const result = source.schema.safeParse(plain, { reportInput: true });
-  if (result.success) return { ok: true, value: result.data, problemAt };
+  if (result.success) return { ok: true, value: result.data, written: plain, problemAt };
   return {
     ok: false,
     problems: sortProblems(result.error.issues.flatMap((issue) => problemsOf(issue, problemAt))),

@@ -5,7 +5,7 @@
 import type { CheckTarget, ClusterNode, Inventory } from '../inventory.ts';
 import { checkId, instanceId } from '../inventory.ts';
 import type { NodeUnits } from '../observation.ts';
-import type { CheckSpec, Service, ServiceName, Step, Topology, UnitName } from '../topology.ts';
+import type { CheckSpec, ImpactRow, Service, ServiceName, Step, Topology, UnitName } from '../topology.ts';
 import { fits, hasUnit, unitNames, unitsThere } from './service-units.ts';
 
 /**
@@ -18,7 +18,7 @@ export type Dependency = { readonly service: ServiceName; readonly by: 'requires
  * Those that need it work without it, only worse, as without a cache: the topology names what its loss degrades, and
  * nothing that it takes away.
  */
-const isDispensable = ({ impact }: Service): boolean =>
+export const isDispensable = (impact: readonly Pick<ImpactRow, 'severity'>[]): boolean =>
   impact.some(({ severity }) => severity === 'degraded') &&
   impact.every(({ severity }) => severity !== 'lost');
 
@@ -29,7 +29,7 @@ export const needsOf = (
 ): { readonly vital: readonly ServiceName[]; readonly helpful: readonly ServiceName[] } => {
   const isHelpful = (name: ServiceName): boolean => {
     const service = serviceByName(topology, name);
-    return service !== undefined && isDispensable(service);
+    return service !== undefined && isDispensable(service.impact);
   };
   return { vital: needs.filter((name) => !isHelpful(name)), helpful: needs.filter(isHelpful) };
 };

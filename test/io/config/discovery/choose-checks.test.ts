@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ChosenCheck, chooseChecks } from '../../../../src/config/discovery/choose-checks.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
 import { topologyText } from '../../../../src/config/discovery/write-files.ts';
-import { knownSoftware } from '../../../../src/config/topology/known/index.ts';
+import { knownSoftware } from '../../../../src/config/topology/known.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Credentials } from '../../../../src/observe/checks/http-connect.ts';

@@ -8,13 +8,15 @@ import { chooseAmong } from '../../../../src/config/discovery/choose-member.ts';
 import { type DraftService, draftOf } from '../../../../src/config/discovery/draft.ts';
 import { withTold } from '../../../../src/config/discovery/groups.ts';
 import { topologyText } from '../../../../src/config/discovery/write-files.ts';
-import { etcd } from '../../../../src/config/topology/known/etcd.ts';
-import type { KnownSoftware } from '../../../../src/config/topology/known/known-software.ts';
-import { vault } from '../../../../src/config/topology/known/vault.ts';
+import type { KnownSoftware } from '../../../../src/config/topology/known.ts';
 import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
+import { known } from '../../../helpers/known.ts';
 import { shop } from '../../../unit/config/discovery/shop.ts';
+
+const etcd = known('etcd');
+const vault = known('vault');
 
 const recorded = (name: string): string =>
   JSON.parse(readFileSync(new URL(`../../../fixtures/known/${name}.json`, import.meta.url), 'utf8')).body;

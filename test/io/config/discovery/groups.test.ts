@@ -9,7 +9,7 @@ import { draftOf } from '../../../../src/config/discovery/draft.ts';
 import { groupUnits } from '../../../../src/config/discovery/group-units.ts';
 import { askGroup, groupsIn, type Said } from '../../../../src/config/discovery/groups.ts';
 import { type Found, topologyText } from '../../../../src/config/discovery/write-files.ts';
-import { knownSoftware } from '../../../../src/config/topology/known/index.ts';
+import { knownSoftware } from '../../../../src/config/topology/known.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { chooseChecks } from '../../../../src/config/discovery/choose-checks.ts';
 import { describe as describeCluster } from '../../../../src/config/discovery/describe.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
-import { knownSoftware } from '../../../../src/config/topology/known/index.ts';
+import { knownSoftware } from '../../../../src/config/topology/known.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { shop } from '../../../unit/config/discovery/shop.ts';

@@ -2,10 +2,12 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { chooseChecks } from '../../../../src/config/discovery/choose-checks.ts';
 import type { DraftService } from '../../../../src/config/discovery/draft.ts';
-import { nginx } from '../../../../src/config/topology/known/nginx.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
+import { known } from '../../../helpers/known.ts';
 import { serve } from './serve.ts';
+
+const nginx = known('nginx');
 
 const portsAsked = async (ports: readonly number[]): Promise<readonly number[]> => {
   const service: DraftService = {

@@ -3,16 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { planOperation } from '../../../../src/act/rollout/plan.ts';
-import { etcd } from '../../../../src/config/topology/known/etcd.ts';
-import type { KnownSoftware } from '../../../../src/config/topology/known/known-software.ts';
-import { mongodb } from '../../../../src/config/topology/known/mongodb.ts';
-import { patroni } from '../../../../src/config/topology/known/patroni.ts';
-import { vault } from '../../../../src/config/topology/known/vault.ts';
+import type { WrittenCheck } from '../../../../src/config/topology/schema.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
 import { fieldsOf } from '../../../../src/model/checks/kinds.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { forecastEntry } from '../../../../src/views/confirm/confirm-entries.ts';
+import { known } from '../../../helpers/known.ts';
 import { topologyOf } from '../../diagnose/shop.ts';
 import {
   type Answers,
@@ -24,6 +21,11 @@ import {
   type World,
   worldOf,
 } from '../../diagnose/world.ts';
+
+const etcd = known('etcd');
+const mongodb = known('mongod');
+const patroni = known('patroni');
+const vault = known('vault');
 
 type Values = Readonly<Record<string, JsonScalar>>;
 /** What the members answer, from node01 on; undefined: it refuses connections. */
@@ -40,7 +42,7 @@ const answering =
     return { ok: true, atMs, phases: { totalMs: 4 }, answer: { kind: 'http', status: 200, body: '', json } };
   };
 
-const groupOf = (checks: KnownSoftware['checks'], members: Members, quorum: object = {}): World => {
+const groupOf = (checks: readonly WrittenCheck[], members: Members, quorum: object = {}): World => {
   const services = [{ name: 'db', unit: 'db.service', quorum, checks }];
   const topology = topologyOf(stringify({ name: 'x', services }));
   return rounds(worldOf(members.length, undefined, topology), 7, answering(members));

@@ -1,7 +1,7 @@
 /** Chooses the checks of known software that listens on one port of this host. */
 import { type ChosenCheck, chooseChecks } from '../../../../src/config/discovery/choose-checks.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
-import { knownSoftware } from '../../../../src/config/topology/known/index.ts';
+import { knownSoftware } from '../../../../src/config/topology/known.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { shop } from './shop.ts';

@@ -1,9 +1,12 @@
 /** Reads answers that the known software has really given, and loads a topology with each of its descriptions. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { stringify } from 'yaml';
-import { KNOWN, knownSoftware } from '../../../../src/config/topology/known/index.ts';
-import type { KnownSoftware } from '../../../../src/config/topology/known/known-software.ts';
+import { slowLoop } from '../../../../scripts/slow-patterns.ts';
+import type { KnownSoftware } from '../../../../src/config/topology/known.ts';
+import { knownSoftware, readKnownFolder, shippedSoftware } from '../../../../src/config/topology/known.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
@@ -171,7 +174,7 @@ const oneOfEach = ({ checks }: KnownSoftware, request?: string): KnownSoftware['
   ).values(),
 ];
 
-const topologyWith = ({ units, title, purpose, start, checks, quorum, loss }: KnownSoftware) =>
+const topologyWith = ({ units, title, purpose, start, checks, quorum, impact }: KnownSoftware) =>
   loadTopology({
     text: stringify({
       name: 'known',
@@ -183,7 +186,7 @@ const topologyWith = ({ units, title, purpose, start, checks, quorum, loss }: Kn
         start,
         checks,
         quorum,
-        impact: loss === undefined ? [] : [{ severity: 'lost', text: loss }],
+        impact,
       })),
     }),
   });
@@ -233,16 +236,51 @@ describe('a recorded answer', () => {
 });
 
 describe('known software', () => {
-  it.each(KNOWN.map((known) => [known.title, known] as const))(
+  it.each(shippedSoftware().map((known) => [known.title, known] as const))(
     '%s makes a valid topology, with and without its checks',
     (_, known) => {
-      expect(topologyWith({ ...known, checks: oneOfEach(known) })).toMatchObject({ ok: true });
+      for (const checks of [oneOfEach(known), ...known.checks.map((check) => [check])])
+        expect(topologyWith({ ...known, checks })).toMatchObject({ ok: true });
       expect(topologyWith({ ...known, checks: [] })).toMatchObject({ ok: true });
     },
   );
 
+  it('has a file for each program', () => {
+    expect(shippedSoftware()).toHaveLength(
+      readdirSync(new URL('../../../../known/', import.meta.url)).length,
+    );
+  });
+
+  it('names only checks that it has', () => {
+    for (const { checks, unanswered = {}, votesIf, group } of shippedSoftware()) {
+      const ofGroup = group !== undefined && 'check' in group ? group.check : [];
+      const named = Object.keys(unanswered).concat(votesIf?.check ?? [], ofGroup);
+      expect(checks.map(({ id }) => id)).toEqual(expect.arrayContaining(named));
+    }
+  });
+
+  it('has no pattern on which an answer could freeze the console', () => {
+    const patterns = shippedSoftware().flatMap(({ checks, group }) => [
+      ...checks.flatMap((check) => ('matches' in check ? (check.matches ?? []) : [])),
+      ...(group !== undefined && 'member' in group ? [group.member] : []),
+    ]);
+    expect(patterns.length).toBeGreaterThan(0);
+    expect(patterns.filter((pattern) => slowLoop(pattern, 'u') !== undefined)).toEqual([]);
+  });
+
+  it('is refused with the file and the line of each mistake', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'known-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const head = 'title: Mine\npurpose: works\nunits: [mine]\nchecks:\n';
+    writeFileSync(join(folder, 'a.yaml'), `${head}  - { id: web, kind: htp, port: 80 }\n`);
+    writeFileSync(join(folder, 'b.yaml'), `${head}  []\ngroup: { check: web }\n`);
+    expect(() => readKnownFolder(folder)).toThrow(
+      /a\.yaml:5:.*did you mean http\?.*b\.yaml:6:.*write check and field/su,
+    );
+  });
+
   it('is found by its unit, with or without an instance, and once', () => {
-    const units = KNOWN.flatMap((known) => known.units.map((unit) => [unit, known] as const));
+    const units = shippedSoftware().flatMap((known) => known.units.map((unit) => [unit, known] as const));
     for (const [unit, known] of units) {
       expect(knownSoftware(`${unit}.service`)).toBe(known);
       expect(knownSoftware(`${unit}@15-main.service`)).toBe(known);

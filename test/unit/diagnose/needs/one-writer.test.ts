@@ -1,10 +1,12 @@
 /** A database of which one member takes changes, asked as Patroni is: who leads is chosen elsewhere. */
 import { describe, expect, it } from 'vitest';
-import { patroni } from '../../../../src/config/topology/known/patroni.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { ClusterState } from '../../../../src/model/cluster.ts';
+import { known } from '../../../helpers/known.ts';
 import { topologyOf } from '../shop.ts';
 import { type Answers, fail, judged, looked, pass, rounds, unit, type World, worldOf } from '../world.ts';
+
+const patroni = known('patroni');
 
 const checks = [...patroni.checks.slice(0, 2), { id: 'exporter', kind: 'tcp', port: 9187 }];
 const topology = topologyOf(

@@ -1,0 +1,19 @@
+title: Monitoring agent
+purpose: observes its node and the programs there
+units:
+  - telegraf
+  - collectd
+  - netdata
+  - grafana-agent
+  - alloy
+  - datadog-agent
+  - zabbix-agent
+  - zabbix-agent2
+  - nrpe
+  - prometheus-blackbox-exporter
+  - filebeat
+  - metricbeat
+  - fluent-bit
+  - vector
+observes: true
+checks: []

@@ -1,0 +1,11 @@
+title: BIND
+purpose: answers DNS queries
+units: [named, bind9]
+start: 2s
+checks:
+  # It knows this name without asking anybody, unless its configuration says otherwise.
+  - { id: dns, kind: dns, port: 53, query: localhost, address: 127.0.0.1 }
+  - { id: dns, kind: tcp, port: 53 }
+impact:
+  - severity: lost
+    text: Names cannot be looked up

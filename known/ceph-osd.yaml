@@ -1,0 +1,9 @@
+title: Ceph OSD
+purpose: stores the data of Ceph, one disk each
+units: [ceph-osd]
+start: 10s
+# Its ports may be others after each start.
+checks: []
+impact:
+  - severity: lost
+    text: Reads and writes of Ceph storage hang

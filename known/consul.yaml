@@ -1,0 +1,21 @@
+title: Consul
+purpose: keeps configuration and knows where services run
+units: [consul]
+start: 10s
+observes: true
+checks:
+  - id: agent
+    kind: http
+    port: 8500
+    path: /v1/agent/self
+    fields:
+      # Most nodes run an agent that is no server, and has no vote.
+      - { name: $.Config.Server, role: raft, roles: { false: non-voter } }
+      - name: $.Stats.raft.state
+        role: raft
+        roles: { Leader: leader, Follower: follower, Candidate: candidate }
+quorum: {}
+group: { check: agent, field: $.Config.Datacenter }
+impact:
+  - severity: lost
+    text: Programs do not find each other, and cannot read their configuration

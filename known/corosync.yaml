@@ -1,0 +1,9 @@
+title: Corosync
+purpose: tells Pacemaker which nodes are up
+units: [corosync]
+start: 2s
+# It tells its quorum only to root. Where ha_cluster_exporter runs, that one tells it.
+checks: []
+impact:
+  - severity: lost
+    text: Pacemaker stops, and so do the services that it manages

@@ -1,0 +1,32 @@
+title: etcd
+purpose: keeps configuration and locks
+units: [etcd]
+programs: [etcd]
+start: 5s
+checks:
+  - id: metrics
+    kind: http
+    port: 2379
+    path: /metrics
+    # The first that says something counts. A learner has a leader, too, and would look like a follower.
+    fields:
+      - { name: etcd_server_is_learner, role: raft, roles: { 1: learner } }
+      - { name: etcd_server_has_leader, role: raft, roles: { 0: candidate } }
+      - { name: etcd_server_is_leader, role: raft, roles: { 0: follower, 1: leader } }
+  # Only this one fails when the database is full.
+  - id: health
+    kind: http
+    port: 2379
+    path: /health
+    fields: [{ name: health, role: status, equals: 'true', otherwise: takes no changes }]
+  # Only this list has the members that are down, or on nodes that nobody watches.
+  - id: members
+    kind: http
+    port: 2380
+    path: /members
+    fields: [{ name: '$[?@.isLearner != true]', role: cluster-size }]
+quorum: {}
+group: { port: 2380, path: /members, member: '"id":\d+' }
+impact:
+  - severity: lost
+    text: Programs that keep their state in etcd stop or become read-only

@@ -1,0 +1,17 @@
+title: Exporter of Pacemaker
+purpose: tells whether Pacemaker and Corosync work
+units: [ha_cluster_exporter, prometheus-ha_cluster_exporter]
+programs: [ha_cluster_exporter]
+start: 1s
+observes: true
+checks:
+  - id: quorum
+    kind: http
+    port: 9664
+    path: /metrics
+    fields:
+      # Without a majority, Pacemaker stops its services on this node.
+      - { name: ha_cluster_corosync_quorate, role: status, equals: '1', otherwise: Corosync has no majority }
+impact:
+  - severity: lost
+    text: The metrics of Pacemaker are missing

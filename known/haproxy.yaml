@@ -1,0 +1,38 @@
+title: HAProxy
+purpose: passes requests on to the servers that work
+units: [haproxy]
+programs: [haproxy]
+start: 2s
+balances: true
+checks:
+  # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
+  # not reach the program that makes its pages.
+  - { id: web, kind: http, port: 80, status: [200, 204, 301, 302, 303, 307, 308, 401, 403, 404] }
+  - id: backends
+    kind: http
+    port: 8404
+    # A backend of a database has no server for some seconds when another one becomes the primary.
+    fall: 6
+    path: /metrics?scope=backend
+    samples: { name: 'haproxy_backend_status{state="UP"}', by: proxy, equals: '1', otherwise: no server for }
+  # The page answers under all paths that begin with its own: this one is also that of "stats uri /".
+  - id: backends
+    kind: http
+    port: 8404
+    fall: 6
+    path: /haproxy?stats;csv
+    samples: &table { name: 'status{svname="BACKEND"}', by: pxname, equals: UP, otherwise: no server for }
+  - id: backends
+    kind: http
+    port: 8404
+    fall: 6
+    path: /stats;csv
+    samples: *table
+unanswered:
+  backends: >-
+    its backends are unknown without "stats enable" and "stats uri /stats" in a frontend: it tells them over its
+    stats socket only to root
+impact:
+  - severity: lost
+    text: Nobody reaches the services behind HAProxy
+cutOff: Requests through HAProxy fail

@@ -1,0 +1,22 @@
+title: MongoDB
+purpose: keeps the data of programs
+units: [mongod, mongodb]
+programs: [mongod]
+start: 5s
+checks:
+  - id: state
+    kind: mongodb
+    port: 27017
+    fields:
+      - { name: state, role: status, oneOf: [primary, secondary, arbiter] }
+      # So says a member that was removed from its set, and one that was never added to any.
+      - { name: isreplicaset, role: raft, roles: { true: removed } }
+      - { name: primary, role: raft, roles: { none: candidate } }
+      - { name: isWritablePrimary, role: raft, roles: { true: leader, false: follower } }
+      - { name: voters, role: cluster-size }
+# Without a majority no member is the primary, and all are read-only.
+quorum: {}
+group: { check: state, field: setName }
+impact:
+  - severity: lost
+    text: Programs cannot read or write their database

@@ -1,0 +1,11 @@
+title: Mosquitto
+purpose: passes messages between devices
+units: [mosquitto]
+start: 1s
+checks:
+  # Each writes two lines to its log, as a mere connection does.
+  - { id: mqtt, kind: mqtt, port: 1883 }
+  - { id: mqtt, kind: tcp, port: 1883 }
+impact:
+  - severity: lost
+    text: Devices cannot send or receive messages

@@ -1,0 +1,13 @@
+title: nginx
+purpose: serves websites
+units: [nginx]
+programs: [nginx]
+start: 2s
+checks:
+  # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
+  # not reach the program that makes its pages.
+  - { id: web, kind: http, port: 80, status: [200, 204, 301, 302, 303, 307, 308, 401, 403, 404] }
+impact:
+  - severity: lost
+    text: Nobody reaches the websites
+cutOff: Pages fail with 502 Bad Gateway

@@ -1,0 +1,23 @@
+title: Nomad
+purpose: chooses the nodes on which programs run
+units: [nomad]
+programs: [nomad]
+start: 10s
+checks:
+  # With access control, only this one is answered.
+  - { id: health, kind: http, port: 4646, path: /v1/agent/health }
+  - id: agent
+    kind: http
+    port: 4646
+    path: /v1/agent/self
+    fields:
+      # Most nodes run an agent that is no server, and has no vote.
+      - { name: $.config.Server.Enabled, role: raft, roles: { false: non-voter } }
+      - name: $.stats.raft.state
+        role: raft
+        roles: { Leader: leader, Follower: follower, Candidate: candidate }
+quorum: {}
+group: { check: agent, field: $.config.Region }
+impact:
+  - severity: lost
+    text: Programs keep running, but none can be started or moved

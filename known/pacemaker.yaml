@@ -1,0 +1,9 @@
+title: Pacemaker
+purpose: keeps each of its services on a node that works
+units: [pacemaker]
+start: 5s
+# It tells its state only to root and to the group haclient.
+checks: []
+impact:
+  - severity: lost
+    text: The services that Pacemaker manages stop

@@ -1,0 +1,29 @@
+title: Patroni
+purpose: runs PostgreSQL and chooses its primary
+units: [patroni]
+programs: [patroni]
+start: 10s
+checks:
+  - id: role
+    kind: http
+    port: 8008
+    path: /patroni
+    # A planned switchover stops the old primary for some seconds.
+    fall: 6
+    fields:
+      - { name: state, role: status, equals: running }
+      # While it is paused, it starts nothing.
+      - { name: pause, role: info }
+      - name: role
+        role: raft
+        roles: { master: leader, primary: leader, standby_leader: leader, replica: follower }
+  # Patroni 3.0 may go on to say "start failed" although its PostgreSQL is the working primary, or lead without one.
+  - { id: clients, kind: postgresql, port: 5432, fall: 6 }
+  - { id: clients, kind: tcp, port: 5432, fall: 6 }
+# The members elect nobody: whoever holds the lock in etcd or Consul is the primary.
+quorum: { votes: 1 }
+group: { check: role, field: $.patroni.scope }
+impact:
+  - severity: lost
+    text: Programs cannot write to their database
+cutOff: PostgreSQL is read-only

@@ -1,0 +1,12 @@
+title: PgBouncer
+purpose: shares a few connections to PostgreSQL among many programs
+units: [pgbouncer]
+programs: [pgbouncer]
+start: 1s
+checks:
+  # A question before the login would write three lines to its log.
+  - { id: clients, kind: tcp, port: 6432 }
+impact:
+  - severity: lost
+    text: Programs cannot read or write their database
+cutOff: Programs cannot read or write their database

@@ -1,0 +1,9 @@
+title: Postfix
+purpose: sends and receives mail
+units: [postfix]
+start: 2s
+# None: it writes three lines to the log of mail for each connection.
+checks: []
+impact:
+  - severity: lost
+    text: No mail is sent or received

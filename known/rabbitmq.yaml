@@ -1,0 +1,27 @@
+title: RabbitMQ
+purpose: passes messages between programs
+units: [rabbitmq-server]
+start: 15s
+checks:
+  - id: alarms
+    kind: http
+    port: 15692
+    path: /metrics
+    # During an alarm, RabbitMQ accepts no new messages.
+    fields:
+      - name: rabbitmq_alarms_memory_used_watermark
+        role: status
+        equals: '0'
+        otherwise: takes no messages, as its memory is used up
+      - name: rabbitmq_alarms_free_disk_space_watermark
+        role: status
+        equals: '0'
+        otherwise: takes no messages, as its disk is nearly full
+unanswered:
+  alarms: its alarms, and whether it votes, are unknown until "rabbitmq-plugins enable rabbitmq_prometheus"
+# With Mnesia, one member can do everything. With its successor Khepri, the default of version 4.2, no queue can be
+# declared without a majority. No health check says so.
+votesIf: { check: alarms, field: erlang_mnesia_held_locks, quorum: {} }
+impact:
+  - severity: lost
+    text: Messages between programs get stuck

@@ -1,0 +1,11 @@
+title: SeaweedFS master
+purpose: tells clients where their files are
+units: [seaweedfs-master, weed-master, seaweedfs]
+start: 10s
+checks:
+  # Not /cluster/status, which answers 200 without a leader, too.
+  - { id: leader, kind: http, port: 9333, path: /cluster/healthz }
+quorum: {}
+impact:
+  - severity: lost
+    text: No file can be written or found

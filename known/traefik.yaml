@@ -1,0 +1,22 @@
+title: Traefik
+purpose: passes requests on to the servers that work
+units: [traefik]
+programs: [traefik]
+start: 2s
+balances: true
+checks:
+  # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
+  # not reach the program that makes its pages.
+  - { id: web, kind: http, port: 80, status: [200, 204, 301, 302, 303, 307, 308, 401, 403, 404] }
+  - id: services
+    kind: http
+    port: 8080
+    path: /metrics
+    samples: { name: traefik_service_server_up, by: service, equals: '1', any: true, otherwise: no server for }
+unanswered:
+  # Its API calls each server "UP" that it does not check.
+  services: which of its services have no server is unknown without "--metrics.prometheus" and a healthCheck for each
+impact:
+  - severity: lost
+    text: Nobody reaches the services behind Traefik
+cutOff: Requests through Traefik fail

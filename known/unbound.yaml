@@ -1,0 +1,11 @@
+title: Unbound
+purpose: looks up names for other hosts
+units: [unbound]
+start: 1s
+checks:
+  # It knows this name without asking anybody, unless its configuration says otherwise.
+  - { id: dns, kind: dns, port: 53, query: localhost, address: 127.0.0.1 }
+  - { id: dns, kind: tcp, port: 53 }
+impact:
+  - severity: lost
+    text: Hosts cannot look up names

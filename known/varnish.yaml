@@ -1,0 +1,12 @@
+title: Varnish
+purpose: caches the pages of websites
+units: [varnish, vinyl-cache] # the second is the name of version 9
+start: 2s
+checks:
+  # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
+  # not reach the program that makes its pages.
+  - { id: web, kind: http, port: 6081, status: [200, 204, 301, 302, 303, 307, 308, 401, 403, 404] }
+impact:
+  - severity: lost
+    text: Nobody reaches the websites behind Varnish
+cutOff: Pages that are not in the cache fail with 503

@@ -1,0 +1,24 @@
+title: Vault
+purpose: keeps passwords, keys and certificates
+units: [vault, openbao]
+start: 5s
+checks:
+  - id: health
+    kind: http
+    port: 8200
+    path: /v1/sys/health
+    status: [200, 429] # 429 is a healthy standby
+    fields:
+      - { name: sealed, role: status, equals: 'false', otherwise: is sealed }
+      - { name: removed_from_cluster, role: raft, roles: { true: removed } }
+      # A sealed one calls itself a standby, too.
+      - { name: $.sealed, role: raft, roles: { true: inactive } }
+      - { name: ha_connection_healthy, role: raft, roles: { false: candidate } }
+      - { name: standby, role: raft, roles: { false: leader, true: follower } }
+# With its data in Consul or a database, one member is enough.
+quorum: { votes: 1 }
+votesIf: { check: health, path: /v1/sys/seal-status, field: storage_type, equals: raft, quorum: {} }
+group: { check: health, field: cluster_name }
+impact:
+  - severity: lost
+    text: Programs cannot get their passwords and keys

@@ -1,0 +1,110 @@
+/**
+ * Reads what is known of software that many clusters run: how its health is asked, whether it votes, and what its loss
+ * means. Each program has a file in `known/`.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { formatProblems, type Problem } from '../../model/problem.ts';
+import { durationSchema, lineSchema, portSchema, shortNameSchema } from './fields.ts';
+import { checkSchema, impactSchema, quorumSchema, SETTINGS } from './schema.ts';
+import { parseYaml, strict, withRemedy } from './source.ts';
+
+/** Without the name of a check, because a node may not answer that one: then the healthy members count. */
+const quorum = strict({ votes: quorumSchema.shape.votes });
+
+const knownSchema = strict({
+  title: lineSchema,
+  purpose: lineSchema,
+  /** Names of its units without instance and type: `patroni` also stands for `patroni@15-main.service`. */
+  units: z.array(lineSchema).nonempty(),
+  /** The names of its server programs, by which it is known in units that somebody has named otherwise. */
+  programs: z.array(lineSchema).exactOptional(),
+  start: durationSchema.exactOptional(),
+  /** It connects to other services only to observe them: it needs none of them. */
+  observes: z.boolean().exactOptional(),
+  /** It passes requests on, and checks its servers with connections that are open for moments only. */
+  balances: z.boolean().exactOptional(),
+  /**
+   * `port` is the program's default. On a node, each check that is answered as expected is used, on whatever port the
+   * program listens; otherwise its ports are only connected to. Of several with the same id, the first that is answered
+   * is used. Without a check, nothing is asked: the program has no port, a new one after each start, or takes a check
+   * for an attack.
+   */
+  checks: z.array(checkSchema).readonly(),
+  /** How an operator makes the program answer a check that it does not answer by default, by the id of the check. */
+  unanswered: z.record(z.string(), lineSchema).exactOptional(),
+  quorum: quorum.exactOptional(),
+  /**
+   * Instead of `quorum`, if only some installations vote: those that answer the check, or its other `path`, with the value
+   * `equals` in `field`. Without `equals`, only the others have the field.
+   */
+  votesIf: strict({
+    check: shortNameSchema,
+    path: SETTINGS.urlPath.exactOptional(),
+    field: lineSchema,
+    equals: lineSchema.exactOptional(),
+    quorum,
+  }).exactOptional(),
+  /**
+   * How a member tells to which group it belongs, where several run as the same unit: by a field in the answer to one of
+   * its checks, or by a page that lists the members of its group. It must stay the same while the network is cut.
+   */
+  group: z
+    .union(
+      [
+        strict({ check: shortNameSchema, field: lineSchema }),
+        strict({ port: portSchema, path: SETTINGS.urlPath, member: SETTINGS.regularExpression }),
+      ],
+      withRemedy('does not say how to ask for the group', 'write check and field, or port, path and member'),
+    )
+    .exactOptional(),
+  /** What users notice when it works nowhere. */
+  impact: z.array(strict({ severity: impactSchema.shape.severity, text: lineSchema })).exactOptional(),
+  /** What users notice when it runs without the services that it needs: "PostgreSQL is read-only". */
+  cutOff: lineSchema.exactOptional(),
+});
+
+/** As its file has it, without defaults: `discover` copies parts of it to the topology that it writes. */
+export type KnownSoftware = Readonly<z.input<typeof knownSchema>>;
+
+/** The software of each `*.yaml` in the folder. Throws the mistakes of all files, each with its line and a remedy. */
+export const readKnownFolder = (folder: string): readonly KnownSoftware[] => {
+  const problems: Problem[] = [];
+  const names = readdirSync(folder).filter((name) => name.endsWith('.yaml'));
+  const all = names.toSorted().flatMap((name) => {
+    const file = join(folder, name);
+    const parsed = parseYaml({ file, text: readFileSync(file, 'utf8'), schema: knownSchema });
+    if (parsed.ok) return parsed.written as KnownSoftware;
+    problems.push(...parsed.problems);
+    return [];
+  });
+  if (problems.length > 0) throw new Error(formatProblems(problems));
+  return all;
+};
+
+/** The build puts the files here as JSON, so that the program reads and checks none of them. */
+declare const PLASMATOP_KNOWN: string | undefined;
+
+let shipped: readonly KnownSoftware[] | undefined;
+
+/** The software in `known/`. It is the same list each time. */
+export const shippedSoftware = (): readonly KnownSoftware[] => {
+  shipped ??=
+    typeof PLASMATOP_KNOWN === 'string'
+      ? (JSON.parse(PLASMATOP_KNOWN) as readonly KnownSoftware[])
+      : readKnownFolder(join(import.meta.dirname, '../../../known'));
+  return shipped;
+};
+
+/** `redis-server@cart.service` → `redis-server`. */
+const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.[a-z]+$/u, '');
+
+/** The software that runs as this unit: by the name of the unit, else by the program that it runs. */
+export const knownSoftware = (unit: string, program = ''): KnownSoftware | undefined => {
+  const name = baseName(unit);
+  const all = shippedSoftware();
+  return (
+    all.find(({ units }) => units.includes(name)) ?? all.find(({ programs }) => programs?.includes(program))
+  );
+};
