@@ -146,8 +146,7 @@ export type BootTarget = {
 };
 
 /**
- * One arrow of the runtime data flow. Names are service names, or `client` and `worker-node`, which are outside the
- * cluster.
+ * One arrow of the runtime data flow. Its ends are services, `client`, or names from the topology's `outside`.
  */
 export type FlowHop = {
   readonly from: string;
@@ -164,7 +163,12 @@ export type FlowHop = {
 
 export type Level = { readonly number: number; readonly title: string; readonly description: string };
 
-export type Capability = { readonly id: CapabilityId; readonly title: string };
+export type Capability = {
+  readonly id: CapabilityId;
+  readonly title: string;
+  /** Only operators use it, so it is mentioned only if users lose nothing. */
+  readonly forOperators?: boolean;
+};
 
 export type Topology = {
   readonly name: string;
@@ -183,6 +187,8 @@ export type Topology = {
   /** What runs through the flow, as it reads after "a": "create-VM request"; "request" if absent. */
   readonly request?: string;
   readonly flow: readonly FlowHop[];
+  /** Ends of the flow that are not watched, beside `client`. */
+  readonly outside?: readonly { readonly name: string; readonly title: string }[];
   /** No file describes the cluster: its services were found on its nodes, and some of what is known is a guess. */
   readonly isFound?: true;
   /** The ports of some services have not been asked yet, so systemd alone tells how these are. */

@@ -197,7 +197,7 @@ const riskOf = (
   if (quorum.some(({ breaks, service }) => breaks && takesVote(service))) return { kind: 'quorum' };
   if (quorum.some(({ doubt }) => doubt !== undefined)) return { kind: 'unknown-votes' };
   const titles = [
-    ...forUsers(capabilities.filter(isTaken)).map(({ title }) => title),
+    ...forUsers(scope.cluster.topology, capabilities.filter(isTaken)).map(({ title }) => title),
     // Where the topology names no capability, the service itself is what users lose.
     ...new Set(effects.filter(isTaken).flatMap(({ because }) => because)),
   ];

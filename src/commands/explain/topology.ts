@@ -10,7 +10,6 @@ import {
   requiredBy,
   serviceByName,
   serviceByUnit,
-  serviceTitle,
 } from '../../model/topology/graph.ts';
 import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type {
@@ -242,16 +241,9 @@ const quorumText = ({ votes, documented }: NonNullable<Service['quorum']>): stri
   return `${needed} must be healthy${documented === undefined ? '' : `; documented as ${documented}`}`;
 };
 
-const titleOf = (topology: Topology, name: string): string => {
-  switch (name) {
-    case 'client':
-      return 'External Client';
-    case 'worker-node':
-      return 'Worker Node';
-    default:
-      return serviceTitle(topology, name);
-  }
-};
+const titleOf = ({ services, outside = [] }: Topology, name: string): string =>
+  [...services, ...outside].find((one) => one.name === name)?.title ??
+  (name === 'client' ? 'External Client' : name);
 
 /** The check's own settings: ", slow above 50 ms, every 10 s, answers within 800 ms". */
 const paceText = ({ slowMs, intervalMs, timeoutMs, fall, rise }: CheckSpec): string =>

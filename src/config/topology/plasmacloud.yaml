@@ -18,8 +18,8 @@ levels:
 # plural, so that "… fail" and "… are not affected" can follow. A ⚠ row that tells what goes on ("Existing VMs
 # continue") belongs to the capability that is only partly left (new VMs are blocked), not to the one that goes on.
 capabilities:
-  - { id: control-plane, title: Cluster operations }
-  - { id: configuration, title: Configuration updates }
+  - { id: control-plane, title: Cluster operations, forOperators: true }
+  - { id: configuration, title: Configuration updates, forOperators: true }
   - { id: create-vms, title: New VMs }
   - { id: running-vms, title: Running VMs }
   - { id: authentication, title: API logins }
@@ -500,6 +500,8 @@ firstBoot:
 # the word at the arrow back. `role` is what the receiver does with the request.
 # What the picture shows is how a VM comes to be.
 request: create-VM request
+outside:
+  - { name: worker-node, title: Worker Node }
 flow:
   # 8080 is IAM's port in the lists; FiberLB's are 9092, 80 and 443. The picture has the client on 8080.
   - { from: client, to: fiberlb, kind: forward, label: HTTPS, port: 8080, role: Load balances requests }

@@ -53,7 +53,7 @@ const REST = words(`
   health healthz ready readyz live livez status metrics ping web ports clients term version state role
   ok healthy up pass passing true false yes no connected disconnected SERVING
   NOERROR FORMERR SERVFAIL NXDOMAIN NOTIMP REFUSED
-  client worker-node
+  client
 `);
 
 const textsIn = (value: unknown): readonly string[] => {

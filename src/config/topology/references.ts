@@ -16,9 +16,6 @@ import { ROLE_WORDS } from '../../model/votes.ts';
 import { nearestName, suggestName } from './names.ts';
 import type { Path, Report } from './source.ts';
 
-/** Ends of a request path that are not services. */
-const OUTSIDE = ['client', 'worker-node'];
-
 /** Units that every systemd has; they may be referenced without being described. */
 const WELL_KNOWN_UNITS = [
   'basic.target',
@@ -370,7 +367,7 @@ const cyclesOf = (edges: ReadonlyMap<UnitName, readonly UnitName[]>): UnitName[]
 };
 
 const checkFlow = (topology: Topology, report: Report): void => {
-  const known = [...topology.services.map((service) => service.name), ...OUTSIDE];
+  const known = [...[...topology.services, ...(topology.outside ?? [])].map(({ name }) => name), 'client'];
   topology.flow.forEach((hop, index) => {
     for (const end of ['from', 'to'] as const) {
       if (!known.includes(hop[end])) {

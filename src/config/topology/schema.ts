@@ -252,7 +252,9 @@ export const topologySchema: z.ZodType<WrittenTopology> = strict({
   levels: z
     .array(strict({ number: z.number().int(), title: lineSchema, description: lineSchema }))
     .default([]),
-  capabilities: z.array(strict({ id: shortNameSchema, title: lineSchema })).default([]),
+  capabilities: z
+    .array(strict({ id: shortNameSchema, title: lineSchema, forOperators: z.boolean().exactOptional() }))
+    .default([]),
   services: z.array(serviceSchema).nonempty({
     error: withRemedy('holds no service', 'describe at least one service'),
   }),
@@ -267,6 +269,7 @@ export const topologySchema: z.ZodType<WrittenTopology> = strict({
     ready: strict({ unit: unitSchema, title: lineSchema }),
   }).default({ chain: [], steps: [], ready: { unit: 'multi-user.target', title: 'Ready' } }),
   request: lineSchema.exactOptional(),
+  outside: z.array(strict({ name: shortNameSchema, title: lineSchema })).exactOptional(),
   flow: z
     .array(
       strict({

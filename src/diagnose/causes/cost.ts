@@ -40,7 +40,10 @@ const costOf = (
 ): readonly number[] => {
   const services = servicesOf(candidate, topology);
   const isCritical = topology.services.some(({ name, critical }) => critical.value && services.has(name));
-  const felt = forUsers(capabilities.filter(({ because }) => because.some((name) => services.has(name))));
+  const felt = forUsers(
+    topology,
+    capabilities.filter(({ because }) => because.some((name) => services.has(name))),
+  );
   const [lost = 0, ...less] = FELT.map((status) => felt.filter(({ state }) => state === status).length);
   return [lost, lost > 0 && isCritical ? 1 : 0, ...less];
 };

@@ -1,5 +1,5 @@
 /**
- * Says in one line what a failure means for the users of the cloud: what is lost, what is degraded, and what still
+ * Says in one line what a failure means for the users of the cluster: what is lost, what is degraded, and what still
  * works.
  */
 
@@ -20,12 +20,14 @@ export const inSentence = (title: string): string =>
 /** "new VMs" → "New VMs". */
 export const asSentence = (text: string): string => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
 
-/** Capabilities that only operators use; mentioned only if no others are affected. */
-const OPERATORS: readonly CapabilityId[] = ['control-plane', 'configuration'];
-
 /** The capabilities that users notice; if there are none, those of operators. */
-export const forUsers = <T extends { readonly id: CapabilityId }>(states: readonly T[]): readonly T[] => {
-  const users = states.filter((state) => !OPERATORS.includes(state.id));
+export const forUsers = <T extends { readonly id: CapabilityId }>(
+  { capabilities }: Topology,
+  states: readonly T[],
+): readonly T[] => {
+  const users = states.filter(
+    (state) => !capabilities.some(({ id, forOperators }) => forOperators && id === state.id),
+  );
   return users.length > 0 ? users : states;
 };
 
@@ -139,8 +141,14 @@ export const usersLine = (
   isAllSeen: boolean,
   own?: string,
 ): string | undefined => {
-  const lost = forUsers(capabilities.filter((state) => state.state === 'lost'));
-  const degraded = forUsers(capabilities.filter((state) => state.state === 'degraded'));
+  const lost = forUsers(
+    topology,
+    capabilities.filter((state) => state.state === 'lost'),
+  );
+  const degraded = forUsers(
+    topology,
+    capabilities.filter((state) => state.state === 'degraded'),
+  );
   const risks = riskSummary(topology, capabilities);
   if (lost.length === 0 && degraded.length === 0) {
     const lead = isSettled(capabilities) ? 'No user impact yet. ' : '';
@@ -174,7 +182,10 @@ export const ownWords = (
   state: ImpactInput,
   capabilities: readonly CapabilityState[],
 ): string | undefined => {
-  const lost = forUsers(capabilities.filter((one) => one.state === 'lost'));
+  const lost = forUsers(
+    topology,
+    capabilities.filter((one) => one.state === 'lost'),
+  );
   if (lost.length === 0) return undefined;
   const impacts = serviceImpactsOf(topology, state);
   const rows = topology.services
@@ -263,9 +274,15 @@ export const usersBrief = (
   topology: Topology,
   capabilities: readonly CapabilityState[],
 ): string | undefined => {
-  const lost = forUsers(capabilities.filter(({ state }) => state === 'lost'));
+  const lost = forUsers(
+    topology,
+    capabilities.filter(({ state }) => state === 'lost'),
+  );
   if (lost.length > 0) return briefList('Down: ', lost);
-  const degraded = forUsers(capabilities.filter(({ state }) => state === 'degraded'));
+  const degraded = forUsers(
+    topology,
+    capabilities.filter(({ state }) => state === 'degraded'),
+  );
   const risk = briefRisk(topology, capabilities);
   if (degraded.length === 0) return risk === undefined ? undefined : asSentence(risk);
   const tails = [...(risk === undefined ? [] : [` degraded; ${risk}`]), ' degraded'];

@@ -35,7 +35,7 @@ const flawCell = (flaw: AnswerFlaw): string => {
     case 'link':
       return flaw.field;
     case 'no-role':
-      return 'no raft';
+      return `no ${flaw.field}`;
     case 'no-leader':
       return 'no leader';
     default:

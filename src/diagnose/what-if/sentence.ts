@@ -75,10 +75,16 @@ const subjectOf = (topology: Topology, stop: Stop): string => {
 const SENTENCE_CHARS = 90;
 
 /** "New VMs, API logins and metrics would fail. Pods would be degraded." */
-const usersText = (found: StopEffects): readonly string[] => {
+const usersText = (topology: Topology, found: StopEffects): readonly string[] => {
   const worse = worsened(found);
-  const lost = forUsers(worse.filter(({ during }) => during === 'lost'));
-  const degraded = forUsers(worse.filter(({ during }) => during === 'degraded'));
+  const lost = forUsers(
+    topology,
+    worse.filter(({ during }) => during === 'lost'),
+  );
+  const degraded = forUsers(
+    topology,
+    worse.filter(({ during }) => during === 'degraded'),
+  );
   return [
     ...(lost.length === 0 ? [] : [clause(lost, 'would fail.', SENTENCE_CHARS)]),
     ...(degraded.length === 0 ? [] : [clause(degraded, 'would be degraded.', SENTENCE_CHARS)]),
@@ -104,7 +110,7 @@ const staying = ({ topology }: Cluster, { quorums, stop, during }: StopEffects):
 
 const harmText = (cluster: Cluster, found: StopEffects): readonly string[] => {
   const [quorum] = broken(found);
-  const users = usersText(found);
+  const users = usersText(cluster.topology, found);
   const usersLines = users.length > 0 ? users : [noImpactText(cluster.topology, found)];
   if (quorum !== undefined) {
     return [

@@ -126,7 +126,7 @@ export const topologySchema = z.object({
   name: say.name('topology'),
   title: text,
   levels: z.array(z.object({ number, title: text, description: text })),
-  capabilities: z.array(z.object({ id: capability, title: text })),
+  capabilities: z.array(z.object({ id: capability, title: text, forOperators: z.boolean().optional() })),
   services: z.array(serviceSchema),
   bootTargets: z.array(z.object({ unit: say.unit, after: say.unit.optional(), does: z.array(text) })),
   firstBoot: z.object({
@@ -139,6 +139,7 @@ export const topologySchema = z.object({
   isAsking: z.literal(true).optional(),
   unreadNodes: z.array(say.node).optional(),
   missing: text.optional(),
+  outside: z.array(z.object({ name: say.service, title: text })).optional(),
   flow: z.array(
     z.object({
       from: say.service,
