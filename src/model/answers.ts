@@ -1,16 +1,18 @@
 /** The facts of which only the latest answer of each node is kept. They share one way into the facts and the recording. */
 import type { NodeName } from './inventory.ts';
-import type { Answers } from './observation.ts';
+import type { NodeAnswers } from './observation.ts';
 
-export type AnswerName = keyof Answers;
+export type AnswerName = keyof NodeAnswers;
 
 /** Absent for a node that was not asked yet. */
-export type LatestAnswers = { readonly [Name in keyof Answers]: ReadonlyMap<NodeName, Answers[Name]> };
+export type LatestAnswers = {
+  readonly [Name in keyof NodeAnswers]: ReadonlyMap<NodeName, NodeAnswers[Name]>;
+};
 
 const always = (): boolean => true;
 
 /** Whether an answer takes the place of the one before. */
-export const REPLACES: { readonly [Name in AnswerName]: (answer: Answers[Name]) => boolean } = {
+export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Name]) => boolean } = {
   relations: always,
   // A failed query does not erase rights that are already known.
   rights: ({ by }) => by !== 'unknown',

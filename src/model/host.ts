@@ -1,76 +1,83 @@
 /** What a node's own system reports, beside systemd: its disks, its memory and its load. */
-import type { ServiceName, UnitName } from './topology.ts';
+import * as z from 'zod';
+import * as say from './schema.ts';
+import type { ServiceName } from './topology.ts';
 
-/** A node's list of failed units is cut after so many. */
-export const FAILED_UNITS_KEPT = 200;
+const number = z.number();
+const maybe = number.optional();
 
-export type FileSystem = {
+const fileSystemSchema = z.object({
   /** Where it is mounted, the first place first; a bind mount is another place of the same file system. */
-  readonly mounts: readonly string[];
-  readonly sizeKib: number;
+  mounts: z.array(say.path),
+  sizeKib: number,
   /** What is left for ordinary processes. */
-  readonly freeKib: number;
+  freeKib: number,
   /** Absent where the file system has no fixed number of inodes. */
-  readonly freeInodes?: number;
-  readonly isReadOnly?: true;
+  freeInodes: maybe,
+  isReadOnly: z.literal(true).optional(),
   /** It was mounted read-only, so that this alone is no fault. */
-  readonly isChosen?: true;
-};
+  isChosen: z.literal(true).optional(),
+});
+export type FileSystem = say.Shape<typeof fileSystemSchema>;
 
-/** Absent fields are not known: old kernels, containers and small systems report less. */
-export type HostFacts = {
-  readonly atMs: number;
-  readonly fileSystems: readonly FileSystem[];
+export const hostSchema = z.object({
+  atMs: number,
+  fileSystems: z.array(fileSystemSchema),
   /** Where file systems of other hosts are mounted, of which nothing else is known. */
-  readonly remoteMounts?: readonly string[];
+  remoteMounts: z.array(say.path).optional(),
   /** Data folders that symbolic links lead to another mount than their path says. */
-  readonly linkedFolders?: readonly { readonly folder: string; readonly mount: string }[];
+  linkedFolders: z.array(z.object({ folder: say.path, mount: say.path })).optional(),
   /** Present if `df` hangs: the mounts and data folders that do not answer, as far as they were found. */
-  readonly hangingPaths?: readonly string[];
-  readonly memoryKib?: { readonly total: number; readonly available: number };
-  readonly swapKib?: { readonly total: number; readonly free: number };
+  hangingPaths: z.array(say.path).optional(),
+  memoryKib: z.object({ total: number, available: number }).optional(),
+  swapKib: z.object({ total: number, free: number }).optional(),
   /** Processes that ran or waited to run, averaged over the last minute. */
-  readonly load?: number;
+  load: maybe,
   /** The share of the last ten seconds in which some process had to wait, in percent. */
-  readonly pressure?: Readonly<Partial<Record<'cpu' | 'memory' | 'io', number>>>;
+  pressure: z.object({ cpu: maybe, memory: maybe, io: maybe }).optional(),
   /** Processes killed for lack of memory since the boot; a container counts those of its whole host. */
-  readonly oomKills?: number;
+  oomKills: maybe,
   /**
    * How far the node's clock is at least ahead of this host's, ms; negative if it is behind, 0 if both may agree: the
    * answer takes time.
    */
-  readonly clockMs?: number;
+  clockMs: maybe,
   /** Restarts of all that runs without a restart of the kernel (`systemctl soft-reboot`), since the boot. */
-  readonly softReboots?: number;
+  softReboots: maybe,
   /** Failed units, also those that the topology does not know. */
-  readonly failedUnits?: readonly UnitName[];
-};
+  failedUnits: z.array(say.unit).optional(),
+});
+/** Absent fields are not known: old kernels, containers and small systems report less. */
+export type HostFacts = say.Shape<typeof hostSchema>;
 
-/** The highest values of one minute. Absent fields were not known. */
-export type HostSample = {
+const hostSampleSchema = z.object({
   /** Minutes since the epoch. */
-  readonly minute: number;
-  readonly load?: number;
+  minute: number,
+  load: maybe,
   /** The used share of the memory, in percent. */
-  readonly memory?: number;
+  memory: maybe,
   /** The used share of the fullest disk, in percent. */
-  readonly disk?: number;
-};
+  disk: maybe,
+});
+/** The highest values of one minute. Absent fields were not known. */
+export type HostSample = say.Shape<typeof hostSampleSchema>;
 
+const lackSchema = z.enum(['memory', 'cpu']);
 /** What everything on a host waits for. */
-export type Lack = 'memory' | 'cpu';
+export type Lack = say.Shape<typeof lackSchema>;
 
-export type HostReadings = {
-  readonly now: HostFacts;
+export const hostReadingsSchema = z.object({
+  now: hostSchema,
   /** It takes more to begin than to go on, so that the readings before count, too. */
-  readonly lacks?: readonly Lack[];
+  lacks: z.array(lackSchema).optional(),
   /** Older facts, which show how the disks fill up. */
-  readonly before?: HostFacts | undefined;
+  before: hostSchema.optional(),
   /** From some time after `before`, to take its place later. */
-  readonly between?: HostFacts | undefined;
+  between: hostSchema.optional(),
   /** The samples of the last hour, oldest first. A minute without an answer has none. */
-  readonly hour: readonly HostSample[];
-};
+  hour: z.array(hostSampleSchema),
+});
+export type HostReadings = say.Shape<typeof hostReadingsSchema>;
 
 /** What the services of a node lack. `filling`: it will be full after `ms`, if it goes on like this. */
 export type DiskFault = {

@@ -1,54 +1,60 @@
 /** The state of the ssh connection to a node, and the ways in which it fails. */
+import * as z from 'zod';
+import * as say from './schema.ts';
 
-/** Every way in which a command on a node can fail because of ssh. The set is closed. */
-export type SshFailureKind =
-  | 'host-key-changed'
-  | 'host-key-unknown'
-  | 'auth'
+const sshFailureKindSchema = z.enum([
+  'host-key-changed',
+  'host-key-unknown',
+  'auth',
   /** The login needs a code or a password. */
-  | 'asks'
+  'asks',
   /** The login waits for a step in the browser, which its banner names. */
-  | 'approval'
+  'approval',
   /** The node answers every command with words for people. */
-  | 'no-commands'
+  'no-commands',
   /** The account, its password or its certificate is no longer valid. */
-  | 'expired'
-  | 'refused'
-  | 'timeout'
-  | 'unreachable'
-  | 'dns'
-  | 'config'
-  | 'busy'
-  | 'closed'
-  | 'no-client'
+  'expired',
+  'refused',
+  'timeout',
+  'unreachable',
+  'dns',
+  'config',
+  'busy',
+  'closed',
+  'no-client',
   /** ssh works, but systemd does not answer over it. */
-  | 'no-systemd'
-  | 'cancelled';
+  'no-systemd',
+  'cancelled',
+]);
+/** Every way in which a command on a node can fail because of ssh. The set is closed. */
+export type SshFailureKind = say.Shape<typeof sshFailureKindSchema>;
 
-export type SshFailure = {
-  readonly kind: SshFailureKind;
+const sshFailureSchema = z.object({
+  kind: sshFailureKindSchema,
   /** ssh's own last line, sanitised. */
-  readonly detail: string;
+  detail: say.detail,
   /** What the operator can do, in one line. */
-  readonly remedy: string;
+  remedy: say.unsaid,
   /** The jump host (ProxyJump, ProxyCommand) cannot be reached, and not the node itself. */
-  readonly atJump?: true;
+  atJump: z.literal(true).optional(),
+});
+export type SshFailure = say.Shape<typeof sshFailureSchema>;
+
+const times = {
+  sinceMs: z.number(),
+  /** When the last connection ended; absent if there was none yet. */
+  goneMs: z.number().optional(),
 };
 
-export type LinkState =
-  | { readonly state: 'none' }
-  | {
-      readonly state: 'connecting';
-      readonly sinceMs: number;
-      /** Why the attempt before this one failed; absent at the first attempt and after a connection. */
-      readonly after?: SshFailure;
-      /** When the last connection ended; absent if there was none yet. */
-      readonly goneMs?: number;
-    }
-  | { readonly state: 'up'; readonly sinceMs: number; readonly goneMs?: number }
-  | {
-      readonly state: 'failed';
-      readonly sinceMs: number;
-      readonly failure: SshFailure;
-      readonly goneMs?: number;
-    };
+export const linkSchema = z.discriminatedUnion('state', [
+  z.object({ state: z.literal('none') }),
+  z.object({
+    state: z.literal('connecting'),
+    ...times,
+    /** Why the attempt before this one failed; absent at the first attempt and after a connection. */
+    after: sshFailureSchema.optional(),
+  }),
+  z.object({ state: z.literal('up'), ...times }),
+  z.object({ state: z.literal('failed'), ...times, failure: sshFailureSchema }),
+]);
+export type LinkState = say.Shape<typeof linkSchema>;

@@ -37,12 +37,6 @@ const said = ({ cluster, events }: Pick<AppState, 'cluster' | 'events'>) => ({
   events: events.slice(0, 100),
 });
 
-/** Older versions wrote the judgement's memory only now and then, and did not say that it is whole. */
-const asOlder = ([header = '', ...lines]: readonly string[]): readonly string[] => [
-  header.replace('"hasWholeMemory":true,', ''),
-  ...lines,
-];
-
 describe('a recording of', () => {
   test.each(scenarios.map(({ name }) => name))('%s says what was said live', (scenario) => {
     const { live, files } = recorded(scenario);
@@ -55,12 +49,10 @@ describe('a recording of', () => {
     for (let at = 5; at < live.length; at += 17) {
       const state = live[at] as AppState;
       const file = files[at < SECOND_FILE ? 0 : 1] ?? [];
-      for (const lines of [file, asOlder(file)]) {
-        const [moment] = momentsOf(lines, state.nowMs);
-        expect(moment && said(moment)).toEqual(said(state));
-        // Whoever opens a page there finds the same history.
-        expect(moment?.facts).toEqual(moments[at]?.facts);
-      }
+      const [moment] = momentsOf(file, state.nowMs);
+      expect(moment && said(moment)).toEqual(said(state));
+      // Whoever opens a page there finds the same history.
+      expect(moment?.facts).toEqual(moments[at]?.facts);
     }
   });
 });

@@ -85,6 +85,19 @@ describe('import graph', () => {
     expect(quick.flatMap(importsOf).filter(isSlow)).toEqual([]);
   });
 
+  it('loads the schemas of facts, and zod with them, only to read a recording', () => {
+    const schemas = /^model\/(?:schema|observation|host|link)\.ts$/;
+    const loading = files.filter((file) =>
+      [...withoutComments(read(file)).matchAll(/^(?:import|export) (?!type )[^;=]*?from '([^']+)'/gm)].some(
+        ([, specifier = '']) => schemas.test(targetOf({ file, specifier }) ?? ''),
+      ),
+    );
+    expect(loading).toContain('history/recording/observations.ts');
+    expect(loading.filter((file) => !schemas.test(file) && !file.startsWith('history/recording/'))).toEqual(
+      [],
+    );
+  });
+
   it('has no cycles', () => {
     const graph = new Map(
       files.map((file) => [file, importsOf(file).flatMap((entry) => targetOf(entry) ?? [])]),

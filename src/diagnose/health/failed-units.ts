@@ -1,8 +1,11 @@
 /** Finds the failed units of a node, whether or not the topology knows them. */
-import { FAILED_UNITS_KEPT, type HostFacts } from '../../model/host.ts';
+import type { HostFacts } from '../../model/host.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
+
+/** A node's list of failed units is cut after so many. */
+export const FAILED_UNITS_KEPT = 200;
 
 export type FailedUnits = {
   /** Units that the topology names. */

@@ -15,7 +15,14 @@ import { knownSubjects, RESULTS, type Recorded } from './moment.ts';
 import { createObservationReader, type Observed } from './observations.ts';
 import { changed, checked, cleaned, cleanerOf, parsed, Unreadable } from './parse.ts';
 import { withOperations } from './rollouts.ts';
-import { eventSchema, factsSchema, type Memory, memorySchema, type WrittenFacts } from './schema/facts.ts';
+import {
+  eventSchema,
+  factsSchema,
+  type Memory,
+  memorySchema,
+  type WrittenCheck,
+  type WrittenFacts,
+} from './schema/facts.ts';
 import { jobSchema } from './schema/job.ts';
 import { operationSchema, type WrittenOperation } from './schema/rollout.ts';
 import { inventorySchema, lagSchema, optionsSchema, topologySchema } from './schema/topology.ts';
@@ -25,8 +32,6 @@ export const headerSchema = z.object({
   inventory: inventorySchema,
   options: optionsSchema,
   utcOffsetMinutes: z.number(),
-  /** The judgement's memory is written whenever it has changed. Older files have it every 10 seconds. */
-  hasWholeMemory: z.boolean().default(false),
 });
 
 export const startSchema = z.object({
@@ -35,7 +40,7 @@ export const startSchema = z.object({
   memory: memorySchema,
   events: z.array(eventSchema),
   jobs: z.array(jobSchema),
-  operations: z.array(operationSchema).default([]),
+  operations: z.array(operationSchema),
 });
 
 /** Most of a file is such lists: the schema of an array would take longer than everything else. */
@@ -83,9 +88,7 @@ const factsOf = (
 ): ClusterFacts => {
   if (written.checks.length !== targets.length) throw new Unreadable('its facts belong to other checks');
   const checks = targets.map((target, place): [CheckTarget['id'], CheckFacts] => {
-    const { results, failuresInRow, passesInRow, history, ...places } = written.checks[place] ?? {
-      ...{ results: [], failuresInRow: 0, passesInRow: 0, history: [] },
-    };
+    const { results, failuresInRow, passesInRow, history, ...places } = written.checks[place] as WrittenCheck;
     const known: Partial<Record<(typeof RESULTS)[number], ProbeResult>> = {};
     for (const name of RESULTS) {
       const result = results[places[name] ?? -1];
@@ -167,7 +170,12 @@ const begin = (header: z.infer<typeof headerSchema>, line: string): Begin => {
     blank,
     memory: (value as { readonly memory: unknown }).memory,
     state: {
-      ...{ topology, inventory, options, facts, nowMs, utcOffsetMinutes },
+      topology,
+      inventory,
+      options,
+      facts,
+      nowMs,
+      utcOffsetMinutes,
       cluster: remembered(start.memory, blank),
       events: eventsOf(start.events),
       jobs: start.jobs,
@@ -194,19 +202,13 @@ export type OpenedFile = {
   readonly read: (line: string) => Written;
   /** Reads moments that need no judgement of their own: the same facts, in a fraction of the time. */
   readonly readTogether: (lines: readonly string[]) => readonly Written[];
-  /** What the judgement of the last moment that was read has left for the next one, as far as it is written. */
+  /** What the judgement of the last moment that was read has left for the next one. */
   readonly remembered: () => ClusterState;
-  /** How many of these lines, which come next, need no judgement, because the memory after them is written. */
-  readonly remembersUntil: (lines: readonly string[]) => number;
 };
-
-/** The memory may be written in a line that has this; a text in it cannot hold a plain quote. */
-const HAS_MEMORY = '"m":';
 
 /** Reads the first two lines. Throws `Unreadable`, as `read` does. */
 export const openFile = ([first = '', second = '']: readonly string[]): OpenedFile => {
-  const header = headerOf(first);
-  const { state, raw, blank, memory } = begin(header, second);
+  const { state, raw, blank, memory } = begin(headerOf(first), second);
   const observations = createObservationReader(state.facts, state.inventory, raw);
   let known = memory;
 
@@ -239,13 +241,6 @@ export const openFile = ([first = '', second = '']: readonly string[]): OpenedFi
       const moments = lines.map(momentOf);
       const observed = observations.readTogether(moments);
       return moments.map((moment, index) => writtenOf(moment, observed[index]));
-    },
-    remembersUntil: (lines) => {
-      if (header.hasWholeMemory) return lines.length;
-      // An answer of a service may have a field of this name, too.
-      const isRemembered = (line: string): boolean =>
-        line.includes(HAS_MEMORY) && checked(momentSchema, parsed(line)).m !== undefined;
-      return lines.findLastIndex(isRemembered) + 1;
     },
   };
 };

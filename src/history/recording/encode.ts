@@ -44,7 +44,10 @@ const checkOf = ({ target, history, ...facts }: CheckFacts) => {
   const limitMs = target.spec.slowMs ?? DEFAULT_SLOW_MS;
   const isGood = history.every(({ ok, totalMs }) => ok && totalMs <= limitMs);
   return {
-    ...{ results, ...places, failuresInRow, passesInRow },
+    results,
+    ...places,
+    failuresInRow,
+    passesInRow,
     history: isGood ? history.slice(-PASSES_KEPT) : history,
   } satisfies Omit<WrittenCheck, 'results' | 'history'> & Record<string, unknown>;
 };
@@ -215,10 +218,7 @@ export const beginFile = (state: Recorded): Begun => {
 
   return {
     lines: [
-      {
-        ...{ format: FORMAT, version: VERSION, hasWholeMemory: true },
-        ...{ topology, inventory, options, utcOffsetMinutes },
-      },
+      { format: FORMAT, version: VERSION, topology, inventory, options, utcOffsetMinutes },
       {
         atMs: nowMs,
         facts: factsOf(facts),

@@ -3,9 +3,9 @@ import type { Repeated, RepeatedResult, RepeatedSnapshot } from '../../diagnose/
 import type { ClockReading, ClusterFacts } from '../../model/cluster.ts';
 import type { CheckTarget, Inventory, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, Observation, ProbeResult } from '../../model/observation.ts';
+import { observationSchema } from '../../model/observation.ts';
 import { expectedMonotonicMs } from './moment.ts';
 import { changed, checked, type cleaned, Unreadable } from './parse.ts';
-import { observationSchema } from './schema/observation.ts';
 
 export type Observed = {
   readonly observations: readonly Observation[];

@@ -52,26 +52,24 @@ const advance = (state: Recorded, moments: readonly Written[]): Recorded => {
 };
 
 /**
- * The moments of one file that are not before `fromMs`, oldest first. Those before are judged only if what their judgement
- * has left for the next one is not written. Throws `Unreadable` where the file cannot be read any further; the moments
+ * The moments of one file that are not before `fromMs`, oldest first. Those before need no judgement, because what it
+ * has left for the next one is written. Throws `Unreadable` where the file cannot be read any further; the moments
  * until there are good.
  */
 export function* momentsOf(
   lines: readonly string[],
   fromMs: number = Number.NEGATIVE_INFINITY,
 ): Generator<Moment> {
-  const { start, read, readTogether, remembered, remembersUntil } = openFile(lines);
+  const { start, read, readTogether, remembered } = openFile(lines);
   const moments = lines.slice(2);
   const first = moments.findIndex((line) => !(timeIn(line) < fromMs));
   if (first === -1) return;
-  const before = moments.slice(0, first);
-  const remembers = remembersUntil(before);
   let state = start;
-  if (remembers > 0) {
-    state = advance(state, readTogether(before.slice(0, remembers)));
+  if (first > 0) {
+    state = advance(state, readTogether(moments.slice(0, first)));
     state = { ...state, cluster: remembered() };
   }
-  for (const line of moments.slice(remembers)) {
+  for (const line of moments.slice(first)) {
     const written = read(line);
     state = advance(state, [written]);
     state = { ...state, cluster: judge({ ...state, previous: state.cluster }) };

@@ -1,6 +1,8 @@
 /** The command that asks a node about its disks, memory and load, which needs no rights, and its answer. Pure. */
+
+import { FAILED_UNITS_KEPT } from '../../diagnose/health/failed-units.ts';
 import { mountAbove } from '../../diagnose/health/host-faults.ts';
-import { FAILED_UNITS_KEPT, type FileSystem, type HostFacts } from '../../model/host.ts';
+import type { FileSystem, HostFacts } from '../../model/host.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import { type DiskQuestion, QUESTION_S } from './disk-questions.ts';

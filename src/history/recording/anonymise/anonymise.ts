@@ -4,6 +4,7 @@ import { diffEvents } from '../../../diagnose/events.ts';
 import type { ClusterEvent } from '../../../model/cluster.ts';
 import type { Inventory } from '../../../model/inventory.ts';
 import type { Observation } from '../../../model/observation.ts';
+import { observationSchema } from '../../../model/observation.ts';
 import { expectedTargets } from '../../../model/topology/graph.ts';
 import type { Topology } from '../../../model/topology.ts';
 import { headerOf, headerSchema, momentSchema, openFile, startSchema, subjectsIn } from '../decode.ts';
@@ -14,7 +15,6 @@ import { changed, checked, cleaned, cleanerOf, parsed, Unreadable } from '../par
 import { momentsOf } from '../play.ts';
 import { eventSchema, memorySchema } from '../schema/facts.ts';
 import { jobSchema } from '../schema/job.ts';
-import { observationSchema } from '../schema/observation.ts';
 import { operationSchema } from '../schema/rollout.ts';
 import { type Replace, scrub } from './scrub.ts';
 

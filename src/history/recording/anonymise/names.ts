@@ -3,9 +3,9 @@
 import { isIP } from 'node:net';
 import { gistOf } from '../../../diagnose/logs/known-errors.ts';
 import { partsOf } from '../../../model/resource-ref.ts';
+import type { Told } from '../../../model/schema.ts';
 import { isUserUnit, systemdName, userUnit } from '../../../model/topology/user-units.ts';
 import { raftRole } from '../../../model/votes.ts';
-import type { Told } from '../schema/text.ts';
 import type { Replace } from './scrub.ts';
 
 export type Names = {

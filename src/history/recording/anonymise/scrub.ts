@@ -1,6 +1,6 @@
 /** Replaces or leaves out the texts of a value, as its schema tells what they mean. Pure. */
 import type * as z from 'zod';
-import { meaningOf, type Told } from '../schema/text.ts';
+import { meaningOf, type Told } from '../../../model/schema.ts';
 
 /** What a text becomes; undefined if it is left out. */
 export type Replace = (text: string, told: Told) => string | undefined;

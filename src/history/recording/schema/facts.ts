@@ -1,22 +1,21 @@
 /** The shape of a snapshot in a recording: all facts, and what the judgement remembers. */
 import * as z from 'zod';
 import { ANSWER_NAMES, type AnswerName, type LatestAnswers } from '../../../model/answers.ts';
-import type { ClusterEvent, QuorumState } from '../../../model/cluster.ts';
+import type { QuorumState } from '../../../model/cluster.ts';
+import { hostReadingsSchema } from '../../../model/host.ts';
+import { linkSchema } from '../../../model/link.ts';
 import {
-  answerSchemas,
   conditionsSchema,
   failureKindSchema,
   feedSchema,
-  hostSchema,
   jobEndSchema,
-  linkSchema,
   logLineSchema,
+  nodeAnswersSchema,
   resultSchema,
   snapshotSchema,
   wallSchema,
-} from './observation.ts';
-import * as say from './text.ts';
-import { mapOf } from './topology.ts';
+} from '../../../model/observation.ts';
+import * as say from '../../../model/schema.ts';
 
 const nodes = z.array(say.node);
 const number = z.number();
@@ -46,37 +45,28 @@ const checkFactsSchema = z.object({
 });
 
 const latestAnswers = Object.fromEntries(
-  ANSWER_NAMES.map((name) => [name, mapOf<string, unknown>(say.node, answerSchemas[name])]),
+  ANSWER_NAMES.map((name) => [name, say.mapOf<string, unknown>(say.node, nodeAnswersSchema.shape[name])]),
 ) as unknown as { [Name in AnswerName]: z.ZodType<LatestAnswers[Name]> };
 
 export const factsSchema = z.object({
   startedAtMs: number,
   /** In the order of the topology and its nodes. */
   checks: z.array(checkFactsSchema),
-  units: mapOf(say.node, snapshotSchema),
-  clocks: mapOf(say.node, z.array(z.object({ atMs: number, monotonicMs: number }))),
-  links: mapOf(say.node, linkSchema),
-  pushed: mapOf(
+  units: say.mapOf(say.node, snapshotSchema),
+  clocks: say.mapOf(say.node, z.array(z.object({ atMs: number, monotonicMs: number }))),
+  links: say.mapOf(say.node, linkSchema),
+  pushed: say.mapOf(
     say.node,
     z.object({
       feeds: z.object({ bus: feedSchema.optional(), journal: feedSchema.optional() }),
-      logs: mapOf(say.unit, z.array(logLineSchema)),
+      logs: say.mapOf(say.unit, z.array(logLineSchema)),
       logsDropped: number,
       wall: wallSchema.optional(),
-      jobEnds: mapOf(say.unit, jobEndSchema),
+      jobEnds: say.mapOf(say.unit, jobEndSchema),
     }),
   ),
-  conditions: mapOf(say.node, conditionsSchema),
-  hosts: mapOf(
-    say.node,
-    z.object({
-      now: hostSchema,
-      lacks: z.array(z.enum(['memory', 'cpu'])).optional(),
-      before: hostSchema.optional(),
-      between: hostSchema.optional(),
-      hour: z.array(z.object({ minute: number, load: maybe, memory: maybe, disk: maybe })),
-    }),
-  ),
+  conditions: say.mapOf(say.node, conditionsSchema),
+  hosts: say.mapOf(say.node, hostReadingsSchema),
   ...latestAnswers,
 });
 
@@ -96,7 +86,7 @@ const quorumSchema = z.object({
     z.discriminatedUnion('kind', [
       z.object({ kind: z.literal('no-leader') }),
       z.object({ kind: z.literal('two-leaders'), nodes }),
-      z.object({ kind: z.literal('size-disagreement'), sizes: mapOf(say.node, number) }),
+      z.object({ kind: z.literal('size-disagreement'), sizes: say.mapOf(say.node, number) }),
       z.object({ kind: z.literal('beyond-inventory'), size: number, watched: number }),
       z.object({ kind: z.literal('leader-elsewhere') }),
     ]),
@@ -167,4 +157,3 @@ export const eventSchema = z.object({
 export type WrittenFacts = z.infer<typeof factsSchema>;
 export type WrittenCheck = z.infer<typeof checkFactsSchema>;
 export type Memory = z.infer<typeof memorySchema>;
-export type WrittenEvent = z.infer<typeof eventSchema> & Pick<ClusterEvent, 'seq'>;

@@ -2,8 +2,7 @@
 import * as z from 'zod';
 import type { Job } from '../../../model/action.ts';
 import { VERBS } from '../../../model/actions/verbs.ts';
-import * as say from './text.ts';
-import { mapOf } from './topology.ts';
+import * as say from '../../../model/schema.ts';
 
 const units = z.array(say.unit);
 const number = z.number();
@@ -81,7 +80,7 @@ export const jobSchema = z.object({
     .optional(),
   isOver: z.literal(true).optional(),
   isUnsent: z.literal(true).optional(),
-  runs: mapOf(say.unit, say.id).optional(),
+  runs: say.mapOf(say.unit, say.id).optional(),
   words: say.unsaid,
   stage: say.unsaid.optional(),
   brief: say.unsaid.optional(),

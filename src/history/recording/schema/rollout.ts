@@ -1,8 +1,8 @@
 /** The shape of rollouts in a recording. What they have in common with their actions is written only there. */
 import * as z from 'zod';
 import type { OperationPlan } from '../../../model/rollout.ts';
+import * as say from '../../../model/schema.ts';
 import { planSchema, riskSchema, targetSchema, verbSchema, votesSchema } from './job.ts';
-import * as say from './text.ts';
 
 const number = z.number();
 const role = z.enum(['down', 'alone', 'follower', 'leader', 'plain']);

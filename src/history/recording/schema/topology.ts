@@ -5,8 +5,8 @@ import type { SettingSchemas } from '../../../model/checks/check-kind.ts';
 import { CHECK_KINDS } from '../../../model/checks/kinds.ts';
 import type { JudgeOptions } from '../../../model/cluster.ts';
 import type { Inventory } from '../../../model/inventory.ts';
+import * as say from '../../../model/schema.ts';
 import { type CheckSpec, type Topology, UNIT_TYPES } from '../../../model/topology.ts';
-import * as say from './text.ts';
 
 const units = z.array(say.unit);
 const number = z.number();
@@ -16,10 +16,6 @@ const dependencies = { after: units, requires: units, wants: units };
 const capability = say.name('function');
 /** Documented words about the cluster. */
 const text = say.name('text');
-
-/** A map, which JSON holds as a list of pairs. */
-export const mapOf = <K, V>(key: z.ZodType<K>, value: z.ZodType<V>) =>
-  z.array(z.tuple([key, value])).transform((pairs): ReadonlyMap<K, V> => new Map(pairs as [K, V][]));
 
 const check = {
   id: say.name('check'),
@@ -161,7 +157,7 @@ export const inventorySchema = z.object({
       address: say.host,
       ssh: say.host.optional(),
       services: z.array(say.service),
-      ports: mapOf(number, number),
+      ports: say.mapOf(number, number),
       serverName: say.host.optional(),
       tags: z.array(say.tag),
       via: z.enum(['direct', 'ssh']).optional(),

@@ -9,8 +9,8 @@ import { createNames, type Names } from '../../../../src/history/recording/anony
 import { scrub } from '../../../../src/history/recording/anonymise/scrub.ts';
 import { headerOf, headerSchema, startSchema } from '../../../../src/history/recording/decode.ts';
 import { momentsOf } from '../../../../src/history/recording/play.ts';
-import { observationSchema } from '../../../../src/history/recording/schema/observation.ts';
-import { meaningOf } from '../../../../src/history/recording/schema/text.ts';
+import { observationSchema } from '../../../../src/model/observation.ts';
+import { meaningOf } from '../../../../src/model/schema.ts';
 import { formatAge } from '../../../../src/model/text/durations.ts';
 import { cases, deepTest } from '../../../helpers/cases.ts';
 import { histories } from '../../diagnose/arbitrary.ts';

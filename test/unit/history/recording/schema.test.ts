@@ -1,18 +1,18 @@
-/** The schemas of a recording have every field of the types that they describe. The compiler checks it. */
+/** The schemas of a recording have every field of those types that are not derived from them. The compiler checks it. */
 import { expect, test } from 'vitest';
 import type * as z from 'zod';
 import type { WrittenFacts } from '../../../../src/history/recording/schema/facts.ts';
 import type { jobSchema } from '../../../../src/history/recording/schema/job.ts';
-import type { observationSchema } from '../../../../src/history/recording/schema/observation.ts';
 import type {
   inventorySchema,
   optionsSchema,
   topologySchema,
 } from '../../../../src/history/recording/schema/topology.ts';
 import type { Job } from '../../../../src/model/action.ts';
+import type { Answer } from '../../../../src/model/checks/kinds.ts';
 import type { ClusterFacts, JudgeOptions } from '../../../../src/model/cluster.ts';
 import type { Inventory } from '../../../../src/model/inventory.ts';
-import type { Observation } from '../../../../src/model/observation.ts';
+import type { answerSchema } from '../../../../src/model/observation.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 
 /** The type with every optional field required and nothing read-only. */
@@ -29,7 +29,7 @@ type IsWhole<Schema extends z.ZodType, Type> = IsSame<z.infer<Schema>, Type>;
 
 test('no field is lost', () => {
   const areWhole: readonly [
-    IsWhole<typeof observationSchema, Observation>,
+    IsWhole<typeof answerSchema, Answer>,
     IsWhole<typeof topologySchema, Topology>,
     IsWhole<typeof inventorySchema, Inventory>,
     IsWhole<typeof optionsSchema, JudgeOptions>,

@@ -1,6 +1,6 @@
 /**
- * The texts in a recording, and numbers that tell as much, each with what it tells about a cluster. A copy for strangers
- * is made by this: a text that says nothing here is left out of it.
+ * The parts of the schemas of recorded facts. Each text, and each number that tells as much, says what it tells about a
+ * cluster. A copy for strangers is made by this: a text that says nothing here is left out of it.
  */
 import * as z from 'zod';
 
@@ -84,3 +84,17 @@ export const instanceId = z
 export const checkId = z
   .templateLiteral([z.string(), '@', z.string(), '#', z.string()])
   .register(told, { means: 'check' });
+
+/** A map, which JSON holds as a list of pairs. */
+export const mapOf = <K, V>(key: z.ZodType<K>, value: z.ZodType<V>) =>
+  z.array(z.tuple([key, value])).transform((pairs): ReadonlyMap<K, V> => new Map(pairs as [K, V][]));
+
+type Frozen<T> =
+  T extends ReadonlyMap<infer Key, infer Value>
+    ? ReadonlyMap<Key, Frozen<Value>>
+    : T extends object
+      ? { readonly [Key in keyof T]: Frozen<T[Key]> }
+      : T;
+
+/** What a schema describes, read-only throughout. Its fields keep their docstrings. */
+export type Shape<Schema extends z.ZodType> = Frozen<z.output<Schema>>;
