@@ -2,9 +2,11 @@
  * Reads from the nodes' journals what happened before the console was opened. Each node is asked once, and only when the
  * operator wants to know.
  */
+
 import PQueue from 'p-queue';
 import type { JournalEvent } from '../diagnose/logs/model.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { nodeByName } from '../model/lookup.ts';
 import { sentenceList } from '../model/text/durations.ts';
 import type { App } from './app.ts';
 import { askJournal } from './ask-journal.ts';
@@ -33,7 +35,7 @@ export const createJournals = ({
 
   const ask = async (name: NodeName): Promise<void> => {
     const { topology, inventory, ssh } = config();
-    const node = inventory.nodes.find((one) => one.name === name);
+    const node = nodeByName(inventory, name);
     const link = links?.link(name);
     const snapshot = store.getState().facts.units.get(name);
     if (node === undefined || link === undefined || snapshot === undefined) return;

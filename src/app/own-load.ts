@@ -1,7 +1,7 @@
 /** Measures how much this process is delayed by a busy host, in the form that the core needs. */
 
 import type { Clock } from '../lib/clock.ts';
-import type { OwnLoad } from '../model/own-load.ts';
+import type { OwnLoad } from '../model/cluster.ts';
 
 /** Shortest time between two readings. */
 const READING_MS = 900;

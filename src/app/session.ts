@@ -191,7 +191,6 @@ export const createSession = ({
         clock,
         cluster,
         facts,
-        judging: () => store.getState().options,
         subscribe,
         // As long as it takes to detect that a service is unhealthy.
         stableMs: (services) => stableMs(topology, poll, services),

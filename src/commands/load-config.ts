@@ -1,7 +1,7 @@
 /** Loads the configuration that the flags select, or prints its problems. */
 import type { LoadedConfig, LoadOptions } from '../config/load.ts';
 import type { Config } from '../config/types.ts';
-import { sshFailureOf } from '../diagnose/health/first-poll.ts';
+import { sshFailureOf } from '../model/lookup.ts';
 import { formatProblems } from '../model/problem.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import type { CommandName } from './command-line/command-table.ts';

@@ -1,10 +1,10 @@
 /** Builds the inventory from the nodes of the configuration or of `--nodes`. */
 import { isIP } from 'node:net';
 import type { ClusterNode, Inventory, NodeName } from '../model/inventory.ts';
+import { nodesTagged, tagInWord, tagText } from '../model/inventory.ts';
 import type { Problem } from '../model/problem.ts';
 import { servicesAlike, unitInBoth } from '../model/topology/same-unit.ts';
-import { nodesTagged, tagInWord, tagText } from '../model/topology/tags.ts';
-import { systemdName } from '../model/topology/user-units.ts';
+import { systemdName } from '../model/topology/service-units.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import type { ConfigFile, NodeEntry } from './schema.ts';
 import { isAddress, suggestName } from './topology/names.ts';

@@ -1,8 +1,8 @@
 /** Finds, reads and checks the configuration, and combines file, flags and defaults. Never throws. */
 import { dirname, join, resolve } from 'node:path';
+import { isUtf8 } from '../model/appearance.ts';
 import type { Inventory } from '../model/inventory.ts';
 import type { Problem } from '../model/problem.ts';
-import { isUtf8 } from '../model/text/locale.ts';
 import type { Topology } from '../model/topology.ts';
 import { readPoll } from './check-schedule.ts';
 import { readCredentials } from './credentials.ts';

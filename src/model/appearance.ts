@@ -1,4 +1,4 @@
-/** The themes and colours that a configuration may name. */
+/** The themes and colours that a configuration may name, and the characters that the terminal can show. */
 
 /** `default` suits dark and light backgrounds; each of the others is made for one of them. */
 export const THEMES = [
@@ -18,3 +18,10 @@ export type BannerColor = (typeof BANNER_COLORS)[number];
 
 /** Names the environment in a label that is always visible: "PRODUCTION". */
 export type Banner = { readonly text: string; readonly color: BannerColor };
+
+/** The first of these variables that is set. */
+export const localeOf = (env: Readonly<Record<string, string | undefined>>): string =>
+  env.LC_ALL || env.LC_CTYPE || env.LANG || '';
+
+export const isUtf8 = (env: Readonly<Record<string, string | undefined>>): boolean =>
+  /utf-?8/iu.test(localeOf(env));

@@ -1,9 +1,9 @@
-/** Describes why systemd cannot run a unit or skips its start, and the remedy. */
+/** Describes what keeps systemd from running a unit, or needs attention about one that runs, and the remedy. */
 
 import type { UnitFacts } from './observation.ts';
-import type { LoadFaultKind, SkippedBy } from './reason.ts';
-import { systemctlText } from './topology/user-units.ts';
-import { loadFaultOf } from './unit.ts';
+import type { LoadFaultKind, SkippedBy, UnitNoteKind } from './reason.ts';
+import { isUserUnit, systemctlText } from './topology/service-units.ts';
+import { isDisabled, isUnreadable, loadFaultOf } from './unit.ts';
 
 export type LoadFault = {
   readonly kind: LoadFaultKind;
@@ -84,3 +84,40 @@ export const SKIP_SETTING: Readonly<Record<SkippedBy, string>> = {
 /** How to find out which setting it is. */
 export const skipAdvice = (unit: string): string =>
   `${systemctlText('status', unit)} names it; once it is met, start the unit`;
+
+/** Something about a unit that runs and needs attention all the same. */
+export type UnitNote = { readonly how: UnitNoteKind; readonly advice: string };
+
+/** Nothing came back about this unit of the account: not even whether its systemd runs. */
+export const isUnanswered = (facts: UnitFacts): boolean =>
+  isUnreadable(facts) && isUserUnit(facts.unit) && facts.account === undefined;
+
+const unreadableAdvice = (facts: UnitFacts): string =>
+  isUnanswered(facts)
+    ? "systemctl --user gives no answer: the account's systemd hangs, or the key may only look (docs/security.md)"
+    : `systemctl cannot show it, because a byte of its command line is not UTF-8: ${systemctlText('cat', facts.unit)}`;
+
+/** What does no harm now but will later, the nearest first. */
+export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => [
+  ...(facts.account?.lingers === false
+    ? [
+        {
+          how: 'until-logout' as const,
+          advice:
+            'this console is logged in, which keeps it running; loginctl enable-linger does so for good',
+        },
+      ]
+    : []),
+  ...(isUnreadable(facts) ? [{ how: 'unreadable' as const, advice: unreadableAdvice(facts) }] : []),
+  ...(facts.needsReload === true
+    ? [{ how: 'changed-on-disk' as const, advice: 'its file changed on disk: systemctl daemon-reload' }]
+    : []),
+  ...(isDisabled(facts)
+    ? [
+        {
+          how: 'disabled' as const,
+          advice: `it will not start after a reboot: ${systemctlText('enable', facts.unit)}`,
+        },
+      ]
+    : []),
+];

@@ -1,6 +1,7 @@
 /** Answers the questions that are asked of a cluster again and again: about its units, nodes and services. */
-import type { InstanceState, JudgedCluster, ObservedCluster, StepState } from './cluster.ts';
+import type { ClusterFacts, InstanceState, JudgedCluster, ObservedCluster, StepState } from './cluster.ts';
 import { type ClusterNode, type Inventory, instanceId, type NodeName } from './inventory.ts';
+import type { LinkState, SshFailure } from './link.ts';
 import type { LogLine, UnitFacts } from './observation.ts';
 import { serviceByName } from './topology/graph.ts';
 import type { ServiceName, UnitName } from './topology.ts';
@@ -61,3 +62,28 @@ export const membersOf = ({ instances }: WithInstances, service: ServiceName): r
   grouped.set(instances, known);
   return known.get(service) ?? NONE;
 };
+
+/** The way of the last checks; undefined before the first. A check with its own `host` says nothing of the others. */
+export const wayOf = (node: NodeName, { checks }: Pick<ClusterFacts, 'checks'>): ClusterNode['via'] => {
+  for (const { target, last } of checks.values())
+    if (target.node === node && target.spec.host === undefined && last !== undefined)
+      return last.fromNode === undefined ? 'direct' : 'ssh';
+  return undefined;
+};
+
+/** Why ssh to a node fails; while it reconnects, why the previous attempt failed. */
+export const sshFailureOf = (link: LinkState | undefined): SshFailure | undefined => {
+  if (link?.state === 'failed') return link.failure;
+  return link?.state === 'connecting' ? link.after : undefined;
+};
+
+/** A password, a code, a passphrase or the confirmation of a host key may help, or somebody has to repair the login. */
+export const needsPerson = (link: LinkState | undefined): boolean =>
+  link?.state === 'failed' && ['auth', 'asks', 'expired', 'host-key-unknown'].includes(link.failure.kind);
+
+/** ssh works, but systemd does not answer over it: in rescue mode it has stopped everything, also its own bus. */
+export const isMute = (link: LinkState | undefined): boolean =>
+  link?.state === 'failed' && link.failure.kind === 'no-systemd';
+
+/** Commands reach the node, whether or not its systemd answers. */
+export const isConnected = (link: LinkState | undefined): boolean => link?.state === 'up' || isMute(link);

@@ -1,5 +1,7 @@
 /** Reads systemd's state strings. No other file compares them: it asks for a phase, or calls a predicate. */
-import type { NodeUnits, Trigger, UnitFacts, UnmetConditions } from './observation.ts';
+
+import { shownMemory } from './memory-limit.ts';
+import type { NodeUnits, Trigger, UnitEnd, UnitFacts, UnmetConditions } from './observation.ts';
 import type { LoadFaultKind, SkippedBy } from './reason.ts';
 import type { UnitName } from './topology.ts';
 
@@ -19,7 +21,7 @@ export type UnitPhase =
   | 'inactive'
   | 'unknown';
 
-type Active = { readonly active: string; readonly sub?: string };
+type Active = { readonly active?: string; readonly sub?: string };
 
 export const phaseOf = ({ active, sub }: Active): UnitPhase => {
   switch (active) {
@@ -69,7 +71,7 @@ export const awaitsAutoRestart = ({ sub }: UnitFacts): boolean => sub.includes('
 /** Its start has got as far as `ExecStart=`. */
 export const runsMainCommand = ({ sub }: UnitFacts): boolean => sub === 'start';
 
-type Load = { readonly load: string };
+type Load = { readonly load?: string };
 
 export const isLoaded = (unit: Load | undefined): boolean => unit?.load === 'loaded';
 
@@ -105,11 +107,63 @@ export const loadFaultOf = ({
   return (['not-found', 'masked', 'bad-setting', 'error', 'no-manager'] as const).find((one) => one === load);
 };
 
+/** Also for a unit that is enabled until the next boot only. */
+export const isEnabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
+  unitFile?.startsWith('enabled') === true;
+
+/** Somebody has enabled or disabled it for good; other units are static, generated, masked and so on. */
+export const isChosenAtBoot = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
+  unitFile === 'enabled' || unitFile === 'disabled';
+
+/** Its file is masked. If it still runs, systemd goes on calling it loaded. */
+export const hasMaskedFile = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
+  unitFile?.startsWith('masked') === true;
+
 /** The boot does not start it. */
 export const isDisabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'disabled';
 
 /** An inactive timer, socket or path starts nothing. One that the node was not asked about counts as active. */
 export const isArmed = ({ active = 'active' }: Trigger): boolean => active === 'active';
+
+type Result = Pick<UnitEnd, 'result' | 'exitCode' | 'exitHow'>;
+
+/** Also true while it starts again: at each start systemd resets the result of the run before. */
+export const hasSucceeded = ({ result }: Result): boolean => result === 'success';
+
+/** Its last run failed because a command exited with an error. */
+export const exitedWithError = ({ result }: Result): boolean => result === 'exit-code';
+
+/** From systemd 262 on this replaces the result of the last run. */
+export const hitStartLimit = ({ result }: Result): boolean => result === 'start-limit-hit';
+
+export const ranOutOfMemory = ({ result }: Result): boolean => result === 'oom-kill';
+
+/** systemd ended it, because it took too long to start or to stop, or no longer told its watchdog that it lives. */
+export const hasTimedOut = ({ result }: Result): boolean => result === 'timeout' || result === 'watchdog';
+
+/** systemd did not get as far as its program. */
+export const failedBeforeProgram = ({ result }: Result): boolean => result === 'resources';
+
+/** One of its commands exited with an error, was killed, or took too long. */
+export const hasCommandFailed = ({ result }: Result): boolean =>
+  ['exit-code', 'signal', 'core-dump', 'timeout'].includes(result);
+
+const SIGABRT = 6;
+
+/** The process ended by itself. Where something else killed it, what it logged before is not the reason. */
+export const hasGivenUp = ({ result, exitCode }: Result): boolean =>
+  ['exit-code', 'core-dump', 'start-limit-hit', 'protocol', 'resources'].includes(result) ||
+  (result === 'signal' && exitCode === SIGABRT);
+
+/** How its last run ended, with no more than its text needs: equal texts must be equal values. */
+export const endOf = ({ result, exitCode, exitHow, type, memory, failedCommand }: UnitFacts): UnitEnd => ({
+  result,
+  ...(failedCommand !== undefined && { failedCommand }),
+  exitCode,
+  exitHow: result === 'start-limit-hit' || (result === 'exit-code' && exitHow === 2) ? exitHow : undefined,
+  type: result === 'protocol' ? type : undefined,
+  ...(result === 'oom-kill' && memory !== undefined ? { memory: shownMemory(memory) } : {}),
+});
 
 /** systemd has a job for the unit, waiting or running. */
 export const hasJob = ({ job = 0 }: UnitFacts): boolean => job > 0;

@@ -1,5 +1,7 @@
 /** Opens the first-boot view by itself when the cluster boots, and leaves it again for an outage. */
+
 import { isTrouble } from '../history/incident/trouble.ts';
+import { isSystemBooting } from '../model/unit.ts';
 import { runningEntries } from './jobs.ts';
 import { withUi } from './outcome.ts';
 import { hasBootNews, show } from './stack.ts';
@@ -8,9 +10,7 @@ import type { AppState } from './state.ts';
 /** systemd starts up on most nodes, and nothing else is wrong. A restarted service or one rebooted node is not that. */
 const isClusterBooting = ({ cluster, facts }: AppState): boolean => {
   if (cluster.verdict !== 'starting' && cluster.verdict !== 'late') return false;
-  const booting = [...facts.units.values()].filter(
-    ({ systemState }) => systemState === 'initializing' || systemState === 'starting',
-  );
+  const booting = [...facts.units.values()].filter(isSystemBooting);
   return 2 * booting.length > cluster.nodes.size;
 };
 

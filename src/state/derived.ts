@@ -1,7 +1,7 @@
 /** Computes what the screen derives from the judged cluster, once for each: drift, the request path, the next steps. */
-import { findDrift } from '../diagnose/drift/drift.ts';
+import { findDrift } from '../diagnose/drift.ts';
+import { capabilityWord } from '../diagnose/impact/capabilities.ts';
 import { requestPath } from '../diagnose/impact/request-path.ts';
-import { capabilityWord } from '../diagnose/impact/words.ts';
 import type { NextStep } from '../diagnose/next-steps/model.ts';
 import { nextSteps } from '../diagnose/next-steps/next-steps.ts';
 import type { ClusterState } from '../model/cluster.ts';

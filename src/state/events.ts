@@ -6,10 +6,9 @@ import type { JournalEvent, LogBatches, LogRequest, LogRow } from '../diagnose/l
 import type { Act } from '../history/incident/acts.ts';
 import type { OverTrouble } from '../history/incident/troubled-times.ts';
 import type { ActionRequest, Job, Plan, Verb } from '../model/action.ts';
-import type { ClusterEvent, JudgeOptions } from '../model/cluster.ts';
+import type { ClusterEvent, JudgeOptions, OwnLoad } from '../model/cluster.ts';
 import type { Inventory, NodeName } from '../model/inventory.ts';
 import type { Observation } from '../model/observation.ts';
-import type { OwnLoad } from '../model/own-load.ts';
 import type { Operation, OperationPlan, OperationRequest } from '../model/rollout.ts';
 import type { Topology } from '../model/topology.ts';
 import type { MainView } from './main-views.ts';

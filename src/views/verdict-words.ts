@@ -1,11 +1,11 @@
 /** Maps verdicts and other states to texts and colours, for all views. */
 
-import { isMute } from '../diagnose/health/first-poll.ts';
 import type { Tone } from '../hooks/screen/theme.ts';
 import type { Job, JobOutcome } from '../model/action.ts';
 import { isPowerless } from '../model/actions/permissions.ts';
 import type { CapabilityStatus, ClusterState, PushedEvents, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { isMute } from '../model/lookup.ts';
 import type { LinkState, NodeRights } from '../model/observation.ts';
 import type { Operation } from '../model/rollout.ts';
 

@@ -3,14 +3,13 @@
  * them. Pure.
  */
 
-import { isMute } from '../../diagnose/health/first-poll.ts';
 import { deadUnits, fileObstacle } from '../../diagnose/health/units-to-start.ts';
 import type { ActionRequest, LeftDown, PendingJob, Plan, Verb } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
-import { instanceAt } from '../../model/lookup.ts';
+import { instanceAt, isMute } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import {
   closure,
@@ -21,8 +20,7 @@ import {
   stepByName,
   watchedUnits,
 } from '../../model/topology/graph.ts';
-import { isPattern, unitNames, unitsThere } from '../../model/topology/service-units.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isPattern, isUserUnit, unitNames, unitsThere } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import {
   hasJob,

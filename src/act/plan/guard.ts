@@ -3,23 +3,65 @@
  * policy.ts.
  */
 
-import { isConnected, isMute } from '../../diagnose/health/first-poll.ts';
-import type { ActionTarget } from '../../model/action.ts';
+import { readNode } from '../../diagnose/first-boot/entries.ts';
+import type { ActionTarget, Job } from '../../model/action.ts';
 import { actionName, pendingText, targetPhrase } from '../../model/actions/action-name.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
-import type { LinkState, SshFailure } from '../../model/observation.ts';
+import { isConnected, isMute } from '../../model/lookup.ts';
+import type { LinkState, NodeRights, SshFailure } from '../../model/observation.ts';
 import type { LoadFaultKind } from '../../model/reason.ts';
 import { closure, requirementsOf, serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { isPattern } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { isFailing, isInactive, isMasked, isMissing, isUnloaded, lacksManager } from '../../model/unit.ts';
+import type { Reach, Site } from './affected-units.ts';
 import { newestFacts } from './affected-units.ts';
-import type { GuardInput } from './guard-input.ts';
+import { eligibility, nodeEligibility } from './eligibility.ts';
 import { isCalm } from './turn.ts';
-import { verbRefusals } from './verb-guard.ts';
+
+type GuardInput = Site &
+  Reach & {
+    /** The commands that would run on the node. */
+    readonly commands: readonly (readonly string[])[];
+    /** The rights of the account on the node; undefined when they are not known. */
+    readonly rights: NodeRights | undefined;
+    /** Actions that have not ended yet. */
+    readonly running: readonly Job[];
+  };
+
+/** "flaredb on node03 is not up: starting 0:07 of 0:15", for each required unit that is not up. */
+const missing = ({ topology, known, cluster, units, snapshot }: GuardInput): string[] => {
+  const [unit = ''] = units;
+  if (known === undefined || snapshot === undefined) return [];
+  const { readings } = readNode(cluster, known);
+  return requirementsOf(topology, unit).flatMap((required) => {
+    const reading = readings.find((one) => one.unit === required);
+    if (reading === undefined || reading.state === 'done') return [];
+    const words = reading.words === '' ? '' : `: ${reading.words}`;
+    return [`${reading.name} on ${known.name} is not up${words}`];
+  });
+};
+
+/** All reasons that are specific to the verb. */
+const verbRefusals = (input: GuardInput): string[] => {
+  const { verb, target, units, starts, leftDown, snapshot } = input;
+  // A restart of one service needs no data: it applies in every state.
+  if (verb === 'restart' && target.kind !== 'node') return [];
+  const isBlind = verb === 'bring-up' && isMute(input.cluster.nodes.get(target.node)?.link);
+  if (snapshot === undefined && !isBlind) return [`no data from systemd on ${target.node} yet`];
+  if (target.kind === 'node') {
+    // Units that the verb does not apply to are left out, so a node is refused only if there is nothing at all to do.
+    const answer = nodeEligibility(verb, target.node, verb === 'bring-up' ? starts : units, leftDown);
+    return answer === true ? [] : [answer];
+  }
+  const facts = newestFacts(input, units[0] ?? '');
+  const answer = facts === undefined || eligibility(input, facts);
+  if (answer !== true) return [answer];
+  return verb === 'rerun' && facts !== undefined ? missing(input) : [];
+};
 
 const noSsh = (node: NodeName, { detail, remedy }: SshFailure): string =>
   `no ssh to ${node}: ${detail} – ${remedy}`;
@@ -40,10 +82,8 @@ const linkRefusal = ({ verb }: GuardInput, node: NodeName, link: LinkState): str
       return link.after === undefined ? [`ssh to ${node} is still connecting`] : [noSsh(node, link.after)];
     case 'failed':
       return [isMute(link) ? noData(node, link.failure) : noSsh(node, link.failure)];
-    default: {
-      const unknown: never = link;
-      return unknown;
-    }
+    default:
+      return link satisfies never;
   }
 };
 

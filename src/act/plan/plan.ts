@@ -2,15 +2,14 @@
 
 import type { ActionRequest, Beside, Job, PendingJob, Plan, Skipped } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
-import { expectedMs } from '../../model/actions/expected-ms.ts';
 import { clearable } from '../../model/actions/permissions.ts';
 import { verbCommands, verbs } from '../../model/actions/verbs.ts';
 import type { ClusterState } from '../../model/cluster.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { type SshLineSettings, sshCommandLine } from '../../model/text/shell-quote.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
+import { expectedMs, serviceByUnit } from '../../model/topology/graph.ts';
 import { isSameService, topologyOn } from '../../model/topology/same-unit.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { newestFacts, reachOf, type Site } from './affected-units.ts';
 import { meanwhile, type Scope, withStopped } from './forecast.ts';

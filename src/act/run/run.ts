@@ -6,7 +6,7 @@ import type { Job, OperationPart, Plan, Turn } from '../../model/action.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
 import { isHandedOver, verbs } from '../../model/actions/verbs.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
+import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import type { AuditRecord } from '../audit/model.ts';

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { Job, Plan } from '../../model/action.ts';
-import type { ClusterFacts, ClusterState, JudgeOptions } from '../../model/cluster.ts';
+import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
@@ -31,8 +31,6 @@ export type RunnerOptions = {
   /** The newest judgement and the facts behind it. */
   readonly cluster: () => ClusterState;
   readonly facts: () => ClusterFacts;
-  /** Also the newest values: on a busy host, data stays valid for longer. */
-  readonly judging: () => JudgeOptions;
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;
   /** Requests a poll of this node now. */

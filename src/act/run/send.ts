@@ -1,7 +1,7 @@
 /** Sends the commands of an action one after the other and reports what is known about their results. */
 
 import type { Plan } from '../../model/action.ts';
-import { withRemedy } from '../../model/actions/remedy-text.ts';
+import { withRemedy } from '../../model/actions/action-name.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { failureSummary } from '../outcome/outcome-text.ts';

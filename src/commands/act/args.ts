@@ -6,11 +6,11 @@ import type { ActionTarget, Verb } from '../../model/action.ts';
 import { targetName, targetWord } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
+import { nodesTagged, tagInWord, tagText } from '../../model/inventory.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { hasSeveral } from '../../model/topology/service-units.ts';
-import { nodesTagged, tagInWord, tagText } from '../../model/topology/tags.ts';
 import type { Service, Step } from '../../model/topology.ts';
 import { severalWithUnit, unitNamed } from '../named-unit.ts';
 

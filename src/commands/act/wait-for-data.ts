@@ -1,9 +1,9 @@
 /** Waits until there is enough data about the cluster to plan an action. */
 
-import { sshFailureOf } from '../../diagnose/health/first-poll.ts';
 import { isLookedAt } from '../../diagnose/wait/state.ts';
 import { afterServed } from '../../lib/served.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { sshFailureOf } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { isSure } from '../../model/topology/check-schedule.ts';
 import type { AppState } from '../../state/state.ts';

@@ -6,7 +6,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Inventory } from '../../model/inventory.ts';
-import { nodesTagged, tagText } from '../../model/topology/tags.ts';
+import { nodesTagged, tagText } from '../../model/inventory.ts';
 import type { CommandContext } from '../context.ts';
 import {
   type Candidate,

@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Config } from '../../config/types.ts';
-import { isUtf8, localeOf } from '../../model/text/locale.ts';
+import { isUtf8, localeOf } from '../../model/appearance.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { effectiveSsh } from '../../observe/ssh/effective.ts';
 import { runProcess } from '../../observe/ssh/run.ts';

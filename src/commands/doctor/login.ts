@@ -2,9 +2,9 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Config } from '../../config/types.ts';
+import { hostPort } from '../../model/checks/kinds.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import type { SshFailure } from '../../model/observation.ts';
-import { hostPort } from '../../model/text/host-port.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Links } from '../../observe/ssh/control.ts';
 import { type EffectiveSsh, effectiveSsh } from '../../observe/ssh/effective.ts';

@@ -1,8 +1,7 @@
 /** Checks a node over ssh. It only reads: nothing is changed there. */
 import { asksRights } from '../../app/polling.ts';
 import type { Config } from '../../config/types.ts';
-import { findDrift } from '../../diagnose/drift/drift.ts';
-import { DRIFT_REMEDY, driftText } from '../../diagnose/drift/words.ts';
+import { DRIFT_REMEDY, driftText, findDrift } from '../../diagnose/drift.ts';
 import { emptyFacts, observe } from '../../diagnose/facts/fold-facts.ts';
 import { isSilent } from '../../diagnose/facts/host-samples.ts';
 import { hangFaultsOf } from '../../diagnose/health/host-faults.ts';

@@ -1,10 +1,20 @@
 /** Checks whether a node has the units of the topology, and will start them at boot. Pure. */
 
-import { isUnanswered } from '../../diagnose/health/unit-file-notes.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
+import { isUnanswered } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
+import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
+import {
+  hasBrokenFile,
+  hasMaskedFile,
+  isDisabled,
+  isMasked,
+  isMissing,
+  isUnloaded,
+  isUnreadable,
+  lacksManager,
+} from '../../model/unit.ts';
 import { bad, type Finding, ok } from './finding.ts';
 
 type Trouble = {
@@ -19,23 +29,23 @@ type Trouble = {
 
 /** Only the first that applies to a unit is reported. */
 const TROUBLES: readonly Trouble[] = [
-  { state: 'failed', words: 'not installed', is: ({ load }) => load === 'not-found' },
+  { state: 'failed', words: 'not installed', is: isMissing },
   {
     state: 'failed',
     words: 'not running, because systemd does not run for their account',
-    is: ({ load }) => load === 'no-manager',
+    is: lacksManager,
     command: 'loginctl enable-linger',
   },
   {
     state: 'failed',
     words: 'masked',
-    is: ({ load, unitFile }) => load === 'masked' || unitFile?.startsWith('masked') === true,
+    is: (unit) => isMasked(unit) || hasMaskedFile(unit),
     verb: 'unmask',
   },
   {
     state: 'failed',
     words: 'cannot be read',
-    is: ({ load }) => load === 'error' || load === 'bad-setting',
+    is: hasBrokenFile,
     verb: 'status',
   },
   {
@@ -47,13 +57,13 @@ const TROUBLES: readonly Trouble[] = [
   {
     state: 'warning',
     words: 'a byte of the command line is not UTF-8, so that systemctl show fails',
-    is: ({ load }) => load === 'unreadable',
+    is: isUnreadable,
     verb: 'cat',
   },
   {
     state: 'warning',
     words: 'disabled, so they do not start at boot',
-    is: ({ load, unitFile }) => load !== 'unloaded' && unitFile === 'disabled',
+    is: (unit) => !isUnloaded(unit) && isDisabled(unit),
     verb: 'enable',
   },
   {

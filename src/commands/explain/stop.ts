@@ -1,9 +1,9 @@
 /** Describes what a stop of a service would do to an otherwise healthy cluster. Pure. */
 
-import { capabilityWord } from '../../diagnose/impact/words.ts';
+import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { allHealthy } from '../../diagnose/what-if/all-well.ts';
-import { laterText } from '../../diagnose/what-if/later.ts';
 import type { QuorumChange, WhatIf } from '../../diagnose/what-if/model.ts';
+import { laterText } from '../../diagnose/what-if/sentence.ts';
 import { whatIf } from '../../diagnose/what-if/what-if.ts';
 import type { CapabilityStatus, Cluster } from '../../model/cluster.ts';
 import type { ClusterNode, Inventory } from '../../model/inventory.ts';

@@ -2,11 +2,9 @@
 
 import { evidenceOf } from '../../diagnose/causes/evidence.ts';
 import { causeText, explainsText, isAgeUnknown, uncertaintySeconds } from '../../diagnose/causes/words.ts';
-import { findDrift } from '../../diagnose/drift/drift.ts';
-import { driftLine } from '../../diagnose/drift/words.ts';
-import { wayOf } from '../../diagnose/facts/node-way.ts';
+import { driftLine, findDrift } from '../../diagnose/drift.ts';
+import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
-import { capabilityWord } from '../../diagnose/impact/words.ts';
 import { nextSteps } from '../../diagnose/next-steps/next-steps.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { RootCause } from '../../model/cause.ts';
@@ -19,6 +17,7 @@ import type {
   Verdict,
 } from '../../model/cluster.ts';
 import type { Inventory } from '../../model/inventory.ts';
+import { wayOf } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';

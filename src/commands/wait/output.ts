@@ -1,7 +1,7 @@
 /** Formats the output of `plasmatop wait`: fixed columns for people, one JSON object per line for programs. Pure. */
 
-import type { WaitChange } from '../../diagnose/wait/changes.ts';
 import type { FinalFailure, WaitGoal, WaitHolder, WaitItem } from '../../diagnose/wait/model.ts';
+import type { WaitChange } from '../../diagnose/wait/state.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { formatClock, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';

@@ -1,6 +1,6 @@
 /** Concludes from the answers of all nodes which services a cluster has, and who needs whom. Pure. */
 import type { NodeName } from '../../model/inventory.ts';
-import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
+import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import type { KnownSoftware } from '../topology/known.ts';
 import { knownSoftware } from '../topology/known.ts';
 import { type Groups, type GroupUnits, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';

@@ -2,7 +2,7 @@
  * Adds later answers of a node to what was found there. What is down now belongs to the cluster all the same, so nothing
  * is removed, except a port that another one has replaced. Pure.
  */
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isUserUnit } from '../../model/topology/service-units.ts';
 import { isCandidate, type NodeFindings } from './draft.ts';
 import {
   type Ends,

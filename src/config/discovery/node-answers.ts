@@ -5,7 +5,7 @@
 import { isIP } from 'node:net';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteCommand, remoteSequence } from '../../model/text/shell-quote.ts';
-import { userUnit } from '../../model/topology/user-units.ts';
+import { userUnit } from '../../model/topology/service-units.ts';
 import { linesOf, type Properties, parseProperties } from '../../observe/systemd/show.ts';
 import { isUnitName } from '../topology/names.ts';
 

@@ -7,10 +7,11 @@ import {
   hasSeveral,
   hasUnit,
   isPattern,
+  isUserUnit,
+  systemdName,
   unitNames,
   unitSet,
 } from '../../model/topology/service-units.ts';
-import { isUserUnit, systemdName } from '../../model/topology/user-units.ts';
 import type { CheckSpec, Service, Step, Topology, UnitName } from '../../model/topology.ts';
 import { ROLE_WORDS } from '../../model/votes.ts';
 import { nearestName, suggestName } from './names.ts';

@@ -4,7 +4,7 @@ import parseJsonPath from 'jsonpath-rfc9535/parser';
 import * as z from 'zod';
 import type { SettingSchemas } from '../../model/checks/check-kind.ts';
 import { CHECK_KINDS, kindOf, type WrittenSettings } from '../../model/checks/kinds.ts';
-import { userUnit } from '../../model/topology/user-units.ts';
+import { userUnit } from '../../model/topology/service-units.ts';
 import {
   type CheckSpec,
   type Service,

@@ -5,10 +5,9 @@
 
 import type { CauseId, RootCause } from '../../model/cause.ts';
 import type { InstanceId } from '../../model/inventory.ts';
-import { membersOf } from '../../model/lookup.ts';
+import { isMute, membersOf } from '../../model/lookup.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { partsOf } from '../../model/resource-ref.ts';
-import { isMute } from '../health/first-poll.ts';
 import { isFunctionLost } from '../health/rollup.ts';
 import { errorLine, gaveUp } from '../logs/error-line.ts';
 import { knownSign } from '../logs/known-errors.ts';

@@ -7,7 +7,7 @@ import { membersOf, stepOn } from '../../model/lookup.ts';
 import type { Reason, TlsFailure } from '../../model/reason.ts';
 import { listNodes } from '../../model/text/fit-line.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { recoversAfter } from '../health/recovery.ts';
+import { recoversAfter } from '../health/blocked.ts';
 import { around, brokeBeforeStart, stoppedBeforeStart } from './before-start.ts';
 import type { CauseInput, Draft } from './draft.ts';
 import { isUnreachable, stepId, unique, withoutSuffix } from './judgement.ts';

@@ -8,7 +8,7 @@ import type { CheckFacts, ClusterFacts, InstanceState } from '../../model/cluste
 import type { CheckTarget, ClusterNode, Inventory } from '../../model/inventory.ts';
 import type { Certificate } from '../../model/observation.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
-import { certificateKey, certificateNames } from '../health/certificate.ts';
+import { certificateKey, certificateNames } from '../facts/answer.ts';
 
 type IdentityInput = { readonly inventory: Inventory; readonly facts: ClusterFacts };
 

@@ -6,7 +6,7 @@ import { loadFault } from '../../model/load-faults.ts';
 import type { ProbeFailureKind } from '../../model/observation.ts';
 import type { Reason, TlsFailure } from '../../model/reason.ts';
 import { isFailing, isIdle, skippedBy } from '../../model/unit.ts';
-import { certificateKey } from '../health/certificate.ts';
+import { certificateKey } from '../facts/answer.ts';
 import { missingUnit } from './obstacle.ts';
 import { steadyReason } from './stable-reason.ts';
 

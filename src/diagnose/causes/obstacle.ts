@@ -6,10 +6,10 @@
 import type { ClusterFacts } from '../../model/cluster.ts';
 import type { DiskFault, HostReadings } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { reachedLimit } from '../../model/memory-limit.ts';
 import type { LogLine, UnitFacts, UnitMemory } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { reachedLimit } from '../facts/memory-limit.ts';
 import { clockFaultsOf, commonClockMs, usedUpDisks } from '../health/host-faults.ts';
 import { knownError, type Obstacle, setupError } from '../logs/known-errors.ts';
 import { hasWorked, linesOfFailure } from '../logs/runs.ts';

@@ -5,7 +5,7 @@ import type { InstanceState, QuorumState } from '../../model/cluster.ts';
 import type { InstanceId } from '../../model/inventory.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
-import { isRefusing } from '../health/refusing.ts';
+import { isRefusing } from '../health/check-verdict.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
 import { leadersLabel } from '../reasons/group-text.ts';
 import { reasonText, shortText } from '../reasons/text.ts';

@@ -1,8 +1,8 @@
-/** Reads what a health answer says about its service: the fields of the body are compared with the topology. */
+/** Reads what a health answer says about its service: its body's fields, compared with the topology, and its certificate. */
 import type { BodyField, JsonScalar } from '../../model/checks/check-kind.ts';
 import { fieldsOf, kindOf, valuesOf } from '../../model/checks/kinds.ts';
 import type { RaftRole } from '../../model/cluster.ts';
-import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
+import type { Certificate, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import type { AnswerFlaw, Reason, ReasonOf } from '../../model/reason.ts';
 import type { CheckSpec, ServiceName } from '../../model/topology.ts';
 import { INACTIVE, raftRole } from '../../model/votes.ts';
@@ -90,7 +90,8 @@ const readFields = (
           const said = String(value);
           const isNamed = hasSeveral || !isWord(said);
           statusFlaw = {
-            ...{ kind: 'status', value: said },
+            kind: 'status',
+            value: said,
             ...(isNamed && { field: field.name }),
             ...(field.otherwise !== undefined && { means: field.otherwise }),
           };
@@ -128,10 +129,8 @@ const readFields = (
         break;
       case 'info':
         break;
-      default: {
-        const never: never = field.role;
-        return never;
-      }
+      default:
+        return field.role satisfies never;
     }
   }
   // "degraded" adds nothing to "no leader" or "database disconnected", so it is reported only when it stands alone.
@@ -171,4 +170,15 @@ export const readAnswer = (spec: CheckSpec, result: ProbeResult): Reading => {
       detail,
     },
   };
+};
+
+/** Equal for the same certificate wherever it is seen; undefined when only its names are known. */
+export const certificateKey = ({ fingerprint, serial, issuer }: Certificate): string | undefined =>
+  fingerprint ?? (serial === undefined ? undefined : `${serial} ${issuer}`);
+
+/** The names that the certificate is valid for: those that it lists, or else its common name. */
+export const certificateNames = ({ names, subject }: Certificate): readonly string[] => {
+  if (names.length > 0) return names;
+  const common = /^CN=([^,]+)/u.exec(subject)?.[1];
+  return common === undefined ? [] : [common];
 };

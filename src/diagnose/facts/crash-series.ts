@@ -6,13 +6,13 @@
 import type { CrashSeries, UnitFacts } from '../../model/observation.ts';
 import {
   awaitsAutoRestart,
+  endOf,
   hasFailed,
   isBetweenTries,
   isIdle,
   isUp,
   RESTARTS_TO_LOOP,
 } from '../../model/unit.ts';
-import { endOf } from './memory-limit.ts';
 
 /** The least time for which a unit must be up before it no longer keeps crashing, ms. */
 const STEADY_MS = 30_000;

@@ -4,6 +4,7 @@ import { type AnswerName, mapAnswers, REPLACES } from '../../model/answers.ts';
 import type { CheckFacts, ClockReading, ClusterFacts, Sample } from '../../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { LinkState } from '../../model/link.ts';
+import { sshFailureOf } from '../../model/lookup.ts';
 import type {
   AnswerObservation,
   NodeUnits,
@@ -13,8 +14,8 @@ import type {
 } from '../../model/observation.ts';
 import { share } from '../../model/share.ts';
 import { isAnswer, readAnswer } from './answer.ts';
-import { clockSetBack } from './clock-step.ts';
 import { withReading } from './host-samples.ts';
+import { clockSetBack } from './node-clock.ts';
 import { continueFrom, NOTHING_PUSHED, withPushed, withUnit } from './pushed-events.ts';
 
 /** Poll results kept per check, and clock readings kept per node: two minutes at the default interval. */
@@ -169,8 +170,7 @@ const retried = (known: LinkState | undefined, link: LinkState): LinkState => {
   const goneMs = goneAt(known, link);
   const next = goneMs === undefined ? link : { ...link, goneMs };
   if (next.state !== 'connecting') return next;
-  const after =
-    known?.state === 'failed' ? known.failure : known?.state === 'connecting' ? known.after : undefined;
+  const after = sshFailureOf(known);
   return after === undefined ? next : { ...next, after };
 };
 

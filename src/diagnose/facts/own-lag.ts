@@ -1,7 +1,6 @@
 /** Detects whether this process keeps up with its polls, and computes how much to slow them down if not. Pure. */
 
-import type { ClusterFacts, JudgeOptions } from '../../model/cluster.ts';
-import type { OwnLag, OwnLoad } from '../../model/own-load.ts';
+import type { ClusterFacts, JudgeOptions, OwnLag, OwnLoad } from '../../model/cluster.ts';
 import { formatAge, formatSpan, plural } from '../../model/text/durations.ts';
 
 /**

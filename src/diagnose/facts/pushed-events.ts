@@ -5,9 +5,8 @@
 import type { PushedEvents } from '../../model/cluster.ts';
 import type { LogLine, NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { hasFailed, isActivating, isRecurring, unitIn } from '../../model/unit.ts';
+import { endOf, hasFailed, isActivating, isRecurring, unitIn } from '../../model/unit.ts';
 import { withCrashes } from './crash-series.ts';
-import { endOf } from './memory-limit.ts';
 
 /** Enough to see how a step failed; the journal has the whole log. */
 export const LOG_LINES_KEPT = 50;
@@ -100,9 +99,7 @@ export const withPushed = (events: PushedEvents, observation: PushedObservation)
       };
     case 'feed':
       return { ...events, feeds: { ...events.feeds, [observation.feed]: observation.state } };
-    default: {
-      const never: never = observation;
-      return never;
-    }
+    default:
+      return observation satisfies never;
   }
 };

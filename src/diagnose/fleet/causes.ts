@@ -1,10 +1,12 @@
 /** Groups the faults of a large cluster by what explains them, and puts each explanation into a sentence. Pure. */
-import type { NodeName } from '../../model/inventory.ts';
+
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { allNodes } from '../../model/text/fit-line.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import type { Fault, FaultKind, FleetCause, FleetService, NodeFault } from './model.ts';
+import { VAGUE_FAULTS } from './model.ts';
+import { countOf, type Place } from './read.ts';
 
 /** From this share of a group on, what its nodes have in common is the group: a rack, a switch, a release. */
 const GROUP_SHARE = 0.5;
@@ -41,12 +43,8 @@ const services = (titles: readonly string[], kind: FaultKind): string => {
   return `${titles.length <= 3 ? sentenceList(titles) : `${titles.length} services`} ${many}`;
 };
 
-type Placed = { readonly group: string; readonly node?: NodeName; readonly count: number };
-
-const countOf = (placed: readonly Placed[]): number => placed.reduce((sum, { count }) => sum + count, 0);
-
 /** "node07", "all 40 nodes of r7", "12 of 40 nodes of r7", "57 nodes in 31 groups". */
-const placeText = (placed: readonly Placed[], sizeOf: (group: string) => number): string => {
+const placeText = (placed: readonly Place[], sizeOf: (group: string) => number): string => {
   const nodes = placed.flatMap(({ node }) => node ?? []);
   const count = countOf(placed);
   if (nodes.length === count && count <= 3) return sentenceList(nodes);
@@ -69,7 +67,7 @@ const placeText = (placed: readonly Placed[], sizeOf: (group: string) => number)
 const GROUPS_ALONE = 2;
 
 /** What has befallen a good part of a group is a matter of that group; the rest is together a matter of its own. */
-const byPlace = <P extends Placed>(
+const byPlace = <P extends Place>(
   placed: readonly P[],
   sizeOf: (group: string) => number,
 ): readonly (readonly P[])[] => {
@@ -97,11 +95,9 @@ const withoutSymptoms = (faults: readonly Fault[], topology: Topology): readonly
   );
 };
 
-const VERDICTS: Readonly<Partial<Record<FaultKind, FleetCause['verdict']>>> = {
-  starting: 'starting',
-  unreported: 'unknown',
-  stale: 'unknown',
-  'no-data': 'unknown',
+export const faultVerdict = (kind: FaultKind): FleetCause['verdict'] => {
+  if (VAGUE_FAULTS.includes(kind)) return 'unknown';
+  return kind === 'starting' ? kind : 'down';
 };
 
 const serviceCauses = (
@@ -127,7 +123,7 @@ const serviceCauses = (
     return [
       {
         sentence: `${services(titles, fault.kind)} on ${place}.`,
-        verdict: VERDICTS[fault.kind] ?? 'down',
+        verdict: faultVerdict(fault.kind),
         count: countOf(first),
         services: names,
       },

@@ -42,7 +42,8 @@ const headlineOf = (report: FleetReport, nowMs: number): Headline => {
   const more = others.length === 0 ? '' : ` · +${others.length} more`;
   return {
     ...here,
-    ...{ verdict, sentence },
+    verdict,
+    sentence,
     ...(users === undefined ? {} : { users }),
     ...(second === undefined ? {} : { cause: `also: ${second.sentence}${more}` }),
   };

@@ -4,14 +4,10 @@ import type { Verdict } from '../../model/cluster.ts';
 import { plural } from '../../model/text/durations.ts';
 import type { Service, Topology } from '../../model/topology.ts';
 import { worst } from '../health/rollup.ts';
-import { fleetCauses } from './causes.ts';
+import { faultVerdict, fleetCauses } from './causes.ts';
+import { nodeFaults, serviceFaults } from './faults.ts';
 import type { Fault, FaultKind, Fleet, FleetService, NodeFault, Sample, Tally } from './model.ts';
-import { nodeFaults } from './node-faults.ts';
-import { countOf, type FleetInput, type FleetLabels, probedService } from './read.ts';
-import { serviceFaults } from './service-faults.ts';
-
-const groupOf = ({ labels }: Sample, { group }: FleetLabels): string =>
-  group === undefined ? '' : (labels[group] ?? '');
+import { countOf, type FleetInput, type FleetLabels, groupOf, probedService } from './read.ts';
 
 /** The samples' values in each group, put together. */
 const byGroup = (
@@ -36,13 +32,6 @@ const add = (one: Tally, other: Tally): Tally => ({
   unknown: one.unknown + other.unknown,
 });
 
-const UNKNOWN: readonly FaultKind[] = ['unreported', 'stale', 'no-data'];
-
-const kindIn = ({ kind, count }: Fault): Partial<Tally> => {
-  if (kind === 'starting') return { starting: count };
-  return UNKNOWN.includes(kind) ? { unknown: count } : { down: count };
-};
-
 const verdictOf = ({ total, down, starting, unknown }: Tally): Verdict => {
   if (total === 0 || unknown === total) return 'unknown';
   if (down > 0) return down + unknown === total ? 'down' : 'degraded';
@@ -64,10 +53,9 @@ const tallyOf = (
   // After an hour, Prometheus has forgotten the units of a dead node. What runs on all others most likely ran there, too.
   const runsEverywhere = at.reporting > 0 && at.reporting === at.nodes - at.dead;
   const forgotten = runsEverywhere ? Math.max(0, at.dead - absent) : 0;
-  const sum = faults.map(kindIn).reduce<Tally>((one, other) => add(one, { ...NOTHING, ...other }), {
-    ...NOTHING,
-    unknown: forgotten,
-  });
+  const count = (verdict: Verdict): number =>
+    countOf(faults.filter(({ kind }) => faultVerdict(kind) === verdict));
+  const sum = { down: count('down'), starting: count('starting'), unknown: count('unknown') + forgotten };
   const faulty = sum.down + sum.starting + sum.unknown;
   return { ...sum, total: Math.max(at.reporting + absent + forgotten, at.probed, faulty) };
 };

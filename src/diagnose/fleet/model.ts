@@ -59,6 +59,9 @@ export type FaultKind =
   | 'no-node'
   | 'no-data';
 
+/** These leave open whether the service works, so they say less than a probe that fails. */
+export const VAGUE_FAULTS: readonly FaultKind[] = ['unreported', 'stale', 'no-data'];
+
 /** A service that is not known to work, on one node or, where there are too many to name, on `count` nodes of a group. */
 export type Fault = {
   readonly service: ServiceName;

@@ -23,18 +23,18 @@ export const hostIn = (instance: string): NodeName => {
   return bracketed ?? (host.split(':').length === 2 ? host.replace(/:\d+$/u, '') : host);
 };
 
+export const groupOf = ({ labels }: Sample, { group }: FleetLabels): string =>
+  group === undefined ? '' : (labels[group] ?? '');
+
 export type Place = Pick<Fault, 'group' | 'node' | 'count'>;
 
 /** The node that a sample of a list names, or how many nodes it counts. */
-export const placeOf = (
-  { labels, value }: Sample,
-  { labels: { node, group }, answers: { isCounted } }: FleetInput,
-): Place => {
-  const name = labels[node];
-  const common = { group: group === undefined ? '' : (labels[group] ?? '') };
+export const placeOf = (sample: Sample, { labels, answers }: FleetInput): Place => {
+  const name = sample.labels[labels.node];
+  const group = groupOf(sample, labels);
   return name === undefined
-    ? { ...common, count: isCounted ? value : 1 }
-    : { ...common, node: hostIn(name), count: 1 };
+    ? { group, count: answers.isCounted ? sample.value : 1 }
+    : { group, node: hostIn(name), count: 1 };
 };
 
 /** The service that a probe checks: by its label `service`, or by its port. */

@@ -1,10 +1,12 @@
 /** Lists the nodes of a large cluster that are not healthy, each with what is wrong there. Pure. */
+
 import type { Verdict } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Topology } from '../../model/topology.ts';
+import { worst } from '../health/rollup.ts';
 import { filterOf } from '../tree/filter.ts';
-import { FAULT_WORDS, NODE_FAULT_WORDS } from './causes.ts';
-import type { FaultKind, Fleet } from './model.ts';
+import { FAULT_WORDS, faultVerdict, NODE_FAULT_WORDS } from './causes.ts';
+import type { Fleet } from './model.ts';
 
 export type FleetRow = {
   readonly node: NodeName;
@@ -12,13 +14,6 @@ export type FleetRow = {
   readonly verdict: Verdict;
   /** "FlashDNS is stopped, IAM failed". */
   readonly words: string;
-};
-
-const UNKNOWN: readonly FaultKind[] = ['unreported', 'stale', 'no-data'];
-
-const verdictOf = (kinds: readonly FaultKind[]): Verdict => {
-  if (kinds.every((kind) => UNKNOWN.includes(kind))) return 'unknown';
-  return kinds.every((kind) => kind === 'starting' || UNKNOWN.includes(kind)) ? 'starting' : 'down';
 };
 
 /** Every node with a fault that has a name, in the order of the groups. */
@@ -35,9 +30,10 @@ export const fleetRows = ({ faults, nodeFaults }: Fleet, { services }: Topology)
     if (node === undefined || rows.has(node)) continue;
     const words = here.map(({ service, kind }) => `${titles.get(service)} ${FAULT_WORDS[kind]}`).join(', ');
     rows.set(node, {
-      ...{ node, words },
+      node,
+      words,
       group: here[0]?.group ?? '',
-      verdict: verdictOf(here.map(({ kind }) => kind)),
+      verdict: worst(here.map(({ kind }) => faultVerdict(kind))),
     });
   }
   return [...rows.values()];

@@ -1,9 +1,8 @@
 /** Builds the lines at the top: the most important problem in one sentence, its effect on users, and its cause. */
 
 import type { RootCause } from '../../model/cause.ts';
-import type { CauseParts, Headline, InstanceState } from '../../model/cluster.ts';
+import type { CauseParts, Headline, InstanceState, OwnLag } from '../../model/cluster.ts';
 import type { Inventory } from '../../model/inventory.ts';
-import type { OwnLag } from '../../model/own-load.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { fitLine, LINE_CHARS, listNodes } from '../../model/text/fit-line.ts';
 import type { Topology } from '../../model/topology.ts';

@@ -1,10 +1,10 @@
 /** Headlines about nodes where no service has failed: a node that cannot be read, and failed units beside the services. */
 
 import type { Headline } from '../../model/cluster.ts';
+import { sshFailureOf } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
 import { firstThatFits, onNodes } from '../../model/text/fit-line.ts';
 import type { Judged } from '../causes/judgement.ts';
-import { sshFailureOf } from '../health/first-poll.ts';
 import { sshWords } from './our-side.ts';
 
 /** Nothing is known of these nodes, because ssh fails and no check tells more. Undefined if there is none. */

@@ -11,7 +11,7 @@ import { hardClosure } from '../../model/topology/graph.ts';
 import type { CapabilityId, ServiceName, Topology } from '../../model/topology.ts';
 import { judgeEffects } from '../impact/capabilities.ts';
 import type { ImpactInput } from '../impact/service-impact.ts';
-import { serviceImpactsOf } from '../impact/service-impacts.ts';
+import { serviceImpactsOf } from '../impact/service-impact.ts';
 
 /** "New VMs" → "new VMs" inside a sentence. DNS, API and the like keep their capitals. */
 export const inSentence = (title: string): string =>

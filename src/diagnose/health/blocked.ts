@@ -1,12 +1,13 @@
 /** Separates symptoms from root causes: a failing instance becomes blocked when a failing dependency explains it. */
 import type { Blocker, ServiceState } from '../../model/cluster.ts';
 import type { DependencyOrder } from '../../model/topology/dependency-order.ts';
-import type { ServiceName } from '../../model/topology.ts';
+import type { Service, ServiceName } from '../../model/topology.ts';
 import { isFailing, isIdle } from '../../model/unit.ts';
+import type { JudgeInput } from './judge-input.ts';
 import type { InstanceReading } from './judge-instance.ts';
 
 /** The verdicts so far: every dependency of a service is judged before it. */
-export type Judged = {
+export type VerdictsSoFar = {
   readonly service: (name: ServiceName) => ServiceState | undefined;
   /** The instance of that service on the same node. */
   readonly neighbour: (name: ServiceName) => InstanceReading | undefined;
@@ -25,10 +26,8 @@ const isInTheWay = (dependency: InstanceReading, reading: InstanceReading): bool
     case 'degraded':
     case 'unknown':
       return false;
-    default: {
-      const never: never = dependency.verdict;
-      return never;
-    }
+    default:
+      return dependency.verdict satisfies never;
   }
 };
 
@@ -60,7 +59,7 @@ const servesNobody = (service: ServiceState, reading: InstanceReading): boolean 
 const blockerIn = (
   reading: InstanceReading,
   dependency: ServiceName,
-  judged: Judged,
+  judged: VerdictsSoFar,
 ): Blocker | undefined => {
   const service = judged.service(dependency);
   if (service === undefined || service.instances.length === 0) return undefined;
@@ -77,7 +76,10 @@ const blockerIn = (
 };
 
 /** The farthest service that serves nobody now, of those that this one needs on any node. */
-export const lackOf = ({ needs }: DependencyOrder, serviceOf: Judged['service']): ServiceName | undefined => {
+export const lackOf = (
+  { needs }: DependencyOrder,
+  serviceOf: VerdictsSoFar['service'],
+): ServiceName | undefined => {
   const found = needs.flatMap((name) => serviceOf(name) ?? []);
   const cutOff = found.find(({ lacks }) => lacks !== undefined);
   const gone = found.find((service) => service.instances.length > 0 && !isServing(service));
@@ -91,7 +93,7 @@ export const lackOf = ({ needs }: DependencyOrder, serviceOf: Judged['service'])
 export const blockerOf = (
   reading: InstanceReading,
   dependencyOrder: DependencyOrder,
-  judged: Judged,
+  judged: VerdictsSoFar,
 ): Blocker | undefined => {
   if (!reading.explainable) return undefined;
   for (const dependency of dependencyOrder.requires) {
@@ -125,8 +127,48 @@ export const blockerOf = (
 export const ignoredDependency = (
   reading: InstanceReading,
   dependencyOrder: DependencyOrder,
-  judged: Judged,
+  judged: VerdictsSoFar,
 ): ServiceName | undefined =>
   reading.verdict === 'ok'
     ? dependencyOrder.requires.find((name) => judged.neighbour(name)?.verdict === 'down')
     : undefined;
+
+/** Members find each other, elect a leader and are noticed by their clients within this time after their start. */
+const REJOIN_MS = 30_000;
+
+/** How long a service may take to notice that it can work again, ms. */
+export const rejoinMs = (service: Pick<Service, 'startMs'> | undefined): number =>
+  REJOIN_MS + (service?.startMs ?? 0);
+
+/** The service without which this one cannot work, on whatever node. */
+const missingFor = ({
+  lacks,
+  blockedBy,
+}: Pick<ServiceState, 'lacks' | 'blockedBy'>): ServiceName | undefined => lacks ?? blockedBy?.service;
+
+/**
+ * What the service could not work without until a moment ago. If that one has itself recovered after another one, the
+ * other one is meant. `now`: what keeps it from working at present.
+ */
+export const recoveryOf = (
+  service: Service,
+  now: Pick<ServiceState, 'lacks' | 'blockedBy'>,
+  { previous, nowMs }: Pick<JudgeInput, 'previous' | 'nowMs'>,
+  isBack: (name: ServiceName) => boolean,
+): ServiceState['recovers'] => {
+  const before = previous?.services.get(service.name);
+  if (missingFor(now) !== undefined || before === undefined) return undefined;
+  const missing = missingFor(before);
+  const known = missing === undefined ? before.recovers : undefined;
+  const after = known?.after ?? (missing && (previous?.services.get(missing)?.recovers?.after ?? missing));
+  if (after === undefined) return undefined;
+  // It may have started already before the other one works.
+  if (!isBack(after)) return { after };
+  const sinceMs = known?.sinceMs ?? nowMs;
+  return nowMs - sinceMs < rejoinMs(service) ? { after, sinceMs } : undefined;
+};
+
+/** The service that is back, and after which this one still recovers. */
+export const recoversAfter = (
+  service: Pick<ServiceState, 'recovers'> | undefined,
+): ServiceName | undefined => (service?.recovers?.sinceMs === undefined ? undefined : service.recovers.after);

@@ -1,12 +1,19 @@
 /** Judges one check: counts its results, reads its newest answer, and compares its age with its interval. */
 
-import type { CheckFacts, CheckSchedule, CheckState, JudgeOptions, RaftRole } from '../../model/cluster.ts';
+import type {
+  CheckFacts,
+  CheckSchedule,
+  CheckState,
+  InstanceState,
+  JudgeOptions,
+  RaftRole,
+} from '../../model/cluster.ts';
 import type { ProbeResult } from '../../model/observation.ts';
+import type { Reason } from '../../model/reason.ts';
 import { shownAgeMs, shownLatencyMs } from '../../model/text/durations.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { failureReason, isAnswer, isSilence, readAnswer } from '../facts/answer.ts';
-import { isRefusal } from './refusing.ts';
 
 /**
  * `passing`: as expected. `answering`: it answers, but wrongly or too slowly. `silent`: no answer, `fall` times in a
@@ -87,11 +94,11 @@ const silencesInRow = (facts: CheckFacts): number =>
 
 type Scheduled = CheckSchedule & Pick<JudgeOptions, 'lag'>;
 
-type Judged = Omit<CheckReading, 'state'> & Pick<CheckState, 'verdict' | 'reason'>;
+type CheckJudgement = Omit<CheckReading, 'state'> & Pick<CheckState, 'verdict' | 'reason'>;
 
 const PLAIN = { explainable: false, brokenLinks: [] } as const;
 
-const judgePassing = (facts: CheckFacts, read: ProbeResult, pace: CheckSchedule): Judged => {
+const judgePassing = (facts: CheckFacts, read: ProbeResult, pace: CheckSchedule): CheckJudgement => {
   const { reason, ...answer } = readAnswer(facts.target.spec, read);
   const common = { ...answer, readAtMs: read.atMs };
   if (reason?.kind === 'answer') {
@@ -110,7 +117,11 @@ const judgePassing = (facts: CheckFacts, read: ProbeResult, pace: CheckSchedule)
 };
 
 /** A pass after a failure, but fewer than `rise` so far: the old status remains. */
-const judgeRecovering = (facts: CheckFacts, trend: 'wrong' | 'silent', pace: CheckSchedule): Judged => ({
+const judgeRecovering = (
+  facts: CheckFacts,
+  trend: 'wrong' | 'silent',
+  pace: CheckSchedule,
+): CheckJudgement => ({
   ...PLAIN,
   ...(trend === 'silent'
     ? { status: 'silent', verdict: 'failing' }
@@ -121,7 +132,12 @@ const judgeRecovering = (facts: CheckFacts, trend: 'wrong' | 'silent', pace: Che
 const isLastRefusal = ({ target, lastAnswer }: CheckFacts): boolean =>
   lastAnswer !== undefined && isRefusal(readAnswer(target.spec, lastAnswer).reason);
 
-const judgeFailed = (facts: CheckFacts, last: ProbeResult, trend: Trend, pace: CheckSchedule): Judged => {
+const judgeFailed = (
+  facts: CheckFacts,
+  last: ProbeResult,
+  trend: Trend,
+  pace: CheckSchedule,
+): CheckJudgement => {
   const isAnswered = last.ok || isAnswer(last.failure.kind);
   const { reason, ...answer } = isAnswered
     ? readAnswer(facts.target.spec, last)
@@ -157,14 +173,12 @@ const judgeFailed = (facts: CheckFacts, last: ProbeResult, trend: Trend, pace: C
         verdict: 'unknown',
         reason: { ...count, failures: facts.failuresInRow, after: 'nothing' },
       };
-    default: {
-      const never: never = trend;
-      return never;
-    }
+    default:
+      return trend satisfies never;
   }
 };
 
-const judgeSeen = (facts: CheckFacts, last: ProbeResult, pace: CheckSchedule): Judged => {
+const judgeSeen = (facts: CheckFacts, last: ProbeResult, pace: CheckSchedule): CheckJudgement => {
   const trend = trendOf(facts, pace);
   if (facts.failuresInRow > 0) return judgeFailed(facts, last, trend, pace);
   return trend === 'wrong' || trend === 'silent'
@@ -172,7 +186,7 @@ const judgeSeen = (facts: CheckFacts, last: ProbeResult, pace: CheckSchedule): J
     : judgePassing(facts, last, pace);
 };
 
-const judge = (facts: CheckFacts | undefined, common: Scheduled, nowMs: number): Judged => {
+const judge = (facts: CheckFacts | undefined, common: Scheduled, nowMs: number): CheckJudgement => {
   const last = facts?.last;
   if (facts === undefined || last === undefined) {
     return { ...PLAIN, status: 'unseen', verdict: 'unknown', reason: { kind: 'unseen' } };
@@ -201,3 +215,27 @@ export const judgeCheck = (
   const { verdict, reason, ...rest } = judge(facts, common, nowMs);
   return { ...rest, state: { id, name, verdict, reason } };
 };
+
+/** A server error (HTTP 5xx), or a DNS or gRPC server that fails or refuses. A body that merely says "degraded" is neither. */
+const REFUSALS = /^(?:5\d\d|SERVFAIL|REFUSED|NOT_SERVING)$/u;
+
+export const isRefusal = (reason: Reason | undefined): boolean =>
+  (reason?.kind === 'answer' &&
+    REFUSALS.test(reason.code ?? '') &&
+    // A member without a leader may be in an election; the quorum state decides about that.
+    reason.flaws.every(({ kind }) => kind !== 'no-leader')) ||
+  // It refused before, and fails now, but not often enough yet to count as silent.
+  (reason?.kind === 'failing' && reason.after === 'refusal');
+
+/** Every check is answered with a refusal: the instance runs, but turns its callers away. */
+export const isRefusing = ({ verdict, checks }: Pick<InstanceState, 'verdict' | 'checks'>): boolean =>
+  verdict === 'degraded' && checks.length > 0 && checks.every(({ reason }) => isRefusal(reason));
+
+type Instance = Pick<InstanceState, 'verdict' | 'checks'> & { readonly unreachable: boolean };
+
+/** It does no work: it is down, blocked, unreachable, or refuses every request. */
+export const isOutOfWork = (instance: Instance): boolean =>
+  instance.verdict === 'down' ||
+  instance.verdict === 'blocked' ||
+  instance.unreachable ||
+  isRefusing(instance);

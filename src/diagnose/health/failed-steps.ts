@@ -1,11 +1,14 @@
-/** Finds a node's first-boot steps that failed, were left behind or are held, and the step that a service lacks. */
+/** Finds a node's failed units, and its first-boot steps that failed, were left behind or are held. */
 
 import type { StepState } from '../../model/cluster.ts';
+import type { HostFacts } from '../../model/host.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
-import type { Step, Topology } from '../../model/topology.ts';
+import { unitSet } from '../../model/topology/service-units.ts';
+import type { Step, Topology, UnitName } from '../../model/topology.ts';
 import {
+  endOf,
   hasFailed,
   isBootOver,
   isDisabled,
@@ -13,13 +16,13 @@ import {
   isIdle,
   isRemoved,
   isStartDone,
+  isSystemDegraded,
   skippedBy,
   unitIn,
 } from '../../model/unit.ts';
-import { endOf } from '../facts/memory-limit.ts';
-import { inactiveReasonOf } from './inactive-reason.ts';
+import { inactiveReasonOf } from './unit-verdict.ts';
 
-type Found = Pick<StepState, 'state' | 'reason' | 'by'>;
+type StepProblem = Pick<StepState, 'state' | 'reason' | 'by'>;
 
 const failure = (unit: UnitFacts): Reason => ({
   kind: 'step-failed',
@@ -28,7 +31,7 @@ const failure = (unit: UnitFacts): Reason => ({
   tries: (unit.restarts ?? 0) + 1,
 });
 
-const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): Found | undefined => {
+const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProblem | undefined => {
   // Steps are removed from a node that no longer needs them.
   if (isRemoved(unit)) return undefined;
   const fault = loadFault(unit);
@@ -52,10 +55,8 @@ const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): Found | un
     case 'stopped':
     case 'never':
       return undefined;
-    default: {
-      const never: never = inactive;
-      return never;
-    }
+    default:
+      return inactive satisfies never;
   }
 };
 
@@ -99,3 +100,35 @@ export const heldStep = (steps: readonly StepState[], service: string): StepStat
     (step) =>
       step.service === service && step.state === 'held' && steps.some((other) => other.unit === step.by),
   );
+
+/** A node's list of failed units is cut after so many. */
+export const FAILED_UNITS_KEPT = 200;
+
+export type FailedUnits = {
+  /** Units that the topology names. */
+  readonly watched: readonly UnitName[];
+  /** All others; undefined if there may be one that the node has not named. */
+  readonly others: readonly UnitName[] | undefined;
+};
+
+export const NONE_FAILED: FailedUnits = { watched: [], others: [] };
+
+/** The snapshot is newer than the host's list, so it decides for the units that are in both. */
+export const findFailedUnits = (
+  snapshot: NodeUnits | undefined,
+  host: HostFacts | undefined,
+  ignored: readonly UnitName[] = [],
+): FailedUnits => {
+  if (snapshot === undefined) return NONE_FAILED;
+  const leftOut = unitSet(ignored);
+  const isTold = (unit: UnitName): boolean => !leftOut.has(unit);
+  const failed = snapshot.units.filter(hasFailed).map(({ unit }) => unit);
+  const watched = failed.filter(isTold);
+  const listed = host?.failedUnits ?? [];
+  const isOther = (name: UnitName): boolean => unitIn(snapshot, name) === undefined;
+  const others = listed.filter(isOther).filter(isTold);
+  const isUnnamed =
+    (isSystemDegraded(snapshot) && failed.length + listed.length === 0) ||
+    (listed.length >= FAILED_UNITS_KEPT && others.length === 0);
+  return { watched, others: isUnnamed ? undefined : others };
+};

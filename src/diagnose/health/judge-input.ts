@@ -17,7 +17,7 @@ import type { NodeUnits } from '../../model/observation.ts';
 import type { Power, Reason } from '../../model/reason.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 import type { CheckReading } from './check-verdict.ts';
-import type { FailedUnits } from './failed-units.ts';
+import type { FailedUnits } from './failed-steps.ts';
 
 export type JudgeInput = ObservedCluster & {
   /** Wall time of the judgement, ms. */

@@ -2,18 +2,22 @@
 
 import type { CheckFacts, InstanceState, RaftRole } from '../../model/cluster.ts';
 import { checkId, instanceId } from '../../model/inventory.ts';
-import type { UnitFacts } from '../../model/observation.ts';
+import { unitNotes } from '../../model/load-faults.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { formatLatency, shownAgeMs } from '../../model/text/durations.ts';
 import { signalsEveryMs } from '../../model/topology/check-schedule.ts';
+import { hasSeveral, unitsOf } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import {
   elapsedOnNode,
   freshPoll,
+  inService,
   isCrashing,
   isFailing,
   isInactive,
   isOnCall,
+  isOutOfService,
   isRecurring,
   isStopping,
   isUnreadable,
@@ -22,15 +26,41 @@ import {
 } from '../../model/unit.ts';
 import { isVotelessRole } from '../../model/votes.ts';
 import { readAnswer } from '../facts/answer.ts';
+import { nodeTimeAt } from '../facts/node-clock.ts';
 import { reasonCell } from '../reasons/text.ts';
 import { type CheckReading, judgeCheck } from './check-verdict.ts';
 import { faultyStep, heldStep } from './failed-steps.ts';
 import { type InstanceInput, joinChecks, plain, type Words } from './judge-input.ts';
 import { isUnreachable } from './reachability.ts';
-import { withoutStalePass } from './stale-pass.ts';
 import { awaitingFirstPoll, comingUp, provenStart } from './startup-grace.ts';
-import { unitNotes } from './unit-file-notes.ts';
-import { contradiction, judgeUnit, stopping } from './unit-verdict.ts';
+import { contradiction, judgeUnit, stopping, type UnitVerdict } from './unit-verdict.ts';
+
+/**
+ * Turns a check's reading into silence when its last pass is older than its unit's stop, or when its newest poll
+ * failed: systemd confirms the failure, so no further polls are needed. A pass after the stop stays valid.
+ */
+const withoutStalePass = (input: InstanceInput, reading: CheckReading): CheckReading => {
+  const { status, readAtMs, state } = reading;
+  // The snapshot may be of any age: time alone does not make an outdated pass valid again.
+  const unit = input.snapshot && unitIn(input.snapshot, input.service.unit);
+  if (unit === undefined || !isOutOfService(unit) || (status !== 'passing' && status !== 'pending'))
+    return reading;
+  const pushedMs = input.snapshot?.pushedMs?.get(unit.unit) ?? Number.NEGATIVE_INFINITY;
+  const onNodeMs = readAtMs === undefined ? undefined : nodeTimeAt(input.clock, readAtMs);
+  const isOld =
+    readAtMs !== undefined &&
+    (readAtMs < pushedMs || (onNodeMs ?? Number.POSITIVE_INFINITY) < (unit.inactiveEnterMs ?? 0));
+  const last = input.checks.get(state.id)?.last;
+  // A snapshot much older than a single failure does not confirm it.
+  const isSilent = last?.ok === false && freshPoll(input.snapshot, last.atMs) !== undefined;
+  if (!isOld && !isSilent) return reading;
+  return {
+    status: 'silent',
+    explainable: true,
+    brokenLinks: [],
+    state: { ...state, verdict: 'failing', reason: { kind: 'unit-down' } },
+  };
+};
 
 /** An instance judged without its dependencies. What blocks it, and since when it has its verdict, is added later. */
 export type InstanceReading = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
@@ -166,7 +196,7 @@ const okLabel = ({ checks }: Service, unit: UnitFacts | undefined, latencyMs: nu
 };
 
 /** Optional fields are set one by one: spreading them costs more than the rest of the judgement. */
-type Draft = { -readonly [K in keyof InstanceReading]: InstanceReading[K] };
+type GrowingReading = { -readonly [K in keyof InstanceReading]: InstanceReading[K] };
 
 const newestSnapshot = (facts: readonly CheckFacts[]): number | undefined => {
   let newestMs: number | undefined;
@@ -246,7 +276,7 @@ const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
  * itself: after the clock was set back, the group would otherwise stay unsettled for as long.
  */
 const raftSince = (
-  { raft, clusterSize, raftSeenMs }: Draft,
+  { raft, clusterSize, raftSeenMs }: GrowingReading,
   before: InstanceState | undefined,
 ): number | undefined => {
   const isSame = before?.raft === raft && before?.clusterSize === clusterSize;
@@ -268,7 +298,7 @@ const leadsInName = ({ quorum }: Service, { status, state, raft }: CheckReading)
   raft === 'leader';
 
 const addDetails = (
-  draft: Draft,
+  growing: GrowingReading,
   input: InstanceInput,
   facts: readonly CheckFacts[],
   readings: readonly CheckReading[],
@@ -277,27 +307,27 @@ const addDetails = (
   const seenMs = newestSnapshot(facts);
   if (seenMs !== undefined) {
     const everyMs = signalsEveryMs(input.service, options);
-    draft.ageMs = Math.floor(Math.max(0, nowMs - seenMs) / everyMs) * everyMs;
+    growing.ageMs = Math.floor(Math.max(0, nowMs - seenMs) / everyMs) * everyMs;
   }
   for (const reading of readings) {
-    if (reading.clusterSize !== undefined) draft.clusterSize = reading.clusterSize;
+    if (reading.clusterSize !== undefined) growing.clusterSize = reading.clusterSize;
     // A member that keeps crashing has no vote to count on, even while it answers.
-    if (!nodeContext.reachable || draft.verdict === 'down' || reading.raft === undefined) continue;
+    if (!nodeContext.reachable || growing.verdict === 'down' || reading.raft === undefined) continue;
     const isNominal = leadsInName(input.service, reading);
     if (isNominal && readings.some(isRefused)) continue;
-    if (isNominal) draft.yields = true;
-    draft.raft = reading.raft;
-    if (reading.readAtMs !== undefined) draft.raftSeenMs = reading.readAtMs;
+    if (isNominal) growing.yields = true;
+    growing.raft = reading.raft;
+    if (reading.readAtMs !== undefined) growing.raftSeenMs = reading.readAtMs;
   }
-  const sinceMs = draft.raft && raftSince(draft, before);
-  if (sinceMs !== undefined) draft.raftSinceMs = sinceMs;
-  const role = input.service.quorum && (draft.raft ?? lastRole(facts));
-  if (role !== undefined && isVotelessRole(role)) draft.voteless = true;
-  if (snapshot === undefined || draft.unit === undefined) return;
-  const provenMs = provenStart(input, draft.unit, draft.verdict === 'ok');
-  if (provenMs !== undefined) draft.provenMs = provenMs;
-  const upMs = elapsedOnNode(snapshot, draft.unit.activeEnterMs, nowMs);
-  if (upMs !== undefined) draft.upMs = upMs;
+  const sinceMs = growing.raft && raftSince(growing, before);
+  if (sinceMs !== undefined) growing.raftSinceMs = sinceMs;
+  const role = input.service.quorum && (growing.raft ?? lastRole(facts));
+  if (role !== undefined && isVotelessRole(role)) growing.voteless = true;
+  if (snapshot === undefined || growing.unit === undefined) return;
+  const provenMs = provenStart(input, growing.unit, growing.verdict === 'ok');
+  if (provenMs !== undefined) growing.provenMs = provenMs;
+  const upMs = elapsedOnNode(snapshot, growing.unit.activeEnterMs, nowMs);
+  if (upMs !== undefined) growing.upMs = upMs;
 };
 
 /** Its last poll brought back a problem: a wrong answer, or a refusal. */
@@ -346,7 +376,7 @@ export const judgeInstance = (input: InstanceInput): InstanceReading => {
   const notAfterMs = certificateEnd(facts);
   const looked = readings.filter((reading) => reading.status !== 'unseen');
 
-  const draft: Draft = {
+  const growing: GrowingReading = {
     id,
     service: service.name,
     node,
@@ -362,11 +392,44 @@ export const judgeInstance = (input: InstanceInput): InstanceReading => {
     brokenLinks: readings.flatMap((reading) => reading.brokenLinks),
     insecure: facts.some((one) => one.last?.insecure === true),
   };
-  if (latencyMs !== undefined) draft.latencyMs = latencyMs;
-  if (notAfterMs !== undefined) draft.certificateNotAfterMs = notAfterMs;
-  if (unit !== undefined) draft.unit = unit;
-  if (words.left !== undefined) draft.left = words.left;
-  if (words.unmet !== undefined) draft.unmet = words.unmet;
-  addDetails(draft, input, facts, readings);
-  return draft;
+  if (latencyMs !== undefined) growing.latencyMs = latencyMs;
+  if (notAfterMs !== undefined) growing.certificateNotAfterMs = notAfterMs;
+  if (unit !== undefined) growing.unit = unit;
+  if (words.left !== undefined) growing.left = words.left;
+  if (words.unmet !== undefined) growing.unmet = words.unmet;
+  addDetails(growing, input, facts, readings);
+  return growing;
+};
+
+type JudgedUnit = { readonly unit: UnitFacts; readonly found: UnitVerdict | undefined };
+
+/** A unit that is starting is no fault as long as others run. */
+const isBad = ({ found }: JudgedUnit): boolean => found?.verdict === 'down' || found?.verdict === 'late';
+
+const judgeEach = (service: Service, snapshot: NodeUnits, nowMs: number): readonly JudgedUnit[] =>
+  inService(unitsOf(service, snapshot)).map((unit) => ({
+    unit,
+    found: judgeUnit(service, unit, snapshot, nowMs),
+  }));
+
+/**
+ * The whole instance is judged as if it had only one unit: one that is up if there is any, else the worst. Units that are
+ * down beside others that are up make it degraded.
+ */
+export const judgeUnits = (input: InstanceInput): InstanceReading => {
+  const { service, nowMs } = input;
+  const snapshot = hasSeveral(service) ? freshPoll(input.snapshot, nowMs) : undefined;
+  const units = snapshot === undefined ? [] : judgeEach(service, snapshot, nowMs);
+  const bad = units.filter(isBad);
+  const worst = bad.find(({ unit }) => isFailing(unit)) ?? bad[0];
+  const others = units.filter((one) => !isBad(one));
+  const standing = others.find(({ unit }) => isUp(unit)) ?? others[0] ?? worst;
+  if (standing === undefined) return judgeInstance(input);
+  const reading = judgeInstance({ ...input, service: { ...service, unit: standing.unit.unit } });
+  const isTold = reading.verdict === 'ok' || reading.verdict === 'degraded' || reading.verdict === 'down';
+  if (worst === undefined || standing === worst || !isTold) return reading;
+  const first = { unit: worst.unit.unit, because: worst.found?.reason };
+  const reason: Reason = { kind: 'units', down: bad.length, total: units.length, first };
+  const verdict = reading.verdict === 'ok' ? 'degraded' : reading.verdict;
+  return { ...reading, verdict, reason, word: reasonCell(reason), unit: worst.unit };
 };

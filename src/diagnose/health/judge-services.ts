@@ -1,20 +1,56 @@
 /** Judges the services in dependency order, so that a failing dependency can explain its dependents. */
 
-import type { ServiceState } from '../../model/cluster.ts';
+import type { ClusterFacts, JudgeOptions, ServiceState } from '../../model/cluster.ts';
 import { type DependencyOrder, dependencyOrderOf } from '../../model/topology/dependency-order.ts';
 import { type Placements, placementsIn } from '../../model/topology/placements.ts';
-import type { ServiceName } from '../../model/topology.ts';
+import type { Service, ServiceName, Topology } from '../../model/topology.ts';
+import { ourTimeAt } from '../facts/node-clock.ts';
 import { endFaultOf } from '../reasons/our-side.ts';
-import { blockerOf, ignoredDependency, isServing, type Judged, lackOf } from './blocked.ts';
+import {
+  blockerOf,
+  ignoredDependency,
+  isServing,
+  lackOf,
+  recoveryOf,
+  type VerdictsSoFar,
+} from './blocked.ts';
+import { isOutOfWork } from './check-verdict.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { InstanceReading } from './judge-instance.ts';
-import { judgingOrder, lastWorked } from './judging-order.ts';
 import { endFaultsOf, withEndFault } from './our-side.ts';
 import { hasBootGrace } from './power.ts';
 import { judgeQuorum } from './quorum.ts';
-import { recoveryOf } from './recovery.ts';
-import { isOutOfWork } from './refusing.ts';
 import { judgeService } from './rollup.ts';
+
+/**
+ * When an instance that is down worked for the last time, ms; 0: never. Without checks, the end of its unit tells. A check
+ * would have had its last answer up to one interval before that.
+ */
+const lastWorked = (
+  { checks, unit, node }: InstanceReading,
+  facts: Pick<ClusterFacts, 'checks' | 'clocks'>,
+  { intervalMs }: Pick<JudgeOptions, 'intervalMs'>,
+): number => {
+  if (checks.length > 0)
+    return Math.max(...checks.map(({ id }) => facts.checks.get(id)?.lastAnswer?.atMs ?? 0));
+  // If it keeps crashing, the first crash counts.
+  const endMs = unit?.crashes?.firstMs ?? unit?.activeExitMs ?? 0;
+  const atMs = endMs === 0 ? undefined : ourTimeAt(facts.clocks.get(node) ?? [], endMs);
+  return atMs === undefined ? 0 : atMs - intervalMs;
+};
+
+/**
+ * From effects to causes: what fell silent first stays the cause when the others fall silent, too. `silentSince`: when
+ * those instances that are down worked for the last time, ms; undefined if none is. It must come from the facts alone: the
+ * same facts must always lead to the same order.
+ */
+const judgingOrder = (
+  { services }: Topology,
+  silentSince: (name: ServiceName) => number | undefined,
+): readonly Service[] => {
+  const since = new Map(services.map(({ name }) => [name, silentSince(name) ?? Number.MAX_VALUE]));
+  return services.toSorted((a, b) => (since.get(b.name) ?? 0) - (since.get(a.name) ?? 0));
+};
 
 /** A judged service, with its instances in placement order. */
 export type JudgedService = {
@@ -26,7 +62,7 @@ export type JudgedService = {
 const explained = (
   reading: InstanceReading,
   dependencyOrder: DependencyOrder,
-  judged: Judged,
+  judged: VerdictsSoFar,
 ): InstanceReading => {
   const blockedBy = blockerOf(reading, dependencyOrder, judged);
   if (blockedBy !== undefined) {

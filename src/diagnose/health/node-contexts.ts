@@ -4,14 +4,19 @@ import type { CheckFacts } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import type { Placements } from '../../model/topology/placements.ts';
 import { freshPoll } from '../../model/unit.ts';
-import { stepsOf } from './failed-steps.ts';
-import { findFailedUnits, NONE_FAILED } from './failed-units.ts';
-import { awaitsFirstPoll } from './first-poll.ts';
+import { findFailedUnits, NONE_FAILED, stepsOf } from './failed-steps.ts';
 import { clockFaultsOf, commonClockMs, diskFaultsOf, hangFaultsOf, memoryFaultsOf } from './host-faults.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
-import { isAnswering, isSnapshotDue, powerOf } from './power.ts';
-import { answering, isReachable, isSshSilent } from './reachability.ts';
-import { hasSilence, isUndecided, type Responses, responsesOf } from './silence.ts';
+import { awaitsFirstPoll, isAnswering, isSnapshotDue, powerOf } from './power.ts';
+import {
+  answering,
+  hasSilence,
+  isReachable,
+  isSshSilent,
+  isUndecided,
+  type Responses,
+  responsesOf,
+} from './reachability.ts';
 
 export const NO_CONTEXT: NodeContext = {
   reachable: true,

@@ -1,11 +1,13 @@
-/** Detects a host that shuts down or boots: it refuses every connection, and its systemd cannot be asked. */
+/** Detects a host that shuts down or boots, and one whose first systemd snapshot is still on its way. */
 
-import type { CheckFacts, JudgeOptions, NodeState } from '../../model/cluster.ts';
+import type { CheckFacts, ClusterFacts, JudgeOptions, NodeState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { sshFailureOf } from '../../model/lookup.ts';
 import type { LinkState, NodeUnits, SshFailureKind } from '../../model/observation.ts';
 import type { Power, Reason } from '../../model/reason.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
+import { isSystemStopping } from '../../model/unit.ts';
 import { isAnswer } from '../facts/answer.ts';
-import { sshFailureOf } from './first-poll.ts';
 import { isUnreachable } from './reachability.ts';
 
 /** The longest time from the first refusal until sshd accepts logins. A host that refuses for longer is not booting. */
@@ -36,12 +38,7 @@ const absent = (
   if (link === undefined || link.state === 'none') return undefined;
   if (link.state === 'up' && (link.goneMs === undefined || (snapshot?.atMs ?? 0) >= link.sinceMs))
     return undefined;
-  const failure =
-    link.state === 'failed' ? link.failure : link.state === 'connecting' ? link.after : undefined;
-  return {
-    ...(failure === undefined ? {} : { kind: failure.kind }),
-    sinceMs: link.goneMs,
-  };
+  return { kind: sshFailureOf(link)?.kind, sinceMs: link.goneMs };
 };
 
 /**
@@ -65,8 +62,8 @@ const lastOf = (
 };
 
 /** The newest snapshot reports a shutdown, and is recent. */
-const isStopping = (snapshot: NodeUnits | undefined, nowMs: number): boolean =>
-  snapshot?.systemState === 'stopping' && nowMs - snapshot.atMs <= STOPPING_FRESH_MS;
+const isShuttingDown = (snapshot: NodeUnits | undefined, nowMs: number): boolean =>
+  snapshot !== undefined && isSystemStopping(snapshot) && nowMs - snapshot.atMs <= STOPPING_FRESH_MS;
 
 /** Its last poll brought an answer, good or bad: a service that still answers may still vote. */
 export const isAnswering = ({ last }: CheckFacts): boolean =>
@@ -100,7 +97,7 @@ const signOf = (
   const isStillBooting = hasBootGrace(common) && before === 'booting' && isSnapshotDue(link, snapshot);
   const gone = absent(link, snapshot) ?? (isStillBooting ? {} : undefined);
   if (gone === undefined) {
-    const isOver = link?.state === 'up' && isStopping(snapshot, nowMs) && !checks.some(isAnswering);
+    const isOver = link?.state === 'up' && isShuttingDown(snapshot, nowMs) && !checks.some(isAnswering);
     return isOver ? 'stopping' : undefined;
   }
   if (gone.kind !== undefined && !BOOTING.has(gone.kind)) return undefined;
@@ -146,4 +143,32 @@ export const powerOf = (
     ...(nowMs - sinceMs < BOOT_MS && { power: 'booting' }),
     ...(hasBootGrace(options) && { refusingSinceMs: sinceMs }),
   };
+};
+
+/** One of its checks was answered at the first poll, so the node was not booting then. */
+const wasUp = (checks: Iterable<CheckFacts>): boolean => {
+  for (const { history } of checks) {
+    const [first] = history;
+    if (first !== undefined && (first.ok || isAnswer(first.failure))) return true;
+  }
+  return false;
+};
+
+/**
+ * True until the node's first systemd snapshot, for at most `firstPollMs` after the start, while ssh to it connects or
+ * is up. Also true while the node refuses ssh and answered none of its first checks: it may be booting, and ssh is
+ * retried.
+ */
+export const awaitsFirstPoll = (
+  node: NodeName,
+  checks: Iterable<CheckFacts>,
+  facts: ClusterFacts,
+  options: JudgeOptions,
+  nowMs: number,
+): boolean => {
+  if (facts.units.has(node) || nowMs - facts.startedAtMs >= options.firstPollMs) return false;
+  const link = facts.links.get(node);
+  if (link === undefined || link.state === 'none') return false;
+  const failure = sshFailureOf(link);
+  return failure === undefined || (failure.kind === 'refused' && !wasUp(checks));
 };

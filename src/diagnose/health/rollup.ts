@@ -3,9 +3,9 @@ import type { Blocker, QuorumState, Verdict } from '../../model/cluster.ts';
 import type { Reason, ReasonOf } from '../../model/reason.ts';
 import { distinctSizes } from '../reasons/group-text.ts';
 import { reasonText, withoutDetail } from '../reasons/text.ts';
+import { isOutOfWork, isRefusing } from './check-verdict.ts';
 import type { InstanceReading } from './judge-instance.ts';
 import { isBooting } from './power.ts';
-import { isOutOfWork, isRefusing } from './refusing.ts';
 import { concurrentLeadersOf } from './split.ts';
 
 /**
@@ -201,10 +201,8 @@ const withFaults = (sum: ServiceVerdict, quorum: QuorumState): ServiceVerdict =>
     case 'beyond-inventory':
     case 'leader-elsewhere':
       return sum;
-    default: {
-      const never: never = fault;
-      return never;
-    }
+    default:
+      return fault satisfies never;
   }
 };
 
@@ -256,10 +254,8 @@ const withQuorum = (members: readonly Member[], quorum: QuorumState, sum: Servic
       const isVoteUnreachable = counted.verdict === 'unknown' && members.some((member) => member.unreachable);
       return withFaults(isVoteUnreachable ? { ...counted, verdict: 'degraded' } : counted, quorum);
     }
-    default: {
-      const never: never = quorum.standing;
-      return never;
-    }
+    default:
+      return quorum.standing satisfies never;
   }
 };
 

@@ -42,7 +42,7 @@ const startingText = (answered: readonly CheckReading[], total: number): Words =
  * Where a poll falls in the current start. `before`: the unit was not active yet, so the result says nothing about now.
  * `young`: within the time that a start may take. `grown`: later, so a failure counts as one.
  */
-const phaseOf = (
+const ageOfStart = (
   { service, clock }: InstanceInput,
   unit: UnitFacts,
   atMs: number,
@@ -66,7 +66,7 @@ const justActive = (
   total: number,
 ): Words | undefined => {
   if (input.snapshot === undefined || isLooping(unit) || isProven(input, unit)) return undefined;
-  const phases = bad.map(({ last }) => phaseOf(input, unit, last.atMs));
+  const phases = bad.map(({ last }) => ageOfStart(input, unit, last.atMs));
   if (phases.includes('grown')) return undefined;
   const young = bad.filter((_, index) => phases[index] === 'young');
   if (young.length === 0) return plain('starting', { kind: 'just-active' });

@@ -4,9 +4,10 @@ import type { LeftBehind, Verdict } from '../../model/cluster.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason, ReasonOf, Start, Waiting } from '../../model/reason.ts';
-import type { Service } from '../../model/topology.ts';
+import type { Service, UnitName } from '../../model/topology.ts';
 import {
   elapsedOnNode,
+  endOf,
   hasFailed,
   isBetweenTries,
   isBootOver,
@@ -18,14 +19,64 @@ import {
   isRecurring,
   isReported,
   isRetrying,
+  isRunning,
+  isStartDone,
   isUnloaded,
   isUp,
+  phaseOf,
   skippedBy,
   unitIn,
   wasDropped,
 } from '../../model/unit.ts';
-import { endOf } from '../facts/memory-limit.ts';
-import { inactiveReasonOf } from './inactive-reason.ts';
+
+/**
+ * `held`: a unit that it requires is not up. `left-behind`: all units that it requires are up, but one of them went
+ * down or failed when this one went down; systemd starts a unit only once, so it stays down. `stopped`: it went down on
+ * its own. `never`: it was not started in this boot, and the reason is unknown.
+ */
+export type InactiveReason =
+  | { readonly kind: 'held'; readonly by: UnitName }
+  | ({ readonly kind: 'left-behind' } & LeftBehind)
+  | { readonly kind: 'stopped' }
+  | { readonly kind: 'never' };
+
+/** Two units that began to stop within this time of each other were stopped together. */
+const TOGETHER_MS = 2000;
+
+/** When the unit's current run began; 0 when systemd did not report it. */
+const presentStart = (unit: UnitFacts): number => unit.activeEnterMs ?? unit.inactiveExitMs ?? 0;
+
+const wentTogether = (unit: UnitFacts, required: UnitFacts): boolean =>
+  unit.activeExitMs !== undefined &&
+  required.activeExitMs !== undefined &&
+  Math.abs(unit.activeExitMs - required.activeExitMs) <= TOGETHER_MS;
+
+/** The unit went down because of `required`, although that is up again. */
+const tookDown = (unit: UnitFacts, required: UnitFacts): boolean => {
+  const downMs = unit.inactiveEnterMs ?? 0;
+  // Never up in this boot: systemd dropped its start job if the required unit failed at first.
+  if (downMs === 0) return (required.inactiveEnterMs ?? 0) > 0 || (required.restarts ?? 0) > 0;
+  return presentStart(required) > downMs || wentTogether(unit, required);
+};
+
+/** Explains an idle unit. `requires`: its Requires=; units that the node does not know are ignored. */
+export const inactiveReasonOf = (
+  unit: UnitFacts,
+  requires: readonly UnitName[],
+  snapshot: NodeUnits,
+): InactiveReason => {
+  const required = requires.flatMap((name) => {
+    const found = unitIn(snapshot, name);
+    return found === undefined || !isReported(found) ? [] : [found];
+  });
+  const missing = required.find((other) => !isUp(other) && !isStartDone(other) && !isOnCall(other));
+  if (missing !== undefined) return { kind: 'held', by: missing.unit };
+  const [latest] = required
+    .filter((other) => !isStartDone(other) && tookDown(unit, other))
+    .toSorted((a, b) => presentStart(b) - presentStart(a));
+  if (latest !== undefined) return { kind: 'left-behind', after: latest.unit };
+  return (unit.inactiveEnterMs ?? 0) === 0 ? { kind: 'never' } : { kind: 'stopped' };
+};
 
 export type UnitVerdict = {
   readonly verdict: Verdict & ('starting' | 'late' | 'degraded' | 'down');
@@ -114,7 +165,7 @@ const isOverrun = (
   snapshot: NodeUnits,
   nowMs: number,
 ): boolean => {
-  const every = triggers.flatMap(({ active, everyMs }) => (active === 'active' ? (everyMs ?? []) : []));
+  const every = triggers.filter(isRunning).flatMap(({ everyMs }) => everyMs ?? []);
   const elapsedMs = elapsedOnNode(snapshot, inactiveExitMs, nowMs) ?? 0;
   return elapsedMs > Math.max(LEAST_OVERRUN_MS, Math.min(...every));
 };
@@ -183,12 +234,13 @@ export const judgeUnit = (
   const fault = loadFault(unit);
   if (fault !== undefined) return { ...down({ kind: 'unusable', load: fault.kind }), explainable: false };
   if (isCrashing(unit)) return down(failureOf(unit, snapshot, nowMs));
-  switch (unit.active) {
-    case 'activating':
+  switch (phaseOf(unit)) {
+    case 'starting':
+    case 'between-tries':
       return activating(service, unit, snapshot, nowMs);
     case 'failed':
       return down(failureOf(unit, snapshot, nowMs));
-    case 'deactivating':
+    case 'stopping':
       return down(stopping(unit, snapshot, nowMs));
     case 'inactive':
       if (isOnCall(unit)) return undefined;

@@ -10,7 +10,7 @@ import type { NodeUnits, UnitFacts, UnmetConditions } from '../../model/observat
 import { sentenceList } from '../../model/text/durations.ts';
 import { requirementsOf, stepByName, watchedUnits } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import {
   hasBrokenFile,

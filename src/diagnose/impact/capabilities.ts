@@ -2,11 +2,67 @@
  * Applies the failure impact matrix to the present state: the status of each capability, why, and what mitigates a
  * failure.
  */
-import type { CapabilityCause, CapabilityState, CapabilityStatus } from '../../model/cluster.ts';
-import type { CapabilityId, ImpactRow, Service, ServiceName, Topology } from '../../model/topology.ts';
-import { mitigationInForce } from './mitigation.ts';
-import { type ImpactInput, outText, type ServiceImpact } from './service-impact.ts';
-import { serviceImpactsOf } from './service-impacts.ts';
+import type {
+  CapabilityCause,
+  CapabilityState,
+  CapabilityStatus,
+  ServiceState,
+  Wording,
+} from '../../model/cluster.ts';
+import type {
+  CapabilityId,
+  ImpactRow,
+  Mitigation,
+  Service,
+  ServiceName,
+  Topology,
+} from '../../model/topology.ts';
+import { type ImpactInput, outText, type ServiceImpact, serviceImpactsOf } from './service-impact.ts';
+
+/** "Raft quorum (3/5)" → "Raft quorum". The documented numbers are replaced by those of this cluster. */
+const bare = (text: string): string => text.replace(/ \([^()]*\)$/u, '');
+
+const fitting = (service: Service, when: Mitigation['when'], id: CapabilityId): string | undefined =>
+  service.mitigations.find(
+    (one) => one.when === when && (one.capabilities === undefined || one.capabilities.includes(id)),
+  )?.text;
+
+/** "Raft quorum: 2 of 3 hold". */
+const counted = (what: string, count: number, total: number, verb: string): Wording => ({
+  words: `${what}: ${count} of ${total} ${verb}`,
+  brief: `${what}: ${count} of ${total}`,
+  least: what,
+});
+
+/**
+ * The mitigation as text with the present numbers: "Raft quorum: 2 of 3 hold", "Multiple instances: 1 of 3 works",
+ * "Token cache (TTL)". Undefined while nothing fails, and if nothing helps.
+ */
+const mitigationInForce = (
+  service: Service,
+  impact: ServiceImpact,
+  id: CapabilityId,
+  services: ReadonlyMap<ServiceName, ServiceState>,
+): Wording | undefined => {
+  const { kind, working, total, out } = impact;
+  if (kind === 'lost' || kind === 'failing') {
+    const text = fitting(service, 'loss', id);
+    return text === undefined ? undefined : { words: text, brief: text, least: text };
+  }
+  if (kind === 'starting' || kind === 'unseen' || impact.risk?.kind === 'split') return undefined;
+  if (out.length === 0) return undefined;
+  const quorum = services.get(service.name)?.quorum;
+  if (quorum !== undefined) {
+    const text = fitting(service, 'quorum', id);
+    if (text === undefined || quorum.votes >= quorum.expected) return undefined;
+    return counted(bare(text), quorum.votes, quorum.expected, 'hold');
+  }
+  const text = fitting(service, 'instances', id);
+  return text === undefined ? undefined : counted(text, working, total, working === 1 ? 'works' : 'work');
+};
+
+/** "at risk", "lost"; at most 8 characters. */
+export const capabilityWord = (state: CapabilityStatus): string => (state === 'at-risk' ? 'at risk' : state);
 
 /**
  * Worst first. `starting` passes by itself, so it is better than `degraded`. `unknown` may hide a failure, so it is
@@ -53,21 +109,21 @@ const hasSay = (service: Service, id: CapabilityId): boolean =>
   service.impact.some((row) => row.severity !== 'works' && row.capabilities.includes(id));
 
 /** The sentence of a row while it is true. While the service still does a part of its work, only that can be said. */
-const effectTitle = (row: ImpactRow, { service, effect }: Share): string =>
+const effectTitle = (row: ImpactRow, { service, effect }: Contribution): string =>
   row.severity === 'lost' && effect === 'degraded' ? `${service.title} is degraded` : row.text;
 
-type Share = {
+type Contribution = {
   readonly service: Service;
   readonly impact: ServiceImpact;
   readonly effect: CapabilityStatus;
 };
 
-const sharesIn = (
+const contributionsTo = (
   id: CapabilityId,
   topology: Topology,
   impacts: ReadonlyMap<ServiceName, ServiceImpact>,
-): readonly Share[] =>
-  topology.services.flatMap((service): Share[] => {
+): readonly Contribution[] =>
+  topology.services.flatMap((service): Contribution[] => {
     const impact = impacts.get(service.name);
     if (impact === undefined) return [];
     const effects = service.impact
@@ -77,7 +133,7 @@ const sharesIn = (
     return effect === undefined ? [] : [{ service, impact, effect }];
   });
 
-const causeOf = ({ service, impact }: Share, state: ImpactInput): CapabilityCause => {
+const causeOf = ({ service, impact }: Contribution, state: ImpactInput): CapabilityCause => {
   const isByNode = impact.kind === 'works' || impact.kind === 'at-risk';
   // The service works on other nodes, so the nodes where it does not are the cause.
   const out = isByNode && service.impact.some((row) => row.perNode) ? outText(impact, state) : undefined;
@@ -97,18 +153,18 @@ const causeOf = ({ service, impact }: Share, state: ImpactInput): CapabilityCaus
  */
 export const judgeEffects = (topology: Topology, state: ImpactInput): readonly CapabilityState[] => {
   const impacts = serviceImpactsOf(topology, state);
-  const shares = new Map<string, readonly (Share & { readonly title: string })[]>();
+  const parts = new Map<string, readonly (Contribution & { readonly title: string })[]>();
   for (const service of topology.services) {
     const impact = impacts.get(service.name);
     if (impact === undefined) continue;
     for (const row of service.impact) {
       if (row.severity === 'works' || row.capabilities.length > 0) continue;
-      const share = { service, impact, effect: effectOf(row, impact) };
-      const known = shares.get(row.text) ?? [];
-      shares.set(row.text, [...known, { ...share, title: effectTitle(row, share) }]);
+      const part = { service, impact, effect: effectOf(row, impact) };
+      const known = parts.get(row.text) ?? [];
+      parts.set(row.text, [...known, { ...part, title: effectTitle(row, part) }]);
     }
   }
-  return [...shares].map(([text, all]): CapabilityState => {
+  return [...parts].map(([text, all]): CapabilityState => {
     const sum = WORST.find((one) => all.some(({ effect }) => effect === one)) ?? 'works';
     const causes = sum === 'works' ? [] : all.filter(({ effect }) => effect === sum);
     return {
@@ -116,7 +172,7 @@ export const judgeEffects = (topology: Topology, state: ImpactInput): readonly C
       title: causes[0]?.title ?? text,
       state: sum,
       because: causes.map(({ service }) => service.name),
-      causes: causes.map((share) => causeOf(share, state)),
+      causes: causes.map((part) => causeOf(part, state)),
       mitigation: undefined,
     };
   });
@@ -127,25 +183,24 @@ export const judgeCapabilities = (topology: Topology, state: ImpactInput): reado
   const impacts = serviceImpactsOf(topology, state);
   const hasNoData = [...impacts.values()].every((impact) => impact.kind === 'unseen');
   return topology.capabilities.flatMap(({ id, title }): CapabilityState[] => {
-    const shares = sharesIn(id, topology, impacts);
-    if (shares.length === 0) return [];
-    const effects = shares.map((share) => share.effect);
+    const parts = contributionsTo(id, topology, impacts);
+    if (parts.length === 0) return [];
+    const effects = parts.map((part) => part.effect);
     const sum = WORST.find((one) => effects.includes(one)) ?? 'works';
     // Without any data even the capabilities that no single failure affects may be down.
     const status = hasNoData ? 'unknown' : sum;
-    const causes =
-      status === 'works' ? [] : shares.filter((share) => hasNoData || isShown(share.effect, sum));
-    const mitigation = shares
-      .filter((share) => share.effect === sum && hasSay(share.service, id))
-      .map((share) => mitigationInForce(share.service, share.impact, id, state.services))
+    const causes = status === 'works' ? [] : parts.filter((part) => hasNoData || isShown(part.effect, sum));
+    const mitigation = parts
+      .filter((part) => part.effect === sum && hasSay(part.service, id))
+      .map((part) => mitigationInForce(part.service, part.impact, id, state.services))
       .find((words) => words !== undefined);
     return [
       {
         id,
         title,
         state: status,
-        because: causes.map((share) => share.service.name),
-        causes: causes.map((share) => causeOf(share, state)),
+        because: causes.map((part) => part.service.name),
+        causes: causes.map((part) => causeOf(part, state)),
         mitigation,
       },
     ];

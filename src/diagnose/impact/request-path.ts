@@ -1,12 +1,13 @@
 /** Follows a request through the cluster on its documented path, hop by hop: how far it gets now, and why. */
 
 import type { Verdict, Wording } from '../../model/cluster.ts';
+import { instanceAt } from '../../model/lookup.ts';
 import { fitLine } from '../../model/text/fit-line.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { FlowHop, Service, ServiceName, Topology } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
 import type { ImpactInput, ServiceImpact } from './service-impact.ts';
-import { serviceImpactsOf } from './service-impacts.ts';
+import { serviceImpactsOf } from './service-impact.ts';
 
 /** `unwatched`: the hop leads out of the cluster, where nothing is monitored. */
 export type HopState = 'passes' | 'slow' | 'uncertain' | 'dead' | 'unwatched';
@@ -43,17 +44,9 @@ type Context = {
   readonly impacts: ReadonlyMap<ServiceName, ServiceImpact>;
 };
 
-const serviceOf = ({ topology }: Context, name: ServiceName): Service | undefined =>
-  serviceByName(topology, name);
-
-const titleOf = (context: Context, name: ServiceName): string => serviceOf(context, name)?.title ?? name;
-
 /** Calls to a Raft service end at its leader, so a slow leader slows down every caller. */
 const slowLeader = ({ state }: Context, name: ServiceName): string | undefined => {
-  const service = state.services.get(name);
-  const leader = service?.instances
-    .flatMap((id) => state.instances.get(id) ?? [])
-    .find((instance) => instance.node === service.quorum?.leader);
+  const leader = instanceAt(state, { service: name, node: state.services.get(name)?.quorum?.leader ?? '' });
   const reason = leader?.checks.find((check) => check.reason?.kind === 'slow')?.reason;
   return leader === undefined || reason === undefined
     ? undefined
@@ -66,7 +59,7 @@ const PASSES: Received = { state: 'passes', verdict: 'ok', why: '', brief: '', l
 
 /** The receiver decides: a request passes while any of the receiver's instances works. */
 const receive = (context: Context, name: ServiceName): Received => {
-  if (serviceOf(context, name) === undefined)
+  if (serviceByName(context.topology, name) === undefined)
     return { state: 'unwatched', verdict: 'unknown', why: '', brief: '', least: '' };
   const impact = context.impacts.get(name);
   if (impact === undefined) {
@@ -115,7 +108,7 @@ const rootOf = (context: Context, name: ServiceName): ServiceName => {
 const rootText = (context: Context, name: ServiceName, place: ServiceName): string => {
   const root = rootOf(context, name);
   const { quorum, verdict } = context.state.services.get(root) ?? {};
-  const title = titleOf(context, root);
+  const title = serviceTitle(context.topology, root);
   const subject = root === place ? '' : `${title} `;
   if (quorum?.standing === 'lost' && verdict !== 'blocked') {
     const lack = quorum.votes < quorum.needed ? 'no quorum' : 'no leader';
@@ -135,18 +128,19 @@ const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
   const dead = first('dead');
   if (dead !== undefined) {
     const place = placeOf(dead.hop);
-    return `A ${what} fails at ${titleOf(context, place)}: ${rootText(context, dead.hop.to, place)}.`;
+    return `A ${what} fails at ${serviceTitle(context.topology, place)}: ${rootText(context, dead.hop.to, place)}.`;
   }
   const unsure = first('uncertain');
   if (unsure !== undefined) {
-    const title = titleOf(context, unsure.hop.to);
+    const title = serviceTitle(context.topology, unsure.hop.to);
     if (unsure.verdict === 'starting') return `A ${what} does not succeed yet: ${title} is ${unsure.why}.`;
     return unsure.verdict === 'degraded'
       ? `A ${what} may fail at ${title}: ${unsure.why}.`
       : `It is not known if a ${what} gets past ${title}.`;
   }
   const slow = first('slow');
-  if (slow !== undefined) return `A ${what} succeeds slowly: ${titleOf(context, slow.hop.to)}, ${slow.why}.`;
+  if (slow !== undefined)
+    return `A ${what} succeeds slowly: ${serviceTitle(context.topology, slow.hop.to)}, ${slow.why}.`;
   return first('passes') === undefined ? '' : `A ${what} succeeds.`;
 };
 
@@ -180,7 +174,7 @@ export const requestPath = (topology: Topology, state: ImpactInput): RequestPath
       behind.filter((one) => one.state === 'passes' || one.state === 'slow').map((one) => one.hop.to),
     ),
     meanwhile: lost.flatMap((name) => {
-      const service = serviceOf(context, name);
+      const service = serviceByName(context.topology, name);
       const text = service === undefined ? undefined : withoutIt(service);
       return text === undefined ? [] : [{ service: name, text }];
     }),

@@ -14,10 +14,10 @@ import { isOutOfReach, membersOf } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { allNodes, listNodes } from '../../model/text/fit-line.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { needsOf, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
-import { isRefusing } from '../health/refusing.ts';
+import { isRefusing } from '../health/check-verdict.ts';
 import { isFunctionLost } from '../health/rollup.ts';
 import { byItself } from '../health/split.ts';
 import { leadersLabel } from '../reasons/group-text.ts';
@@ -99,8 +99,7 @@ export const outText = ({ out, total }: ServiceImpact, state: ImpactInput): Word
 const lostText = (topology: Topology, state: ServiceState, members: readonly Member[]): Wording => {
   const { quorum, verdict, blockedBy } = state;
   if (verdict === 'blocked' && blockedBy !== undefined) {
-    const title = serviceByName(topology, blockedBy.service)?.title;
-    const by = `by ${title ?? blockedBy.service}`;
+    const by = `by ${serviceTitle(topology, blockedBy.service)}`;
     return wordingOrLeast(`blocked ${by}`, by);
   }
   if (quorum?.standing === 'lost') {
@@ -137,9 +136,9 @@ const failingText = (members: readonly Member[]): Wording => {
   return wordingOrLeast(`${what} ${where}`, what);
 };
 
-type Found = Wording & Pick<ServiceImpact, 'kind' | 'risk'>;
+type Standing = Wording & Pick<ServiceImpact, 'kind' | 'risk'>;
 
-const WORKS: Found = { kind: 'works', ...wording('') };
+const WORKS: Standing = { kind: 'works', ...wording('') };
 
 /**
  * True if no vote can be spared. Members that are starting or without data count as votes, because they may still vote.
@@ -156,7 +155,7 @@ const isQuorumTight = (members: readonly Member[], quorum: QuorumState): boolean
   return counted < quorum.expected && counted <= quorum.needed;
 };
 
-const raftImpact = (members: readonly Member[], quorum: QuorumState): Found | undefined => {
+const raftImpact = (members: readonly Member[], quorum: QuorumState): Standing | undefined => {
   const votes = `${quorum.votes} of ${quorum.expected} votes`;
   if (quorum.standing === 'forming') return { kind: 'starting', ...wording(`forming, ${votes}`, 'forming') };
   if (quorum.standing === 'unknown') return { kind: 'unseen', ...wording(`${votes} seen`) };
@@ -178,7 +177,7 @@ const raftImpact = (members: readonly Member[], quorum: QuorumState): Found | un
 };
 
 /** Judges by the best instance: healthy, else without data, else starting, else failing. */
-const instancesImpact = (members: readonly Member[]): Found => {
+const instancesImpact = (members: readonly Member[]): Standing => {
   const has = (verdict: InstanceState['verdict']): readonly Member[] =>
     members.filter((member) => member.verdict === verdict && !member.unreachable);
   const healthy = has('ok');
@@ -206,7 +205,7 @@ const instancesImpact = (members: readonly Member[]): Found => {
 /** Worst first. */
 const KINDS: readonly ServiceImpact['kind'][] = ['lost', 'failing', 'starting', 'unseen', 'at-risk', 'works'];
 
-const found = (topology: Topology, state: ServiceState, members: readonly Member[]): Found => {
+const standingOf = (topology: Topology, state: ServiceState, members: readonly Member[]): Standing => {
   const { quorum } = state;
   if (isFunctionLost(members, quorum)) return { kind: 'lost', ...lostText(topology, state, members) };
   const rest = instancesImpact(members);
@@ -224,7 +223,7 @@ const areAllHealthy = ({ verdict, quorum }: ServiceState, members: readonly Inst
     (quorum.standing === 'held' && quorum.votes >= quorum.expected && quorum.faults.length === 0)) &&
   members.every((member) => member.verdict === 'ok');
 
-export const serviceImpactOf = (
+const serviceImpactOf = (
   topology: Topology,
   service: Service,
   all: ImpactInput,
@@ -250,7 +249,7 @@ export const serviceImpactOf = (
   const isAllSlow = answering.length > 0 && answering.every(isSlow);
   return {
     service: service.name,
-    ...(hasNoData ? { kind: 'unseen', ...wording('no node answers') } : found(topology, state, members)),
+    ...(hasNoData ? { kind: 'unseen', ...wording('no node answers') } : standingOf(topology, state, members)),
     slow: isAllSlow && !members.some((member) => member.verdict === 'ok'),
     out: hasNoData
       ? []
@@ -260,4 +259,69 @@ export const serviceImpactOf = (
     working: members.filter((member) => member.verdict === 'ok' || doesAnswer(member)).length,
     total: members.length,
   };
+};
+
+type Impacts = ReadonlyMap<ServiceName, ServiceImpact>;
+
+/**
+ * `lost` if everything that the service cannot work without is lost; `failing` if it can still do a part of its work with
+ * the rest: a proxy without one of its backends, or a program without its cache, which is slower.
+ */
+const withoutNeeds = (
+  topology: Topology,
+  service: Service,
+  own: ServiceImpact,
+  impacts: Impacts,
+): ServiceImpact | undefined => {
+  if (own.kind !== 'works' && own.kind !== 'at-risk' && own.kind !== 'failing') return undefined;
+  const isLost = (name: ServiceName): boolean => impacts.get(name)?.kind === 'lost';
+  const { vital, helpful } = needsOf(topology, service);
+  const watched = vital.filter((name) => impacts.has(name));
+  const [first = helpful.find(isLost)] = watched.filter(isLost);
+  if (first === undefined) return undefined;
+  const isAll = watched.length > 0 && watched.every(isLost);
+  if (!isAll && own.kind === 'failing') return undefined;
+  const words = `without ${serviceTitle(topology, first)}`;
+  const { risk: _, ...rest } = own;
+  const isSlow = !watched.some(isLost);
+  return {
+    ...rest,
+    kind: isAll ? 'lost' : 'failing',
+    slow: own.slow || isSlow,
+    ...wording(words),
+  };
+};
+
+/** The same impacts, with services made worse whose `needs` are lost, directly or through others. */
+const passedOn = (topology: Topology, impacts: Impacts): Impacts => {
+  if (![...impacts.values()].some(({ kind }) => kind === 'lost')) return impacts;
+  const found = new Map(impacts);
+  // Each round goes one step further. An impact only gets worse, so this also ends where services need each other.
+  for (;;) {
+    const worse = topology.services.flatMap((service): ServiceImpact[] => {
+      const own = found.get(service.name);
+      const impact = own && withoutNeeds(topology, service, own, found);
+      return impact === undefined ? [] : [impact];
+    });
+    if (worse.length === 0) return found;
+    for (const impact of worse) found.set(impact.service, impact);
+  }
+};
+
+/**
+ * The impact of each service that runs on some node. If no node is reachable, nothing is known to be lost, and every
+ * service is `unseen`.
+ */
+export const serviceImpactsOf = (
+  topology: Topology,
+  state: ImpactInput,
+): ReadonlyMap<ServiceName, ServiceImpact> => {
+  const hasNoData = state.nodes.size > 0 && [...state.nodes.values()].every((node) => !node.reachable);
+  const own = new Map(
+    topology.services.flatMap((service): [ServiceName, ServiceImpact][] => {
+      const impact = serviceImpactOf(topology, service, state, hasNoData);
+      return impact === undefined ? [] : [[service.name, impact]];
+    }),
+  );
+  return passedOn(topology, own);
 };

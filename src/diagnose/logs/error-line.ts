@@ -1,6 +1,7 @@
 /** Finds the line of a unit's log that says why it failed. Pure. */
 
 import type { LogLine, UnitFacts } from '../../model/observation.ts';
+import { hasGivenUp, hasSucceeded } from '../../model/unit.ts';
 import { ERROR, WARNING } from './model.ts';
 import { failedRun, linesOfFailure } from './runs.ts';
 
@@ -13,20 +14,13 @@ const ERROR_NAME = /\bE[A-Z]{4,}\b|[a-z](?:Error|Exception)\b/u;
 const LEAD =
   /^(?:\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d)?\]?|\d\d:\d\d:\d\d(?:[.,]\d+)?|[[(<]?(?:error|err|fatal|emerg|alert|critical|crit|panic|warning|warn|info|E|F)[\])>]?(?=[\s:])|\[\d+\]|\(\d+\))[\s:|-]*/iu;
 
-const ABORTED = 6;
-
-/** The process ended by itself. Where something else killed it, what it logged before is not the reason. */
-const hasGivenUp = ({ result, exitCode }: UnitFacts): boolean =>
-  ['exit-code', 'core-dump', 'start-limit-hit', 'protocol', 'resources'].includes(result) ||
-  (result === 'signal' && exitCode === ABORTED);
-
 /** The words with which systemd logs that a process gave up; undefined in any other line. */
 export const endOfRun = (text: string): string | undefined =>
   /Failed with result '(?:exit-code|core-dump|protocol)'/u.exec(text)?.[0];
 
 /** At each start systemd resets the result of the run before. After that only its log tells. */
-const hadGivenUp = ({ result }: UnitFacts, run: string | undefined, lines: readonly LogLine[]): boolean =>
-  result === 'success' &&
+const hadGivenUp = (unit: UnitFacts, run: string | undefined, lines: readonly LogLine[]): boolean =>
+  hasSucceeded(unit) &&
   lines.some(
     ({ from, invocation, text }) => from === 'systemd' && invocation === run && endOfRun(text) !== undefined,
   );

@@ -4,7 +4,7 @@ import type { ClusterFacts } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { LogLine, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isActivating, isBetweenTries } from '../../model/unit.ts';
+import { failedBeforeProgram, hitStartLimit, isActivating, isBetweenTries } from '../../model/unit.ts';
 import { WARNING } from './model.ts';
 
 /** A run at least this long counts as a successful start. */
@@ -15,8 +15,8 @@ const WORKED_MS = 60_000;
  * last manual start, also those that worked. When the latest starts fail before the unit is active, the active times
  * are those of an older run; then the unit went inactive long after them.
  */
-export const hasWorked = ({ result, activeEnterMs, activeExitMs, inactiveEnterMs }: UnitFacts): boolean =>
-  result !== 'start-limit-hit' &&
+export const hasWorked = ({ activeEnterMs, activeExitMs, inactiveEnterMs, ...end }: UnitFacts): boolean =>
+  !hitStartLimit(end) &&
   activeEnterMs !== undefined &&
   activeExitMs !== undefined &&
   activeExitMs - activeEnterMs >= WORKED_MS &&
@@ -53,7 +53,7 @@ export const linesOfFailure = (unit: UnitFacts, lines: readonly LogLine[]): read
   return lines.filter(
     ({ from, invocation, text }) =>
       (failed === undefined || invocation === failed) &&
-      (from === 'unit' || (unit.result === 'resources' && !SAYS_NOTHING.test(text))),
+      (from === 'unit' || (failedBeforeProgram(unit) && !SAYS_NOTHING.test(text))),
   );
 };
 

@@ -2,14 +2,19 @@
 
 import type { ActionRequest } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import { expectedMs } from '../../model/actions/expected-ms.ts';
 import type { CauseKind, RootCause } from '../../model/cause.ts';
 import { type ClusterNode, type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
 import { loadFault, SKIP_SETTING } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { listNodes } from '../../model/text/fit-line.ts';
-import { requiredBy, serviceByName, serviceByUnit, stepByName } from '../../model/topology/graph.ts';
+import {
+  expectedMs,
+  requiredBy,
+  serviceByName,
+  serviceByUnit,
+  stepByName,
+} from '../../model/topology/graph.ts';
 import { topologyAt, topologyOn } from '../../model/topology/same-unit.ts';
 import { unitsThere } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';

@@ -5,7 +5,7 @@ import { listNodes } from '../../model/text/fit-line.ts';
 import { hardClosure, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { elapsedOnNode, isUp } from '../../model/unit.ts';
-import { recoversAfter, rejoinMs } from '../health/recovery.ts';
+import { recoversAfter, rejoinMs } from '../health/blocked.ts';
 import type { Candidate, NextStepsInput } from './candidate.ts';
 
 /** The nodes on which the service starts or has just started. */

@@ -4,9 +4,9 @@
  */
 
 import type { NodeName } from '../../model/inventory.ts';
+import { sshFailureOf } from '../../model/lookup.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
-import { sshFailureOf } from '../health/first-poll.ts';
 import type { Candidate, NextStepsInput } from './candidate.ts';
 
 type Barred = 'off' | SshFailure;

@@ -1,7 +1,8 @@
 /** Says how a unit's last run ended, and how much memory it has and may have. */
+
+import { isThrottled, reachedLimit } from '../../model/memory-limit.ts';
 import type { UnitEnd, UnitMemory } from '../../model/observation.ts';
-import { formatSize } from '../../model/text/sizes.ts';
-import { isThrottled, reachedLimit } from '../facts/memory-limit.ts';
+import { formatSize } from '../../model/text/durations.ts';
 
 /** "killed at its memory limit of 64 MiB", "killed for lack of memory, it used 40 MiB, limit 64 MiB" */
 const killedText = (memory: UnitMemory | undefined): string => {

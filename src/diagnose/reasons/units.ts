@@ -4,6 +4,7 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import { LOAD_FAULTS } from '../../model/load-faults.ts';
 import type { ReasonOf, Start, UnitNoteKind, UnitReason, Waiting } from '../../model/reason.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
+import { exitedWithError } from '../../model/unit.ts';
 import { type CellRows, joined } from './row.ts';
 import { resultText } from './unit-end.ts';
 
@@ -51,7 +52,7 @@ const failedCell = ({ state, end }: ReasonOf<'failed'>): string => {
   if (state === 'restarting') return 'retrying';
   if (state === 'crashing') return 'crashing';
   const { result, failedCommand, ...main } = end;
-  const exit = result === 'exit-code' ? resultText({ result, ...(failedCommand ?? main) }) : '';
+  const exit = exitedWithError(end) ? resultText({ result, ...(failedCommand ?? main) }) : '';
   return state === 'failed' || exit === '' ? 'failed' : exit;
 };
 

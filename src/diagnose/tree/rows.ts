@@ -1,16 +1,171 @@
 /** Builds the rows of the home view: what is shown, in which order, how deep. Services keep their order whatever happens. */
 
 import type { RootCause } from '../../model/cause.ts';
-import type { ClusterState, InstanceState, ServiceState, Verdict } from '../../model/cluster.ts';
+import type {
+  ClusterState,
+  InstanceState,
+  LevelState,
+  NodeState,
+  ServiceState,
+  Verdict,
+} from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
-import type { Service } from '../../model/topology.ts';
+import type { Dependency } from '../../model/topology/graph.ts';
+import { type DependencyNode, dependencyForest } from '../../model/topology/graph.ts';
+import type { Service, Topology } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
-import { dependencyRows } from './dependency-rows.ts';
 import { type Filter, filterOf } from './filter.ts';
-import { type Candidate, type Guide, serviceRows, type TreeRow } from './tree-row.ts';
 
-export type { Guide, ServiceRow, TreeRow } from './tree-row.ts';
+/** One column of a tree's guide lines, left to right: `├─`, `└─`, `│`, or nothing. */
+export type Guide = 'tee' | 'corner' | 'line' | 'blank';
+
+type RowCommon = {
+  /**
+   * Does not change with the cluster's state: `level:1`, `service:chainfire`, `instance:chainfire@node01`,
+   * `summary:ok`.
+   */
+  readonly id: string;
+  readonly depth: number;
+  readonly foldable: boolean;
+  /** Also false when there is nothing to fold. */
+  readonly folded: boolean;
+  /** Guide lines to the left of the row; empty at roots. */
+  readonly prefix: readonly Guide[];
+};
+
+export type TreeRow =
+  | (RowCommon & { readonly kind: 'level'; readonly level: LevelState })
+  | (RowCommon & {
+      readonly kind: 'service';
+      readonly service: Service;
+      readonly state: ServiceState;
+      /** One per node that runs it, in inventory order. */
+      readonly instances: readonly InstanceState[];
+      /** Dependency mode: how it depends on the service above it; absent at a root, or when that service is hidden. */
+      readonly edge?: Dependency['by'];
+      /** Dependency mode: its other dependencies, which the tree does not draw. */
+      readonly also: readonly Dependency[];
+    })
+  | (RowCommon & {
+      readonly kind: 'instance';
+      readonly service: Service;
+      readonly instance: InstanceState;
+    })
+  /** A node that is itself a cause. */
+  | (RowCommon & { readonly kind: 'node'; readonly node: NodeState })
+  | (RowCommon & {
+      readonly kind: 'summary';
+      /** How many healthy services are hidden. */
+      readonly count: number;
+      readonly text: string;
+    });
+
+export type ServiceRow = Extract<TreeRow, { readonly kind: 'service' }>;
+
+/** A service with those of its instances that pass the filter. */
+type Candidate = {
+  readonly service: Service;
+  readonly state: ServiceState;
+  readonly instances: readonly InstanceState[];
+  /** Instances to show below it when it is unfolded. */
+  readonly shown: readonly InstanceState[];
+  /** Unfolded by the filter, because only its instances match. */
+  readonly opened: boolean;
+};
+
+/** The row of a service and, when it is unfolded, the rows of its instances. */
+const serviceRows = (
+  candidate: Candidate,
+  unfolded: ReadonlySet<string>,
+  depth: number,
+  prefix: readonly Guide[],
+  below: (isLast: boolean) => readonly Guide[],
+  tie: Pick<ServiceRow, 'edge' | 'also'>,
+): TreeRow[] => {
+  const { service, state, instances, shown, opened } = candidate;
+  const id = `service:${service.name}`;
+  const foldable = shown.length > 0 && !opened;
+  const isOpen = opened || (foldable && unfolded.has(id));
+  const row: TreeRow = {
+    kind: 'service',
+    id,
+    depth,
+    foldable,
+    folded: foldable && !isOpen,
+    prefix,
+    service,
+    state,
+    instances,
+    ...tie,
+  };
+  if (!isOpen) return [row];
+  return [
+    row,
+    ...shown.map(
+      (instance, index): TreeRow => ({
+        kind: 'instance',
+        id: `instance:${instance.id}`,
+        depth: depth + 1,
+        foldable: false,
+        folded: false,
+        prefix: below(index === shown.length - 1),
+        service,
+        instance,
+      }),
+    ),
+  ];
+};
+
+type Kept = {
+  readonly node: DependencyNode;
+  readonly candidate: Candidate;
+  /** False when the service it belongs under is filtered out, and it is drawn under one further up. */
+  readonly tied: boolean;
+  readonly children: readonly Kept[];
+};
+
+/** A service that is filtered out passes its children on to its parent, so that no match is lost. */
+const keep = (nodes: readonly DependencyNode[], candidates: ReadonlyMap<string, Candidate>): Kept[] =>
+  nodes.flatMap((node): Kept[] => {
+    const candidate = candidates.get(node.service);
+    const children = keep(node.children, candidates);
+    return candidate === undefined
+      ? children.map((child) => ({ ...child, tied: false }))
+      : [{ node, candidate, tied: true, children }];
+  });
+
+const draw = (
+  kept: readonly Kept[],
+  unfolded: ReadonlySet<string>,
+  depth: number,
+  above: readonly Guide[],
+): TreeRow[] =>
+  kept.flatMap(({ node, candidate, tied, children }, index) => {
+    const isLast = index === kept.length - 1;
+    const isRoot = depth === 0;
+    const own: readonly Guide[] = isRoot ? [] : [...above, isLast ? 'corner' : 'tee'];
+    const onward: readonly Guide[] = isRoot ? [] : [...above, isLast ? 'blank' : 'line'];
+    const below: readonly Guide[] = [...onward, children.length > 0 ? 'line' : 'blank'];
+    const tie = {
+      also: node.also,
+      ...(isRoot || !tied || node.edge === undefined ? {} : { edge: node.edge }),
+    };
+    return [
+      ...serviceRows(candidate, unfolded, depth, own, () => below, tie),
+      ...draw(children, unfolded, depth + 1, onward),
+    ];
+  });
+
+/** The selected services as trees. Their order depends only on the topology. */
+const dependencyRows = (
+  topology: Topology,
+  unfolded: ReadonlySet<string>,
+  candidates: readonly Candidate[],
+): TreeRow[] => {
+  const selected = new Map(candidates.map((candidate) => [candidate.service.name, candidate]));
+  return draw(keep(dependencyForest(topology), selected), unfolded, 0, []);
+};
 
 export type TreeInput = {
   readonly cluster: ClusterState;
@@ -163,10 +318,8 @@ const rowVerdict = (row: TreeRow): Verdict | undefined => {
       return row.folded ? row.level.verdict : undefined;
     case 'summary':
       return undefined;
-    default: {
-      const never: never = row;
-      return never;
-    }
+    default:
+      return row satisfies never;
   }
 };
 
@@ -206,10 +359,8 @@ const isCauseRow = (row: TreeRow, causes: readonly RootCause[]): boolean => {
       );
     case 'summary':
       return false;
-    default: {
-      const never: never = row;
-      return never;
-    }
+    default:
+      return row satisfies never;
   }
 };
 

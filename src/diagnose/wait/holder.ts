@@ -6,7 +6,7 @@ import type { UnitName } from '../../model/topology.ts';
 import type { BootEntry } from '../first-boot/model.ts';
 import { bootProgress } from '../first-boot/progress.ts';
 import { reasonText } from '../reasons/text.ts';
-import { currentSnapshot } from './is-current.ts';
+import { currentSnapshot } from './final.ts';
 import type { FinalFailure, WaitGoal, WaitHolder, WaitItem } from './model.ts';
 
 const holderIn = (entries: readonly BootEntry[], item: WaitItem): WaitHolder | undefined => {

@@ -2,7 +2,7 @@
 
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
-import { unitOn } from '../../model/lookup.ts';
+import { sshFailureOf, unitOn } from '../../model/lookup.ts';
 import { formatAge, formatTook, plural } from '../../model/text/durations.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
@@ -10,10 +10,8 @@ import type { ServiceName } from '../../model/topology.ts';
 import { isStopping, unitIn } from '../../model/unit.ts';
 import type { BootEntry, NodeBoot } from '../first-boot/model.ts';
 import { bootProgress } from '../first-boot/progress.ts';
-import { sshFailureOf } from '../health/first-poll.ts';
 import { reasonText } from '../reasons/text.ts';
-import { isFinal } from './final.ts';
-import { currentSnapshot } from './is-current.ts';
+import { currentSnapshot, isFinal } from './final.ts';
 import { NOT_SEEN, type WaitGoal, type WaitItem, type WaitState } from './model.ts';
 
 type NodesGoal = Extract<WaitGoal, { readonly kind: 'ready' | 'step' }>;

@@ -1,14 +1,14 @@
-/** Evaluates a goal: reached, not yet reached with what is missing, or finally failed. */
+/** Evaluates a goal: reached, not yet reached with what is missing, or finally failed; and what is new about it. */
 
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { sshFailureOf } from '../../model/lookup.ts';
 import { isSure } from '../../model/topology/check-schedule.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
-import { sshFailureOf } from '../health/first-poll.ts';
-import { confirm, type Suspect, suspectAmong, type WaitMemory, withRequired } from './final.ts';
-import { mayPass } from './is-current.ts';
+import { confirm, mayPass, type Suspect, suspectAmong, type WaitMemory, withRequired } from './final.ts';
 import { isOfSystemd, itemsOf } from './items.ts';
 import type { WaitGoal, WaitItem, WaitOutcome, WaitState } from './model.ts';
+import { NOT_SEEN } from './model.ts';
 
 export type WaitStep = {
   readonly items: readonly WaitItem[];
@@ -98,4 +98,41 @@ export const isLookedAt = (
     ({ name, ssh: target }) => !ssh || target === undefined || isSettled(name),
   );
   return isAnswered && isAsked && memory.size === 0;
+};
+
+/** State and count as last printed, by item. */
+export type Reported = ReadonlyMap<string, { readonly state: WaitState; readonly count: number }>;
+
+export type WaitChange = WaitItem & { readonly from?: WaitState };
+
+/** States that are not printed when they are the first of an item. */
+const PLAIN: ReadonlySet<WaitState> = new Set(['waiting', 'done', 'ok', 'held', 'reachable', 'absent']);
+
+const keyOf = ({ what, node, name }: WaitItem): string => `${what} ${node ?? ''} ${name}`;
+
+/**
+ * Neither printed nor remembered: unknown items, those that are healthy but not yet confirmed, and nodes without a
+ * first snapshot. For an unreachable node the reason is printed later.
+ */
+const isUntold = ({ state, words }: WaitItem): boolean =>
+  state === 'unknown' || state === 'settling' || (state === 'unseen' && words === NOT_SEEN);
+
+/** The changes from `reported` to `items`, in the order of the items, and what counts as printed from now on. */
+export const changesSince = (
+  reported: Reported,
+  items: readonly WaitItem[],
+): { readonly changes: readonly WaitChange[]; readonly reported: Reported } => {
+  const next = new Map(reported);
+  const changes: WaitChange[] = [];
+  for (const item of items) {
+    const key = keyOf(item);
+    if (isUntold(item)) continue;
+    const { state, count = 0 } = item;
+    const known = reported.get(key);
+    next.set(key, { state, count });
+    const isSame = known?.state === state && known.count === count;
+    const isWorthALine = known === undefined ? !PLAIN.has(state) : !isSame && state !== 'waiting';
+    if (isWorthALine) changes.push({ ...item, ...(known === undefined ? {} : { from: known.state }) });
+  }
+  return { changes, reported: next };
 };

@@ -1,5 +1,6 @@
 /** Summarises a stop in one or two sentences: whether it is safe, what breaks, and what users notice. */
 
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
@@ -7,7 +8,7 @@ import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { asSentence, clause, forUsers } from '../headline/user-impact.ts';
 import { isWorse } from '../impact/capabilities.ts';
-import type { CapabilityChange, QuorumChange, Stop, Weight, WhatIf } from './model.ts';
+import type { CapabilityChange, Cascade, QuorumChange, Stop, Weight, WhatIf } from './model.ts';
 
 type StopEffects = Omit<WhatIf, 'weight' | 'sentence'>;
 
@@ -169,4 +170,15 @@ export const sentenceOf = (cluster: Cluster, found: StopEffects, weight: Weight)
     default:
       return weight satisfies never;
   }
+};
+
+/** "the other 5 stay down if only chainfire is started: bring up the node"; empty when nothing stays down. */
+export const laterText = (stop: Stop, { leftDown }: Cascade): string => {
+  if (stop.kind === 'node') return 'its next boot starts everything again';
+  if (leftDown.length === 0) return '';
+  const rest =
+    leftDown.length === 1
+      ? `${unitLabel(leftDown[0] ?? '')} stays down`
+      : `the other ${leftDown.length} stay down`;
+  return `${rest} if only ${stop.service} is started: bring up the node`;
 };

@@ -1,5 +1,7 @@
 /** Tells as actions of a report what people did with sudo on the nodes themselves, or with plasmatop on another host. Pure. */
+
 import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
@@ -16,7 +18,7 @@ const TIMEOUT_MS = 90_000;
 type Named = Pick<Service, 'name' | 'unit' | 'moreUnits'>;
 
 const nameOf = (unit: string, services: readonly Named[]): string =>
-  services.find((service) => hasUnit(service, unit))?.name ?? unit.replace(/\.service$/u, '');
+  services.find((service) => hasUnit(service, unit))?.name ?? unitLabel(unit);
 
 /** An act on several units becomes one action for each. What neither stops nor starts anything is left out. */
 export const asActs = (

@@ -2,8 +2,7 @@
 
 import { type AuditEntry, personOf } from '../../act/audit/model.ts';
 import type { Job } from '../../model/action.ts';
-import { targetName, verbPhrase } from '../../model/actions/action-name.ts';
-import { withoutRemedy } from '../../model/actions/remedy-text.ts';
+import { targetName, verbPhrase, withoutRemedy } from '../../model/actions/action-name.ts';
 import { isVerb, type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';

@@ -2,11 +2,14 @@
  * Collects when units stopped and started, and whether nodes booted. systemd notes these times itself, so they are
  * exact, also for what happened between two polls or while a node was out of reach.
  */
+
 import { ourTimeAt } from '../../diagnose/facts/node-clock.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { partsOf } from '../../model/resource-ref.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
+import { unitIn } from '../../model/unit.ts';
 
 type UnitStart = {
   /** When it was up. */
@@ -68,9 +71,9 @@ export const createUnitTimes = () => {
       for (const id of subjects) {
         const { name, node } = partsOf(id);
         if (node === '') continue;
-        const service = topology.services.find((one) => one.name === name);
+        const service = serviceByName(topology, name);
         const label = service?.unit ?? `${name}.service`;
-        const unit = facts.units.get(node)?.units.find((one) => one.unit === label);
+        const unit = unitIn(facts.units.get(node), label);
         if (unit !== undefined) readUnit(id, unit, facts.clocks, node);
       }
     },

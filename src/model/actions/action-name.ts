@@ -57,3 +57,12 @@ export const unitLabel = (unit: string): string => unit.replace(/\.service$/u, '
 /** "start of flaredb, job 812, waiting". */
 export const pendingText = ({ unit, id, type, state }: PendingJob): string =>
   [`${type ?? 'job'} of ${unitLabel(unit)}`, `job ${id}`, ...(state === undefined ? [] : [state])].join(', ');
+
+const BETWEEN = ' – ';
+
+/** "exit 1: Job for iam.service failed. – read its log: journalctl -u iam.service" */
+export const withRemedy = (fault: string, remedy = ''): string =>
+  remedy === '' ? fault : `${fault}${BETWEEN}${remedy}`;
+
+/** A text may have several of them: each ends with its part of the text. */
+export const withoutRemedy = (text: string): string => text.replace(/ – [^;]*/gu, '');

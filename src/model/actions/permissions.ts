@@ -6,7 +6,7 @@
 import type { NodeName } from '../inventory.ts';
 import type { NodeRights, Privilege } from '../observation.ts';
 import { sentenceList } from '../text/durations.ts';
-import { isUserUnit } from '../topology/user-units.ts';
+import { isUserUnit } from '../topology/service-units.ts';
 import type { UnitName } from '../topology.ts';
 import { rulesOf } from './sudo.ts';
 import { VERBS, type Verb, verbs } from './verbs.ts';

@@ -1,6 +1,6 @@
 /** Defines each verb: its systemctl commands, its targets, its effects and its words. */
 import type { AccountSystemd } from '../observation.ts';
-import { systemdName } from '../topology/user-units.ts';
+import { systemdName } from '../topology/service-units.ts';
 import type { UnitName } from '../topology.ts';
 
 export type VerbSpec = {

@@ -3,7 +3,6 @@
  * recordings follow from these entries.
  */
 import type * as z from 'zod';
-import { hostPort } from '../text/host-port.ts';
 import type {
   BodyField,
   BodyRules,
@@ -327,3 +326,7 @@ export const fieldsOf = (check: AnyCheck): readonly BodyField[] => ('fields' in 
 /** The values of these fields, if the answer has any. */
 export const valuesOf = (answer: Answer | undefined): Values | undefined =>
   answer !== undefined && 'json' in answer ? answer.json : undefined;
+
+/** `host:port`, with an IPv6 address in brackets. */
+export const hostPort = (host: string, port: number | string): string =>
+  `${host.includes(':') ? `[${host}]` : host}:${port}`;

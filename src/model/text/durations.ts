@@ -1,4 +1,4 @@
-/** Formats durations and counts for display, always with a short unit. */
+/** Formats durations, sizes and counts for display, always with a short unit. */
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;
@@ -80,3 +80,9 @@ export const plural = (count: number, one: string, many = `${one}s`): string =>
 /** `a`, `a and b`, `a, b and c`; `word` replaces "and". */
 export const sentenceList = (items: readonly string[], word = 'and'): string =>
   items.length < 2 ? (items[0] ?? '') : `${items.slice(0, -1).join(', ')} ${word} ${items.at(-1)}`;
+
+const MIB = 1024 ** 2;
+
+/** "64 MiB", "3.5 GiB" */
+export const formatSize = (bytes: number): string =>
+  bytes < 1024 * MIB ? `${Math.round(bytes / MIB)} MiB` : `${Number((bytes / MIB / 1024).toFixed(1))} GiB`;

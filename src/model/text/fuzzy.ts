@@ -11,7 +11,7 @@ export type Hit<Item> = {
 };
 
 type Word = { readonly text: string; readonly start: number };
-type Found = { readonly score: number; readonly at: readonly number[] };
+type Match = { readonly score: number; readonly at: readonly number[] };
 
 const EXACT = 1;
 const PREFIX = 0.9;
@@ -49,7 +49,7 @@ const scattered = (term: string, word: string): readonly number[] | undefined =>
   return undefined;
 };
 
-const inWord = (term: string, { text, start }: Word): Found | undefined => {
+const inWord = (term: string, { text, start }: Word): Match | undefined => {
   const whole = text.indexOf(term);
   const at = whole < 0 ? scattered(term, text) : range(whole, term.length);
   if (at === undefined) return undefined;
@@ -64,7 +64,7 @@ const inWord = (term: string, { text, start }: Word): Found | undefined => {
 };
 
 /** "fb" finds "first boot". */
-const asInitials = (term: string, words: readonly Word[]): Found | undefined => {
+const asInitials = (term: string, words: readonly Word[]): Match | undefined => {
   if (term.length < 2) return undefined;
   const initials = words.map(({ text }) => text[0] ?? '').join('');
   const from = initials.indexOf(term);
@@ -72,10 +72,10 @@ const asInitials = (term: string, words: readonly Word[]): Found | undefined => 
   return { score: INITIALS, at: words.slice(from, from + term.length).map(({ start }) => start) };
 };
 
-const better = (one: Found | undefined, other: Found | undefined): Found | undefined =>
+const better = (one: Match | undefined, other: Match | undefined): Match | undefined =>
   one === undefined || (other !== undefined && other.score > one.score) ? other : one;
 
-const inText = (terms: readonly string[], text: string): Found | undefined => {
+const inText = (terms: readonly string[], text: string): Match | undefined => {
   const words = wordsOf(text);
   const at = new Set<number>();
   let score = 0;

@@ -72,3 +72,17 @@ export const unitsOf = (
   snapshot: Pick<NodeUnits, 'units'> | undefined,
 ): readonly UnitFacts[] =>
   unitsThere(unitNames(service), snapshot).flatMap((name) => unitIn(snapshot, name) ?? []);
+
+/** Marks the units of the account's own systemd (`systemctl --user`). systemd allows no slash in names. */
+const PREFIX = 'user/';
+
+export const isUserUnit = (name: UnitName): boolean => name.startsWith(PREFIX);
+
+export const userUnit = (name: string): UnitName => `${PREFIX}${name}`;
+
+/** The name that systemd knows. */
+export const systemdName = (name: UnitName): string => (isUserUnit(name) ? name.slice(PREFIX.length) : name);
+
+/** "systemctl --user enable syncthing.service", for an operator. */
+export const systemctlText = (verb: string, unit: UnitName): string =>
+  `systemctl ${isUserUnit(unit) ? '--user ' : ''}${verb} ${systemdName(unit)}`;

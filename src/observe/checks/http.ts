@@ -2,13 +2,14 @@
  * Probes HTTP, HTTPS and gRPC health checks, with one kept-alive connection per target, one deadline for the whole probe and a
  * limited body size.
  */
+
 import { Client, type Dispatcher } from 'undici';
 import { codeOf } from '../../lib/error-code.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
 import type { Answer, Check } from '../../model/checks/kinds.ts';
+import { hostPort } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeResult } from '../../model/observation.ts';
-import { hostPort } from '../../model/text/host-port.ts';
 import type { OwnSchedule } from '../../model/topology.ts';
 import { withCertificate } from './certificate.ts';
 import {

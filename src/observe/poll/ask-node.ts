@@ -1,10 +1,12 @@
 /** Asks one node for snapshots of its units, and the listed questions. The console and the commands share it. */
+
 import type { ClusterState } from '../../model/cluster.ts';
 import { type Inventory, instanceId } from '../../model/inventory.ts';
 import type { NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
+import { ranOutOfMemory } from '../../model/unit.ts';
 import type { Links } from '../ssh/control.ts';
 import { createCommandQuestion } from '../systemd/failed-command.ts';
 import { instancesIn } from '../systemd/instances.ts';
@@ -45,8 +47,6 @@ export type NodeAsker = AskedNode & {
   readonly questions: readonly NodeQuestion[];
 };
 
-const isKilled = ({ result }: UnitFacts): boolean => result === 'oom-kill';
-
 export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOptions): NodeAsker => {
   const { node, link, topology, clock } = asked;
   const units = watchedUnits(topology, node);
@@ -66,7 +66,9 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
   const completed = (snapshot: NodeUnits): NodeUnits => {
     const unwell = unwellUnits();
     const complete = (facts: UnitFacts): UnitFacts =>
-      commands.complete(isKilled(facts) || unwell.includes(facts.unit) ? memory.complete(facts) : facts);
+      commands.complete(
+        ranOutOfMemory(facts) || unwell.includes(facts.unit) ? memory.complete(facts) : facts,
+      );
     return { ...snapshot, units: snapshot.units.map(complete) };
   };
 
@@ -84,7 +86,10 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
       if (!seen.ok) return seen;
       last = seen.snapshot;
       const { signal } = options;
-      await Promise.all([memory.ask(last.units.filter(isKilled), signal), commands.ask(last.units, signal)]);
+      await Promise.all([
+        memory.ask(last.units.filter(ranOutOfMemory), signal),
+        commands.ask(last.units, signal),
+      ]);
       return { ok: true, snapshot: completed(seen.snapshot) };
     },
     askMemory: async (signal) => {

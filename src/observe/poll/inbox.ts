@@ -7,6 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Observation, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { unitIn } from '../../model/unit.ts';
 
 /** Delay for poll results, which come in rounds: one frame for each round. */
 const BATCH_MS = 100;
@@ -40,7 +41,7 @@ const factsIn = (observation: Observation, node: NodeName, unit: UnitName): Unit
     return observation.unit;
   }
   if (observation.kind !== 'units' || observation.node !== node) return undefined;
-  return observation.snapshot.units.find((facts) => facts.unit === unit);
+  return unitIn(observation.snapshot, unit);
 };
 
 /** Creates an inbox that keeps everything until it is started. */

@@ -1,5 +1,5 @@
 /** Lets ssh ask the operator for what logins lack: a password, a code, a passphrase or the confirmation of a host key. */
-import { needsPerson } from '../../diagnose/health/first-poll.ts';
+import { needsPerson } from '../../model/lookup.ts';
 import type { Jump } from './jumps.ts';
 import type { Login, Person } from './login.ts';
 import { waitAtMost } from './wait.ts';

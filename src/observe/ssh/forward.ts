@@ -5,8 +5,8 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
+import { hostPort } from '../../model/checks/kinds.ts';
 import type { SshFailure } from '../../model/observation.ts';
-import { hostPort } from '../../model/text/host-port.ts';
 import { type SshEndpoint, sshArgv } from './argv.ts';
 import { DETACHED, endWithUs } from './detached.ts';
 import { SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './run.ts';

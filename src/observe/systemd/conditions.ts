@@ -4,7 +4,7 @@
  */
 
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 

@@ -2,10 +2,12 @@
  * Asks a node which other command of a unit has failed where its main process has not, such as one of `ExecStartPre=`:
  * the result alone does not tell.
  */
+
 import type { FailedCommand, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { hasCommandFailed } from '../../model/unit.ts';
 import type { Link } from '../ssh/types.ts';
 import { linesOf } from './show.ts';
 
@@ -41,7 +43,7 @@ const commandIn = (line: string): readonly FailedCommand[] => {
 /** What systemd itself stops ends well or by SIGTERM. */
 const hasOtherFault = ({ unit, result, exitHow, exitCode }: UnitFacts): boolean =>
   !isUserUnit(unit) &&
-  ['exit-code', 'signal', 'core-dump', 'timeout'].includes(result) &&
+  hasCommandFailed({ result }) &&
   (exitHow === undefined || (exitHow === 1 && exitCode === 0) || (exitHow === 2 && exitCode === SIGTERM));
 
 export type CommandQuestion = {

@@ -1,6 +1,6 @@
 /** The command that asks a node about its disks, memory and load, which needs no rights, and its answer. Pure. */
 
-import { FAILED_UNITS_KEPT } from '../../diagnose/health/failed-units.ts';
+import { FAILED_UNITS_KEPT } from '../../diagnose/health/failed-steps.ts';
 import { mountAbove } from '../../diagnose/health/host-faults.ts';
 import type { FileSystem, HostFacts } from '../../model/host.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';

@@ -6,7 +6,7 @@
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { byUnitName, fits, isPattern } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { isIdle } from '../../model/unit.ts';
+import { isEnabled, isIdle, isLoaded, isMissing } from '../../model/unit.ts';
 
 /** More instances on one node are left out: each is asked for at every look. */
 const MOST = 200;
@@ -24,14 +24,13 @@ export const parseInstances = (
 ): readonly UnitName[] => {
   const found = lines.flatMap((line) => {
     const [name = '', load] = line.trim().split(/\s+/u);
-    return load !== 'not-found' && patterns.some((pattern) => fits(pattern, name)) ? [name] : [];
+    return !isMissing({ load }) && patterns.some((pattern) => fits(pattern, name)) ? [name] : [];
   });
   return [...new Set(found)].toSorted(byUnitName).slice(0, MOST);
 };
 
 /** systemd keeps an enabled unit loaded, and one that has failed, too. */
-const isUnloaded = (unit: UnitFacts): boolean =>
-  unit.unitFile?.startsWith('enabled') !== true && isIdle(unit);
+const wouldUnload = (unit: UnitFacts): boolean => !isEnabled(unit) && isIdle(unit);
 
 /**
  * The snapshot without instances that no longer exist. One that was stopped and does not start at boot is marked:
@@ -45,8 +44,8 @@ export const withUnloaded = (
   if (patterns.length === 0) return snapshot;
   const units = snapshot.units.flatMap((unit) => {
     if (listed.includes(unit.unit) || !patterns.some((pattern) => fits(pattern, unit.unit))) return [unit];
-    if (unit.load === 'not-found') return [];
-    return [isUnloaded(unit) ? { ...unit, load: 'unloaded' } : unit];
+    if (isMissing(unit)) return [];
+    return [wouldUnload(unit) ? { ...unit, load: 'unloaded' } : unit];
   });
   return { ...snapshot, units };
 };
@@ -62,7 +61,7 @@ export const sampleOf = (pattern: UnitName): UnitName => pattern.replace('*', 'p
 export const standIn = (pattern: UnitName, sample: UnitFacts | undefined): UnitFacts => {
   const { load = 'not-found', unitFile } = sample ?? {};
   return {
-    ...{ unit: pattern, load: load === 'loaded' ? 'unloaded' : load, active: 'inactive', sub: 'dead' },
+    ...{ unit: pattern, load: isLoaded(sample) ? 'unloaded' : load, active: 'inactive', sub: 'dead' },
     ...{ result: '', unitFile },
   };
 };

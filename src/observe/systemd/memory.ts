@@ -2,8 +2,9 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { MemoryUse, UnitFacts, UnitMemory } from '../../model/observation.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { isRunning } from '../../model/unit.ts';
 import type { Link } from '../ssh/types.ts';
 import { linesOf, type Properties, parseProperties } from './show.ts';
 
@@ -104,7 +105,7 @@ export const createMemoryQuestion = (link: Link, clock: Pick<Clock, 'monotonic'>
   const isDue = (facts: UnitFacts): boolean => {
     const before = known.get(facts.unit);
     if (before?.state !== stateOf(facts)) return true;
-    return facts.active === 'active' && clock.monotonic() - before.askedMs >= AGAIN_MS;
+    return isRunning(facts) && clock.monotonic() - before.askedMs >= AGAIN_MS;
   };
   return {
     ask: async (units, signal) => {

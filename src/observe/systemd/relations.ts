@@ -3,8 +3,7 @@
  */
 import type { UnitRelations } from '../../model/observation.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
-import { unitNames } from '../../model/topology/service-units.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isUserUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 

@@ -5,8 +5,7 @@ import { VERBS, verbs } from '../../model/actions/verbs.ts';
 import type { NodeRights, Privilege } from '../../model/observation.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
-import { isPattern } from '../../model/topology/service-units.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isPattern, isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 

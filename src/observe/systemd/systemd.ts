@@ -1,13 +1,14 @@
 /** Takes a snapshot of a node's systemd: everything the console needs, with one command over ssh. */
+
 import { unreadFailure } from '../../diagnose/facts/readable.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { NodeUnits, SshFailure, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
-import { isPattern } from '../../model/topology/service-units.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isPattern, isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { isUnreadable } from '../../model/unit.ts';
 import { saidInstead } from '../ssh/said.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
 import { askSingly } from './ask-singly.ts';
@@ -248,7 +249,7 @@ const withMissing = async (
     return facts === undefined ? unreadable(unit) : { ...facts, unit };
   });
   // A single unit may be at fault, but not all of them.
-  const isRefused = snapshot.units.length === 0 && found.every(({ load }) => load === 'unreadable');
+  const isRefused = snapshot.units.length === 0 && found.every(isUnreadable);
   return isRefused && found.length > 1
     ? muteFailure(link, options, 'systemctl shows no unit', singly.stderr)
     : { ok: true, snapshot: { ...snapshot, units: [...snapshot.units, ...found] } };

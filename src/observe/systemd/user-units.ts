@@ -1,8 +1,10 @@
 /** Asks the systemd of the account that logs in (`systemctl --user`) about its units. */
+
 import type { UnitFacts } from '../../model/observation.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
-import { systemdName } from '../../model/topology/user-units.ts';
+import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { isUnreadable } from '../../model/unit.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
 import { linesOf, parseShow, UNIT_PROPERTIES } from './show.ts';
 
@@ -37,7 +39,7 @@ const RUNTIME_DIR = /^\/run\/user\/\d{1,10}$/u;
 /** What is known of a unit that was not shown. */
 const withoutFacts = (unit: UnitName, load: 'unreadable' | 'no-manager'): UnitFacts => ({
   ...{ unit, load, result: '' },
-  ...(load === 'unreadable' ? { active: 'unknown', sub: 'unknown' } : { active: 'inactive', sub: 'dead' }),
+  ...(isUnreadable({ load }) ? { active: 'unknown', sub: 'unknown' } : { active: 'inactive', sub: 'dead' }),
 });
 
 /** Parses the answer to `userUnitsCommand(units)`. */

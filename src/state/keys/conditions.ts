@@ -2,16 +2,15 @@
 
 import { nodeEligibility } from '../../act/plan/eligibility.ts';
 import { operationName } from '../../act/plan/rollout-text.ts';
-import { isConnected, isMute, needsPerson } from '../../diagnose/health/first-poll.ts';
 import { deadUnits } from '../../diagnose/health/units-to-start.ts';
 import type { ActionTarget, Verb } from '../../model/action.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { verbBarred } from '../../model/actions/permissions.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { nodeByName } from '../../model/lookup.ts';
+import { isTagged } from '../../model/inventory.ts';
+import { isConnected, isMute, needsPerson, nodeByName } from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
-import { isTagged } from '../../model/topology/tags.ts';
 import { bootOf } from '../boot.ts';
 import { askedOf, isAnswerable } from '../dialog.ts';
 import { runningEntries } from '../jobs.ts';

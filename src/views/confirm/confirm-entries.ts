@@ -13,11 +13,10 @@ import { actionName, pendingText, unitLabel } from '../../model/actions/action-n
 import { rightsDoubt } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
-import { instanceId } from '../../model/inventory.ts';
+import { instanceAt } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
-import { unitsOf } from '../../model/topology/service-units.ts';
-import { isUserUnit } from '../../model/topology/user-units.ts';
+import { isUserUnit, unitsOf } from '../../model/topology/service-units.ts';
 import { bootOf } from '../../state/boot.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-words.ts';
@@ -62,7 +61,7 @@ const statusText = ({ plan }: ActionDialog, state: AppState): StatusText => {
   const { target } = plan;
   switch (target.kind) {
     case 'instance': {
-      const instance = state.cluster.instances.get(instanceId(target.service, target.node));
+      const instance = instanceAt(state.cluster, target);
       const tone = instance?.verdict ?? 'unknown';
       return { words: [tone, instance?.raft ?? '', reasonText(instance?.reason)], tone };
     }

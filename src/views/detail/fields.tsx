@@ -1,7 +1,7 @@
 /** What the pages of services, nodes and steps are made of, beside the shared sections and fields. */
 import { Box } from 'ink';
 import type { PropsWithChildren } from 'react';
-import { driftLine, driftText } from '../../diagnose/drift/words.ts';
+import { driftLine, driftText } from '../../diagnose/drift.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';

@@ -3,6 +3,7 @@
 import { disksOf, isSilent } from '../../diagnose/facts/host-samples.ts';
 import { clockHereText, HANG_REMEDY, hostFaultText, SILENT } from '../../diagnose/reasons/host-text.ts';
 import { useAppState } from '../../hooks/use-store.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import { rightsText } from '../../model/actions/permissions.ts';
 import type { NodeState } from '../../model/cluster.ts';
 import type { HostFacts } from '../../model/host.ts';
@@ -16,7 +17,7 @@ import { ItemsField, Note } from './fields.tsx';
 
 const JOBS_NAMED = 4;
 
-const jobName = ({ unit, type }: QueuedJob): string => `${type} ${unit.replace(/\.service$/u, '')}`;
+const jobName = ({ unit, type }: QueuedJob): string => `${type} ${unitLabel(unit)}`;
 
 /** "2 running: start flaredb, start fiberlb; 9 wait" */
 const jobSummary = (jobs: readonly QueuedJob[]): string => {

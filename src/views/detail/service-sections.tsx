@@ -1,6 +1,6 @@
 /** The sections of a service's page: dependencies, quorum, instances, and what its loss or its stop would mean. */
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
-import { capabilityWord } from '../../diagnose/impact/words.ts';
+import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cascade } from '../../diagnose/what-if/model.ts';

@@ -1,12 +1,12 @@
 /** The page of an instance, a first-boot step, a service, a level or a node. */
 
 import type { PropsWithChildren } from 'react';
-import { wayOf } from '../../diagnose/facts/node-way.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import type { InstanceState, LevelState, NodeState, ServiceState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
+import { nodeByName, wayOf } from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
@@ -159,11 +159,7 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
   const isPreview = useIsPreview();
   const { cluster, facts, nowMs } = shown(state);
   const { name, link } = node;
-  const {
-    address,
-    tags = [],
-    services = [],
-  } = state.inventory.nodes.find((other) => other.name === name) ?? {};
+  const { address, tags = [], services = [] } = nodeByName(state.inventory, name) ?? {};
   const instances = services.flatMap((service) => cluster.instances.get(instanceId(service, name)) ?? []);
   const snapshot = facts.units.get(name);
   return (

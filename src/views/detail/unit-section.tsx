@@ -1,9 +1,6 @@
 /** Shows what systemd reports about an instance's unit, or why that is not known. */
 
 import { Fragment } from 'react';
-import { isThrottled, reachedLimit } from '../../diagnose/facts/memory-limit.ts';
-import { isMute } from '../../diagnose/health/first-poll.ts';
-import { unitNotes } from '../../diagnose/health/unit-file-notes.ts';
 import { contradiction } from '../../diagnose/health/unit-verdict.ts';
 import { lastStartNote } from '../../diagnose/next-steps/start-limit.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
@@ -12,12 +9,22 @@ import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceState } from '../../model/cluster.ts';
-import { loadFault } from '../../model/load-faults.ts';
+import { loadFault, unitNotes } from '../../model/load-faults.ts';
+import { isMute } from '../../model/lookup.ts';
+import { isThrottled, reachedLimit } from '../../model/memory-limit.ts';
 import type { LinkState, NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { unitsOf } from '../../model/topology/service-units.ts';
-import { inService, isDownForGood, isFailing } from '../../model/unit.ts';
+import {
+  inService,
+  isActivating,
+  isArmed,
+  isMissing,
+  isRunning,
+  staysDown,
+  unitIn,
+} from '../../model/unit.ts';
 import { shown } from '../../state/state.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { ItemsField, Note } from './fields.tsx';
@@ -27,7 +34,6 @@ import {
   bootText,
   exitText,
   forgottenText,
-  isRunning,
   stepRepair,
   triggerItems,
   UNITS_SHOWN,
@@ -66,11 +72,10 @@ const BootSteps = ({ instance, snapshot }: Omit<Props, 'unit'>) => {
   const undone = useCluster().nodes.get(instance.node)?.steps ?? [];
   return state.topology.firstBoot.steps
     .filter(({ service }) => service === instance.service)
-    .flatMap((step) => snapshot.units.find(({ unit }) => unit === step.unit) ?? [])
+    .flatMap((step) => unitIn(snapshot, step.unit) ?? [])
     .map((unit, index) => {
       const wrong = undone.find((step) => step.unit === unit.unit);
-      const active =
-        unit.load === 'not-found' ? 'not on this node' : activeText(unit, snapshot, shown(state).nowMs);
+      const active = isMissing(unit) ? 'not on this node' : activeText(unit, snapshot, shown(state).nowMs);
       return (
         <Fragment key={unit.unit}>
           <ItemsField
@@ -139,7 +144,7 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
           key={trigger.unit}
           label={index === 0 ? 'started by' : ''}
           items={triggerItems(trigger, snapshot, nowMs)}
-          tone={(trigger.active ?? 'active') === 'active' ? 'plain' : 'down'}
+          tone={isArmed(trigger) ? 'plain' : 'down'}
         />
       ))}
       <Faults instance={instance} unit={unit} />
@@ -153,14 +158,12 @@ const UnitFields = ({ instance, unit, snapshot }: Props) => {
           tone={isThrottled(memory) || reachedLimit(memory) !== undefined ? 'degraded' : 'plain'}
         />
       )}
-      <Field label={isRunning(unit) ? 'says' : 'last status'}>{unit.statusText}</Field>
+      <Field label={isRunning(unit) || isActivating(unit) ? 'says' : 'last status'}>{unit.statusText}</Field>
       <BootSteps instance={instance} snapshot={snapshot} />
       <Field label="updated" tone="faint">{`${formatAge(nowMs - snapshot.atMs)} ago`}</Field>
     </>
   );
 };
-
-const isDown = (unit: UnitFacts): boolean => isFailing(unit) || isDownForGood(unit);
 
 /** One line for each unit of an instance that has several, those that are down first. */
 const EachUnit = ({
@@ -173,16 +176,16 @@ const EachUnit = ({
   const nowMs = useNow();
   const units = inService(all);
   const forgotten = all.filter((unit) => !units.includes(unit)).map(({ unit }) => unitLabel(unit));
-  const down = units.filter(isDown);
-  const listed = [...down, ...units.filter((unit) => !isDown(unit))].slice(
+  const down = units.filter(staysDown);
+  const listed = [...down, ...units.filter((unit) => !staysDown(unit))].slice(
     0,
     Math.max(UNITS_SHOWN, down.length),
   );
   return (
     <Section title={`${units.length} units`}>
       {listed.map((unit) => (
-        <Note key={unit.unit} tone={isDown(unit) ? 'down' : 'plain'}>
-          {[unitLabel(unit.unit), activeText(unit, snapshot, nowMs), isDown(unit) && exitText(unit)]
+        <Note key={unit.unit} tone={staysDown(unit) ? 'down' : 'plain'}>
+          {[unitLabel(unit.unit), activeText(unit, snapshot, nowMs), staysDown(unit) && exitText(unit)]
             .filter(Boolean)
             .join(' · ')}
         </Note>

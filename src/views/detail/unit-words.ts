@@ -1,11 +1,12 @@
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { StepState } from '../../model/cluster.ts';
 import { loadFault, skipAdvice } from '../../model/load-faults.ts';
-import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
+import type { NodeUnits, Trigger, UnitFacts } from '../../model/observation.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
-import { isUserUnit, systemctlText, userUnit } from '../../model/topology/user-units.ts';
-import { isIdle, skippedBy, wasDropped } from '../../model/unit.ts';
+import { isUserUnit, systemctlText, userUnit } from '../../model/topology/service-units.ts';
+import { hasFailed, isArmed, isChosenAtBoot, isIdle, skippedBy, wasDropped } from '../../model/unit.ts';
 import type { AppState } from '../../state/state.ts';
 
 /** How long the unit has been in its state, by the node's monotonic clock: its wall clock may be wrong. */
@@ -26,11 +27,9 @@ export const exitText = (unit: UnitFacts): string => {
 };
 
 export const bootText = ({ unitFile }: UnitFacts): readonly string[] => {
-  if (unitFile === undefined || unitFile === '') return [];
-  return [unitFile === 'enabled' || unitFile === 'disabled' ? `${unitFile} at boot` : unitFile];
+  if (!unitFile) return [];
+  return [isChosenAtBoot({ unitFile }) ? `${unitFile} at boot` : unitFile];
 };
-
-export const isRunning = ({ active }: UnitFacts): boolean => active === 'active' || active === 'activating';
 
 /** What is wrong with a step: "exit 1 (exit-code) · 5 restarts", "left behind", "behind chainfire". */
 export const wrongText = (step: StepState, unit: UnitFacts): readonly string[] => {
@@ -46,7 +45,7 @@ export const wrongText = (step: StepState, unit: UnitFacts): readonly string[] =
     case 'left-behind':
       return [reasonText(step.reason)];
     case 'held':
-      return step.by === undefined ? [] : [`behind ${step.by.replace(/\.service$/u, '')}`];
+      return step.by === undefined ? [] : [`behind ${unitLabel(step.by)}`];
     default:
       return step.state satisfies never;
   }
@@ -71,7 +70,7 @@ export const stepRepair = (state: AppState, step: StepState, unit: UnitFacts): s
   const advice = adviceFor(unit);
   if (advice !== '') return advice;
   if (step.state === 'left-behind') return `systemctl start ${state.topology.firstBoot.ready.unit}`;
-  return unit.active === 'failed'
+  return hasFailed(unit)
     ? `systemctl reset-failed ${step.unit}, then systemctl restart it once its cause is gone`
     : '';
 };
@@ -81,15 +80,13 @@ const ago = (atMs: number | undefined, { monotonicMs, atMs: seenMs }: NodeUnits,
     ? ''
     : `${formatAge(Math.abs(monotonicMs + nowMs - seenMs - atMs))}`;
 
-type Trigger = NonNullable<UnitFacts['triggers']>[number];
-
 /** "shop-backup.timer", "last 3 h ago", "next Fri 2026-12-25 02:00:00 UTC". */
 export const triggerItems = (trigger: Trigger, snapshot: NodeUnits, nowMs: number): readonly string[] => {
-  const { active = 'active', lastMs, nextMs, nextDate } = trigger;
+  const { active = '', lastMs, nextMs, nextDate } = trigger;
   const [last, next] = [ago(lastMs, snapshot, nowMs), ago(nextMs, snapshot, nowMs)];
   return [
     trigger.unit,
-    ...(active === 'active' ? [] : [active]),
+    ...(isArmed(trigger) ? [] : [active]),
     ...(last === '' ? [] : [`last ${last} ago`]),
     ...(nextDate === undefined ? [] : [`next ${nextDate}`]),
     ...(next === '' || nextDate !== undefined ? [] : [`next in ${next}`]),

@@ -1,5 +1,6 @@
 /** Chooses the words at the top of the screen, and which of them stay when space is short. Pure. */
-import { driftSummary } from '../../diagnose/drift/words.ts';
+
+import { driftSummary } from '../../diagnose/drift.ts';
 import type { FleetReport } from '../../diagnose/fleet/headline.ts';
 import { usersBrief } from '../../diagnose/headline/user-impact.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';

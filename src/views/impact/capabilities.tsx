@@ -1,7 +1,7 @@
 /** The table of capabilities: in full, with similar ones combined, or as a short list of what is wrong. */
 
 import { Box } from 'ink';
-import { capabilityWord } from '../../diagnose/impact/words.ts';
+import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';

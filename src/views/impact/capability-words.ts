@@ -1,5 +1,5 @@
 /** Puts the state of capabilities into words that fit their columns. */
-import { capabilityWord } from '../../diagnose/impact/words.ts';
+import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import type { CapabilityState, CapabilityStatus, Verdict, Wording } from '../../model/cluster.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { firstFitting } from '../text.ts';

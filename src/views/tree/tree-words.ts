@@ -12,7 +12,7 @@ import type {
   ServiceState,
   Verdict,
 } from '../../model/cluster.ts';
-import { nodeRanges } from '../../model/text/node-ranges.ts';
+import { nodeRanges } from '../../model/text/fit-line.ts';
 import { width } from '../text.ts';
 import { isDead } from '../verdict-words.ts';
 

@@ -1,7 +1,6 @@
 /** The what-if page: what a stop would do, according to current data. */
 
-import { capabilityWord } from '../../diagnose/impact/words.ts';
-import { laterText } from '../../diagnose/what-if/later.ts';
+import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import type {
   Cascade,
   Loss,
@@ -11,7 +10,7 @@ import type {
   Weight,
   WhatIf,
 } from '../../diagnose/what-if/model.ts';
-import { newEffects, noImpactText, votersText } from '../../diagnose/what-if/sentence.ts';
+import { laterText, newEffects, noImpactText, votersText } from '../../diagnose/what-if/sentence.ts';
 import type { Theme, Tone } from '../../hooks/screen/theme.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
@@ -20,7 +19,7 @@ import { useViewport } from '../../hooks/use-viewport.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { plural } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { serviceTitle } from '../../model/topology/graph.ts';
 import { selectedSubject } from '../../state/rows.ts';
 import { stopOf, whatIfOf } from '../../state/what-if.ts';
 import { ItemsField, Note, Title } from '../detail/fields.tsx';
@@ -196,9 +195,7 @@ const UserSection = ({ found }: { readonly found: WhatIf }) => {
             tone={during === 'lost' ? 'strong' : 'plain'}
           >{`${capabilityWord(before)} ${arrow} ${capabilityWord(during)}`}</Cell>
           {columns >= BECAUSE_FROM_COLUMNS && (
-            <Label tone="faint">
-              {because.map((name) => serviceByName(topology, name)?.title ?? name).join(', ')}
-            </Label>
+            <Label tone="faint">{because.map((name) => serviceTitle(topology, name)).join(', ')}</Label>
           )}
         </Row>
       ))}

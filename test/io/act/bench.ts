@@ -116,7 +116,6 @@ export const bench = async (
     readOnly: false,
     cluster: world.cluster,
     facts: world.facts,
-    judging: world.judging,
     subscribe: world.subscribe,
     nudge: () => {},
     onJob: (job) => jobs.push(job),

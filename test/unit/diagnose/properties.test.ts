@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { causeText } from '../../../src/diagnose/causes/words.ts';
 import { diffEvents } from '../../../src/diagnose/events.ts';
-import { isRefusing } from '../../../src/diagnose/health/refusing.ts';
+import { isRefusing } from '../../../src/diagnose/health/check-verdict.ts';
 import { isWorse, worst } from '../../../src/diagnose/health/rollup.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import { nextProblem, treeRows } from '../../../src/diagnose/tree/rows.ts';

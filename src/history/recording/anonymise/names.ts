@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { gistOf } from '../../../diagnose/logs/known-errors.ts';
 import { partsOf } from '../../../model/resource-ref.ts';
 import type { Told } from '../../../model/schema.ts';
-import { isUserUnit, systemdName, userUnit } from '../../../model/topology/user-units.ts';
+import { isUserUnit, systemdName, userUnit } from '../../../model/topology/service-units.ts';
 import { raftRole } from '../../../model/votes.ts';
 import type { Replace } from './scrub.ts';
 

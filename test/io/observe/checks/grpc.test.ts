@@ -10,7 +10,7 @@ import {
 import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
-import { isRefusal } from '../../../../src/diagnose/health/refusing.ts';
+import { isRefusal } from '../../../../src/diagnose/health/check-verdict.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Check } from '../../../../src/model/checks/kinds.ts';

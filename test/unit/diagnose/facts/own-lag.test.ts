@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { lagOf, lagOfPoll, lagText } from '../../../../src/diagnose/facts/own-lag.ts';
-import type { OwnLag, OwnLoad } from '../../../../src/model/own-load.ts';
+import type { OwnLag, OwnLoad } from '../../../../src/model/cluster.ts';
 import { judged, OPTIONS, rounds, worldOf } from '../world.ts';
 
 const AT_REST: OwnLoad = { lateShare: 0.01, lateMs: 80, behindMs: 0, cpuShare: 0.05 };

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { NOTHING_YET } from '../../../../src/config/discovery/describe.ts';
 import { emptyFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
 import { NOTHING_TOLD, nextAlert } from '../../../../src/diagnose/headline/alert.ts';
-import { FAILED_UNITS_KEPT } from '../../../../src/diagnose/health/failed-units.ts';
+import { FAILED_UNITS_KEPT } from '../../../../src/diagnose/health/failed-steps.ts';
 import { waitState } from '../../../../src/diagnose/wait/state.ts';
 import type { SshFailureKind } from '../../../../src/model/link.ts';
 import { judged, later, looked, rounds, START, seen, unit, type World, worldOf } from '../world.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
-import { type InactiveReason, inactiveReasonOf } from '../../../../src/diagnose/health/inactive-reason.ts';
+import { type InactiveReason, inactiveReasonOf } from '../../../../src/diagnose/health/unit-verdict.ts';
 import type { ClusterState, InstanceState } from '../../../../src/model/cluster.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';

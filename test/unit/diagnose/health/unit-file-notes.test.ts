@@ -1,8 +1,7 @@
 /** Problems of unit files: faults that prevent a start, and changes that take effect later. */
 import { describe, expect, test } from 'vitest';
-import { unitNotes } from '../../../../src/diagnose/health/unit-file-notes.ts';
 import type { InstanceState } from '../../../../src/model/cluster.ts';
-import { loadFault } from '../../../../src/model/load-faults.ts';
+import { loadFault, unitNotes } from '../../../../src/model/load-faults.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { saying } from '../../../helpers/saying.ts';
 import { fail, judged, looked, rounds, unit, type World, worldOf } from '../world.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { changesSince, type Reported } from '../../../../src/diagnose/wait/changes.ts';
 import { NOT_SEEN, type WaitItem, type WaitState } from '../../../../src/diagnose/wait/model.ts';
+import { changesSince, type Reported } from '../../../../src/diagnose/wait/state.ts';
 
 const item = (state: WaitState, more: Partial<WaitItem> = {}): WaitItem => ({
   what: 'unit',

@@ -3,11 +3,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
-import { changesSince } from '../../../../src/diagnose/wait/changes.ts';
 import type { WaitMemory } from '../../../../src/diagnose/wait/final.ts';
 import { holderOf } from '../../../../src/diagnose/wait/holder.ts';
 import type { WaitGoal } from '../../../../src/diagnose/wait/model.ts';
-import { waitState } from '../../../../src/diagnose/wait/state.ts';
+import { changesSince, waitState } from '../../../../src/diagnose/wait/state.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { type History, histories, reported as toldWorlds } from '../arbitrary.ts';

@@ -5,7 +5,7 @@ import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { carriedFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { isLookedAt } from '../../../../src/diagnose/wait/state.ts';
-import { whileOut } from '../../../../src/diagnose/what-if/consequences.ts';
+import { whileOut } from '../../../../src/diagnose/what-if/what-if.ts';
 import {
   anySignalEveryMs,
   scheduleOf,

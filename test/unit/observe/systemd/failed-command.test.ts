@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { endOf } from '../../../../src/diagnose/facts/memory-limit.ts';
 import { judgeUnit } from '../../../../src/diagnose/health/unit-verdict.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { resultText } from '../../../../src/diagnose/reasons/unit-end.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import type { Service } from '../../../../src/model/topology.ts';
+import { endOf } from '../../../../src/model/unit.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
 import { createCommandQuestion } from '../../../../src/observe/systemd/failed-command.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { unitNotes } from '../../../../src/diagnose/health/unit-file-notes.ts';
+import { unitNotes } from '../../../../src/model/load-faults.ts';
 import { unitSet } from '../../../../src/model/topology/service-units.ts';
 import { parseJournalLine, unitAtGlance } from '../../../../src/observe/systemd/journal-line.ts';
 import { parseUserUnits } from '../../../../src/observe/systemd/user-units.ts';

@@ -1,5 +1,5 @@
 /** Finds the memory limit that a unit has reached: its own, or that of the slice around it. Pure. */
-import type { MemoryUse, UnitEnd, UnitFacts, UnitMemory } from '../../model/observation.ts';
+import type { MemoryUse, UnitMemory } from './observation.ts';
 
 /** The kernel acts when a process needs more than is left, so that the use is hardly ever exactly the limit. */
 const AT_LIMIT = 0.95;
@@ -37,13 +37,3 @@ export const shownMemory = (memory: UnitMemory): UnitMemory => {
     ...(peak !== undefined && { peak: Math.round(peak / MIB) * MIB }),
   };
 };
-
-/** How its last run ended, with no more than its text needs: equal texts must be equal values. */
-export const endOf = ({ result, exitCode, exitHow, type, memory, failedCommand }: UnitFacts): UnitEnd => ({
-  result,
-  ...(failedCommand !== undefined && { failedCommand }),
-  exitCode,
-  exitHow: result === 'start-limit-hit' || (result === 'exit-code' && exitHow === 2) ? exitHow : undefined,
-  type: result === 'protocol' ? type : undefined,
-  ...(result === 'oom-kill' && memory !== undefined ? { memory: shownMemory(memory) } : {}),
-});

@@ -3,12 +3,35 @@
  * first-boot steps. Pure.
  */
 
-import type { ClusterNode, Inventory, NodeName } from '../../model/inventory.ts';
-import type { UnitRelations } from '../../model/observation.ts';
-import { watchedUnits } from '../../model/topology/graph.ts';
-import { topologyOn } from '../../model/topology/same-unit.ts';
-import type { Topology, UnitName } from '../../model/topology.ts';
-import type { Drift, DriftKind, Relation, Tie } from './model.ts';
+import { unitLabel } from '../model/actions/action-name.ts';
+import type { ClusterNode, Inventory, NodeName } from '../model/inventory.ts';
+import type { UnitRelations } from '../model/observation.ts';
+import { onNodes } from '../model/text/fit-line.ts';
+import { closure, watchedUnits } from '../model/topology/graph.ts';
+import { topologyOn } from '../model/topology/same-unit.ts';
+import type { Topology, UnitName } from '../model/topology.ts';
+
+/** How a unit depends on another, weakest first; `after` only sets the order. */
+export type Tie = 'wants' | 'part-of' | 'requires' | 'requisite' | 'binds-to';
+export type Relation = Tie | 'after';
+
+export type DriftKind = 'missing' | 'extra' | 'weaker' | 'stronger';
+
+/** One dependency that differs from the topology, the same on all of `nodes`. */
+export type Drift = {
+  readonly unit: UnitName;
+  /** The unit that it depends on. */
+  readonly on: UnitName;
+  readonly kind: DriftKind;
+  /** The dependency in the topology; absent when extra. */
+  readonly expected?: Relation;
+  /** The dependency on the nodes; absent when missing. */
+  readonly found?: Relation;
+  /** In the inventory's order. */
+  readonly nodes: readonly NodeName[];
+  /** How many nodes have the unit. */
+  readonly of: number;
+};
 
 const RANK: Readonly<Record<Tie, number>> = {
   wants: 1,
@@ -26,33 +49,24 @@ type Expected = {
   readonly afterAll: ReadonlySet<UnitName>;
 };
 
-const unitsOf = (topology: Topology) => [...topology.services, ...topology.firstBoot.steps];
+const ownersIn = (topology: Topology) => [...topology.services, ...topology.firstBoot.steps];
 
 /** The After= of each unit. Before= of one unit is After= of the other, and systemd reports both. */
 const orderOf = (topology: Topology): ReadonlyMap<UnitName, ReadonlySet<UnitName>> => {
   const { steps } = topology.firstBoot;
   return new Map(
-    unitsOf(topology).map(({ unit, after }) => [
+    ownersIn(topology).map(({ unit, after }) => [
       unit,
       new Set([...after, ...steps.filter((step) => step.before.includes(unit)).map((step) => step.unit)]),
     ]),
   );
 };
 
-const afterAllOf = (
-  order: ReadonlyMap<UnitName, ReadonlySet<UnitName>>,
-  unit: UnitName,
-): ReadonlySet<UnitName> => {
-  const found = new Set<UnitName>(order.get(unit));
-  for (const before of found) for (const earlier of order.get(before) ?? []) found.add(earlier);
-  return found;
-};
-
 /** For each service and step. */
 const expectations = (topology: Topology): ReadonlyMap<UnitName, Expected> => {
   const order = orderOf(topology);
   return new Map(
-    unitsOf(topology).map(({ unit, requires, wants }): [UnitName, Expected] => [
+    ownersIn(topology).map(({ unit, requires, wants }): [UnitName, Expected] => [
       unit,
       {
         ties: new Map([
@@ -60,7 +74,7 @@ const expectations = (topology: Topology): ReadonlyMap<UnitName, Expected> => {
           ...requires.map((name) => [name, 'requires'] as const),
         ]),
         after: order.get(unit) ?? new Set(),
-        afterAll: afterAllOf(order, unit),
+        afterAll: new Set(closure(order.get(unit) ?? [], (before) => order.get(before) ?? [])),
       },
     ]),
   );
@@ -135,7 +149,7 @@ const findingsOf = (
 
 /** A topology that never says what starts after what is not wrong about it. The same holds for each kind of dependency. */
 const describedIn = (topology: Topology): ((one: Finding) => boolean) => {
-  const units = unitsOf(topology);
+  const units = ownersIn(topology);
   const says = {
     order: units.some(({ after }) => after.length > 0),
     weak: units.some(({ wants }) => wants.length > 0),
@@ -185,9 +199,56 @@ export const findDrift = ({ topology, inventory, relations }: DriftInput): reado
     }
   };
   for (const node of inventory.nodes) onNode(node);
-  const order = new Map(unitsOf(topology).map(({ unit }, index) => [unit, index]));
+  const order = new Map(ownersIn(topology).map(({ unit }, index) => [unit, index]));
   const place = (unit: UnitName): number => order.get(unit) ?? -1;
   return [...found.values()]
     .map(({ finding: one, nodes }): Drift => ({ ...one, nodes, of: having.get(one.unit) ?? 0 }))
     .toSorted((a, b) => place(a.unit) - place(b.unit) || place(a.on) - place(b.on));
+};
+
+/** How to fix any difference. */
+export const DRIFT_REMEDY = 'correct the unit file or the topology; then systemctl daemon-reload on the node';
+
+const SAYS: Readonly<Record<Relation, string>> = {
+  wants: 'wants',
+  'part-of': 'is part of',
+  requires: 'requires',
+  requisite: 'requires beforehand',
+  'binds-to': 'binds to',
+  after: 'starts after',
+};
+
+const relationText = ({ unit, on }: Drift, relation: Relation | undefined): string =>
+  [unitLabel(unit), relation === undefined ? 'depends on' : SAYS[relation], unitLabel(on)].join(' ');
+
+/**
+ * "flaredb requires chainfire: missing on node02"; `where` is "on node02", or empty when the context already names the
+ * node.
+ */
+export const driftText = (drift: Drift, where = ''): string => {
+  const { kind, expected, found } = drift;
+  const place = where === '' ? '' : ` ${where}`;
+  const says = found === undefined ? '' : SAYS[found];
+  switch (kind) {
+    case 'missing':
+      return `${relationText(drift, expected)}: missing${place}`;
+    case 'extra':
+      return `${relationText(drift, found)}${place}: not in the topology`;
+    case 'weaker':
+      return `${relationText(drift, expected)}: only ${says} it${place}`;
+    case 'stronger':
+      return `${relationText(drift, expected)}: ${says} it${place}`;
+    default:
+      return kind satisfies never;
+  }
+};
+
+/** The same with its nodes: "iam requires flaredb: only wants it on all 3 nodes". */
+export const driftLine = (drift: Drift): string => driftText(drift, `on ${onNodes(drift.nodes, drift.of)}`);
+
+/** The first difference and how many more there are; empty when there is none. */
+export const driftSummary = (drifts: readonly Drift[]): string => {
+  const [first, ...others] = drifts;
+  if (first === undefined) return '';
+  return others.length === 0 ? driftLine(first) : `${driftLine(first)} · +${others.length} more`;
 };

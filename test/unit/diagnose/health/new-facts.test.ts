@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nodesWithNewFacts } from '../../../../src/diagnose/facts/new-facts.ts';
+import { nodesWithNewFacts } from '../../../../src/diagnose/health/verdict-cache.ts';
 import type { ClusterFacts } from '../../../../src/model/cluster.ts';
 import { fail, looked, rounds, seen, unit, worldOf } from '../world.ts';
 

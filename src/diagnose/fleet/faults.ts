@@ -1,18 +1,46 @@
-/** Finds the services that are not known to work, each once on a node, and why. Pure. */
+/** Finds the nodes that do not answer Prometheus, and the services that are not known to work, and why. Pure. */
+
 import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import type { UnitPhase } from '../../model/unit.ts';
+import { phaseOf } from '../../model/unit.ts';
 import type { Fault, FaultKind, NodeFault, Sample } from './model.ts';
+import { VAGUE_FAULTS } from './model.ts';
 import { countOf, type FleetInput, type Place, placeOf, probedNode, probedService } from './read.ts';
 
-const STATES: Readonly<Record<string, FaultKind>> = {
-  failed: 'failed',
-  inactive: 'stopped',
-  activating: 'starting',
-  deactivating: 'stopping',
+/** What is wrong with nodes, whatever runs there. */
+export const nodeFaults = (input: FleetInput): readonly NodeFault[] => {
+  const { labels, answers } = input;
+  const nodesIn = (probes: readonly Sample[]) => new Set(probes.map((sample) => probedNode(sample, labels)));
+  const [failing, answering] = [nodesIn(answers.failedProbeList), nodesIn(answers.answeringProbeList)];
+  /** The nodes of a group on which the same service fails its probe; only known while nodes are counted. */
+  const failingIn = (group: string): number => {
+    const places = answers.failedProbeList.map((sample) => placeOf(sample, input));
+    return Math.max(0, ...places.filter((place) => place.group === group).map(({ count }) => count));
+  };
+  const silent = answers.silentNodeList.map((sample): NodeFault => {
+    const place = placeOf(sample, input);
+    // A dead exporter alone says nothing of its node.
+    const isSilent =
+      place.node === undefined
+        ? answers.isCounted && failingIn(place.group) >= place.count
+        : failing.has(place.node) && !answering.has(place.node);
+    return { ...place, kind: isSilent ? 'silent' : 'exporter' };
+  });
+  const known = new Set(silent.map(({ node }) => node));
+  const others = (samples: readonly Sample[], kind: NodeFault['kind']): readonly NodeFault[] =>
+    samples
+      .map((sample) => ({ ...placeOf(sample, input), kind }))
+      .filter(({ node }) => node === undefined || !known.has(node));
+  return [...silent, ...others(answers.lostNodeList, 'lost'), ...others(answers.staleNodeList, 'stale')];
 };
 
-/** Says less than a probe that fails. */
-const IS_VAGUE: readonly FaultKind[] = ['stale', 'unreported', 'no-data'];
+const BY_PHASE: Readonly<Partial<Record<UnitPhase, FaultKind>>> = {
+  failed: 'failed',
+  inactive: 'stopped',
+  starting: 'starting',
+  stopping: 'stopping',
+};
 
 const kindOnNode = (fault: NodeFault['kind'] | undefined, otherwise: FaultKind): FaultKind => {
   if (fault === undefined) return otherwise;
@@ -20,7 +48,7 @@ const kindOnNode = (fault: NodeFault['kind'] | undefined, otherwise: FaultKind):
 };
 
 /** The faults found so far. */
-const createFound = () => {
+const createFaultList = () => {
   const found = new Map<string, Fault>();
   return {
     all: (): readonly Fault[] => [...found.values()],
@@ -31,30 +59,30 @@ const createFound = () => {
       const before = found.get(key);
       if (place.node === undefined) {
         found.set(key, { service, ...place, kind, count: place.count + (before?.count ?? 0) });
-      } else if (before === undefined || (IS_VAGUE.includes(before.kind) && kind === 'no-answer')) {
+      } else if (before === undefined || (VAGUE_FAULTS.includes(before.kind) && kind === 'no-answer')) {
         found.set(key, { service, ...place, kind });
       }
     },
   };
 };
-type Found = ReturnType<typeof createFound>;
+type FaultList = ReturnType<typeof createFaultList>;
 
 /** What systemd says of a unit that is not active. */
 const stateReader = ({ labels, answers }: FleetInput): ((sample: Sample) => FaultKind | undefined) => {
   const keyOf = ({ labels: { name, ...rest } }: Sample): string => `${name} ${rest[labels.node]}`;
-  const states = new Map(answers.states.map((sample) => [keyOf(sample), sample.labels.state ?? '']));
+  const states = new Map(answers.states.map((sample) => [keyOf(sample), sample.labels.state]));
   return (sample) => {
     const node = sample.labels[labels.node];
     // While a unit reloads, none of its states holds.
     return node === undefined || !answers.asked.has(node)
       ? 'inactive'
-      : STATES[states.get(keyOf(sample)) ?? ''];
+      : BY_PHASE[phaseOf({ active: states.get(keyOf(sample)) })];
   };
 };
 
 /** Where nodes are only counted, the faulty nodes of a group explain as many of its missing units. */
 const addMissing = (
-  found: Found,
+  found: FaultList,
   service: ServiceName,
   place: Place,
   ofNodes: readonly NodeFault[],
@@ -68,7 +96,7 @@ const addMissing = (
 };
 
 /** Where nodes are only counted, those with another fault of this service most likely fail its probe, too. */
-const addFailing = (found: Found, service: ServiceName, place: Place): void => {
+const addFailing = (found: FaultList, service: ServiceName, place: Place): void => {
   const same = found.all().filter((one) => one.service === service && one.group === place.group);
   found.add(service, { ...place, count: Math.max(0, place.count - countOf(same)) }, 'no-answer');
 };
@@ -76,7 +104,7 @@ const addFailing = (found: Found, service: ServiceName, place: Place): void => {
 /** What systemd says of a unit comes before what a probe says of its service. */
 export const serviceFaults = (input: FleetInput, ofNodes: readonly NodeFault[]): readonly Fault[] => {
   const { topology, labels, answers } = input;
-  const found = createFound();
+  const found = createFaultList();
   const stateOf = stateReader(input);
   const onNode = new Map<NodeName | undefined, NodeFault['kind']>(
     ofNodes.flatMap(({ node, kind }) => (node === undefined ? [] : [[node, kind]])),
