@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { USUAL_NAMES } from '../src/config/prometheus.ts';
+import { USUAL_NAMES } from '../src/config/credentials.ts';
 import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { judgeFleet } from '../src/diagnose/fleet/judge.ts';
 import { createPrometheusClient } from '../src/observe/prometheus/client.ts';

@@ -1,5 +1,5 @@
 /** `plasmatop prometheus-rules`: prints the recording rules that make questions about thousands of nodes cheap. */
-import { USUAL_NAMES } from '../config/prometheus.ts';
+import { USUAL_NAMES } from '../config/credentials.ts';
 import { recordingRules } from '../observe/prometheus/questions.ts';
 import { type CommandRun, exitCode } from './context.ts';
 import { loadConfigFor } from './load-config.ts';

@@ -1,9 +1,10 @@
 /**
- * Reads the check schedule (interval, timeout, `fall`, `rise`): from `poll` for all checks, and from the settings of a
- * service or check that override it.
+ * Reads the schedule of the checks (interval, timeout, `fall`, `rise`) from `poll`, and applies the `services` block,
+ * which changes the address, schedule and thresholds of a service or of one of its checks.
  */
-import type { OwnSchedule } from '../model/topology.ts';
+import type { CheckSpec, OwnSchedule, Service, Topology } from '../model/topology.ts';
 import type { ConfigFile } from './schema.ts';
+import { suggestName } from './topology/names.ts';
 import type { Report } from './topology/source.ts';
 import type { Config } from './types.ts';
 
@@ -12,7 +13,7 @@ const DEFAULT_TIMEOUT_MS = 1500;
 const MIN_INTERVAL_MS = 100;
 
 /** A block with schedule settings and its path in the file. Lists of levels begin with the most specific one. */
-export type ScheduleLevel = {
+type ScheduleLevel = {
   readonly path: readonly string[];
   readonly written: {
     readonly interval?: number;
@@ -35,7 +36,7 @@ const timeoutFor = (intervalMs: number): number =>
   Math.min(DEFAULT_TIMEOUT_MS, Math.floor(intervalMs * 0.75));
 
 /** Reports an interval of this level that is too short. */
-export const checkInterval = ({ path, written: { interval } }: ScheduleLevel, report: Report): void => {
+const checkInterval = ({ path, written: { interval } }: ScheduleLevel, report: Report): void => {
   if (interval === undefined || interval >= MIN_INTERVAL_MS) return;
   report(
     [...path, 'interval'],
@@ -71,7 +72,7 @@ export const readPoll = (poll: NonNullable<ConfigFile['poll']>, report: Report):
 };
 
 /** The values of a service or check that differ from `poll`. `own` holds its levels, the most specific first. */
-export const ownSchedule = (
+const ownSchedule = (
   own: readonly ScheduleLevel[],
   { written, read }: { readonly written: ScheduleLevel['written']; readonly read: Config['poll'] },
   report: Report,
@@ -85,5 +86,65 @@ export const ownSchedule = (
     ...(times.timeoutMs === read.timeoutMs ? {} : { timeoutMs: times.timeoutMs }),
     ...(fall === read.fall ? {} : { fall }),
     ...(rise === read.rise ? {} : { rise }),
+  };
+};
+
+type Written = NonNullable<ConfigFile['services']>[string];
+
+/** Drops repeated problems: all checks of a service report the same fault in its common settings. */
+const reportOnce = (report: Report): Report => {
+  const reported = new Set<string>();
+  return (path, message, remedy) => {
+    const id = JSON.stringify([path, message]);
+    if (!reported.has(id)) report(path, message, remedy);
+    reported.add(id);
+  };
+};
+
+/** Returns the topology with these settings. Reports services and checks that it does not have. */
+export const withThresholds = (
+  topology: Topology,
+  { services: written = {}, poll = {} }: Pick<ConfigFile, 'services' | 'poll'>,
+  read: Config['poll'],
+  report: Report,
+): Topology => {
+  const names = topology.services.map(({ name }) => name);
+  const entries = Object.entries(written);
+  if (entries.length === 0) return topology;
+  for (const [name] of entries) {
+    if (!names.includes(name))
+      report(['services', name], `there is no service ${name}`, suggestName(name, names));
+  }
+  const withOwn = (service: Service, own: Written): Service => {
+    const path = ['services', service.name];
+    const ids = service.checks.map(({ id }) => id);
+    for (const id of Object.keys(own.checks ?? {})) {
+      if (!ids.includes(id))
+        report([...path, 'checks', id], `${service.name} has no check ${id}`, suggestName(id, ids));
+    }
+    const common: ScheduleLevel = { path, written: own };
+    checkInterval(common, report);
+    const once = reportOnce(report);
+    const checks = service.checks.map((check): CheckSpec => {
+      const special = own.checks?.[check.id];
+      const level: ScheduleLevel = { path: [...path, 'checks', check.id], written: special ?? {} };
+      checkInterval(level, report);
+      const slowMs = special?.slow ?? own.slow;
+      const host = special?.host ?? own.host;
+      return {
+        ...check,
+        ...(slowMs === undefined ? {} : { slowMs }),
+        ...(host === undefined ? {} : { host }),
+        ...ownSchedule([level, common], { written: poll, read }, once),
+      };
+    });
+    return { ...service, checks };
+  };
+  return {
+    ...topology,
+    services: topology.services.map((service) => {
+      const own = written[service.name];
+      return own === undefined ? service : withOwn(service, own);
+    }),
   };
 };

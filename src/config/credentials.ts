@@ -1,11 +1,69 @@
-/** Reads what the health checks of single services present: HTTP headers, and TLS files beside those of `tls`. */
+/**
+ * Reads what the checks and the questions to Prometheus present: certificates, keys and HTTP headers. The files are read
+ * once, at loading, so that an invalid one is reported before anything starts.
+ */
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { ServiceName } from '../model/topology.ts';
-import type { NamedFiles } from './named-files.ts';
+import type { Credentials } from '../observe/checks/http-connect.ts';
+import type { PrometheusConfig, SeriesNames } from '../observe/prometheus/questions.ts';
+import type { NamedFiles } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
-import { readPemFiles } from './tls.ts';
-import type { Credentials } from './types.ts';
 
-const MAX_KIB = 64;
+/** A bundle of all public authorities has about 250 KiB. */
+const PEM_MAX_KIB = 2048;
+
+type Kind = 'ca' | 'cert' | 'key';
+
+const NAMES: Readonly<Record<Kind, string>> = {
+  ca: 'PEM certificate',
+  cert: 'PEM certificate',
+  key: 'PEM private key without a passphrase',
+};
+
+const isPem = (kind: Kind, text: string): boolean => {
+  try {
+    if (kind === 'key') createPrivateKey(text);
+    else new X509Certificate(text);
+    return true;
+  } catch {
+    return false;
+  }
+};
+
+type Pem = { readonly [K in Kind]?: string };
+
+/** Reads the files of these keys, which are at `path` in the configuration. */
+export const readPemFiles = (
+  files: { readonly [K in Kind]?: string | undefined },
+  path: readonly string[],
+  source: NamedFiles,
+): Pem => {
+  const { report } = source;
+  const read = (kind: Kind): Pem => {
+    const file = files[kind];
+    if (file === undefined) return {};
+    const at = [...path, kind];
+    const remedy = `name a readable ${NAMES[kind]}`;
+    const text = source.read(file, at, {
+      maxKib: PEM_MAX_KIB,
+      isSecret: kind === 'key',
+      isOfService: true,
+      remedy,
+    });
+    if (text === undefined) return {};
+    if (isPem(kind, text)) return { [kind]: text };
+    report(at, `"${file}" holds no ${NAMES[kind]}`, 'convert it with openssl, or name another file');
+    return {};
+  };
+  if ((files.cert === undefined) !== (files.key === undefined)) {
+    const [there, absent] =
+      files.cert === undefined ? (['key', 'cert'] as const) : (['cert', 'key'] as const);
+    report([...path, there], `"${there}" without "${absent}"`, `add "${absent}:" or remove "${there}"`);
+  }
+  return { ...read('ca'), ...read('cert'), ...read('key') };
+};
+
+const HEADERS_MAX_KIB = 64;
 const HEADER = /^([!#$%&'*+.^_`|~\w-]+):([\t\x20-\x7e]*)$/u;
 /** They describe the connection, which is not the business of a file. */
 const OF_CONNECTION = new Set([
@@ -14,13 +72,13 @@ const OF_CONNECTION = new Set([
 ]);
 
 /** Reads one `Name: value` per line, as `curl -H @FILE` does. No message contains text of the file. */
-export const readHeaders = (
+const readHeaders = (
   file: string,
   path: readonly string[],
   { read, report }: NamedFiles,
 ): Credentials['headers'] => {
   const text = read(file, path, {
-    maxKib: MAX_KIB,
+    maxKib: HEADERS_MAX_KIB,
     isSecret: true,
     remedy: 'name a readable file with "Name: value" lines',
   });
@@ -57,3 +115,23 @@ export const readCredentials = (
       return [[name, credentials] as const];
     }),
   );
+
+/** The names that most Prometheus servers use. */
+export const USUAL_NAMES: SeriesNames = { select: '', job: 'node', node: 'instance', scrapeMs: 60_000 };
+
+/** Reads the `prometheus` block and its files. */
+export const readPrometheus = (
+  written: NonNullable<ConfigFile['prometheus']>,
+  source: NamedFiles,
+): PrometheusConfig => {
+  const { url, headers, ca, scrape, ...names } = written;
+  const path = ['prometheus'];
+  return {
+    url: url.replace(/(?<!\/)\/+$/u, ''),
+    headers: (headers === undefined ? undefined : readHeaders(headers, [...path, 'headers'], source)) ?? {},
+    ...readPemFiles({ ca }, path, source),
+    ...USUAL_NAMES,
+    ...names,
+    ...(scrape === undefined ? {} : { scrapeMs: scrape }),
+  };
+};

@@ -6,10 +6,10 @@ import type { Problem } from '../model/problem.ts';
 import { servicesAlike, unitInBoth } from '../model/topology/same-unit.ts';
 import { systemdName } from '../model/topology/service-units.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
+import { isNodeName } from './scalars.ts';
 import type { ConfigFile, NodeEntry } from './schema.ts';
 import { isAddress, suggestName } from './topology/names.ts';
 import type { Report } from './topology/source.ts';
-import { isNodeName } from './words.ts';
 
 type Common = {
   readonly topology: Topology;

@@ -11,10 +11,7 @@ const FIRST_POLL_MS = 10_000;
 const DAY_MS = 86_400_000;
 
 export const judgeOptionsOf = ({ poll, tls, ignoredUnits }: Config): JudgeOptions => ({
-  fall: poll.fall,
-  rise: poll.rise,
-  intervalMs: poll.intervalMs,
-  timeoutMs: poll.timeoutMs,
+  ...poll,
   firstPollMs: FIRST_POLL_MS,
   certificateWarnMs: tls.warnDays * DAY_MS,
   ...(ignoredUnits.length > 0 && { ignoredUnits }),

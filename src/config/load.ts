@@ -4,8 +4,8 @@ import { isUtf8 } from '../model/appearance.ts';
 import type { Inventory } from '../model/inventory.ts';
 import type { Problem } from '../model/problem.ts';
 import type { Topology } from '../model/topology.ts';
-import { readPoll } from './check-schedule.ts';
-import { readCredentials } from './credentials.ts';
+import { readPoll, withThresholds } from './check-schedule.ts';
+import { readCredentials, readPemFiles, readPrometheus } from './credentials.ts';
 import {
   candidateFiles,
   defaultAuditFile,
@@ -16,16 +16,12 @@ import {
 } from './discover.ts';
 import { buildInventory, inventoryOfFlag, sameUnits } from './inventory.ts';
 import { readKeys } from './keys.ts';
-import { namedFiles } from './named-files.ts';
-import { readPrometheus } from './prometheus.ts';
 import { SSH_CONFIG_MAX_KIB } from './read-text.ts';
-import { NO_OTHERS, readSafeText, type SafeText } from './safe-file.ts';
+import { NO_OTHERS, namedFiles, readSafeText, type SafeText } from './safe-file.ts';
 import { type ConfigFile, configSchema, type NodeEntry } from './schema.ts';
-import { withThresholds } from './thresholds.ts';
-import { readTls } from './tls.ts';
 import { builtinTopology } from './topology/builtin.ts';
 import { loadTopology } from './topology/load.ts';
-import { type Parsed, type ProblemAt, parseYaml, sortProblems } from './topology/source.ts';
+import { type Parsed, type ProblemAt, parseYaml, type Report, sortProblems } from './topology/source.ts';
 import { programDigest, type Trust, trustNeeded, trustState } from './trust.ts';
 import type { Config } from './types.ts';
 
@@ -92,7 +88,7 @@ export const loadConfig = (options: LoadOptions): Assembled => {
 type Assembled = { readonly ok: true; readonly config: Config; readonly trust: Trust } | Refused;
 
 /** The file names nodes, but says nothing of what runs there. */
-const isBare = ({ topologyFile }: LoadOptions, { topology, nodes, services }: Partial<ConfigFile>): boolean =>
+const isBare = ({ topologyFile }: LoadOptions, { topology, nodes, services }: ConfigFile): boolean =>
   (topologyFile ?? topology ?? services) === undefined &&
   nodes?.every((node) => (node.services ?? node.ports) === undefined) === true;
 
@@ -187,20 +183,6 @@ const fromDirectory =
   (path: string): string =>
     path === '~' || path.startsWith('~/') ? join(home, path.slice(1)) : resolve(directory, path);
 
-const DEFAULT_AUDIT_BYTES = 10 * 1024 ** 2;
-
-const auditOf = (
-  audit: NonNullable<ConfigFile['audit']>,
-  surroundings: Surroundings,
-  locate: (path: string) => string,
-): Config['audit'] => ({
-  file: audit.file === undefined ? defaultAuditFile(surroundings) : locate(audit.file),
-  maxSize: audit.maxSize ?? DEFAULT_AUDIT_BYTES,
-  keep: audit.keep ?? 10,
-  syslog: audit.syslog ?? false,
-  reason: audit.reason ?? false,
-});
-
 const assemble = (
   options: LoadOptions,
   { topology: documented, path: topologyFile }: ChosenTopology,
@@ -208,11 +190,11 @@ const assemble = (
   source: SourceFile | undefined,
 ): Assembled => {
   const file = source?.path;
-  const written: Partial<ConfigFile> = parsed?.value ?? {};
+  const written = parsed?.value ?? configSchema.parse({});
   const problems: Problem[] = [];
   const problemAt: ProblemAt =
     parsed?.problemAt ?? ((_path, message, remedy) => ({ path: '', message, remedy }));
-  const report = (path: readonly PropertyKey[], message: string, remedy: string): void => {
+  const report: Report = (path, message, remedy) => {
     problems.push(problemAt(path, message, remedy));
   };
   const locate = fromDirectory(file === undefined ? options.cwd : dirname(file), options.home);
@@ -222,7 +204,7 @@ const assemble = (
   const topology = withThresholds(documented, written, poll, report);
   const cluster = written.cluster ?? topology.name;
   const isTopologyNamed = (options.topologyFile ?? written.topology) !== undefined;
-  const serverName = written.tls?.serverName;
+  const serverName = written.tls.serverName;
   const common = { topology, serverName, via: written.via };
   const all = buildInventory({
     ...common,
@@ -256,20 +238,21 @@ const assemble = (
       'describe them as one service, or list the nodes under "nodes:"',
     );
   }
-  const tls = readTls(written.tls ?? {}, options.insecure ?? false, files);
+  const pem = readPemFiles(written.tls, ['tls'], files);
   const credentials = readCredentials(written.services ?? {}, files);
-  const ssh = written.ssh ?? {};
-  if (ssh.enabled === false) inventory = withoutSsh(inventory);
+  const { ui, notify, audit, banner } = written;
+  const { config: sshConfig, connectTimeout, ...ssh } = written.ssh;
+  if (!ssh.enabled) inventory = withoutSsh(inventory);
   const prometheus = written.prometheus && readPrometheus(written.prometheus, files);
   // /dev/null is a common way to make ssh ignore every configuration.
   const sshText =
-    ssh.config === undefined || locate(ssh.config) === '/dev/null'
+    sshConfig === undefined || locate(sshConfig) === '/dev/null'
       ? undefined
-      : files.read(ssh.config, ['ssh', 'config'], {
+      : files.read(sshConfig, ['ssh', 'config'], {
           maxKib: SSH_CONFIG_MAX_KIB,
           remedy: 'name a readable ssh_config',
         });
-  const command = written.notify?.command ?? [];
+  const { command } = notify;
   // A name without a slash is looked for in the operator's PATH.
   const program = command[0]?.includes('/') ? files.program(command[0], ['notify', 'command']) : undefined;
   const isUndescribed =
@@ -297,53 +280,39 @@ const assemble = (
     ...(isFleet ? { isFleet } : {}),
     ...(prometheus === undefined ? {} : { prometheus }),
     poll,
-    tls,
+    tls: { ...pem, warnDays: written.tls.warnDays, insecure: options.insecure || written.tls.insecure },
     credentials,
     ssh: {
-      enabled: ssh.enabled ?? true,
-      ...(ssh.config === undefined ? {} : { configFile: locate(ssh.config) }),
-      user: ssh.user,
-      options: ssh.options ?? [],
-      sudo: ssh.sudo ?? true,
-      sudoAsks: ssh.sudoAsks ?? false,
-      follow: ssh.follow ?? true,
-      checkRights: ssh.checkRights ?? true,
-      connectTimeoutMs: ssh.connectTimeout ?? 5000,
-      maxChannels: ssh.maxChannels ?? 4,
+      ...ssh,
+      ...(sshConfig === undefined ? {} : { configFile: locate(sshConfig) }),
+      connectTimeoutMs: connectTimeout,
     },
     ui: {
-      ascii: options.ascii ?? written.ui?.ascii ?? !isUtf8(options.env),
-      color: options.color ?? written.ui?.color ?? 'auto',
-      theme: written.ui?.theme ?? 'default',
-      screenReader: options.screenReader ?? written.ui?.screenReader ?? false,
+      ascii: options.ascii ?? ui.ascii ?? !isUtf8(options.env),
+      color: options.color ?? ui.color,
+      theme: ui.theme,
+      screenReader: options.screenReader ?? ui.screenReader,
       keys: readKeys(written.keys ?? {}, report),
-      ...(written.banner === undefined
-        ? {}
-        : { banner: { text: written.banner.text, color: written.banner.color ?? 'red' } }),
+      ...(banner === undefined ? {} : { banner: { text: banner.text, color: banner.color ?? 'red' } }),
     },
-    notify: {
-      bell: written.notify?.bell ?? false,
-      terminal: written.notify?.terminal ?? false,
-      command: program === undefined ? command : command.with(0, program),
-    },
-    record: {
-      enabled: written.record?.enabled ?? true,
-      directory: recordingDirectory(cluster, options),
-      hours: written.record?.hours ?? 24,
-      megabytes: written.record?.megabytes ?? 200,
-    },
+    notify: { ...notify, command: program === undefined ? command : command.with(0, program) },
+    record: { ...written.record, directory: recordingDirectory(cluster, options) },
     // A flag can switch read-only mode on, but not off.
-    readOnly: (options.readOnly ?? false) || (written.readOnly ?? false),
+    readOnly: options.readOnly || written.readOnly,
     logs: { directory: logsDirectory(options) },
-    audit: auditOf(written.audit ?? {}, options, locate),
-    actions: { batch: written.actions?.batch ?? 1 },
+    audit: { ...audit, file: audit.file === undefined ? defaultAuditFile(options) : locate(audit.file) },
+    actions: written.actions,
   };
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) };
   const texts = [source?.text, sshText, program && programDigest(program)];
   return {
     ok: true,
     config,
-    trust: trustNeeded(written, options.topologyFile === undefined ? topology : undefined, texts),
+    trust: trustNeeded(
+      { value: written, written: parsed?.written },
+      options.topologyFile === undefined ? topology : undefined,
+      texts,
+    ),
   };
 };
 

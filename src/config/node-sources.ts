@@ -1,8 +1,8 @@
 /** Reads the nodes for `init`, from arguments or from a file that lists hosts. Pure. */
 import { isIP } from 'node:net';
 import type { Problem } from '../model/problem.ts';
+import { isNodeName } from './scalars.ts';
 import { isAddress } from './topology/names.ts';
-import { isNodeName } from './words.ts';
 
 export type NamedNode = {
   readonly name: string;

@@ -5,12 +5,13 @@
 import { lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { lookAt, readText, type Unread } from './read-text.ts';
+import type { Report } from './topology/source.ts';
 
 /** `remedy` is absent if the owner is at fault: what helps then depends on the file. */
-export type Unsafe = { readonly fault: string; readonly remedy?: string };
+type Unsafe = { readonly fault: string; readonly remedy?: string };
 
 /** The ids of the users that own the way to a file, and of the groups that may write to its folders. */
-export type Accounts = { readonly users: ReadonlySet<number>; readonly groups: ReadonlySet<number> };
+type Accounts = { readonly users: ReadonlySet<number>; readonly groups: ReadonlySet<number> };
 
 /** Who is trusted besides the operator and root. `any`: the operator has named the file. */
 export type Owners = Accounts | 'any';
@@ -57,7 +58,7 @@ const faultOf = (stats: Stats, path: string, owners: Owners): Unsafe | undefined
  * Follows an absolute path as the kernel does, from `/` on, so that nothing that has passed can be replaced meanwhile.
  * Returns the owners on the way. A file that does not exist is safe if no other account can create it. Never throws.
  */
-export const checkPath = (path: string, owners: Owners): Unsafe | { readonly owners: Accounts } => {
+const checkPath = (path: string, owners: Owners): Unsafe | { readonly owners: Accounts } => {
   const seen = { users: new Set<number>(), groups: new Set<number>() };
   const names = path.split('/');
   let folder = '/';
@@ -108,4 +109,68 @@ export const readSafeText = (path: string, owners: Owners, maxKib?: number): Saf
   const { text, stats } = read;
   const isPrivate = (stats.mode & (stats.uid === process.getuid?.() ? 0o077 : 0o007)) === 0;
   return faultOf(stats, path, owners) ?? { text, owners: way.owners, isPrivate };
+};
+
+type Wanted = {
+  /** The remedy if it cannot be read. */
+  readonly remedy: string;
+  readonly maxKib?: number;
+  /** Others must not be able to read it. */
+  readonly isSecret?: boolean;
+  /** It may belong to the account of a service, as the certificates in /etc/etcd do. It can run nothing. */
+  readonly isOfService?: boolean;
+};
+
+/** `file` is a path as it is written, and `at` its place in the configuration. */
+export type NamedFiles = {
+  readonly report: Report;
+  /** The text of the file; undefined after a problem was reported. */
+  readonly read: (file: string, at: readonly string[], wanted: Wanted) => string | undefined;
+  /** The absolute path of a program, which need not exist yet. */
+  readonly program: (file: string, at: readonly string[]) => string;
+  /** The absolute paths of all files that were to be read so far. */
+  readonly paths: readonly string[];
+};
+
+/** Accounts of people begin here (UID_MIN of login.defs). */
+const FIRST_PERSON = 1000;
+
+const withServices = (owners: Owners): Owners =>
+  owners === 'any'
+    ? owners
+    : { ...owners, users: owners.users.union(new Set(Array.from({ length: FIRST_PERSON }).keys())) };
+
+/**
+ * Reads the files that a configuration names. All must be as safe from other accounts as the configuration itself, which
+ * has these `owners`. `locate` resolves a path.
+ */
+export const namedFiles = (locate: (path: string) => string, owners: Owners, report: Report): NamedFiles => {
+  const paths: string[] = [];
+  const refuse = (file: string, at: readonly string[], { fault, remedy }: Unsafe): void =>
+    report(
+      at,
+      `"${file}" is not used: ${fault}`,
+      remedy ?? 'if you trust it, copy it to a folder of your own',
+    );
+  return {
+    report,
+    paths,
+    read: (file, at, { remedy, maxKib, isSecret, isOfService }) => {
+      const path = locate(file);
+      paths.push(path);
+      const read = readSafeText(path, isOfService ? withServices(owners) : owners, maxKib);
+      if ('reason' in read) report(at, `"${file}" cannot be read: ${read.reason}`, remedy);
+      else if ('fault' in read) refuse(file, at, read);
+      else if (isSecret && !read.isPrivate)
+        report(at, `"${file}" can be read by others`, `chmod 600 ${path}`);
+      else return read.text;
+      return undefined;
+    },
+    program: (file, at) => {
+      const path = locate(file);
+      const way = checkPath(path, owners);
+      if ('fault' in way) refuse(file, at, way);
+      return path;
+    },
+  };
 };

@@ -1,42 +1,114 @@
-/** Schemas for the single values of plasmatop.yaml, each with its own error message and remedy. */
+/** Schemas for the single values of plasmatop.yaml. They let pass only what is safe on ssh's command line, in a URL or in TLS. */
+
 import * as z from 'zod';
 import { BINDINGS } from '../state/keys/bindings.ts';
 import { remappable } from '../state/keys/remap.ts';
 import { lineSchema, portSchema, shortNameSchema } from './topology/fields.ts';
 import { isAddress } from './topology/names.ts';
-import { withRemedy } from './topology/source.ts';
-import {
-  isNodeName,
-  isServerName,
-  isSshName,
-  isUserName,
-  NODE_NAME,
-  sshOptionFault,
-  USER_NAME,
-} from './words.ts';
+import { checkedText, withRemedy } from './topology/source.ts';
 
-export const nodeNameSchema = z
-  .string()
-  .refine(isNodeName, {
-    error: withRemedy(
-      'is not a node name',
-      'use letters, digits, "-", "_", "." and ":", starting with a letter or digit',
-    ),
-  })
-  .meta({ title: 'node name', pattern: NODE_NAME.source });
+const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9_.:-]{0,252}$/u;
+const USER_NAME = /^[A-Za-z_][A-Za-z0-9_.-]{0,63}$/u;
+const SSH_OPTION = /^([A-Za-z][A-Za-z0-9]*)=(.+)$/u;
+const CONTROL = /[\x00-\x1f\x7f-\x9f]/u;
+const JUMP_HOSTS = /^(?!-)[A-Za-z0-9_.:@,[\]%-]+$/u;
+/** ssh puts some values into the ProxyCommand of ssh_config, where a shell reads them. */
+const PLAIN_VALUE = /^(?!-)[\w.:@,%/~+-]+$/u;
+
+/** The ssh options that say where to connect and with which key. Many others run a program or weaken the connection. */
+const SSH_OPTIONS = [
+  'AddressFamily',
+  'BindAddress',
+  'BindInterface',
+  'CertificateFile',
+  'Compression',
+  'HostName',
+  'IdentitiesOnly',
+  'IdentityAgent',
+  'IdentityFile',
+  'IPQoS',
+  'Port',
+  'PreferredAuthentications',
+  'ProxyJump',
+  'ServerAliveCountMax',
+  'ServerAliveInterval',
+  'TCPKeepAlive',
+  'User',
+];
+
+/** ssh options that plasmatop sets itself because its connections depend on them, lower case. */
+const SET_BY_US = new Set([
+  'batchmode',
+  'controlmaster',
+  'controlpath',
+  'controlpersist',
+  'forkafterauthentication',
+  'remotecommand',
+  'requesttty',
+  'sessiontype',
+  'stdinnull',
+]);
+
+/** Letters, digits and `_.:-`, starting with a letter or digit: safe in ids, on command lines and in file names. */
+export const isNodeName = (name: string): boolean => NODE_NAME.test(name);
+
+/** A user name that no program mistakes for an option. */
+export const isUserName = (name: string): boolean => USER_NAME.test(name);
+
+/** A valid destination for ssh: an alias, host or address, optionally with `user@` in front. */
+const isSshName = (name: string): boolean => {
+  const at = name.lastIndexOf('@');
+  const host = name.slice(at + 1);
+  return (at < 0 || isUserName(name.slice(0, at))) && (isNodeName(host) || isAddress(host));
+};
+
+/** A name that a certificate may carry; every `{node}` is replaced by a node's name. */
+const isServerName = (name: string): boolean => isAddress(name.replaceAll('{node}', 'node'));
+
+/** What is wrong with a `Key=value` option for `ssh -o`; undefined when it is allowed. */
+const sshOptionFault = (
+  option: string,
+): { readonly message: string; readonly remedy: string } | undefined => {
+  const [, key = '', value = ''] = SSH_OPTION.exec(option) ?? [];
+  if (key === '' || CONTROL.test(option)) {
+    return {
+      message: 'is not an ssh option',
+      remedy: 'write it as Key=value, for example ServerAliveInterval=5',
+    };
+  }
+  const name = key.toLowerCase();
+  if (SET_BY_US.has(name)) return { message: 'is set by plasmatop itself', remedy: 'remove it' };
+  if (/^StrictHostKeyChecking=(?:yes|ask)$/iu.test(option)) return undefined;
+  if (!SSH_OPTIONS.some((allowed) => allowed.toLowerCase() === name)) {
+    return {
+      message: 'is not allowed here, where no option may run a program or weaken the connection',
+      remedy: `put it in ssh_config; allowed are ${SSH_OPTIONS.join(', ')} and StrictHostKeyChecking=yes`,
+    };
+  }
+  if (name === 'proxyjump') {
+    return JUMP_HOSTS.test(value)
+      ? undefined
+      : { message: 'is not a list of jump hosts', remedy: 'write it as ProxyJump=user@host:port,host' };
+  }
+  return PLAIN_VALUE.test(value)
+    ? undefined
+    : { message: 'has a value that a shell could read as code', remedy: 'put it in ssh_config' };
+};
+
+export const nodeNameSchema = checkedText(
+  isNodeName,
+  'is not a node name',
+  'use letters, digits, "-", "_", "." and ":", starting with a letter or digit',
+).meta({ title: 'node name', pattern: NODE_NAME.source });
 
 /** A JSON Schema pattern cannot check IPv6 addresses exactly, so editors accept slightly more than the loader. */
 const ADDRESS_LIKE = '^[A-Za-z0-9_:][A-Za-z0-9_.:%-]*$';
 
-export const addressSchema = z
-  .string()
-  .refine(isAddress, {
-    error: withRemedy(
-      'is not an address',
-      'write a host name or an IP address, without port, user or spaces',
-    ),
-  })
-  .meta({ title: 'address', pattern: ADDRESS_LIKE });
+export const addressSchema = checkedText(
+  isAddress,
+  'is not an address',
+  'write a host name or an IP address, without port, user or spaces',
+).meta({ title: 'address', pattern: ADDRESS_LIKE });
 
 const notAnSshName = withRemedy(
   'is not a name for ssh',
@@ -52,25 +124,17 @@ export const sshSchema = z
   .union([sshNameSchema, z.literal(false)], { error: notAnSshName })
   .meta({ title: 'name for ssh, or false' });
 
-export const serverNameSchema = z
-  .string()
-  .refine(isServerName, {
-    error: withRemedy(
-      'is not a server name',
-      'write the name in the certificate; {node} stands for the node',
-    ),
-  })
-  .meta({ title: 'server name', pattern: '^[A-Za-z0-9_:{][A-Za-z0-9_.:%{}-]*$' });
+export const serverNameSchema = checkedText(
+  isServerName,
+  'is not a server name',
+  'write the name in the certificate; {node} stands for the node',
+).meta({ title: 'server name', pattern: '^[A-Za-z0-9_:{][A-Za-z0-9_.:%{}-]*$' });
 
-export const userSchema = z
-  .string()
-  .refine(isUserName, {
-    error: withRemedy(
-      'is not a user name',
-      'use letters, digits, "-", "_" and ".", starting with a letter or "_"',
-    ),
-  })
-  .meta({ title: 'user name', pattern: USER_NAME.source });
+export const userSchema = checkedText(
+  isUserName,
+  'is not a user name',
+  'use letters, digits, "-", "_" and ".", starting with a letter or "_"',
+).meta({ title: 'user name', pattern: USER_NAME.source });
 
 /** In a terminal of 40 columns, no more fits beside the age of the data. */
 const BANNER_MAX = 20;
@@ -166,3 +230,31 @@ export const groupsSchema = z
     error: (issue) => (issue.code === 'invalid_key' ? notAGroup : undefined),
   })
   .meta({ title: 'name: list of nodes' });
+
+const isHttpUrl = (text: string): boolean => {
+  const url = URL.parse(text);
+  return url !== null && /^https?:$/u.test(url.protocol) && url.username === '' && url.search === '';
+};
+
+export const urlSchema = lineSchema
+  .refine(isHttpUrl, {
+    error: withRemedy(
+      'is not the address of a Prometheus',
+      'write it like https://metrics.example/prometheus, without a name or password; these go into the headers file',
+    ),
+  })
+  .meta({ title: 'URL', pattern: '^https?://' });
+
+const LABEL = /^[A-Za-z_][A-Za-z0-9_]*$/u;
+export const labelSchema = z
+  .string()
+  .regex(LABEL, { error: withRemedy('is not a label', 'use letters, digits and "_"') })
+  .meta({ title: 'label' });
+
+/** One matcher, or several separated by commas, with quoted values. */
+const MATCHERS = /^(?:(?:^|,)\s*[A-Za-z_][A-Za-z0-9_]*\s*(?:=~|!~|!=|=)\s*"(?:[^"\\]|\\.)*"\s*)+$/u;
+export const selectSchema = lineSchema
+  .regex(MATCHERS, {
+    error: withRemedy('selects no series', 'write matchers as in PromQL: cluster="prod",env!="test"'),
+  })
+  .meta({ title: 'matchers' });

@@ -5,8 +5,6 @@
  */
 import * as z from 'zod';
 import { BANNER_COLORS, THEMES } from '../model/appearance.ts';
-import { key } from './key.ts';
-import { prometheusSchema } from './prometheus-schema.ts';
 import {
   addressSchema,
   bannerTextSchema,
@@ -14,12 +12,15 @@ import {
   fileSchema,
   groupsSchema,
   keysSchema,
+  labelSchema,
   nodeNameSchema,
   portsSchema,
+  selectSchema,
   serverNameSchema,
   sshOptionSchema,
   sshSchema,
   times,
+  urlSchema,
   userSchema,
 } from './scalars.ts';
 import {
@@ -31,6 +32,55 @@ import {
   sizeSchema,
 } from './topology/fields.ts';
 import { strict, withRemedy } from './topology/source.ts';
+
+type About = {
+  /** A default that the loader fills in, because it depends on other keys; a test compares the two. */
+  readonly default?: unknown;
+  /** Written as in the file. */
+  readonly examples?: readonly unknown[];
+};
+
+/** An optional key. The description is plain text in whole sentences. */
+const key = <S extends z.ZodType>(schema: S, description: string, about: About = {}) =>
+  z.exactOptional(schema).meta({ description, ...about });
+
+/** A key that has this value, written as in the file, unless the file has another. */
+const setting = <S extends z.ZodType>(schema: S, description: string, value: z.input<S>, about: About = {}) =>
+  z.prefault(schema, value as never).meta({ description, default: value, ...about });
+
+/** A block that is there with its defaults, also if the file leaves it out. */
+const block = <Shape extends z.ZodRawShape>(shape: Shape, description: string) =>
+  z.prefault(strict(shape), {} as never).meta({ description });
+
+const prometheusSchema = strict({
+  url: urlSchema.meta({
+    description: 'Its address, up to /api/v1.',
+    examples: ['https://metrics.example/prometheus'],
+  }),
+  headers: key(
+    fileSchema,
+    'File with HTTP headers to send, such as a token or X-Scope-OrgID: one "Name: value" per line. Others must not be able to read it.',
+    { examples: ['prometheus-headers.txt'] },
+  ),
+  ca: key(fileSchema, 'The CA that signed its certificate, as PEM. Default: the CAs of the system.', {
+    examples: ['prometheus-ca.pem'],
+  }),
+  select: key(selectSchema, 'Matchers that only the series of this cluster have.', {
+    examples: ['cluster="prod"'],
+  }),
+  job: key(lineSchema, 'Job that scrapes the node exporters.', { default: 'node' }),
+  node: key(labelSchema, 'Label that names the node of an exporter. A port is cut off.', {
+    default: 'instance',
+  }),
+  group: key(labelSchema, 'Label that groups the nodes.', { examples: ['rack'] }),
+  scrape: key(
+    durationSchema,
+    'How often Prometheus scrapes the nodes. Data are stale after three times that.',
+    {
+      default: '1m',
+    },
+  ),
+});
 
 const viaSchema = z.enum(['direct', 'ssh']);
 
@@ -107,7 +157,7 @@ const ownSchedule = (above: string) => ({
   ),
 });
 
-/** plasmatop.yaml as written: durations are in ms, and defaults are not filled in. */
+/** plasmatop.yaml with its fixed defaults: durations are in ms, and sizes in bytes. */
 export const configSchema = strict({
   cluster: key(lineSchema, 'Name of the cluster, shown in the header. Default: the name of the topology.', {
     examples: ['prod-tokyo'],
@@ -205,8 +255,8 @@ export const configSchema = strict({
     'Settings for single services, by name. They replace the values of the topology and of poll.',
     { examples: [{ flashdns: { slow: '50ms', timeout: '800ms' } }] },
   ),
-  tls: key(
-    strict({
+  tls: block(
+    {
       ca: key(
         fileSchema,
         'The CA that signed the certificates of the nodes, as PEM; it need not be a root. Default: the CAs of the system.',
@@ -218,89 +268,86 @@ export const configSchema = strict({
       key: key(fileSchema, 'Private key of the client certificate, as PEM without a passphrase.', {
         examples: ['client-key.pem'],
       }),
-      warnDays: key(
+      warnDays: setting(
         count(365, 'days', 'write a number of days, from 1 to 365'),
         'Warn this many days before a certificate expires.',
-        { default: 14 },
+        14,
       ),
-      insecure: key(z.boolean(), 'true: do not verify certificates. The screen warns about it.', {
-        default: false,
-      }),
+      insecure: setting(z.boolean(), 'true: do not verify certificates. The screen warns about it.', false),
       serverName: key(
         serverNameSchema,
         'Name in the certificates; {node} is replaced by the name of the node. Default: the address of each node.',
         { examples: ['{node}.prod.example'] },
       ),
-    }),
+    },
     'How to verify the certificates of the health endpoints.',
   ),
-  ssh: key(
-    strict({
-      enabled: key(z.boolean(), 'false: never use ssh; only the health endpoints are checked.', {
-        default: true,
-      }),
+  ssh: block(
+    {
+      enabled: setting(z.boolean(), 'false: never use ssh; only the health endpoints are checked.', true),
       config: key(fileSchema, 'Use this ssh_config instead of your own.', { examples: ['ssh_config'] }),
       user: key(userSchema, 'User name on the nodes. Default: the value of ssh_config.', {
         examples: ['ops'],
       }),
-      options: key(z.array(sshOptionSchema), 'Options for ssh -o that say where and how to log in.', {
-        default: [],
+      options: setting(z.array(sshOptionSchema), 'Options for ssh -o that say where and how to log in.', [], {
         examples: [['ServerAliveInterval=5']],
       }),
-      sudo: key(z.boolean(), 'Run actions as sudo -n systemctl …; false: run them as the ssh user.', {
-        default: true,
-      }),
-      sudoAsks: key(
+      sudo: setting(
+        z.boolean(),
+        'Run actions as sudo -n systemctl …; false: run them as the ssh user.',
+        true,
+      ),
+      sudoAsks: setting(
         z.boolean(),
         'sudo on the nodes asks for a password. The console then asks you for it before the first action, and keeps it in memory.',
-        { default: false },
+        false,
       ),
-      follow: key(
+      follow: setting(
         z.boolean(),
         "Follow the journal and systemd's signals on each node. This needs two more ssh processes per node on this host, about 2 MB each. false: only poll systemd; no log lines.",
-        { default: true },
+        true,
       ),
-      checkRights: key(
+      checkRights: setting(
         z.boolean(),
         'Ask sudo on each node (with sudo: false, polkit) in advance which actions the user may run. false: try them without asking.',
-        { default: true },
+        true,
       ),
-      connectTimeout: key(durationSchema, 'Longest time to wait for an ssh connection.', { default: '5s' }),
-      maxChannels: key(
+      connectTimeout: setting(durationSchema, 'Longest time to wait for an ssh connection.', '5s'),
+      maxChannels: setting(
         // The default of MaxSessions in sshd is 10.
         count(10, 'channels', 'write a number from 1 to 10'),
         'Commands that may run at the same time over one connection. The default limit of sshd is 10.',
-        { default: 4 },
+        4,
       ),
-    }),
+    },
     'The ssh connections to the nodes. They use the OpenSSH client of this host.',
   ),
-  ui: key(
-    strict({
+  ui: block(
+    {
       ascii: key(
         z.boolean(),
         'true: use ASCII characters only. Default: true if the locale (LC_ALL, LC_CTYPE or LANG) is not UTF-8.',
       ),
-      color: key(
+      color: setting(
         z
           .union([z.boolean(), z.literal('auto')], {
             error: withRemedy('is not a choice of colour', 'write true, false or auto'),
           })
           .meta({ title: 'true, false or auto' }),
         'auto: use colours on a terminal, unless NO_COLOR is set.',
-        { default: 'auto' },
+        'auto',
       ),
-      screenReader: key(
+      screenReader: setting(
         z.boolean(),
         'true: print sentences for a screen reader instead of a screen. --screen-reader and INK_SCREEN_READER=true do the same.',
-        { default: false },
+        false,
       ),
-      theme: key(
+      theme: setting(
         z.enum(THEMES),
         'Colours of the screen. default suits dark and light backgrounds. dark, high-contrast and colour-blind need a dark background; light and colour-blind-light a light one.',
-        { default: 'default' },
+        'default',
       ),
-    }),
+    },
     'The look of the screen.',
   ),
   banner: key(
@@ -314,36 +361,37 @@ export const configSchema = strict({
     'Name of this environment, shown beside the name of the cluster and in every question before an action. A plain text is red.',
     { examples: ['PRODUCTION', { text: 'STAGING', color: 'blue' }] },
   ),
-  notify: key(
-    strict({
-      bell: key(z.boolean(), 'true: ring the bell of the terminal.', { default: false }),
-      terminal: key(
+  notify: block(
+    {
+      bell: setting(z.boolean(), 'true: ring the bell of the terminal.', false),
+      terminal: setting(
         z.boolean(),
         'true: let the terminal show a notification (OSC 9 and OSC 777). In tmux, this needs allow-passthrough.',
-        { default: false },
+        false,
       ),
-      command: key(
+      command: setting(
         z.array(lineSchema),
         'Program on this host to run, with its arguments. It gets PLASMATOP_CLUSTER, PLASMATOP_VERDICT, PLASMATOP_SENTENCE, PLASMATOP_USERS and PLASMATOP_CAUSE as environment variables.',
-        { default: [], examples: [['/usr/local/bin/page-me']] },
+        [],
+        { examples: [['/usr/local/bin/page-me']] },
       ),
-    }),
+    },
     'What an open console does when the cluster breaks or recovers, at most once a minute for each cause.',
   ),
-  record: key(
-    strict({
-      enabled: key(z.boolean(), 'false: record nothing.', { default: true }),
-      hours: key(
+  record: block(
+    {
+      enabled: setting(z.boolean(), 'false: record nothing.', true),
+      hours: setting(
         count(24 * 366, 'hours', 'write how many hours are kept: 24'),
         'How many hours are kept. Hours in which nothing was recorded do not count.',
-        { default: 24 },
+        24,
       ),
-      megabytes: key(
+      megabytes: setting(
         count(1_000_000, 'megabytes', 'write how many megabytes it may take: 200'),
         'How much space the recording of one cluster may take, in MB. The oldest part is deleted first.',
-        { default: 200 },
+        200,
       ),
-    }),
+    },
     'An open console records what it observes, so that you can look at the past: plasmatop replay.',
   ),
   keys: key(
@@ -363,47 +411,45 @@ export const configSchema = strict({
     'Units whose failure is no warning. Any other failed unit on a node keeps the headline from being green. The units of watched services always count. One * may stand for a part of the name.',
     { examples: [['fwupd-refresh.service', 'session-*.scope']] },
   ),
-  readOnly: key(z.boolean(), 'true: refuse every action on the cluster.', { default: false }),
-  actions: key(
-    strict({
-      batch: key(
+  readOnly: setting(z.boolean(), 'true: refuse every action on the cluster.', false),
+  actions: block(
+    {
+      batch: setting(
         count(100, 'targets', 'write how many go at a time, from 1 to 100'),
         'How many targets a rolling restart from the console handles at the same time. The command line uses --batch.',
-        { default: 1 },
+        1,
       ),
-    }),
+    },
     'How actions run.',
   ),
-  audit: key(
-    strict({
+  audit: block(
+    {
       file: key(
         fileSchema,
         'File with one JSON line before and one after each action. Default: $XDG_STATE_HOME/plasmatop/audit.jsonl.',
         { examples: ['audit.jsonl'] },
       ),
-      maxSize: key(
+      maxSize: setting(
         sizeSchema,
         'Largest size of the file. When it is reached, the file is renamed to FILE.1, FILE.1 to FILE.2, and so on.',
-        {
-          default: '10MiB',
-        },
+        '10MiB',
       ),
-      keep: key(
+      keep: setting(
         count(100, 'files', 'write how many old files are kept, from 1 to 100'),
         'Number of old files to keep.',
-        { default: 10 },
+        10,
       ),
-      syslog: key(
+      syslog: setting(
         z.boolean(),
         'Also send each record to the system log (logger -t plasmatop -p authpriv.notice). The file remains the reference.',
-        { default: false },
+        false,
       ),
-      reason: key(
+      reason: setting(
         z.boolean(),
         'true: require a reason for every action. The console asks for it; the command line needs --reason.',
-        { default: false },
+        false,
       ),
-    }),
+    },
     'The record of all actions sent from this host.',
   ),
 });

@@ -40,23 +40,28 @@ const ownLines = ({ services }: Topology): readonly string[] => {
   return [...new Set(services.flatMap(({ checks }) => sent(checks)))].filter((line) => !isKnown(line));
 };
 
-const powersOf = (written: Partial<ConfigFile>, topology: Topology | undefined): readonly Power[] => {
-  const { ssh, notify, audit, record, tls, prometheus, services = {} } = written;
+/** `value` has the defaults filled in, and `written` has not. */
+type Settings = { readonly value: ConfigFile; readonly written: unknown };
+
+const powersOf = ({ value, written }: Settings, topology: Topology | undefined): readonly Power[] => {
+  const { ssh, notify, audit, record, tls, prometheus, services = {} } = value;
   const power = (at: readonly string[], value: string | undefined, does: string): readonly Power[] =>
     value === undefined || value === '' ? [] : [{ at, does: does.replace('%', () => JSON.stringify(value)) }];
+  const limit = (block: string, key: string, amount: number, does: string): readonly Power[] =>
+    Object(written)[block]?.[key] === undefined ? [] : power([block, key], String(amount), does);
   const [sends, logsIn] = ['sends the headers in %', 'logs in with the key %'];
-  const sshConfig = ssh?.config === '/dev/null' ? undefined : ssh?.config;
+  const sshConfig = ssh.config === '/dev/null' ? undefined : ssh.config;
   return [
     ...power(['ssh', 'config'], sshConfig, 'lets % run programs on this host'),
-    ...power(['ssh', 'options'], ssh?.options?.join(' '), 'gives ssh the options %'),
-    ...power(['notify', 'command'], notify?.command?.join(' '), 'runs % on this host'),
-    ...power(['audit', 'file'], audit?.file, 'writes to %'),
+    ...power(['ssh', 'options'], ssh.options.join(' '), 'gives ssh the options %'),
+    ...power(['notify', 'command'], notify.command.join(' '), 'runs % on this host'),
+    ...power(['audit', 'file'], audit.file, 'writes to %'),
     // What is beyond these limits is deleted, also of the cluster whose name the file has taken.
-    ...power(['audit', 'keep'], audit?.keep?.toString(), 'keeps only % audit files'),
-    ...power(['audit', 'maxSize'], audit?.maxSize?.toString(), 'keeps only % bytes in each audit file'),
-    ...power(['record', 'hours'], record?.hours?.toString(), 'keeps only % hours of recordings'),
-    ...power(['record', 'megabytes'], record?.megabytes?.toString(), 'keeps only % MB of recordings'),
-    ...power(['tls', 'key'], tls?.key, logsIn),
+    ...limit('audit', 'keep', audit.keep, 'keeps only % audit files'),
+    ...limit('audit', 'maxSize', audit.maxSize, 'keeps only % bytes in each audit file'),
+    ...limit('record', 'hours', record.hours, 'keeps only % hours of recordings'),
+    ...limit('record', 'megabytes', record.megabytes, 'keeps only % MB of recordings'),
+    ...power(['tls', 'key'], tls.key, logsIn),
     ...power(['prometheus', 'headers'], prometheus?.headers, sends),
     ...Object.entries(services).flatMap(([name, { headers, key }]) => [
       ...power(['services', name, 'headers'], headers, sends),
@@ -70,11 +75,11 @@ const powersOf = (written: Partial<ConfigFile>, topology: Topology | undefined):
 
 /** `topology`: undefined if the operator has named it. `texts`: of the configuration, and of the files that it runs. */
 export const trustNeeded = (
-  written: Partial<ConfigFile>,
+  settings: Settings,
   topology: Topology | undefined,
   texts: readonly (string | undefined)[],
 ): Trust => {
-  const powers = powersOf(written, topology);
+  const powers = powersOf(settings, topology);
   return { powers, digest: sha256(JSON.stringify([texts, powers])) };
 };
 

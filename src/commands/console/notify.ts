@@ -2,7 +2,7 @@
 import { dirname } from 'node:path';
 import type { App } from '../../app/app.ts';
 import { canPlaceCursor } from '../../app/terminal/can-place-cursor.ts';
-import type { NotifyConfig } from '../../config/types.ts';
+import type { Config } from '../../config/types.ts';
 import { type Alert, NOTHING_TOLD, nextAlert } from '../../diagnose/headline/alert.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { CommandContext } from '../context.ts';
@@ -22,7 +22,7 @@ const notification = (cluster: string, text: string): string =>
 const terminalAlert = (
   alert: Alert,
   cluster: string,
-  { bell, terminal }: NotifyConfig,
+  { bell, terminal }: Config['notify'],
   isInTmux: boolean,
 ): string => {
   const text = terminal ? notification(cluster, alert.sentence) : '';

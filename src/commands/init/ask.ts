@@ -1,7 +1,7 @@
 /** Asks the questions of `init`, each again until its answer can be used. */
 import { existsSync } from 'node:fs';
 import { type NamedNode, nodeOfWord, nodeProblems } from '../../config/node-sources.ts';
-import { isUserName } from '../../config/words.ts';
+import { isUserName } from '../../config/scalars.ts';
 import { formatProblems } from '../../model/problem.ts';
 import { readLine } from '../act/ask.ts';
 import type { CommandContext } from '../context.ts';

@@ -1,4 +1,6 @@
 /** Finds out how the health of a service can be asked, by asking. */
+
+import { isDeepStrictEqual } from 'node:util';
 import { readAnswer } from '../../diagnose/facts/answer.ts';
 import { isHttp, valuesOf } from '../../model/checks/kinds.ts';
 import type { CheckTarget, ClusterNode, NodeName } from '../../model/inventory.ts';
@@ -9,7 +11,6 @@ import type { Prober } from '../../observe/checks/prober.ts';
 import type { KnownSoftware } from '../topology/known.ts';
 import { checkSchema, type WrittenCheck } from '../topology/schema.ts';
 import type { DraftService } from './draft.ts';
-import { asksLogin, findLogin } from './find-login.ts';
 
 export type ChosenCheck = {
   readonly check: WrittenCheck;
@@ -39,6 +40,9 @@ const MARIADB_PORT = 3306;
 const LOOPBACK = '127.0.0.1';
 
 type Ask = (check: WrittenCheck) => Promise<ProbeResult>;
+
+export const tellsRole = (check: WrittenCheck): boolean =>
+  'fields' in check && check.fields?.some(({ role }) => role === 'raft') === true;
 
 const isSpeaking = (result: ProbeResult): boolean => result.answer?.kind === 'http';
 
@@ -205,6 +209,29 @@ export const targetOf = (
   };
 };
 
+/** MariaDB and MySQL refuse everything from a host that connects often without a login: nothing else is tried there. */
+const asksLogin = ({ checks }: KnownSoftware): boolean =>
+  checks.some(({ kind }) => kind === 'mariadb' || kind === 'mysql');
+
+/**
+ * The first of the checks that is answered as expected, or the last one while the server refuses everybody.
+ * `isRefused`: it does not let the console log in. Each refusal is a line in its log.
+ */
+const findLogin = async (
+  checks: readonly WrittenCheck[],
+  ask: Ask,
+): Promise<{ readonly check: WrittenCheck; readonly isRefused: boolean } | undefined> => {
+  for (const check of checks) {
+    const result = await ask(check);
+    if (result.ok) return { check, isRefused: false };
+    if (result.answer === undefined) return undefined;
+    // It has logged in, but the server has no such variables.
+    if (valuesOf(result.answer) !== undefined) continue;
+    return { check: checks.at(-1) ?? check, isRefused: result.failure.kind !== 'status' };
+  }
+  return undefined;
+};
+
 /** Its own port, else the lowest: the others are for members of its group, who do not expect a login. */
 const loginChecks = async (
   known: KnownSoftware,
@@ -215,7 +242,7 @@ const loginChecks = async (
   const open = lastingPorts(ports, node);
   const port = open.find((one) => known.checks.some((check) => check.port === one)) ?? open[0];
   if (port === undefined) return [];
-  for (const way of localPorts.includes(port) ? FROM_NODE : [USUAL, ...FROM_NODE]) {
+  for (const way of localPorts.includes(port) ? FROM_NODE : WAYS) {
     const checks = known.checks.map((check) => ({ ...check, port, ...way }));
     const found = await findLogin(checks, probe);
     if (found === undefined) continue;
@@ -305,4 +332,71 @@ export const chooseChecks = async (
       : `${node} listens there`,
   );
   return [...(isUntrusted ? connected.map((one) => ({ ...one, isUntrusted })) : connected), ...off];
+};
+
+/** How many more members are asked if the first one hangs. */
+const OTHERS_ASKED = 2;
+
+/** The checks from the answers of this member; undefined if it takes connections, but its first answer never comes. */
+const unlessHanging = async (
+  service: DraftService,
+  member: AskedNode,
+  prober: Prober,
+  signal: AbortSignal,
+): Promise<readonly ChosenCheck[] | undefined> => {
+  let hasAnswered = false;
+  let silence: ProbeResult | undefined;
+  const probe: Prober['probe'] = async (target, stopped) => {
+    // Each further question would take as long.
+    if (silence !== undefined) return silence;
+    const result = await prober.probe(target, stopped);
+    if (target.spec.kind === 'tcp') return result;
+    if (!hasAnswered && !result.ok && result.failure.kind === 'timeout') silence = result;
+    hasAnswered ||= result.answer !== undefined;
+    return result;
+  };
+  const chosen = await chooseChecks(service, member, { ...prober, probe }, signal);
+  return silence === undefined ? chosen : undefined;
+};
+
+/** The usual check that tells the roles, if the program listens on its port: an open port would count as a vote. */
+const usualChecks = (
+  { known, ports, localPorts }: DraftService,
+  { node }: AskedNode,
+): readonly ChosenCheck[] => {
+  const check = known?.checks.find((one) => ports.get(node)?.includes(one.port) && tellsRole(one));
+  if (check === undefined || known?.quorum === undefined) return [];
+  const way = localPorts.includes(check.port) ? { host: LOOPBACK } : {};
+  const source = `its usual check; ${node} gave no answer in time`;
+  return [
+    { check: { ...check, ...way }, source, isGuess: true, ...(known.votesIf?.equals && { isVoter: true }) },
+  ];
+};
+
+/**
+ * The checks for a service, from the answers of `model` or, if that one hangs, of other `members` with the same ports.
+ * Empty when only systemd can tell how it is.
+ */
+export const chooseAmong = async (
+  service: DraftService,
+  model: AskedNode,
+  members: readonly AskedNode[],
+  prober: Prober,
+  signal: AbortSignal,
+): Promise<readonly ChosenCheck[]> => {
+  const { known, ports, peerPorts } = service;
+  // Silence is usual where the protocol is not known, also behind a load balancer. Only a group is worth more questions.
+  const isWorthIt = known === undefined ? peerPorts.length > 0 : known.balances !== true;
+  if (!isWorthIt) return chooseChecks(service, model, prober, signal);
+  const first = await unlessHanging(service, model, prober, signal);
+  if (first !== undefined) return first;
+  const others = members
+    .filter(({ node }) => node !== model.node)
+    .filter(({ node }) => isDeepStrictEqual(lastingPorts(ports, node), lastingPorts(ports, model.node)))
+    .slice(0, OTHERS_ASKED);
+  const answers = await Promise.all(others.map((member) => unlessHanging(service, member, prober, signal)));
+  const answered = answers.find((chosen) => chosen !== undefined && chosen.length > 0);
+  if (answered !== undefined) return answered;
+  const usual = usualChecks(service, model);
+  return usual.length > 0 ? usual : chooseChecks(service, model, prober, signal);
 };

@@ -7,7 +7,8 @@ import type { UnitName } from '../../model/topology.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import type { AskedNode, ChosenCheck } from './choose-checks.ts';
-import { chooseAmong } from './choose-member.ts';
+import { chooseAmong } from './choose-checks.ts';
+import { oddNodes } from './describe.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
 import { askGroup, groupsIn, type Said, withTold } from './groups.ts';
 import { countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
@@ -24,7 +25,6 @@ import {
   unitsQuestion,
   userUnitsQuestion,
 } from './node-answers.ts';
-import { oddNodes } from './without-odd.ts';
 import { type Found, modelNode, portsInstead } from './write-files.ts';
 
 type Place = Pick<ClusterNode, 'name' | 'address' | 'via'>;
@@ -171,7 +171,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     present()
       .filter(({ node }) => service.ports.has(node))
       .map(({ node, address }) => ({
-        ...{ node, host: address },
+        node,
+        host: address,
         via: options.nodes().find((one) => one.name === node)?.via,
       }));
   /** Asks members to which group they belong, until each has said so once. */

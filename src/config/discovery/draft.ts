@@ -4,8 +4,7 @@ import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import type { KnownSoftware } from '../topology/known.ts';
 import { knownSoftware } from '../topology/known.ts';
 import { type Groups, type GroupUnits, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
-import type { FoundSockets, FoundUnit, Listener } from './node-answers.ts';
-import { isLoopback, type Places, placesOf } from './places.ts';
+import type { FoundSockets, FoundUnit, HostPort, Listener } from './node-answers.ts';
 
 export type NodeFindings = {
   readonly node: NodeName;
@@ -141,6 +140,51 @@ const withPools = (found: readonly NodeFindings[]): readonly NodeFindings[] => {
   return found.map((findings) => renamed(findings, poolOf));
 };
 
+const isLoopback = (host: string): boolean => /^(?:127\.|::1$)/u.test(host);
+const isAnyAddress = (host: string): boolean => host === '0.0.0.0' || host === '::' || host === '*';
+
+type Places = {
+  /** The node to which this address leads from `node`; undefined for hosts that are not watched. */
+  readonly nodeAt: (node: NodeName, host: string) => NodeName | undefined;
+  /** The listener that a connection from `node` to this address reaches; undefined for hosts that are not watched. */
+  readonly reached: (
+    node: NodeName,
+    to: HostPort,
+  ) => { readonly node: NodeName; readonly listener: Listener } | undefined;
+};
+
+/** Finds the unit that a connection reaches, from the sockets of all nodes. */
+export const placesOf = (found: readonly NodeFindings[]): Places => {
+  const own = new Map(
+    found.map(({ node, address, sockets }) => [node, new Set([address, ...(sockets?.addresses ?? [])])]),
+  );
+  const former = new Map(found.map(({ node, sockets }) => [node, new Set(sockets?.formerAddresses)]));
+  const listeners = new Map(
+    found.flatMap(({ node, sockets }) =>
+      (sockets?.listeners ?? [])
+        .filter(({ protocol }) => protocol === 'tcp')
+        .map((one) => [`${node} ${isAnyAddress(one.host) ? '*' : one.host} ${one.port}`, one] as const),
+    ),
+  );
+  /** Bridges for containers have the same address on every node: it means the own one, or nobody. */
+  const nodeAt = (from: NodeName, host: string): NodeName | undefined => {
+    if (isLoopback(host) || own.get(from)?.has(host)) return from;
+    const having = (all: typeof own): readonly NodeName[] =>
+      [...all].flatMap(([node, addresses]) => (addresses.has(host) ? [node] : []));
+    const now = having(own);
+    const [only, ...others] = now.length > 0 ? now : having(former);
+    return others.length === 0 ? only : undefined;
+  };
+  return {
+    nodeAt,
+    reached: (from, { host, port }) => {
+      const node = nodeAt(from, host);
+      const listener = listeners.get(`${node} ${host} ${port}`) ?? listeners.get(`${node} * ${port}`);
+      return node === undefined || listener === undefined ? undefined : { node, listener };
+    },
+  };
+};
+
 type Ties = {
   /** How many connections were seen from one unit to another. */
   readonly needs: Map<string, Map<string, number>>;
@@ -241,10 +285,7 @@ const namesOf = (
       .replace(/[^a-z0-9_.-]+/gu, '-')
       .replace(/^[^a-z0-9]+|(?<!-)-+$/gu, '')
       .slice(0, 40) || 'service';
-  const bare = (unit: string): string => {
-    const known = systemdName(unit);
-    return known.replace(/\.service$/u, '');
-  };
+  const bare = (unit: string): string => systemdName(unit).replace(/\.service$/u, '');
   const short = (unit: string): string => plain(bare(unit).replace(/@.*/su, ''));
   const alike = Map.groupBy(units, short);
   const taken = new Set(units.flatMap((unit) => given.get(unit) ?? []));

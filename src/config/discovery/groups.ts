@@ -55,14 +55,14 @@ export const askGroup = async (
   return undefined;
 };
 
-type Found = { readonly nodes: NodeName[]; readonly ids: Set<string>; readonly name: string | undefined };
+type Gathered = { readonly nodes: NodeName[]; readonly ids: Set<string>; readonly name: string | undefined };
 
 /** Joins those who have a member or a name in common. The group of the first that answered comes first. */
-const groupsAmong = (said: ReadonlyMap<NodeName, Said>): readonly Found[] => {
-  let groups: readonly Found[] = [];
+const groupsAmong = (said: ReadonlyMap<NodeName, Said>): readonly Gathered[] => {
+  let groups: readonly Gathered[] = [];
   for (const [node, { ids, name }] of said) {
     const own = groups.filter((group) => ids.some((id) => group.ids.has(id)));
-    const joined: Found = {
+    const joined: Gathered = {
       nodes: [...own.flatMap(({ nodes }) => nodes), node],
       ids: new Set([...own.flatMap((group) => [...group.ids]), ...ids]),
       name: own[0]?.name ?? name,
@@ -84,7 +84,7 @@ const startOf = ([first = '', ...others]: readonly NodeName[]): string => {
 };
 
 /** The names of the groups, else how the names of their nodes begin, else numbers. */
-const labelled = (groups: readonly Found[]): readonly Group[] => {
+const labelled = (groups: readonly Gathered[]): readonly Group[] => {
   const starts = groups.map(({ nodes }) => startOf(nodes));
   const areTelling = starts.every(
     (start, index) => start !== '' && starts.every((other, at) => at === index || !other.startsWith(start)),

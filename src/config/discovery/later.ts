@@ -3,7 +3,7 @@
  * is removed, except a port that another one has replaced. Pure.
  */
 import { isUserUnit } from '../../model/topology/service-units.ts';
-import { isCandidate, type NodeFindings } from './draft.ts';
+import { isCandidate, type NodeFindings, placesOf } from './draft.ts';
 import {
   type Ends,
   type FoundSockets,
@@ -12,7 +12,6 @@ import {
   openPort,
   runningUnit,
 } from './node-answers.ts';
-import { placesOf } from './places.ts';
 
 export type LaterAnswers = { readonly units: readonly FoundUnit[]; readonly sockets?: FoundSockets };
 

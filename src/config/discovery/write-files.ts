@@ -7,7 +7,7 @@ import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import { inlineYaml } from '../reference.ts';
 import type { NodeEntry } from '../schema.ts';
 import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
-import type { ChosenCheck } from './choose-checks.ts';
+import { type ChosenCheck, tellsRole } from './choose-checks.ts';
 import type { Draft, DraftService, NodeFindings } from './draft.ts';
 
 export type Found = {
@@ -93,12 +93,6 @@ const line = (key: string, value: unknown, source?: string): readonly string[] =
     ? []
     : [`${key}: ${inlineYaml(value)}${source === undefined ? '' : ` # ${source}`}`];
 
-/** A program that tells its role is usually a member of a group that votes. */
-const quorumIn = (chosen: readonly ChosenCheck[]): unknown =>
-  chosen.some(({ check }) => 'fields' in check && check.fields?.some(({ role }) => role === 'raft'))
-    ? {}
-    : undefined;
-
 const quorumLines = (
   { known, ports, peerPorts, isApart, isUnplaced, areAlone }: DraftService,
   chosen: readonly ChosenCheck[],
@@ -116,7 +110,8 @@ const quorumLines = (
       '# Its members are not connected to each other, so each works for itself. If they vote: quorum: {}',
     ];
   if (known !== undefined) return line('quorum', quorum);
-  const votes = quorumIn(chosen);
+  // A program that tells its role is usually a member of a group that votes.
+  const votes = chosen.some(({ check }) => tellsRole(check)) ? {} : undefined;
   return votes === undefined && peerPorts.length > 0
     ? [`# Its members are connected to each other on port ${peerPorts.join(', ')}. If they vote: quorum: {}`]
     : line('quorum', votes, 'its answer tells a role; remove this if its members do not vote');
@@ -273,6 +268,8 @@ export const gapsIn = (found: Found): readonly string[] => {
 
 /** The nodes with their services, none for those that have not answered, and the ports that differ from the documented ones. */
 export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly NodeEntry[] => {
+  const named = (name: NodeName, address: string): NodeEntry =>
+    address === name ? { name } : { name, address };
   const answered = nodes.map((findings): NodeEntry => {
     const { node, address } = findings;
     const here = draft.services.filter(
@@ -280,16 +277,12 @@ export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly N
     );
     const others = here.flatMap((service) => [...(portsInstead(service, node, checks) ?? [])]);
     return {
-      name: node,
-      ...(address === node ? {} : { address }),
+      ...named(node, address),
       services: here.map(({ name }) => name),
       ...(others.length === 0 ? {} : { ports: new Map(others) }),
     };
   });
-  const unknown = silent.map(
-    ({ name, address }): NodeEntry => ({ name, ...(address === name ? {} : { address }), services: [] }),
-  );
-  return [...answered, ...unknown];
+  return [...answered, ...silent.map(({ name, address }) => ({ ...named(name, address), services: [] }))];
 };
 
 /** The text of the configuration that goes with the topology file `topology`. */

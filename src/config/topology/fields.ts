@@ -1,7 +1,7 @@
 /** Schemas for values that topology and configuration files share, each with its own error message and remedy. */
 import * as z from 'zod';
 import { isAddress, isShortName, SHORT_NAME } from './names.ts';
-import { withRemedy } from './source.ts';
+import { checkedText, withRemedy } from './source.ts';
 
 /** The pattern for editors. It allows surrounding spaces, which the loader trims. */
 const asWritten = ({ source }: RegExp): string => source.replace(/^\^/u, '^\\s*').replace(/\$$/u, '\\s*$');
@@ -80,15 +80,11 @@ export const lineSchema = z
   })
   .meta({ title: 'text' });
 
-export const shortNameSchema = z
-  .string()
-  .refine(isShortName, {
-    error: withRemedy(
-      'is not a plain name',
-      'use lower-case letters, digits, "-", "_" and ".", starting with a letter or digit',
-    ),
-  })
-  .meta({ title: 'name', pattern: SHORT_NAME.source, maxLength: 63 });
+export const shortNameSchema = checkedText(
+  isShortName,
+  'is not a plain name',
+  'use lower-case letters, digits, "-", "_" and ".", starting with a letter or digit',
+).meta({ title: 'name', pattern: SHORT_NAME.source, maxLength: 63 });
 
 const notAPort = withRemedy('is not a port', 'write a whole number from 1 to 65535');
 
@@ -99,15 +95,11 @@ export const portSchema = z
   .meta({ title: 'port' });
 
 /** Where a service listens, as its node sees it; `{address}` is replaced by the address of the node. */
-export const listenSchema = z
-  .string()
-  .refine((host) => isAddress(host.replace('{address}', 'address')), {
-    error: withRemedy(
-      'is not an address',
-      'write 127.0.0.1, another address or name that the node knows, or "{address}"',
-    ),
-  })
-  .meta({ title: 'address', pattern: '^[A-Za-z0-9_:{][A-Za-z0-9_.:%{}-]*$' });
+export const listenSchema = checkedText(
+  (host) => isAddress(host.replace('{address}', 'address')),
+  'is not an address',
+  'write 127.0.0.1, another address or name that the node knows, or "{address}"',
+).meta({ title: 'address', pattern: '^[A-Za-z0-9_:{][A-Za-z0-9_.:%{}-]*$' });
 
 /** A block that can be shortened to one of its values: `node01` for `{ name: node01 }`. */
 export const orWord = <S extends z.ZodType>(shorthand: string, block: S) =>

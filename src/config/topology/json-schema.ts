@@ -18,6 +18,8 @@ const withoutNumberLimits = (schema: JsonSchema): void => {
  */
 const withAbout = (schema: JsonSchema, about: z.GlobalMeta | undefined): void => {
   if (about?.default !== undefined) schema.default = about.default;
+  // The keys of a block have their own.
+  else if (JSON.stringify(schema.default) === '{}') delete schema.default;
   if (Array.isArray(about?.examples)) schema.examples = about.examples;
 };
 

@@ -39,54 +39,39 @@ export const checkReferences = (topology: Topology, report: Report): void => {
   checkFlow(topology, report);
 };
 
-const checkUnique = <T>(
-  items: readonly T[],
-  keyOf: (item: T) => string,
-  pathOf: (index: number) => Path,
+/** Reports each of the names that an earlier one has, too. `pathOf`: where the name with this index is written. */
+const checkUnique = (
   what: string,
+  names: readonly (string | number)[],
+  pathOf: (index: number) => Path,
   report: Report,
 ): void => {
-  const first = new Map<string, number>();
-  items.forEach((item, index) => {
-    const key = keyOf(item);
-    if (first.has(key))
-      report(pathOf(index), `${what} ${key} is there twice`, 'remove or rename one of them');
-    else first.set(key, index);
+  names.forEach((name, index) => {
+    if (names.indexOf(name) < index)
+      report(pathOf(index), `${what} ${name} is there twice`, 'remove or rename one of them');
   });
 };
 
+/** Reports each item of the list at `path` whose `key` an earlier one has, too. */
+const checkUniqueKey = <Key extends string>(
+  what: string,
+  items: readonly Readonly<Record<Key, string | number>>[],
+  key: Key,
+  path: Path,
+  report: Report,
+): void => {
+  const names = items.map((item) => item[key]);
+  checkUnique(what, names, (index) => [...path, index, key], report);
+};
+
 const checkNames = (topology: Topology, report: Report): void => {
-  const { services, firstBoot, levels, capabilities, bootTargets } = topology;
-  const { steps } = firstBoot;
-  checkUnique(
-    levels,
-    (level) => String(level.number),
-    (i) => ['levels', i, 'number'],
-    'level',
-    report,
-  );
-  checkUnique(
-    capabilities,
-    (entry) => entry.id,
-    (i) => ['capabilities', i, 'id'],
-    'capability',
-    report,
-  );
-  checkUnique(
-    bootTargets,
-    (entry) => entry.unit,
-    (i) => ['bootTargets', i, 'unit'],
-    'boot target',
-    report,
-  );
-  const pathOf =
-    (key: string) =>
-    (index: number): Path =>
-      index < services.length
-        ? ['services', index, key]
-        : ['firstBoot', 'steps', index - services.length, key];
-  const named = [...services, ...steps];
-  checkUnique(named, (entry) => entry.name, pathOf('name'), 'name', report);
+  const { levels, capabilities, bootTargets } = topology;
+  checkUniqueKey('level', levels, 'number', ['levels'], report);
+  checkUniqueKey('capability', capabilities, 'id', ['capabilities'], report);
+  checkUniqueKey('boot target', bootTargets, 'unit', ['bootTargets'], report);
+  const units = unitsIn(topology);
+  const names = units.map(({ unit }) => unit.name);
+  checkUnique('name', names, (index) => [...(units[index]?.at ?? []), 'name'], report);
   checkOwners(topology, report);
 };
 
@@ -154,22 +139,13 @@ const checkServices = (topology: Topology, report: Report): void => {
         });
       });
     }
-    checkPorts(service, at, report);
+    const ports = service.ports.map(({ port, protocol }) => `${port}/${protocol}`);
+    checkUnique('port', ports, (place) => at('ports', place, 'port'), report);
     checkChecks(service, at, known, report);
   });
   topology.firstBoot.steps.forEach((step, index) => {
     if (step.service !== undefined) known(step.service, ['firstBoot', 'steps', index, 'service']);
   });
-};
-
-const checkPorts = (service: Service, at: (...rest: Path) => Path, report: Report): void => {
-  checkUnique(
-    service.ports,
-    (port) => `${port.port}/${port.protocol}`,
-    (index) => at('ports', index, 'port'),
-    'port',
-    report,
-  );
 };
 
 const checkChecks = (
@@ -179,13 +155,7 @@ const checkChecks = (
   report: Report,
 ): void => {
   const ids = service.checks.map((check) => check.id);
-  checkUnique(
-    service.checks,
-    (check) => check.id,
-    (index) => at('checks', index, 'id'),
-    'check',
-    report,
-  );
+  checkUniqueKey('check', service.checks, 'id', at('checks'), report);
   service.checks.forEach((check, index) => {
     checkFields(check, (...rest) => at('checks', index, ...rest), known, report);
   });
@@ -210,13 +180,7 @@ const checkFields = (
   report: Report,
 ): void => {
   const fields = fieldsOf(check);
-  checkUnique(
-    fields,
-    (field) => field.name,
-    (index) => at('fields', index, 'name'),
-    'field',
-    report,
-  );
+  checkUniqueKey('field', fields, 'name', at('fields'), report);
   fields.forEach((field, index) => {
     if (field.service !== undefined) known(field.service, at('fields', index, 'service'));
     if (field.role === 'raft') {
@@ -242,20 +206,12 @@ const checkFields = (
   });
 };
 
-const missingFor = (field: BodyField): string | undefined => {
-  switch (field.role) {
-    case 'status':
-      return field.equals === undefined && field.oneOf === undefined ? 'equals' : undefined;
-    case 'link':
-      if (field.equals === undefined) return 'equals';
-      return field.service === undefined ? 'service' : undefined;
-    case 'raft':
-    case 'cluster-size':
-    case 'info':
-      return undefined;
-    default:
-      return field.role satisfies never;
-  }
+/** The key that a field of this role lacks. */
+const missingFor = ({ role, equals, oneOf, service }: BodyField): string | undefined => {
+  if (role === 'status') return (equals ?? oneOf) === undefined ? 'equals' : undefined;
+  if (role !== 'link') return undefined;
+  if (equals === undefined) return 'equals';
+  return service === undefined ? 'service' : undefined;
 };
 
 type Unit = Service | Step;
@@ -299,13 +255,7 @@ const checkUnits = (topology: Topology, report: Report): void => {
   topology.firstBoot.chain.forEach((unit, index) => {
     check(unit, ['firstBoot', 'chain', index]);
   });
-  checkUnique(
-    topology.firstBoot.chain,
-    (unit) => unit,
-    (i) => ['firstBoot', 'chain', i],
-    'unit',
-    report,
-  );
+  checkUnique('unit', topology.firstBoot.chain, (index) => ['firstBoot', 'chain', index], report);
   check(topology.firstBoot.ready.unit, ['firstBoot', 'ready', 'unit']);
 };
 

@@ -23,7 +23,7 @@ import {
   UNIT_PATTERN,
   URL_PATH,
 } from './names.ts';
-import { strict, withRemedy } from './source.ts';
+import { checkedText, strict, withRemedy } from './source.ts';
 
 /** load.ts adds what follows from the rest. */
 export type WrittenService = Omit<Service, 'level'> & { readonly level?: number };
@@ -32,15 +32,11 @@ export type WrittenTopology = Omit<Topology, 'title' | 'services'> & {
   readonly services: readonly WrittenService[];
 };
 
-const unitSchema = z
-  .string()
-  .refine(isUnitName, {
-    error: withRemedy(
-      'is not a systemd unit name',
-      'write it in full, like chainfire.service; letters, digits and :_.@\\- only, not starting with "-"',
-    ),
-  })
-  .meta({ title: 'unit', pattern: UNIT_NAME.source, maxLength: 255 });
+const unitSchema = checkedText(
+  isUnitName,
+  'is not a systemd unit name',
+  'write it in full, like chainfire.service; letters, digits and :_.@\\- only, not starting with "-"',
+).meta({ title: 'unit', pattern: UNIT_NAME.source, maxLength: 255 });
 
 const notUnits = withRemedy(
   'is not a systemd unit name',
@@ -87,12 +83,11 @@ const fieldSchema = strict({
 
 export const SETTINGS: SettingSchemas = {
   text: lineSchema,
-  urlPath: z
-    .string()
-    .refine(isUrlPath, {
-      error: withRemedy('is not a URL path', 'start it with "/" and use no spaces or control characters'),
-    })
-    .meta({ pattern: URL_PATH.source }),
+  urlPath: checkedText(
+    isUrlPath,
+    'is not a URL path',
+    'start it with "/" and use no spaces or control characters',
+  ).meta({ pattern: URL_PATH.source }),
   hostName: z.string().regex(HOST_NAME, withRemedy('is not a DNS name', 'write it like health.local')),
   ipv4: z.ipv4(withRemedy('is not an IPv4 address', 'write the expected A record, like 127.0.0.1')),
   regularExpression: lineSchema.refine(isPattern, {
@@ -196,9 +191,7 @@ const serviceSchema = strict({
   ports: z
     .array(strict({ port: portSchema, name: lineSchema, protocol: z.enum(['tcp', 'udp']).default('tcp') }))
     .default([]),
-  data: z
-    .string()
-    .refine(isUrlPath, { error: withRemedy('is not an absolute path', 'write it like /var/lib/chainfire') })
+  data: checkedText(isUrlPath, 'is not an absolute path', 'write it like /var/lib/chainfire')
     .meta({ pattern: URL_PATH.source })
     .exactOptional(),
   start: durationSchema.default(10_000),

@@ -26,6 +26,10 @@ export type Parsed<T> =
  */
 export const withRemedy = (message: string, remedy: string): string => `${message}\n${remedy}`;
 
+/** A text that must pass a test. `message` and `remedy` are as for `withRemedy`. */
+export const checkedText = (isValid: (text: string) => boolean, message: string, remedy: string) =>
+  z.string().refine(isValid, withRemedy(message, remedy));
+
 const SECRET = /pass(?:wor[dt]|phrase|wd)?$|secret|token|credential|api_?key/iu;
 
 const remedyFor = (key: string, known: readonly string[]): string =>
@@ -187,20 +191,13 @@ const problemsOf = (issue: z.core.$ZodIssue, problemAt: ProblemAt): Problem[] =>
   }
 };
 
-const inWords = (expected: string): string => {
-  switch (expected) {
-    case 'array':
-      return 'a list';
-    case 'object':
-    case 'record':
-      return 'a block of keys and values';
-    case 'boolean':
-      return 'true or false';
-    case 'int':
-      return 'a whole number';
-    case 'string':
-      return 'text';
-    default:
-      return `a ${expected}`;
-  }
+const TYPE_WORDS: Readonly<Record<string, string>> = {
+  array: 'a list',
+  object: 'a block of keys and values',
+  record: 'a block of keys and values',
+  boolean: 'true or false',
+  int: 'a whole number',
+  string: 'text',
 };
+
+const inWords = (expected: string): string => TYPE_WORDS[expected] ?? `a ${expected}`;

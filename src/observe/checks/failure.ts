@@ -184,9 +184,5 @@ export const overdueFailure = (
       return probeFailure('timeout', `no answer within ${timeoutMs} ms`);
     case 'body':
       return probeFailure('timeout', `answer begun, but unfinished after ${timeoutMs} ms`);
-    default: {
-      const never: never = stage;
-      return never;
-    }
   }
 };

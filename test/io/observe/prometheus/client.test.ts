@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { USUAL_NAMES } from '../../../../src/config/prometheus.ts';
+import { USUAL_NAMES } from '../../../../src/config/credentials.ts';
 import { createPrometheusClient } from '../../../../src/observe/prometheus/client.ts';
 
 it('hides a token that a refusal repeats', async () => {

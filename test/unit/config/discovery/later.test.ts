@@ -1,6 +1,7 @@
 /** What a console keeps of a node's later answers, for months. */
 import { expect, it } from 'vitest';
 import type { NodeFindings } from '../../../../src/config/discovery/draft.ts';
+import { placesOf } from '../../../../src/config/discovery/draft.ts';
 import { withinCluster, withLater } from '../../../../src/config/discovery/later.ts';
 import {
   type FoundSockets,
@@ -8,7 +9,6 @@ import {
   parseUnits,
   runningUnit,
 } from '../../../../src/config/discovery/node-answers.ts';
-import { placesOf } from '../../../../src/config/discovery/places.ts';
 
 const running = (...units: readonly string[]): readonly FoundUnit[] => {
   const blocks = units.map((unit) =>

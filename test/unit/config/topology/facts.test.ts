@@ -160,10 +160,10 @@ describe('the comparison of the topology with the document', () => {
   /** Values that only the topology has: own texts and groupings. */
   const OURS = [
     /^name$|^title$|^request$/u,
-    /^capabilities\./u,
+    /^(?:capabilities|outside)\./u,
     /\.impact\.\d+\.(?:capabilities\.\d+|perNode)$/u,
     /\.mitigations\.\d+\.(?:when|capabilities\.\d+)$/u,
-    /\.checks\.\d+\.(?:id|kind|body\.kind)$/u,
+    /\.checks\.\d+\.(?:id|kind)$/u,
     /\.checks\.\d+\.fields\.\d+\.(?:role|service|unit|oneOf\.\d+)$/u,
     /\.quorum\.check$/u,
     /\.ports\.\d+\.protocol$/u,
