@@ -1,22 +1,21 @@
-/** What docs/commands.md and the man page say, gathered from the tables of the program. */
+/** What docs/commands.md and the man page say, gathered from the commands themselves. */
 
-import type { Command, Row } from '../src/commands/command-line/command.ts';
-import { type CommandName, commands } from '../src/commands/command-line/command-table.ts';
-import { everywhere, type Flag, nodes } from '../src/commands/command-line/flags.ts';
-import { sectionsOf } from '../src/commands/command-line/help-sections.ts';
-import { flagText, type HelpSection } from '../src/commands/command-line/help-text.ts';
-import { everywhereFlags } from '../src/commands/command-line/parse.ts';
+import { everywhere, type Flags, nodes, type Row } from '../src/commands/command-line/flags.ts';
+import { flagText } from '../src/commands/command-line/help.ts';
+import { COMMANDS, type CommandName, loadCommand, summarise } from '../src/commands/command-line/list.ts';
+import { usageLine } from '../src/commands/command-line/parse.ts';
+import type { Command, HelpSection } from '../src/commands/context.ts';
 
 export type CommandReference = {
   readonly name: CommandName;
-  readonly spec: Command;
+  readonly spec: Command & { readonly usage: string; readonly help: string };
   readonly flags: readonly Row[];
   readonly sections: readonly HelpSection[];
   /** Of the flags of everywhere, those that it does not take. */
   readonly without: readonly string[];
 };
 
-const rowsOf = (flags: Readonly<Record<string, Flag>>): readonly Row[] =>
+const rowsOf = (flags: Flags): readonly Row[] =>
   Object.entries(flags).map(([name, flag]) => [flagText(name, flag), flag.help]);
 
 export const everywhereRows = rowsOf(everywhere);
@@ -24,18 +23,29 @@ export const nodesRows = rowsOf(nodes);
 
 export const commandReferences = (): Promise<readonly CommandReference[]> =>
   Promise.all(
-    (Object.keys(commands) as CommandName[]).map(async (name) => {
-      const spec: Command = commands[name];
-      const taken = everywhereFlags(spec);
-      return {
-        name,
-        spec,
-        flags: rowsOf(spec.flags),
-        sections: await sectionsOf(name),
-        without: Object.keys(everywhere).filter((flag) => !Object.hasOwn(taken, flag)),
-      };
+    COMMANDS.map(async (name) => {
+      const command = await loadCommand(name);
+      const { flags, sections = [], without = [] } = command;
+      const spec = { ...command, usage: usageLine(name, command), help: summarise(name) };
+      return { name, spec, flags: rowsOf(flags), sections, without };
     }),
   );
+
+/** What the exit codes of all commands mean. */
+export const exitCodes: readonly Row[] = [
+  ['0', 'ok; condition met (wait); done and healthy (actions)'],
+  ['1', 'degraded (status), warnings (doctor), timeout (wait), not healthy (actions), or a crash'],
+  ['2', 'down (status), failures (doctor), will not recover (wait), refused (actions)'],
+  ['3', 'unknown (status, actions), a node could not be read (logs)'],
+  ['64', 'wrong usage'],
+  ['66', 'cannot read a file (audit, replay, report)'],
+  ['69', 'cannot listen on the address (metrics), no node could be asked (discover)'],
+  ['70', 'cannot run here: Node is too old, or plasmatop is not built'],
+  ['73', 'the file exists, or cannot be written (discover, report)'],
+  ['77', 'read-only, or not confirmed (actions)'],
+  ['78', 'wrong configuration or topology'],
+  ['128+n', 'ended by signal n'],
+];
 
 /** Files that it reads or writes without being told their names. */
 export const FILES: readonly Row[] = [

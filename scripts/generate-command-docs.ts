@@ -1,12 +1,12 @@
-/** Writes docs/commands.md and man/plasmatop.1 from the command table; `--check` fails when one is stale. */
+/** Writes docs/commands.md and man/plasmatop.1 from the commands; `--check` fails when one is stale. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { Row } from '../src/commands/command-line/command.ts';
-import { exitCodes } from '../src/commands/command-line/help-text.ts';
+import type { Row } from '../src/commands/command-line/flags.ts';
 import {
   type CommandReference,
   commandReferences,
   ENVIRONMENT,
   everywhereRows,
+  exitCodes,
   FILES,
   nodesRows,
 } from './command-reference.ts';
@@ -42,7 +42,7 @@ const chapter = ({ name, spec, flags, sections, without }: CommandReference): st
 export const commandsDocument = async (): Promise<string> =>
   `${[
     '# Commands',
-    'Generated from `src/commands/command-line/command-table.ts` by `scripts/generate-command-docs.ts`; change the table, not this file. `plasmatop COMMAND --help` prints the same for one command. `man plasmatop` shows this whole page; in a checkout, use `man -l man/plasmatop.1`.',
+    'Generated from the modules in `src/commands/` by `scripts/generate-command-docs.ts`; change those, not this file. `plasmatop COMMAND --help` prints the same for one command. `man plasmatop` shows this whole page; in a checkout, use `man -l man/plasmatop.1`.',
     table(
       'command',
       'does',

@@ -1,7 +1,6 @@
 /** The manual page, in the man(7) macros that groff and mandoc both know. */
 import { readFileSync } from 'node:fs';
-import type { Example, Row } from '../src/commands/command-line/command.ts';
-import { exitCodes } from '../src/commands/command-line/help-text.ts';
+import type { Row } from '../src/commands/command-line/flags.ts';
 import { wrapWords } from '../src/model/text/columns.ts';
 import type { Binding } from '../src/state/keys/binding.ts';
 import { BINDINGS, withKeyLabels } from '../src/state/keys/bindings.ts';
@@ -11,6 +10,7 @@ import {
   commandReferences,
   ENVIRONMENT,
   everywhereRows,
+  exitCodes,
   FILES,
   nodesRows,
 } from './command-reference.ts';
@@ -44,7 +44,7 @@ const prose = (text: string): readonly string[] => wrapWords(text, 60).map(roff)
 const items = (rows: readonly Row[]): readonly string[] =>
   rows.flatMap(([word, means]) => ['.TP', bold(word), ...prose(means)]);
 
-const exampleLines = (examples: readonly Example[]): readonly string[] =>
+const exampleLines = (examples: readonly Row[]): readonly string[] =>
   examples.flatMap(([line, why]) => [
     '.PP',
     `${roff(why)}:`,
@@ -100,7 +100,7 @@ const { version } = JSON.parse(readFileSync(new URL('../package.json', import.me
 export const manPage = async (): Promise<string> => {
   const references = await commandReferences();
   const lines = [
-    '.\\" Generated from src/commands/command-line/command-table.ts and the key table by scripts/generate-command-docs.ts.',
+    '.\\" Generated from src/commands/ and the key table by scripts/generate-command-docs.ts.',
     `.TH PLASMATOP 1 "" "plasmatop ${version}" "User Commands"`,
     '.SH NAME',
     'plasmatop \\- watch a cluster of systemd services, find the cause, act over SSH',

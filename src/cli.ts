@@ -3,7 +3,6 @@
  * process.exit.
  */
 import { homedir } from 'node:os';
-import { type CommandName, isAction } from './commands/command-line/command-table.ts';
 import { runArgs, type Surroundings } from './commands/run-words.ts';
 import { systemClock } from './lib/clock.ts';
 
@@ -32,21 +31,18 @@ const SIGPIPE = 13;
 /** The exit code when the reader of our output goes away. */
 let readerGone = 0;
 
-/** Commands whose exit code is their answer. */
-const isTelling = (command: CommandName): boolean => command === 'wait' || isAction(command);
-
 let onInterrupt: (() => void) | undefined;
 const interrupted = (): void => {
   if (onInterrupt === undefined) end(128 + SIGINT);
   else onInterrupt();
 };
 
-const surroundings = { env: process.env, cwd: process.cwd(), home: homedir() };
-const { stdout, stderr } = process;
+const { env, stdout, stderr } = process;
+const surroundings = { env, cwd: process.cwd(), home: homedir(), stdout, stderr };
 
 const begin: Surroundings['begin'] = (command) => {
   // The caller has not read the result: what follows `wait | head` must not take exit code 0 for success.
-  if (isTelling(command)) readerGone = 128 + SIGPIPE;
+  if (command.answersByExitCode) readerGone = 128 + SIGPIPE;
   process.on('SIGINT', interrupted);
   for (const [signal, number] of [
     ['SIGTERM', 15],
@@ -56,7 +52,7 @@ const begin: Surroundings['begin'] = (command) => {
   }
   return {
     ...surroundings,
-    ...{ stdin: process.stdin, stdout, stderr },
+    stdin: process.stdin,
     clock: systemClock,
     random: Math.random,
     stopped: stop.signal,
@@ -83,10 +79,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 // Errors of stderr are ignored: there is nowhere to report them.
 process.stderr.on('error', () => {});
 
-runArgs(process.argv.slice(2), {
-  ...surroundings,
-  ...{ stdout, stderr, version: PLASMATOP_VERSION, begin },
-}).then((ended) => {
+runArgs(process.argv.slice(2), { ...surroundings, version: PLASMATOP_VERSION, begin }).then((ended) => {
   const code = stoppedWith ?? ended;
   // Pipes are written asynchronously: exit once all output is written, or after a while if a full pipe is not read.
   process.stdout.write('', () => process.exit(code));

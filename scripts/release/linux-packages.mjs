@@ -9,6 +9,16 @@ const { version, description } = JSON.parse(readFileSync(join(root, 'package.jso
 const [summary] = description.split(', ');
 const ABOUT = 'It reads systemd over SSH and the health endpoints over HTTPS, DNS and TCP.';
 
+const EXAMPLE = `# yaml-language-server: $schema=plasmatop.schema.json
+# plasmatop discover writes such a file for your cluster. All settings: ../docs/configuration-reference.md
+cluster: example
+topology: plasmacloud
+nodes:
+  - node01
+  - node02
+  - { name: node03, address: 10.0.0.13 }
+`;
+
 /** What the program itself prints. */
 const printed = (...args) => {
   const { status, stdout } = spawnSync(process.execPath, [join(root, 'bin', 'plasmatop.js'), ...args]);
@@ -24,17 +34,7 @@ const filesOf = (zshFolder) => {
     'usr/share/bash-completion/completions/plasmatop': printed('completion', 'bash'),
     [`usr/share/zsh/${zshFolder}/_plasmatop`]: printed('completion', 'zsh'),
     'usr/share/fish/vendor_completions.d/plasmatop.fish': printed('completion', 'fish'),
-    [`${doc}/examples/plasmatop.yaml`]: printed(
-      'init',
-      'node01',
-      'node02',
-      'node03',
-      '--topology',
-      'plasmacloud',
-      '--yes',
-      '--out',
-      '-',
-    ),
+    [`${doc}/examples/plasmatop.yaml`]: EXAMPLE,
     [`${doc}/examples/plasmatop.schema.json`]: printed('schema'),
   };
 };

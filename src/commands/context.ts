@@ -1,9 +1,15 @@
-/** What every subcommand is given, so that none uses `process` itself. */
+/** What a command is, what it is given so that it does not use `process` itself, and how it fails. */
 import type { Clock } from '../lib/clock.ts';
-import type { Invocation } from './command-line/parse.ts';
+import { formatProblems, type Problem } from '../model/problem.ts';
+import { sanitiseLine } from '../model/text/sanitise.ts';
+import type { everywhere, Flags, FlagValues, Row, SharedFlags, ValueType } from './command-line/flags.ts';
 
-export type CommandContext = {
-  readonly invocation: Invocation;
+/** `Own`: the flags of the command. `Word`: the type of its arguments. */
+export type CommandContext<Own extends Flags = Record<never, never>, Word = string> = {
+  readonly flags: FlagValues<Omit<SharedFlags, keyof Own>> & FlagValues<Own>;
+  readonly words: readonly Word[];
+  /** As its command says. */
+  readonly takesFleet?: true;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
   readonly home: string;
@@ -38,27 +44,66 @@ export const exitCode = {
   /** Of `metrics`: the address cannot be listened on. */
   unavailable: 69,
   software: 70,
-  /** Of `init`: the file exists already, or cannot be written. */
+  /** A file exists already, or cannot be written. */
   cannotCreate: 73,
   /** Read-only, or the action was not confirmed. */
   noPermission: 77,
   config: 78,
 } as const;
 
-/** Runs one subcommand until it ends and returns the exit code. */
-export type CommandRun = (context: CommandContext) => Promise<number>;
-
-/** The value of a string flag, undefined when it was not given. */
-export const stringFlag = ({ invocation }: CommandContext, name: string): string | undefined => {
-  const value = invocation.flags[name];
-  return typeof value === 'string' ? value : undefined;
+/** A section of a command's help besides its flags. */
+export type HelpSection = {
+  readonly title: string;
+  readonly rows: readonly Row[];
+  /** A paragraph after the rows. */
+  readonly after?: string;
 };
 
-/** The values of a flag that may be given several times. */
-export const listFlag = ({ invocation }: CommandContext, name: string): readonly string[] => {
-  const value = invocation.flags[name];
-  return typeof value === 'object' ? value : [];
+/** The parser, the help, the man page, docs/commands.md and completion are made from it. */
+type CommandSpec<Own extends Flags, Word> = {
+  /** Its arguments; absent if it takes none. `usage`: `TARGET…`, `[FILE]`. */
+  readonly words?: { readonly usage: string; readonly type: ValueType<Word>; readonly many?: true };
+  readonly flags: Own;
+  /** Flags of every command that this one does not take. */
+  readonly without?: readonly (keyof typeof everywhere)[];
+  readonly sections?: readonly HelpSection[];
+  /** Shell command lines, and what each is for. A test parses each, and runs it against the demo. */
+  readonly examples: readonly Row[];
+  /** What its exit codes mean, if it has others than 0 and an error. */
+  readonly exits?: readonly Row[];
+  /** Its exit code is its answer: if nobody has read its output, that code must not be 0. */
+  readonly answersByExitCode?: true;
+  /** It needs no nodes, or asks Prometheus itself: it takes a configuration whose nodes only Prometheus knows. */
+  readonly takesFleet?: true;
+  /** Resolves with the exit code, or rejects with a `Refusal`. */
+  run(context: CommandContext<Own, Word>): Promise<number>;
 };
 
-export const booleanFlag = ({ invocation }: CommandContext, name: string): boolean =>
-  invocation.flags[name] === true;
+export type Command = Omit<CommandSpec<Flags, unknown>, 'run'> & {
+  readonly run: (context: CommandContext) => Promise<number>;
+};
+
+/** Gives `run` the types of the command's own flags and arguments. The parser has read them by these types. */
+export const defineCommand = <const Own extends Flags, Word = string>(
+  spec: CommandSpec<Own, Word>,
+): Command => spec as unknown as Command;
+
+/** Ends a command: its message is printed on stderr as it is. It is empty if all has been said. */
+export class Refusal extends Error {
+  readonly exitCode: number;
+
+  constructor(text: string, code: number) {
+    super(text);
+    this.exitCode = code;
+  }
+}
+
+/** What is wrong, and what to do about it. Both may quote what was typed, or what a node said. */
+export const refusal = (message: string, remedy: string, code: number = exitCode.usage): Refusal => {
+  const [what, todo] = [message, remedy].map((text) => sanitiseLine(text, Number.POSITIVE_INFINITY));
+  return new Refusal(todo === '' ? `plasmatop: ${what}` : `plasmatop: ${what}\n  ${todo}`, code);
+};
+
+/** The mistakes of a configuration or a topology. */
+export const wrongConfig = (problems: readonly Problem[]): Refusal =>
+  new Refusal(formatProblems(problems), exitCode.config);

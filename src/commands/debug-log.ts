@@ -12,8 +12,7 @@ import {
 import { arch, platform } from 'node:os';
 import { type DebugNote, debugChannel } from '../lib/debug-channel.ts';
 import { codeOf } from '../lib/error-code.ts';
-import { sanitiseLine } from '../model/text/sanitise.ts';
-import { type CommandContext, exitCode } from './context.ts';
+import { exitCode, refusal } from './context.ts';
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants;
 /** The file is renamed to FILE.1 before it gets larger. */
@@ -28,8 +27,6 @@ type Options = {
   readonly now: () => number;
   readonly maxBytes?: number;
 };
-
-type Streams = Pick<CommandContext, 'stderr'>;
 
 /** Only the user may read it: it names nodes and commands. Throws if the file cannot be written. */
 const openOwn = (file: string): { readonly handle: number; readonly size: number } => {
@@ -82,11 +79,9 @@ const errorNote = (error: unknown): DebugNote => ({
   stack: error instanceof Error ? (error.stack ?? error.message) : String(error),
 });
 
-/**
- * Logs `run` from its start to its end, and returns its exit code. If the file cannot be written, nothing runs.
- */
+/** Logs `run` from its start to its end, and returns its exit code. Refuses to run it if the file cannot be written. */
 export const withDebugLog = async (
-  { stderr, ...options }: Options & Streams,
+  options: Options,
   start: { readonly command: string; readonly version: string },
   run: () => Promise<number>,
 ): Promise<number> => {
@@ -94,9 +89,12 @@ export const withDebugLog = async (
   try {
     log = openDebugLog(options);
   } catch (error) {
-    const why = sanitiseLine(error instanceof Error ? error.message : String(error), 200);
-    stderr.write(`plasmatop: cannot write the debug log: ${why}\n  Name a file that you may write to.\n`);
-    return exitCode.cannotCreate;
+    const why = error instanceof Error ? error.message : String(error);
+    throw refusal(
+      `cannot write the debug log: ${why}`,
+      'Name a file that you may write to.',
+      exitCode.cannotCreate,
+    );
   }
   const hear = (note: unknown): void => log.write(note as DebugNote);
   const crashed = (error: unknown): void => log.write(errorNote(error));

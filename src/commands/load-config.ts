@@ -1,82 +1,67 @@
-/** Loads the configuration that the flags select, or prints its problems. */
+/** Loads the configuration that the flags select, or refuses to go on. */
+import { existsSync } from 'node:fs';
+import { candidateFiles, requestedFile } from '../config/discover.ts';
 import type { LoadedConfig, LoadOptions } from '../config/load.ts';
+import { loadConfig } from '../config/load.ts';
 import type { Config } from '../config/types.ts';
 import { sshFailureOf } from '../model/lookup.ts';
-import { formatProblems } from '../model/problem.ts';
 import type { Links } from '../observe/ssh/control.ts';
-import type { CommandName } from './command-line/command-table.ts';
-import { booleanFlag, type CommandContext, stringFlag } from './context.ts';
+import { type CommandContext, exitCode, Refusal, refusal, wrongConfig } from './context.ts';
 import { openLinks } from './open-links.ts';
 
-/**
- * Returns a function that reads the configuration each time it is called; `file` overrides `--config`. If no flag names
- * a file, `found` is the one in use: a new search could switch to another cluster while that file is missing for a
- * moment.
- */
-export const configLoader = async (
-  context: CommandContext,
-  file?: string,
-): Promise<(found?: string, discovered?: LoadOptions['discovered']) => LoadedConfig> => {
-  const { loadConfig } = await import('../config/load.ts');
-  const { env, cwd, home } = context;
-  const config = file ?? stringFlag(context, 'config');
-  const nodes = context.invocation.command === 'demo' ? undefined : stringFlag(context, 'nodes');
-  const topologyFile = stringFlag(context, 'topology');
-  return (found, discovered) =>
-    loadConfig({
-      env,
-      cwd,
-      home,
-      ...(config !== undefined && { file: config }),
-      ...(found !== undefined && { found }),
-      discovered,
-      ...(nodes !== undefined && { nodes }),
-      ...(topologyFile !== undefined && { topologyFile }),
-      ...(booleanFlag(context, 'read-only') && { readOnly: true }),
-      ...(booleanFlag(context, 'insecure') && { insecure: true }),
-      ...(booleanFlag(context, 'ascii') && { ascii: true }),
-      ...(booleanFlag(context, 'no-color') && { color: false }),
-      // Ink's own variable, which other programs made with Ink use too.
-      ...((booleanFlag(context, 'screen-reader') || env.INK_SCREEN_READER === 'true') && {
-        screenReader: true,
-      }),
-    });
-};
-
-/** Commands that need no nodes, or ask Prometheus themselves. */
-const FOR_FLEETS: readonly CommandName[] = ['status', 'doctor', 'audit', 'prometheus-rules'];
-
-const accepted = (loaded: LoadedConfig, { stderr, invocation }: CommandContext): Config | undefined => {
-  if (!loaded.ok) stderr.write(`${formatProblems(loaded.problems)}\n`);
-  else if (!loaded.config.isFleet || FOR_FLEETS.includes(invocation.command)) return loaded.config;
-  else
-    stderr.write(
-      'plasmatop: only Prometheus knows the nodes of this configuration\n  name those that are meant: --nodes a,b,c\n',
-    );
-  return undefined;
-};
-
-/** The configuration as it is written; undefined after its problems were printed. `file` overrides `--config`. */
-export const readConfig = async (context: CommandContext, file?: string): Promise<Config | undefined> =>
-  accepted((await configLoader(context, file))(), context);
+/** Whether a configuration is named, or lies where it is looked for. */
+export const hasConfig = (context: CommandContext): boolean =>
+  requestedFile(context.flags.config, context) !== undefined ||
+  candidateFiles(context).some((path) => existsSync(path));
 
 /**
- * Adds the services that are found on nodes which nothing describes. There are none if no node could be asked.
- * Undefined after the problems of the result were printed.
+ * Reads the configuration. If no flag names a file, `found` is the one in use: a new search could switch to another
+ * cluster while that file is missing for a moment.
  */
+export const tryConfig = (
+  { env, cwd, home, flags }: CommandContext,
+  found?: string,
+  discovered?: LoadOptions['discovered'],
+): LoadedConfig =>
+  loadConfig({
+    env,
+    cwd,
+    home,
+    found,
+    discovered,
+    file: flags.config,
+    nodes: flags.nodes,
+    topologyFile: flags.topology,
+    readOnly: flags['read-only'],
+    insecure: flags.insecure,
+    ascii: flags.ascii,
+    color: flags['no-color'] ? false : undefined,
+    // Ink's own variable, which other programs made with Ink use too.
+    screenReader: flags['screen-reader'] || env.INK_SCREEN_READER === 'true' || undefined,
+  });
+
+/** The configuration as it is written, with what was `discovered`. Throws a `Refusal` that lists its problems. */
+export const readConfig = (context: CommandContext, discovered?: LoadOptions['discovered']): Config => {
+  const loaded = tryConfig(context, undefined, discovered);
+  if (!loaded.ok) throw wrongConfig(loaded.problems);
+  if (!loaded.config.isFleet || context.takesFleet) return loaded.config;
+  const remedy = 'name those that are meant: --nodes a,b,c';
+  throw refusal('only Prometheus knows the nodes of this configuration', remedy, exitCode.config);
+};
+
+/** Adds the services that are found on nodes which nothing describes. There are none if no node could be asked. */
 export const withFoundServices = async (
   config: Config,
   links: Links | undefined,
   context: CommandContext,
-): Promise<Config | undefined> => {
+): Promise<Config> => {
   if (!config.isUndescribed) return config;
   const { findOnce } = await import('./discover/find-services.ts');
   const discovered = await findOnce(config, links, context);
-  if (discovered === undefined) return config;
-  return accepted((await configLoader(context))(undefined, discovered), context);
+  return discovered === undefined ? config : readConfig(context, discovered);
 };
 
-const isEmpty = (config: Config | undefined): boolean => config?.topology.services.length === 0;
+const isEmpty = (config: Config): boolean => config.topology.services.length === 0;
 
 /** Why no service is known, in lines for the operator. */
 const noServices = (links: Links | undefined): string => {
@@ -88,16 +73,15 @@ const noServices = (links: Links | undefined): string => {
 };
 
 /**
- * The configuration with the services of its nodes; undefined after its problems were printed. If no service is found,
- * that is printed, and the search goes on until `patience` is aborted or every login is refused for good. The topology
- * is empty then.
+ * The configuration with the services of its nodes. If no service is found, that is printed, and the search goes on
+ * until `patience` is aborted or every login is refused for good. The topology is empty then.
  */
 export const searchConfig = async (
   context: CommandContext,
   patience = AbortSignal.abort(),
-): Promise<Config | undefined> => {
-  const written = await readConfig(context);
-  if (!written?.isUndescribed) return written;
+): Promise<Config> => {
+  const written = readConfig(context);
+  if (!written.isUndescribed) return written;
   const links = await openLinks(written, context);
   try {
     let config = await withFoundServices(written, links, context);
@@ -118,11 +102,9 @@ export const searchConfig = async (
   }
 };
 
-/** The configuration for a command that needs services; undefined after it was printed why there are none. */
-export const loadConfigFor = async (
-  context: CommandContext,
-  patience?: AbortSignal,
-): Promise<Config | undefined> => {
+/** The configuration for a command that needs services. Without any, it ends the command. */
+export const loadConfigFor = async (context: CommandContext, patience?: AbortSignal): Promise<Config> => {
   const config = await searchConfig(context, patience);
-  return isEmpty(config) ? undefined : config;
+  if (isEmpty(config)) throw new Refusal('', exitCode.config);
+  return config;
 };

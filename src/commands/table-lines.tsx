@@ -2,12 +2,10 @@
 import { Box, renderToString } from 'ink';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { GAP, Table } from '../views/parts/table.tsx';
-import { padTo, spaces, width } from '../views/text.ts';
+import { width } from '../views/text.ts';
 
 /** The last column is not wrapped to fewer columns than these. */
 const NARROWEST = 20;
-/** Ink needs about a millisecond for each row. */
-const MOST_ROWS = 200;
 
 type Options = {
   /** The last column wraps so that the lines fit. By default nothing wraps. */
@@ -23,10 +21,6 @@ export const tableLines = (
   const rows = cells.map((row) => row.map((cell) => sanitiseLine(cell, Infinity)));
   const widths = rows[0]?.map((_, at) => rows.reduce((most, row) => Math.max(most, width(row[at] ?? '')), 0));
   if (widths === undefined) return [];
-  if (rows.length > MOST_ROWS) {
-    const padded = (cell: string, at: number): string => padTo(cell, (widths[at] ?? 0) + GAP);
-    return rows.map((row) => `${spaces(indent)}${row.map(padded).join('')}`.trimEnd());
-  }
   const beforeLast = widths.slice(0, -1).reduce((sum, one) => sum + one + GAP, indent);
   const last = Math.min(widths.at(-1) ?? 0, Math.max(NARROWEST, columns - beforeLast));
   return renderToString(

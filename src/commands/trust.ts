@@ -1,11 +1,12 @@
 /** `plasmatop trust`: lets the configuration in the current folder do all that it says, until its content changes. */
+
 import { basename } from 'node:path';
 import { CONFIG_FILE, candidateFiles, type Surroundings } from '../config/discover.ts';
 import { loadConfig } from '../config/load.ts';
 import { recordTrust } from '../config/trust.ts';
-import { formatProblems } from '../model/problem.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
-import { type CommandRun, exitCode } from './context.ts';
+import { OF_A_CLUSTER } from './command-line/flags.ts';
+import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from './context.ts';
 
 /**
  * Trusts a configuration that was just written for the operator. If that fails, it is refused where it needs trust, with
@@ -17,7 +18,7 @@ export const trustWritten = (file: string, { env, cwd, home }: Surroundings): vo
   if (loaded.ok && loaded.trust.powers.length > 0) recordTrust(file, loaded.trust, { env, cwd, home });
 };
 
-export const trust: CommandRun = async ({ env, cwd, home, stdout, stderr }) => {
+const trust = async ({ env, cwd, home, stdout }: CommandContext): Promise<number> => {
   const surroundings = { env, cwd, home };
   const [file = ''] = candidateFiles(surroundings);
   const loaded = loadConfig({
@@ -27,10 +28,7 @@ export const trust: CommandRun = async ({ env, cwd, home, stdout, stderr }) => {
     found: file,
     isTrusting: true,
   });
-  if (!loaded.ok) {
-    stderr.write(`${formatProblems(loaded.problems)}\n`);
-    return exitCode.config;
-  }
+  if (!loaded.ok) throw wrongConfig(loaded.problems);
   const { powers } = loaded.trust;
   if (powers.length === 0) {
     stdout.write(`${file} needs no trust: it runs nothing, and sends no secret\n`);
@@ -38,12 +36,22 @@ export const trust: CommandRun = async ({ env, cwd, home, stdout, stderr }) => {
   }
   const failure = recordTrust(file, loaded.trust, surroundings);
   if (failure !== undefined) {
-    stderr.write(
-      `plasmatop: the trust cannot be saved: ${failure}\n  name the file instead: --config ${file}\n`,
-    );
-    return exitCode.cannotCreate;
+    const remedy = `name the file instead: --config ${file}`;
+    throw refusal(`the trust cannot be saved: ${failure}`, remedy, exitCode.cannotCreate);
   }
   const lines = powers.map(({ at, does }) => `  ${sanitiseLine(`${at.join('.')} ${does}`)}\n`);
   stdout.write(`${file} is trusted until it changes\n${lines.join('')}`);
   return exitCode.ok;
 };
+
+export const command = defineCommand({
+  flags: {},
+  without: OF_A_CLUSTER,
+  examples: [['plasmatop trust', 'after you have read the file; it holds until the file changes']],
+  exits: [
+    ['0', 'trusted, or the file needs no trust'],
+    ['73', 'the trust cannot be saved'],
+    ['78', 'wrong configuration'],
+  ],
+  run: trust,
+});

@@ -1,7 +1,4 @@
-/**
- * Lists the keys of plasmatop.yaml from its JSON Schema, for the reference documentation and for the file that `init`
- * writes.
- */
+/** Lists the keys of plasmatop.yaml from its JSON Schema, for the reference documentation. */
 import { stringify } from 'yaml';
 import { configSchema } from './schema.ts';
 import { type JsonSchema, jsonSchemaOf } from './topology/json-schema.ts';

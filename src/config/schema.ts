@@ -1,7 +1,6 @@
 /**
- * Defines the shape of plasmatop.yaml and describes each key. The same descriptions appear in the JSON Schema, in the
- * comments that `init` writes and in docs/configuration-reference.md. load.ts handles files, references and defaults
- * that depend on each other.
+ * Defines the shape of plasmatop.yaml and describes each key. The same descriptions appear in the JSON Schema and in
+ * docs/configuration-reference.md. load.ts handles files, references and defaults that depend on each other.
  */
 import * as z from 'zod';
 import { BANNER_COLORS, THEMES } from '../model/appearance.ts';

@@ -16,16 +16,13 @@ import { PortPool } from './servers/ports.ts';
 import { Runner } from './servers/runner.ts';
 import { type Ssh2, SshNode } from './servers/ssh.ts';
 import { newSshKey, parsedKey } from './servers/ssh-keys.ts';
-import { buildScenario, type Scenario, scenarioNamed, scenarios } from './sim/scenarios.ts';
+import { buildScenario, type ScenarioName } from './sim/scenarios.ts';
 import { World } from './sim/world.ts';
 
-export const MAX_NODES = 200;
-
 export type DemoOptions = {
-  /** 1 to 200, or their names. */
-  readonly nodes: number | readonly NodeName[];
-  /** The name of one, or one that was made for these nodes. */
-  readonly scenario: string | Scenario;
+  /** At least as many as the scenario needs, at most `MAX_NODES`. */
+  readonly nodes: number;
+  readonly scenario: ScenarioName;
   /** World seconds per real second. */
   readonly speed: number;
   /** Where the files go. If absent, a private directory is created in the system's temporary one. */
@@ -43,7 +40,6 @@ export type Demo = {
   readonly configFile: string;
   /** For `ssh -F`. */
   readonly sshConfigFile: string;
-  readonly scenario: Scenario['name'];
   readonly nodes: readonly NodeName[];
   /** The simulated cluster. After changing it directly call `advanceTo(world.nowMs)`, so that the servers follow. */
   readonly world: World;
@@ -64,26 +60,6 @@ const DIRECTORY_PREFIX = 'plasmatop-demo';
 
 const nodeNames = (count: number): readonly NodeName[] =>
   Array.from({ length: count }, (_, index) => `node${String(index + 1).padStart(count > 99 ? 3 : 2, '0')}`);
-
-const checkedScenario = (
-  { nodes, scenario, speed, topology }: DemoOptions,
-  names: readonly NodeName[],
-): Scenario => {
-  const entry = typeof scenario === 'string' ? scenarioNamed(scenario) : { ...scenario, minNodes: 1 };
-  if (entry === undefined) {
-    throw new RangeError(
-      `unknown scenario "${scenario}": choose one of ${scenarios.map(({ name }) => name).join(', ')}`,
-    );
-  }
-  const count = typeof nodes === 'number' ? nodes : nodes.length;
-  if (!Number.isInteger(count) || count < 1 || count > MAX_NODES) {
-    throw new RangeError(`a demo has 1 to ${MAX_NODES} nodes, not ${count}`);
-  }
-  if (count < entry.minNodes)
-    throw new RangeError(`scenario ${entry.name} needs at least ${entry.minNodes} nodes`);
-  if (!(speed > 0 && Number.isFinite(speed))) throw new RangeError(`speed must be above 0, not ${speed}`);
-  return 'timeline' in entry ? entry : buildScenario(entry.name, topology, names);
-};
 
 /** Takes the ports of one node: one for each documented port of a check, and one for ssh. */
 const takePorts = async (
@@ -162,11 +138,11 @@ const prepareDirectory = async (
   return { path: wanted, own: made !== undefined };
 };
 
-/** Starts the servers and writes the files; rejects with a RangeError if an option is invalid. */
+/** Starts the servers and writes the files. */
 export const startDemo = async (options: DemoOptions): Promise<Demo> => {
-  const names = typeof options.nodes === 'number' ? nodeNames(options.nodes) : options.nodes;
-  const scenario = checkedScenario(options, names);
   const { topology, random, clock } = options;
+  const names = nodeNames(options.nodes);
+  const scenario = buildScenario(options.scenario, topology, names);
   const { path: directory, own } = await prepareDirectory(options.directory);
   const written: string[] = [];
   const parts: Part[] = [];
@@ -226,7 +202,12 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
     await Promise.all(parts.map((part) => part.settled()));
     const started = runner;
     return {
-      ...{ directory, configFile, sshConfigFile, scenario: scenario.name, nodes: names, world, stop },
+      directory,
+      configFile,
+      sshConfigFile,
+      nodes: names,
+      world,
+      stop,
       advanceTo: (worldMs) => started.jumpTo(worldMs),
     };
   } catch (error) {

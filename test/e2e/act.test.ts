@@ -135,7 +135,7 @@ describe('an action from the command line', () => {
     [['rerun', 'node02'], /does not work on a whole node/],
     [['restart', 'iam-initial-setup@node02'], /plasmatop rerun iam-initial-setup@node02/],
     [['bring-up', 'chainfire@node02'], /does not work on a service/],
-    [['restart', 'chainfire@node02', '--timeout', 'soon'], /--timeout is not a duration/],
+    [['restart', 'chainfire@node02', '--timeout', 'soon'], /--timeout soon is not a duration/],
   ])('is refused when its arguments are wrong: %j', async (words, said) => {
     const end = await cluster.run(...words, '--yes');
     expect(end).toMatchObject({ exitCode: 64, stdout: '' });

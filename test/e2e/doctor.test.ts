@@ -107,7 +107,7 @@ describe('doctor on a healthy cluster', () => {
     const end = await runInside(['doctor', '--config', steady.configFile, '--node', 'nod02']);
     expect(end).toMatchObject({
       exitCode: 64,
-      stderr: 'plasmatop: there is no node "nod02"\n  did you mean node02?',
+      stderr: 'plasmatop: no node is called "nod02"\n  did you mean node02?',
     });
   });
 

@@ -4,8 +4,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Command } from '../../src/commands/command-line/command.ts';
-import { type CommandName, commands } from '../../src/commands/command-line/command-table.ts';
+import { COMMANDS, loadCommand } from '../../src/commands/command-line/list.ts';
 import { type DemoCluster, startQuickCluster } from './demo-cluster.ts';
 import { launch, program, usedStateHome } from './driver.ts';
 
@@ -44,7 +43,6 @@ const courses: Readonly<Record<string, Course>> = {
   'plasmatop replay --anonymise for-the-bug-report': { says: /Replaced: the cluster, 3 nodes/u },
   'plasmatop demo': console_,
   'plasmatop demo --scenario first-boot --speed 2': console_,
-  'plasmatop demo --recording copied/ --from 03:00': { code: 66, says: /copied: no such file/u },
   'plasmatop demo --headless --config-out demo.yaml': {
     until: /Serving until stopped/u,
     press: 'ctrl-c',
@@ -67,12 +65,6 @@ const courses: Readonly<Record<string, Course>> = {
   'plasmatop reset-failed node03 --yes': { failed: true, says: /failed state cleared/u },
   'plasmatop rerun flaredb-cluster-join@node03': { failed: true, ...asks },
   'plasmatop rerun flaredb-cluster-join@node03 --yes --timeout 5m': { failed: true, says: /done in/u },
-  'plasmatop init node01 node02=10.0.0.12': { until: /Name of the cluster/u, press: 'ctrl-c', code: 130 },
-  "plasmatop init --from-ssh-config 'prod-*' --cluster prod": {
-    code: 64,
-    says: /no host matches "prod-\*"/u,
-  },
-  'plasmatop init --from-file hosts --yes --out -': { says: /#readOnly: false/u },
   'plasmatop doctor': { says: /\d+ ok, 0 failed/u },
   'plasmatop doctor --node node02': { says: /\d+ ok, 0 failed/u },
 };
@@ -89,7 +81,6 @@ beforeAll(async () => {
   const script = join(directory, 'plasmatop');
   writeFileSync(script, `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`);
   chmodSync(script, 0o755);
-  writeFileSync(join(directory, 'hosts'), 'node01 10.0.0.11\n');
   [well, failed] = await Promise.all([
     startQuickCluster('--speed', '20'),
     startQuickCluster('--scenario', 'join-failure', '--speed', '20'),
@@ -102,8 +93,8 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-describe.each(Object.keys(commands) as CommandName[])('plasmatop %s', (name) => {
-  const spec: Command = commands[name];
+describe.each(COMMANDS)('plasmatop %s', async (name) => {
+  const spec = await loadCommand(name);
   // jq may not be installed. Other tests check that the program accepts these lines.
   const here = spec.examples.filter(([line]) => hasJq || !line.includes('| jq'));
   it.each(here)('%s', async (line) => {
@@ -146,7 +137,8 @@ describe.each(Object.keys(commands) as CommandName[])('plasmatop %s', (name) => 
   });
 });
 
-it('every expectation in this file belongs to an example of --help', () => {
-  const lines = Object.values<Command>(commands).flatMap(({ examples }) => examples.map(([line]) => line));
+it('every expectation in this file belongs to an example of --help', async () => {
+  const commands = await Promise.all(COMMANDS.map(loadCommand));
+  const lines = commands.flatMap(({ examples }) => examples.map(([line]) => line));
   expect(Object.keys(courses).filter((line) => !lines.includes(line))).toEqual([]);
 });

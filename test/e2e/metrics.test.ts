@@ -201,7 +201,7 @@ describe('the metrics server', () => {
     expect(stderr).toContain(`${listen} is taken\n  Another "plasmatop metrics" may be running`);
     const wrong = await runProgram(['metrics', '--listen', '9808']);
     expect(wrong.exitCode).toBe(64);
-    expect(wrong.stderr).toContain('--listen is not an address and port');
+    expect(wrong.stderr).toContain('is not an address and port');
     const away = await metrics('192.0.2.1:9808');
     expect(away.exitCode).toBe(69);
     expect(away.stderr).toContain('192.0.2.1 is no address of this machine');

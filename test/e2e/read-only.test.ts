@@ -8,8 +8,8 @@ import { setImmediate } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { listCommand } from '../../src/act/run/lease.ts';
 import { type App, createApp } from '../../src/app/app.ts';
-import { type CommandName, commands } from '../../src/commands/command-line/command-table.ts';
-import { everywhere, type Flag } from '../../src/commands/command-line/flags.ts';
+import { type CommandName, loadCommand } from '../../src/commands/command-line/list.ts';
+import { allFlags } from '../../src/commands/command-line/parse.ts';
 import {
   connectionsQuestion,
   runningQuestion,
@@ -354,7 +354,6 @@ const TRIALS: Readonly<
   trust: [[]],
   doctor: [[], ['--json']],
   discover: [['--out', '-']],
-  init: [['node01', '--out', '-']],
   logs: [['chainfire@node02']],
   audit: [[], ['--json', '--open']],
   report: [[]],
@@ -381,16 +380,15 @@ const TRIALS: Readonly<
 };
 
 /** Each flag of a command, alone, with a valid value. */
-const flagsOf = (command: CommandName): readonly (readonly string[])[] => {
+const flagsOf = async (command: CommandName): Promise<readonly (readonly string[])[]> => {
   const VALUES: Readonly<Record<string, string>> = {
     ...{ nodes: 'node01,node02,node03', node: 'node02', timeout: '5s', for: 'healthy', batch: '2' },
     ...{ confirm: 'chainfire', reason: 'trial', topology: 'plasmacloud' },
     'debug-log': `${tmpdir()}/plasmatop-trial.log`,
   };
-  const flags: Readonly<Record<string, Flag>> = { ...commands[command].flags, ...everywhere };
-  return Object.entries(flags)
+  return Object.entries(allFlags(await loadCommand(command)))
     .filter(([name]) => !['config', 'help', 'version', 'dry-run'].includes(name))
-    .map(([name, { type }]) => (type === 'boolean' ? [`--${name}`] : [`--${name}`, VALUES[name] ?? 'x']));
+    .map(([name, { type }]) => (type === undefined ? [`--${name}`] : [`--${name}`, VALUES[name] ?? 'x']));
 };
 
 describe('plasmatop in read-only mode', () => {
@@ -432,7 +430,7 @@ describe('plasmatop in read-only mode', () => {
     async (verb) => {
       const [words = []] = TRIALS[verb];
       const [target = ''] = words;
-      for (const flag of flagsOf(verb)) {
+      for (const flag of await flagsOf(verb)) {
         const more = flag[0] === '--yes' ? [] : ['--yes'];
         const { exitCode } = await runInside([verb, target, ...more, ...flag, '--config', readOnlyFile]);
         // Some flags do not fit this target. They are then a usage error, and the action does not run either.

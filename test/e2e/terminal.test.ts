@@ -156,6 +156,6 @@ describe('plasmatop without a terminal', () => {
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }
-    expect((await runProgram(['--help'])).stdout).toContain('Exit codes');
+    expect((await runProgram(['--help'])).stdout).toContain('More commands');
   });
 });

@@ -60,8 +60,3 @@ it('is not fooled by a file that is removed as soon as it is read', async () => 
   expect(stderr).toContain('everybody may write to it: not used');
   expect(hasRun()).toBe(false);
 });
-
-it('trusts what init has written', async () => {
-  await run('init', 'a=127.0.0.1', '--yes', '--ssh-config', 'ssh_config', '--out', 'plasmatop.yaml');
-  expect(await run('audit')).toMatchObject({ exitCode: 0 });
-});

@@ -98,6 +98,25 @@ describe('import graph', () => {
     );
   });
 
+  it('loads no command at the start, and no Ink with any command', () => {
+    const staticImports = (file: string): string[] =>
+      [...withoutComments(read(file)).matchAll(/^import (?!type )[^;]*?from '([^']+)'/gmu)].map(
+        ([, specifier = '']) => targetOf({ file, specifier }) ?? specifier,
+      );
+    const loadedWith = (...first: string[]): readonly string[] => {
+      const loaded = new Set(first);
+      for (const file of loaded)
+        if (files.includes(file)) for (const next of staticImports(file)) loaded.add(next);
+      return [...loaded];
+    };
+    const commands = files.filter((file) => /\bdefineCommand\(/u.test(read(file)));
+    expect(commands.length).toBeGreaterThan(10);
+    const first = loadedWith('cli.ts', 'commands/command-line/help.ts', 'commands/command-line/complete.ts');
+    expect(first.filter((file) => commands.includes(file) || ['zod', 'yaml'].includes(file))).toEqual([]);
+    expect(loadedWith(...commands)).not.toContain('ink');
+    expect(loadedWith('commands/table-lines.tsx')).toContain('ink');
+  });
+
   it('has no cycles', () => {
     const graph = new Map(
       files.map((file) => [file, importsOf(file).flatMap((entry) => targetOf(entry) ?? [])]),

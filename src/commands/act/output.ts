@@ -6,7 +6,7 @@
 import type { ActionTarget, Job, JobOutcome, JobPhase, Verb } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { formatClock, formatElapsed } from '../../model/text/durations.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { jsonLine, printedLine } from '../output.ts';
 
 /**
  * How the command ended: the action's outcome, or why no action ran. `incomplete`: only some of several targets are
@@ -53,52 +53,41 @@ export type ActWriterOptions = {
   readonly ascii: boolean;
 };
 
-const LINE_CHARS = 1000;
 const LABEL_WIDTH = 'also restarts'.length;
 /** The longest word of a phase. */
 const PHASE_WIDTH = 'not-healthy'.length;
 
 /** The job's outcome, or its phase until there is one. */
-const phaseOf = ({ phase, outcome }: Job): JobPhase | JobOutcome => outcome ?? phase;
+const jobState = ({ phase, outcome }: Job): JobPhase | JobOutcome => outcome ?? phase;
 
 /**
  * A new key means a new line. While the action is tracked its stage counts, not its text, which may hold a countdown.
  */
 export const changeKey = (job: Job): string =>
-  `${phaseOf(job)} ${(job.phase === 'watching' ? job.stage : undefined) ?? job.words}`;
+  `${jobState(job)} ${(job.phase === 'watching' ? job.stage : undefined) ?? job.words}`;
 
 /** Lines for people: `09:41:07  chainfire@node02  watching     active, health not green yet`. */
 export const textWriter = (options: ActWriterOptions): ActWriter => {
   const { verb, title: about, targets, utcOffsetMinutes, ascii } = options;
   const width = Math.max(...targets.map((target) => targetName(target).length));
-  const line = (text: string): string => {
-    const clean = sanitiseLine(text, LINE_CHARS).trimEnd();
-    return `${ascii ? clean.replace(/[^\x20-\x7e]/gu, '?') : clean}\n`;
-  };
+  const line = (text: string): string => printedLine(text, ascii);
+  const row = (atMs: number, target: string, phase: string, words: string): string =>
+    line(
+      [
+        formatClock(atMs, utcOffsetMinutes(atMs)),
+        target.padEnd(width),
+        phase.padEnd(PHASE_WIDTH),
+        words,
+      ].join('  '),
+    );
   return {
     plan: (title, _fields, entries) =>
       [
         line(title),
         ...entries.map(({ label, text }) => `  ${label.padEnd(LABEL_WIDTH)}  ${line(text)}`),
       ].join(''),
-    change: (job, atMs) =>
-      line(
-        [
-          formatClock(atMs, utcOffsetMinutes(atMs)),
-          targetName(job.plan.target).padEnd(width),
-          phaseOf(job).padEnd(PHASE_WIDTH),
-          job.words,
-        ].join('  '),
-      ),
-    waits: (words, atMs) =>
-      line(
-        [
-          formatClock(atMs, utcOffsetMinutes(atMs)),
-          '-'.padEnd(width),
-          'waiting'.padEnd(PHASE_WIDTH),
-          words,
-        ].join('  '),
-      ),
+    change: (job, atMs) => row(atMs, targetName(job.plan.target), jobState(job), job.words),
+    waits: (words, atMs) => row(atMs, '-', 'waiting', words),
     end: ({ outcome, words, afterMs }) => {
       const after = afterMs === undefined ? '' : ` after ${formatElapsed(afterMs)}`;
       return line(`${outcome}${after}: ${verb} ${about}: ${words}`);
@@ -116,10 +105,10 @@ const jobJson = ({ id, plan, outcome, words, startedAtMs, endedAtMs, runs }: Job
   runs: runs === undefined ? undefined : Object.fromEntries(runs),
 });
 
-/** Lines for programs; the field `v` counts breaking changes. Described in docs/act.md. */
+/** Lines for programs, as described in docs/act.md. */
 export const jsonWriter = ({ verb, title: about }: ActWriterOptions): ActWriter => {
   const line = (kind: 'plan' | 'change' | 'end', atMs: number, more: object): string =>
-    `${JSON.stringify({ v: 1, ts: new Date(atMs).toISOString(), kind, verb, ...more })}\n`;
+    jsonLine(atMs, { kind, verb, ...more });
   return {
     plan: (_title, fields, _entries, atMs) => line('plan', atMs, { about, ...fields }),
     change: (job, atMs) =>
@@ -127,7 +116,7 @@ export const jsonWriter = ({ verb, title: about }: ActWriterOptions): ActWriter 
         target: targetName(job.plan.target),
         node: job.plan.target.node,
         id: job.id,
-        state: phaseOf(job),
+        state: jobState(job),
         words: job.words,
       }),
     waits: (words, atMs) => line('change', atMs, { state: 'waiting', words }),

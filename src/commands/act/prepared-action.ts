@@ -4,12 +4,13 @@ import { besideSentence, riskWords } from '../../act/plan/risk.ts';
 import { operationTitle } from '../../act/plan/rollout-text.ts';
 import type { Runner } from '../../act/run/run.ts';
 import type { App } from '../../app/app.ts';
-import type { ActionTarget, Job, JobOutcome, Plan, Verb } from '../../model/action.ts';
+import type { ActionTarget, Job, JobOutcome, Plan, QuorumForecast, Verb } from '../../model/action.ts';
 import { actionTitle, targetName } from '../../model/actions/action-name.ts';
 import type { Operation, OperationPlan, OperationRequest } from '../../model/rollout.ts';
 import { entriesOf } from '../../views/confirm/confirm-entries.ts';
 import { operationEntries } from '../../views/confirm/operation-entries.ts';
 import { exitCode } from '../context.ts';
+import { pick } from '../output.ts';
 import type { ActEnd, PlanEntry } from './output.ts';
 
 /** Wide enough that nothing is cut or wrapped, so that a command can be copied in one piece. */
@@ -52,12 +53,20 @@ const exitOf = (outcome: JobOutcome | undefined): number => {
   }
 };
 
-/** Scripts know the risk as `danger`. */
-const planFields = ({ target, typed, risk: danger, ...plan }: Plan): object => ({
-  target: targetName(target),
-  ...plan,
-  danger,
-  typed,
+const quorumJson = (forecast: QuorumForecast) =>
+  pick(forecast, 'service', 'expected', 'needed', 'now', 'during', 'after', 'breaks', 'away', 'doubt');
+
+const planFields = (plan: Plan): object => ({
+  target: targetName(plan.target),
+  ...pick(plan, 'verb', 'unit', 'units', 'commands', 'commandLines', 'takesAlong', 'leavesStopped', 'starts'),
+  pending: plan.pending.map((job) => pick(job, 'unit', 'id', 'type', 'state')),
+  leftDown: plan.leftDown.map((left) => pick(left, 'unit', 'why')),
+  skips: plan.skips?.map((skip) => pick(skip, 'unit', 'condition')),
+  quorum: plan.quorum.map(quorumJson),
+  ...pick(plan, 'expectedMs', 'users', 'refusals', 'typed'),
+  behind: plan.behind?.map((turn) => pick(turn, 'id', 'verb', 'target')),
+  beside: plan.beside?.map((other) => pick(other, 'id', 'verb', 'target', 'from', 'sinceMs')),
+  danger: plan.risk,
 });
 
 const cancelAll = (runner: Runner | undefined): void => {
@@ -65,8 +74,6 @@ const cancelAll = (runner: Runner | undefined): void => {
 };
 
 const NO_SSH: Ended = { outcome: 'refused', words: 'there is no ssh', exitCode: exitCode.refused, jobs: [] };
-
-const asked = (reason: string | undefined) => (reason === undefined ? {} : { reason });
 
 /** One action on one target. */
 export const preparedSingle = (app: App, verb: Verb, target: ActionTarget): PreparedAction => {
@@ -81,7 +88,7 @@ export const preparedSingle = (app: App, verb: Verb, target: ActionTarget): Prep
     risk: plan.risk === undefined ? '' : riskWords(plan.risk).sentence,
     run: async (reason) => {
       if (app.runner === undefined) return NO_SSH;
-      const job = await app.runner.execute(plan, asked(reason));
+      const job = await app.runner.execute(plan, { reason });
       const { outcome = 'unknown', words } = job;
       return { outcome, words, exitCode: exitOf(outcome), jobs: [job] };
     },
@@ -89,12 +96,25 @@ export const preparedSingle = (app: App, verb: Verb, target: ActionTarget): Prep
   };
 };
 
-const operationFields = ({ steps, leftOut, targets, risk: danger, ...plan }: OperationPlan): object => ({
-  ...plan,
-  danger,
-  targets: targets.map(targetName),
-  steps: steps.map((step) => ({ role: step.role, ...planFields(step.plan) })),
-  leftOut: leftOut.map(({ target, why }) => ({ target: targetName(target), why })),
+const operationFields = (plan: OperationPlan): object => ({
+  ...pick(
+    plan,
+    'verb',
+    'name',
+    'batch',
+    'gated',
+    'why',
+    'users',
+    'gateMs',
+    'expectedMs',
+    'refusals',
+    'typed',
+  ),
+  quorum: plan.quorum.map(quorumJson),
+  danger: plan.risk,
+  targets: plan.targets.map(targetName),
+  steps: plan.steps.map((step) => ({ role: step.role, ...planFields(step.plan) })),
+  leftOut: plan.leftOut.map(({ target, why }) => ({ target: targetName(target), why })),
 });
 
 const jobsOf = ({ steps }: Operation): readonly Job[] =>
@@ -127,8 +147,9 @@ export const preparedRollout = (app: App, request: OperationRequest): PreparedAc
     risk: risk === undefined ? '' : riskWords(risk).sentence,
     run: async (reason) => {
       if (app.operations === undefined) return NO_SSH;
-      const { state, words, ...operation } = await app.operations.execute(plan, asked(reason));
-      const jobs = jobsOf({ state, words, ...operation });
+      const operation = await app.operations.execute(plan, { reason });
+      const { state, words } = operation;
+      const jobs = jobsOf(operation);
       return state === 'done'
         ? { outcome: 'succeeded', words, exitCode: exitCode.ok, jobs }
         : {

@@ -1,7 +1,12 @@
-/** Defines what a flag is, and the flags that several commands share. */
+/** Defines what a flag is, the types of its value, and the flags that several commands share. */
+import { suggestName } from '../../config/topology/names.ts';
+import { parseDuration, parsePastTime } from '../../model/text/clock-time.ts';
 import { MAIN_VIEWS } from '../../state/main-views.ts';
 
-/** What the shell completes for an argument or a flag's value. */
+/** A word and its meaning. */
+export type Row = readonly [word: string, means: string];
+
+/** What the shell completes from the configuration, or from the disk. */
 export type Offered =
   | 'file'
   | 'node'
@@ -10,125 +15,174 @@ export type Offered =
   /** Several nodes or tags, separated by commas. */
   | 'nodes'
   | 'service'
-  /** The target of a past action, or a name to confirm: services, steps and nodes, with and without `@NODE`. */
+  /** Services, steps and nodes, with and without `@NODE`. */
   | 'target'
-  /** What has a journal, or what a verb takes: the same as `target`, and also `@TAG` in place of a node. */
+  /** The same as `target`, and also `@TAG` in place of a node. */
   | 'targets'
   /** What can be waited for. */
-  | 'goal'
-  | 'verb'
-  | 'outcome'
-  | 'priority'
-  | 'scenario';
+  | 'goal';
+
+/** How a flag's value, or an argument, is read. */
+export type ValueType<Value> = {
+  /** Stands for the value in the help: FILE, N. */
+  readonly placeholder: string;
+  readonly read: (typed: string) => Value | NotA;
+  readonly offers?: Offered | readonly Row[];
+  /** The value may be a negative number, which otherwise looks like a flag. */
+  readonly negative?: true;
+};
+
+/** Says that a text is no value of its type. */
+export class NotA {
+  /** Ends the sentence "--timeout soon is not": "a duration". */
+  readonly what: string;
+  readonly remedy: string;
+
+  constructor(what: string, remedy: string) {
+    this.what = what;
+    this.remedy = remedy;
+  }
+}
 
 export type Flag = {
-  readonly type: 'boolean' | 'string';
+  /** Absent for a switch. */
+  readonly type?: ValueType<unknown>;
   readonly short?: string;
-  /** The placeholder for the value in help: FILE, N. */
-  readonly value?: string;
-  readonly offers?: Offered | readonly string[];
-  /** Its value may be a negative number. */
-  readonly negative?: true;
   /** It may be given several times. */
   readonly many?: true;
   readonly help: string;
 };
 
-export const everywhere = {
-  config: {
-    type: 'string',
-    short: 'c',
-    value: 'FILE',
-    offers: 'file',
-    help: 'configuration file (default: the first plasmatop.yaml found)',
-  },
-  topology: {
-    type: 'string',
-    value: 'FILE',
-    offers: 'file',
-    help: 'topology file (default: the built-in plasmacloud)',
-  },
-  'read-only': { type: 'boolean', help: 'refuse every action on the cluster' },
-  'no-color': { type: 'boolean', help: 'no colours; NO_COLOR does the same' },
-  ascii: { type: 'boolean', help: 'use ASCII characters only' },
-  'debug-log': {
-    type: 'string',
-    value: 'FILE',
-    offers: 'file',
-    help: 'write what plasmatop itself does to FILE, for a bug report',
-  },
-  help: { type: 'boolean', short: 'h', help: 'show this help' },
-  version: { type: 'boolean', short: 'V', help: 'show the version' },
-} as const satisfies Record<string, Flag>;
+export type Flags = Readonly<Record<string, Flag>>;
 
-const screenReader = {
-  'screen-reader': { type: 'boolean', help: 'print sentences for a screen reader instead of a screen' },
-} as const satisfies Record<string, Flag>;
+/** The values of the flags that were given. */
+export type FlagValues<Of extends Flags> = {
+  readonly [Name in keyof Of]?: Of[Name] extends { readonly type: ValueType<infer Value> }
+    ? Of[Name] extends { readonly many: true }
+      ? readonly Value[]
+      : Value
+    : boolean;
+};
+
+/** Any text. Names are checked against the configuration, once it is read: see targets.ts. */
+export const text = (placeholder: string, offers?: Offered): ValueType<string> => ({
+  placeholder,
+  read: (typed) => typed,
+  offers,
+});
+
+export const file = text('FILE', 'file');
+
+export const directory = text('DIR', 'file');
+
+export const target = text('TARGET', 'target');
+
+/** One of these words. `what`: "a view". `about` describes a word for completion. */
+export const choice = <Word extends string>(
+  placeholder: string,
+  what: string,
+  words: readonly Word[],
+  about: (word: Word) => string = () => '',
+): ValueType<Word> => ({
+  placeholder,
+  read: (typed) => words.find((word) => word === typed) ?? new NotA(what, suggestName(typed, words)),
+  offers: words.map((word) => [word, about(word)]),
+});
+
+export const wholeNumber = (least: number, most: number): ValueType<number> => ({
+  placeholder: 'N',
+  read: (typed) =>
+    /^-?\d+$/u.test(typed) && Number(typed) >= least && Number(typed) <= most
+      ? Number(typed)
+      : new NotA(`a number from ${least} to ${most}`, 'Write a whole number.'),
+  negative: least < 0 || undefined,
+});
+
+const MOST_MS = 7 * 24 * 3_600_000;
+
+/** In ms, at most a week. */
+export const duration: ValueType<number> = {
+  placeholder: '10m',
+  read: (typed) => {
+    const ms = typed === '0' ? 0 : parseDuration(typed);
+    return ms !== undefined && ms <= MOST_MS
+      ? ms
+      : new NotA('a duration', 'Write it like 90s, 10m or 1h30m, at most 7d.');
+  },
+};
+
+/** A moment of the past: a function from the time of now to that moment, both in ms since the epoch. */
+export const time: ValueType<(nowMs: number) => number> = {
+  placeholder: 'WHEN',
+  read: (typed) =>
+    parsePastTime(typed) ?? new NotA('a time', 'Write it like 2h, 1h30m, today or "2026-11-23 09:41".'),
+};
+
+/** The section of the help for a command with a flag of the type `time`. */
+export const TIMES = {
+  title: 'Times for --since',
+  rows: [
+    ['2h, 30m, 7d, 1h30m', 'that long ago'],
+    ['today, yesterday, 2026-11-23', 'from that day on, local time'],
+    ['2026-11-23T09:30', 'from that minute on, local time; with a Z at its end, UTC'],
+  ],
+} as const;
+
+const MOST_SPEED = 1000;
+
+/** How many times faster than real time. */
+export const speed: ValueType<number> = {
+  placeholder: 'X',
+  read: (typed) =>
+    /^\d+(?:\.\d+)?$/u.test(typed) && Number(typed) > 0 && Number(typed) <= MOST_SPEED
+      ? Number(typed)
+      : new NotA('a speed', `Write a number above 0, at most ${MOST_SPEED}, as in --speed 2.`),
+};
+
+/** Flags of every command. */
+export const everywhere = {
+  config: { type: file, short: 'c', help: 'configuration file (default: the first plasmatop.yaml found)' },
+  topology: { type: file, help: 'topology file (default: the built-in plasmacloud)' },
+  'read-only': { help: 'refuse every action on the cluster' },
+  'no-color': { help: 'no colours; NO_COLOR does the same' },
+  ascii: { help: 'use ASCII characters only' },
+  'debug-log': { type: file, help: 'write what plasmatop itself does to FILE, for a bug report' },
+  help: { short: 'h', help: 'show this help' },
+  version: { short: 'V', help: 'show the version' },
+} as const satisfies Flags;
+
+/** The flags of `everywhere` that mean nothing to a command without a cluster. */
+export const OF_A_CLUSTER = ['config', 'topology', 'read-only', 'no-color', 'ascii'] as const;
 
 /** Flags of the commands that open the console. */
 export const opening = {
-  ...screenReader,
+  'screen-reader': { help: 'print sentences for a screen reader instead of a screen' },
   view: {
-    type: 'string',
-    value: 'VIEW',
-    offers: MAIN_VIEWS,
+    type: choice('VIEW', 'a view', MAIN_VIEWS),
     help: `open this view first: ${MAIN_VIEWS.join(', ')}`,
   },
-} as const satisfies Record<string, Flag>;
+} as const satisfies Flags;
 
-/** Flags of the command that plays a recording. */
-export const playing = {
-  from: { type: 'string', value: '03:00', help: 'begin at this time of day (default: the beginning)' },
-  speed: { type: 'string', value: 'X', help: 'speed of time (default 1)' },
-  anonymise: {
-    type: 'string',
-    value: 'DIR',
-    offers: 'file',
-    help: 'open nothing; write a copy without names, addresses and log lines to DIR, for a bug report',
-  },
-} as const satisfies Record<string, Flag>;
-
+/** Flags of the commands that contact nodes. */
 export const nodes = {
   nodes: {
-    type: 'string',
-    value: 'a,b,c',
-    offers: 'nodes',
+    type: text('a,b,c', 'nodes'),
     help: 'watch these nodes, by name, address or @TAG; needs no configuration',
   },
-  insecure: { type: 'boolean', help: 'do not verify TLS certificates; the screen warns about it' },
-} as const satisfies Record<string, Flag>;
+  insecure: { help: 'do not verify TLS certificates; the screen warns about it' },
+} as const satisfies Flags;
 
 /** Narrows targets to nodes. */
 export const onNode = {
   node: {
-    type: 'string',
-    value: 'NAME',
-    offers: 'node-or-tag',
+    type: text('NAME', 'node-or-tag'),
     many: true,
     help: 'only on this node, or on nodes with a tag: @TAG; can be repeated',
   },
-} as const satisfies Record<string, Flag>;
+} as const satisfies Flags;
 
-/** Flags of every action command. */
-export const acting = {
-  ...onNode,
-  rolling: { type: 'boolean', help: 'several targets one after the other, each when the last is healthy' },
-  batch: { type: 'string', value: 'N', help: 'with --rolling: N targets at a time (default 1)' },
-  'all-at-once': { type: 'boolean', help: 'all targets at the same time' },
-  'dry-run': { type: 'boolean', help: 'show what would run and its effects; change nothing' },
-  yes: { type: 'boolean', short: 'y', help: 'do not ask; a dangerous action still needs --confirm' },
-  confirm: {
-    type: 'string',
-    value: 'NAME',
-    offers: 'target',
-    help: 'confirm a dangerous action by its name; does not ask',
-  },
-  reason: { type: 'string', value: 'TEXT', help: 'reason for the audit' },
-  timeout: {
-    type: 'string',
-    value: '10m',
-    help: 'stop watching after this time; the action itself continues',
-  },
-  ...nodes,
-  json: { type: 'boolean', help: 'print one JSON object per line' },
-} as const satisfies Record<string, Flag>;
+export const json = { json: { help: 'print JSON' } } as const satisfies Flags;
+
+export const jsonLines = { json: { help: 'print one JSON object per line' } } as const satisfies Flags;
+
+export type SharedFlags = typeof everywhere & typeof opening & typeof nodes & typeof json;

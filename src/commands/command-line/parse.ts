@@ -1,76 +1,88 @@
-/** Checks the command line strictly, and has meow read it. The errors name the nearest known word. */
+/** Checks the command line strictly, has meow read it, and gives each value its type. Errors name the nearest known word. */
 import { parseArgs } from 'node:util';
 import { nearestName } from '../../config/topology/names.ts';
-import type { Command } from './command.ts';
-import { type CommandName, commands } from './command-table.ts';
-import { everywhere, type Flag } from './flags.ts';
-
-/** A list for a flag that may be given several times. */
-export type FlagValue = string | boolean | readonly string[];
+import { type Command, type Refusal, refusal } from '../context.ts';
+import { everywhere, type Flag, type Flags, NotA, type ValueType } from './flags.ts';
+import { COMMANDS, type CommandName, isCommand, loadCommand } from './list.ts';
 
 export type Invocation = {
-  readonly command: CommandName;
-  readonly flags: Readonly<Record<string, FlagValue | undefined>>;
-  readonly words: readonly string[];
+  readonly name: CommandName;
+  readonly command: Command;
+  /** False if the console opens because no command was named. */
+  readonly isNamed: boolean;
+  /** The typed values of the flags that were given. With --help or --version, only that one. */
+  readonly flags: Readonly<Record<string, unknown>>;
+  readonly words: readonly unknown[];
 };
 
-/** What was typed wrong, and what was probably meant. */
-export type UsageError = { readonly message: string; readonly remedy: string };
+export const usageLine = (name: CommandName, { words }: Command): string =>
+  `plasmatop ${name === 'watch' ? '[watch]' : name}${words ? ` ${words.usage}` : ''}`;
 
-export type ParsedCommandLine =
-  | { readonly ok: true; readonly invocation: Invocation }
-  | { readonly ok: false; readonly error: UsageError };
-
-const isCommand = (word: string): word is CommandName => Object.hasOwn(commands, word);
-
-const unknown = (
-  what: string,
-  name: string,
-  candidates: readonly string[],
-  help: string,
-): ParsedCommandLine => {
-  const near = nearestName(name, candidates);
-  return {
-    ok: false,
-    error: {
-      message: `unknown ${what} "${name}"`,
-      remedy: near ? `Did you mean ${near}?` : `Choose one of: ${candidates.join(', ')}. See: ${help}`,
-    },
-  };
-};
-
-const problem = (message: string, remedy: string): ParsedCommandLine => ({
-  ok: false,
-  error: { message, remedy },
-});
-
-/** The flags of all commands that this one takes too. */
-export const everywhereFlags = (spec: Command): Readonly<Record<string, Flag>> =>
-  Object.fromEntries(Object.entries(everywhere).filter(([name]) => !spec.without?.includes(name)));
+/** The flags of every command that this one takes too. */
+export const commonFlags = ({ without = [] }: Command): Flags =>
+  Object.fromEntries(Object.entries(everywhere).filter(([name]) => !without.some((one) => one === name)));
 
 /** Every flag that the command takes. */
-export const flagsOf = (spec: Command): Readonly<Record<string, Flag>> => ({
-  ...everywhereFlags(spec),
-  ...spec.flags,
-});
+export const allFlags = (command: Command): Flags => ({ ...commonFlags(command), ...command.flags });
 
-const parserOptions = (flags: Readonly<Record<string, Flag>>) =>
-  Object.fromEntries(
-    Object.entries(flags).map(([name, { type, short }]) => [name, short ? { type, short } : { type }]),
-  );
-
-/** Index of the command's name: the first word that is neither a flag nor a flag's value. -1 when there is none. */
-const commandIndex = (argv: readonly string[]): number => {
-  const all: Record<string, Flag> = { ...everywhere };
-  for (const spec of Object.values<Command>(commands)) Object.assign(all, spec.flags);
-  const { tokens } = parseArgs({
+/** Takes the words apart into flags with their values, and arguments. It accepts anything. */
+export const tokenise = (argv: readonly string[], flags: Flags) => {
+  const options = Object.entries(flags).map(([name, { type, short }]) => [
+    name,
+    { type: type ? 'string' : 'boolean', ...(short && { short }) },
+  ]);
+  return parseArgs({
     args: [...argv],
-    options: parserOptions(all),
+    options: Object.fromEntries(options),
     strict: false,
     tokens: true,
     allowPositionals: true,
-  });
-  return tokens.find(({ kind }) => kind === 'positional')?.index ?? -1;
+  }).tokens;
+};
+
+type Located = {
+  readonly name: CommandName;
+  readonly command: Command;
+  /** The index of the first argument, which should be the command's name; undefined if there is none. */
+  readonly at: number | undefined;
+};
+
+/**
+ * Finds and loads the command: the first word that is neither a flag nor a flag's value. Flags may stand before it, and
+ * only the command knows which of them take a value, so each word that names a command is tried.
+ */
+export const locateCommand = async (argv: readonly string[]): Promise<Located> => {
+  for (const [at, name] of argv.entries()) {
+    if (!isCommand(name)) continue;
+    const command = await loadCommand(name);
+    const flags = { ...everywhere, ...command.flags };
+    const first = tokenise(argv, flags).find(
+      (token) => token.kind !== 'option' || !Object.hasOwn(flags, token.name),
+    );
+    if (first?.index === at) return { name, command, at };
+  }
+  const watch = await loadCommand('watch');
+  const at = tokenise(argv, allFlags(watch)).find(({ kind }) => kind === 'positional')?.index;
+  const name = argv[at ?? -1] ?? '';
+  // It stands behind a flag that it does not take.
+  return isCommand(name)
+    ? { name, command: await loadCommand(name), at }
+    : { name: 'watch', command: watch, at };
+};
+
+const unknown = (what: string, name: string, candidates: readonly string[], help: string): Refusal => {
+  const near = nearestName(name, candidates);
+  return refusal(
+    `unknown ${what} "${name}"`,
+    near ? `Did you mean ${near}?` : `Choose one of: ${candidates.join(', ')}. See: ${help}`,
+  );
+};
+
+/** `flag`: what stood before the value, for the error. */
+const readValue = (type: ValueType<unknown>, typed: string, flag = ''): unknown => {
+  const value = type.read(typed);
+  if (value instanceof NotA) throw refusal(`${flag}${typed || '""'} is not ${value.what}`, value.remedy);
+  return value;
 };
 
 /** meow names flags in camel case, and reads `--no-color` as `color: false`. */
@@ -81,7 +93,7 @@ const meowName = (name: string): string =>
 const read = async (
   argv: readonly string[],
   given: ReadonlyMap<string, Flag>,
-): Promise<Omit<Invocation, 'command'>> => {
+): Promise<{ readonly flags: Readonly<Record<string, unknown>>; readonly words: readonly string[] }> => {
   const { default: meow } = await import('meow');
   // meow sets the title, which would erase the arguments that `ps` shows. Without Node's own property it cannot.
   const { title } = process;
@@ -94,84 +106,88 @@ const read = async (
     autoHelp: false,
     autoVersion: false,
     flags: Object.fromEntries(
-      [...given].map(([name, { type, many }]) => [meowName(name), { type, isMultiple: many === true }]),
+      [...given].map(([name, { type, many }]) => [
+        meowName(name),
+        { type: type ? 'string' : 'boolean', isMultiple: many === true },
+      ]),
     ),
   });
   process.title = title;
-  const values = [...given.keys()].map((name) => {
-    const value = flags[meowName(name)] as FlagValue;
-    return [name, name.startsWith('no-') ? !value : value];
+  const values = [...given].map(([name, { type, many }]) => {
+    const value = flags[meowName(name)];
+    if (type === undefined) return [name, name.startsWith('no-') ? !value : value];
+    const typed = [value].flat().map((one) => readValue(type, String(one), `--${name} `));
+    return [name, many ? typed : typed[0]];
   });
   return { flags: Object.fromEntries(values), words: input };
 };
 
 /**
- * Reads the words after the program's name. Never rejects. meow alone would read `--dry-run=yes` as off, and drop a flag
- * that lacks its value: it gets only words that have passed the check.
+ * Reads the words after the program's name; rejects with a `Refusal`. meow alone would read `--dry-run=yes` as off, and
+ * drop a flag that lacks its value: it gets only words that have passed the check.
  */
-export const parseCommandLine = async (argv: readonly string[]): Promise<ParsedCommandLine> => {
-  const at = commandIndex(argv);
-  const word = argv[at];
-  if (word !== undefined && !isCommand(word)) {
-    return unknown('command', word, Object.keys(commands), 'plasmatop --help');
-  }
-  const command: CommandName = word !== undefined && isCommand(word) ? word : 'watch';
-  const spec: Command = commands[command];
-  const flags = flagsOf(spec);
-  const help = command === 'watch' ? 'plasmatop --help' : `plasmatop ${command} --help`;
+export const parseCommandLine = async (argv: readonly string[]): Promise<Invocation> => {
+  const { name, command, at } = await locateCommand(argv);
+  const first = argv[at ?? -1];
+  if (first === 'init')
+    throw refusal('there is no command init', 'plasmatop discover writes a configuration.');
+  if (first !== undefined && first !== name) throw unknown('command', first, COMMANDS, 'plasmatop --help');
+  const flags = allFlags(command);
+  const help = `plasmatop ${name} --help`;
 
-  const { tokens } = parseArgs({
-    args: argv.filter((_, index) => index !== at),
-    options: parserOptions(flags),
-    strict: false,
-    tokens: true,
-    allowPositionals: true,
-  });
-
-  const names = Object.keys(flags).map((name) => `--${name}`);
+  const names = Object.keys(flags).map((one) => `--${one}`);
   const given = new Map<string, Flag>();
   const checked: string[] = [];
   const words: string[] = [];
-  for (const token of tokens) {
+  for (const token of tokenise(
+    argv.filter((_, index) => index !== at),
+    flags,
+  )) {
     if (token.kind === 'positional') words.push(token.value);
     if (token.kind !== 'option') continue;
     const flag = Object.hasOwn(flags, token.name) ? flags[token.name] : undefined;
     if (!flag && Object.hasOwn(everywhere, token.name) && !nearestName(token.rawName, names)) {
       // The flag exists, but not for this command: "unknown" would make the reader look for a typing error.
-      return problem(`${command} takes no ${token.rawName}`, `Remove it. See: ${help}`);
+      throw refusal(`${name} takes no ${token.rawName}`, `Remove it. See: ${help}`);
     }
-    if (!flag) {
-      return unknown('flag', token.rawName, names, help);
-    }
-    if (flag.type === 'boolean') {
-      if (token.value !== undefined) return problem(`--${token.name} takes no value`, `See: ${help}`);
+    if (!flag) throw unknown('flag', token.rawName, names, help);
+    if (flag.type === undefined) {
+      if (token.value !== undefined) throw refusal(`--${token.name} takes no value`, `See: ${help}`);
       checked.push(`--${token.name}`);
     } else {
       // `--config --ascii` is a forgotten value, not a file called --ascii.
       const isFlag =
         token.value !== '-' &&
         token.value?.startsWith('-') &&
-        !(flag.negative && /^-\d+$/u.test(token.value));
+        !(flag.type.negative && /^-\d+$/u.test(token.value));
       if (token.value === undefined || (!token.inlineValue && isFlag)) {
-        return problem(
+        throw refusal(
           `--${token.name} needs a value`,
-          `--${token.name} ${flag.value ?? 'VALUE'}. See: ${help}`,
+          `--${token.name} ${flag.type.placeholder}. See: ${help}`,
         );
       }
-      if (given.has(token.name) && !flag.many) {
-        return problem(`--${token.name} is given twice`, 'Remove one of them.');
-      }
+      if (given.has(token.name) && !flag.many)
+        throw refusal(`--${token.name} is given twice`, 'Remove one of them.');
       // meow takes a separate value with a dash for a flag, and strips the quotes from a value behind `=`.
       if (token.value.startsWith('-')) checked.push(`--${token.name}=${token.value}`);
       else checked.push(`--${token.name}`, token.value);
     }
     given.set(token.name, flag);
   }
-  const extra = words[spec.words];
-  if (extra !== undefined && !given.has('help')) {
-    return problem(`"${extra}" is one argument too many`, `Usage: ${spec.usage}. See: ${help}`);
+  const bare = { name, command, isNamed: first !== undefined, flags: {}, words: [] };
+  const asked = ['version', 'help'].find((one) => given.has(one));
+  if (asked !== undefined) return { ...bare, flags: { [asked]: true } };
+  const extra = command.words?.many ? undefined : words[command.words ? 1 : 0];
+  if (extra !== undefined) {
+    throw refusal(`"${extra}" is one argument too many`, `Usage: ${usageLine(name, command)}. See: ${help}`);
   }
   // meow takes 20 ms to load.
-  if (given.size + words.length === 0) return { ok: true, invocation: { command, flags: {}, words } };
-  return { ok: true, invocation: { command, ...(await read([...checked, '--', ...words], given)) } };
+  if (given.size + words.length === 0) return bare;
+  const values = await read([...checked, '--', ...words], given);
+  const type = command.words?.type;
+  return {
+    ...bare,
+    flags: values.flags,
+    words: type ? values.words.map((word) => readValue(type, word)) : [],
+  };
 };

@@ -1,6 +1,8 @@
 /** Runs an app until it ends: as the console on a terminal, elsewhere as a stream of lines. */
 
+import { mkdir, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
+import { dirname } from 'node:path';
 import type { ChildEnd } from '../../act/run/shell.ts';
 import type { AskPassword } from '../../act/run/sudo-password.ts';
 import { createActsByHand } from '../../app/acts-by-hand.ts';
@@ -8,7 +10,7 @@ import { type App, createApp } from '../../app/app.ts';
 import { createJournals } from '../../app/journals.ts';
 import { canPlaceCursor } from '../../app/terminal/can-place-cursor.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
-import { suggestName } from '../../config/topology/names.ts';
+import { hintMarker, type Surroundings } from '../../config/discover.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
 import { actionName } from '../../model/actions/action-name.ts';
@@ -16,13 +18,11 @@ import { isUtf8 } from '../../model/appearance.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { needsPerson } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
-import { MAIN_VIEWS } from '../../state/main-views.ts';
 import { createScreenStore } from '../../state/screen-store.ts';
 import type { Mode } from '../../state/state.ts';
 import type { AppStore } from '../../state/store.ts';
-import { type CommandContext, exitCode, stringFlag } from '../context.ts';
+import { type CommandContext, exitCode } from '../context.ts';
 import { loadWithInk } from '../load-ink.ts';
-import { isFirstRun } from './first-run.ts';
 import { lookBackOn } from './look-back.ts';
 import { notifyOn } from './notify.ts';
 import { showInPager } from './pager.ts';
@@ -47,21 +47,20 @@ export const runConsole = async (
   follow?: Follow,
 ): Promise<number> => {
   const { clock, random, stdin, stdout, stderr, env, stopped } = context;
-  const view = stringFlag(context, 'view');
-  if (view !== undefined && !MAIN_VIEWS.some((one) => one === view)) {
-    stderr.write(`plasmatop: there is no view "${view}"\n  ${suggestName(view, MAIN_VIEWS)}\n`);
-    return exitCode.usage;
-  }
   // There is a terminal to ask on only while the screen is open.
   const asking: Asking = {};
   const recording = recordConsole(
     clock,
-    () => app,
+    () => app.config(),
     (reason) => app.store.dispatch({ kind: 'notice', text: `recording has stopped: ${reason}`, tone: 'bad' }),
     (text) => app.store.dispatch({ kind: 'notice', text, tone: 'info' }),
   );
   const app: App = createApp({
-    ...{ config, clock, random, source, runtimeDir: tmpdir() },
+    config,
+    clock,
+    random,
+    source,
+    runtimeDir: tmpdir(),
     onMoment: recording.onMoment,
     askPassword: async (question) => asking.ask?.(question),
   });
@@ -94,6 +93,23 @@ export const runConsole = async (
       stderr.write(`plasmatop: ${actionName(plan)}: ${words}\n`);
     }
     await recording.close();
+  }
+};
+
+/**
+ * Whether this account runs the console for the first time. True once per account, even if several consoles start at the
+ * same time: for the one that creates the marker file. False if the file cannot be created, because the hint would
+ * otherwise appear at every start. Never rejects.
+ */
+const isFirstRun = async (surroundings: Surroundings): Promise<boolean> => {
+  const path = hintMarker(surroundings);
+  try {
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    const marker = await open(path, 'wx', 0o600);
+    await marker.close();
+    return true;
+  } catch {
+    return false;
   }
 };
 
@@ -191,7 +207,7 @@ const onTerminal = async (
     byHand.read();
     return journals.read();
   };
-  const first = MAIN_VIEWS.find((one) => one === stringFlag(context, 'view'));
+  const first = context.flags.view;
   if (first !== undefined) app.store.dispatch({ kind: 'command', command: `view-${first}` });
   app.start();
   app.watchUnresolved();

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
-import type { Discovered } from '../../config/discovery/describe.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { NodeEntry } from '../../config/schema.ts';
 import { judgeFleet } from '../../diagnose/fleet/judge.ts';
@@ -12,7 +11,7 @@ import { createPrometheusClient, type PrometheusClient } from '../../observe/pro
 import { openedNodes } from '../../observe/prometheus/opened-node.ts';
 import type { PrometheusConfig } from '../../observe/prometheus/questions.ts';
 import type { CommandContext } from '../context.ts';
-import { type Follow, followFiles } from './watch-files.ts';
+import { type Follow, followFiles, type LoadWith } from './watch-files.ts';
 
 /** More often brings nothing new, even if Prometheus scrapes every second. */
 const LEAST_PACE_MS = 2000;
@@ -23,10 +22,7 @@ const LEAST_STALE_MS = 60_000;
 
 /** `load` reads the configuration, with the nodes that were opened. */
 export const followFleet =
-  (
-    load: (found?: string, discovered?: Discovered) => LoadedConfig,
-    { clock }: Pick<CommandContext, 'clock'>,
-  ): Follow =>
+  (load: LoadWith, { clock }: Pick<CommandContext, 'clock'>): Follow =>
   (app: App) => {
     const { store } = app;
     const end = new AbortController();

@@ -1,5 +1,7 @@
 /** Records what an open console observes, as far as the configuration wants it. */
-import type { App, AppOptions } from '../../app/app.ts';
+
+import type { AppOptions } from '../../app/app.ts';
+import type { Config } from '../../config/types.ts';
 import type { Recorder } from '../../history/recording/writer.ts';
 import type { Clock } from '../../lib/clock.ts';
 
@@ -10,12 +12,12 @@ export type ConsoleRecording = {
 };
 
 /**
- * `app` is called at the first moment, when the app exists. `onStopped` is called once if nothing can be written, and
+ * `config` is first called at the first moment. `onStopped` is called once if nothing can be written, and
  * `onNews` when the disk is full and when it is no longer.
  */
 export const recordConsole = (
   clock: Clock,
-  app: () => App,
+  config: () => Config,
   onStopped: (reason: string) => void,
   onNews: (text: string) => void,
 ): ConsoleRecording => {
@@ -25,12 +27,12 @@ export const recordConsole = (
   const open = async (directory: string): Promise<void> => {
     const { createRecorder } = await import('../../history/recording/writer.ts');
     if (directory !== place) return;
-    const limits = () => app().config().record;
+    const limits = () => config().record;
     recorder = createRecorder({ clock, directory, limits, pid: process.pid, onStopped, onNews });
   };
   return {
     onMoment: (observations, before, after) => {
-      const { record, isFleet } = app().config();
+      const { record, isFleet } = config();
       // Prometheus keeps the past of a fleet itself.
       if (!record.enabled || isFleet) return;
       if (record.directory !== place) {

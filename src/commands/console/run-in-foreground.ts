@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import type { ChildEnd } from '../../act/run/shell.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
+import { readHidden } from '../ask.ts';
 import type { CommandContext } from '../context.ts';
-import { readHidden } from '../read-hidden.ts';
 
 const KILL_AFTER_MS = 500;
 

@@ -1,11 +1,33 @@
 /** Runs one app as a stream of lines, where there is no terminal to draw on. */
+
 import type { App } from '../../app/app.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
+import type { ClusterEvent, ClusterState } from '../../model/cluster.ts';
+import { formatDateTime } from '../../model/text/durations.ts';
+import { eventSubject } from '../../state/rows.ts';
 import type { ConfigStatus } from '../../state/state.ts';
 import { keptText } from '../../views/config-words.ts';
 import { type CommandContext, exitCode } from '../context.ts';
-import { configurationLine, eventLine, headlineLine } from './plain.ts';
 import type { Follow } from './watch-files.ts';
+
+/** A time, and the parts that there are. */
+const timedLine = (atMs: number, ...parts: readonly (string | undefined)[]): string =>
+  [formatDateTime(atMs, utcOffsetMinutes(atMs)), ...parts].filter(Boolean).join('  ');
+
+/** `2026-11-23 14:02:31  chainfire@node02  ok → down  refused` */
+const eventLine = (event: ClusterEvent): string =>
+  timedLine(
+    event.atMs,
+    eventSubject(event),
+    event.from ? `${event.from} → ${event.to}` : event.to,
+    event.reason,
+  );
+
+/** The headline in one line: what is wrong, what users notice, and the cause. */
+const headlineLine = ({ atMs, headline }: ClusterState): string => {
+  const { verdict, here, sentence, users, cause, remedy } = headline;
+  return timedLine(atMs, verdict, here, sentence, users, cause && `cause: ${cause}`, remedy);
+};
 
 /** Writes changes until a signal comes; returns the exit code. `follow` keeps the configuration up to date. */
 export const asStream = (
@@ -28,10 +50,7 @@ export const asStream = (
       dropped = 0;
       stdout.write(`${line}\n`);
     };
-    const report = (words: string): void => {
-      const atMs = clock.now();
-      write(configurationLine(words, atMs, utcOffsetMinutes(atMs)));
-    };
+    const report = (words: string): void => write(timedLine(clock.now(), 'configuration', words));
     let lastStatus: ConfigStatus | undefined;
     const unsubscribe = app.store.subscribe(({ events, cluster, config }) => {
       if (config !== lastStatus) {
@@ -41,14 +60,14 @@ export const asStream = (
       }
       for (const event of events.filter(({ seq }) => seq > lastSeq).reverse()) {
         lastSeq = Math.max(lastSeq, event.seq);
-        write(eventLine(event, utcOffsetMinutes(event.atMs)));
+        write(eventLine(event));
       }
       // Ages in the headline change every second. A line is written only when the sentence changes.
       const { here = '', sentence } = cluster.headline;
       const headline = `${here} ${sentence}`;
       if (headline === lastHeadline) return;
       lastHeadline = headline;
-      write(headlineLine(cluster, utcOffsetMinutes(cluster.atMs)));
+      write(headlineLine(cluster));
     });
     let unfollow: (() => void) | undefined;
     const unlisten = app.onConfigured(() => report('the changed configuration holds now'));

@@ -1,12 +1,15 @@
 /** Reloads the configuration of a running app when its files change. */
 import type { App } from '../../app/app.ts';
-import type { LoadedConfig } from '../../config/load.ts';
+import type { LoadedConfig, LoadOptions } from '../../config/load.ts';
 import { watchFiles } from '../../lib/file-watch.ts';
 import type { Reloaded } from '../../state/state.ts';
 import { reloadedNotice } from '../../views/config-words.ts';
 
 /** How often the files are checked. A changed configuration takes effect after two checks. */
 const WATCH_MS = 500;
+
+/** Reads the configuration, with what was found where it says nothing. */
+export type LoadWith = (found?: string, discovered?: LoadOptions['discovered']) => LoadedConfig;
 
 /** Keeps the configuration of a running app up to date, until the returned function is called. */
 export type Follow = (app: App) => () => void;

@@ -1,24 +1,31 @@
 /** `plasmatop [watch]`: the console on the configured cluster. */
-import { formatProblems } from '../../model/problem.ts';
-import { type CommandRun, exitCode } from '../context.ts';
-import { configLoader } from '../load-config.ts';
-import { followFiles } from './watch-files.ts';
+import { nodes, opening } from '../command-line/flags.ts';
+import { defineCommand, wrongConfig } from '../context.ts';
+import { tryConfig } from '../load-config.ts';
+import { runConsole } from './console.ts';
+import { followFiles, type LoadWith } from './watch-files.ts';
 
-export const watch: CommandRun = async (context) => {
-  const load = await configLoader(context);
-  const loaded = load();
-  if (!loaded.ok) {
-    context.stderr.write(`${formatProblems(loaded.problems)}\n`);
-    return exitCode.config;
-  }
-  const { runConsole } = await import('./console.ts');
-  const { config } = loaded;
-  if (config.isFleet) {
-    const { followFleet } = await import('./follow-fleet.ts');
-    return runConsole(config, 'live', context, followFleet(load, context));
-  }
-  if (!config.isUndescribed) return runConsole(config, 'live', context, (app) => followFiles(app, load));
-  const { showAsFound } = await import('../discover/find-services.ts');
-  const { first, follow } = showAsFound(load, context);
-  return runConsole(first(), 'live', context, follow);
-};
+export const command = defineCommand({
+  flags: { ...nodes, ...opening },
+  examples: [
+    ['plasmatop', 'with the first plasmatop.yaml found'],
+    ['plasmatop --nodes node01,node02,node03', 'without a configuration'],
+    ['plasmatop --read-only', 'watch only; every action is refused'],
+    ['plasmatop --view first-boot', 'while new nodes boot'],
+    ['plasmatop | tee changes.log', 'without a terminal: one line per change'],
+  ],
+  run: async (context) => {
+    const load: LoadWith = (found, discovered) => tryConfig(context, found, discovered);
+    const loaded = load();
+    if (!loaded.ok) throw wrongConfig(loaded.problems);
+    const { config } = loaded;
+    if (config.isFleet) {
+      const { followFleet } = await import('./follow-fleet.ts');
+      return runConsole(config, 'live', context, followFleet(load, context));
+    }
+    if (!config.isUndescribed) return runConsole(config, 'live', context, (app) => followFiles(app, load));
+    const { showAsFound } = await import('../discover/find-services.ts');
+    const { first, follow } = showAsFound(load, context);
+    return runConsole(first(), 'live', context, follow);
+  },
+});

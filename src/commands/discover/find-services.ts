@@ -14,7 +14,7 @@ import { plural } from '../../model/text/durations.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import type { KnownWays } from '../../observe/checks/ways.ts';
 import type { Links } from '../../observe/ssh/control.ts';
-import { type Follow, followFiles } from '../console/watch-files.ts';
+import { type Follow, followFiles, type LoadWith } from '../console/watch-files.ts';
 import type { CommandContext } from '../context.ts';
 import { openLinks } from '../open-links.ts';
 
@@ -27,9 +27,6 @@ const WATCH_MS = 10_000;
  * takes half a minute. Many connections are open for moments only.
  */
 const ROUNDS = { console: 20, command: 2, files: 15 } as const;
-
-/** Reads the configuration, with what was found where it says nothing. */
-export type LoadWith = (found?: string, discovered?: Discovered) => LoadedConfig;
 
 const nodesOf = ({ inventory }: Config) =>
   inventory.nodes.map(({ name, address, via }) => ({ name, address, via }));
@@ -69,7 +66,10 @@ async function* findServices(
   try {
     yield* discover({
       nodes: () => nodesOf(cluster.config()),
-      ...{ link, prober: { probe, close }, settings: () => cluster.config().tls, signal: stopped },
+      link,
+      prober: { probe, close },
+      settings: () => cluster.config().tls,
+      signal: stopped,
       ...options,
     });
   } finally {

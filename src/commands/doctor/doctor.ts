@@ -1,17 +1,19 @@
 /** `plasmatop doctor`: checks this host, the ssh connection to every node and its endpoints, and says what to do. */
+
 import { tmpdir } from 'node:os';
 import PQueue from 'p-queue';
 import { judgeOptionsOf } from '../../config/judge-options.ts';
-import { suggestName } from '../../config/topology/names.ts';
 import type { Config } from '../../config/types.ts';
 import type { CheckTarget, ClusterNode } from '../../model/inventory.ts';
 import { nodesTagged, tagInWord, tagText } from '../../model/inventory.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import { createLinks, type Links } from '../../observe/ssh/control.ts';
-import { booleanFlag, type CommandContext, type CommandRun, exitCode, listFlag } from '../context.ts';
+import { json, nodes, onNode } from '../command-line/flags.ts';
+import { type CommandContext, defineCommand, exitCode } from '../context.ts';
 import { searchConfig } from '../load-config.ts';
 import { loadWithInk } from '../load-ink.ts';
+import { readNodeWord } from '../targets.ts';
 import { endpointFinding } from './endpoint.ts';
 import { type Finding, type Section, skipped, worstOf } from './finding.ts';
 import { localFindings } from './here.ts';
@@ -77,40 +79,22 @@ const sectionOf = async (doctor: Doctor, node: ClusterNode): Promise<Section> =>
   return { title: node.name, findings: [name, ...way, ...answers] };
 };
 
-/** The nodes that --node selects, in the order of the configuration; or the first word that names none. */
-const chosenNodes = (
-  { inventory }: Config,
-  context: CommandContext,
-): { readonly nodes: readonly ClusterNode[] } | { readonly unknown: string; readonly remedy: string } => {
-  const words = listFlag(context, 'node');
-  const known = [...inventory.nodes.map(({ name }) => name), ...tagText(inventory)];
-  const unknown = words.find((word) => !known.includes(word));
-  if (unknown !== undefined) return { unknown, remedy: suggestName(unknown, known) };
-  const wanted = words.flatMap((word) => {
-    const tag = tagInWord(word);
-    return tag === undefined ? [word] : nodesTagged(inventory, tag);
-  });
-  return { nodes: inventory.nodes.filter(({ name }) => words.length === 0 || wanted.includes(name)) };
-};
+const flags = { ...onNode, ...nodes, ...json };
 
 const EXIT = { ok: exitCode.ok, warning: exitCode.degraded, failed: exitCode.down } as const;
 
-export const doctor: CommandRun = async (context) => {
+const doctor = async (context: CommandContext<typeof flags>): Promise<number> => {
   const config = await searchConfig(context);
-  if (!config) return exitCode.config;
-  const { stdout, stderr, clock, random, stopped } = context;
-  const chosen = chosenNodes(config, context);
-  if ('unknown' in chosen) {
-    stderr.write(`plasmatop: there is no node "${chosen.unknown}"\n  ${chosen.remedy}\n`);
-    return exitCode.usage;
-  }
-  const text = booleanFlag(context, 'json') ? undefined : await loadWithInk(() => import('./output.ts'));
+  const { stdout, clock, random, stopped } = context;
+  const wanted = context.flags.node?.flatMap((word) => readNodeWord(word, config.inventory));
+  const chosen = config.inventory.nodes.filter(({ name }) => wanted?.includes(name) ?? true);
+  const text = context.flags.json ? undefined : await loadWithInk(() => import('./output.ts'));
   const options = { ascii: config.ui.ascii, columns: stdout.columns || undefined };
   const report = (section: Section): void => {
     if (text !== undefined) stdout.write(`${text.sectionText(section, options)}\n`);
   };
   const links = createLinks({
-    nodes: chosen.nodes.flatMap(({ name, ssh: target }) => (target === undefined ? [] : [{ name, target }])),
+    nodes: chosen.flatMap(({ name, ssh: target }) => (target === undefined ? [] : [{ name, target }])),
     ssh: config.ssh,
     runtimeDir: tmpdir(),
     clock,
@@ -127,7 +111,7 @@ export const doctor: CommandRun = async (context) => {
   const endpoints = new PQueue({ concurrency: ENDPOINTS_AT_ONCE });
   const queue = new PQueue({ concurrency: NODES_AT_ONCE });
   const all: Doctor = { config, context, links, prober, endpoints };
-  const nodeSections = chosen.nodes.map((node) => queue.add(() => sectionOf(all, node)));
+  const nodeSections = chosen.map((node) => queue.add(() => sectionOf(all, node)));
   try {
     const sections: Section[] = [];
     // Sections are written in the order of the configuration, each once those before it are written.
@@ -162,3 +146,21 @@ export const doctor: CommandRun = async (context) => {
     await Promise.all([links.close(), prober.close()]);
   }
 };
+
+export const command = defineCommand({
+  flags,
+  examples: [
+    ['plasmatop doctor', 'check everything; prints problems with their remedies'],
+    ['plasmatop doctor --node node02', 'check one node and this host'],
+    [`plasmatop doctor --json | jq -r '.nodes[].findings[].remedy // empty'`, 'only the remedies'],
+  ],
+  exits: [
+    ['0', 'no problems'],
+    ['1', 'warnings: the console works, with limits'],
+    ['2', 'something does not work'],
+    ['64', 'wrong usage'],
+    ['78', 'wrong configuration'],
+  ],
+  takesFleet: true,
+  run: doctor,
+});

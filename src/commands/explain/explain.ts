@@ -1,79 +1,58 @@
 /** `plasmatop explain [SERVICE]`: prints what the topology knows, and what a stop would do, without any connection. */
 
+import { readText } from '../../config/read-text.ts';
+import { builtinTopology } from '../../config/topology/builtin.ts';
+import { loadTopology } from '../../config/topology/load.ts';
 import { suggestName } from '../../config/topology/names.ts';
-import type { Inventory } from '../../model/inventory.ts';
-import { formatProblems } from '../../model/problem.ts';
+import type { Config } from '../../config/types.ts';
+import { plainInventory } from '../../diagnose/what-if/all-well.ts';
 import type { Topology } from '../../model/topology.ts';
-import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
-import { loadConfigFor } from '../load-config.ts';
-import { WIDTH } from './text.ts';
-import { explainAll, explainNames, explainService } from './topology.ts';
+import { text } from '../command-line/flags.ts';
+import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../context.ts';
+import { hasConfig, loadConfigFor } from '../load-config.ts';
+import { loadWithInk } from '../load-ink.ts';
+import { unitWords } from '../targets.ts';
 
 /** The number of nodes to assume when no configuration names any. */
 const NODES = 3;
 
-type Known = { readonly topology: Topology; readonly inventory: Inventory };
-
-export const explain: CommandRun = async (context) => {
-  const { stdout, stderr, invocation } = context;
-  const known = await knownFor(context);
-  if (!known) return exitCode.config;
-  const { topology, inventory } = known;
-  const columns = stdout.columns ? Math.min(WIDTH, stdout.columns) : Infinity;
-  const options = { ascii: booleanFlag(context, 'ascii'), inventory, columns };
-  const name = invocation.words[0];
-  const text = name === undefined ? explainAll(topology, options) : explainService(topology, name, options);
-  if (text === undefined) {
-    const remedy = suggestName(name ?? '', explainNames(topology));
-    stderr.write(`plasmatop: no service or step is called "${name}"\n  ${remedy}\n`);
-    return exitCode.usage;
+const readTopology = (file: string): Topology => {
+  const read = readText(file);
+  if (!('text' in read)) {
+    const remedy = 'name a file that can be read, or leave out --topology';
+    throw wrongConfig([{ file, path: '', message: `cannot be read: ${read.reason}`, remedy }]);
   }
-  stdout.write(text.endsWith('\n') ? text : `${text}\n`);
-  return exitCode.ok;
+  const loaded = loadTopology({ path: file, text: read.text });
+  if (!loaded.ok) throw wrongConfig(loaded.problems);
+  return loaded.topology;
 };
 
-/**
- * The topology of --topology, else of the configuration with its nodes, else the built-in one. Undefined after its
- * problems were printed.
- */
-const knownFor = async (context: CommandContext): Promise<Known | undefined> => {
-  const file = stringFlag(context, 'topology');
-  if (file === undefined && (await hasConfig(context))) return loadConfigFor(context);
-  const topology =
-    file === undefined || file === 'plasmacloud'
-      ? (await import('../../config/topology/builtin.ts')).builtinTopology()
-      : await readTopology(context, file);
-  if (topology === undefined) return undefined;
-  const { plainInventory } = await import('../../diagnose/what-if/all-well.ts');
+/** The topology of --topology, else that of the configuration with its nodes, else the built-in one. */
+const chooseTopology = async (context: CommandContext): Promise<Pick<Config, 'topology' | 'inventory'>> => {
+  const file = context.flags.topology;
+  if (file === undefined && hasConfig(context)) return loadConfigFor(context);
+  const topology = file === undefined || file === 'plasmacloud' ? builtinTopology() : readTopology(file);
   return { topology, inventory: plainInventory(topology, NODES) };
 };
 
-const hasConfig = async (context: CommandContext): Promise<boolean> => {
-  const [{ candidateFiles, requestedFile }, { existsSync }] = await Promise.all([
-    import('../../config/discover.ts'),
-    import('node:fs'),
-  ]);
-  return (
-    requestedFile(stringFlag(context, 'config'), context) !== undefined ||
-    candidateFiles(context).some((path) => existsSync(path))
-  );
-};
-
-const readTopology = async ({ stderr }: CommandContext, file: string): Promise<Topology | undefined> => {
-  const [{ loadTopology }, { readText }] = await Promise.all([
-    import('../../config/topology/load.ts'),
-    import('../../config/read-text.ts'),
-  ]);
-  const read = readText(file);
-  const remedy = 'name a file that can be read, or leave out --topology';
-  const loaded =
-    'text' in read
-      ? loadTopology({ path: file, text: read.text })
-      : ({
-          ok: false,
-          problems: [{ file, path: '', message: `cannot be read: ${read.reason}`, remedy }],
-        } as const);
-  if (loaded.ok) return loaded.topology;
-  stderr.write(`${formatProblems(loaded.problems)}\n`);
-  return undefined;
-};
+export const command = defineCommand({
+  words: { usage: '[SERVICE]', type: text('SERVICE', 'service') },
+  flags: {},
+  examples: [
+    ['plasmatop explain', 'all levels, services and first-boot steps'],
+    ['plasmatop explain chainfire', 'one service: what it needs, what needs it, what a stop would do'],
+  ],
+  run: async (context) => {
+    const { stdout, flags } = context;
+    const { topology, inventory } = await chooseTopology(context);
+    const { explainAll, explainService } = await loadWithInk(() => import('./topology.ts'));
+    const options = { ascii: flags.ascii, inventory, columns: stdout.columns || Number.POSITIVE_INFINITY };
+    const [name] = context.words;
+    const text = name === undefined ? explainAll(topology, options) : explainService(topology, name, options);
+    if (text === undefined) {
+      throw refusal(`no service or step is called "${name}"`, suggestName(name ?? '', unitWords(topology)));
+    }
+    stdout.write(text.endsWith('\n') ? text : `${text}\n`);
+    return exitCode.ok;
+  },
+});

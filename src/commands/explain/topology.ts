@@ -29,7 +29,7 @@ export type ExplainOptions = {
   readonly inventory?: Inventory;
   /** No characters beyond ASCII. */
   readonly ascii?: boolean;
-  /** Where the text wraps: by default at 80 columns, and nowhere if they are infinite. */
+  /** Where the text wraps: at 80 columns at most, but nowhere if they are infinite. */
   readonly columns?: number;
 };
 
@@ -46,12 +46,6 @@ const RELATION_LEGEND = [
   ['Wants', 'Soft dependency (service starts even if dependency fails)'],
   ['After', "Ordering (wait for dependency to start, but doesn't require success)"],
 ] as const;
-
-/** Every name that explainService knows: services, then first-boot steps. */
-export const explainNames = (topology: Topology): string[] => [
-  ...topology.services.map((service) => service.name),
-  ...topology.firstBoot.steps.map((step) => step.name),
-];
 
 /**
  * Everything known of one service or first-boot step. It is found by its name or unit, a service also by its title;
@@ -115,7 +109,7 @@ export const explainAll = (topology: Topology, options: ExplainOptions = {}): st
 };
 
 const finish = (parts: readonly Part[], { ascii = false, columns = WIDTH }: ExplainOptions): string => {
-  const text = layOut(parts, columns)
+  const text = layOut(parts, Number.isFinite(columns) ? Math.min(WIDTH, columns) : columns)
     .map((line) => line.trimEnd())
     .join('\n');
   return ascii ? toAscii(text) : text;

@@ -1,9 +1,11 @@
 /** Parses the address of `--listen` and explains why an address cannot be used. Pure. */
+
 import { isIP } from 'node:net';
+import { NotA, type ValueType } from '../command-line/flags.ts';
 
 export type ListenAddress = { readonly host: string; readonly port: number };
 
-export const DEFAULT_LISTEN = '127.0.0.1:9808';
+export const DEFAULT_LISTEN: ListenAddress = { host: '127.0.0.1', port: 9808 };
 
 const HOST_PORT = /^(?:\[([0-9A-Fa-f:.]+)\]|([A-Za-z0-9.-]+)):(\d{1,5})$/u;
 const MAX_PORT = 65_535;
@@ -20,6 +22,16 @@ export const parseListen = (text: string): ListenAddress | undefined => {
   // Only digits and dots, but not an address: a typing error, not a name to look up.
   if (isIP(host) === 0 && /^[\d.]+$/u.test(host)) return undefined;
   return { host, port };
+};
+
+export const listenAddress: ValueType<ListenAddress> = {
+  placeholder: 'HOST:PORT',
+  read: (typed) =>
+    parseListen(typed) ??
+    new NotA(
+      'an address and port',
+      'Write it like 127.0.0.1:9808 or [::1]:9808; 0.0.0.0:9808 is open to every host that reaches this one.',
+    ),
 };
 
 /** The address as it is written in a URL. */

@@ -1,4 +1,5 @@
 /** Plays a recording in a store: at the speed of time, step by step, or from another time on. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actsOf } from '../../history/incident/acts.ts';
 import { isTrouble } from '../../history/incident/trouble.ts';
@@ -11,9 +12,9 @@ import type { ClusterEvent } from '../../model/cluster.ts';
 import { lastTimeOfDay } from '../../model/text/clock-time.ts';
 import { formatDateTime } from '../../model/text/durations.ts';
 import type { Destination } from '../../state/events.ts';
+import { NOTICE_MS } from '../../state/reduce.ts';
 import { eventSubject } from '../../state/rows.ts';
 import type { AppStore } from '../../state/store.ts';
-import { endNotices } from './end-notices.ts';
 
 /** A longer time without a moment was not recorded, and is left out. */
 const GAP_MS = 10_000;
@@ -84,6 +85,26 @@ const firstChange = (moment: Moment): string => {
   return first === undefined
     ? 'it was so already when the recording began'
     : `${eventSubject(first)} was the first: ${first.to}, ${first.reason}`;
+};
+
+/**
+ * Removes notices from a moment that stands still: they cover the line that lists the keys. Returns the function that
+ * ends this.
+ */
+export const endNotices = (store: AppStore): (() => void) => {
+  let timer: NodeJS.Timeout | undefined;
+  const unsubscribe = store.subscribe(({ ui: { notice } }, before) => {
+    if (notice === before.ui.notice) return;
+    clearTimeout(timer);
+    if (notice === undefined) return;
+    timer = setTimeout(() => store.dispatch({ kind: 'notice-over', notice }), NOTICE_MS);
+    // It must not keep a closed console alive.
+    timer.unref();
+  });
+  return () => {
+    unsubscribe();
+    clearTimeout(timer);
+  };
 };
 
 export const createPlayer = ({ open, store, clock, speed, sayOlder, toNow }: PlayerOptions): Player => {

@@ -1,23 +1,50 @@
 /** `plasmatop replay`: the console on a recording. Nothing is asked of the nodes, and nothing can be changed. */
+
 import { resolve } from 'node:path';
-import type { LoadedConfig } from '../../config/load.ts';
 import type { Config } from '../../config/types.ts';
 import type { Moment } from '../../history/recording/moment.ts';
 import type { Recording } from '../../history/recording/reader.ts';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
-import { formatProblems } from '../../model/problem.ts';
-import { type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
-import { configLoader } from '../load-config.ts';
-import { readFrom, startOf, type Wrong } from './start-time.ts';
+import { lastTimeOfDay, parseClock } from '../../model/text/clock-time.ts';
+import { formatDateTime } from '../../model/text/durations.ts';
+import { directory, file, NotA, opening, speed, type ValueType } from '../command-line/flags.ts';
+import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../context.ts';
+import { tryConfig } from '../load-config.ts';
 
-const MAX_SPEED = 1000;
+/** A time of day, as it was written and as ms since midnight. */
+type TimeOfDay = { readonly text: string; readonly ofDayMs: number };
+
+const timeOfDay: ValueType<TimeOfDay> = {
+  placeholder: '03:00',
+  read: (text) => {
+    const ofDayMs = parseClock(text);
+    return ofDayMs === undefined
+      ? new NotA('a time of day', 'Write hours and minutes, as in --from 03:00')
+      : { text, ofDayMs };
+  },
+};
+
+/** The last time in the recording at which it was this time of day. */
+const findStart = async ({ text, ofDayMs }: TimeOfDay, recording: Recording): Promise<number> => {
+  const offset = (await recording.at(recording.toMs))?.utcOffsetMinutes ?? 0;
+  const startMs = lastTimeOfDay(ofDayMs, recording, offset);
+  if (startMs !== undefined) return startMs;
+  const span = [recording.fromMs, recording.toMs].map((atMs) => formatDateTime(atMs, offset));
+  throw refusal(
+    `--from ${text}: nothing was recorded at that time`,
+    `The recording holds ${span.join(' to ')}`,
+  );
+};
 
 /** The operator's own settings for the screen, with the cluster of the recording. */
 const configOf = (own: Config, { topology, inventory }: Moment): Config => {
   const { prometheus: _, isFleet: _isFleet, isUndescribed: _isUndescribed, ...config } = own;
   return {
     ...config,
-    ...{ topology, inventory, cluster: inventory.cluster, readOnly: true },
+    topology,
+    inventory,
+    cluster: inventory.cluster,
+    readOnly: true,
     ssh: { ...config.ssh, enabled: false },
     notify: { bell: false, terminal: false, command: [] },
     record: { ...config.record, enabled: false },
@@ -25,12 +52,13 @@ const configOf = (own: Config, { topology, inventory }: Moment): Config => {
 };
 
 /** A recording from another host needs no configuration here. */
-const loadOwn = async (context: CommandContext): Promise<LoadedConfig> => {
-  const { loadConfig } = await import('../../config/load.ts');
-  const loaded = (await configLoader(context))();
-  const { env, cwd, home } = context;
-  const isNamed = stringFlag(context, 'config') !== undefined || context.invocation.words.length === 0;
-  return loaded.ok || isNamed ? loaded : loadConfig({ env, cwd, home, nodes: 'localhost' });
+const loadOwn = (context: CommandContext): Config => {
+  const own = tryConfig(context);
+  const isNeeded = context.flags.config !== undefined || context.words.length === 0;
+  const loaded =
+    own.ok || isNeeded ? own : tryConfig({ ...context, flags: { ...context.flags, nodes: 'localhost' } });
+  if (!loaded.ok) throw wrongConfig(loaded.problems);
+  return loaded.config;
 };
 
 const firstMoment = async (recording: Recording, atMs: number): Promise<Moment | undefined> => {
@@ -50,71 +78,60 @@ const writeAnonymised = async (
     stderr.write(endText(to, await copyAnonymised(from, resolve(cwd, to))));
     return exitCode.ok;
   } catch (error) {
-    const isThere = codeOf(error) === 'EEXIST';
-    stderr.write(
-      isThere
-        ? `plasmatop: ${to} holds such a copy already\n  Name another directory\n`
-        : `plasmatop: ${from} cannot be copied to ${to}: ${reasonIn(error)}\n`,
-    );
-    return exitCode.cannotCreate;
+    throw codeOf(error) === 'EEXIST'
+      ? refusal(`${to} holds such a copy already`, 'Name another directory', exitCode.cannotCreate)
+      : refusal(`${from} cannot be copied to ${to}: ${reasonIn(error)}`, '', exitCode.cannotCreate);
   }
 };
 
-export const replay: CommandRun = async (context) => {
-  const { stderr, clock, cwd, invocation } = context;
-  const refuse = ({ problem, remedy }: Wrong, code: number = exitCode.usage): number => {
-    stderr.write(`plasmatop: ${problem}\n  ${remedy}\n`);
-    return code;
-  };
-  const speed = Number(stringFlag(context, 'speed') ?? 1);
-  if (!(speed > 0 && speed <= MAX_SPEED)) {
-    return refuse({
-      problem: '--speed must be a number',
-      remedy: `Write a number above 0, at most ${MAX_SPEED}, as in --speed 10`,
+export const command = defineCommand({
+  words: { usage: '[FILE|DIRECTORY]', type: file },
+  flags: {
+    from: { type: timeOfDay, help: 'begin at this time of day (default: the beginning)' },
+    speed: { type: speed, help: 'speed of time (default 1)' },
+    anonymise: {
+      type: directory,
+      help: 'open nothing; write a copy without names, addresses and log lines to DIR, for a bug report',
+    },
+    ...opening,
+  },
+  without: ['topology', 'read-only'],
+  examples: [
+    ['plasmatop replay', 'what open consoles have seen; < and > step through the changes'],
+    ['plasmatop replay copied/ --speed 10', 'files from another host, ten times as fast'],
+    ['plasmatop replay --anonymise for-the-bug-report', 'a copy that strangers may see'],
+  ],
+  run: async (context) => {
+    const { clock, cwd } = context;
+    const { from, speed = 1, anonymise } = context.flags;
+    if (anonymise !== undefined && from !== undefined) {
+      throw refusal(
+        '--anonymise copies whole files: --from would not leave out anything',
+        'Leave out --from, or name the one file that is to be copied',
+      );
+    }
+    const own = loadOwn(context);
+    const path = resolve(cwd, context.words[0] ?? own.record.directory);
+    if (anonymise !== undefined) return writeAnonymised(context, path, anonymise);
+    const { openRecording } = await import('../../history/recording/reader.ts');
+    const recording = await openRecording([path], { nowMs: clock.now() }).catch((error: unknown) => {
+      const remedy = 'An open console records by itself; name a file or a directory for another recording';
+      throw refusal(`${path}: ${reasonIn(error)}`, remedy, exitCode.noInput);
     });
-  }
-  const text = stringFlag(context, 'from');
-  const from = readFrom(text);
-  if (from !== undefined && 'problem' in from) return refuse(from);
-  const to = stringFlag(context, 'anonymise');
-  if (to !== undefined && text !== undefined) {
-    return refuse({
-      problem: '--anonymise copies whole files: --from would not leave out anything',
-      remedy: 'Leave out --from, or name the one file that is to be copied',
+    const startMs = from === undefined ? recording.fromMs : await findStart(from, recording);
+    const first = await firstMoment(recording, startMs);
+    if (first === undefined) {
+      const reason = recording.problems[0] ?? 'it holds no moment';
+      throw refusal(`${path}: ${reason}`, 'Name another recording', exitCode.noInput);
+    }
+    const [{ runConsole }, { createPlayer }] = await Promise.all([
+      import('../console/console.ts'),
+      import('./player.ts'),
+    ]);
+    return runConsole(configOf(own, first), 'past', context, ({ store }) => {
+      const player = createPlayer({ open: async () => recording, store, clock, speed });
+      player.play(recording, first, startMs);
+      return player.stop;
     });
-  }
-  const own = await loadOwn(context);
-  if (!own.ok) {
-    stderr.write(`${formatProblems(own.problems)}\n`);
-    return exitCode.config;
-  }
-  const [named] = invocation.words;
-  const path = named === undefined ? own.config.record.directory : resolve(cwd, named);
-  if (to !== undefined) return writeAnonymised(context, path, to);
-  const { openRecording } = await import('../../history/recording/reader.ts');
-  let recording: Recording;
-  try {
-    recording = await openRecording([path], { nowMs: clock.now() });
-  } catch (error) {
-    const reason = reasonIn(error);
-    const remedy = 'An open console records by itself; name a file or a directory for another recording';
-    return refuse({ problem: `${path}: ${reason}`, remedy }, exitCode.noInput);
-  }
-  const newest = await recording.at(recording.toMs);
-  const startMs = startOf(from, recording, newest?.utcOffsetMinutes ?? 0);
-  if (typeof startMs !== 'number') return refuse(startMs);
-  const first = await firstMoment(recording, startMs);
-  if (first === undefined) {
-    const reason = recording.problems[0] ?? 'it holds no moment';
-    return refuse({ problem: `${path}: ${reason}`, remedy: 'Name another recording' }, exitCode.noInput);
-  }
-  const [{ runConsole }, { createPlayer }] = await Promise.all([
-    import('../console/console.ts'),
-    import('./player.ts'),
-  ]);
-  return runConsole(configOf(own.config, first), 'past', context, ({ store }) => {
-    const player = createPlayer({ open: async () => recording, store, clock, speed });
-    player.play(recording, first, startMs);
-    return player.stop;
-  });
-};
+  },
+});

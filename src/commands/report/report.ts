@@ -1,4 +1,5 @@
 /** `plasmatop report`: writes the first draft of a post-mortem from the recording and the audit. */
+
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { AuditEntry } from '../../act/audit/model.ts';
@@ -23,12 +24,12 @@ import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
 import { toHtml, toMarkdown } from '../../views/report/document.ts';
 import type { Unrecorded } from '../../views/report/journal-blocks.ts';
 import { type KeyMoment, reportBlocks, reportTitle, type Told } from '../../views/report/report.ts';
-import { parseSince } from '../audit/args.ts';
-import { type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
-import { configLoader, readConfig } from '../load-config.ts';
+import { file, nodes, TIMES, time } from '../command-line/flags.ts';
+import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../context.ts';
+import { tryConfig } from '../load-config.ts';
+import { loadWithInk } from '../load-ink.ts';
 import { AROUND_MS, isWithin, withActsByHand } from './acts-by-hand.ts';
 import { readJournals } from './journals.ts';
-import { screenOf } from './screen.ts';
 
 /** A node that was out of reach has its ssh connection again so much later, and tells only then whether it had booted. */
 const AFTER_MS = 30_000;
@@ -76,6 +77,7 @@ const tell = async (
     if (trouble > (worst === undefined ? 0 : troubleIn(worst.cluster))) worst = moment;
   }
   const found = incident(span);
+  const { screenOf } = await loadWithInk(() => import('./screen.ts'));
   const picture = (moment: Moment | undefined, what: string): readonly KeyMoment[] =>
     moment === undefined ? [] : [{ atMs: moment.nowMs, what, screen: screenOf(moment) }];
   const isWorstAtOnce = (worst?.nowMs ?? 0) - (first?.nowMs ?? 0) < AROUND_MS;
@@ -117,13 +119,13 @@ const deliver = async (text: string, { stdout, stderr }: CommandContext, file?: 
     stderr.write(`plasmatop: wrote ${file}\n`);
     return exitCode.ok;
   } catch (error) {
-    const isThere = codeOf(error) === 'EEXIST';
-    stderr.write(
-      isThere
-        ? `plasmatop: ${file} exists already\n  Choose another name: it may have been edited\n`
-        : `plasmatop: ${file} cannot be written: ${reasonIn(error)}\n`,
-    );
-    return exitCode.cannotCreate;
+    throw codeOf(error) === 'EEXIST'
+      ? refusal(
+          `${file} exists already`,
+          'Choose another name: it may have been edited',
+          exitCode.cannotCreate,
+        )
+      : refusal(`${file} cannot be written: ${reasonIn(error)}`, '', exitCode.cannotCreate);
   }
 };
 
@@ -177,21 +179,22 @@ const nothingWrong = (fromMs: number, recording: Recording | undefined, isAsked:
   return `nothing was wrong from ${from} to ${to}, as far as it was recorded${rest}`;
 };
 
-export const report: CommandRun = async (context) => {
-  const { stderr, clock, cwd, invocation } = context;
-  const since = stringFlag(context, 'since') ?? '24h';
-  const fromMs = parseSince(since, clock.now());
-  if (fromMs === undefined) {
-    stderr.write(
-      'plasmatop: --since is not a time\n  Write it like 2h, 30m, 7d, 2026-11-23 or 2026-11-23T09:30\n',
-    );
-    return exitCode.usage;
-  }
-  const [named] = invocation.words;
+const DAY_MS = 86_400_000;
+
+const flags = {
+  since: { type: time, help: 'only incidents that ended since then (default 24h)' },
+  out: { type: file, help: 'write to FILE: .html for a web page, anything else for Markdown' },
+  ...nodes,
+};
+
+const report = async (context: CommandContext<typeof flags>): Promise<number> => {
+  const { stderr, clock, cwd } = context;
+  const fromMs = context.flags.since?.(clock.now()) ?? clock.now() - DAY_MS;
+  const [named] = context.words;
   // A recording from elsewhere needs no configuration; with one, the report also has what was done from here.
-  const loaded = (await configLoader(context))();
-  const config = loaded.ok ? loaded.config : named === undefined ? await readConfig(context) : undefined;
-  if (config === undefined && named === undefined) return exitCode.config;
+  const loaded = tryConfig(context);
+  if (!loaded.ok && named === undefined) throw wrongConfig(loaded.problems);
+  const config = loaded.ok ? loaded.config : undefined;
   const opened = await open(
     named === undefined ? (config?.record.directory ?? '') : resolve(cwd, named),
     clock.now(),
@@ -205,10 +208,9 @@ export const report: CommandRun = async (context) => {
   if ('reason' in opened && isUnknown) {
     const remedy =
       named === undefined
-        ? '  No journal of a node can be read, either. An open console records what it sees; plasmatop record does so without a screen\n'
+        ? 'No journal of a node can be read, either. An open console records what it sees; plasmatop record does so without a screen'
         : '';
-    stderr.write(`plasmatop: no recording can be read: ${opened.reason}\n${remedy}`);
-    return exitCode.noInput;
+    throw refusal(`no recording can be read: ${opened.reason}`, remedy, exitCode.noInput);
   }
   const audit =
     config === undefined || recording === undefined
@@ -231,7 +233,23 @@ export const report: CommandRun = async (context) => {
   const cluster = recording?.cluster ?? config?.inventory.cluster ?? '';
   const title = reportTitle(cluster, firstMs, offset);
   const blocks = reportBlocks(title, told, offset, missed);
-  const out = stringFlag(context, 'out');
+  const out = context.flags.out;
   const text = out?.endsWith('.html') ? toHtml(title, blocks) : toMarkdown(blocks);
   return deliver(text, context, out === undefined ? undefined : resolve(cwd, out));
 };
+
+export const command = defineCommand({
+  words: { usage: '[FILE]', type: file },
+  flags,
+  sections: [TIMES],
+  examples: [
+    ['plasmatop report --since 3h', 'as Markdown, to read or to copy'],
+    ['plasmatop report --out incident.html', 'as a page with pictures of the screen'],
+  ],
+  exits: [
+    ['0', 'written, or nothing was wrong'],
+    ['66', 'there is neither a recording nor a journal that can be read'],
+    ['73', 'the file exists, or cannot be written'],
+  ],
+  run: report,
+});

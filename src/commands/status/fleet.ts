@@ -6,7 +6,7 @@ import { fleetRows } from '../../diagnose/fleet/rows.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import type { PrometheusConfig } from '../../observe/prometheus/questions.ts';
-import { booleanFlag, type CommandContext, exitCode } from '../context.ts';
+import { type CommandContext, exitCode, refusal } from '../context.ts';
 import { verdictExit } from './output.ts';
 
 /** More nodes than these are only counted in the text. */
@@ -59,13 +59,10 @@ export const fleetStatus = async (
   const client = createPrometheusClient(prometheus);
   const looked = await client.look({ prometheus, topology, cluster });
   await client.close();
-  if (!looked.ok) {
-    context.stderr.write(`plasmatop: ${looked.problem}\n  ${looked.remedy}\n`);
-    return exitCode.unknown;
-  }
+  if (!looked.ok) throw refusal(looked.problem, looked.remedy, exitCode.unknown);
   const { node, group } = prometheus;
   const fleet = judgeFleet({ topology, labels: { node, group }, answers: looked.answers });
-  const isJson = booleanFlag(context, 'json');
+  const isJson = context.flags.json;
   context.stdout.write(isJson ? fleetJson(fleet, cluster, looked.ageMs) : fleetText(fleet, config));
   return verdictExit(fleet.verdict);
 };

@@ -4,8 +4,8 @@ import type { FinalFailure, WaitGoal, WaitHolder, WaitItem } from '../../diagnos
 import type { WaitChange } from '../../diagnose/wait/state.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { formatClock, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
-import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Topology } from '../../model/topology.ts';
+import { jsonLine, pick, printedLine } from '../output.ts';
 
 /** How the wait ended. `stopped`: by a signal. */
 export type WaitEnd = {
@@ -36,7 +36,6 @@ export type WriterOptions = {
 
 /** How many missing items the last line names. */
 const NAMED = 3;
-const LINE_CHARS = 1000;
 /** The longest word of a state. */
 const STATE_WIDTH = 'left-behind'.length;
 
@@ -112,10 +111,7 @@ export const textWriter = (options: WriterOptions): WaitWriter => {
     'cluster',
     ...[...topology.services, ...topology.firstBoot.steps].map(({ name }) => name),
   ]);
-  const line = (text: string): string => {
-    const clean = sanitiseLine(text, LINE_CHARS);
-    return `${ascii ? clean.replace(/[^\x20-\x7e]/gu, '?') : clean}\n`;
-  };
+  const line = (text: string): string => printedLine(text, ascii);
   return {
     change: ({ what, node = '-', name, state, words }, atMs) =>
       line(
@@ -131,32 +127,21 @@ export const textWriter = (options: WriterOptions): WaitWriter => {
   };
 };
 
-const itemJson = ({ what, node, name, unit, state, words, elapsedMs, documentedMs }: WaitItem) => ({
-  what,
-  node,
-  name,
-  unit,
-  state,
-  words,
-  elapsedMs,
-  documentedMs,
-});
+const itemJson = (item: WaitItem) =>
+  pick(item, 'what', 'node', 'name', 'unit', 'state', 'words', 'elapsedMs', 'documentedMs');
 
-/** Lines for programs; the field `v` counts breaking changes. Described in docs/wait.md. */
-export const jsonWriter = ({ title }: WriterOptions): WaitWriter => {
-  const line = (kind: 'change' | 'end', atMs: number, more: object): string =>
-    `${JSON.stringify({ v: 1, ts: new Date(atMs).toISOString(), kind, ...more })}\n`;
-  return {
-    change: (change, atMs) => line('change', atMs, { ...itemJson(change), from: change.from }),
-    end: ({ outcome, afterMs, missing, heldBy, failed, slowest }, atMs) =>
-      line('end', atMs, {
-        for: title,
-        outcome,
-        afterMs: Math.round(afterMs),
-        missing: missing.map(itemJson),
-        heldBy,
-        failed,
-        slowest,
-      }),
-  };
-};
+/** Lines for programs, as described in docs/wait.md. */
+export const jsonWriter = ({ title }: WriterOptions): WaitWriter => ({
+  change: (change, atMs) => jsonLine(atMs, { kind: 'change', ...itemJson(change), from: change.from }),
+  end: ({ outcome, afterMs, missing, heldBy, failed, slowest }, atMs) =>
+    jsonLine(atMs, {
+      kind: 'end',
+      for: title,
+      outcome,
+      afterMs: Math.round(afterMs),
+      missing: missing.map(itemJson),
+      heldBy: heldBy && pick(heldBy, 'node', 'name', 'words'),
+      failed: failed && pick(failed, 'node', 'unit', 'name', 'kind', 'words', 'remedy'),
+      slowest,
+    }),
+});

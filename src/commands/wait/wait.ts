@@ -1,79 +1,149 @@
 /** `plasmatop wait`: waits until the goal is reached or can no longer be reached; writes a line per change. */
 
-import { tmpdir } from 'node:os';
-import { type App, createApp } from '../../app/app.ts';
+import type { App } from '../../app/app.ts';
+import { suggestName } from '../../config/topology/names.ts';
 import type { Config } from '../../config/types.ts';
 import { bootProgress } from '../../diagnose/first-boot/progress.ts';
 import type { WaitMemory } from '../../diagnose/wait/final.ts';
 import { holderOf, remedyFor } from '../../diagnose/wait/holder.ts';
-import type { FinalFailure, WaitOutcome } from '../../diagnose/wait/model.ts';
+import type { FinalFailure, WaitGoal, WaitOutcome } from '../../diagnose/wait/model.ts';
 import { changesSince, isLookedAt, type Reported, waitState } from '../../diagnose/wait/state.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
 import { afterServed } from '../../lib/served.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
+import { sentenceList } from '../../model/text/durations.ts';
 import { remoteSequence, shellQuote, sshCommandLine } from '../../model/text/shell-quote.ts';
-import { booleanFlag, type CommandContext, type CommandRun, exitCode, stringFlag } from '../context.ts';
+import { duration, jsonLines, nodes, text } from '../command-line/flags.ts';
+import { type CommandContext, defineCommand, exitCode, refusal } from '../context.ts';
+import { firstDataMs, withApp } from '../live.ts';
 import { searchConfig } from '../load-config.ts';
-import { parseGoal, parseTimeout, type WaitArgs } from './args.ts';
+import { hasSsh, isStep, placeUnit, readUnitWord, unitWords } from '../targets.ts';
 import { jsonWriter, textWriter, type WaitEnd, type WaitWriter } from './output.ts';
 
-/**
- * Time for the first data of eight nodes, connecting included. No more than eight log in at once, so more nodes take
- * longer.
- */
-const SNAPSHOT_MS = 15_000;
-const SNAPSHOTS_AT_ONCE = 8;
-const SNAPSHOTS_MAX_MS = 60_000;
+type NamedGoal = {
+  /** As shown in the output: `ready`, `chainfire`, `flaredb-cluster-join@node03`. */
+  readonly title: string;
+  readonly goal: WaitGoal;
+  /** Nodes that are left out because their systemd cannot be asked. */
+  readonly leftOut: readonly NodeName[];
+};
 
-export const wait: CommandRun = async (context) => {
-  const { stderr } = context;
-  const refuse = (code: number, message: string, remedy: string): number => {
-    stderr.write(`plasmatop: ${message}\n  ${remedy}\n`);
-    return code;
-  };
-  const timeoutMs = parseTimeout(stringFlag(context, 'timeout') ?? '10m');
-  if (timeoutMs === undefined) {
-    return refuse(
-      exitCode.usage,
-      '--timeout is not a duration',
-      'Write it like 90s, 10m or 1h30m, at most 168h; 0 checks once.',
+type WaitConfig = Pick<Config, 'topology' | 'inventory' | 'ssh'>;
+
+/** Waits only for those of `names` whose systemd can be asked; the others are left out. */
+const askable = (
+  title: string,
+  names: readonly NodeName[],
+  config: WaitConfig,
+  toGoal: (nodes: readonly NodeName[]) => WaitGoal,
+): NamedGoal => {
+  const nodes = names.filter((name) => hasSsh(config, name));
+  if (nodes.length > 0)
+    return { title, goal: toGoal(nodes), leftOut: names.filter((name) => !nodes.includes(name)) };
+  const where = config.ssh.enabled
+    ? `${sentenceList(names.slice(0, 3))} has no ssh`
+    : 'ssh is off in the configuration';
+  throw refusal(
+    `${title} needs ssh, because only systemd knows it; ${where}`,
+    'Enable ssh in the configuration, or use --for healthy, which needs no ssh.',
+    exitCode.config,
+  );
+};
+
+/** Checks the value of --for against the topology and the nodes. Throws a `Refusal`. */
+export const readGoal = (word: string, config: WaitConfig): NamedGoal => {
+  const { topology, inventory } = config;
+  if (word === 'healthy') return { title: word, goal: { kind: 'healthy' }, leftOut: [] };
+  if (word === 'ready') {
+    const all = inventory.nodes.map(({ name }) => name);
+    return askable(word, all, config, (nodes) => ({ kind: 'ready', nodes }));
+  }
+  const { name, node, of } = readUnitWord(word, config);
+  if (name === 'ready' || name === 'healthy') {
+    throw refusal(
+      `${name} applies to the whole cluster, not to one node`,
+      `Use --for ${name}, or name a service or step on the node: chainfire@${node}`,
     );
   }
-  const { clock, random, stopped } = context;
-  const beganMs = clock.monotonic();
-  // Nodes that nothing describes may not be powered on yet.
-  const config = await searchConfig(context, AbortSignal.any([stopped, AbortSignal.timeout(timeoutMs)]));
-  if (!config) return exitCode.config;
-  const searchMs = config.isUndescribed ? clock.monotonic() - beganMs : 0;
-  // A time limit of 0 means a single look.
-  const hasSearchFailed = config.isUndescribed && config.topology.services.length === 0;
-  const leftMs = hasSearchFailed ? 0 : Math.max(0, Math.round(timeoutMs - searchMs));
-  const parsed = parseGoal(stringFlag(context, 'for') ?? 'ready', config);
-  if (!parsed.ok) {
-    const { message, remedy } = parsed.refusal;
-    return refuse(parsed.by === 'usage' ? exitCode.usage : exitCode.config, message, remedy);
+  if (of === undefined) {
+    const remedy = suggestName(name, ['ready', 'healthy', ...unitWords(topology)]);
+    throw refusal(`no service or step is called "${name}"`, remedy);
   }
-  const { leftOut } = parsed.words;
-  if (leftOut.length > 0) {
-    stderr.write(`plasmatop: not waiting for these nodes, because they have no ssh: ${leftOut.join(', ')}\n`);
-  }
-
-  // The connections use ssh's batch mode: there may be no operator to answer its questions.
-  const app = createApp({ config, clock, random, source: 'live', runtimeDir: tmpdir() });
-  try {
-    return await untilItHolds(app, config, parsed.words, leftMs, context);
-  } finally {
-    await app.stop();
-  }
+  const whole = node === undefined;
+  const nodes = placeUnit(of, whole ? [] : [node], inventory);
+  const title = whole ? of.name : `${of.name}@${node}`;
+  return isStep(of)
+    ? askable(title, nodes, config, (seen) => ({
+        kind: 'step',
+        name: of.name,
+        unit: of.unit,
+        nodes: seen,
+        whole,
+      }))
+    : { title, goal: { kind: 'service', service: of.name, nodes, whole }, leftOut: [] };
 };
+
+const TIMEOUT_MS = 600_000;
+
+export const command = defineCommand({
+  flags: {
+    for: { type: text('WHAT', 'goal'), help: 'what to wait for; see below (default: ready)' },
+    timeout: { type: duration, help: 'give up after this time: 90s, 1h30m; 0 checks once' },
+    ...nodes,
+    ...jsonLines,
+  },
+  sections: [
+    {
+      title: 'What to wait for',
+      rows: [
+        ['ready', 'all first-boot steps are done, all services are up, all quorums are held'],
+        ['healthy', 'all services are ok on all nodes, all quorums are held'],
+        ['SERVICE', 'the service is ok on all its nodes, and its quorum is held'],
+        ['STEP', 'the first-boot step is done on all its nodes'],
+        ['SERVICE@NODE', 'the same on one node; also STEP@NODE'],
+      ],
+    },
+  ],
+  examples: [
+    ['plasmatop wait --for ready --timeout 10m && echo go', 'continue only when everything is up'],
+    ['plasmatop wait --for healthy --timeout 0', 'check once'],
+    ['plasmatop wait --for flaredb-cluster-join@node03 --json', 'one first-boot step on one node'],
+  ],
+  exits: [
+    ['0', 'the condition is met'],
+    ['1', 'timeout'],
+    ['2', 'failed: systemd will not try again'],
+    ['64', 'wrong usage'],
+    ['78', 'wrong configuration, or no ssh to any node'],
+  ],
+  answersByExitCode: true,
+  run: async (context) => {
+    const { stderr, clock, stopped } = context;
+    const { for: word = 'ready', timeout: timeoutMs = TIMEOUT_MS } = context.flags;
+    const beganMs = clock.monotonic();
+    // Nodes that nothing describes may not be powered on yet.
+    const config = await searchConfig(context, AbortSignal.any([stopped, AbortSignal.timeout(timeoutMs)]));
+    const searchMs = config.isUndescribed ? clock.monotonic() - beganMs : 0;
+    // A time limit of 0 means a single look.
+    const hasSearchFailed = config.isUndescribed && config.topology.services.length === 0;
+    const leftMs = hasSearchFailed ? 0 : Math.max(0, Math.round(timeoutMs - searchMs));
+    const named = readGoal(word, config);
+    if (named.leftOut.length > 0) {
+      stderr.write(
+        `plasmatop: not waiting for these nodes, because they have no ssh: ${named.leftOut.join(', ')}\n`,
+      );
+    }
+    return withApp({ config }, context, (app) => untilItHolds(app, config, named, leftMs, context));
+  },
+});
 
 /** Writes each change and the end; resolves with the exit code. */
 const untilItHolds = (
   app: App,
   config: Config,
-  { title, goal }: WaitArgs,
+  { title, goal }: NamedGoal,
   timeoutMs: number,
   context: CommandContext,
 ): Promise<number> =>
@@ -83,7 +153,7 @@ const untilItHolds = (
     const beganMs = clock.monotonic();
     const beganAtMs = clock.now();
     const options = { title, goal, topology, inventory, utcOffsetMinutes, ascii: config.ui.ascii };
-    const writer: WaitWriter = booleanFlag(context, 'json') ? jsonWriter(options) : textWriter(options);
+    const writer: WaitWriter = context.flags.json ? jsonWriter(options) : textWriter(options);
     const write = (line: string): void => {
       // When the reader is gone, stdout takes no more output.
       if (stdout.writable) stdout.write(line);
@@ -132,14 +202,10 @@ const untilItHolds = (
 
     const onStopped = (): void => finish('stopped', exitCode.timeout, app.store.getState().cluster);
     const unsubscribe = app.store.subscribe(({ cluster }) => step(cluster));
-    const snapshotMs = Math.min(
-      SNAPSHOTS_MAX_MS,
-      SNAPSHOT_MS * Math.ceil(inventory.nodes.length / SNAPSHOTS_AT_ONCE),
-    );
     const onTime = (): void => finish('timeout', exitCode.timeout, app.store.getState().cluster);
     // A given --timeout is kept exactly. With --timeout 0 delays of this process itself do not count.
     const deadline = timeoutMs === 0 ? undefined : setTimeout(onTime, timeoutMs);
-    const endDeadline = timeoutMs === 0 ? afterServed(snapshotMs, onTime) : undefined;
+    const endDeadline = timeoutMs === 0 ? afterServed(firstDataMs(config), onTime) : undefined;
     if (stopped.aborted) onStopped();
     else {
       stopped.addEventListener('abort', onStopped, { once: true });

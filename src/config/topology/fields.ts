@@ -1,22 +1,14 @@
 /** Schemas for values that topology and configuration files share, each with its own error message and remedy. */
+
 import * as z from 'zod';
+import { DURATION, parseDuration } from '../../model/text/clock-time.ts';
 import { isAddress, isShortName, SHORT_NAME } from './names.ts';
 import { checkedText, withRemedy } from './source.ts';
 
 /** The pattern for editors. It allows surrounding spaces, which the loader trims. */
 const asWritten = ({ source }: RegExp): string => source.replace(/^\^/u, '^\\s*').replace(/\$$/u, '\\s*$');
 
-const DURATION = /^(\d+(?:\.\d+)?)\s*(ms|s|m|min|h)$/u;
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000 };
 const MAX_DURATION_MS = 24 * 3_600_000;
-
-/** Converts `2s`, `1500ms`, `1m` or a plain number of ms to ms; undefined for anything else. */
-const parseDuration = (value: string | number): number | undefined => {
-  if (typeof value === 'number') return value;
-  const [, amount, unit] = DURATION.exec(value.trim()) ?? [];
-  const factor = unit === undefined ? undefined : UNIT_MS[unit];
-  return amount === undefined || factor === undefined ? undefined : Math.round(Number(amount) * factor);
-};
 
 const notADuration = withRemedy(
   'is not a duration',
@@ -33,7 +25,7 @@ export const durationSchema = z
     { error: notADuration },
   )
   .transform((value, context) => {
-    const ms = parseDuration(value);
+    const ms = typeof value === 'number' ? value : parseDuration(value.trim());
     if (ms !== undefined && ms > 0 && ms <= MAX_DURATION_MS) return ms;
     context.addIssue({ code: 'custom', message: notADuration });
     return z.NEVER;

@@ -8,7 +8,7 @@ export class ExitFaults {
 
   add(fault: ExitFault): void {
     const left = fault.heals.by === 'restart' ? fault.heals.times : 1;
-    if (left > 0) this.#faults = [...this.#faults, { fault, left }];
+    this.#faults = [...this.#faults, { fault, left }];
   }
 
   of(node: NodeName, unit: UnitName): ExitFault | undefined {

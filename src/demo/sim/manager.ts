@@ -237,12 +237,12 @@ export class Manager {
     return 'sent';
   }
 
-  /** The unit's process exits by itself, mostly after a last line. Does nothing if no process runs. */
-  crash(name: UnitName, code: number, line: string | undefined, nowMs: number): void {
+  /** The unit's process writes a last line and exits by itself. Does nothing if no process runs. */
+  crash(name: UnitName, code: number, line: string, nowMs: number): void {
     this.#nowMs = Math.max(this.#nowMs, nowMs);
     const unit = this.#units.get(name);
     if (unit === undefined || unit.pid === 0) return;
-    if (line !== undefined) this.#machine.say(unit, 3, line);
+    this.#machine.say(unit, 3, line);
     this.#machine.processEnded(unit, { kind: 'exit', code });
     this.#settle();
   }

@@ -12,15 +12,11 @@ export type Fault =
       readonly unit: UnitName;
       readonly code: number;
       readonly afterMs: number;
-      /** Absent: it says nothing. */
-      readonly line?: string;
+      readonly line: string;
       /** True: a running process ends at once. False: only its next start fails. */
       readonly kills: boolean;
-      /** 0 times: systemd's own restart is enough. */
       readonly heals: { readonly by: 'restart'; readonly times: number } | { readonly by: 'reset-failed' };
     }
-  /** Somebody stops the unit. */
-  | { readonly kind: 'stop'; readonly node: NodeName; readonly unit: UnitName }
   | { readonly kind: 'slow-start'; readonly node: NodeName; readonly unit: UnitName; readonly factor: number }
   /** Power loss: the node no longer answers. */
   | { readonly kind: 'vanish'; readonly node: NodeName }
@@ -30,8 +26,6 @@ export type Fault =
       readonly node: NodeName;
       readonly service: ServiceName;
       readonly delayMs: number;
-      /** A restart ends it. */
-      readonly heals?: true;
     }
   /** These lines are written into a unit file. systemd uses them once it reads its files again. */
   | {
@@ -54,15 +48,12 @@ export type Fault =
 export type CertificateState = 'valid' | 'expired' | 'soon';
 
 export type Scenario = {
-  /** `recorded`: it was made from a recording. */
-  readonly name: ScenarioName | 'recorded';
+  readonly name: ScenarioName;
   /** `settled`: up for days. `fresh`: first boot begins at time 0. */
   readonly begins: 'settled' | 'fresh';
   /** World ms from the start of the demo. */
   readonly timeline: readonly { readonly atMs: number; readonly fault: Fault }[];
   readonly certificates: ReadonlyMap<NodeName, CertificateState>;
-  /** What runs on a node. If absent, the first nodes run everything, and the others what does not vote. */
-  readonly services?: ReadonlyMap<NodeName, readonly ServiceName[]>;
   /** The only systemctl verbs that sudo allows the account on a node. A node that is not listed allows everything. */
   readonly sudoers?: ReadonlyMap<NodeName, readonly string[]>;
   /** On a node that is not listed, polkit lets every account manage units. */
@@ -91,6 +82,8 @@ export type ScenarioEntry = {
   readonly description: string;
   readonly minNodes: number;
 };
+
+export const MAX_NODES = 200;
 
 export const scenarios: readonly ScenarioEntry[] = [
   { name: 'steady', minNodes: 1, description: 'everything is healthy and stays so' },
@@ -156,7 +149,7 @@ export const CONTROL_NODES = 5;
 const SLOW_FALLBACK_MS = 900;
 
 /** A delay that is too slow, and still no timeout. */
-export const slowestFits = (topology: Topology, service: ServiceName): number => {
+const slowestFits = (topology: Topology, service: ServiceName): number => {
   const threshold = topology.services.find((each) => each.name === service)?.checks[0]?.slowMs;
   // Above the threshold, and still below the usual timeout of 1.5 s.
   return threshold === undefined

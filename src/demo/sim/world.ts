@@ -83,11 +83,7 @@ export class World {
         name,
         {
           name,
-          services: all.filter(
-            (service) =>
-              options.scenario.services?.get(name)?.includes(service) ??
-              (index < CONTROL_NODES || !control.has(service)),
-          ),
+          services: index < CONTROL_NODES ? all : all.filter((service) => !control.has(service)),
           power: 'off',
           manager: undefined,
           last: undefined,
@@ -328,9 +324,6 @@ export class World {
         this.#exitFaults.add(fault);
         if (fault.kills) this.#up(fault.node)?.crash(fault.unit, fault.code, fault.line, this.#nowMs);
         return;
-      case 'stop':
-        this.#up(fault.node)?.request('stop', fault.unit, this.#nowMs);
-        return;
       case 'vanish': {
         const node = this.#nodes.get(fault.node);
         if (node === undefined) return;
@@ -370,12 +363,10 @@ export class World {
     const touched = manager.wouldTouch(type, unit);
     this.#exitFaults.heal('restart', node, touched);
     for (const fault of [...this.#otherFaults]) {
-      const isSplit = fault.kind === 'split' && fault.apart.includes(node);
-      const isSlow = fault.kind === 'slow' && fault.heals === true && fault.node === node;
-      if (!isSplit && !isSlow) continue;
+      if (fault.kind !== 'split' || !fault.apart.includes(node)) continue;
       const serviceUnit = this.#unitOf.get(fault.service);
       if (serviceUnit === undefined || !touched.includes(serviceUnit)) continue;
-      if (isSplit) this.#rafts.get(fault.service)?.heal();
+      this.#rafts.get(fault.service)?.heal();
       this.#otherFaults.splice(this.#otherFaults.indexOf(fault), 1);
     }
   }

@@ -1,7 +1,51 @@
-/** Reads times of day, and finds them in a span of time. */
+/** Reads durations, moments and times of day, as people write them. */
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1000,
+  m: MINUTE_MS,
+  min: MINUTE_MS,
+  h: 60 * MINUTE_MS,
+  d: DAY_MS,
+};
+
+/** How a duration is written, in files and on the command line: `500ms`, `1.5s`, `1h30m`, `7d`. */
+export const DURATION = /^(?:\d+(?:\.\d+)?\s*(?:ms|s|min|m|h|d))+$/u;
+
+/** A duration in ms; undefined for any other text. */
+export const parseDuration = (text: string): number | undefined => {
+  if (!DURATION.test(text)) return undefined;
+  const parts = [...text.matchAll(/([\d.]+)\s*([a-z]+)/guy)];
+  return Math.round(
+    parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_MS[unit] ?? 0), 0),
+  );
+};
+
+const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d)?)(Z)?)?$/u;
+
+/**
+ * Reads `2h` (that long ago), `today`, `yesterday`, `2026-11-23` or `2026-11-23 09:41`, in local time unless a Z follows.
+ * Returns the function from the time of now to that moment, in ms since the epoch; undefined for any other text.
+ */
+export const parsePastTime = (text: string): ((nowMs: number) => number) | undefined => {
+  const agoMs = parseDuration(text);
+  if (agoMs !== undefined) return (nowMs) => Math.max(0, nowMs - agoMs);
+  const daysAgo = ['today', 'yesterday'].indexOf(text);
+  if (daysAgo >= 0) {
+    return (nowMs) => {
+      const now = new Date(nowMs);
+      return new Date(now.getFullYear(), now.getMonth(), now.getDate() - daysAgo).getTime();
+    };
+  }
+  const [, day, clock = '00:00', zone = ''] = DATE.exec(text) ?? [];
+  if (day === undefined || parseClock(clock) === undefined) return undefined;
+  // A 31st of June would be taken for the 1st of July.
+  if (new Date(day).getUTCDate() !== Number(day.slice(-2))) return undefined;
+  return () => Date.parse(`${day}T${clock}${zone}`);
+};
 
 /** "3:10", "03:10" or "03:10:30" as ms since midnight; undefined for any other text. */
 export const parseClock = (text: string): number | undefined => {

@@ -27,7 +27,8 @@ export const alignColumns = (
   between = '  ',
   right?: number,
 ): readonly string[] => {
-  const widths = rows[0]?.map((_, index) => Math.max(...rows.map((row) => row[index]?.length ?? 0))) ?? [];
+  const widths =
+    rows[0]?.map((_, index) => rows.reduce((most, row) => Math.max(most, row[index]?.length ?? 0), 0)) ?? [];
   return rows.map((row) =>
     row
       .map((cell, index) =>

@@ -3,16 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { ENVIRONMENT } from '../../../scripts/command-reference.ts';
+import { commandReferences, ENVIRONMENT } from '../../../scripts/command-reference.ts';
 import { commandsDocument } from '../../../scripts/generate-command-docs.ts';
 import { manPage, roff } from '../../../scripts/man-page.ts';
-import type { Command } from '../../../src/commands/command-line/command.ts';
-import { commands } from '../../../src/commands/command-line/command-table.ts';
 import { toolOrSkip } from '../../helpers/tool.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const read = (name: string): string => readFileSync(`${root}${name}`, 'utf8');
-const all = Object.values<Command>(commands);
+const all = (await commandReferences()).map(({ spec }) => spec);
 
 describe('generated pages', () => {
   it.each([

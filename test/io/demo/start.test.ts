@@ -4,8 +4,6 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { MAX_NODES, startDemo } from '../../../src/demo/start.ts';
-import { systemClock } from '../../../src/lib/clock.ts';
 import { expectedTargets } from '../../../src/model/topology/graph.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
 import { seededRandom, topology } from '../../unit/demo/worlds.ts';
@@ -211,22 +209,4 @@ test('two demos at the same time use different ports', async () => {
   const portsOf = (demo: typeof first): readonly number[] =>
     configOf(demo).inventory.nodes.flatMap((node) => [...node.ports.values()]);
   expect(new Set([...portsOf(first), ...portsOf(second)]).size).toBe(60);
-});
-
-test.each([
-  [{ scenario: 'nosuch' }, /unknown scenario "nosuch": choose one of steady, first-boot/u],
-  [{ nodes: 0 }, /1 to 200 nodes, not 0/u],
-  [{ nodes: MAX_NODES + 1 }, /1 to 200 nodes/u],
-  [{ nodes: 1, scenario: 'split-brain' }, /needs at least 2 nodes/u],
-  [{ speed: 0 }, /speed must be above 0/u],
-])('a demo with the options %o is refused', async (changes, message) => {
-  const options = {
-    nodes: 3,
-    scenario: 'steady',
-    speed: 1,
-    clock: systemClock,
-    random: seededRandom(1),
-    topology,
-  };
-  await expect(startDemo({ ...options, ...changes })).rejects.toThrow(message);
 });

@@ -15,10 +15,8 @@ describe('the debug log', () => {
   });
   afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-  const said: string[] = [];
-  const stderr = { write: (text: string) => said.push(text) } as unknown as NodeJS.WriteStream;
   const log = (run: () => Promise<number>, file = join(directory, 'log'), maxBytes?: number) =>
-    withDebugLog({ file, now: () => 0, stderr, ...(maxBytes !== undefined && { maxBytes }) }, START, run);
+    withDebugLog({ file, now: () => 0, ...(maxBytes !== undefined && { maxBytes }) }, START, run);
   const lines = (file = join(directory, 'log')) =>
     readFileSync(file, 'utf8')
       .trim()
@@ -71,9 +69,12 @@ describe('the debug log', () => {
   it('runs nothing if it cannot write the file', async () => {
     symlinkSync(join(directory, 'other'), join(directory, 'link'));
     for (const file of ['/dev/null', directory, join(directory, 'no/file'), join(directory, 'link')]) {
-      said.length = 0;
-      expect(await log(() => Promise.reject(new Error('it ran')), file)).toBe(73);
-      expect(said.join('')).toMatch(/^plasmatop: cannot write the debug log: .+\n {2}Name a file/);
+      await expect(log(() => Promise.reject(new Error('it ran')), file)).rejects.toMatchObject({
+        exitCode: 73,
+        message: expect.stringMatching(
+          /^plasmatop: cannot write the debug log: .+\n {2}Name a file/,
+        ) as unknown,
+      });
     }
   });
 });

@@ -33,15 +33,12 @@ describe('a printed table', () => {
     );
   });
 
-  it('looks the same with thousands of rows', () => {
+  it('aligns wide characters', () => {
     const rows = [
       ['障害', '', 'wide'],
       ['a', '0:06', 'recovered in 6 s'],
     ];
     const short = tableLines(rows, { indent: 2 });
     expect(short).toEqual(['  障害        wide', '  a     0:06  recovered in 6 s']);
-    const long = tableLines(Array.from({ length: 10_000 }, () => rows).flat(), { indent: 2 });
-    expect(long).toHaveLength(20_000);
-    expect(long.slice(-2)).toEqual(short);
   });
 });

@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { configText } from '../../../src/config/write.ts';
 
 const docs = (name: string): string =>
   readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');
@@ -15,20 +14,8 @@ const config = validatorOf('plasmatop.schema.json');
 const takes = (value: unknown): boolean => config.safeParse(value).success;
 
 describe('the schema of plasmatop.yaml', () => {
-  it('accepts the documented example and what init writes', () => {
+  it('accepts the documented example', () => {
     expect(config.safeParse(example('configuration.md')).error).toBeUndefined();
-    const from = { file: 'argument 1' };
-    const text = configText({
-      nodes: [
-        { name: 'node01', from },
-        { name: 'node02', address: 'fd00::2', ssh: 'ops@node02', from },
-      ],
-      values: new Map<string, string | boolean>([
-        ['tls.ca', '/etc/ca.pem'],
-        ['readOnly', true],
-      ]),
-    });
-    expect(config.safeParse(parse(text)).error).toBeUndefined();
   });
 
   it.each([

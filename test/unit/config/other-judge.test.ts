@@ -5,7 +5,6 @@ import { parse } from 'yaml';
 import { configSchema } from '../../../src/config/schema.ts';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { topologySchema } from '../../../src/config/topology/schema.ts';
-import { configText } from '../../../src/config/write.ts';
 import { demoConfig } from '../../../src/demo/files.ts';
 import { schemaJudge } from '../../helpers/schema-judge.ts';
 
@@ -65,18 +64,6 @@ describe('the YAML of this project', () => {
       hostPublicKey: 'ssh-ed25519 AAAA demo',
     }));
     expect(judges.config(parse(demoConfig('/tmp/demo "1"', builtinTopology(), nodes)))).toEqual([]);
-  });
-
-  it.each([
-    ['as it is', (text: string) => text],
-    // A disabled option begins with # and a letter. The file must also be valid without that #.
-    ['with all that is off', (text: string) => text.replace(/^( *)#(?=[a-z-]| {2})/gmu, '$1')],
-  ])('accepts what init writes, %s', (_, edit) => {
-    const text = configText({
-      nodes: [{ name: 'node01', address: 'fd00::1', ssh: 'ops@node01', from: { file: 'argument 1' } }],
-      values: new Map<string, string | boolean>([['tls.ca', '/etc/ca.pem']]),
-    });
-    expect(judges.config(parse(edit(text)))).toEqual([]);
   });
 });
 

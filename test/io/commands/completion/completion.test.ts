@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { completionScripts } from '../../../../src/commands/completion/completion.ts';
+import { completionScripts } from '../../../../src/commands/completion.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 
 it.skipIf(toolOrSkip('bash') !== undefined)(

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import type { CommandContext } from '../../../../src/commands/context.ts';
-import { status } from '../../../../src/commands/status/status.ts';
+import { command } from '../../../../src/commands/status/status.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createServers } from '../../../helpers/servers.ts';
 
@@ -34,11 +34,7 @@ const statusOf = async (config: string, topology: string) => {
     return true;
   };
   const context = {
-    invocation: {
-      command: 'status',
-      flags: { config: join(directory, 'plasmatop.yaml'), json: true },
-      words: [],
-    },
+    flags: { config: join(directory, 'plasmatop.yaml'), json: true },
     env: {},
     cwd: directory,
     home: directory,
@@ -48,7 +44,7 @@ const statusOf = async (config: string, topology: string) => {
     random: Math.random,
     stopped: new AbortController().signal,
   } as unknown as CommandContext;
-  await status(context);
+  await command.run(context);
   return said.startsWith('{') ? JSON.parse(said) : said;
 };
 

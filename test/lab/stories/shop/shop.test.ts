@@ -38,15 +38,17 @@ const isTree = (text: string): boolean => {
   return etcd < postgresql && postgresql < haproxy && nginx < haproxy;
 };
 
-/** A directory with the files that plasmatop init writes about these hosts. */
+/** A directory with the files that plasmatop discover writes about these hosts. */
 const described = async (): Promise<string> => {
   const place = ownDirectory();
-  const session = await bareDesk(['init', ...nodes], place).open();
-  for (const question of [/Name of the cluster/, /CA of the/, /User on/, /Read-only:/, /Look over ssh/]) {
+  const session = await bareDesk(['discover', '--out', join(place, 'plasmatop')], place).open();
+  await session.until(/Nodes, as name/, 30_000);
+  session.press(nodes.join(' '), 'enter');
+  for (const question of [/Name of the cluster/, /CA of the/, /User on/, /Read-only:/]) {
     await session.until(question, 30_000);
     session.press('enter');
   }
-  await session.until(/next: plasmatop doctor/, 90_000);
+  await session.until(/next: correct what is wrong/, 90_000);
   return place;
 };
 
@@ -141,7 +143,7 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
     await session.until(/late-pages is down/, 30_000);
   });
 
-  it('is described by plasmatop init, which needs no correction before the first look', async () => {
+  it('is described by plasmatop discover, which needs no correction before the first look', async () => {
     const place = await described();
     const { headline, services } = await bareDesk([], place).status();
     expect(headline.sentence).toMatch(healthy);

@@ -1,4 +1,4 @@
-/** Tests `plasmatop audit`: the files that it reads, its arguments and its output. */
+/** Tests `plasmatop audit`: the files that it reads, and its output. */
 import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,9 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it } from 'vitest';
 import { readAudit } from '../../../../src/act/audit/read.ts';
 import { readRecentAudit, readWholeAudit } from '../../../../src/act/audit-file/read.ts';
-import { parseAuditArgs, parseSince } from '../../../../src/commands/audit/args.ts';
-import { auditJson, auditRows } from '../../../../src/commands/audit/output.ts';
-import { tableLines } from '../../../../src/commands/table-lines.tsx';
+import { auditJson, auditLines } from '../../../../src/commands/audit.ts';
 
 const cleanups: (() => void)[] = [];
 afterEach(() => {
@@ -128,7 +126,7 @@ describe('the audit output', () => {
   );
 
   it('has one text line per action', () => {
-    expect(tableLines(auditRows(entries, () => 60))).toEqual([
+    expect(auditLines(entries, () => 60)).toEqual([
       '2026-11-23 10:01:00  ops            restart chainfire@node02  0:06  recovered in 6 s (reason: it leaks)',
       '2026-11-23 10:02:00  alice as root  bring-up node02           -     no result recorded',
       '2026-11-23 10:04:00  ops            restart chainfire@node02  1:06  failed: exit 1: no',
@@ -149,47 +147,5 @@ describe('the audit output', () => {
       { v: 1, id: 'b', outcome: null, user: { sudoUser: 'alice' } },
       { v: 1, id: 'c', outcome: 'failed', durationMs: 66_000 },
     ]);
-  });
-});
-
-describe('the parser of audit arguments', () => {
-  const NOW = Date.UTC(2026, 10, 23, 12);
-  it.each([
-    ['2h', NOW - 7_200_000],
-    ['1h30m', NOW - 5_400_000],
-    ['7d', NOW - 7 * 86_400_000],
-    ['2026-11-23', new Date(2026, 10, 23).getTime()],
-    ['2026-11-23T09:30', new Date(2026, 10, 23, 9, 30).getTime()],
-    ['2026-02-31', undefined],
-    ['2026-11-23T09:75', undefined],
-    ['2026-11-23T24:00', undefined],
-    ['yesterday', undefined],
-    ['', undefined],
-    ['-2h', undefined],
-  ])('reads or refuses --since %s', (text, atMs) => {
-    expect(parseSince(text, NOW)).toBe(atMs);
-  });
-
-  const parsed = (flags: Record<string, string>) =>
-    parseAuditArgs((name) => flags[name], false, ['restart', 'stop'], NOW);
-
-  it.each([
-    [{ since: 'soon' }, /--since is not a time/u, /2h/u],
-    [{ lines: '0' }, /--lines/u, /-n 20/u],
-    [{ verb: 'restrat' }, /unknown verb/u, /restart/u],
-    [{ outcome: 'faild' }, /unknown outcome/u, /failed/u],
-  ])('refuses %j', (flags, message, remedy) => {
-    expect(parsed(flags)).toMatchObject({
-      ok: false,
-      message: expect.stringMatching(message),
-      remedy: expect.stringMatching(remedy),
-    });
-  });
-
-  it('returns a filter and the number of lines', () => {
-    expect(parsed({ since: '1h', node: 'node02', user: 'alice', lines: '5' })).toEqual({
-      ok: true,
-      words: { filter: { sinceMs: NOW - 3_600_000, node: 'node02', user: 'alice' }, last: 5 },
-    });
   });
 });

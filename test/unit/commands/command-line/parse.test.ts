@@ -1,24 +1,21 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Command } from '../../../../src/commands/command-line/command.ts';
-import { commands } from '../../../../src/commands/command-line/command-table.ts';
-import { flagsOf, parseCommandLine } from '../../../../src/commands/command-line/parse.ts';
+import { NotA } from '../../../../src/commands/command-line/flags.ts';
+import { COMMANDS, loadCommand } from '../../../../src/commands/command-line/list.ts';
+import { allFlags, parseCommandLine } from '../../../../src/commands/command-line/parse.ts';
 import { cases } from '../../../helpers/cases.ts';
+import { refusalText } from '../../../helpers/refusal.ts';
 
 const shownByPs = () => [process.title, readFileSync('/proc/self/cmdline', 'utf8')];
 const AT_START = process.platform === 'linux' ? shownByPs() : undefined;
 
 const parsed = async (...argv: string[]) => {
-  const result = await parseCommandLine(argv);
-  if (!result.ok) throw new Error(result.error.message);
-  return result.invocation;
+  const { name, flags, words } = await parseCommandLine(argv);
+  return { command: name, flags, words };
 };
-const refused = async (...argv: string[]) => {
-  const result = await parseCommandLine(argv);
-  if (result.ok) throw new Error(`accepted: ${argv.join(' ')}`);
-  return `${result.error.message}. ${result.error.remedy}`;
-};
+const refused = (...argv: string[]): Promise<string> =>
+  parseCommandLine(argv).then(() => 'accepted', refusalText);
 
 describe('the command line parser', () => {
   it('starts the console when there is no command', async () => {
@@ -32,7 +29,7 @@ describe('the command line parser', () => {
       flags: { json: true, config: 'a.yaml' },
       words: [],
     });
-    expect((await parsed('demo', '--nodes=5')).flags).toEqual({ nodes: '5' });
+    expect((await parsed('demo', '--nodes=5')).flags).toEqual({ nodes: 5 });
     expect((await parsed('explain', 'iam')).words).toEqual(['iam']);
   });
 
@@ -49,6 +46,11 @@ describe('the command line parser', () => {
       words: [],
     });
     expect((await parsed('--ascii', 'explain', 'iam')).words).toEqual(['iam']);
+    expect(await parsed('--verb', 'stop', 'audit')).toMatchObject({
+      command: 'audit',
+      flags: { verb: 'stop' },
+    });
+    expect(await refused('--nodes', 'a', 'explain')).toContain('unknown flag "--nodes"');
   });
 
   it('refuses flags that a command does not have', async () => {
@@ -66,6 +68,22 @@ describe('the command line parser', () => {
     expect(await refused('--readonly')).toContain('unknown flag "--readonly". Did you mean --read-only?');
     expect(await refused('demo', '--scenari', 'x')).toContain('Did you mean --scenario?');
     expect(await refused('xyzzy')).toContain('Choose one of: watch, demo, replay, status, wait, ');
+  });
+
+  it('points from init to discover', async () => {
+    expect(await refused('init', 'node01', '--yes')).toContain('plasmatop discover');
+  });
+
+  it('checks arguments that have a type', async () => {
+    expect(await refused('completion', 'fosh')).toBe(
+      'fosh is not a shell with completion. did you mean fish?',
+    );
+  });
+
+  it('takes a negative number only for a flag that may have one', async () => {
+    expect((await parsed('logs', 'iam', '-b', '-1')).flags).toEqual({ boot: -1 });
+    expect(await refused('logs', 'iam', '-b', '--json')).toContain('--boot needs a value');
+    expect(await refused('logs', 'iam', '-n', '-5')).toContain('--lines needs a value');
   });
 
   it('refuses missing, repeated and extra values', async () => {
@@ -86,9 +104,9 @@ describe('the command line parser', () => {
   });
 
   it('keeps values as they are typed, and reads combined short flags', async () => {
-    expect((await parsed('init', '--out', '-')).flags.out).toBe('-');
+    expect((await parsed('discover', '--out', '-')).flags.out).toBe('-');
     expect((await parsed('restart', 'iam', '--reason="a disk"')).flags.reason).toBe('"a disk"');
-    expect((await parsed('logs', 'iam', '-fn50')).flags).toEqual({ follow: true, lines: '50' });
+    expect((await parsed('logs', 'iam', '-fn50')).flags).toEqual({ follow: true, lines: 50 });
   });
 
   it('collects the values of a repeatable flag, and any number of targets', async () => {
@@ -139,10 +157,15 @@ describe('the command line parser', () => {
   });
 
   it('reads every flag of every command', async () => {
-    for (const [command, spec] of Object.entries<Command>(commands)) {
-      for (const [name, { type, many }] of Object.entries(flagsOf(spec))) {
-        const { flags } = await parsed(command, type === 'boolean' ? `--${name}` : `--${name}=007`);
-        expect(flags).toEqual({ [name]: type === 'boolean' || (many ? ['007'] : '007') });
+    for (const command of COMMANDS) {
+      for (const [name, { type, many }] of Object.entries(allFlags(await loadCommand(command)))) {
+        if (type === undefined) expect((await parsed(command, `--${name}`)).flags).toEqual({ [name]: true });
+        else {
+          const value = type.read('007');
+          const word = `--${name}=007`;
+          if (value instanceof NotA) expect(await refused(command, word)).toContain(`--${name} 007 is not`);
+          else expect((await parsed(command, word)).flags).toEqual({ [name]: many ? [value] : value });
+        }
       }
     }
   });
@@ -152,12 +175,7 @@ describe('the command line parser', () => {
     expect(shownByPs()).toEqual(AT_START);
   });
 
-  it('never rejects, whatever is typed', async () => {
-    await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.string()),
-        async (argv) => typeof (await parseCommandLine(argv)).ok === 'boolean',
-      ),
-    );
+  it('accepts or refuses, whatever is typed', async () => {
+    await fc.assert(fc.asyncProperty(fc.array(fc.string()), async (argv) => (await refused(...argv)) !== ''));
   });
 });

@@ -3,9 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Command } from '../../../../src/commands/command-line/command.ts';
-import { commands } from '../../../../src/commands/command-line/command-table.ts';
-import { completionLines, unquoted } from '../../../../src/commands/completion/answer.ts';
+import { completionLines, unquoted } from '../../../../src/commands/command-line/complete.ts';
+import { COMMANDS, loadCommand } from '../../../../src/commands/command-line/list.ts';
 import { cases } from '../../../helpers/cases.ts';
 
 let directory: string;
@@ -36,13 +35,14 @@ const offered = async (...typed: string[]): Promise<readonly string[]> =>
 
 describe('a completion candidate', () => {
   it('is a command at first, even after flags', async () => {
-    expect(await offered('')).toEqual(Object.keys(commands));
+    expect(await offered('')).toEqual(COMMANDS);
     expect(await offered('re')).toEqual(['replay', 'restart', 'reset-failed', 'rerun', 'record', 'report']);
     expect(await offered('--config', 'other.yaml', '--ascii', 'st')).toEqual(['status', 'start', 'stop']);
   });
 
   it('is a flag of the command that is not used yet or can be repeated', async () => {
-    for (const [name, spec] of Object.entries<Command>(commands)) {
+    for (const name of COMMANDS) {
+      const spec = await loadCommand(name);
       const flags = await offered(name, '--');
       for (const flag of Object.keys(spec.flags)) expect(flags).toContain(`--${flag}`);
       for (const flag of spec.without ?? [])

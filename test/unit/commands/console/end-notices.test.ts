@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { endNotices } from '../../../../src/commands/replay/end-notices.ts';
+import { endNotices } from '../../../../src/commands/replay/player.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 
 beforeEach(() => {

@@ -1,13 +1,15 @@
 /** Tests that explain is complete, fits 80 columns and can be limited to ASCII. */
+
 import { describe, expect, it } from 'vitest';
-import { explainAll, explainNames, explainService } from '../../../../src/commands/explain/topology.ts';
+import { explainAll, explainService } from '../../../../src/commands/explain/topology.ts';
+import { unitWords } from '../../../../src/commands/targets.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { nearestName } from '../../../../src/config/topology/names.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { poolTopology } from '../../../helpers/worker-pool.ts';
 
 const topology = builtinTopology();
-const names = explainNames(topology);
+const names = unitWords(topology);
 
 const explain = (name: string, ascii = false): string => {
   const text = explainService(topology, name, { ascii });

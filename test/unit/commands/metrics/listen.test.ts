@@ -9,7 +9,7 @@ import {
 
 describe('the listen address', () => {
   it.each([
-    [DEFAULT_LISTEN, '127.0.0.1', 9808],
+    [authority(DEFAULT_LISTEN), '127.0.0.1', 9808],
     ['[::1]:9808', '::1', 9808],
     ['0.0.0.0:1', '0.0.0.0', 1],
     ['localhost:0', 'localhost', 0],

@@ -1,0 +1,243 @@
+/** Runs an action from the command line. Plan, guard, audit and tracking are the console's. */
+import type { App } from '../../app/app.ts';
+import { asksRights } from '../../app/polling.ts';
+import { isLookedAt } from '../../diagnose/wait/state.ts';
+import { utcOffsetMinutes } from '../../lib/clock.ts';
+import type { Job, Verb } from '../../model/action.ts';
+import { targetWord } from '../../model/actions/action-name.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { sshFailureOf } from '../../model/lookup.ts';
+import { plural, sentenceList } from '../../model/text/durations.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { isSure } from '../../model/topology/check-schedule.ts';
+import type { AppState } from '../../state/state.ts';
+import { askToGoOn, canAsk } from '../ask.ts';
+import { type CommandContext, exitCode } from '../context.ts';
+import { firstDataMs, untilState } from '../live.ts';
+import type { NamedTargets } from '../targets.ts';
+import { type ActEnd, type ActWriter, changeKey, jsonWriter, textWriter } from './output.ts';
+import { type Ended, type PreparedAction, preparedRollout, preparedSingle } from './prepared-action.ts';
+
+/** The flags that may confirm an action. */
+type Confirming = { readonly yes?: boolean; readonly confirm?: string };
+
+/** What the command line asks for. */
+type Order = NamedTargets &
+  Confirming & {
+    readonly verb: Verb;
+    /** How many targets run at a time; undefined for a single target. */
+    readonly batch: number | undefined;
+    readonly reason: string | undefined;
+    readonly timeoutMs: number | undefined;
+    readonly isDryRun: boolean;
+  };
+
+/** A text that is replaced sooner than this gets no line. */
+const LASTING_MS = 400;
+/** After this time the action is tried without knowing the account's rights. */
+const RIGHTS_MS = 10_000;
+const NAMED = 3;
+
+/** Names what has no data yet: "the systemd of node03 and 4 health checks". */
+const missingText = ({ facts, inventory, options }: AppState): string => {
+  const withoutData = inventory.nodes
+    .filter(
+      ({ name, ssh }) =>
+        ssh !== undefined && !facts.units.has(name) && sshFailureOf(facts.links.get(name)) === undefined,
+    )
+    .map(({ name }) => name);
+  const open = [...facts.checks.values()].filter((known) => !isSure(known, options));
+  const named = withoutData.length > NAMED ? plural(withoutData.length, 'node') : sentenceList(withoutData);
+  return sentenceList([
+    ...(withoutData.length === 0 ? [] : [`the systemd of ${named}`]),
+    ...(open.length === 0 ? [] : [plural(open.length, 'health check')]),
+  ]);
+};
+
+/**
+ * Waits until every endpoint, and every systemd that ssh reaches, has been polled, so that the plan rests on data.
+ * Connections to the nodes in `needed` are retried until the time is up; the plan then says what was in the way. Returns
+ * what is still missing, if that is too much for a plan.
+ */
+const untilSeen = async (
+  { store, config }: App,
+  needed: readonly NodeName[],
+  stopped: AbortSignal,
+): Promise<string | undefined> => {
+  const isSeen = ({ cluster }: AppState): boolean => isLookedAt(cluster, new Map(), true, needed);
+  const seen = await untilState(store, isSeen, firstDataMs(config()), stopped);
+  if (seen === 'timeout' && !isLookedAt(store.getState().cluster, new Map(), true))
+    return missingText(store.getState());
+  // The plan can object to missing rights only once they are known, even if all other data came earlier.
+  const hasRights = ({ facts }: AppState): boolean =>
+    needed.every((node) => facts.links.get(node)?.state !== 'up' || facts.rights.has(node));
+  if (asksRights(config())) await untilState(store, hasRights, RIGHTS_MS, stopped);
+  return undefined;
+};
+
+type Consent = 'given' | 'ask' | { readonly message: string; readonly remedy: string };
+
+/**
+ * Whether the flags already confirm the action. `typed`: the word that a risky plan wants typed; --yes does not replace
+ * it. `names`: the words that --confirm accepts when the plan wants no such word.
+ */
+export const consentFor = (
+  typed: string | undefined,
+  names: readonly string[],
+  { yes, confirm }: Confirming,
+  hasTerminal: boolean,
+): Consent => {
+  if (confirm !== undefined) {
+    const wanted = typed === undefined ? names : [typed];
+    if (wanted.includes(confirm)) return 'given';
+    const message = `--confirm names "${sanitiseLine(confirm, 80)}", but the action is on ${sentenceList(wanted)}`;
+    return { message, remedy: 'Nothing was sent.' };
+  }
+  if (typed === undefined && yes) return 'given';
+  if (hasTerminal) return 'ask';
+  return {
+    message: yes
+      ? '--yes is not enough for this dangerous action'
+      : 'this action needs a confirmation, and there is no terminal to ask on',
+    remedy:
+      typed === undefined
+        ? 'Nothing was sent. Add --yes to run it without a question.'
+        : `Nothing was sent. Read the plan above, then add --confirm ${typed}.`,
+  };
+};
+
+/** Starts the app, shows the plan, asks, runs the action and tracks it. Resolves with the exit code. */
+export const planAndRun = async (app: App, order: Order, context: CommandContext): Promise<number> => {
+  const { verb, targets, title, batch } = order;
+  const config = app.config();
+  const { clock, stdout, stderr, stopped } = context;
+  const isJson = context.flags.json;
+  const options = { verb, title, targets, utcOffsetMinutes, ascii: config.ui.ascii };
+  const forPeople = textWriter(options);
+  const writer: ActWriter = isJson ? jsonWriter(options) : forPeople;
+  const write = (line: string): void => {
+    // A reader that has gone leaves a stream that takes no more.
+    if (stdout.writable) stdout.write(line);
+  };
+  const end = (how: Omit<ActEnd, 'jobs'> & Partial<Pick<ActEnd, 'jobs'>>): number => {
+    write(writer.end({ jobs: [], ...how }, clock.now()));
+    return how.exitCode;
+  };
+  const nothing = (outcome: ActEnd['outcome'], code: number, words: string): number =>
+    end({ outcome, exitCode: code, words: `${words}; nothing was sent` });
+
+  app.start();
+  const needed = targets.map(({ node }) => node);
+  const missing = await untilSeen(app, needed, stopped);
+  if (stopped.aborted) return nothing('stopped', exitCode.unknown, 'stopped while checking the cluster');
+  if (missing !== undefined) return nothing('unseen', exitCode.unknown, `no answer in time from ${missing}`);
+
+  await Promise.all([
+    app.refreshOthers(),
+    app.askObstacles(targets.map((target) => app.plan({ verb, target }))),
+  ]);
+  if (stopped.aborted) return nothing('stopped', exitCode.unknown, 'stopped while checking the cluster');
+  const prepared =
+    batch === undefined
+      ? preparedSingle(app, verb, targets[0])
+      : preparedRollout(app, { verb, targets, name: title, batch });
+  const planFor = (as: ActWriter): string =>
+    as.plan(prepared.title, prepared.fields, prepared.entries, clock.now());
+  write(planFor(writer));
+  if (prepared.refusals.length > 0) return nothing('refused', exitCode.refused, prepared.refusals.join('; '));
+  if (order.isDryRun) {
+    return config.readOnly
+      ? nothing('read-only', exitCode.noPermission, 'it could run, but this console is read-only')
+      : nothing('could-run', exitCode.ok, 'it could run');
+  }
+
+  const consent = consentFor(prepared.typed, [...new Set(targets.map(targetWord))], order, canAsk(context));
+  if (typeof consent === 'object') {
+    const { message, remedy } = consent;
+    stderr.write(`plasmatop: ${message}\n  ${remedy}\n`);
+    return nothing(
+      'unconfirmed',
+      exitCode.noPermission,
+      prepared.beside === '' ? message : `${prepared.beside}; ${message}`,
+    );
+  }
+  if (consent === 'ask') {
+    // With --json the plan on stdout is for programs, so the operator reads it on stderr before the question.
+    if (isJson) stderr.write(planFor(forPeople));
+    const isYes = await askToGoOn(
+      context,
+      prepared.typed,
+      prepared.risk === '' ? '' : `${prepared.risk} `,
+      config.ui.banner?.text,
+    );
+    if (stopped.aborted) return nothing('stopped', exitCode.noPermission, 'stopped before it was confirmed');
+    if (!isYes) return nothing('unconfirmed', exitCode.noPermission, 'not confirmed');
+  }
+
+  const beganMs = clock.monotonic();
+  const stopReporting = reportChanges(app, batch !== undefined, {
+    change: (job) => write(writer.change(job, clock.now())),
+    waits: (words) => write(writer.waits(words, clock.now())),
+  });
+  const ended = await untilEnded(prepared, order, stopped);
+  stopReporting();
+  return end({ ...ended, afterMs: clock.monotonic() - beganMs });
+};
+
+/** Runs the action. A signal or `timeoutMs` ends only the tracking; what was sent goes on. */
+const untilEnded = async (
+  { run, stop }: PreparedAction,
+  { reason, timeoutMs }: Order,
+  stopped: AbortSignal,
+): Promise<Ended> => {
+  const deadline = timeoutMs === undefined ? undefined : setTimeout(stop, timeoutMs);
+  stopped.addEventListener('abort', stop, { once: true });
+  try {
+    return await run(reason);
+  } finally {
+    clearTimeout(deadline);
+    stopped.removeEventListener('abort', stop);
+  }
+};
+
+type Reporter = { readonly change: (job: Job) => void; readonly waits: (words: string) => void };
+
+/**
+ * Writes a line for each change of a job that lasts, and for its end if there are several jobs. Returns the function
+ * that ends this.
+ */
+const reportChanges = ({ store }: App, hasEnds: boolean, report: Reporter): (() => void) => {
+  type LastReport = { readonly phase: Job['phase']; readonly key: string };
+  const lastReports = new Map<string, LastReport>();
+  const waiting = new Map<string, NodeJS.Timeout>();
+  let waits = '';
+  let atGate: NodeJS.Timeout | undefined;
+  const say = (job: Job, key: string): void => {
+    lastReports.set(job.id, { phase: job.phase, key });
+    report.change(job);
+  };
+  const unsubscribe = store.subscribe(({ jobs, operations }: AppState) => {
+    // Oldest first, so that the end of one job is written before the start of the next.
+    for (const job of jobs.toReversed()) {
+      const key = changeKey(job);
+      const last = lastReports.get(job.id);
+      clearTimeout(waiting.get(job.id));
+      // The end of a single job is the command's last line, which also has the result.
+      const isUntold = job.phase === 'audit' || (job.phase === 'done' && !hasEnds);
+      if (isUntold || last?.key === key) continue;
+      if (last?.phase !== job.phase) say(job, key);
+      else waiting.set(job.id, setTimeout(say, LASTING_MS, job, key));
+    }
+    const [operation] = operations;
+    const words = operation?.state === 'gate' ? operation.words : '';
+    if (words === waits) return;
+    waits = words;
+    clearTimeout(atGate);
+    if (words !== '') atGate = setTimeout(report.waits, LASTING_MS, words);
+  });
+  return () => {
+    unsubscribe();
+    clearTimeout(atGate);
+    for (const timer of waiting.values()) clearTimeout(timer);
+  };
+};

@@ -1,0 +1,108 @@
+/** Asks the operator questions on the terminal. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { text } from 'node:stream/consumers';
+import { createQuietTimer } from '../lib/quiet-timer.ts';
+import type { CommandContext } from './context.ts';
+
+/** Longer than the pause between two letters of a word that is being typed. */
+const QUIET_MS = 400;
+const CTRL_C = '\u0003';
+
+/** Both ends are a terminal: a question can be read and answered. */
+export const canAsk = ({ stdin, stderr }: CommandContext): boolean =>
+  stdin.isTTY === true && stderr.isTTY === true;
+
+/** Reads one line and trims it; undefined when the input ended or a signal came. */
+export const readLine = ({ stdin, stopped }: CommandContext): Promise<string | undefined> =>
+  new Promise((resolve) => {
+    // Without terminal mode Ctrl-C stays a signal.
+    const lines = createInterface({ input: stdin, terminal: false });
+    const onStopped = (): void => lines.close();
+    let answer: string | undefined;
+    lines.once('line', (line) => {
+      answer = line.trim();
+      lines.close();
+    });
+    lines.once('close', () => {
+      stopped.removeEventListener('abort', onStopped);
+      stdin.pause();
+      resolve(answer);
+    });
+    stopped.addEventListener('abort', onStopped, { once: true });
+    if (stopped.aborted) lines.close();
+  });
+
+/**
+ * Reads and drops input until no key is pressed for a while: keys that were meant for something else must not answer
+ * the question, even if they end in a y. Ctrl-C stays a signal.
+ */
+const untilQuiet = ({ stdin, stopped }: CommandContext): Promise<void> =>
+  new Promise((resolve) => {
+    const timer = createQuietTimer();
+    const end = (): void => {
+      timer.stop();
+      stdin.off('data', onData).pause();
+      stdin.setRawMode(false);
+      stopped.removeEventListener('abort', end);
+      resolve();
+    };
+    const onData = (typed: Buffer | string): void => {
+      timer.start(QUIET_MS, end);
+      if (typed.includes(CTRL_C)) process.kill(process.pid, 'SIGINT');
+    };
+    stopped.addEventListener('abort', end, { once: true });
+    stdin.setRawMode(true);
+    stdin.on('data', onData).resume();
+    timer.start(QUIET_MS, end);
+  });
+
+/**
+ * Asks, and returns true only for an explicit yes, or for the exact word that the plan wants typed. `where`: the
+ * environment's banner.
+ */
+export const askToGoOn = async (
+  context: CommandContext,
+  typed: string | undefined,
+  why: string,
+  where: string | undefined,
+): Promise<boolean> => {
+  const { stderr } = context;
+  // The operator can read the plan meanwhile. The question appears only once an answer counts.
+  await untilQuiet(context);
+  const banner = where === undefined ? '' : `[${where}] `;
+  stderr.write(typed === undefined ? `${banner}Go on? [y/N] ` : `${banner}${why}Type ${typed} to go on: `);
+  const answer = await readLine(context);
+  if (answer === undefined) stderr.write('\n');
+  return typed === undefined ? /^y(?:es)?$/iu.test(answer ?? '') : answer === typed;
+};
+
+/**
+ * The question appears only when nothing typed is shown any more. `printf` is part of the shell, so the answer never
+ * becomes the argument of a process.
+ */
+const READ_HIDDEN = [
+  `trap 'stty echo; echo >&2' EXIT; trap 'exit 130' INT TERM`,
+  'stty -echo; printf %s "$1" >&2',
+  'IFS= read -r said && printf %s "$said"',
+].join('; ');
+
+type HiddenQuestion = {
+  readonly question: string;
+  /** The file descriptor of the terminal on which to ask. */
+  readonly on: 1 | 2;
+  /** Gets the process that reads. */
+  readonly onChild?: (child: ChildProcess) => void;
+};
+
+/** Reads a line without showing it; undefined when the operator cancelled, or without a terminal. Never rejects. */
+export const readHidden = async ({ question, on, onChild }: HiddenQuestion): Promise<string | undefined> => {
+  const child = spawn('sh', ['-c', READ_HIDDEN, 'sh', question], { stdio: ['inherit', 'pipe', on] });
+  onChild?.(child);
+  const ended = new Promise<boolean>((resolve) => {
+    child.once('error', () => resolve(false));
+    child.once('exit', (code) => resolve(code === 0));
+  });
+  const said = child.stdout === null ? '' : await text(child.stdout).catch(() => '');
+  return (await ended) ? said : undefined;
+};

@@ -1,0 +1,68 @@
+/** The text of `--help`. Pure. */
+import { twoColumns, wrapWords } from '../../model/text/columns.ts';
+import type { Command } from '../context.ts';
+import { everywhere, type Flag, type Flags, nodes, type Row } from './flags.ts';
+import { COMMANDS, type CommandName, summarise } from './list.ts';
+import { commonFlags, usageLine } from './parse.ts';
+
+const WIDTH = 78;
+
+/** The commands that an operator needs. */
+const GROUPS: readonly (readonly [title: string, commands: readonly CommandName[]])[] = [
+  ['Watch', ['watch', 'status', 'logs']],
+  ['Act, and look back', ['restart', 'report']],
+  ['Set up', ['demo', 'discover', 'doctor']],
+];
+
+const table = (title: string, rows: readonly Row[]): string => [title, ...twoColumns(rows)].join('\n');
+
+const paragraph = (text: string): string => wrapWords(text, WIDTH).join('\n');
+
+/** A flag with its short form and value: `-n, --lines N`. */
+export const flagText = (name: string, { short, type }: Flag): string =>
+  `${short ? `-${short}, ` : ''}--${name}${type ? ` ${type.placeholder}` : ''}`;
+
+const flagRows = (flags: Flags): readonly Row[] =>
+  Object.entries(flags).map(([name, flag]) => [
+    `${flag.short ? '' : '    '}${flagText(name, flag)}`,
+    flag.help,
+  ]);
+
+/** The help of the program. It fits a terminal of 80×24. */
+export const programHelp = (): string => {
+  const shown = GROUPS.flatMap(([, names]) => names);
+  const width = Math.max(...shown.map((name) => name.length));
+  const groups = GROUPS.map(([title, names]) =>
+    table(
+      title,
+      names.map((name) => [name.padEnd(width), summarise(name)]),
+    ),
+  );
+  const others = COMMANDS.filter((name) => !shown.includes(name));
+  return `${[
+    'plasmatop: watch a cluster of systemd services, find the cause, act over SSH',
+    groups.join('\n'),
+    paragraph(`More commands: ${others.join(', ')}`),
+    twoColumns([
+      [flagText('config', everywhere.config), 'the configuration (default: the first plasmatop.yaml)'],
+      [flagText('nodes', nodes.nodes), 'these nodes; needs no configuration'],
+      ['--read-only', everywhere['read-only'].help],
+    ]).join('\n'),
+    'All flags, examples and exit codes: plasmatop COMMAND --help',
+  ].join('\n\n')}\n`;
+};
+
+export const commandHelp = (name: CommandName, command: Command): string => {
+  const { flags, sections = [], examples, exits } = command;
+  return `${[
+    `${usageLine(name, command)}\n  ${summarise(name)}`,
+    ...(Object.keys(flags).length === 0 ? [] : [table('Flags', flagRows(flags))]),
+    ...sections.flatMap(({ title, rows, after }) => [
+      table(title, rows),
+      ...(after === undefined ? [] : [paragraph(after)]),
+    ]),
+    ['Examples', ...examples.map(([line, why]) => `  ${line}\n      ${why}`)].join('\n'),
+    ...(exits === undefined ? [] : [table('Exit codes', exits)]),
+    table('Flags of every command', flagRows(commonFlags(command))),
+  ].join('\n\n')}\n`;
+};

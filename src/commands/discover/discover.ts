@@ -1,0 +1,140 @@
+/** `plasmatop discover`: reads what runs on the nodes, and writes it as a topology and a configuration. */
+
+import { resolve } from 'node:path';
+import { CONFIG_FILE } from '../../config/discover.ts';
+import { UNNAMED } from '../../config/discovery/describe.ts';
+import { configurationText, gapsIn, topologyText } from '../../config/discovery/write-files.ts';
+import type { Config } from '../../config/types.ts';
+import { canAsk } from '../ask.ts';
+import { directory, nodes, text } from '../command-line/flags.ts';
+import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../context.ts';
+import { hasConfig, tryConfig } from '../load-config.ts';
+import { trustWritten } from '../trust.ts';
+import { differences } from './differences.ts';
+import { findAll, isBuiltin } from './find-services.ts';
+import { askSettings, type Settings, settingsText } from './questions.ts';
+import { checkPlace, saveFile } from './save.ts';
+
+const TOPOLOGY_FILE = 'topology.yaml';
+
+const flags = {
+  ...nodes,
+  cluster: { type: text('NAME'), help: 'name of the cluster' },
+  out: {
+    type: directory,
+    help: 'where to write topology.yaml and plasmatop.yaml (default: here); - prints them',
+  },
+  force: { help: 'replace the files, and keep the former ones as .old' },
+  diff: { help: 'write nothing; print how the cluster differs from its topology' },
+} as const;
+
+type Context = CommandContext<typeof flags>;
+
+/** The configuration that names the nodes. `settings`: the operator's answers, if nothing else named them. */
+const findNodes = async (
+  context: Context,
+): Promise<{ readonly config: Config; readonly settings?: Settings }> => {
+  const { nodes, diff, cluster } = context.flags;
+  if (nodes === undefined && !diff && canAsk(context) && !hasConfig(context))
+    return askSettings(context, cluster);
+  const loaded = tryConfig(context);
+  if (!loaded.ok) throw wrongConfig(loaded.problems);
+  return loaded;
+};
+
+/** Prints the files, or saves them. `files` has the text of each by its name. */
+const deliver = (files: Readonly<Record<string, string>>, context: Context): void => {
+  const { stdout, cwd } = context;
+  const { out = '.', force = false } = context.flags;
+  if (out === '-') {
+    stdout.write(Object.values(files).join('---\n'));
+    return;
+  }
+  for (const [name, text] of Object.entries(files)) {
+    for (const line of saveFile(resolve(cwd, out, name), text, force)) stdout.write(`${line}\n`);
+  }
+  trustWritten(resolve(cwd, out, CONFIG_FILE), context);
+};
+
+const discover = async (context: Context): Promise<number> => {
+  const { stdout, stderr, cwd, stopped } = context;
+  const { out = '.', force = false, diff, cluster = UNNAMED } = context.flags;
+  const configPath = resolve(cwd, out, CONFIG_FILE);
+  const sayNext = (step: string): void => {
+    if (out !== '-') stdout.write(`next: ${step}\n`);
+  };
+  // Looked at before the questions and the search, so that they are not in vain.
+  if (!diff && out !== '-')
+    for (const name of [TOPOLOGY_FILE, CONFIG_FILE]) checkPlace(resolve(cwd, out, name), force);
+
+  const { config, settings } = await findNodes(context);
+  const found = await findAll(config, context);
+  if (stopped.aborted) return exitCode.ok;
+  if (found === undefined) {
+    // The answers are kept: the doctor needs them.
+    if (settings !== undefined) deliver({ [CONFIG_FILE]: settingsText(settings) }, context);
+    const remedy = `plasmatop doctor${settings === undefined ? '' : ` --config ${configPath}`} says why`;
+    throw refusal('no node could be asked over ssh', remedy, exitCode.unavailable);
+  }
+  if (settings !== undefined && isBuiltin(found)) {
+    stderr.write('plasmatop: the nodes run PlasmaCloud, whose topology is built in\n');
+    deliver({ [CONFIG_FILE]: settingsText({ topology: 'plasmacloud', ...settings }) }, context);
+    sayNext(`plasmatop --config ${configPath}`);
+    return exitCode.ok;
+  }
+  for (const gap of gapsIn(found)) stderr.write(`plasmatop: not found: ${gap}\n`);
+  for (const { name } of config.inventory.nodes) {
+    if (found.nodes.some(({ node }) => node === name)) continue;
+    stderr.write(
+      `plasmatop: ${name} could not be asked, and has no services in the file; plasmatop doctor says why\n`,
+    );
+  }
+  if (diff) {
+    const lines = differences(config, found);
+    stdout.write(lines.length === 0 ? 'no differences\n' : `${lines.join('\n')}\n`);
+    return lines.length === 0 ? exitCode.ok : exitCode.degraded;
+  }
+  const { nodes: _described, ...others } = settings ?? {};
+  deliver(
+    {
+      [TOPOLOGY_FILE]: topologyText(found, cluster),
+      [CONFIG_FILE]: `${configurationText(found, TOPOLOGY_FILE)}${settingsText(others)}`,
+    },
+    context,
+  );
+  const former = settings === undefined ? config.file : undefined;
+  const then =
+    former === undefined || resolve(cwd, former) === configPath
+      ? `plasmatop --config ${configPath}`
+      : // The new file has no other settings, such as those of ssh and TLS.
+        `take its topology and nodes over into ${former}`;
+  sayNext(`correct what is wrong, then ${then}`);
+  return exitCode.ok;
+};
+
+export const command = defineCommand({
+  flags,
+  sections: [
+    {
+      title: 'Where the nodes come from',
+      rows: [
+        ['--nodes', 'these; a name is also the address, and the name for ssh'],
+        ['a configuration', 'its nodes, with its settings for ssh and TLS'],
+        ['neither', 'on a terminal it asks for the nodes, the CA and the user'],
+      ],
+    },
+  ],
+  examples: [
+    ['plasmatop discover --nodes node01,node02,node03', 'takes half a minute; changes nothing on the nodes'],
+    ['plasmatop discover --diff', 'new services, moved ports and connections that nobody described'],
+  ],
+  exits: [
+    ['0', 'written; with --diff: no differences'],
+    ['1', 'with --diff: there are differences'],
+    ['69', 'no node could be asked over ssh'],
+    ['73', 'a file exists already, or cannot be written'],
+    ['77', 'the questions were cancelled'],
+    ['78', 'wrong configuration'],
+  ],
+  run: discover,
+});

@@ -1,0 +1,96 @@
+/** Saves the files of `discover`, each completely or not at all, and keeps copies of those that it replaces. */
+import {
+  constants,
+  copyFileSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname } from 'node:path';
+import { configSchema } from '../../config/schema.ts';
+import { parseYaml } from '../../config/topology/source.ts';
+import { reasonIn } from '../../lib/error-code.ts';
+import { exitCode, type Refusal, refusal } from '../context.ts';
+
+const WRITTEN: readonly string[] = ['topology', 'nodes'];
+const WRITTEN_OF_NODES: readonly string[] = ['name', 'address', 'services', 'ports'];
+
+/**
+ * The names of the settings that discovery does not write, for the whole cluster and for single nodes. There are none in
+ * a text that is no valid configuration.
+ */
+const settingsOf = (text: string): readonly string[] => {
+  const parsed = parseYaml({ text, schema: configSchema });
+  if (!parsed.ok) return [];
+  const { nodes = [] } = parsed.value;
+  const common = Object.keys(parsed.value).filter((key) => !WRITTEN.includes(key));
+  const ofNodes = nodes.flatMap(Object.keys).filter((key) => !WRITTEN_OF_NODES.includes(key));
+  return [...common, ...new Set(ofNodes.map((key) => `${key} of nodes`))];
+};
+
+/** Never replaces an earlier copy. */
+const copy = (path: string): string => {
+  let old = `${path}.old`;
+  for (let number = 2; existsSync(old); number += 1) old = `${path}.old${number}`;
+  copyFileSync(path, old, constants.COPYFILE_EXCL);
+  return old;
+};
+
+const cannotCreate = (message: string, remedy = 'Choose another directory with --out DIR.'): Refusal =>
+  refusal(message, remedy, exitCode.cannotCreate);
+
+/** Throws a `Refusal` if it is known beforehand that the file cannot be written. */
+export const checkPlace = (path: string, force: boolean): void => {
+  if (!existsSync(path)) return;
+  if (!statSync(path).isFile()) throw cannotCreate(`${path} is not a regular file`);
+  if (force) return;
+  throw cannotCreate(
+    `${path} already exists`,
+    'Choose another directory with --out DIR, or replace it with --force.',
+  );
+};
+
+/**
+ * Copies the file if it has another text than the one to be written: somebody may have corrected it, or written more
+ * than discovery can find. Returns the line that says so.
+ */
+const keepFormer = (path: string, text: string): readonly string[] => {
+  const former = existsSync(path) ? readFileSync(path, 'utf8') : text;
+  if (former === text) return [];
+  const settings = settingsOf(former);
+  const lacks = settings.length > 0 ? `: take over what the new file lacks (${settings.join(', ')})` : '';
+  return [`kept ${copy(path)}${lacks}`];
+};
+
+/** Readable by all: it holds no secret, and others on the host may want to watch with it. */
+const MODE = 0o644;
+
+/** Writes a draft beside the file, and gives it the final name once it is complete. */
+const writeWhole = (path: string, text: string, force: boolean): void => {
+  const draft = `${path}.${process.pid}.new`;
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(draft, text, { mode: MODE, flag: 'wx' });
+  try {
+    // A link fails if the name is taken; a rename overwrites.
+    if (force) renameSync(draft, path);
+    else linkSync(draft, path);
+  } finally {
+    rmSync(draft, { force: true });
+  }
+};
+
+/** Writes the file; only `force` replaces one. Returns the lines that say what was done, or throws a `Refusal`. */
+export const saveFile = (path: string, text: string, force: boolean): readonly string[] => {
+  try {
+    const kept = force ? keepFormer(path, text) : [];
+    writeWhole(path, text, force);
+    return [`wrote ${path}`, ...kept];
+  } catch (error) {
+    throw cannotCreate(`${path} cannot be written: ${reasonIn(error)}`);
+  }
+};

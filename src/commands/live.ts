@@ -1,0 +1,72 @@
+/** Runs the app without a screen, and waits for what it sees. */
+import { tmpdir } from 'node:os';
+import type { App, AppOptions } from '../app/app.ts';
+import type { Config } from '../config/types.ts';
+import { afterServed } from '../lib/served.ts';
+import type { AppState } from '../state/state.ts';
+import type { AppStore } from '../state/store.ts';
+import type { CommandContext } from './context.ts';
+
+/**
+ * Lends an app to `work`, which starts it, and stops it afterwards. Its connections use ssh's batch mode: there may be
+ * no operator to answer questions.
+ */
+export const withApp = async <Result>(
+  options: Pick<AppOptions, 'config' | 'askPassword' | 'onObserved' | 'onMoment'>,
+  { clock, random }: Pick<CommandContext, 'clock' | 'random'>,
+  work: (app: App) => Promise<Result>,
+): Promise<Result> => {
+  const { createApp } = await import('../app/app.ts');
+  const app = createApp({ ...options, clock, random, source: 'live', runtimeDir: tmpdir() });
+  try {
+    return await work(app);
+  } finally {
+    await app.stop();
+  }
+};
+
+/**
+ * Time for the first data of eight nodes, connecting included. No more than eight log in at once, so more nodes take
+ * longer.
+ */
+const FIRST_DATA_MS = 15_000;
+const AT_ONCE = 8;
+const FIRST_DATA_MAX_MS = 60_000;
+
+/** How long to wait for the first data of all nodes, ms. */
+export const firstDataMs = ({ inventory }: Config): number =>
+  Math.min(FIRST_DATA_MAX_MS, FIRST_DATA_MS * Math.ceil(inventory.nodes.length / AT_ONCE));
+
+export const untilAborted = (signal: AbortSignal): Promise<void> =>
+  new Promise((resolve) => {
+    if (signal.aborted) resolve();
+    else signal.addEventListener('abort', () => resolve(), { once: true });
+  });
+
+/**
+ * Waits until `holds` accepts the state, the time is up, or a signal comes. Time in which this process could not run
+ * does not count.
+ */
+export const untilState = (
+  store: AppStore,
+  holds: (state: AppState) => boolean,
+  timeoutMs: number,
+  stopped: AbortSignal,
+): Promise<'holds' | 'timeout' | 'stopped'> =>
+  new Promise((resolve) => {
+    const end = (result: 'holds' | 'timeout' | 'stopped'): void => {
+      unsubscribe();
+      endDeadline();
+      stopped.removeEventListener('abort', onStopped);
+      resolve(result);
+    };
+    const check = (state: AppState): void => {
+      if (holds(state)) end('holds');
+    };
+    const onStopped = (): void => end('stopped');
+    const unsubscribe = store.subscribe(check);
+    const endDeadline = afterServed(timeoutMs, () => end('timeout'));
+    stopped.addEventListener('abort', onStopped, { once: true });
+    if (stopped.aborted) onStopped();
+    else check(store.getState());
+  });

@@ -1,0 +1,400 @@
+/** `plasmatop logs`: merges the journals of services, steps and nodes, and prints them once or follows them. */
+import { tmpdir } from 'node:os';
+import type { Config } from '../config/types.ts';
+import { appendBatches, EMPTY_LOG } from '../diagnose/logs/buffer.ts';
+import type { LogBatch, LogBuffer, LogPart, LogRow, LogSource } from '../diagnose/logs/model.ts';
+import { rowLine } from '../diagnose/logs/text.ts';
+import type { ActionTarget } from '../model/action.ts';
+import type { NodeName } from '../model/inventory.ts';
+import type { NodeUnits } from '../model/observation.ts';
+import { sentenceList } from '../model/text/durations.ts';
+import { serviceByName, stepByName, watchedUnits } from '../model/topology/graph.ts';
+import { unitNames, unitSet } from '../model/topology/service-units.ts';
+import type { UnitName } from '../model/topology.ts';
+import { createLinks, type Links } from '../observe/ssh/control.ts';
+import type { JournalAsk } from '../observe/systemd/journal.ts';
+import { createJournalIntake } from '../observe/systemd/journal-intake.ts';
+import { readJournal } from '../observe/systemd/journal-read.ts';
+import { createLogSessions, type LogSessions } from '../observe/systemd/log-sessions.ts';
+import { takeSnapshot } from '../observe/systemd/systemd.ts';
+import {
+  jsonLines,
+  NotA,
+  nodes,
+  onNode,
+  TIMES,
+  text,
+  time,
+  type ValueType,
+  wholeNumber,
+} from './command-line/flags.ts';
+import { type CommandContext, defineCommand, exitCode, refusal } from './context.ts';
+import { loadConfigFor } from './load-config.ts';
+import { asciiOnly } from './output.ts';
+import { hasSsh, readTargets } from './targets.ts';
+
+/** Time to connect to eight nodes and take a snapshot. No more than eight log in at once, so more nodes take longer. */
+const SNAPSHOT_MS = 15_000;
+const SNAPSHOTS_AT_ONCE = 8;
+/** The first lines of all nodes are sorted together. A node that has not answered by then is not waited for. */
+const FIRST_MS = 3000;
+const TEXT_CHARS = 2000;
+const RUN_ID = /^[0-9a-f]{32}$/u;
+const LINES = 100;
+/** With --since all lines are wanted, up to this limit. */
+const LINES_SINCE = 20_000;
+
+/** The names of each level, by journalctl's number for it. */
+const LEVELS = [
+  'emerg emergency',
+  'alert',
+  'crit critical',
+  'err error',
+  'warning warn',
+  'notice',
+  'info',
+  'debug',
+].map((names) => names.split(' '));
+
+const level: ValueType<number> = {
+  placeholder: 'LEVEL',
+  read: (typed) => {
+    const number = LEVELS.findIndex((names, at) => names.includes(typed) || typed === String(at));
+    return number >= 0
+      ? number
+      : new NotA('a level', `Choose one of: ${LEVELS.map(([name]) => name).join(', ')}, or 0 to 7.`);
+  },
+  offers: LEVELS.flat().map((name) => [name, '']),
+};
+
+const flags = {
+  follow: { short: 'f', help: 'keep printing new lines until stopped' },
+  lines: {
+    type: wholeNumber(0, 100_000),
+    short: 'n',
+    help: `the newest N lines in total (default ${LINES}; with --since ${LINES_SINCE})`,
+  },
+  since: { type: time, help: 'only lines since then; see below' },
+  priority: { type: level, short: 'p', help: 'only this level and more severe ones: err, warning, info, …' },
+  boot: { type: wholeNumber(-9999, 0), short: 'b', help: 'which boot: 0 is this one, -1 the previous one' },
+  invocation: { help: 'only lines of the present run of each unit' },
+  ...onNode,
+  ...nodes,
+  ...jsonLines,
+} as const;
+
+type Context = CommandContext<typeof flags>;
+
+const unitsToRead = ({ topology, inventory }: Config, target: ActionTarget): readonly UnitName[] => {
+  switch (target.kind) {
+    case 'instance':
+      return [serviceByName(topology, target.service) ?? []].flat().flatMap(unitNames);
+    case 'step':
+      return [stepByName(topology, target.step)?.unit ?? []].flat();
+    case 'node':
+      return inventory.nodes
+        .filter(({ name }) => name === target.node)
+        .flatMap((node) => watchedUnits(topology, node));
+    default:
+      return target satisfies never;
+  }
+};
+
+/** The units to read on each node, and the nodes that are left out because they have no ssh. Throws a `Refusal`. */
+export const chooseJournals = (
+  words: readonly string[],
+  only: readonly string[],
+  config: Config,
+): { readonly parts: readonly LogPart[]; readonly leftOut: readonly NodeName[] } => {
+  if (words.length === 0)
+    throw refusal('logs needs a target', 'As in plasmatop logs chainfire -f. See: plasmatop logs --help');
+  // `start` takes everything that has a journal: services, steps and nodes.
+  const { targets } = readTargets('start', words, only, config);
+  const all = [...Map.groupBy(targets, ({ node }) => node)].map(([node, own]) => ({
+    node,
+    units: [...new Set(own.flatMap((target) => unitsToRead(config, target)))],
+  }));
+  const parts = all.filter(({ node }) => hasSsh(config, node));
+  const leftOut = all.map(({ node }) => node).filter((node) => !hasSsh(config, node));
+  if (parts.length > 0) return { parts, leftOut };
+  const message = config.ssh.enabled
+    ? `no ssh to ${sentenceList(leftOut)}`
+    : 'ssh is off in the configuration';
+  throw refusal(message, 'Reading journals needs ssh.', exitCode.config);
+};
+
+/** What each node is asked. `nowMs`: when the command began. */
+export const narrowJournal = (
+  { follow = false, since, lines = since ? LINES_SINCE : LINES, priority, boot }: Context['flags'],
+  nowMs: number,
+) => {
+  const fromMs = since?.(nowMs);
+  const ask = ({ units, runs }: LogPart, atMs: number): JournalAsk => ({
+    units,
+    follow,
+    lines,
+    // As an age, it depends neither on the node's clock nor on its time zone.
+    since: fromMs === undefined ? undefined : `-${Math.max(0, Math.ceil((atMs - fromMs) / 1000))}s`,
+    priority,
+    boot,
+    invocations: runs,
+  });
+  return { lines, ask };
+};
+
+const logs = async (context: Context): Promise<number> => {
+  const { stderr, clock, flags } = context;
+  if (flags.follow && flags.boot) throw refusal('an earlier boot cannot be followed', 'Remove -f or -b.');
+  const narrowed = narrowJournal(flags, clock.now());
+  const config = await loadConfigFor(context);
+  const { parts: wanted, leftOut } = chooseJournals(context.words, flags.node ?? [], config);
+  if (leftOut.length > 0)
+    stderr.write(`plasmatop: not reading these nodes, because they have no ssh: ${leftOut.join(', ')}\n`);
+
+  let sessions: LogSessions | undefined;
+  const links = createLinks({
+    nodes: config.inventory.nodes.flatMap(({ name, ssh: target }) =>
+      target === undefined || !wanted.some(({ node }) => node === name) ? [] : [{ name, target }],
+    ),
+    ssh: config.ssh,
+    runtimeDir: tmpdir(),
+    clock,
+    onState: (node, state) => sessions?.onLink(node, state),
+  });
+  try {
+    const snapshots = await takeSnapshots(links, wanted, context);
+    const parts = flags.invocation ? withRuns(wanted, snapshots, context) : wanted;
+    if (context.stopped.aborted) return exitCode.unknown;
+    const format = flags.json
+      ? rowJson
+      : (row: LogRow) => (config.ui.ascii ? asciiOnly(rowLine(row)) : rowLine(row));
+    const print = (rows: readonly LogRow[]): string => rows.map((row) => `${format(row)}\n`).join('');
+    const reading = { ...narrowed, links, config, parts, merge: createLogMerge(snapshots), print };
+    if (!flags.follow) {
+      const isWhole = await readOnce(reading, context);
+      return isWhole && parts.length === wanted.length ? exitCode.ok : exitCode.unknown;
+    }
+    return await followUntilStopped(reading, context, (opened) => {
+      sessions = opened;
+    });
+  } finally {
+    sessions?.close();
+    await links.close();
+  }
+};
+
+/** A row for programs; the field `schema` counts breaking changes. */
+const rowJson = (row: LogRow): string => {
+  const { node, kind } = row;
+  if (row.kind === 'mark') return JSON.stringify({ schema: 1, node, kind, mark: row.mark });
+  const { atMs, unit, priority, from, invocation, text } = row.line;
+  const at = new Date(atMs).toISOString();
+  return JSON.stringify({ schema: 1, node, kind, at, unit, priority, from, invocation, text });
+};
+
+type Snapshots = ReadonlyMap<NodeName, NodeUnits>;
+
+/** Sorts the rows of batches that arrive together by time. It keeps no lines itself. */
+const createLogMerge = (snapshots: Snapshots) => {
+  let account: LogBuffer = EMPTY_LOG;
+  return (batches: readonly LogBatch[]): readonly LogRow[] => {
+    const merged = appendBatches(account, batches, (node) => snapshots.get(node), Number.POSITIVE_INFINITY);
+    account = { ...merged, rows: [] };
+    return merged.rows;
+  };
+};
+
+type JournalReading = ReturnType<typeof narrowJournal> & {
+  readonly links: Links;
+  readonly config: Config;
+  readonly parts: readonly LogPart[];
+  readonly merge: ReturnType<typeof createLogMerge>;
+  readonly print: (rows: readonly LogRow[]) => string;
+};
+
+/** Snapshots of the units and of the nodes' clocks, from the nodes that answer. */
+const takeSnapshots = async (
+  links: Links,
+  parts: readonly LogPart[],
+  { clock, stopped }: CommandContext,
+): Promise<Snapshots> => {
+  const timeoutMs = SNAPSHOT_MS * Math.ceil(parts.length / SNAPSHOTS_AT_ONCE);
+  const snapshots = parts.map(
+    async ({ node, units }): Promise<readonly (readonly [NodeName, NodeUnits])[]> => {
+      const link = links.link(node);
+      const seen = link && (await takeSnapshot(link, units, { clock, timeoutMs, signal: stopped }));
+      return seen?.ok ? [[node, seen.snapshot]] : [];
+    },
+  );
+  return new Map((await Promise.all(snapshots)).flat());
+};
+
+const withRuns = (
+  parts: readonly LogPart[],
+  snapshots: Snapshots,
+  { stderr }: CommandContext,
+): readonly LogPart[] =>
+  parts.flatMap((part) => {
+    const isOwn = unitSet(part.units);
+    const runs = (snapshots.get(part.node)?.units ?? []).flatMap(({ unit, invocation }) =>
+      isOwn.has(unit) && invocation !== undefined && RUN_ID.test(invocation) ? [invocation] : [],
+    );
+    if (runs.length > 0) return [{ ...part, runs }];
+    stderr.write(`plasmatop: ${part.node}: no run of the unit is known\n`);
+    return [];
+  });
+
+const complain = (
+  { stderr }: CommandContext,
+  node: NodeName,
+  { detail, remedy }: { readonly detail: string; readonly remedy: string },
+): void => {
+  stderr.write(`plasmatop: ${node}: ${detail}\n${remedy === '' ? '' : `  ${remedy}\n`}`);
+};
+
+/** Prints the newest lines of all nodes; returns false when a node could not be read. */
+const readOnce = async (
+  { links, config, parts, lines, ask, merge, print }: JournalReading,
+  context: CommandContext,
+): Promise<boolean> => {
+  const { stdout, stopped, clock } = context;
+  let isWhole = true;
+  const read = parts.map(async (part): Promise<readonly LogBatch[]> => {
+    const { node, units } = part;
+    const link = links.link(node);
+    if (link === undefined) return [];
+    const intake = createJournalIntake(unitSet(units), {
+      linesPerUnit: lines,
+      cursorsKept: 0,
+      textChars: TEXT_CHARS,
+    });
+    const entries: LogBatch['entries'][number][] = [];
+    const report = (): void => {
+      for (const entry of intake.drain().entries) entries.push(entry);
+      if (entries.length > lines * 2) entries.splice(0, entries.length - lines);
+    };
+    const { sudo } = config.ssh;
+    const trouble = await readJournal({
+      node,
+      link,
+      ask: ask(part, clock.now()),
+      sudo,
+      intake,
+      report,
+      signal: stopped,
+    });
+    if (trouble !== undefined) {
+      isWhole = false;
+      complain(context, node, trouble);
+    }
+    return [{ node, entries, shed: 0 }];
+  });
+  const batches = (await Promise.all(read)).flat();
+  if (stopped.aborted) return false;
+  stdout.write(print(newest(merge(batches), lines)));
+  return isWhole;
+};
+
+/** The last `count` lines and the marks among them. */
+const newest = (rows: readonly LogRow[], count: number): readonly LogRow[] => {
+  let left = count;
+  const from = rows.findLastIndex((row) => {
+    if (row.kind === 'line') left -= 1;
+    return left < 0;
+  });
+  return rows.slice(from + 1);
+};
+
+/** Prints each new line until a signal comes. */
+const followUntilStopped = (
+  { links, config, parts, lines, ask, merge, print }: JournalReading,
+  context: CommandContext,
+  opened: (sessions: LogSessions) => void,
+): Promise<number> =>
+  new Promise((resolve) => {
+    const { clock, stdout, stderr, stopped } = context;
+    const sourceByNode = new Map<NodeName, LogSource>();
+    let first: LogBatch[] | undefined = [];
+    let unread = 0;
+
+    const write = (rows: readonly LogRow[]): void => {
+      // Lines are dropped while the reader does not read, so that they do not pile up in memory.
+      if (stdout.writableNeedDrain) {
+        unread += rows.length;
+        return;
+      }
+      if (unread > 0)
+        stderr.write(`plasmatop: ${unread} lines were dropped, because the output was read too slowly\n`);
+      unread = 0;
+      if (rows.length > 0) stdout.write(print(rows));
+    };
+    const begin = (): void => {
+      clearTimeout(timer);
+      const rows = merge(first ?? []);
+      first = undefined;
+      write(newest(rows, lines));
+    };
+    const timer = setTimeout(begin, FIRST_MS);
+
+    const sessions = createLogSessions({
+      link: (node) => links.link(node),
+      sudo: () => config.ssh.sudo,
+      clock,
+      ask: (_, part) => ask(part, clock.now()),
+      deliver: ({ batches, sources }) => {
+        for (const [node, source] of sources) {
+          if (source.state === 'failed') complain(context, node, source);
+          sourceByNode.set(node, source);
+        }
+        if (first === undefined) write(merge(batches));
+        else {
+          first.push(...batches);
+          const ready = [...sourceByNode.values()].filter(({ state }) => state !== 'opening').length;
+          if (ready === parts.length) begin();
+        }
+      },
+    });
+    opened(sessions);
+    const end = (): void => {
+      clearTimeout(timer);
+      if (first !== undefined) begin();
+      resolve(exitCode.ok);
+    };
+    if (stopped.aborted) end();
+    else {
+      stopped.addEventListener('abort', end, { once: true });
+      sessions.open({ session: 1, mode: 'boot', parts });
+    }
+  });
+
+export const command = defineCommand({
+  words: { usage: 'TARGET…', type: text('TARGET', 'targets'), many: true },
+  flags,
+  sections: [
+    {
+      title: 'Targets',
+      rows: [
+        ['SERVICE, STEP', 'the journal of a service or step on all its nodes, ordered by time'],
+        ['SERVICE@NODE', 'on one node; --node does the same'],
+        ['NODE', 'all watched units of a node'],
+      ],
+    },
+    TIMES,
+  ],
+  examples: [
+    ['plasmatop logs chainfire -f', 'one service on all its nodes, until stopped'],
+    ['plasmatop logs chainfire@node02 -p err --since 2h', 'errors on one node'],
+    [
+      'plasmatop logs flaredb-cluster-join --node node02 --node node03 --json',
+      'a first-boot step on two nodes',
+    ],
+    ['plasmatop logs node02 -b -1 -n 50', 'everything on a node, from its previous boot'],
+  ],
+  exits: [
+    ['0', 'all journals were read'],
+    ['3', 'a node could not be read'],
+    ['64', 'wrong usage'],
+    ['78', 'wrong configuration, or no ssh to any node'],
+  ],
+  run: logs,
+});

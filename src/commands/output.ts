@@ -1,0 +1,21 @@
+/** Formats what commands print for people and for programs. Pure. */
+import { sanitiseLine } from '../model/text/sanitise.ts';
+
+const LINE_CHARS = 1000;
+
+/** Replaces each character beyond ASCII with `?`. */
+export const asciiOnly = (text: string): string => text.replace(/[^\x20-\x7e]/gu, '?');
+
+/** One line without control characters, with its line break. */
+export const printedLine = (text: string, ascii: boolean): string => {
+  const clean = sanitiseLine(text, LINE_CHARS).trimEnd();
+  return `${ascii ? asciiOnly(clean) : clean}\n`;
+};
+
+/** A line of a stream of JSON objects. The field `v` counts breaking changes. */
+export const jsonLine = (atMs: number, fields: object): string =>
+  `${JSON.stringify({ v: 1, ts: new Date(atMs).toISOString(), ...fields })}\n`;
+
+/** Copies the named fields. Public JSON is made with it, so that a new field of an internal type does not get there. */
+export const pick = <Of extends object, Name extends keyof Of>(from: Of, ...names: Name[]): Pick<Of, Name> =>
+  Object.fromEntries(names.map((name) => [name, from[name]])) as Pick<Of, Name>;

@@ -1,0 +1,202 @@
+/** Finds the services, first-boot steps and nodes that words of the command line name. Errors are a `Refusal`. Pure. */
+
+import { suggestName } from '../config/topology/names.ts';
+import type { Config } from '../config/types.ts';
+import type { ActionTarget, Verb } from '../model/action.ts';
+import { targetName, targetWord } from '../model/actions/action-name.ts';
+import { verbs } from '../model/actions/verbs.ts';
+import type { Inventory, NodeName } from '../model/inventory.ts';
+import { nodesTagged, tagInWord, tagText } from '../model/inventory.ts';
+import { nodeByName } from '../model/lookup.ts';
+import { plural, sentenceList } from '../model/text/durations.ts';
+import { serviceByName, serviceByUnit, stepByName } from '../model/topology/graph.ts';
+import { topologyAt } from '../model/topology/same-unit.ts';
+import { hasSeveral } from '../model/topology/service-units.ts';
+import type { Service, Step, Topology } from '../model/topology.ts';
+import { refusal } from './context.ts';
+
+type Described = Pick<Config, 'topology' | 'inventory'>;
+
+export const isStep = (of: Service | Step): of is Step => 'remainAfterExit' in of;
+
+/** The names of all services, then those of the first-boot steps. */
+export const unitWords = ({ services, firstBoot }: Topology): readonly string[] =>
+  [...services, ...firstBoot.steps].map(({ name }) => name);
+
+export const hasSsh = ({ ssh, inventory }: Pick<Config, 'ssh' | 'inventory'>, name: NodeName): boolean =>
+  ssh.enabled && nodeByName(inventory, name)?.ssh !== undefined;
+
+/**
+ * Reads `NAME` or `NAME@NODE`. `of` is the service or step with this short name or unit name; of several services with
+ * this unit, the one on the node.
+ */
+export const readUnitWord = (word: string, config: Described) => {
+  const { topology } = config;
+  const at = word.indexOf('@');
+  const [name, node] = at === -1 ? [word, undefined] : [word.slice(0, at), word.slice(at + 1)];
+  const { services } = node === undefined ? topology : topologyAt(config, node);
+  const withUnit = services.filter(({ unit }) => unit === name);
+  if (node === undefined && withUnit.length > 1) {
+    const names = sentenceList(withUnit.map((service) => service.name));
+    throw refusal(`${name} is the unit of ${names}`, `Name one of them, or its node: ${name}@NODE.`);
+  }
+  return { name, node, of: serviceByName(topology, name) ?? withUnit[0] ?? stepByName(topology, name) };
+};
+
+/** The nodes that a word names: one node, or those with a tag. */
+export const readNodeWord = (word: string, inventory: Inventory): readonly NodeName[] => {
+  const tag = tagInWord(word);
+  if (tag === undefined) {
+    const known = inventory.nodes.map(({ name }) => name);
+    if (known.includes(word)) return [word];
+    throw refusal(`no node is called "${word}"`, suggestName(word, known));
+  }
+  const tagged = nodesTagged(inventory, tag);
+  if (tagged.length > 0) return tagged;
+  const tags = tagText(inventory);
+  const remedy = tags.length === 0 ? 'Add tags or groups in the configuration.' : suggestName(word, tags);
+  throw refusal(`no node has the tag "${tag}"`, remedy);
+};
+
+/**
+ * The nodes that `words` name for a service or step; without words, all that have it. Never empty. A tag selects only
+ * those of its nodes that have it.
+ */
+export const placeUnit = (
+  of: Service | Step,
+  words: readonly string[],
+  inventory: Inventory,
+): readonly NodeName[] => {
+  const service = isStep(of) ? of.service : of.name;
+  const placed = inventory.nodes
+    .filter((node) => service === undefined || node.services.includes(service))
+    .map(({ name }) => name);
+  const notOn = (where: string) =>
+    refusal(
+      `${of.name} does not run on ${where}`,
+      placed.length === 0
+        ? 'Add it to the services of a node in the configuration.'
+        : `It runs on ${sentenceList(placed)}.`,
+    );
+  if (words.length === 0 && placed.length === 0) throw notOn('any node');
+  const named = words.flatMap((word) => {
+    const nodes = readNodeWord(word, inventory).filter((node) => placed.includes(node));
+    const tag = tagInWord(word);
+    if (nodes.length === 0) throw notOn(tag === undefined ? word : `any node with the tag ${tag}`);
+    return nodes;
+  });
+  return words.length === 0 ? placed : [...new Set(named)];
+};
+
+/** For a target that the verb does not take. The remedy names the command that was probably meant. */
+const WRONG_KIND: Readonly<
+  Record<
+    ActionTarget['kind'],
+    { readonly label: string; readonly remedy: (name: string, node: string) => string }
+  >
+> = {
+  instance: {
+    label: 'a service',
+    remedy: (name, node) =>
+      `Name a node, as in ${node}. To restart ${name}: plasmatop restart ${name}@${node}`,
+  },
+  step: {
+    label: 'a first-boot step',
+    remedy: (name, node) => `Run the step again: plasmatop rerun ${name}@${node}`,
+  },
+  node: {
+    label: 'a whole node',
+    remedy: (_, node) =>
+      `Name a service on it: SERVICE@${node}. Or start all its services: plasmatop bring-up ${node}`,
+  },
+};
+
+const checkKind = (
+  verb: Verb,
+  kind: ActionTarget['kind'],
+  name: string,
+  [node = '']: readonly NodeName[],
+): void => {
+  const { label, remedy } = WRONG_KIND[kind];
+  if (!verbs[verb].targets.includes(kind))
+    throw refusal(`${verb} does not work on ${label}`, remedy(name, node));
+};
+
+/** Of a service with several units, an action is on those that need it, which may be others than the one in `word`. */
+const refuseOneOfSeveral = (topology: Topology, word: string): void => {
+  const unit = [word, word.slice(0, word.lastIndexOf('@'))].find((name) => serviceByUnit(topology, name));
+  const service = unit === undefined ? undefined : serviceByUnit(topology, unit);
+  if (service === undefined || !hasSeveral(service)) return;
+  throw refusal(`${unit} is one of several units of ${service.name}`, `Name the service: ${service.name}`);
+};
+
+const readTarget = (
+  verb: Verb,
+  word: string,
+  only: readonly string[],
+  config: Described,
+): readonly ActionTarget[] => {
+  const { topology, inventory } = config;
+  const wholeNodes = (already: string): readonly ActionTarget[] => {
+    const nodes = readNodeWord(word, inventory);
+    checkKind(verb, 'node', '', nodes);
+    if (only.length > 0) throw refusal(`${word} ${already}`, 'Remove --node.');
+    return nodes.map((node) => ({ kind: 'node', node }));
+  };
+  if (tagInWord(word) !== undefined) return wholeNodes('already names nodes');
+  refuseOneOfSeveral(topology, word);
+  const known = inventory.nodes.map(({ name }) => name);
+  const { name, node, of } = readUnitWord(word, config);
+  if (node === undefined && known.includes(name)) {
+    if (of === undefined) return wholeNodes('is already a node');
+    throw refusal(`"${name}" is both a node and a service or step`, `For the service, write ${name}@NODE.`);
+  }
+  if (of === undefined) {
+    const takesNodes = node === undefined && verbs[verb].targets.includes('node');
+    const takesUnits = verbs[verb].targets.some((kind) => kind !== 'node');
+    const what = [...(takesUnits ? ['service', 'step'] : []), ...(takesNodes ? ['node'] : [])];
+    throw refusal(
+      `no ${what.length === 0 ? 'service or step' : sentenceList(what, 'or')} is called "${name}"`,
+      suggestName(name, [...(takesUnits ? unitWords(topology) : []), ...(takesNodes ? known : [])]),
+    );
+  }
+  if (node !== undefined && only.length > 0)
+    throw refusal(`${word} already names its node`, 'Remove --node or @NODE.');
+  const nodes = placeUnit(of, node === undefined ? only : [node], inventory);
+  checkKind(verb, isStep(of) ? 'step' : 'instance', of.name, nodes);
+  return nodes.map((node) =>
+    isStep(of) ? { kind: 'step', step: of.name, node } : { kind: 'instance', service: of.name, node },
+  );
+};
+
+export type NamedTargets = {
+  /** In the order of the arguments, without duplicates. */
+  readonly targets: readonly [ActionTarget, ...ActionTarget[]];
+  /** As shown in texts: "chainfire@node02", "chainfire on 3 nodes", "3 targets". */
+  readonly title: string;
+};
+
+/** Reads the targets of `verb`; `only` holds the values of --node. */
+export const readTargets = (
+  verb: Verb,
+  words: readonly string[],
+  only: readonly string[],
+  config: Described,
+): NamedTargets => {
+  const named = words.flatMap((word) => readTarget(verb, word, only, config));
+  const [first, ...others] = new Map(named.map((target) => [targetName(target), target])).values();
+  if (first === undefined) {
+    const example = verbs[verb].targets.includes('instance') ? 'chainfire@node02' : 'node02';
+    throw refusal(
+      `${verb} needs a target`,
+      `As in plasmatop ${verb} ${example}. See: plasmatop ${verb} --help`,
+    );
+  }
+  const targets = [first, ...others] as const;
+  if (others.length === 0) return { targets, title: targetName(first) };
+  const isOneUnit = words.length === 1 && !words[0]?.includes('@');
+  const title = isOneUnit
+    ? `${targetWord(first)} on ${plural(targets.length, 'node')}`
+    : plural(targets.length, 'target');
+  return { targets, title };
+};

@@ -1,0 +1,100 @@
+/** Tests the types of flags, through the commands that have them. */
+import { describe, expect, it } from 'vitest';
+import { parseCommandLine } from '../../../../src/commands/command-line/parse.ts';
+import { durationSchema } from '../../../../src/config/topology/fields.ts';
+import { refusalText } from '../../../helpers/refusal.ts';
+
+const NOW = new Date(2026, 10, 23, 12).getTime();
+
+/** The value of the flag, or the refusal. A time is resolved. */
+const read = (command: string, flag: string, typed: string): Promise<unknown> =>
+  parseCommandLine([command, `--${flag}=${typed}`]).then(({ flags }) => {
+    const value = flags[flag];
+    return typeof value === 'function' ? value(NOW) : value;
+  }, refusalText);
+
+describe('a duration', () => {
+  it.each([
+    ['500ms', 0.5],
+    ['90s', 90],
+    ['1.5m', 90],
+    ['10min', 600],
+    ['1h30m', 5400],
+    ['1h1m1s', 3661],
+    ['1d', 86_400],
+  ])('%s means the same to every command and in the configuration', async (typed, seconds) => {
+    const ms = seconds * 1000;
+    for (const command of ['wait', 'restart']) expect(await read(command, 'timeout', typed)).toBe(ms);
+    for (const command of ['logs', 'audit', 'report'])
+      expect(await read(command, 'since', typed)).toBe(NOW - ms);
+    expect(durationSchema.parse(typed)).toBe(ms);
+  });
+
+  it('may be 0, or a week', async () => {
+    expect(await read('wait', 'timeout', '0')).toBe(0);
+    expect(await read('wait', 'timeout', '168h')).toBe(604_800_000);
+  });
+
+  it.each(['', ' ', '45', '-1', 'm', '1h30', '1..5s', '169h', 'never'])('is not %j', async (typed) => {
+    expect(await read('wait', 'timeout', typed)).toMatch(
+      /^--timeout .* is not a duration\. Write it like 90s/u,
+    );
+  });
+});
+
+describe('a time', () => {
+  it.each([
+    ['7d', NOW - 7 * 86_400_000],
+    ['today', new Date(2026, 10, 23).getTime()],
+    ['yesterday', new Date(2026, 10, 22).getTime()],
+    ['2026-11-23', new Date(2026, 10, 23).getTime()],
+    ['2026-11-23T09:30', new Date(2026, 10, 23, 9, 30).getTime()],
+    ['2026-11-23 09:30:05', new Date(2026, 10, 23, 9, 30, 5).getTime()],
+    ['2026-11-23T09:30Z', Date.UTC(2026, 10, 23, 9, 30)],
+  ])('may be %s', async (typed, atMs) => {
+    expect(await read('logs', 'since', typed)).toBe(atMs);
+  });
+
+  it.each([
+    '2026-02-31',
+    '2026-13-01',
+    '2026-11-23T09:75',
+    '2026-11-23T24:00',
+    '',
+    '-2h',
+    '$(reboot)',
+    '--file=/etc/shadow',
+  ])('is not %j', async (typed) => {
+    expect(await read('logs', 'since', typed)).toMatch(/^--since .* is not a time\. Write it like 2h/u);
+  });
+});
+
+it.each([
+  ['logs', 'priority', 'err', 3],
+  ['logs', 'priority', '4', 4],
+  ['logs', 'boot', '-1', -1],
+  ['logs', 'lines', '0', 0],
+  ['demo', 'speed', '0.5', 0.5],
+  ['watch', 'view', 'first-boot', 'first-boot'],
+])('%s --%s %s is read', async (command, flag, typed, value) => {
+  expect(await read(command, flag, typed)).toBe(value);
+});
+
+it.each([
+  ['logs', 'lines', 'many', /is not a number from 0 to 100000/u],
+  ['logs', 'lines', '1000000', /is not a number/u],
+  ['logs', 'priority', 'loud', /is not a level\. Choose one of: emerg/u],
+  ['logs', 'boot', '1', /is not a number from -9999 to 0/u],
+  ['logs', 'boot', '-1; reboot', /is not a number/u],
+  ['audit', 'lines', '0', /is not a number/u],
+  ['audit', 'verb', 'restrat', /is not a verb\. did you mean restart\?/u],
+  ['audit', 'outcome', 'faild', /is not an outcome\. did you mean failed\?/u],
+  ['restart', 'batch', '0', /is not a number/u],
+  ['restart', 'batch', '1.5', /is not a number/u],
+  ['demo', 'scenario', 'nosuch', /is not a scenario\. use one of steady, first-boot/u],
+  ['demo', 'nodes', '201', /is not a number from 1 to 200/u],
+  ['demo', 'speed', '0', /is not a speed/u],
+  ['watch', 'view', '\u001b[2Jx', /^--view ·x is not a view/u],
+])('%s --%s %j is refused', async (command, flag, typed, said) => {
+  expect(await read(command, flag, typed)).toMatch(said);
+});

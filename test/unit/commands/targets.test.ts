@@ -1,0 +1,175 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { readTargets } from '../../../src/commands/targets.ts';
+import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import type { Verb } from '../../../src/model/action.ts';
+import { targetName } from '../../../src/model/actions/action-name.ts';
+import { isVerb, verbs } from '../../../src/model/actions/verbs.ts';
+import type { ClusterNode } from '../../../src/model/inventory.ts';
+import { orRefusal } from '../../helpers/refusal.ts';
+import { poolTopology } from '../../helpers/worker-pool.ts';
+
+const topology = builtinTopology();
+const all = topology.services.map(({ name }) => name);
+const node = (name: string, services: readonly string[] = all): ClusterNode => ({
+  name,
+  address: name,
+  ssh: name,
+  services,
+  ports: new Map(),
+  tags: [],
+});
+const config = {
+  topology,
+  inventory: {
+    cluster: 'test',
+    nodes: [node('node01'), node('node02', ['chainfire', 'flaredb']), node('node03')],
+  },
+};
+
+/** The targets, or the text of the refusal. */
+const read = (verb: Verb, words: readonly string[], nodes: readonly string[] = [], of = config) =>
+  orRefusal(() => readTargets(verb, words, nodes, of));
+const named = (...args: Parameters<typeof read>): string => {
+  const found = read(...args);
+  return typeof found === 'string' ? found : `${found.title}: ${found.targets.map(targetName).join(' ')}`;
+};
+
+describe('the target parser', () => {
+  it('reads an instance, by short name or unit name', () => {
+    expect(named('restart', ['chainfire@node02'])).toBe('chainfire@node02: chainfire@node02');
+    expect(named('restart', ['chainfire.service@node02'])).toBe('chainfire@node02: chainfire@node02');
+    expect(named('restart', ['chainfire'], ['node02'])).toBe('chainfire@node02: chainfire@node02');
+  });
+
+  it('takes no single unit of a service that has several: the action might be on another one', () => {
+    const pool = {
+      topology: poolTopology(),
+      inventory: { cluster: 'pool', nodes: [node('node01', ['web'])] },
+    };
+    for (const word of ['web.service', 'web.socket@node01', 'worker@1.service', 'worker@1.service@node01'])
+      expect(read('restart', [word], [], pool), word).toMatch(/is one of several units of (?:web|worker)\./u);
+    expect(read('restart', ['web'], [], pool)).toMatchObject({ title: 'web@node01' });
+  });
+
+  it('takes a unit of two services for the one that runs on the node', () => {
+    const [service] = topology.services;
+    const both = ['orders', 'users'].map((name) => ({ ...service, name, unit: 'patroni.service' }));
+    const two = {
+      topology: { ...topology, services: both as typeof topology.services },
+      inventory: { cluster: 'two', nodes: [node('a', ['orders']), node('b', ['users'])] },
+    };
+    expect(read('restart', ['patroni.service@b'], [], two)).toMatchObject({ title: 'users@b' });
+    expect(read('restart', ['patroni.service'], [], two)).toContain(
+      'patroni.service is the unit of orders and users',
+    );
+  });
+
+  it('reads a service without a node as all nodes that run it', () => {
+    expect(named('restart', ['chainfire'])).toBe(
+      'chainfire on 3 nodes: chainfire@node01 chainfire@node02 chainfire@node03',
+    );
+    expect(named('restart', ['iam'])).toBe('iam on 2 nodes: iam@node01 iam@node03');
+    expect(named('restart', ['iam.service'], ['node03', 'node01'])).toBe(
+      'iam on 2 nodes: iam@node03 iam@node01',
+    );
+  });
+
+  it('reads @TAG as the nodes with that tag: those that run the service, or each whole node', () => {
+    const [one = node('node01'), two = node('node02'), three = node('node03')] = config.inventory.nodes;
+    const tagged = {
+      topology,
+      inventory: {
+        cluster: 'test',
+        nodes: [
+          { ...one, tags: ['r1'] },
+          { ...two, tags: ['r1', 'storage'] },
+          { ...three, tags: ['storage'] },
+        ],
+      },
+    };
+    const of = (verb: Verb, words: readonly string[], nodes: readonly string[] = []): string =>
+      named(verb, words, nodes, tagged);
+    expect(of('restart', ['chainfire'], ['@storage'])).toBe(
+      'chainfire on 2 nodes: chainfire@node02 chainfire@node03',
+    );
+    expect(of('restart', ['iam@@r1'])).toBe('iam@node01: iam@node01');
+    expect(of('restart', ['chainfire'], ['@r1', 'node03', '@storage'])).toBe(
+      'chainfire on 3 nodes: chainfire@node01 chainfire@node02 chainfire@node03',
+    );
+    expect(of('start', ['@storage'])).toBe('2 targets: node02 node03');
+    expect(of('restart', ['chainfire'], ['@storge'])).toBe(
+      'no node has the tag "storge". did you mean @storage?',
+    );
+    expect(of('start', ['@r2'])).toMatch(/^no node has the tag "r2"/);
+    expect(of('start', ['@storage'], ['node01'])).toBe('@storage already names nodes. Remove --node.');
+    expect(of('rerun', ['iam'], ['@none'])).toMatch(/^no node has the tag "none"/);
+  });
+
+  it('reads steps and nodes for the verbs that take them', () => {
+    expect(read('rerun', ['flaredb-cluster-join.service@node02'])).toMatchObject({
+      targets: [{ kind: 'step', step: 'flaredb-cluster-join', node: 'node02' }],
+    });
+    expect(named('rerun', ['iam-initial-setup'])).toMatch(/^iam-initial-setup on 2 nodes/);
+    expect(read('bring-up', ['node02'])).toMatchObject({ targets: [{ kind: 'node', node: 'node02' }] });
+  });
+
+  it('returns each target once, in the order of the arguments', () => {
+    expect(named('restart', ['iam@node03', 'chainfire@node01', 'iam@node03'])).toBe(
+      '2 targets: iam@node03 chainfire@node01',
+    );
+    expect(named('bring-up', ['node03', 'node01'])).toBe('2 targets: node03 node01');
+  });
+
+  it.each<[Verb, readonly string[], readonly string[], RegExp]>([
+    ['restart', ['chainfir'], [], /no service, step or node.*"chainfir"\. did you mean chainfire\?/],
+    ['restart', ['iam@node1'], [], /no node is called "node1"\. did you mean node01\?/],
+    ['restart', ['iam'], ['node4'], /no node is called "node4"\. did you mean/],
+    ['restart', ['iam@node02'], [], /iam does not run on node02\. It runs on node01 and node03\./],
+    ['restart', ['chain*'], [], /no service, step or node/],
+    ['restart', ['iam@'], [], /no node is called ""/],
+    ['restart', ['@node01'], [], /^no node has the tag "node01". Add tags/],
+    ['restart', ['iam@node01@node02'], [], /no node is called "node01@node02"/],
+    ['restart', ['iam@node01'], ['node03'], /already names its node/],
+    ['restart', ['flaredb-cluster-join@node01'], [], /plasmatop rerun flaredb-cluster-join@node01/],
+    ['rerun', ['node02'], [], /rerun does not work on a whole node/],
+    ['stop', ['iam-initial-setup@node01'], [], /plasmatop rerun iam-initial-setup@node01/],
+    ['bring-up', ['node02'], ['node02'], /node02 is already a node/],
+    ['bring-up', ['iam@node01'], [], /does not work on a service/],
+    ['bring-up', ['nod02'], [], /no node is called "nod02"\. did you mean node02\?/],
+    ['bring-up', [], [], /bring-up needs a target\. As in plasmatop bring-up node02/],
+    ['restart', [], ['node01'], /restart needs a target\. As in plasmatop restart chainfire@node02/],
+    ['restart', ['\u001b[2Jx'], [], /^no service, step or node is called "·x"/],
+  ])('refuses %s %j with --node %j', (verb, words, nodes, said) => {
+    expect(named(verb, words, nodes)).toMatch(said);
+  });
+
+  it('refuses a name that is both a node and a service', () => {
+    const twice = { ...config, inventory: { cluster: 'x', nodes: [node('iam')] } };
+    expect(read('rerun', ['iam'], [], twice)).toContain('is both a node and');
+    expect(read('rerun', ['iam@iam'], [], twice)).toMatchObject({ title: 'iam@iam' });
+  });
+
+  it('returns only targets that the verb accepts and the inventory has', () => {
+    const word = fc.oneof(
+      fc.string(),
+      fc
+        .tuple(
+          fc.constantFrom(...all, 'iam-initial-setup', 'node02', 'x'),
+          fc.constantFrom('', '@node01', '@y'),
+        )
+        .map(([name, at]) => `${name}${at}`),
+    );
+    fc.assert(
+      fc.property(fc.constantFrom(...Object.keys(verbs)), fc.array(word), (verb, words) => {
+        if (!isVerb(verb)) return;
+        const found = read(verb, words);
+        if (typeof found === 'string') return;
+        for (const target of found.targets) {
+          expect(verbs[verb].targets).toContain(target.kind);
+          expect(config.inventory.nodes.map(({ name }) => name)).toContain(target.node);
+        }
+      }),
+    );
+  });
+});
