@@ -4,9 +4,9 @@
  */
 
 import { builtinTopology } from '../src/config/topology/builtin.ts';
+import { nextSteps } from '../src/diagnose/causes/engine/steps.ts';
 import { emptyFacts, observe } from '../src/diagnose/facts/fold-facts.ts';
 import { judge } from '../src/diagnose/judge.ts';
-import { nextSteps } from '../src/diagnose/next-steps/next-steps.ts';
 import { kindOf } from '../src/model/checks/kinds.ts';
 import type { ClusterFacts, ClusterState } from '../src/model/cluster.ts';
 import type { CheckTarget, Inventory } from '../src/model/inventory.ts';
@@ -154,7 +154,7 @@ const measureSteps = (services: readonly string[], isBad: (target: CheckTarget) 
   const passed: number[] = [];
   for (let turn = 0; turn < TICKS + WARM_UP; turn++) {
     const before = performance.now();
-    nextSteps({ topology, inventory, cluster, facts });
+    nextSteps(cluster);
     const between = performance.now();
     plainPass(facts, nowMs);
     const after = performance.now();

@@ -1,5 +1,7 @@
 /** The shape of `plasmatop status --json`, version 1, as a schema that documents and tests it. */
+
 import { z } from 'zod';
+import { RULES } from '../src/diagnose/causes/rules.ts';
 
 const verdict = z.enum(['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown']);
 const ms = z.number().describe('ms; times since the epoch, by the clock of the host that asks');
@@ -64,25 +66,7 @@ const path = z
 
 const cause = z.strictObject({
   id: z.string(),
-  kind: z.enum([
-    'unreachable',
-    'booting',
-    'path',
-    'certificate',
-    'split',
-    'no-leader',
-    'failed',
-    'stopped',
-    'no-unit',
-    'skipped',
-    'left-behind',
-    'step',
-    'unhealthy',
-    'slow',
-    'late',
-    'starting',
-    'this-end',
-  ]),
+  kind: z.enum(RULES.map(({ kind }) => kind)),
   verdict: z.enum(['down', 'degraded', 'late', 'starting', 'unknown']),
   subjects: z.array(z.string()).describe('instances, nodes, steps (step@node) or a service'),
   nodes: z.array(node),

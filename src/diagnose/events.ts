@@ -2,7 +2,7 @@
 
 import type { ClusterEvent, ClusterState, InstanceState, NodeState, ServiceState } from '../model/cluster.ts';
 import type { InstanceId } from '../model/inventory.ts';
-import { isOverdue } from './causes/judgement.ts';
+import { isOutOfReach, isOverdue } from '../model/lookup.ts';
 import { concurrentLeadersOf } from './health/split.ts';
 import { reasonText } from './reasons/text.ts';
 
@@ -13,7 +13,7 @@ type Change = Pick<ClusterEvent, 'subject' | 'from' | 'to' | 'reason'>;
  * time.
  */
 const isCoveredByNode = (state: ClusterState | undefined, instance: InstanceState): boolean =>
-  state?.nodes.get(instance.node)?.reachable === false || isOverdue(state, instance);
+  state !== undefined && (isOutOfReach(state, instance.node) || isOverdue(state, instance));
 
 /** How the node responds. */
 const reachabilityOf = (node: NodeState | undefined): 'unreachable' | 'overdue' | 'answering' =>

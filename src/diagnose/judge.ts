@@ -15,9 +15,9 @@ import type { InstanceId } from '../model/inventory.ts';
 import { share, shareMap } from '../model/share.ts';
 import { placesOf } from '../model/topology/placements.ts';
 import type { Service, ServiceName, Topology } from '../model/topology.ts';
-import { findContradictions } from './causes/contradictions.ts';
-import { findCauses } from './causes/find-causes.ts';
-import { headlineOf } from './headline/headline.ts';
+import { findCauses } from './causes/engine/find.ts';
+import { findContradictions } from './contradictions.ts';
+import { buildHeadline } from './headline/headline.ts';
 import { isStepCause } from './health/failed-steps.ts';
 import type { JudgeInput } from './health/judge-input.ts';
 import type { InstanceReading } from './health/judge-instance.ts';
@@ -209,17 +209,14 @@ export const judge = (input: JudgeInput): ClusterState => {
     ...(newestMs === undefined ? {} : { dataAgeMs: Math.max(0, nowMs - newestMs) }),
     insecure: shown.list.some((instance) => instance.insecure),
   };
-  const found = findCauses({ topology, inventory, facts, options, state: judged });
+  const found = findCauses(judged);
   const caused = listed(withCauses(shown.list, found.because), shown);
   const state = {
     ...judged,
     instances: caused.byId,
     causes: share(previous?.causes, found.causes),
-    contradictions: share(
-      previous?.contradictions,
-      findContradictions({ topology, inventory, facts, state: judged }),
-    ),
-    headline: share(previous?.headline, headlineOf(topology, inventory, judged, found, options.lag)),
+    contradictions: share(previous?.contradictions, findContradictions(judged)),
+    headline: share(previous?.headline, buildHeadline(judged, found)),
   };
   cache.keep(state, { contexts, readings, members, instances: caused, nodes: [...nodes.values()] });
   return state;

@@ -2,46 +2,47 @@
  * Why things fail: root causes, the chain of evidence from a symptom to its cause, and contradictions between facts.
  */
 
+import type { ActionTarget } from './action.ts';
+import { targetName, targetWord } from './actions/action-name.ts';
 import type { InstanceId, NodeName } from './inventory.ts';
-import type { EndFault, Reason } from './reason.ts';
+import type { Reason } from './reason.ts';
 import type { ServiceName } from './topology.ts';
 
-/**
- * - `unreachable`: no check of a node gets through.
- * - `booting`: the node refuses all checks, and ssh, for a moment.
- * - `path`: no check is answered in time, although ssh works and systemd reports the units as active. The network or
- *   the node as a whole is at fault.
- * - `certificate`: the endpoint answers, but cannot be trusted.
- * - `split`: members of a group contradict each other.
- * - `no-leader`: the members cannot agree on a leader.
- * - `failed`, `stopped`, `no-unit`: the state of the unit, as systemd reports it.
- * - `skipped`: systemd skipped the start, because a condition of the unit is not met.
- * - `left-behind`: the unit that took it down came back alone.
- * - `step`: a first-boot step failed.
- * - `unhealthy`: the endpoint fails, and nothing else tells why.
- * - `slow`: the endpoint answers too slowly.
- * - `late`, `starting`: the service is still starting.
- * - `this-end`: nothing is known about the service, because of a fault on this host, in the network or the
- *   configuration.
- */
-export type CauseKind =
-  | 'unreachable'
-  | 'booting'
-  | 'path'
-  | 'certificate'
-  | 'split'
-  | 'no-leader'
-  | 'failed'
-  | 'stopped'
-  | 'no-unit'
-  | 'skipped'
-  | 'left-behind'
-  | 'step'
-  | 'unhealthy'
-  | 'slow'
-  | 'late'
-  | 'starting'
-  | 'this-end';
+/** What can be at fault: an instance, a first-boot step, a node, or a service as a whole. */
+export type Subject = ActionTarget | { readonly kind: 'service'; readonly service: ServiceName };
+
+export const instanceSubject = (instance: {
+  readonly service: ServiceName;
+  readonly node: NodeName;
+}): ActionTarget => ({ kind: 'instance', service: instance.service, node: instance.node });
+
+export const stepSubject = (step: { readonly name: string }, node: NodeName): ActionTarget => ({
+  kind: 'step',
+  step: step.name,
+  node,
+});
+
+export const nodeSubject = (node: NodeName): ActionTarget => ({ kind: 'node', node });
+
+/** "iam@node02", "flaredb-cluster-join@node02", "node02", "iam". To show and to look up by, never to take apart. */
+export const subjectName = (subject: Subject): string =>
+  subject.kind === 'service' ? subject.service : targetName(subject);
+
+/** Its name without the node that it is on. */
+export const subjectWord = (subject: Subject): string =>
+  subject.kind === 'service' ? subject.service : targetWord(subject);
+
+/** Undefined for a service as a whole. */
+export const subjectNode = (subject: Subject): NodeName | undefined =>
+  subject.kind === 'service' ? undefined : subject.node;
+
+export const isSameSubject = (one: Subject, other: Subject): boolean =>
+  one.kind === other.kind &&
+  subjectNode(one) === subjectNode(other) &&
+  subjectWord(one) === subjectWord(other);
+
+export const hasSubject = ({ subjects }: Pick<RootCause, 'subjects'>, subject: Subject): boolean =>
+  subjects.some((one) => isSameSubject(one, subject));
 
 export type CauseId = string;
 
@@ -57,14 +58,14 @@ export type Shared = {
   readonly withinMs: number;
 };
 
-export type RootCause = {
+export type RootCause<Details = object | undefined> = {
   /** Stays the same as long as the first subject does. */
   readonly id: CauseId;
-  readonly kind: CauseKind;
+  /** That of its rule, in `diagnose/causes/`. */
+  readonly kind: string;
   /** The effect on the cluster. `down`: a service serves nobody because of it. `unknown`: there is no data to tell. */
   readonly verdict: 'down' | 'degraded' | 'late' | 'starting' | 'unknown';
-  /** What is at fault: instances (`iam@node02`), nodes, steps (`flaredb-cluster-join@node02`), or a service. */
-  readonly subjects: readonly string[];
+  readonly subjects: readonly Subject[];
   /** The nodes of the subjects, in the inventory's order; empty if the place does not matter. */
   readonly nodes: readonly NodeName[];
   /** The services that the subjects are instances of, in the topology's order. */
@@ -86,12 +87,8 @@ export type RootCause = {
   readonly shared?: Shared;
   /** Its services lacked this one until a moment ago, and still recover. */
   readonly after?: ServiceName;
-  /** The kind of fault, if it is on our side; absent if the nodes are at fault. */
-  readonly fault?: EndFault;
-  /** How many certificates are concerned; absent if the cause is not about certificates. */
-  readonly certificates?: number;
-  /** How many checks are not answered, and how long each waits; absent if the cause is not about the way to a node. */
-  readonly overdue?: { readonly checks: number; readonly withinMs: number };
+  /** What only causes of its kind have. */
+  readonly details: Details;
   /** Instances that have a problem because of this cause, and are not subjects themselves. */
   readonly explains: readonly InstanceId[];
 };
@@ -116,7 +113,8 @@ export type Contradiction = {
 
 /** One link of a chain of evidence: "iam@node02 · database disconnected". */
 export type Evidence = {
-  readonly subject: string;
+  /** `cause`: all subjects of a cause together. */
+  readonly subject: Subject | { readonly kind: 'cause'; readonly where: string };
   readonly words: string;
   /** Set on the link where the chain ends. */
   readonly cause?: CauseId;

@@ -1,9 +1,11 @@
 /** Answers the questions that are asked of a cluster again and again: about its units, nodes and services. */
+
+import type { Subject } from './cause.ts';
 import type { ClusterFacts, InstanceState, JudgedCluster, ObservedCluster, StepState } from './cluster.ts';
 import { type ClusterNode, type Inventory, instanceId, type NodeName } from './inventory.ts';
 import type { LinkState, SshFailure } from './link.ts';
 import type { LogLine, UnitFacts } from './observation.ts';
-import { serviceByName } from './topology/graph.ts';
+import { serviceByName, stepByName } from './topology/graph.ts';
 import type { ServiceName, UnitName } from './topology.ts';
 import { unitIn } from './unit.ts';
 
@@ -51,6 +53,48 @@ export const stepOn = (
   node: NodeName,
   unit: UnitName,
 ): StepState | undefined => nodes.get(node)?.steps.find((step) => step.unit === unit);
+
+/** While the service that a step works on is down, the step cannot succeed: its failure is a symptom. */
+export const isSymptomStep = (
+  cluster: WithInstances,
+  node: NodeName,
+  { service = '' }: StepState,
+): boolean => {
+  const verdict = instanceAt(cluster, { service, node })?.verdict;
+  return verdict === 'down' || verdict === 'blocked';
+};
+
+/** The instance runs, but no check on its node is answered in time. */
+export const isOverdue = ({ nodes }: Pick<JudgedCluster, 'nodes'>, { id, node }: InstanceState): boolean =>
+  nodes.get(node)?.overdue?.instances.includes(id) === true;
+
+/** Those of the subjects that are instances. */
+export const instancesAmong = (
+  cluster: WithInstances,
+  subjects: readonly Subject[],
+): readonly InstanceState[] =>
+  subjects.flatMap((subject) => (subject.kind === 'instance' ? (instanceAt(cluster, subject) ?? []) : []));
+
+/** Undefined unless the subject is a first-boot step with a problem. */
+export const subjectStep = (
+  { nodes }: Pick<JudgedCluster, 'nodes'>,
+  subject: Subject,
+): StepState | undefined =>
+  subject.kind === 'step'
+    ? nodes.get(subject.node)?.steps.find(({ name }) => name === subject.step)
+    : undefined;
+
+/** The unit of an instance or of a first-boot step; undefined for other subjects. */
+export const subjectUnitName = (cluster: JudgedCluster, subject: Subject): UnitName | undefined => {
+  if (subject.kind === 'step') return stepByName(cluster.topology, subject.step)?.unit;
+  return subject.kind === 'instance' ? unitNameAt(cluster, subject) : undefined;
+};
+
+/** The newest facts of that unit. */
+export const subjectUnit = (cluster: JudgedCluster, subject: Subject): UnitFacts | undefined => {
+  const unit = subjectUnitName(cluster, subject);
+  return unit === undefined || subject.kind === 'service' ? undefined : unitOn(cluster, subject.node, unit);
+};
 
 const grouped = new WeakMap<JudgedCluster['instances'], ReadonlyMap<ServiceName, readonly InstanceState[]>>();
 

@@ -1,9 +1,11 @@
 /** Computes what the screen derives from the judged cluster, once for each: drift, the request path, the next steps. */
+
+import { nextSteps } from '../diagnose/causes/engine/steps.ts';
 import { findDrift } from '../diagnose/drift.ts';
 import { capabilityWord } from '../diagnose/impact/capabilities.ts';
 import { requestPath } from '../diagnose/impact/request-path.ts';
-import type { NextStep } from '../diagnose/next-steps/model.ts';
-import { nextSteps } from '../diagnose/next-steps/next-steps.ts';
+import type { NextStep } from '../diagnose/next-steps/proposal.ts';
+
 import type { ClusterState } from '../model/cluster.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 
@@ -47,9 +49,6 @@ export const impactText = (state: AppState): string => {
 };
 
 /** The steps that would repair what is broken, in the order in which to do them. */
-export const nextStepsOf = oncePer(shownCluster, (state) => {
-  const { cluster, facts } = shown(state);
-  return nextSteps({ topology: state.topology, inventory: state.inventory, cluster, facts });
-});
+export const nextStepsOf = oncePer(shownCluster, (state) => nextSteps(shown(state).cluster));
 
 export const nextStepId = (step: NextStep): ResourceId => `next:${step.id}`;

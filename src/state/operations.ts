@@ -2,7 +2,7 @@
 
 import { type CutOffRollout, serviceLeft } from '../act/audit/cut-off.ts';
 import { operationName } from '../act/plan/rollout-text.ts';
-import type { NextStep } from '../diagnose/next-steps/model.ts';
+import type { NextStep } from '../diagnose/next-steps/proposal.ts';
 import type { ActionTarget, Job, Verb } from '../model/action.ts';
 import { verbs } from '../model/actions/verbs.ts';
 import { partsOf } from '../model/resource-ref.ts';

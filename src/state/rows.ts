@@ -2,7 +2,7 @@
 
 import { type FleetRow, filteredRows, fleetRows } from '../diagnose/fleet/rows.ts';
 import { countVerdicts } from '../diagnose/health/rollup.ts';
-import type { NextStep } from '../diagnose/next-steps/model.ts';
+import type { NextStep } from '../diagnose/next-steps/proposal.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
 import { filterOf } from '../diagnose/tree/filter.ts';
 import { causeRow, type TreeRow, treeRows } from '../diagnose/tree/rows.ts';

@@ -1,22 +1,21 @@
 /** Runs the proposed next steps in order and checks that the cluster is healthy afterwards. */
 import { describe, expect, test } from 'vitest';
 import { planAction } from '../../src/act/plan/plan.ts';
+import { nextSteps } from '../../src/diagnose/causes/engine/steps.ts';
 import { concurrentLeadersOf } from '../../src/diagnose/health/split.ts';
 import { loneLeader, saferThan } from '../../src/diagnose/next-steps/alternatives.ts';
-import type { NextStep } from '../../src/diagnose/next-steps/model.ts';
-import { nextSteps } from '../../src/diagnose/next-steps/next-steps.ts';
+import type { NextStep } from '../../src/diagnose/next-steps/proposal.ts';
 import type { Plan } from '../../src/model/action.ts';
-import type { CauseKind } from '../../src/model/cause.ts';
 import { type Incident, startIncident } from '../unit/diagnose/situations/incident.ts';
 import { SITUATIONS, type Situation } from '../unit/diagnose/situations/table.ts';
 
-const stepsOf = (incident: Incident): readonly NextStep[] => nextSteps(incident.known());
+const stepsOf = (incident: Incident): readonly NextStep[] => nextSteps(incident.state());
 
 const planOf = (incident: Incident, { action }: NextStep): Plan | undefined =>
   action && planAction({ ...incident.known(), ...action, sudo: false });
 
 /** Only causes of these kinds can be fixed with commands. */
-const BY_KEYBOARD: ReadonlySet<string> = new Set<CauseKind>(['failed', 'stopped', 'left-behind', 'step']);
+const BY_KEYBOARD: ReadonlySet<string> = new Set(['failed', 'stopped', 'left-behind', 'step']);
 
 const isMendable = ({ causes }: Situation): boolean =>
   causes.length > 0 && causes.every((cause) => BY_KEYBOARD.has(cause.split(' ')[0] ?? ''));

@@ -3,7 +3,7 @@
  * Pure.
  */
 
-import { missingUnit } from '../../diagnose/causes/obstacle.ts';
+import { missingUnit } from '../../diagnose/next-steps/obstacles.ts';
 import { whySkipped } from '../../diagnose/next-steps/skipped-text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';

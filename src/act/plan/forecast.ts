@@ -1,9 +1,9 @@
 /** Forecasts what a cluster still has while some units of one node are down: votes, and what users lose. Pure. */
 
-import { forUsers, ownWords, usersLine } from '../../diagnose/headline/user-impact.ts';
 import { isRefusing } from '../../diagnose/health/check-verdict.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { isWorse, judgeEffects } from '../../diagnose/impact/capabilities.ts';
+import { forUsers, ownWords, usersLine } from '../../diagnose/impact/user-impact.ts';
 import type { CapabilityChange, Consequences } from '../../diagnose/what-if/model.ts';
 import { isWorsened, newEffects, undescribedText } from '../../diagnose/what-if/sentence.ts';
 import { isOut, type UnitsOut, whileOut } from '../../diagnose/what-if/what-if.ts';

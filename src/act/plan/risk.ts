@@ -1,6 +1,6 @@
 /** Names and ranks the risks for which an action needs a typed word, and says what other consoles add to them. Pure. */
 
-import { inSentence } from '../../diagnose/headline/user-impact.ts';
+import { inSentence } from '../../diagnose/impact/user-impact.ts';
 import type { Beside, Plan, Risk } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';

@@ -1,10 +1,10 @@
 /** Decides whether the next batch of a rollout may begin: the cluster must be at least as healthy as before. Pure. */
 
-import { stepId } from '../../diagnose/causes/judgement.ts';
-import { causeText } from '../../diagnose/causes/words.ts';
 import { isAnswer, readAnswer } from '../../diagnose/facts/answer.ts';
+import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { ActionTarget } from '../../model/action.ts';
+import { stepSubject, subjectName } from '../../model/cause.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { CheckFacts, Cluster, ClusterState, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
@@ -32,8 +32,10 @@ export type Gate = { readonly open: true } | { readonly open: false; readonly wo
  * that is not a new problem.
  */
 const troubleOf = (cluster: ClusterState): readonly string[] => [
-  ...cluster.causes.flatMap(({ subjects, explains }) => [...subjects, ...explains]),
-  ...[...cluster.nodes.values()].flatMap(({ name, steps }) => steps.map(({ unit }) => stepId(unit, name))),
+  ...cluster.causes.flatMap(({ subjects, explains }) => [...subjects.map(subjectName), ...explains]),
+  ...[...cluster.nodes.values()].flatMap(({ name, steps }) =>
+    steps.map((step) => subjectName(stepSubject(step, name))),
+  ),
 ];
 
 const votersOf = (cluster: Cluster, { service, needed }: QuorumState): ReadonlySet<NodeName> =>
@@ -164,7 +166,9 @@ export const gateStatus = (
       words: `waiting for ${unhealthy.service} on ${unhealthy.node}: ${unhealthy.verdict}${why}`,
     };
   }
-  const fresh = cluster.causes.find(({ subjects }) => subjects.some((one) => !baseline.trouble.has(one)));
+  const fresh = cluster.causes.find(({ subjects }) =>
+    subjects.some((one) => !baseline.trouble.has(subjectName(one))),
+  );
   if (fresh !== undefined) {
     return { open: false, words: `waiting for ${fresh.where}: ${causeText(fresh)}, new since this began` };
   }

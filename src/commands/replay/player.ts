@@ -8,6 +8,7 @@ import type { Moment } from '../../history/recording/moment.ts';
 import type { Recording } from '../../history/recording/reader.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { reasonIn } from '../../lib/error-code.ts';
+import { subjectName } from '../../model/cause.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { lastTimeOfDay } from '../../model/text/clock-time.ts';
 import { formatDateTime } from '../../model/text/durations.ts';
@@ -80,7 +81,7 @@ const firstChange = (moment: Moment): string => {
     })
     .toReversed();
   const isToBlame = (change: ClusterEvent): boolean =>
-    cluster.causes.some(({ subjects }) => subjects.includes(eventSubject(change)));
+    cluster.causes.some(({ subjects }) => subjects.map(subjectName).includes(eventSubject(change)));
   const first = broken.find(isToBlame) ?? broken[0];
   return first === undefined
     ? 'it was so already when the recording began'

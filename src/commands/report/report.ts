@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import type { AuditEntry } from '../../act/audit/model.ts';
 import { readWholeAudit } from '../../act/audit-file/read.ts';
 import type { Config } from '../../config/types.ts';
-import { evidenceOf } from '../../diagnose/causes/evidence.ts';
+import { longestEvidence } from '../../diagnose/causes/engine/evidence.ts';
 import { actsOf } from '../../history/incident/acts.ts';
 import { blamedIn } from '../../history/incident/blame.ts';
 import { createIncident } from '../../history/incident/incident.ts';
@@ -19,6 +19,7 @@ import { utcOffsetMinutes } from '../../lib/clock.ts';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
 import type { Job } from '../../model/action.ts';
 import type { Evidence } from '../../model/cause.ts';
+import { hasSubject } from '../../model/cause.ts';
 import type { Operation } from '../../model/rollout.ts';
 import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
 import { toHtml, toMarkdown } from '../../views/report/document.ts';
@@ -39,17 +40,11 @@ const MINUTE_MS = 60_000;
 const CHAINS = 12;
 
 /** The longest way from something that users need to the cause of the worst moment. */
-const evidenceIn = (
-  { cluster, topology, facts }: Moment,
-  cause: SeenCause | undefined,
-): readonly Evidence[] => {
+const evidenceIn = ({ cluster }: Moment, cause: SeenCause | undefined): readonly Evidence[] => {
   const blamed = blamedIn(cluster);
   // Something else may have been blamed then.
-  if (!blamed?.subjects.some((id) => cause?.subjects.includes(id))) return [];
-  return blamed.explains
-    .slice(-CHAINS)
-    .map((id) => evidenceOf({ topology, facts, cluster }, id))
-    .reduce((longest, one) => (one.length > longest.length ? one : longest), []);
+  if (cause === undefined || !blamed?.subjects.some((subject) => hasSubject(cause, subject))) return [];
+  return longestEvidence(cluster, blamed.explains.slice(-CHAINS));
 };
 
 const tell = async (

@@ -1,13 +1,20 @@
 /** Formats the cluster's state as plain text and as JSON, for scripts and pipes. Pure. */
 
-import { evidenceOf } from '../../diagnose/causes/evidence.ts';
-import { causeText, explainsText, isAgeUnknown, uncertaintySeconds } from '../../diagnose/causes/words.ts';
+import { longestEvidence } from '../../diagnose/causes/engine/evidence.ts';
+import { nextSteps } from '../../diagnose/causes/engine/steps.ts';
 import { driftLine, findDrift } from '../../diagnose/drift.ts';
 import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
-import { nextSteps } from '../../diagnose/next-steps/next-steps.ts';
+import {
+  causeText,
+  evidenceText,
+  explainsText,
+  isAgeUnknown,
+  uncertaintySeconds,
+} from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { RootCause } from '../../model/cause.ts';
+import { subjectName } from '../../model/cause.ts';
 import type {
   CapabilityState,
   ClusterFacts,
@@ -66,22 +73,8 @@ const impactLines = (cluster: ClusterState, topology: Topology): readonly string
   return ['', 'Impact', ...alignColumns(rows), ...(sentence === '' ? [] : [`  ${sentence}`])];
 };
 
-/** The longest evidence chain of the symptoms compared, because it says most about the cause. */
-const chainText = (
-  cause: RootCause,
-  cluster: ClusterState,
-  topology: Topology,
-  facts: ClusterFacts,
-): string => {
-  const chains = cause.explains
-    .slice(0, CHAINS_COMPARED)
-    .map((id) => evidenceOf({ topology, cluster, facts }, id));
-  const [longest = []] = chains.toSorted((a, b) => b.length - a.length);
-  return longest.map(({ subject, words }) => `${subject}: ${words}`).join(' <- ');
-};
-
-const causeLines = (cluster: ClusterState, topology: Topology, facts: ClusterFacts): readonly string[] => {
-  const { causes, contradictions, atMs } = cluster;
+const causeLines = (cluster: ClusterState): readonly string[] => {
+  const { causes, contradictions, atMs, facts } = cluster;
   const lines = causes.flatMap((cause) => {
     const { changed, where } = cause;
     const age = formatAge(atMs - (changed.fromMs + changed.toMs) / 2);
@@ -89,7 +82,9 @@ const causeLines = (cluster: ClusterState, topology: Topology, facts: ClusterFac
       ? 'since before plasmatop looked'
       : `changed ${age} ago, ± ${uncertaintySeconds(changed)} s`;
     const explains = explainsText(cause);
-    const chain = chainText(cause, cluster, topology, facts);
+    const chain = longestEvidence(cluster, cause.explains.slice(0, CHAINS_COMPARED))
+      .map(evidenceText)
+      .join(' <- ');
     return [
       `  ${where}: ${causeText(cause)}, ${began}`,
       ...(explains === '' ? [] : [`    explains ${explains}`]),
@@ -106,13 +101,8 @@ const causeLines = (cluster: ClusterState, topology: Topology, facts: ClusterFac
 /**
  * Lines like `  1  rerun chainfire on node02  0:10  fixes 7 instances  failed, exit 3`, in the order in which the steps help.
  */
-const nextLines = (
-  cluster: ClusterState,
-  inventory: Inventory,
-  topology: Topology,
-  facts: ClusterFacts,
-): readonly string[] => {
-  const steps = nextSteps({ topology, inventory, cluster, facts });
+const nextLines = (cluster: ClusterState): readonly string[] => {
+  const steps = nextSteps(cluster);
   if (steps.length === 0) return [];
   const rows = steps.map(({ action, words, why, expectedMs, clears, lastResort }, index) => [
     `  ${index + 1}`,
@@ -176,10 +166,10 @@ export const statusText = (
     ...head,
     ...(cluster.services.size === 0 ? [] : ['', ...alignColumns(rows)]),
     ...impactLines(cluster, topology),
-    ...causeLines(cluster, topology, facts),
+    ...causeLines(cluster),
     ...(failing.length > 0 ? ['', 'Failing', ...alignColumns(failing)] : []),
     ...failedUnitLines(cluster),
-    ...nextLines(cluster, inventory, topology, facts),
+    ...nextLines(cluster),
     ...(drift.length > 0 ? ['', 'Drift from the topology', ...drift] : []),
     ...(links.length > 0 ? ['', 'No ssh, so no data from systemd', ...links] : []),
     ...(carried.length > 0
@@ -225,11 +215,26 @@ const capabilityJson = ({ causes, mitigation, ...capability }: CapabilityState):
   mitigation: mitigation?.words,
 });
 
-/** In the JSON the cause's reason is a text called `why`. */
-const withWhy = (cause: RootCause): Omit<RootCause, 'reason'> & { readonly why: string } => {
-  const { reason: _reason, ...rest } = cause;
-  return { ...rest, why: causeText(cause) };
-};
+/** `details` are fields of their own in the JSON. */
+const causeJson = (cause: RootCause): object => ({
+  id: cause.id,
+  kind: cause.kind,
+  subjects: cause.subjects.map(subjectName),
+  nodes: cause.nodes,
+  services: cause.services,
+  where: cause.where,
+  sinceMs: cause.sinceMs,
+  isOlder: cause.isOlder,
+  changed: cause.changed,
+  shared: cause.shared,
+  ...cause.details,
+  after: cause.after,
+  log: cause.log,
+  obstacle: cause.obstacle,
+  verdict: cause.verdict,
+  explains: cause.explains,
+  why: causeText(cause),
+});
 
 /** In the JSON a reason is its text. */
 const withText = <T extends { readonly reason: Reason | undefined }>(
@@ -262,7 +267,7 @@ export const statusJson = (
       insecure: cluster.insecure,
       capabilities: cluster.capabilities.map(capabilityJson),
       path: pathJson(cluster, topology),
-      causes: cluster.causes.map(withWhy),
+      causes: cluster.causes.map(causeJson),
       contradictions: cluster.contradictions,
       services: [...cluster.services.values()].map(({ quorum, ...service }) => ({
         ...withText(service),
@@ -278,7 +283,7 @@ export const statusJson = (
         host: facts.hosts.get(node.name)?.now,
         via: wayOf(node.name, facts),
       })),
-      next: nextSteps({ topology, inventory, cluster, facts }).map(({ about: _about, ...step }) => step),
+      next: nextSteps(cluster).map(({ about: _about, ...step }) => step),
       drift: findDrift({ topology, inventory, relations: facts.relations }),
     },
     undefined,

@@ -1,142 +1,198 @@
-/** Nodes that ssh reaches and no check does in time: one cause about the way there, with its evidence. */
+/**
+ * The cause where no check of a node is answered in time, although ssh works and systemd reports the units as active. The
+ * network or the node as a whole is at fault.
+ */
 
-import type { Evidence } from '../../model/cause.ts';
+import { nodeSubject } from '../../model/cause.ts';
 import { kindOf } from '../../model/checks/kinds.ts';
-import type { ClusterFacts, ClusterState, InstanceState, Overdue } from '../../model/cluster.ts';
+import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import type { Lack } from '../../model/host.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
+import { isOverdue } from '../../model/lookup.ts';
 import { formatAge, formatLatency, plural } from '../../model/text/durations.ts';
-import { allNodes } from '../../model/text/fit-line.ts';
+import { allNodes, firstThatFits, listNodes } from '../../model/text/fit-line.ts';
 import { leastTimeoutMs } from '../../model/topology/check-schedule.ts';
 import { elapsedOnNode } from '../../model/unit.ts';
 import { isOverloaded } from '../health/host-faults.ts';
-import type { CauseInput, Draft } from './draft.ts';
-import type { Judged } from './judgement.ts';
-import { nodeChange, unhealthySince } from './timing.ts';
+import type { Proposal } from '../next-steps/proposal.ts';
+import { type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
+import { OTHERS_MAY_SEE, othersGoOn, placeFirst } from './parts/sentences.ts';
+import { nodeChange, unhealthySince } from './parts/timing.ts';
+
+type PathDetails = {
+  /** Set if all nodes are affected, so that the fault is on our side. */
+  readonly fault?: 'silence';
+  /** How many checks are not answered, and how long each waits, ms. */
+  readonly overdue: { readonly checks: number; readonly withinMs: number };
+};
+
+const pathRoot = (node: NodeName): Root => ruleRoot('path', node);
 
 /** True if there are several nodes and all are affected: what they have in common is this host. */
-export const isEverywhere = (nodes: readonly NodeName[], { instances }: Pick<Judged, 'instances'>): boolean =>
+const isEverywhere = (nodes: readonly NodeName[], { instances }: JudgedCluster): boolean =>
   nodes.length > 1 &&
   [...instances.values()].every(({ node, checks }) => checks.length === 0 || nodes.includes(node));
 
-const instancesAt = (state: Pick<Judged, 'instances'>, { instances }: Overdue): readonly InstanceState[] =>
-  instances.flatMap((id) => state.instances.get(id) ?? []);
+const overdueOn = (node: NodeName, { nodes, instances }: JudgedCluster): readonly InstanceState[] =>
+  nodes.get(node)?.overdue?.instances.flatMap((id) => instances.get(id) ?? []) ?? [];
 
 /** A node that swaps all the time answers nothing in time, whatever the link does. */
-export const hasNoMemory = (node: NodeName, { nodes }: Pick<Judged, 'nodes'>): boolean =>
+const hasNoMemory = (node: NodeName, { nodes }: JudgedCluster): boolean =>
   nodes.get(node)?.hostFaults.some(({ kind }) => kind === 'memory') === true;
 
 /** Its processes wait nearly all the time until a processor is free. */
-export const hasNoCpu = (node: NodeName, { hosts }: Pick<ClusterFacts, 'hosts'>, nowMs: number): boolean =>
-  isOverloaded(hosts.get(node), nowMs);
+const hasNoCpu = (node: NodeName, { facts, atMs }: JudgedCluster): boolean =>
+  isOverloaded(facts.hosts.get(node), atMs);
 
 /** What explains the silence of these nodes as well as a slow link would, if all of them lack it. */
-const lackOf = (nodes: readonly NodeName[], { state, facts }: CauseInput): Lack | undefined => {
-  if (nodes.every((node) => hasNoMemory(node, state))) return 'memory';
-  return nodes.every((node) => hasNoMemory(node, state) || hasNoCpu(node, facts, state.atMs))
-    ? 'cpu'
-    : undefined;
+const commonLack = (nodes: readonly NodeName[], cluster: JudgedCluster): Lack | undefined => {
+  if (nodes.every((node) => hasNoMemory(node, cluster))) return 'memory';
+  return nodes.every((node) => hasNoMemory(node, cluster) || hasNoCpu(node, cluster)) ? 'cpu' : undefined;
 };
 
-/** One draft for all such nodes. */
-export const pathDraft = (input: CauseInput): Draft[] => {
-  const { state, facts, options } = input;
-  const found = [...state.nodes.values()].flatMap(({ name, overdue }) =>
-    overdue === undefined ? [] : [{ name, checks: overdue.checks, here: instancesAt(state, overdue) }],
-  );
-  if (found.length === 0) return [];
-  const nodes = found.map(({ name }) => name);
-  const lacks = lackOf(nodes, input);
-  const sinceMs = Math.min(...found.flatMap(({ here }) => here.map(unhealthySince)));
-  return [
-    {
-      kind: 'path',
-      subjects: nodes,
-      instances: [],
-      nodes: new Map(found.map(({ name, here }) => [name, nodeChange(sinceMs, here, facts, options)])),
-      what: '',
-      ...(lacks === undefined && isEverywhere(nodes, state)
-        ? {
-            place: allNodes(nodes.length),
-            reason: { kind: 'bad-path', everywhere: true },
-            fault: 'silence',
-          }
-        : { reason: { kind: 'bad-path', everywhere: false, ...(lacks !== undefined && { lacks }) } }),
-      sinceMs,
-      roots: nodes.map((node) => ({ kind: 'path', node })),
-      overdue: {
-        checks: found.reduce((sum, { checks }) => sum + checks, 0),
-        withinMs: leastTimeoutMs(
-          found.flatMap(({ here }) => here.flatMap((one) => one.checks)),
-          facts,
-          options,
-        ),
-      },
-    },
-  ];
-};
-
-/** A port as a firewall rule names it. */
-export type Port = { readonly protocol: 'tcp' | 'udp'; readonly port: number };
-
-/** The ports that these checks use, each once, in ascending order. */
-export const portsOf = (targets: readonly CheckTarget[]): readonly Port[] => {
-  const found = new Map(
-    targets.map(({ spec, port }): [string, Port] => {
-      const { protocol } = kindOf(spec);
-      return [`${protocol} ${port}`, { protocol, port }];
-    }),
-  );
-  return [...found.values()].toSorted((a, b) => a.port - b.port);
-};
-
-/** "tcp 2379, 8080, udp 5353" */
-export const portText = (ports: readonly Port[]): string =>
-  (['tcp', 'udp'] as const)
+/** The ports of these checks as a firewall rule names them, each once: "tcp 2379, 8080, udp 5353". */
+const portsText = (targets: readonly CheckTarget[]): string =>
+  ['tcp', 'udp']
     .flatMap((protocol) => {
-      const numbers = ports.filter((one) => one.protocol === protocol).map(({ port }) => port);
-      return numbers.length === 0 ? [] : [`${protocol} ${numbers.join(', ')}`];
+      const ports = new Set(
+        targets.flatMap(({ spec, port }) => (kindOf(spec).protocol === protocol ? port : [])),
+      );
+      return ports.size === 0 ? [] : [`${protocol} ${[...ports].toSorted((a, b) => a - b).join(', ')}`];
     })
     .join(', ');
 
-/** Evidence that the node works: "ssh answered 1 s ago, and systemd calls 9 units active, the newest for 3 d". */
-const aliveText = (overdue: Overdue, node: NodeName, cluster: ClusterState, facts: ClusterFacts): string => {
-  const snapshot = facts.units.get(node);
-  if (snapshot === undefined) return '';
-  const entered = instancesAt(cluster, overdue).flatMap(({ unit }) => unit?.activeEnterMs ?? []);
+/** Evidence that the node works: "ssh answered 1 s ago, and systemd reports 9 units active, the newest for 3 d". */
+const aliveText = (node: NodeName, cluster: JudgedCluster): string | undefined => {
+  const snapshot = cluster.facts.units.get(node);
+  if (snapshot === undefined) return undefined;
+  const here = overdueOn(node, cluster);
+  const entered = here.flatMap(({ unit }) => unit?.activeEnterMs ?? []);
   const upMs = elapsedOnNode(snapshot, Math.max(0, ...entered), cluster.atMs);
   const since = upMs === undefined ? '' : `, the newest for ${formatAge(upMs)}`;
-  const units = plural(overdue.instances.length, 'unit');
+  const units = plural(here.length, 'unit');
   return `ssh answered ${formatAge(cluster.atMs - snapshot.atMs)} ago, and systemd reports ${units} active${since}`;
 };
 
-/**
- * What happened to the checks: "10 checks without an answer within 1.5 s, on tcp 2379, 8080; not one got a connection".
- */
-const silenceText = (node: NodeName, withinMs: number | undefined, facts: ClusterFacts): string => {
+/** "10 checks without an answer within 1.5 s, on tcp 2379, 8080; not one got a connection". */
+const silenceText = (node: NodeName, withinMs: number, { facts }: JudgedCluster): string => {
   const checks = [...facts.checks.values()].filter(
     ({ target, last }) => target.node === node && last?.ok === false,
   );
   // The node's kernel accepts a connection even if the service does not answer.
   const connected = checks.filter(({ last }) => last?.phases.connectMs !== undefined).length;
-  const within = withinMs === undefined ? '' : ` within ${formatLatency(withinMs)}`;
   const got = connected === 0 ? 'not one got a connection' : `${connected} got a connection: no filter there`;
-  const ports = portText(portsOf(checks.map(({ target }) => target)));
-  return `${plural(checks.length, 'check')} without an answer${within}, on ${ports}; ${got}`;
+  const ports = portsText(checks.map(({ target }) => target));
+  return `${plural(checks.length, 'check')} without an answer within ${formatLatency(withinMs)}, on ${ports}; ${got}`;
 };
 
-/** Evidence for and against the node, link by link; empty without facts. */
-export const pathEvidence = (
-  node: NodeName,
-  cluster: ClusterState,
-  facts: ClusterFacts | undefined,
-  withinMs: number | undefined,
-): readonly Evidence[] => {
-  const overdue = cluster.nodes.get(node)?.overdue;
-  if (overdue === undefined || facts === undefined) return [];
-  const alive = aliveText(overdue, node, cluster, facts);
-  return [
-    ...(alive === '' ? [] : [{ subject: node, words: alive }]),
-    { subject: node, words: silenceText(node, withinMs, facts) },
-  ];
+export const networkPath: CauseRule<PathDetails> = {
+  kind: 'path',
+
+  claims: {
+    instance: (instance, cluster) => (isOverdue(cluster, instance) ? pathRoot(instance.node) : undefined),
+  },
+
+  // One cause for all such nodes.
+  find: (cluster) => {
+    const found = [...cluster.nodes.values()].flatMap(({ name, overdue }) =>
+      overdue === undefined ? [] : [{ name, checks: overdue.checks, here: overdueOn(name, cluster) }],
+    );
+    if (found.length === 0) return [];
+    const nodes = found.map(({ name }) => name);
+    const instances = found.flatMap(({ here }) => here);
+    const lacks = commonLack(nodes, cluster);
+    const isOurs = lacks === undefined && isEverywhere(nodes, cluster);
+    const sinceMs = Math.min(...instances.map(unhealthySince));
+    const unanswered = instances.flatMap(({ checks }) => checks);
+    const overdue = {
+      checks: found.reduce((sum, { checks }) => sum + checks, 0),
+      withinMs: leastTimeoutMs(unanswered, cluster.facts, cluster.options),
+    };
+    return [
+      {
+        subjects: nodes.map(nodeSubject),
+        instances: [],
+        nodes: new Map(found.map(({ name, here }) => [name, nodeChange(sinceMs, here, cluster)])),
+        what: '',
+        ...(isOurs && { place: allNodes(nodes.length) }),
+        reason: { kind: 'bad-path', everywhere: isOurs, ...(lacks !== undefined && { lacks }) },
+        sinceMs,
+        roots: nodes.map(pathRoot),
+        isOurs,
+        details: isOurs ? { overdue, fault: 'silence' } : { overdue },
+      },
+    ];
+  },
+
+  evidence: ({ details }, cluster, { node }) =>
+    [aliveText(node, cluster), silenceText(node, details.overdue.withinMs, cluster)].flatMap((words) =>
+      words === undefined ? [] : [{ subject: nodeSubject(node), words }],
+    ),
+
+  headline: (cause, cluster, isDecisive) => {
+    const { nodes, details } = cause;
+    const who = `${placeFirst(cause, cluster)} ${nodes.length === 1 ? 'answers' : 'answer'} ssh`;
+    const checks = `${nodes.length === 1 ? 'its' : 'their'} ${plural(details.overdue.checks, 'check')}`;
+    return {
+      rank: isDecisive ? RANK.doubtful : RANK.unreachable,
+      sentence: isEverywhere(nodes, cluster)
+        ? `All ${nodes.length} nodes answer ssh, but no health check answers in time.`
+        : firstThatFits([
+            `${who}, but none of ${checks} within ${formatLatency(details.overdue.withinMs)}.`,
+            `${who}, but no check.`,
+          ]),
+      users: details.fault === undefined ? othersGoOn(cluster) : OTHERS_MAY_SEE,
+    };
+  },
+
+  steps: (cause, cluster) => {
+    const { nodes, details } = cause;
+    const isAll = isEverywhere(nodes, cluster);
+    const where = isAll ? allNodes(nodes.length) : listNodes(nodes);
+    const step = (id: string, words: string, why: string): Proposal => ({
+      id: `path ${id} ${nodes[0] ?? ''}`,
+      cause: cause.id,
+      words,
+      why,
+      nodes,
+      lastResort: false,
+      place: 0,
+      brings: [],
+    });
+    const link = step(
+      'link',
+      `measure the link to ${where}: ping, mtr`,
+      isAll
+        ? 'every check starts on this host'
+        : 'check its load and disks, too: a node that hangs looks the same',
+    );
+    const starved = nodes.filter((node) => hasNoMemory(node, cluster));
+    const memory = step(
+      'memory',
+      `free memory on ${listNodes(starved)} (ps aux --sort -rss)`,
+      'a node without memory answers nothing in time',
+    );
+    const busy = nodes.filter((node) => !starved.includes(node) && hasNoCpu(node, cluster));
+    const load = step(
+      'load',
+      `find what keeps ${listNodes(busy)} busy (ps aux --sort -pcpu)`,
+      'a node without a free processor answers late',
+    );
+    const [first = link, ...others] = [
+      ...(starved.length === 0 ? [] : [memory]),
+      ...(busy.length === 0 ? [] : [load]),
+      link,
+    ];
+    const targets = [...cluster.facts.checks.values()].flatMap(({ target }) =>
+      nodes.includes(target.node) ? target : [],
+    );
+    const raise = `raise poll.timeout, now ${formatLatency(details.overdue.withinMs)}, if the link is always slow`;
+    return [
+      // Only the first step counts as bringing the instances back: it finds the fault, and the others follow from that.
+      { ...first, brings: nodes.flatMap((node) => overdueOn(node, cluster)) },
+      ...others,
+      step('ports', `check the firewall in front of ${where}`, `this host needs ${portsText(targets)}`),
+      { ...step('limit', raise, 'in the configuration'), lastResort: true },
+    ];
+  },
 };

@@ -2,7 +2,7 @@
 
 import type { RootCause } from '../../model/cause.ts';
 import type { ClusterState, Verdict } from '../../model/cluster.ts';
-import { causeText } from '../causes/words.ts';
+import { causeText } from '../reasons/cause-text.ts';
 
 export type Alert = {
   readonly verdict: Verdict;

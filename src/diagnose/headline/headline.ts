@@ -1,39 +1,42 @@
 /** Builds the lines at the top: the most important problem in one sentence, its effect on users, and its cause. */
 
 import type { RootCause } from '../../model/cause.ts';
-import type { CauseParts, Headline, InstanceState, OwnLag } from '../../model/cluster.ts';
-import type { Inventory } from '../../model/inventory.ts';
-import { formatAge, plural } from '../../model/text/durations.ts';
-import { fitLine, LINE_CHARS, listNodes } from '../../model/text/fit-line.ts';
-import type { Topology } from '../../model/topology.ts';
-import { allCandidates } from '../causes/all-candidates.ts';
-import type { Found } from '../causes/find-causes.ts';
-import type { HeadlineCandidate } from '../causes/headline-candidate.ts';
-import type { Judged } from '../causes/judgement.ts';
-import { causeLine, causeText, certificateSoonest, hostNote, orderSummary } from '../causes/words.ts';
+import type { Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
+import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
+import { firstThatFits, fitLine, listNodes } from '../../model/text/fit-line.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import type { ServiceName, Topology } from '../../model/topology.ts';
+import { isMissing } from '../../model/unit.ts';
+import type { FoundCauses } from '../causes/engine/find.ts';
+import { toldBy } from '../causes/parts/sentences.ts';
+import { ruleFor } from '../causes/rules.ts';
 import { lagText } from '../facts/own-lag.ts';
-import { reasonText } from '../reasons/text.ts';
+import { usersText } from '../impact/user-impact.ts';
+import { hostFaultText } from '../reasons/host-text.ts';
+import { reasonText, shortText } from '../reasons/text.ts';
+import { causeList, causeSummary } from './cause-line.ts';
 import { failedUnits, unreadNodes } from './nodes.ts';
 import { slowNote, sshNote } from './our-side.ts';
-import { recoveringLine } from './recovering.ts';
+import type { HeadlineCandidate } from './ranking.ts';
+import { rankHeadlines } from './ranking.ts';
 import { bringUp } from './starting-up.ts';
-import { usersText } from './user-impact.ts';
 
-const instancesOf = (state: Judged): readonly InstanceState[] => [...state.instances.values()];
+const instancesOf = (cluster: JudgedCluster): readonly InstanceState[] => [...cluster.instances.values()];
 
-const unseen = (topology: Topology, inventory: Inventory, state: Judged): Headline => {
-  const all = instancesOf(state);
+const unseen = (cluster: JudgedCluster): Headline => {
+  const { topology } = cluster;
+  const all = instancesOf(cluster);
   const seen = all.filter((instance) => instance.ageMs !== undefined).length;
   const stale = all.filter((instance) => instance.stale).length;
-  const looking = `Checking ${plural(inventory.nodes.length, 'node')}`;
-  if (state.services.size === 0) {
-    const sentence = `Looking for services on ${plural(inventory.nodes.length, 'node')} …`;
-    return failedUnits(state) ?? { verdict: 'unknown', sentence };
+  const looking = `Checking ${plural(cluster.nodes.size, 'node')}`;
+  if (cluster.services.size === 0) {
+    const sentence = `Looking for services on ${plural(cluster.nodes.size, 'node')} …`;
+    return failedUnits(cluster) ?? { verdict: 'unknown', sentence };
   }
   if (all.length === 0) return { verdict: 'unknown', sentence: 'No service is assigned to any node.' };
   if (seen === 0) return { verdict: 'unknown', sentence: `${looking} …` };
   if (stale === all.length) {
-    const age = state.dataAgeMs === undefined ? '' : ` for ${formatAge(state.dataAgeMs)}`;
+    const age = cluster.dataAgeMs === undefined ? '' : ` for ${formatAge(cluster.dataAgeMs)}`;
     return { verdict: 'unknown', sentence: `No data${age}. This screen may be out of date.` };
   }
   if (stale > 0) {
@@ -44,40 +47,62 @@ const unseen = (topology: Topology, inventory: Inventory, state: Judged): Headli
   }
   const silent = new Set(all.flatMap(({ node, reason }) => (reason?.kind === 'asked-again' ? [node] : [])));
   if (silent.size > 0) {
-    const which = silent.size === inventory.nodes.length ? 'any node' : listNodes([...silent]);
+    const which = silent.size === cluster.nodes.size ? 'any node' : listNodes([...silent]);
     return { verdict: 'unknown', sentence: `No answer from ${which}. Trying again.` };
   }
-  const awaited = [...state.nodes.values()].filter(({ reason }) => reason?.kind === 'node-unread');
-  if (state.counts.unknown === 0 && awaited.length > 0)
+  const awaited = [...cluster.nodes.values()].filter(({ reason }) => reason?.kind === 'node-unread');
+  if (cluster.counts.unknown === 0 && awaited.length > 0)
     return {
       verdict: 'unknown',
       sentence: `It is not known yet what runs on ${listNodes(awaited.map(({ name }) => name))}.`,
       ...(topology.missing !== undefined && { cause: fitLine(`not found: ${topology.missing}`) }),
     };
-  const known = all.length - state.counts.unknown;
+  const known = all.length - cluster.counts.unknown;
   return { verdict: 'unknown', sentence: `${looking}: ${known} of ${all.length} instances known.` };
 };
 
 /** For a problem without a known cause, such as a member that is back but that the others have not counted yet. */
-const worstService = (topology: Topology, state: Judged): Headline | undefined => {
-  const found = topology.services.find(({ name }) => state.services.get(name)?.verdict === state.verdict);
-  const reason = found === undefined ? undefined : state.services.get(found.name)?.reason;
+const worstService = (cluster: JudgedCluster): Headline | undefined => {
+  const { topology } = cluster;
+  const found = topology.services.find(({ name }) => cluster.services.get(name)?.verdict === cluster.verdict);
+  const reason = found === undefined ? undefined : cluster.services.get(found.name)?.reason;
   if (found === undefined) return undefined;
   const why = reason === undefined ? '' : `: ${reasonText(reason)}`;
   return {
-    verdict: state.verdict,
-    sentence: fitLine(`${found.title} is ${state.verdict}${why}.`),
+    verdict: cluster.verdict,
+    sentence: fitLine(`${found.title} is ${cluster.verdict}${why}.`),
     about: [found.name],
   };
 };
 
-const healthy = (topology: Topology, inventory: Inventory, state: Judged): Headline => {
+/** What is wrong with a node whose services are healthy, such as a disk that is nearly full; undefined if nothing is. */
+const hostNote = ({ nodes }: JudgedCluster): string | undefined => {
+  const [first, ...others] = [...nodes.values()].flatMap(({ name, hostFaults }) =>
+    hostFaults.map((fault) => ({ name, fault })),
+  );
+  if (first === undefined) return undefined;
+  const more = others.length === 0 ? '' : ` · +${others.length} more`;
+  return `${first.name} · ${hostFaultText(first.fault)}${more}`;
+};
+
+/** The certificate that ends first among those that healthy instances warn of; undefined if there is none. */
+const certificateSoonest = (instances: readonly InstanceState[]): string | undefined => {
+  const [soonest] = instances
+    .filter((instance) => instance.reason?.kind === 'certificate-ends')
+    .toSorted((a, b) => (a.certificateNotAfterMs ?? 0) - (b.certificateNotAfterMs ?? 0));
+  return soonest === undefined
+    ? undefined
+    : `${soonest.service} on ${soonest.node} · ${reasonText(soonest.reason)}`;
+};
+
+const healthy = (cluster: JudgedCluster): Headline => {
+  const { topology } = cluster;
   const placed = topology.services.filter(
-    (service) => (state.services.get(service.name)?.instances.length ?? 0) > 0,
+    (service) => (cluster.services.get(service.name)?.instances.length ?? 0) > 0,
   );
   const [first] = placed;
-  const where = plural(inventory.nodes.length, 'node');
-  const failed = failedUnits(state);
+  const where = plural(cluster.nodes.size, 'node');
+  const failed = failedUnits(cluster);
   if (topology.isAsking)
     return (
       failed ?? {
@@ -86,7 +111,7 @@ const healthy = (topology: Topology, inventory: Inventory, state: Judged): Headl
       }
     );
   const missing = topology.missing === undefined ? undefined : `not found: ${topology.missing}`;
-  const note = hostNote(state) ?? sshNote(state) ?? missing ?? certificateSoonest(instancesOf(state));
+  const note = hostNote(cluster) ?? sshNote(cluster) ?? missing ?? certificateSoonest(instancesOf(cluster));
   const cause = note === undefined ? {} : { cause: fitLine(note) };
   if (failed !== undefined)
     return { ...failed, users: 'The watched services work. Whether users notice is not known.', ...cause };
@@ -100,120 +125,89 @@ const healthy = (topology: Topology, inventory: Inventory, state: Judged): Headl
   };
 };
 
-/** A disk that takes nothing more says it all; the process only complains about it. */
-const logOf = (cause: RootCause | undefined): string | undefined =>
-  cause?.reason?.kind === 'host' ? undefined : cause?.log;
-
-/** Describes causes in one line; it is as old as the oldest of them. */
-const partsOf = (causes: readonly RootCause[], nowMs: number): CauseParts => {
-  const [first] = causes;
-  const oldest = causes.toSorted((one, other) => one.sinceMs - other.sinceMs)[0];
-  const common = {
-    ids: causes.map(({ id }) => id),
-    age: formatAge(nowMs - (oldest?.sinceMs ?? nowMs)),
-    ...(oldest?.isOlder && { isOlder: oldest.isOlder }),
-  };
-  const why = first === undefined ? '' : causeText(first);
-  if (!causes.every((cause) => causeText(cause) === why))
-    return {
-      ...common,
-      where: causes.map((cause) => `${cause.where}: ${causeText(cause)}`).join('; '),
-      why: '',
-    };
-  const log = causes.every((cause) => logOf(cause) === logOf(first)) ? logOf(first) : undefined;
-  return { ...common, where: causes.map(({ where }) => where).join(', '), why, log };
-};
-
 /** What only starts is no fault beside another one. */
-const faultsOf = (ranked: readonly HeadlineCandidate[], { causes }: Found): readonly RootCause[] =>
+const faultsOf = (ranked: readonly HeadlineCandidate[], { causes }: FoundCauses): readonly RootCause[] =>
   [...new Set([...ranked.flatMap((candidate) => candidate.causes), ...causes])].filter(
     (cause) => cause.verdict !== 'starting' || ranked[0]?.causes.includes(cause),
   );
 
-/** A line for each cause. Those of the same services that say the same share one. */
-const causeList = (faults: readonly RootCause[], nowMs: number): readonly CauseParts[] =>
-  [
-    ...Map.groupBy(faults, (cause) => [cause.services, causeText(cause), logOf(cause)].join('\n')).values(),
-  ].map((alike) => partsOf(alike, nowMs));
-
-/** One line: the causes that only together have the effect if they fit, or else the first; all others are counted. */
-const causeSummary = (behind: readonly RootCause[], faults: readonly RootCause[], nowMs: number): string => {
-  const lineOf = (named: readonly RootCause[]): string => {
-    const others = faults.filter((cause) => !named.includes(cause));
-    const order = named.length === 1 && named[0] !== undefined ? orderSummary(named[0], others) : undefined;
-    return causeLine(partsOf(named, nowMs), others.length, order);
-  };
-  const together = lineOf(behind);
-  return together.length <= LINE_CHARS ? together : lineOf(behind.slice(0, 1));
+/** "etcd is back, and Patroni is recovering: no leader." Undefined if one of the causes has nothing to do with that. */
+const recoveringLine = (topology: Topology, { causes }: HeadlineCandidate): string | undefined => {
+  const [after, ...others] = new Set(causes.map((cause) => cause.after));
+  if (after === undefined || others.length > 0) return undefined;
+  const titleOf = (name: ServiceName): string => serviceByName(topology, name)?.title ?? name;
+  const titles = [...new Set(causes.flatMap(({ services }) => services))].map(titleOf);
+  const isStarting = causes.every((cause) => ruleFor(cause).isUnderWay);
+  const does = `${titles.length === 1 ? 'is' : 'are'} ${isStarting ? 'starting' : 'recovering'}`;
+  const [cause, ...more] = causes;
+  const why = isStarting || more.length > 0 ? '' : shortText(toldBy(cause?.reason));
+  const back = `${titleOf(after)} is back, and`;
+  return firstThatFits([
+    ...(why === '' ? [] : [`${back} ${sentenceList(titles)} ${does}: ${why}.`]),
+    `${back} ${sentenceList(titles)} ${does}.`,
+    `${back} ${titles.length} services ${does}.`,
+  ]);
 };
 
 /**
  * Builds all lines of the headline: a problem on this host first, then the worst problem of the cluster. As long as the
  * judgement stays the same, only the age of the cause changes.
  */
-export const headlineOf = (
-  topology: Topology,
-  inventory: Inventory,
-  state: Judged,
-  found: Found,
-  lag?: OwnLag,
-): Headline => {
-  const here = lagText(lag, inventory.nodes.length) ?? slowNote(instancesOf(state));
-  return { ...clusterLines(topology, inventory, state, found), ...(here === undefined ? {} : { here }) };
+export const buildHeadline = (cluster: JudgedCluster, found: FoundCauses): Headline => {
+  const here = lagText(cluster.options.lag, cluster.nodes.size) ?? slowNote(instancesOf(cluster));
+  return { ...clusterLines(cluster, found), ...(here === undefined ? {} : { here }) };
 };
 
 /** Nothing has failed where nothing was ever installed: the topology is of another cluster. */
-const isOtherCluster = (topology: Topology, state: Judged): boolean =>
-  topology.services.length > 1 &&
-  state.instances.size > 0 &&
-  instancesOf(state).every(({ unit }) => unit?.load === 'not-found');
-
-const otherCluster = (topology: Topology, inventory: Inventory, state: Judged): Headline | undefined => {
-  if (!isOtherCluster(topology, state)) return undefined;
+const otherCluster = (cluster: JudgedCluster): Headline | undefined => {
+  const { topology, verdict, nodes, instances } = cluster;
+  if (topology.services.length <= 1 || instances.size === 0) return undefined;
+  if (!instancesOf(cluster).every(({ unit }) => isMissing(unit))) return undefined;
   return {
-    verdict: state.verdict,
-    sentence: fitLine(`${topology.title} is not installed on ${plural(inventory.nodes.length, 'node')}.`),
+    verdict,
+    sentence: fitLine(`${topology.title} is not installed on ${plural(nodes.size, 'node')}.`),
     cause: fitLine('topology of another cluster? plasmatop discover writes the right one'),
   };
 };
 
-const clusterLines = (topology: Topology, inventory: Inventory, state: Judged, found: Found): Headline => {
-  const other = otherCluster(topology, inventory, state);
+const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
+  const { topology } = cluster;
+  const other = otherCluster(cluster);
   if (other !== undefined) return other;
-  const ranked = allCandidates(topology, inventory, state, found);
+  const ranked = rankHeadlines(cluster, found);
   const [top] = ranked;
   if (top !== undefined) {
-    const impact = top.withoutData === true ? undefined : usersText(topology, state, top.causes);
+    const impact = top.withoutData === true ? undefined : usersText(topology, cluster, top.causes);
     const users = impact ?? top.users;
     const faults = faultsOf(ranked, found);
     const recovering = recoveringLine(topology, top);
     const ofCauses = [...new Set(top.causes.flatMap(({ services }) => services))];
     return {
-      verdict: state.verdict,
+      verdict: cluster.verdict,
       sentence: recovering ?? fitLine(top.sentence),
       about: recovering === undefined && top.service !== undefined ? [top.service] : ofCauses,
       ...(users === undefined ? {} : { users: fitLine(users) }),
-      ...(top.causes.length > 0 && { cause: causeSummary(top.causes, faults, state.atMs) }),
-      ...(faults.length > 0 && { causes: causeList(faults, state.atMs) }),
+      ...(top.causes.length > 0 && { cause: causeSummary(top.causes, faults, cluster.atMs) }),
+      ...(faults.length > 0 && { causes: causeList(faults, cluster.atMs) }),
     };
   }
-  switch (state.verdict) {
+  switch (cluster.verdict) {
     case 'ok':
-      return healthy(topology, inventory, state);
+      return healthy(cluster);
     case 'starting':
     case 'late':
-      return bringUp(topology, state);
+      return bringUp(cluster);
     case 'unknown':
-      return unreadNodes(state) ?? unseen(topology, inventory, state);
+      return unreadNodes(cluster) ?? unseen(cluster);
     case 'degraded':
     case 'down':
     case 'blocked':
       return {
-        ...(worstService(topology, state) ?? unseen(topology, inventory, state)),
-        verdict: state.verdict,
+        ...(worstService(cluster) ?? unseen(cluster)),
+        verdict: cluster.verdict,
       };
     default: {
-      const never: never = state.verdict;
+      const never: never = cluster.verdict;
       return never;
     }
   }

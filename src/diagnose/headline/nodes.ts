@@ -1,14 +1,13 @@
 /** Headlines about nodes where no service has failed: a node that cannot be read, and failed units beside the services. */
 
-import type { Headline } from '../../model/cluster.ts';
+import type { Headline, JudgedCluster } from '../../model/cluster.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
 import { firstThatFits, onNodes } from '../../model/text/fit-line.ts';
-import type { Judged } from '../causes/judgement.ts';
 import { sshWords } from './our-side.ts';
 
 /** Nothing is known of these nodes, because ssh fails and no check tells more. Undefined if there is none. */
-export const unreadNodes = ({ nodes }: Judged): Headline | undefined => {
+export const unreadNodes = ({ nodes }: JudgedCluster): Headline | undefined => {
   const unread = [...nodes.values()].flatMap(({ name, verdict, link }) => {
     const failure = verdict === 'unknown' ? sshFailureOf(link) : undefined;
     return failure === undefined ? [] : [{ name, failure }];
@@ -30,7 +29,7 @@ export const unreadNodes = ({ nodes }: Judged): Headline | undefined => {
 };
 
 /** A warning of failed units that no failing service stands for. Undefined if there is none. */
-export const failedUnits = ({ nodes }: Judged): Headline | undefined => {
+export const failedUnits = ({ nodes }: JudgedCluster): Headline | undefined => {
   const all = [...nodes.values()];
   const named = all.filter(({ failedUnits: here = [] }) => here.length > 0);
   const units = [...new Set(named.flatMap(({ failedUnits: here = [] }) => here))];

@@ -1,34 +1,30 @@
 /** Builds the headline while the cluster starts: the progress, which quorum forms, and what everything waits for. */
 
-import type { Headline, InstanceState, QuorumState } from '../../model/cluster.ts';
+import type { Headline, InstanceState, JudgedCluster, QuorumState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { fitLine, onNodes } from '../../model/text/fit-line.ts';
 import { startedAfter } from '../../model/topology/graph.ts';
-import type { ServiceName, Topology } from '../../model/topology.ts';
-import type { Judged } from '../causes/judgement.ts';
+import type { ServiceName } from '../../model/topology.ts';
+import { isInactive } from '../../model/unit.ts';
 import { reasonText } from '../reasons/text.ts';
 
 /** It has begun to start, and does not wait for other units any more. */
-const hasBegun = (instance: InstanceState): boolean => instance.unit?.active !== 'inactive';
+const hasBegun = (instance: InstanceState): boolean => !isInactive(instance.unit);
 
 /**
  * The instance that most others on its node wait for; if several are equal, the first in the topology's order, then in
  * the inventory's.
  */
-const mostAwaited = (
-  topology: Topology,
-  state: Judged,
-  coming: readonly InstanceState[],
-): InstanceState | undefined => {
+const mostAwaited = (cluster: JudgedCluster, coming: readonly InstanceState[]): InstanceState | undefined => {
   const followers = new Map<ServiceName, ReadonlySet<ServiceName>>(
     [...new Set(coming.map((instance) => instance.service))].map((name) => [
       name,
-      startedAfter(topology, name),
+      startedAfter(cluster.topology, name),
     ]),
   );
   const isWaiting = (name: ServiceName, instance: InstanceState): boolean => {
-    const other = state.instances.get(instanceId(name, instance.node));
+    const other = cluster.instances.get(instanceId(name, instance.node));
     return other !== undefined && other.verdict !== 'ok' && !hasBegun(other);
   };
   const weightOf = (instance: InstanceState): number =>
@@ -46,9 +42,9 @@ const formingText = ({ votes, expected, needed }: QuorumState): string =>
     : `${votes} of ${plural(expected, 'member')} answer, no leader yet`;
 
 /** The first quorum that still forms: "Chainfire has no quorum yet: 1 of 3 votes, 2 needed." */
-const formingLine = (topology: Topology, state: Judged): string | undefined => {
-  for (const { name, title } of topology.services) {
-    const service = state.services.get(name);
+const formingLine = (cluster: JudgedCluster): string | undefined => {
+  for (const { name, title } of cluster.topology.services) {
+    const service = cluster.services.get(name);
     const quorum = service?.quorum;
     if (quorum === undefined || quorum.everHeld === true) continue;
     const isForming = quorum.standing === 'forming' || service?.verdict === 'starting';
@@ -59,16 +55,16 @@ const formingLine = (topology: Topology, state: Judged): string | undefined => {
 };
 
 /** The three lines while services are starting and nothing else is wrong; late services are named. */
-export const bringUp = (topology: Topology, state: Judged): Headline => {
-  const { counts, verdict } = state;
-  const all = [...state.instances.values()];
+export const bringUp = (cluster: JudgedCluster): Headline => {
+  const { topology, counts, verdict } = cluster;
+  const all = [...cluster.instances.values()];
   const isLate = verdict === 'late';
   const coming = all.filter(
     (instance) => instance.verdict === 'late' || (instance.verdict === 'starting' && !isLate),
   );
-  const first = mostAwaited(topology, state, coming);
+  const first = mostAwaited(cluster, coming);
   const ready = `${counts.ok} of ${all.length} instances ready.`;
-  const users = formingLine(topology, state);
+  const users = formingLine(cluster);
   const lines = users === undefined ? {} : { users: fitLine(users) };
   if (first === undefined) return { verdict, sentence: `Cluster is starting: ${ready}`, ...lines };
 
@@ -76,12 +72,12 @@ export const bringUp = (topology: Topology, state: Judged): Headline => {
   const how = isLate ? 'is late' : 'is starting';
   const behind = new Set(all.flatMap(({ verdict: its, node }) => (its === 'ok' ? [] : [node])));
   // If all other nodes are healthy, one node restarts or boots, not the whole cluster.
-  const isHere = behind.size === 1 && state.nodes.size > 1;
+  const isHere = behind.size === 1 && cluster.nodes.size > 1;
   const isOne = coming.length === 1 && (isHere || counts.ok === all.length - 1);
   const late = coming.filter((instance) => instance.service === first.service);
   const where = onNodes(
     late.map((instance) => instance.node),
-    state.services.get(first.service)?.instances.length ?? 0,
+    cluster.services.get(first.service)?.instances.length ?? 0,
   );
   const whole = isHere
     ? `${title} and ${coming.length - 1} more are starting on ${first.node}: ${ready}`

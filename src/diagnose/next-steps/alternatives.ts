@@ -9,11 +9,11 @@ import { type InstanceId, instanceId, type NodeName } from '../../model/inventor
 import { sentenceList } from '../../model/text/durations.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
-import { diskObstacle, missingUnit, obstacleOn } from '../causes/obstacle.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
 import type { Obstacle } from '../logs/known-errors.ts';
 import { endFaultOf } from '../reasons/our-side.ts';
 import { reasonText } from '../reasons/text.ts';
+import { diskObstacle, missingUnit, obstacleOn } from './obstacles.ts';
 
 const downMembers = (cluster: ClusterState, service: ServiceName): readonly InstanceState[] =>
   [...cluster.instances.values()].filter(

@@ -1,6 +1,7 @@
 /** Builds the rows of the home view: what is shown, in which order, how deep. Services keep their order whatever happens. */
 
 import type { RootCause } from '../../model/cause.ts';
+import { hasSubject, instanceSubject, nodeSubject } from '../../model/cause.ts';
 import type {
   ClusterState,
   InstanceState,
@@ -269,7 +270,9 @@ const nodeRows = ({ cluster, filter, keptNode }: TreeInput): TreeRow[] => {
   const { causes, headline, nodes } = cluster;
   const ids = headline.causes?.flatMap((line) => line.ids) ?? [];
   const subjects = ids.flatMap((id) => causes.find((cause) => cause.id === id)?.subjects ?? []);
-  const first = [...new Set(subjects.filter((name) => nodes.has(name)))].slice(0, NODE_ROWS_MAX);
+  const first = [
+    ...new Set(subjects.flatMap((subject) => (subject.kind === 'node' ? subject.node : []))),
+  ].slice(0, NODE_ROWS_MAX);
   const listed = [...nodes.values()].filter(({ name }) => first.includes(name) || name === keptNode);
   return listed.map((node) => ({
     kind: 'node',
@@ -349,9 +352,9 @@ const isCauseRow = (row: TreeRow, causes: readonly RootCause[]): boolean => {
     case 'service':
       return causes.some(({ services }) => services.includes(row.state.name));
     case 'instance':
-      return causes.some(({ subjects }) => subjects.includes(row.instance.id));
+      return causes.some((cause) => hasSubject(cause, instanceSubject(row.instance)));
     case 'node':
-      return causes.some(({ subjects }) => subjects.includes(row.node.name));
+      return causes.some((cause) => hasSubject(cause, nodeSubject(row.node.name)));
     case 'level':
       return (
         row.folded &&

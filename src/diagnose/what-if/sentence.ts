@@ -6,8 +6,8 @@ import { membersOf } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
-import { asSentence, clause, forUsers } from '../headline/user-impact.ts';
 import { isWorse } from '../impact/capabilities.ts';
+import { asSentence, clause, forUsers } from '../impact/user-impact.ts';
 import type { CapabilityChange, Cascade, QuorumChange, Stop, Weight, WhatIf } from './model.ts';
 
 type StopEffects = Omit<WhatIf, 'weight' | 'sentence'>;

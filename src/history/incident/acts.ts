@@ -1,9 +1,11 @@
 /** What operators did, from the audit of this account and from the recording, which also has what other consoles did. */
 
 import { type AuditEntry, personOf } from '../../act/audit/model.ts';
+import { ruleFor } from '../../diagnose/causes/rules.ts';
 import type { Job } from '../../model/action.ts';
 import { targetName, verbPhrase, withoutRemedy } from '../../model/actions/action-name.ts';
 import { isVerb, type VerbSpec, verbs } from '../../model/actions/verbs.ts';
+import { nodeSubject, type Subject, subjectName, subjectNode } from '../../model/cause.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import type { Operation } from '../../model/rollout.ts';
@@ -139,25 +141,28 @@ const SLACK_MS = 1000;
 /** What starts or stops with another unit begins to do so within this time, even on a busy node. */
 const ALONG_MS = 10_000;
 
+/** The subject is the only target of the action. */
+export const isAimedAt = ({ targets }: Act, subject: Subject): boolean =>
+  targets.length === 1 && targets[0] === subjectName(subject);
+
 /** The action that stopped or started something at this time, if one of those did. `begunMs`: when a start began. */
 export const actBehind = (
   acts: readonly Act[],
   effect: 'stops' | 'starts',
   { subject, atMs, begunMs = atMs }: Pick<Ending, 'subject' | 'atMs' | 'begunMs'>,
 ): Act | undefined => {
-  const { name, node } = partsOf(subject);
   const there = acts.filter(
     (act) =>
       act[effect] &&
-      act.node === (node || name) &&
+      act.node === subjectNode(subject) &&
       act.atMs <= atMs + SLACK_MS &&
       (act.end?.atMs ?? act.untilMs ?? Number.POSITIVE_INFINITY) >= atMs - SLACK_MS,
   );
   // An action on a node, or on something that it needs, starts it as well. Where the end of an action is only guessed, much
   // that has nothing to do with it may happen until then.
-  const mayBe = ({ what, atMs: actMs, node: where, untilMs }: Act): boolean =>
-    untilMs === undefined || what.endsWith(` ${where}`) || begunMs <= actMs + ALONG_MS;
-  return there.findLast(({ what }) => what.endsWith(` ${subject}`)) ?? there.findLast(mayBe);
+  const mayBe = (act: Act): boolean =>
+    act.untilMs === undefined || isAimedAt(act, nodeSubject(act.node)) || begunMs <= act.atMs + ALONG_MS;
+  return there.findLast((act) => isAimedAt(act, subject)) ?? there.findLast(mayBe);
 };
 
 /** What was started, and by none of these actions. */
@@ -175,9 +180,11 @@ export const nodesToAsk = (
   const unknown = causes.flatMap((cause) => [
     ...unknownStarts(cause, acts),
     // What has failed was not stopped by anybody.
-    ...cause.stops.filter((stop) => cause.kind === 'stopped' && actBehind(acts, 'stops', stop) === undefined),
+    ...cause.stops.filter(
+      (stop) => ruleFor(cause).isDeliberate && actBehind(acts, 'stops', stop) === undefined,
+    ),
   ]);
-  return [...new Set(unknown.map(({ subject }) => partsOf(subject).node || subject))];
+  return [...new Set(unknown.flatMap(({ subject }) => subjectNode(subject) ?? []))];
 };
 
 /** The rollout that an action was a step of, or the action itself. */
@@ -188,8 +195,8 @@ export const wholeOf = (acts: readonly Act[], step: Act): Act =>
 export const actsBehind = (
   { stops }: Pick<SeenCause, 'stops'>,
   acts: readonly Act[],
-): ReadonlyMap<Act, readonly string[]> => {
-  const found = new Map<Act, readonly string[]>();
+): ReadonlyMap<Act, readonly Subject[]> => {
+  const found = new Map<Act, readonly Subject[]>();
   for (const stop of stops) {
     const step = actBehind(acts, 'stops', stop);
     if (step === undefined) continue;

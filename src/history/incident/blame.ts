@@ -2,9 +2,11 @@
  * Chooses what an incident was about: the cause behind most of what was lost, and the sentence that names it. The report
  * and the line about a trouble that is over both ask here, so that they agree.
  */
+
+import { ruleFor } from '../../diagnose/causes/rules.ts';
 import type { CauseId, RootCause } from '../../model/cause.ts';
+import { subjectName } from '../../model/cause.ts';
 import type { ClusterState } from '../../model/cluster.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
 import { isFault } from './seen-causes.ts';
 import { createTally, type Tally, tallyOf } from './tally.ts';
 import { troubleIn } from './trouble.ts';
@@ -13,12 +15,12 @@ import { troubleIn } from './trouble.ts';
 export const blamedIn = ({ causes, headline }: ClusterState): RootCause | undefined =>
   causes.find(({ id }) => id === headline.causes?.[0]?.ids[0]) ?? causes[0];
 
-/** "9 instances unknown" is for those who operate them. */
+/** The headline as a report tells it. */
 export const sentenceOf = (cluster: ClusterState): string => {
-  const { kind, nodes = [], where } = blamedIn(cluster) ?? {};
   const { sentence, cause, causes } = cluster.headline;
-  if (kind !== 'unreachable' || cause === undefined || where !== causes?.[0]?.where) return sentence;
-  return `${onNodes(nodes, cluster.nodes.size)} ${nodes.length === 1 ? 'is' : 'are'} unreachable.`;
+  const blamed = blamedIn(cluster);
+  const isOnly = blamed !== undefined && cause !== undefined && causes?.[0]?.ids.length === 1;
+  return (isOnly ? ruleFor(blamed).recap?.(blamed, cluster) : undefined) ?? sentence;
 };
 
 /** While its parts fail and are mended one by one, a cause has several ids, but it is about the same services. */
@@ -41,11 +43,11 @@ export const createBlame = () => {
    * recovers from a fault belongs to that.
    */
   const originOf = (cause: RootCause): RootCause => {
-    const { kind, subjects, after } = cause;
+    const { subjects, after } = cause;
     if (after !== undefined)
       return [...faults.values()].findLast(({ services }) => services.includes(after)) ?? cause;
-    if (kind !== 'left-behind') return cause;
-    const id = subjects.map((one) => explained.get(one)?.most()).find(Boolean);
+    if (ruleFor(cause).aftermath === undefined) return cause;
+    const id = subjects.map((one) => explained.get(subjectName(one))?.most()).find(Boolean);
     return faults.get(id ?? '') ?? cause;
   };
 
@@ -59,7 +61,7 @@ export const createBlame = () => {
       const loss = troubleIn(cluster) * lastedMs;
       if (loss === 0) return;
       for (const cause of cluster.causes) {
-        if (!isFault(cause) || cause.kind === 'left-behind' || cause.after !== undefined) continue;
+        if (!isFault(cause) || ruleFor(cause).aftermath !== undefined || cause.after !== undefined) continue;
         faults.set(cause.id, cause);
         for (const one of cause.explains) tallyOf(explained, one).add(cause.id, lastedMs);
       }

@@ -1,10 +1,19 @@
 /** Gathers the causes of an incident: when each began, with what it is one, and how it ended. */
-import { causeText, groupSize } from '../../diagnose/causes/words.ts';
+
+import { ruleFor } from '../../diagnose/causes/rules.ts';
+import { causeText, taggedNodes } from '../../diagnose/reasons/cause-text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
-import type { CauseKind, Changed, RootCause } from '../../model/cause.ts';
+import {
+  type Changed,
+  type RootCause,
+  type Subject,
+  subjectName,
+  subjectNode,
+  subjectWord,
+} from '../../model/cause.ts';
 import type { ClusterFacts, ClusterState, InstanceState, JudgeOptions } from '../../model/cluster.ts';
 import type { InstanceId } from '../../model/inventory.ts';
-import { partsOf } from '../../model/resource-ref.ts';
+import { instanceAt } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
 import type { Topology } from '../../model/topology.ts';
@@ -13,7 +22,7 @@ import { createTracker, SAME_MS, type Span } from './tracker.ts';
 import { createUnitTimes } from './unit-times.ts';
 
 /** A unit of the cause stopped. */
-type Stop = { readonly atMs: number; readonly subject: string };
+type Stop = { readonly atMs: number; readonly subject: Subject };
 
 /**
  * How a part of the cause ended.
@@ -24,14 +33,14 @@ type Stop = { readonly atMs: number; readonly subject: string };
  */
 export type Ending = {
   readonly atMs: number;
-  readonly subject: string;
+  readonly subject: Subject;
   readonly how: 'started' | 'restarted' | 'booted' | 'unchanged' | 'unknown';
   /** When the start began that ended it; absent if there was none. */
   readonly begunMs?: number;
 };
 
 export type SeenCause = Span & {
-  readonly kind: CauseKind;
+  readonly kind: RootCause['kind'];
   /** "chainfire on node02, node03". */
   readonly where: string;
   /** "failed, exit 3", or "killed by SIGKILL, then failed, exit 3". */
@@ -46,9 +55,9 @@ export type SeenCause = Span & {
   /** It was there before anybody watched. */
   readonly isOld: boolean;
   /** The instances, nodes or steps at fault. */
-  readonly subjects: readonly string[];
+  readonly subjects: readonly Subject[];
   /** The other instances that it took with it. */
-  readonly explains: readonly string[];
+  readonly explains: readonly InstanceId[];
   /** As far as systemd has noted them, oldest first. */
   readonly stops: readonly Stop[];
   /** Oldest first; empty while it goes on. */
@@ -65,34 +74,31 @@ export type Judged = {
 };
 
 type Seen = {
-  readonly kind: CauseKind;
+  readonly kind: RootCause['kind'];
   readonly where: string;
   readonly why: string;
   /** How its process ended when it was first seen to fail: "killed by SIGKILL". */
   readonly first?: ProcessEnd;
   readonly log?: string;
   readonly changed: Changed;
-  readonly subjects: readonly string[];
-  readonly explains: readonly string[];
+  readonly subjects: readonly Subject[];
+  readonly explains: readonly InstanceId[];
   /** It was there before anything was known to be well. */
   readonly isOld: boolean;
 };
 type Run = Seen & Span & { readonly id: string; readonly isWorst: boolean };
 
-/** Units of these causes are down, and have been since their last stop. */
-const DOWN: readonly CauseKind[] = ['failed', 'stopped', 'skipped', 'left-behind', 'step'];
 /** Our clock and that of a node are compared at polls, and a check takes a moment. */
 const SLACK_MS = 1000;
 /** Until then, nodes still have to answer for the first time: what they tell was there before. */
 const FIRST_MS = 5000;
 
 /** What only starts is being mended. */
-export const isFault = ({ verdict, kind }: RootCause): boolean =>
-  verdict !== 'starting' && verdict !== 'unknown' && kind !== 'starting' && kind !== 'booting';
+export const isFault = (cause: RootCause): boolean =>
+  cause.verdict !== 'unknown' && !ruleFor(cause).isUnderWay;
 
-/** The console's own words for these units say what to do now. */
-const whyOf = (cause: RootCause): string =>
-  cause.kind === 'left-behind' ? 'stopped with another service, and not started again' : causeText(cause);
+/** The console's own words for what an earlier cause has left say what to do now. */
+const whyOf = (cause: RootCause): string => ruleFor(cause).aftermath ?? causeText(cause);
 
 /** How a process ended: `id` is the same for every such end. */
 type ProcessEnd = { readonly id: string; readonly text: string };
@@ -107,14 +113,14 @@ const processEndOf = ({ reason }: RootCause): ProcessEnd | undefined => {
 const NAMES_MAX = 6;
 
 /** The console shortens a long list to "flaredb +4 on node02, node03", which a document need not. */
-const whereOf = ({ kind, where, subjects, nodes, shared }: RootCause): string => {
-  const parts = subjects.map(partsOf);
-  const names = [...new Set(parts.map(({ name }) => name))];
-  const isShort = names.length > 3 || (names.length > 1 && kind === 'left-behind');
-  if (!isShort || parts.some(({ node }) => node === '')) return where;
+const whereOf = (cause: RootCause): string => {
+  const { where, subjects, nodes, shared } = cause;
+  const names = [...new Set(subjects.map(subjectWord))];
+  const isShort = names.length > 3 || (names.length > 1 && ruleFor(cause).aftermath !== undefined);
+  if (!isShort || subjects.some((subject) => subject.kind === 'node')) return where;
   const rest = names.length - NAMES_MAX;
   const what = sentenceList(rest > 1 ? [...names.slice(0, NAMES_MAX), `${rest} more`] : names);
-  const place = shared ? `${groupSize(shared, nodes.length)} nodes of ${shared.tag}` : onNodes(nodes, 0);
+  const place = shared ? taggedNodes(shared, nodes.length) : onNodes(nodes, 0);
   return `${what} on ${place}`;
 };
 
@@ -125,8 +131,11 @@ const isAtOnce = (one: Span, other: Span): boolean =>
   one.fromMs <= (other.toMs ?? Number.POSITIVE_INFINITY) + SAME_MS &&
   other.fromMs <= (one.toMs ?? Number.POSITIVE_INFINITY) + SAME_MS;
 
-const hasAll = (subjects: readonly string[], run: Run): boolean =>
-  run.subjects.every((id) => subjects.includes(id));
+/** The subjects of `run` are all among those of `whole`, or among these instances. */
+const hasAll = (whole: Run, run: Run, instances: readonly InstanceId[] = []): boolean => {
+  const names = new Set([...whole.subjects.map(subjectName), ...instances]);
+  return run.subjects.every((subject) => names.has(subjectName(subject)));
+};
 
 /** An effect that was there for a moment longer than its cause looks like a cause of its own then. */
 const isAftermath = (one: Run, whole: Run): boolean =>
@@ -138,9 +147,9 @@ const isAftermath = (one: Run, whole: Run): boolean =>
  */
 const isPartOf = (one: Run, whole: Run): boolean =>
   isAtOnce(one, whole) &&
-  (hasAll(whole.subjects, one) ||
+  (hasAll(whole, one) ||
     ((one.changed.toMs >= whole.changed.fromMs - SLACK_MS || isAftermath(one, whole)) &&
-      hasAll([...whole.subjects, ...whole.explains], one)));
+      hasAll(whole, one, whole.explains)));
 
 /** On a busy host, the first poll that shows it may come late, and a check that began before tells more. */
 const earliest = (one: Changed, other: Changed): Changed => ({
@@ -150,7 +159,7 @@ const earliest = (one: Changed, other: Changed): Changed => ({
 
 const withPart = (whole: Run, part: Run): Run => {
   // An effect may last longer than its cause.
-  const isSame = hasAll(whole.subjects, part);
+  const isSame = hasAll(whole, part);
   const { toMs, ...rest } = whole;
   const endMs = !isSame ? toMs : toMs && part.toMs && Math.max(toMs, part.toMs);
   const [earlier, later] = part.fromMs < whole.fromMs ? [part, whole] : [whole, part];
@@ -190,7 +199,8 @@ const isOutOfOrder = (instance: InstanceState | undefined): boolean =>
 export const createSeenCauses = () => {
   const tracker = createTracker<Seen>();
   const times = createUnitTimes();
-  const subjects = new Set<string>();
+  /** Of all causes so far, by name. */
+  const subjects = new Map<string, Subject>();
   /** What each cause was said to be, and for how long: a unit that fails also starts, again and again. */
   const whys = new Map<string, Tally>();
   /** The end of the process that each of these texts is about. */
@@ -204,19 +214,21 @@ export const createSeenCauses = () => {
   /** What keeps a check from its answer may happen while it waits. */
   let waitMs = 0;
 
-  const stopOf = (subject: string, { changed, kind, isOld, toMs }: Run): Stop[] => {
+  const stopOf = (subject: Subject, { changed, kind, isOld, toMs }: Run): Stop[] => {
     const all = times.stopsOf(subject);
     const meanwhile = all.find(
       (ms) => ms >= changed.fromMs - SLACK_MS && ms <= (toMs ?? Number.POSITIVE_INFINITY),
     );
     const atMs =
       meanwhile ??
-      (isOld ? all.findLast((ms) => DOWN.includes(kind) && ms <= changed.toMs + SLACK_MS) : undefined);
+      (isOld
+        ? all.findLast((ms) => ruleFor({ kind }).hasUnitsDown && ms <= changed.toMs + SLACK_MS)
+        : undefined);
     return atMs === undefined ? [] : [{ atMs, subject }];
   };
 
-  const endOf = (subject: string, fromMs: number, toMs: number): Ending => {
-    const node = partsOf(subject).node || subject;
+  const endOf = (subject: Subject, fromMs: number, toMs: number): Ending => {
+    const node = subjectNode(subject) ?? '';
     const bootedMs = times.bootAfter(node, fromMs);
     if (bootedMs !== undefined) return { atMs: bootedMs, subject, how: 'booted' };
     const starts = times.startsOf(subject).filter(({ atMs }) => atMs >= fromMs);
@@ -282,9 +294,10 @@ export const createSeenCauses = () => {
       for (const cause of causes) {
         const { kind, changed, log, explains } = cause;
         const hasBroken = cause.subjects.every(
-          (id) => worked.has(id) && isOutOfOrder(cluster.instances.get(id as InstanceId)),
+          (one) =>
+            one.kind === 'instance' && worked.has(subjectName(one)) && isOutOfOrder(instanceAt(cluster, one)),
         );
-        for (const id of cause.subjects) subjects.add(id);
+        for (const one of cause.subjects) subjects.set(subjectName(one), one);
         ends.set(whyOf(cause), processEndOf(cause));
         found.set(cause.id, {
           ...{ kind, where: whereOf(cause), changed, explains, subjects: cause.subjects, why: whyOf(cause) },
@@ -300,7 +313,7 @@ export const createSeenCauses = () => {
         isOld: old.isOld,
         first: old.first ?? now.first,
       }));
-      times.add(moment, subjects);
+      times.add(moment, subjects.values());
       wasWell ||= cluster.verdict === 'ok' && !isFirstLook(moment);
     },
     /** Nothing is known from here on. */

@@ -1,4 +1,5 @@
 /** Tells how bad a moment is. */
+import { ruleFor } from '../../diagnose/causes/rules.ts';
 import type { ClusterState, Verdict } from '../../model/cluster.ts';
 
 const TROUBLE: readonly Verdict[] = ['down', 'degraded', 'late', 'blocked'];
@@ -9,7 +10,7 @@ export const brokenIn = ({ capabilities, counts, causes }: ClusterState): number
   1000 * capabilities.filter(({ state }) => state === 'lost').length +
   counts.down +
   counts.blocked +
-  causes.reduce((sum, { kind, explains }) => sum + (kind === 'unreachable' ? explains.length : 0), 0);
+  causes.reduce((sum, cause) => sum + (ruleFor(cause).hidesInstances ? cause.explains.length : 0), 0);
 
 /** Trouble that fails no instance counts least: it must not hide a short failure, however long it lasts. */
 export const troubleIn = (cluster: ClusterState): number =>

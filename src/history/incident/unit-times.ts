@@ -4,12 +4,12 @@
  */
 
 import { ourTimeAt } from '../../diagnose/facts/node-clock.ts';
+import { type Subject, subjectName } from '../../model/cause.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
+import { unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { partsOf } from '../../model/resource-ref.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
-import { unitIn } from '../../model/unit.ts';
 
 type UnitStart = {
   /** When it was up. */
@@ -57,10 +57,9 @@ export const createUnitTimes = () => {
   };
 
   return {
-    /** `subjects`: "chainfire@node02", "flaredb-cluster-join@node02", "node02". */
     add: (
       { nowMs, facts, topology }: { nowMs: number; facts: ClusterFacts; topology: Topology },
-      subjects: Iterable<string>,
+      subjects: Iterable<Subject>,
     ): void => {
       for (const [node, { bootId, atMs }] of facts.units) {
         if (nowMs - atMs < FRESH_MS && facts.links.get(node)?.state === 'up') known.set(node, nowMs);
@@ -68,21 +67,22 @@ export const createUnitTimes = () => {
         if (bootId !== undefined && before.at(-1)?.id !== bootId)
           boots.set(node, [...before, { id: bootId, atMs: nowMs }]);
       }
-      for (const id of subjects) {
-        const { name, node } = partsOf(id);
-        if (node === '') continue;
-        const service = serviceByName(topology, name);
-        const label = service?.unit ?? `${name}.service`;
-        const unit = unitIn(facts.units.get(node), label);
-        if (unit !== undefined) readUnit(id, unit, facts.clocks, node);
+      for (const subject of subjects) {
+        if (subject.kind !== 'instance' && subject.kind !== 'step') continue;
+        const spec =
+          subject.kind === 'step'
+            ? stepByName(topology, subject.step)
+            : serviceByName(topology, subject.service);
+        const unit = spec && unitOn({ facts }, subject.node, spec.unit);
+        if (unit !== undefined) readUnit(subjectName(subject), unit, facts.clocks, subject.node);
       }
     },
     /** Oldest first, by our clock. */
-    stopsOf: (id: string): readonly number[] =>
-      [...(stops.get(id)?.values() ?? [])].toSorted((a, b) => a - b),
+    stopsOf: (subject: Subject): readonly number[] =>
+      [...(stops.get(subjectName(subject))?.values() ?? [])].toSorted((a, b) => a - b),
     /** Oldest first. */
-    startsOf: (id: string): readonly UnitStart[] =>
-      [...(starts.get(id)?.values() ?? [])].toSorted((a, b) => a.atMs - b.atMs),
+    startsOf: (subject: Subject): readonly UnitStart[] =>
+      [...(starts.get(subjectName(subject))?.values() ?? [])].toSorted((a, b) => a.atMs - b.atMs),
     /** When the node's first data since a boot after this time came. */
     bootAfter: (node: string, fromMs: number): number | undefined =>
       (boots.get(node) ?? []).slice(1).find(({ atMs }) => atMs >= fromMs)?.atMs,

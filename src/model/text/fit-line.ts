@@ -52,6 +52,10 @@ export const listNodes = (nodes: readonly NodeName[]): string => {
   return ranges.length <= listed.length ? ranges : listed;
 };
 
+/** "iam, flaredb, novanet"; from four on "iam, flaredb +2". */
+export const listNames = (names: readonly string[]): string =>
+  names.length <= 3 ? names.join(', ') : `${names.slice(0, 2).join(', ')} +${names.length - 2}`;
+
 export const LINE_CHARS = 76;
 
 /** Truncates a line that is too long, and marks the cut with an ellipsis. */

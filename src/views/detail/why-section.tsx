@@ -1,12 +1,18 @@
 /** Explains why an instance is unhealthy, from the symptom back to the root cause. A root cause lists its symptoms. */
 
 import { Box } from 'ink';
-import { evidenceOf } from '../../diagnose/causes/evidence.ts';
-import { explainsText, isAgeUnknown, uncertaintySeconds } from '../../diagnose/causes/words.ts';
+import { evidenceFor } from '../../diagnose/causes/engine/evidence.ts';
+import {
+  evidenceText,
+  explainsText,
+  isAgeUnknown,
+  uncertaintySeconds,
+} from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { RootCause } from '../../model/cause.ts';
+import { hasSubject, instanceSubject } from '../../model/cause.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import { type AppState, shown } from '../../state/state.ts';
@@ -27,23 +33,23 @@ const changedText = (cause: RootCause, state: AppState): string => {
 export const WhySection = ({ instance }: { readonly instance: InstanceState }) => {
   const state = useAppState();
   const { because } = useTheme().symbols;
-  const { cluster, facts } = shown(state);
-  const evidence = evidenceOf({ topology: state.topology, cluster, facts }, instance.id);
+  const { cluster } = shown(state);
+  const evidence = evidenceFor(cluster, instance.id);
   // A root cause on its own would only repeat the instance's state.
   const chain = evidence.length === 1 && evidence[0]?.words === reasonText(instance.reason) ? [] : evidence;
   const own = cluster.causes.find(
-    ({ id, subjects }) => id === instance.because && subjects.includes(instance.id),
+    (cause) => cause.id === instance.because && hasSubject(cause, instanceSubject(instance)),
   );
   const contradictions = cluster.contradictions.filter(({ instances }) => instances.includes(instance.id));
   if (chain.length + contradictions.length === 0 && own === undefined) return null;
   return (
     <Section title="Why">
-      {chain.map(({ subject, words, cause }, index) => (
-        <Box key={`${subject}: ${words}`} paddingLeft={1} gap={1}>
+      {chain.map((link, index) => (
+        <Box key={evidenceText(link)} paddingLeft={1} gap={1}>
           <Cell tone="faint" width={because.length}>
             {index > 0 && because}
           </Cell>
-          <Paragraph tone={cause === undefined ? 'plain' : 'down'}>{`${subject}: ${words}`}</Paragraph>
+          <Paragraph tone={link.cause === undefined ? 'plain' : 'down'}>{evidenceText(link)}</Paragraph>
         </Box>
       ))}
       <Field label="explains">{own && explainsText(own)}</Field>

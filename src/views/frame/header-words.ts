@@ -2,7 +2,7 @@
 
 import { driftSummary } from '../../diagnose/drift.ts';
 import type { FleetReport } from '../../diagnose/fleet/headline.ts';
-import { usersBrief } from '../../diagnose/headline/user-impact.ts';
+import { usersBrief } from '../../diagnose/impact/user-impact.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { CauseParts } from '../../model/cluster.ts';
 import { formatAge, formatClock, formatDateTime } from '../../model/text/durations.ts';

@@ -1,7 +1,15 @@
 /** Tells in a report what was done, how each part of an incident ended, and how long that took. Pure. */
-import { type Act, actBehind, actsBehind, unknownStarts, wholeOf } from '../../history/incident/acts.ts';
+import {
+  type Act,
+  actBehind,
+  actsBehind,
+  isAimedAt,
+  unknownStarts,
+  wholeOf,
+} from '../../history/incident/acts.ts';
 import type { Incident } from '../../history/incident/incident.ts';
 import type { Ending, SeenCause } from '../../history/incident/seen-causes.ts';
+import { isSameSubject, subjectName } from '../../model/cause.ts';
 import type { Block } from './document.ts';
 import { actText, type Clock, durationText, listSome, text } from './words.ts';
 
@@ -53,7 +61,7 @@ const UNKNOWN = 'who did it is not known here';
 const endingText = (ending: Ending, acts: readonly Act[]): string => {
   const { how, subject } = ending;
   const act = actBehind(acts, 'starts', ending);
-  const isNode = !subject.includes('@');
+  const isNode = subject.kind === 'node' || subject.kind === 'service';
   switch (how) {
     case 'booted':
       return 'booted';
@@ -64,7 +72,7 @@ const endingText = (ending: Ending, acts: readonly Act[]): string => {
     case 'unchanged':
     case 'unknown':
       // What else was done there need not have to do with it.
-      if (act?.what.endsWith(` ${subject}`)) return actText(act);
+      if (act !== undefined && isAimedAt(act, subject)) return actText(act);
       return how === 'unknown' ? 'not known' : isNode ? 'without a reboot' : 'without a restart';
     default:
       return how satisfies never;
@@ -72,7 +80,7 @@ const endingText = (ending: Ending, acts: readonly Act[]): string => {
 };
 
 const isSameEnding = (one: Ending, other: Ending): boolean =>
-  one.subject === other.subject && one.atMs === other.atMs;
+  isSameSubject(one.subject, other.subject) && one.atMs === other.atMs;
 
 type EndingRow = { readonly atMs: number; readonly cells: readonly string[] };
 
@@ -86,7 +94,7 @@ const endingRows = (
   const isWhole = groups.length === 1 && endings.length === all.length;
   return groups.map(([how, same]) => ({
     atMs: Math.max(...same.map(({ atMs }) => atMs)),
-    cells: [isWhole ? where : listSome(same.map(({ subject }) => subject)), how],
+    cells: [isWhole ? where : listSome(same.map(({ subject }) => subjectName(subject))), how],
   }));
 };
 

@@ -1,10 +1,13 @@
 /** Writes the first draft of a post-mortem. Pure. */
-import { byService } from '../../diagnose/causes/words.ts';
+
+import { ruleFor } from '../../diagnose/causes/rules.ts';
+import { byService, evidenceName } from '../../diagnose/reasons/cause-text.ts';
 import { type Act, actsBehind, wholeOf } from '../../history/incident/acts.ts';
 import type { Incident, Loss } from '../../history/incident/incident.ts';
 import type { SeenCause } from '../../history/incident/seen-causes.ts';
 import type { Span } from '../../history/incident/tracker.ts';
 import type { Evidence } from '../../model/cause.ts';
+import { subjectName } from '../../model/cause.ts';
 import { formatClock, formatDateTime, formatZone } from '../../model/text/durations.ts';
 import type { Block, Screen } from './document.ts';
 import { actionBlocks, endBlocks, timeBlocks } from './end-blocks.ts';
@@ -16,7 +19,7 @@ export type Told = {
   /** What operators did in this time, and shortly before, oldest first. */
   readonly acts: readonly Act[];
   /** From what users noticed to the cause, as it was at the worst moment. */
-  readonly evidence: readonly Pick<Evidence, 'subject' | 'words'>[];
+  readonly evidence: readonly Evidence[];
   readonly screens: readonly KeyMoment[];
 };
 
@@ -101,13 +104,15 @@ const causeBlocks = ({ incident: { causes }, acts, evidence }: Told, clock: Cloc
     taken === ''
       ? ''
       : // What runs on a node that does not answer may have worked all the time.
-        first.kind === 'unreachable'
+        ruleFor(first).hidesInstances
         ? ` Meanwhile, nothing was known of ${taken}.`
         : ` Because of it, ${taken} did not work either.`;
   return [
     text(`${first.where}: ${first.why}. It began ${beganText(first, clock)}.${along}`),
     ...[...actsBehind(first, acts)].map(([act, subjects]) =>
-      text(`An action stopped ${listSome(subjects)}: ${actText(act)}, begun at ${clock(act.atMs)}.`),
+      text(
+        `An action stopped ${listSome(subjects.map(subjectName))}: ${actText(act)}, begun at ${clock(act.atMs)}.`,
+      ),
     ),
     ...(first.log === undefined ? [] : [text(`Its log said: ${first.log}`)]),
     ...(evidence.length < 2
@@ -117,7 +122,7 @@ const causeBlocks = ({ incident: { causes }, acts, evidence }: Told, clock: Cloc
           {
             kind: 'table' as const,
             head: ['where', 'what was seen'],
-            rows: evidence.map(({ subject, words }) => [subject, words]),
+            rows: evidence.map((link) => [evidenceName(link), link.words]),
           },
         ]),
     ...(others.length === 0

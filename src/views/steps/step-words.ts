@@ -1,7 +1,7 @@
 /** Words for the steps that would repair what is broken. */
 
 import { operationName } from '../../act/plan/rollout-text.ts';
-import type { NextStep } from '../../diagnose/next-steps/model.ts';
+import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { formatElapsed, plural } from '../../model/text/durations.ts';
 import { driftOf, nextStepsOf } from '../../state/derived.ts';

@@ -1,7 +1,7 @@
 /** The steps that would repair what is broken: as a view of their own and, in short, beside another view. */
 import { Box, Spacer } from 'ink';
 import { DRIFT_REMEDY, driftLine } from '../../diagnose/drift.ts';
-import type { NextStep } from '../../diagnose/next-steps/model.ts';
+import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
 import { useAppState } from '../../hooks/use-store.ts';

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
+import { nextSteps } from '../../../src/diagnose/causes/engine/steps.ts';
 import { withReading } from '../../../src/diagnose/facts/host-samples.ts';
 import {
   clockFaultsOf,
@@ -8,7 +9,6 @@ import {
   isOverloaded,
   memoryFaultsOf,
 } from '../../../src/diagnose/health/host-faults.ts';
-import { nextSteps } from '../../../src/diagnose/next-steps/next-steps.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import type { FileSystem, HostFacts, HostReadings } from '../../../src/model/host.ts';
 import { formatAge } from '../../../src/model/text/durations.ts';
@@ -151,7 +151,7 @@ describe('a full disk below a program that goes on running', () => {
     );
     const cluster = judged(world);
     expect(cluster.headline.sentence).toBe('IAM is degraded on node02: /var/lib/iam is full.');
-    expect(nextSteps({ ...world, cluster }).map(({ words }) => words)).toEqual([
+    expect(nextSteps(cluster).map(({ words }) => words)).toEqual([
       'free space on /var/lib/iam: iam@node02',
       'restart iam on node02',
     ]);

@@ -1,11 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { causeText } from '../../../src/diagnose/causes/words.ts';
 import { diffEvents } from '../../../src/diagnose/events.ts';
 import { isRefusing } from '../../../src/diagnose/health/check-verdict.ts';
 import { isWorse, worst } from '../../../src/diagnose/health/rollup.ts';
+import { causeText } from '../../../src/diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import { nextProblem, treeRows } from '../../../src/diagnose/tree/rows.ts';
+import { subjectName } from '../../../src/model/cause.ts';
 import type { Blocker, ClusterState, Verdict } from '../../../src/model/cluster.ts';
 import { instanceId } from '../../../src/model/inventory.ts';
 import type { Observation } from '../../../src/model/observation.ts';
@@ -170,7 +171,7 @@ describe('root causes', () => {
   test('cover each failing instance once, as a subject or as a symptom', () => {
     let explained = 0;
     always((state, world) => {
-      const subjects = state.causes.flatMap((cause) => cause.subjects);
+      const subjects = state.causes.flatMap((cause) => cause.subjects.map(subjectName));
       const echoes = state.causes.flatMap((cause) => cause.explains);
       expect(new Set(subjects).size, 'a subject twice').toBe(subjects.length);
       expect(new Set(echoes).size, 'an echo twice').toBe(echoes.length);
@@ -180,7 +181,7 @@ describe('root causes', () => {
         if (!FAILING.includes(verdict)) continue;
         if (verdict === 'degraded' && because === undefined && isOpen(service, state, world)) continue;
         const cause = state.causes.find((one) => one.id === because);
-        expect([...(cause?.subjects ?? []), ...(cause?.explains ?? [])], id).toContain(id);
+        expect([...(cause?.subjects.map(subjectName) ?? []), ...(cause?.explains ?? [])], id).toContain(id);
         expect(subjects.includes(id) || echoes.includes(id), id).toBe(true);
       }
       explained += echoes.length;

@@ -2,10 +2,12 @@
  * Checks what the screen, the next steps and `status` say when failing checks point to this host or its configuration,
  * not to the services. The expected sentences were written first, from what an operator can know at that moment.
  */
+
 import { describe, expect, test } from 'vitest';
+import { nextSteps } from '../../../src/diagnose/causes/engine/steps.ts';
 import { requestPath } from '../../../src/diagnose/impact/request-path.ts';
-import { nextSteps } from '../../../src/diagnose/next-steps/next-steps.ts';
 import type { ProbeFailureKind, SshFailure, UnitFacts } from '../../../src/model/observation.ts';
+import { named } from '../../helpers/subjects.ts';
 import {
   type Answers,
   activeFor,
@@ -52,7 +54,7 @@ const of =
   (target: Parameters<Answers>[0]): boolean =>
     target.service === service;
 
-const steps = (world: World) => nextSteps({ ...world, cluster: judged(world) });
+const steps = (world: World) => nextSteps(judged(world));
 const lostOrWorse = (world: World) =>
   judged(world).capabilities.filter(({ state }) => state === 'lost' || state === 'degraded');
 
@@ -141,7 +143,7 @@ describe('a fault at this end', () => {
     expect(judged(world)).toMatchObject({
       verdict: 'unknown',
       headline: { users: ELSEWHERE },
-      causes: [{ kind: 'this-end', fault: 'name', subjects: ['node02'] }],
+      causes: [{ kind: 'this-end', details: { fault: 'name' }, subjects: [named('node02')] }],
     });
     expect(judged(world).services.get('chainfire')?.quorum?.standing).toBe('held');
   });

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
-import { usersBrief } from '../../../src/diagnose/headline/user-impact.ts';
+import { usersBrief } from '../../../src/diagnose/impact/user-impact.ts';
 import type { CapabilityState, CapabilityStatus, Risk } from '../../../src/model/cluster.ts';
 
 const topology = builtinTopology();

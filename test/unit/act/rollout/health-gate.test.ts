@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Baseline, baselineOf, type Gate, gateStatus } from '../../../../src/act/rollout/health-gate.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import { healthyWorld, inventoryOf, topology, type World } from '../world.ts';
@@ -144,7 +145,9 @@ describe('the gate between two batches', () => {
     world.poll(NOW + 2000);
     unitsAre({ activeEnterMs: 5000 });
     const left = world.cluster().causes.filter(({ kind }) => kind === 'left-behind');
-    expect(left.flatMap(({ subjects }) => subjects)).toContain('chainfire-cluster-join@node02');
+    expect(left.flatMap(({ subjects }) => subjects.map(subjectName))).toContain(
+      'chainfire-cluster-join@node02',
+    );
     expect(sight(world, baseline)).toEqual({ open: true });
   });
 

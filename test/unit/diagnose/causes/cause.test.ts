@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { evidenceOf } from '../../../../src/diagnose/causes/evidence.ts';
-import { explainsText, isAgeUnknown } from '../../../../src/diagnose/causes/words.ts';
+import { evidenceFor } from '../../../../src/diagnose/causes/engine/evidence.ts';
+import { evidenceText, explainsText, isAgeUnknown } from '../../../../src/diagnose/reasons/cause-text.ts';
 import type { Certificate, LogLine, ProbeResult } from '../../../../src/model/observation.ts';
 import { deepTest } from '../../../helpers/cases.ts';
+import { named } from '../../../helpers/subjects.ts';
 import { startIncident } from '../situations/incident.ts';
 import {
   fail,
@@ -29,8 +30,8 @@ const refused =
 
 const chain = (world: World, id: `${string}@${string}`): readonly string[] => {
   const cluster = judged(world);
-  return evidenceOf({ topology: world.topology, cluster, facts: world.facts }, id).map(
-    ({ subject, words, cause }) => `${subject}: ${words}${cause === undefined ? '' : ' !'}`,
+  return evidenceFor(cluster, id).map(
+    (link) => `${evidenceText(link)}${link.cause === undefined ? '' : ' !'}`,
   );
 };
 
@@ -71,10 +72,7 @@ describe('the evidence', () => {
     crash('flaredb.service', ['node03']);
     wait(90);
     const cluster = state();
-    const { topology } = worldOf(3);
-    const reported = evidenceOf({ topology, cluster }, 'iam@node01').map(
-      ({ subject, words }) => `${subject}: ${words}`,
-    );
+    const reported = evidenceFor(cluster, 'iam@node01').map(evidenceText);
     expect(reported).toEqual([
       'iam@node01: 503 database disconnected',
       'flaredb: 1 of 3 votes, 2 needed',
@@ -188,7 +186,9 @@ describe('certificate faults', () => {
 
   test('on all nodes are one cause, which the headline names first', () => {
     const state = judged(rounds(healthy(), 3, expired('node01', 'node02', 'node03')));
-    expect(state.causes).toMatchObject([{ kind: 'certificate', subjects: ['node01', 'node02', 'node03'] }]);
+    expect(state.causes).toMatchObject([
+      { kind: 'certificate', subjects: ['node01', 'node02', 'node03'].map(named) },
+    ]);
     expect(state.headline).toMatchObject({
       verdict: 'down',
       sentence: 'The certificates of all 3 nodes have expired.',
@@ -201,7 +201,7 @@ describe('certificate faults', () => {
         target.instance === 'iam@node02' ? fail(atMs, 'tls-untrusted') : undefined,
       ),
     );
-    expect(state.causes).toMatchObject([{ kind: 'certificate', subjects: ['iam@node02'] }]);
+    expect(state.causes).toMatchObject([{ kind: 'certificate', subjects: [named('iam@node02')] }]);
     expect(state.headline.sentence).toBe('IAM is down on node02: certificate not trusted.');
   });
 });
@@ -228,7 +228,7 @@ describe('contradictions', () => {
     const grown = { inactiveExitMs: 1000, activeEnterMs: 2000 };
     const silent = looked(rounds(healthy(), 2, refused('iam@node02')), 'node02', [unit('iam', grown)]);
     expect(of(silent)).toEqual([['active-but-silent', 'iam@node02']]);
-    expect(judged(silent).causes).toMatchObject([{ kind: 'unhealthy', subjects: ['iam@node02'] }]);
+    expect(judged(silent).causes).toMatchObject([{ kind: 'unhealthy', subjects: [named('iam@node02')] }]);
   });
 
   test('do not include an answer from before the unit stopped', () => {

@@ -1,10 +1,12 @@
 /** Faults that share one certificate, and nodes that answer with the certificate of another node. */
 
 import { describe, expect, test } from 'vitest';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { Certificate, ProbeFailureKind, ProbeResult } from '../../../../src/model/observation.ts';
 import { saying } from '../../../helpers/saying.ts';
+import { named } from '../../../helpers/subjects.ts';
 import { type Answers, fail, judged, pass, rounds, type World, worldOf } from '../world.ts';
 
 const DAY_MS = 86_400_000;
@@ -48,8 +50,8 @@ describe('a certificate fault', () => {
     expect(state.causes).toMatchObject([
       {
         kind: 'certificate',
-        subjects: ['node02', 'node03'],
-        certificates: 1,
+        subjects: ['node02', 'node03'].map(named),
+        details: { certificates: 1 },
         where: 'certificate of node02, node03',
         reason: saying('expired, the same on both'),
         explains: ids,
@@ -61,7 +63,9 @@ describe('a certificate fault', () => {
   test('is grouped by serial number and issuer when there is no fingerprint', () => {
     const ids = [...on('node02', 'iam'), ...on('node03', 'novanet')];
     const causes = (of: (target: CheckTarget) => Partial<Certificate>) =>
-      judged(rounds(healthy(), 3, wrong(those(ids, of)))).causes.map(({ subjects }) => subjects);
+      judged(rounds(healthy(), 3, wrong(those(ids, of)))).causes.map(({ subjects }) =>
+        subjects.map(subjectName),
+      );
     expect(causes(() => ({ serial: '01' }))).toEqual([['node02', 'node03']]);
     // Serial numbers are unique only within one issuer.
     expect(causes(({ node }) => ({ serial: '01', issuer: `CN=${node}` }))).toEqual([[ids[0]], [ids[1]]]);
@@ -76,7 +80,12 @@ describe('a certificate fault', () => {
       rounds(healthy(), 3, wrong(those(ids, ({ service }) => ({ fingerprint: service, names: ['node02'] })))),
     );
     expect(state.causes).toMatchObject([
-      { subjects: ['node02'], certificates: 3, where: '3 certificates of node02', reason: saying('expired') },
+      {
+        subjects: [named('node02')],
+        details: { certificates: 3 },
+        where: '3 certificates of node02',
+        reason: saying('expired'),
+      },
     ]);
     expect(state.headline.sentence).toBe(
       'The certificates of node02 have expired: 3 services there cannot be trusted.',
@@ -86,7 +95,7 @@ describe('a certificate fault', () => {
   test('leads to one renewal step, which says whether it is one certificate or several', () => {
     const words = (of: (target: CheckTarget) => Partial<Certificate> | undefined): readonly string[] => {
       const world = rounds(healthy(), 3, wrong(of));
-      return nextSteps({ ...world, cluster: judged(world) }).map((step) => step.words);
+      return nextSteps(judged(world)).map((step) => step.words);
     };
     expect(words(() => ({ fingerprint: 'AA' }))).toEqual(['renew the certificate of node01, node02, node03']);
     expect(words(({ node }) => ({ fingerprint: node }))).toEqual([

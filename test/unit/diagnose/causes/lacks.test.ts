@@ -1,8 +1,8 @@
 /** What fails because a service that it needs is gone is no cause, whatever the topology says that users lose. */
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
+import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import { saferThan } from '../../../../src/diagnose/next-steps/alternatives.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
 import { etcdLost, firstOf, lonelyEtcd, noPrimary, noServer, shop } from '../shop.ts';
 import {
   activeFor,
@@ -79,7 +79,7 @@ describe('a quorum that others need', () => {
         unit('etcd', activeFor(upMs)),
       ]);
       const cluster = judged(world);
-      return nextSteps({ ...world, cluster }).map(({ words }) => words);
+      return nextSteps(cluster).map(({ words }) => words);
     };
     expect(steps(3000)).toEqual(['wait for etcd on node02']);
     expect(steps(600_000)).toEqual(['restart patroni on node01']);

@@ -1,5 +1,7 @@
 /** What a lost service explains of those that need it, and what it does not. */
+
 import { describe, expect, it } from 'vitest';
+import { subjectName } from '../../../../src/model/cause.ts';
 import { firstOf, shop, topologyOf } from '../shop.ts';
 import { type Answers, judged, looked, rounds, sick, silentOn, unit, type World, worldOf } from '../world.ts';
 
@@ -11,7 +13,11 @@ const everywhere = (...services: readonly string[]) =>
 const healthy = (topology = shop): World => rounds(worldOf(3, undefined, topology), 3);
 
 const causesIn = (world: World) =>
-  judged(world).causes.map(({ id, subjects, explains }) => ({ id, subjects, explains }));
+  judged(world).causes.map(({ id, subjects, explains }) => ({
+    id,
+    subjects: subjects.map(subjectName),
+    explains,
+  }));
 
 describe('a group that does not tell the roles of its members', () => {
   const plain = topologyOf(`

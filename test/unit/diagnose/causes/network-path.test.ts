@@ -1,11 +1,15 @@
 /** Nodes that answer ssh but no health check in time: when this is one cause, and how it is reported. */
+
 import { describe, expect, test } from 'vitest';
-import { evidenceOf } from '../../../../src/diagnose/causes/evidence.ts';
+import { evidenceFor } from '../../../../src/diagnose/causes/engine/evidence.ts';
+import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import { diffEvents } from '../../../../src/diagnose/events.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { evidenceText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import type { ProbeFailureKind, UnitFacts } from '../../../../src/model/observation.ts';
 import { saying } from '../../../helpers/saying.ts';
+import { named } from '../../../helpers/subjects.ts';
 import {
   type Answers,
   activeFor,
@@ -51,9 +55,9 @@ describe('a node that answers ssh but no check', () => {
     expect(causes).toMatchObject([
       {
         kind: 'path',
-        subjects: ['node02'],
+        subjects: [named('node02')],
         verdict: 'degraded',
-        overdue: { checks: 10, withinMs: 1500 },
+        details: { overdue: { checks: 10, withinMs: 1500 } },
       },
     ]);
     expect(causes[0]?.explains).toHaveLength(9);
@@ -77,7 +81,7 @@ describe('a node that answers ssh but no check', () => {
   test('points to the link of this host when all nodes are affected', () => {
     const { causes, headline } = judged(silent(ALL));
     expect(causes).toMatchObject([
-      { kind: 'path', subjects: ALL, verdict: 'unknown', overdue: { checks: 30 } },
+      { kind: 'path', subjects: ALL.map(named), verdict: 'unknown', details: { overdue: { checks: 30 } } },
     ]);
     expect(headline).toMatchObject({
       verdict: 'unknown',
@@ -124,7 +128,7 @@ const withFailed = (world: World, name: string): World =>
 test('a failed unit remains a second cause, even when a service that it requires is silent', () => {
   const world = withFailed(silent(['node02']), 'iam');
   const { causes, instances, nodes } = judged(world);
-  expect(causes.map(({ kind, subjects }) => [kind, subjects])).toEqual([
+  expect(causes.map(({ kind, subjects }) => [kind, subjects.map(subjectName)])).toEqual([
     ['path', ['node02']],
     ['failed', ['iam@node02']],
   ]);
@@ -192,8 +196,8 @@ describe('a network path fault', () => {
   test('has ssh and systemd as evidence for the node, and the checks against it', () => {
     const world = later(silent(['node02'], ['iam', 'flashdns']), 1000);
     const cluster = judged(world);
-    const reported = evidenceOf({ topology: world.topology, cluster, facts: world.facts }, 'iam@node02');
-    expect(reported.map(({ subject, words }) => `${subject}: ${words}`)).toEqual([
+    const reported = evidenceFor(cluster, 'iam@node02');
+    expect(reported.map(evidenceText)).toEqual([
       'iam@node02: timeout',
       'node02: ssh answered 1 s ago, and systemd reports 2 units active, the newest for 10 m',
       'node02: 3 checks without an answer within 1.5 s, on tcp 853, 8080, udp 53; not one got a connection',
@@ -208,14 +212,13 @@ describe('a network path fault', () => {
       return target.service === 'iam' ? { ...late, phases: { connectMs: 3, totalMs: 1500 } } : late;
     };
     const world = lookAt(rounds(rounds(worldOf(3), 3), 2, answers), ALL);
-    const { topology, facts } = world;
-    const reported = evidenceOf({ topology, cluster: judged(world), facts }, 'k8shost@node02');
+    const reported = evidenceFor(judged(world), 'k8shost@node02');
     expect(reported[2]?.words).toMatch(/; 1 got a connection: no filter there$/u);
   });
 
   test('is solved by measuring the link, then checking the firewall, and last by a longer timeout', () => {
     const world = silent(['node02'], ['iam', 'flashdns']);
-    const steps = nextSteps({ ...world, cluster: judged(world) });
+    const steps = nextSteps(judged(world));
     expect(steps.map(({ words, why, clears, lastResort }) => [words, why, clears, lastResort])).toEqual([
       [
         'measure the link to node02: ping, mtr',
@@ -234,7 +237,7 @@ describe('a network path fault', () => {
     const world = seen(late, [{ kind: 'host', node: 'node02', host }]);
     const cluster = judged(world);
     expect(cluster.headline.cause).toMatch(/^node02 · its memory is used up · /u);
-    expect(nextSteps({ ...world, cluster }).map(({ words, clears }) => [words, clears])).toEqual([
+    expect(nextSteps(cluster).map(({ words, clears }) => [words, clears])).toEqual([
       ['free memory on node02 (ps aux --sort -rss)', 2],
       ['measure the link to node02: ping, mtr', 0],
       ['check the firewall in front of node02', 0],
@@ -248,7 +251,7 @@ describe('a network path fault', () => {
     const world = seen(late, [{ kind: 'host', node: 'node02', host }]);
     const cluster = judged(world);
     expect(cluster.headline.cause).toMatch(/^node02 · the CPU is overloaded · /u);
-    expect(nextSteps({ ...world, cluster }).map(({ words, clears }) => [words, clears])).toEqual([
+    expect(nextSteps(cluster).map(({ words, clears }) => [words, clears])).toEqual([
       ['find what keeps node02 busy (ps aux --sort -pcpu)', 2],
       ['measure the link to node02: ping, mtr', 0],
       ['check the firewall in front of node02', 0],
@@ -272,7 +275,7 @@ describe('a network path fault', () => {
 
   test('restores the lost quorums as soon as the first of two nodes is repaired', () => {
     const world = silent(['node02', 'node03']);
-    const steps = nextSteps({ ...world, cluster: judged(world) });
+    const steps = nextSteps(judged(world));
     expect(steps.map(({ id, regains }) => [id, regains])).toEqual([
       ['path link node02', ['chainfire', 'flaredb']],
       ['path ports node02', []],

@@ -1,11 +1,13 @@
 /** Reasons not to propose a restart: an error in the unit's own log, or repeated failed starts by systemd. */
+
 import { describe, expect, test } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import { obstacleOf } from '../../../../src/diagnose/causes/obstacle.ts';
+import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import { errorLine } from '../../../../src/diagnose/logs/error-line.ts';
 import { gistOf } from '../../../../src/diagnose/logs/known-errors.ts';
 import { saferThan } from '../../../../src/diagnose/next-steps/alternatives.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { obstacleOf } from '../../../../src/diagnose/next-steps/obstacles.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import type { FileSystem } from '../../../../src/model/host.ts';
 import type { LogLine, UnitFacts, UnitMemory } from '../../../../src/model/observation.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
@@ -308,11 +310,7 @@ describe('the next steps', () => {
     ]);
   };
   const steps = (world: World) =>
-    nextSteps({ ...world, cluster: judged(world) }).map(({ words, why, action }) => [
-      words,
-      why,
-      action?.verb,
-    ]);
+    nextSteps(judged(world)).map(({ words, why, action }) => [words, why, action?.verb]);
 
   test('stop the process on the port before they rerun the unit', () => {
     expect(steps(broken(FAILED, 'bind: address already in use'))).toEqual([
@@ -367,7 +365,9 @@ describe('the next steps', () => {
       { kind: 'job-end', node: 'node02', end: { ...end, unit: 'fiberlb.service' } },
       { kind: 'job-end', node: 'node02', end: { ...end, unit: 'lightningstor.service' } },
     ]);
-    expect(judged(down).causes.map(({ subjects, obstacle }) => [subjects, obstacle])).toEqual([
+    expect(
+      judged(down).causes.map(({ subjects, obstacle }) => [subjects.map(subjectName), obstacle]),
+    ).toEqual([
       [['novanet@node02'], undefined],
       [['fiberlb@node02', 'lightningstor@node02'], 'a requirement failed, perhaps srv-db.mount'],
     ]);

@@ -1,7 +1,9 @@
 /** After a lost service is back, what needs it takes a moment longer: that is no new cause. */
+
 import { describe, expect, it } from 'vitest';
 import { statusJson } from '../../../../src/commands/status/output.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import type { ClusterState } from '../../../../src/model/cluster.ts';
 import { schemaJudge } from '../../../helpers/schema-judge.ts';
 import { etcdLost, firstOf, noPrimary, noServer, shop, shopWithoutCapabilities } from '../shop.ts';
@@ -25,7 +27,7 @@ const lost = (): World =>
 const told = (world: World): readonly string[] => {
   const cluster = judged(world);
   const { sentence, cause = '' } = cluster.headline;
-  const steps = nextSteps({ ...world, cluster }).map(({ words }) => words);
+  const steps = nextSteps(cluster).map(({ words }) => words);
   return [sentence, cause.replace(/ · first seen.*| · \d+ s ago.*/u, ''), ...steps];
 };
 
@@ -116,7 +118,7 @@ describe('a cluster whose quorum comes back', () => {
     incident.wait(1);
     const state = incident.state();
     seen.push(state);
-    const steps = nextSteps(incident.known());
+    const steps = nextSteps(incident.state());
     if (state.verdict === 'down' && steps.length === 0) idle.push(state.headline.sentence);
     for (const { words, clears } of steps) if (clears > 0) credited.add(words);
   }
@@ -133,7 +135,7 @@ describe('a cluster whose quorum comes back', () => {
   });
 
   it('never blames the member that has kept running', () => {
-    const blamed = seen.flatMap(({ causes }) => causes.flatMap(({ subjects }) => subjects));
+    const blamed = seen.flatMap(({ causes }) => causes.flatMap(({ subjects }) => subjects.map(subjectName)));
     expect(blamed).toEqual(expect.arrayContaining(['chainfire@node02', 'chainfire@node03']));
     expect(blamed).not.toContain('chainfire@node01');
   });

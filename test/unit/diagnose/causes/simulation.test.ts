@@ -1,7 +1,9 @@
 /** Makes random services fail, and compares the causes that are found with the injected faults. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import { dependenciesOf, isHard } from '../../../../src/model/topology/graph.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { startIncident } from '../situations/incident.ts';
@@ -37,7 +39,7 @@ test('the causes are the injected faults, other failures are symptoms, and repai
       for (const [service, node] of all) incident.crash(`${service}.service`, [node]);
       incident.wait(150);
       const state = incident.state();
-      const subjects = state.causes.flatMap((cause) => cause.subjects);
+      const subjects = state.causes.flatMap((cause) => cause.subjects.map(subjectName));
       const made = all.map(([service, node]) => `${service}@${node}`);
       for (const subject of subjects) expect(made).toContain(subject);
       for (const [service, node] of all) {

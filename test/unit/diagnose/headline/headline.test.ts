@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { tracerOf } from '../../../../src/diagnose/causes/trace-cause.ts';
-import { headlineOf } from '../../../../src/diagnose/headline/headline.ts';
+import { buildHeadline } from '../../../../src/diagnose/headline/headline.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
@@ -297,7 +296,7 @@ test('only the age changes between two judgements of the same facts', () => {
 });
 
 test('a fault without a known cause is described by its service, not as a first check of the nodes', () => {
-  const { topology, inventory, cluster } = sampleStore('healthy').getState();
+  const { cluster } = sampleStore('healthy').getState();
   const chainfire = cluster.services.get('chainfire');
   if (chainfire === undefined) throw new Error('no such service');
   const services = new Map(cluster.services).set('chainfire', {
@@ -306,8 +305,8 @@ test('a fault without a known cause is described by its service, not as a first 
     reason: { kind: 'sizes-differ', sizes: [3, 2] },
   });
   const state = { ...cluster, services, verdict: 'degraded' } as const;
-  const found = { causes: [], because: new Map(), tracer: tracerOf(topology, state) };
-  expect(headlineOf(topology, inventory, state, found)).toEqual({
+  const found = { causes: [], because: new Map(), culprits: () => [] };
+  expect(buildHeadline(state, found)).toEqual({
     verdict: 'degraded',
     sentence: 'Chainfire is degraded: sizes differ: 3, 2.',
     about: ['chainfire'],

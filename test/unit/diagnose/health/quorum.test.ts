@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { votesNeeded } from '../../../../src/diagnose/health/quorum.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
 import type { QuorumState, ServiceState } from '../../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
@@ -242,7 +243,7 @@ describe('the voters of a group', () => {
     const one = judged(rounds(two, 3, five({ node02: 'silent', node03: 'silent' })));
     expect(one.headline.sentence).toBe('Chainfire has lost its quorum: 1 of 3 votes, 2 needed.');
     // Only the missing voters are causes, not the learners.
-    expect(one.causes.flatMap(({ subjects }) => subjects).toSorted()).toEqual([
+    expect(one.causes.flatMap(({ subjects }) => subjects.map(subjectName)).toSorted()).toEqual([
       'chainfire@node02',
       'chainfire@node03',
     ]);

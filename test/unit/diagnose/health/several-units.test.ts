@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import { named } from '../../../helpers/subjects.ts';
 import { failed, forgotten, poolWorld, stopped } from '../../../helpers/worker-pool.ts';
 import { instanceIn, judged } from '../world.ts';
 
@@ -39,7 +40,9 @@ describe('an instance that consists of several units', () => {
 
   it('is a failure as its cause, and users lose nothing as long as one works', () => {
     const { causes, capabilities } = judged(poolWorld({ 'worker@2.service': failed }));
-    expect(causes).toMatchObject([{ kind: 'failed', subjects: ['worker@node01'], verdict: 'degraded' }]);
+    expect(causes).toMatchObject([
+      { kind: 'failed', subjects: [named('worker@node01')], verdict: 'degraded' },
+    ]);
     expect(capabilities.map(({ state }) => state)).not.toContain('lost');
   });
 

@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { membersGoOn } from '../../../../src/diagnose/causes/in-force.ts';
-import { subjectsOf } from '../../../../src/diagnose/causes/judgement.ts';
-import { causeText } from '../../../../src/diagnose/causes/words.ts';
+import { membersGoOn, placedService } from '../../../../src/diagnose/causes/parts/sentences.ts';
 import { diffEvents } from '../../../../src/diagnose/events.ts';
 import { countVerdicts } from '../../../../src/diagnose/health/rollup.ts';
 import { byItself, stillSplit } from '../../../../src/diagnose/health/split.ts';
+import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import { concurrentLeadersText, sizeText } from '../../../../src/diagnose/reasons/group-text.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import type { ClusterEvent, ClusterState } from '../../../../src/model/cluster.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { saying } from '../../../helpers/saying.ts';
@@ -128,7 +128,7 @@ describe('two leaders whose group loses its quorum', () => {
   test('are not the cause of the lost quorum: the missing members are', () => {
     const { headline, causes, instances } = after;
     expect(headline.sentence).toBe('Chainfire has lost its quorum: 2 of 5 votes, 3 needed.');
-    const gone = causes.find(({ subjects }) => subjects.includes('chainfire@node03'));
+    const gone = causes.find(({ subjects }) => subjects.map(subjectName).includes('chainfire@node03'));
     expect(gone).toMatchObject({ verdict: 'down' });
     expect(headline.cause).toContain(gone?.where);
     for (const one of instances.values()) {
@@ -213,10 +213,8 @@ describe('a member with a different group size', () => {
 
   test('still votes, without an impact on users', () => {
     const world = counting(5, 5, 5, 5, 4);
-    const group = subjectsOf(world.topology, judged(world)).find(
-      ({ service }) => service.name === 'chainfire',
-    );
-    expect(group?.state.quorum?.votes).toBe(5);
+    const group = placedService(judged(world), 'chainfire');
+    expect(group?.quorum?.votes).toBe(5);
     expect(membersGoOn(group)).toBe('No user impact: 5 of 5 members work, 3 needed.');
   });
 

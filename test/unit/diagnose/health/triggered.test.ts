@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { saying } from '../../../helpers/saying.ts';
 import { topologyOf } from '../shop.ts';
@@ -50,7 +50,7 @@ describe('a unit that a timer or a socket starts', () => {
       ...{ verdict: 'degraded', word: 'hangs?' },
       reason: saying('still runs though its next run is due'),
     });
-    expect(nextSteps({ ...late, cluster }).map(({ words }) => words)).toEqual([
+    expect(nextSteps(cluster).map(({ words }) => words)).toEqual([
       'stop plasmavmc on node02 if its log says nothing new',
     ]);
     const well = { verdict: 'ok', word: 'running' };
@@ -68,7 +68,7 @@ describe('a unit that a timer or a socket starts', () => {
     };
     const units = [unit('dump', hanging), unit('sync', hanging)];
     const world = looked(rounds(worldOf(1, undefined, jobs), 1), 'node01', units);
-    const steps = nextSteps({ ...world, cluster: judged(world) });
+    const steps = nextSteps(judged(world));
     expect(steps.map(({ words }) => words)).toEqual([
       'stop dump on node01 if its log says nothing new',
       'stop sync on node01 if its log says nothing new',

@@ -1,6 +1,8 @@
 /** A program without its cache is slower, not lost, unless the topology says otherwise. */
+
 import { describe, expect, test } from 'vitest';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import type { ClusterState } from '../../../../src/model/cluster.ts';
 import { firstOf, topologyOf } from '../shop.ts';
 import { type Answers, judged, rounds, sick, silentOn, type World, worldOf } from '../world.ts';
@@ -64,7 +66,9 @@ describe('a lost cache', () => {
         target.service === 'app' ? sick(atMs, {}) : undefined,
       ),
     );
-    expect(judged(wrong).causes.map(({ subjects }) => subjects)).toEqual([['redis@node01', 'redis@node02']]);
+    expect(judged(wrong).causes.map(({ subjects }) => subjects.map(subjectName))).toEqual([
+      ['redis@node01', 'redis@node02'],
+    ]);
     expect(without(['redis', 'app']).instances.get('app@node01')?.verdict).toBe('down');
   });
 

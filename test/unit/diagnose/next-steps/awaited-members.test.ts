@@ -1,6 +1,6 @@
 /** Members start, but too few for a quorum: the steps say whom to wait for, whom to start, and what else to look at. */
 import { describe, expect, it } from 'vitest';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import { shop } from '../shop.ts';
 import { type Answers, fail, judged, looked, rounds, unit, type World, worldOf } from '../world.ts';
 
@@ -18,7 +18,7 @@ const withUnits = (before: World, units: readonly ReturnType<typeof unit>[]): Wo
 
 const stepsOf = (units: readonly ReturnType<typeof unit>[], before = lost()): readonly string[] => {
   const world = withUnits(before, units);
-  return nextSteps({ ...world, cluster: judged(world) }).map(
+  return nextSteps(judged(world)).map(
     ({ words, why, lastResort }) => `${words} · ${why}${lastResort ? ' · last resort' : ''}`,
   );
 };

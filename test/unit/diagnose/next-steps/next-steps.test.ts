@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
+import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import { observe } from '../../../../src/diagnose/facts/fold-facts.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
 import { type Incident, startIncident } from '../situations/incident.ts';
 
 const reported = (happens: (incident: Incident) => void, nodes = 3): string[] => {
   const incident = startIncident(nodes);
   happens(incident);
-  return nextSteps(incident.known()).map(({ words, clears, regains, lastResort, expectedMs }) =>
+  return nextSteps(incident.state()).map(({ words, clears, regains, lastResort, expectedMs }) =>
     [
       words,
       `fixes ${clears}`,
@@ -71,7 +71,7 @@ describe('the next steps', () => {
     const facts = observe(state.facts, [
       { kind: 'conditions', node: 'node02', asked: [...unmet.keys()], unmet },
     ]);
-    expect(nextSteps({ ...state, facts }).map(({ words }) => words)).toEqual([
+    expect(nextSteps({ ...state.cluster, facts }).map(({ words }) => words)).toEqual([
       'fiberlb on node02: meet ConditionPathExists=/etc/fiberlb.toml',
     ]);
   });
@@ -105,6 +105,6 @@ describe('the next steps', () => {
     expect(reported(({ wait }) => wait(10))).toEqual([]);
     const booting = startIncident(3, 'first-boot');
     booting.wait(8);
-    expect(nextSteps(booting.known())).toEqual([]);
+    expect(nextSteps(booting.state())).toEqual([]);
   });
 });

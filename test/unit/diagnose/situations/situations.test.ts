@@ -1,10 +1,12 @@
 /** Checks the headline, causes, next steps and JSON of each failure situation against the reference document. */
+
 import { describe, expect, test } from 'vitest';
 import { statusSchema } from '../../../../scripts/status-schema.ts';
 import { statusJson } from '../../../../src/commands/status/output.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import type { RootCause } from '../../../../src/model/cause.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import { sampleInventory } from '../../../helpers/sample-cluster.ts';
 import { schemaJudge } from '../../../helpers/schema-judge.ts';
 import { startIncident } from './incident.ts';
@@ -19,13 +21,14 @@ const sorted = (cause: string): string => {
   return [kind, ...subjects.sort()].join(' ');
 };
 
-const reported = ({ kind, subjects }: RootCause): string => sorted([kind, ...subjects].join(' '));
+const reported = ({ kind, subjects }: RootCause): string =>
+  sorted([kind, ...subjects.map(subjectName)].join(' '));
 
 describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected }) => {
   const incident = startIncident(nodes, scenario);
   happens(incident);
   const state = incident.state();
-  const steps = nextSteps(incident.known());
+  const steps = nextSteps(incident.state());
 
   test('has the expected headline', () => {
     expect(state.headline.sentence).toEqual(
@@ -52,7 +55,7 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
   });
 
   test('has the expected symptoms', () => {
-    const subjects = new Set(state.causes.flatMap((cause) => cause.subjects));
+    const subjects = new Set(state.causes.flatMap((cause) => cause.subjects.map(subjectName)));
     const failing = [...state.instances.values()].filter(({ verdict }) =>
       ['down', 'degraded', 'late', 'blocked'].includes(verdict),
     );
@@ -67,7 +70,7 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
   });
 
   test('has no next step for a symptom, and none twice', () => {
-    const subjects = new Set(state.causes.flatMap((cause) => cause.subjects));
+    const subjects = new Set(state.causes.flatMap((cause) => cause.subjects.map(subjectName)));
     for (const { action } of steps) {
       if (action?.target.kind !== 'instance') continue;
       const { service, node } = action.target;

@@ -1,4 +1,5 @@
 /** Tests what an incident is told to be: its cause, when that began, and how it ended. */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { type Act, actBehind } from '../../../../src/history/incident/acts.ts';
@@ -6,6 +7,7 @@ import { createIncident, type Incident } from '../../../../src/history/incident/
 import { troubleIn } from '../../../../src/history/incident/trouble.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { parseShow } from '../../../../src/observe/systemd/show.ts';
+import { named } from '../../../helpers/subjects.ts';
 import {
   type Answers,
   fail,
@@ -84,8 +86,10 @@ describe('the cause of an incident', () => {
         where: 'iam on node02',
         why: 'stopped',
         began: { fromMs: STOPPED_MS, toMs: STOPPED_MS },
-        stops: [{ subject: 'iam@node02', atMs: STOPPED_MS }],
-        endings: [{ subject: 'iam@node02', begunMs: STARTED_MS - 3000, atMs: STARTED_MS, how: 'started' }],
+        stops: [{ subject: named('iam@node02'), atMs: STOPPED_MS }],
+        endings: [
+          { subject: named('iam@node02'), begunMs: STARTED_MS - 3000, atMs: STARTED_MS, how: 'started' },
+        ],
       },
     ]);
   });
@@ -169,7 +173,7 @@ describe('the cause of an incident', () => {
       answers: (nowMs) => (nowMs > atMs ? silentOn('iam@node02') : () => undefined),
       iam: (nowMs) => (nowMs > atMs ? stopped : {}),
     });
-    expect(causes[0]).toMatchObject({ isOld: false, stops: [{ subject: 'iam@node02', atMs }] });
+    expect(causes[0]).toMatchObject({ isOld: false, stops: [{ subject: named('iam@node02'), atMs }] });
   });
 
   it('is the node, from when all of its checks failed, and not from an earlier fault of one service', () => {
@@ -187,7 +191,7 @@ describe('the cause of an incident', () => {
     expect(sentence).toBe('node02 is unreachable.');
     expect(causes.map(({ where }) => where)).toEqual(['node02', 'novanet on node02']);
     expect(causes[0]?.began?.fromMs).toBeGreaterThanOrEqual(goneMs - POLL_MS);
-    expect(causes[0]?.endings).toMatchObject([{ subject: 'node02', how: 'booted' }]);
+    expect(causes[0]?.endings).toMatchObject([{ subject: named('node02'), how: 'booted' }]);
   });
 });
 
@@ -331,11 +335,11 @@ describe('the action behind a start', () => {
 
   it('is the one on the same unit, or else one on the same node, that ran then', () => {
     const [all, iam] = [act('bring-up node02', START), act('start iam@node02', START - 1000)];
-    const started = { subject: 'iam@node02', atMs: START + 2000 };
+    const started = { subject: named('iam@node02'), atMs: START + 2000 };
     expect(actBehind([all, iam], 'starts', started)).toBe(iam);
     expect(actBehind([all], 'starts', started)).toBe(all);
     expect(actBehind([all], 'stops', started)).toBeUndefined();
     expect(actBehind([all], 'starts', { ...started, atMs: START + 60_000 })).toBeUndefined();
-    expect(actBehind([all], 'starts', { ...started, subject: 'iam@node03' })).toBeUndefined();
+    expect(actBehind([all], 'starts', { ...started, subject: named('iam@node03') })).toBeUndefined();
   });
 });

@@ -2,6 +2,7 @@
 
 import { beginFile } from '../../../../src/history/recording/encode.ts';
 import type { Recorded } from '../../../../src/history/recording/moment.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
 import type { ClusterState } from '../../../../src/model/cluster.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { formatAge } from '../../../../src/model/text/durations.ts';
@@ -77,7 +78,7 @@ export const withoutNames = (cluster: ClusterState) => {
       ...{ kind: cause.kind, verdict: cause.verdict, obstacle: cause.obstacle },
       // A copy has the dates of certificates only as exactly as the screen says them.
       changed: cause.isOlder ? formatAge(atMs - cause.changed.fromMs) : cause.changed,
-      ...{ subjects: cause.subjects.map(placeOf), explains: cause.explains.map(placeOf) },
+      ...{ subjects: cause.subjects.map(subjectName).map(placeOf), explains: cause.explains.map(placeOf) },
     })),
   };
 };

@@ -1,4 +1,5 @@
 /** Checks that a check with its own schedule is judged by that schedule, and all others by the common one. */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
@@ -15,6 +16,7 @@ import {
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
 import type { OwnSchedule, Topology } from '../../../../src/model/topology.ts';
 import { cases } from '../../../helpers/cases.ts';
+import { named } from '../../../helpers/subjects.ts';
 import {
   type Answers,
   activeFor,
@@ -82,7 +84,7 @@ describe('a check with its own schedule', () => {
     const timeout: Answers = ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined);
     const others = { ...start, targets: start.targets.filter(({ service }) => service !== 'k8shost') };
     const gone = rounds(others, 2, timeout);
-    expect(judged(gone)).toMatchObject({ causes: [{ kind: 'unreachable', subjects: ['node02'] }] });
+    expect(judged(gone)).toMatchObject({ causes: [{ kind: 'unreachable', subjects: [named('node02')] }] });
     expect(instanceIn(gone, 'k8shost@node02').verdict).toBe('unknown');
     // Its own first timeout changes nothing, but a later answer makes the node reachable.
     const asked = { ...gone, targets: start.targets };
@@ -101,7 +103,7 @@ describe('a check with its own schedule', () => {
     );
     const units = gone.topology.services.map(({ name }) => unit(name, activeFor(600_000)));
     const state = judged(looked(gone, 'node02', units));
-    expect(state.causes).toMatchObject([{ kind: 'path', overdue: { checks: 9 } }]);
+    expect(state.causes).toMatchObject([{ kind: 'path', details: { overdue: { checks: 9 } } }]);
     expect(state.instances.get('k8shost@node02')?.verdict).toBe('ok');
   });
 

@@ -10,6 +10,7 @@ import type { ClusterEvent } from '../../../../src/model/cluster.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { type Block, toHtml, toMarkdown } from '../../../../src/views/report/document.ts';
 import { reportBlocks } from '../../../../src/views/report/report.ts';
+import { named } from '../../../helpers/subjects.ts';
 import { fail, judged, pass, START, seen, type World, worldOf } from '../../diagnose/world.ts';
 
 const POLL_MS = 2000;
@@ -128,7 +129,7 @@ describe('an incident report', () => {
   });
 
   it('names what the cause took with it, when it began at the latest, and the time zone', () => {
-    const explains = ['chainfire@node01', 'iam@node01', 'iam@node02'];
+    const explains = ['chainfire@node01', 'iam@node01', 'iam@node02'] as const;
     const causes = incident.causes.map((cause) => ({ ...cause, explains }));
     const told = { incident: { ...incident, causes }, acts: [], evidence: [], screens: [] };
     const text = toMarkdown(reportBlocks('', [told], 330));
@@ -155,7 +156,10 @@ describe('an incident report', () => {
     const steps = ['node02', 'node03'].map((node) => ({
       ...{ ...restart(`chainfire@${node}`, atMs), node, operation: rollout.id },
     }));
-    const stops = ['node02', 'node03'].map((node) => ({ atMs: BROKE_MS, subject: `chainfire@${node}` }));
+    const stops = ['node02', 'node03'].map((node) => ({
+      atMs: BROKE_MS,
+      subject: named(`chainfire@${node}`),
+    }));
     const causes = incident.causes.map((cause) => ({ ...cause, stops }));
     const acts = actsOf([rollout, ...steps], [], []);
     const told = { incident: { ...incident, causes }, acts, evidence: [], screens: [] };
@@ -279,7 +283,7 @@ describe('an incident report', () => {
 
   it('tells once how something ended that was a part of two causes', () => {
     const endings = ['iam@node02', 'iam@node03'].map(
-      (subject) => ({ subject, atMs: BROKE_MS + 9000, how: 'restarted' }) as const,
+      (name) => ({ subject: named(name), atMs: BROKE_MS + 9000, how: 'restarted' }) as const,
     );
     const causes = incident.causes.flatMap((cause) => [
       { ...cause, where: 'iam on node02', endings: endings.slice(0, 1) },

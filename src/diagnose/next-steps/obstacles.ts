@@ -1,20 +1,25 @@
 /**
- * Finds causes that a restart does not fix: the unit's last log lines name one, or systemd has already restarted it in
- * vain.
+ * Finds what a restart does not fix, and puts it before the restart: the unit's last log lines name it, or systemd has
+ * already restarted the unit in vain.
  */
 
-import type { ClusterFacts } from '../../model/cluster.ts';
+import { targetName } from '../../model/actions/action-name.ts';
+import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import type { DiskFault, HostReadings } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { unitOn } from '../../model/lookup.ts';
 import { reachedLimit } from '../../model/memory-limit.ts';
 import type { LogLine, UnitFacts, UnitMemory } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
+import { plural } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { hasFailed, isActivating, isBetweenTries, isInactive, unitIn } from '../../model/unit.ts';
 import { clockFaultsOf, commonClockMs, usedUpDisks } from '../health/host-faults.ts';
 import { knownError, type Obstacle, setupError } from '../logs/known-errors.ts';
 import { hasWorked, linesOfFailure } from '../logs/runs.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { resultText } from '../reasons/unit-end.ts';
+import { type Proposal, proposedUnit } from './proposal.ts';
 
 /** After this many failed starts in a row systemd gives up by default (`StartLimitBurst=`). */
 const STARTS_IN_VAIN = 5;
@@ -54,9 +59,6 @@ const memoryFirst = (memory: UnitMemory | undefined): string => {
     ? 'raise MemoryMax=, or free memory on its node'
     : 'free memory on its node (ps aux --sort -rss)';
 };
-
-const isDown = ({ active, sub }: UnitFacts): boolean =>
-  active === 'failed' || (active === 'activating' && sub.startsWith('auto-restart'));
 
 const HOST_FIRST: Readonly<Record<DiskFault['kind'], (mount: string) => string>> = {
   full: (mount) => `free space on ${mount}`,
@@ -108,7 +110,7 @@ export const obstacleOf = (
   host?: HostReadings,
   hosts: Iterable<HostReadings> = [],
 ): Obstacle | undefined => {
-  if (!isDown(unit)) return undefined;
+  if (!hasFailed(unit) && !isBetweenTries(unit)) return undefined;
   if (unit.result === 'oom-kill') {
     return { why: `it was ${resultText(unit)}`, first: memoryFirst(unit.memory) };
   }
@@ -138,11 +140,11 @@ export const missingUnit = (
   node: NodeName,
   name: UnitName,
 ): Obstacle | undefined => {
-  const unit = facts.units.get(node)?.units.find((one) => one.unit === name);
+  const unit = unitIn(facts.units.get(node), name);
   const { logs, jobEnds } = facts.pushed.get(node) ?? {};
   const said = logs?.get(name)?.findLast(({ from }) => from === 'systemd')?.text ?? '';
   const isDropped = jobEnds?.get(name)?.result === 'dependency' || DROPPED.test(said);
-  if (unit?.active !== 'inactive' || !isDropped) return undefined;
+  if (!isInactive(unit) || !isDropped) return undefined;
   const failed = facts.hosts.get(node)?.now.failedUnits ?? [];
   const [mount, ...others] = failed.filter((one) => one.endsWith('.mount'));
   return mount === undefined || others.length > 0
@@ -163,10 +165,50 @@ export const obstacleOn = (
   node: NodeName,
   name: UnitName,
 ): Obstacle | undefined => {
-  const unit = facts.units.get(node)?.units.find((one) => one.unit === name);
+  const unit = unitIn(facts.units.get(node), name);
   const lines = facts.pushed.get(node)?.logs.get(name) ?? [];
   return (
     (unit && obstacleOf(unit, lines, facts.hosts.get(node), facts.hosts.values())) ??
     missingUnit(facts, node, name)
   );
+};
+
+type Held = { readonly one: Proposal; readonly obstacle: Obstacle; readonly isTried: boolean };
+
+const heldBy = (cluster: Cluster, one: Proposal): Held | undefined => {
+  const [node = ''] = one.nodes;
+  const unit = proposedUnit(cluster, one);
+  const disk = diskObstacle(one.brings[0]?.reason);
+  const obstacle = disk ?? (unit === undefined ? undefined : obstacleOn(cluster.facts, node, unit));
+  if (obstacle === undefined) return undefined;
+  return { one, obstacle, isTried: isActivating(unitOn(cluster, node, unit ?? '')) };
+};
+
+const nameOf = ({ action }: Proposal): string => (action === undefined ? '' : targetName(action.target));
+
+/** Puts each obstacle once before the reruns that it holds up. Where systemd keeps restarting a unit by itself, no rerun is needed. */
+export const withObstacles = (cluster: Cluster, reruns: readonly Proposal[]): readonly Proposal[] => {
+  const held = reruns.flatMap((one) => heldBy(cluster, one) ?? []);
+  const first = [...Map.groupBy(held, ({ obstacle }) => obstacle.first)].flatMap(
+    ([words, found]): Proposal[] => {
+      const [{ one, obstacle } = {}] = found;
+      if (one === undefined || obstacle === undefined) return [];
+      const more = found.length === 1 ? '' : ` and ${plural(found.length - 1, 'other')}`;
+      return [
+        {
+          id: `first ${one.id}`,
+          cause: one.cause,
+          ...(one.action && { about: one.action.target }),
+          words: `${words}: ${nameOf(one)}${more}`,
+          why: obstacle.why,
+          lastResort: false,
+          nodes: found.flatMap((each) => each.one.nodes),
+          place: Math.min(...found.map((each) => each.one.place)) - 0.01,
+          brings: found.flatMap((each) => (each.isTried ? each.one.brings : [])),
+        },
+      ];
+    },
+  );
+  const tried = new Set(held.flatMap(({ one, isTried }) => (isTried ? [one] : [])));
+  return [...first, ...reruns.filter((one) => !tried.has(one))];
 };

@@ -1,0 +1,51 @@
+/** Takes several failing instances together: what they have in common, and the cause that they make. */
+
+import { instanceSubject } from '../../../model/cause.ts';
+import type { InstanceState } from '../../../model/cluster.ts';
+import type { Reason } from '../../../model/reason.ts';
+import { type CauseDraft, type FaultyInstance, instanceRoot } from './rule.ts';
+import { earliestBeforeStart, firstChange, unhealthySince } from './timing.ts';
+
+const steadyFailure = (reason: Reason | undefined): Reason | undefined => {
+  if (reason?.kind === 'stopping') return { kind: 'stopping' };
+  if (reason?.kind !== 'failed') return reason;
+  const { kind, end, state } = reason;
+  return { kind, end, restarts: 0, state: state === 'restarting' || state === 'crashing' ? state : 'failed' };
+};
+
+/** Its reason without values that change at every poll, such as the number of restarts or the latency. */
+export const steadyReason = ({ verdict, reason }: InstanceState): Reason | undefined => {
+  if (verdict === 'degraded' && reason?.kind === 'slow') return { kind: 'slow' };
+  if (reason?.kind === 'units') {
+    const { unit, because } = reason.first;
+    return { ...reason, first: { unit, because: steadyFailure(because) } };
+  }
+  return verdict === 'down' || reason?.kind === 'stopping' ? steadyFailure(reason) : reason;
+};
+
+/** The reason that most of the instances have; if several are equally common, the first. */
+export const commonReason = (instances: readonly InstanceState[]): Reason | undefined => {
+  const groups = [...Map.groupBy(instances.map(steadyReason), (reason) => JSON.stringify(reason)).values()];
+  const most = Math.max(0, ...groups.map((group) => group.length));
+  return groups.find((group) => group.length === most)?.[0];
+};
+
+/** The value that all have; undefined if they differ. */
+export const unanimous = <T>([first, ...others]: readonly T[]): T | undefined =>
+  others.every((one) => one === first) ? first : undefined;
+
+/** One cause for instances that fail alike. */
+export const draftInstances = (found: readonly FaultyInstance[], what: string): CauseDraft<never> => {
+  const instances = found.map(({ instance }) => instance);
+  const byNode = [...Map.groupBy(found, ({ instance }) => instance.node)];
+  return {
+    subjects: instances.map(instanceSubject),
+    instances,
+    nodes: new Map(byNode.map(([node, here]) => [node, firstChange(here.map(({ changed }) => changed))])),
+    what,
+    reason: found[0]?.fault.reason ?? commonReason(instances),
+    sinceMs: Math.min(...instances.map(unhealthySince)),
+    beforeStartMs: earliestBeforeStart(found),
+    roots: instances.map(instanceRoot),
+  };
+};

@@ -1,0 +1,132 @@
+/** Sentences that several rules share: where a cause is, what fails, and why users notice nothing of it. */
+
+import type { RootCause } from '../../../model/cause.ts';
+import type { InstanceState, JudgedCluster, QuorumState, ServiceState } from '../../../model/cluster.ts';
+import { instancesAmong, membersOf } from '../../../model/lookup.ts';
+import type { Reason } from '../../../model/reason.ts';
+import { onNodes } from '../../../model/text/fit-line.ts';
+import { serviceByName } from '../../../model/topology/graph.ts';
+import type { ServiceName, UnitName } from '../../../model/topology.ts';
+import { isVoter } from '../../../model/votes.ts';
+import { byItself } from '../../health/split.ts';
+import { asSentence, isSettled } from '../../impact/user-impact.ts';
+import { taggedNodes } from '../../reasons/cause-text.ts';
+import { shortText } from '../../reasons/text.ts';
+import { commonReason } from './instances.ts';
+import { type CauseHeadline, RANK } from './rule.ts';
+
+/** A service that runs on some node. */
+export type PlacedService = ServiceState & {
+  readonly title: string;
+  readonly members: readonly InstanceState[];
+};
+
+/** Undefined if no node runs the service. */
+export const placedService = (
+  cluster: JudgedCluster,
+  name: ServiceName | undefined,
+): PlacedService | undefined => {
+  const state = name === undefined ? undefined : cluster.services.get(name);
+  if (state === undefined || state.instances.length === 0) return undefined;
+  const title = serviceByName(cluster.topology, state.name)?.title ?? state.name;
+  return { ...state, title, members: membersOf(cluster, state.name) };
+};
+
+export const withoutSuffix = (unit: UnitName): string => unit.replace(/\.(?:service|target)$/u, '');
+
+/** "node02 and node03", "all 4 nodes of rack-a". `total`: how many nodes it could be on. */
+export const placeText = ({ nodes, shared }: RootCause, total: number): string =>
+  shared === undefined ? onNodes(nodes, total) : taggedNodes(shared, nodes.length);
+
+/** The same to begin a sentence: with a capital letter, except for names of nodes. */
+export const placeFirst = (cause: RootCause, { nodes }: JudgedCluster): string => {
+  const place = placeText(cause, nodes.size);
+  return cause.shared === undefined ? place : asSentence(place);
+};
+
+/** Shown instead of the effect on users if it cannot be seen from here. */
+export const OTHERS_MAY_SEE = 'If the cloud works for others, the fault is between this host and the nodes.';
+
+/** Says that the others carry on only if the state of every capability is known, and who leads. */
+export const carryOn = ({ capabilities, services }: JudgedCluster): string => {
+  const unled = [...services.values()].find(
+    ({ quorum }) => quorum?.standing === 'unknown' && quorum.unledSinceMs !== undefined,
+  );
+  if (unled !== undefined) return `It is not known here whether ${unled.name} has a leader.`;
+  return isSettled(capabilities)
+    ? 'No user impact: the other nodes still work.'
+    : 'The state of the other nodes is not known yet.';
+};
+
+/** Of the quorums that hold but lack votes, the one with the fewest votes to spare. */
+export const tightestQuorum = ({ services }: JudgedCluster): QuorumState | undefined =>
+  [...services.values()]
+    .flatMap(({ quorum }) => (quorum?.standing === 'held' && quorum.votes < quorum.expected ? [quorum] : []))
+    .toSorted((a, b) => a.votes - a.needed - (b.votes - b.needed))[0];
+
+/** For users, while whole nodes are out. */
+export const othersGoOn = (cluster: JudgedCluster): string => {
+  const tightest = tightestQuorum(cluster);
+  return isSettled(cluster.capabilities) && tightest !== undefined && tightest.votes === tightest.needed
+    ? 'No user impact yet. One more failure loses the quorum.'
+    : carryOn(cluster);
+};
+
+export const quorumHolds = ({ votes, expected, needed }: QuorumState): string =>
+  votes === needed
+    ? `Quorum holds, ${votes} of ${expected}: one more failure loses it.`
+    : `Quorum holds, ${votes} of ${expected}, ${needed} needed.`;
+
+/** What is left of a service: the quorum holds, other instances work, or it still answers. */
+export const inForce = ({ title, quorum, members }: PlacedService): string => {
+  if (quorum?.standing === 'held' && quorum.votes < quorum.expected) return quorumHolds(quorum);
+  if (quorum?.standing === 'unknown') return 'The state of the other members is not known yet.';
+  if (quorum?.standing === 'forming')
+    return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
+  const works = members.filter(({ verdict }) => verdict === 'ok').length;
+  if (works > 0 && quorum === undefined)
+    return `No user impact: ${title} works on ${works} of ${members.length} nodes.`;
+  // Without a leader the votes are there, but nobody decides.
+  const isLed = quorum?.faults.every((fault) => fault.kind !== 'no-leader');
+  return quorum?.standing === 'held' && isLed
+    ? `No user impact: quorum ${quorum.votes} of ${quorum.expected}.`
+    : 'It still answers, but is degraded.';
+};
+
+/** Says that a group carries on without one of its members. */
+export const membersGoOn = (service: PlacedService | undefined): string => {
+  if (service === undefined) return 'No user impact.';
+  const { quorum, members } = service;
+  if (quorum === undefined) return inForce(service);
+  if (quorum.votes < quorum.expected) return quorumHolds(quorum);
+  const healthy = members.filter((one) => isVoter(one) && byItself(one) === 'ok').length;
+  return `No user impact: ${healthy} of ${quorum.expected} members work, ${quorum.needed} needed.`;
+};
+
+export const stillHealthy = (service: PlacedService | undefined): string =>
+  service === undefined ? 'No user impact.' : `No user impact: ${service.title} is healthy.`;
+
+/** What the only failing check says, not that it is one of two. */
+export const toldBy = (reason: Reason | undefined): Reason | undefined =>
+  reason?.kind === 'checks' && reason.checks === 1 ? (reason.first?.because ?? reason) : reason;
+
+/** The usual headline for a cause whose subjects are instances: "IAM is down on node02: failed." */
+export const instancesHeadline = (cause: RootCause, cluster: JudgedCluster): CauseHeadline | undefined => {
+  const bad = instancesAmong(cluster, cause.subjects);
+  const services = cause.services.flatMap((name) => placedService(cluster, name) ?? []);
+  const [first] = services;
+  if (first === undefined || bad.length === 0) return undefined;
+  const isOne = services.length === 1;
+  const who = isOne ? `${first.title} is` : `${services.length} services are`;
+  const where = placeText(cause, isOne ? first.members.length : cluster.nodes.size);
+  const quorum = services.find((one) => one.quorum?.standing === 'held')?.quorum;
+  const isShort = quorum !== undefined && quorum.votes < quorum.expected;
+  const users = isOne ? inForce(first) : isShort ? quorumHolds(quorum) : carryOn(cluster);
+  const reason = toldBy(commonReason(bad));
+  const why = cause.obstacle ?? shortText(reason);
+  if (bad.some(({ verdict }) => verdict === 'down'))
+    return { rank: RANK.partlyDown, sentence: `${who} down on ${where}: ${why}.`, users };
+  const sentence =
+    reason?.kind === 'slow' ? `${who} slow on ${where}.` : `${who} degraded on ${where}: ${why}.`;
+  return { rank: RANK.degraded, sentence, users };
+};

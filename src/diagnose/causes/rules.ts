@@ -1,0 +1,40 @@
+/** Lists the kinds of cause. Each is a rule in a module of this folder; `engine/` applies them and names none. */
+
+import type { RootCause } from '../../model/cause.ts';
+import { certificate } from './certificate.ts';
+import { failedStep } from './failed-step.ts';
+import { noLeader, split } from './group.ts';
+import { leftBehind } from './left-behind.ts';
+import { networkPath } from './network-path.ts';
+import type { CauseRule } from './parts/rule.ts';
+import { late, starting } from './starting.ts';
+import { thisEnd } from './this-end.ts';
+import { slow, unhealthy } from './unhealthy.ts';
+import { failed, noUnit, skipped, stopped } from './unit-down.ts';
+import { booting, unreachable } from './unreachable.ts';
+
+/** Where several rules recognise a failure, the first one has it. `unhealthy` takes whatever is left. */
+export const RULES: readonly CauseRule[] = [
+  unreachable,
+  booting,
+  networkPath,
+  thisEnd,
+  late,
+  starting,
+  noUnit,
+  failed,
+  skipped,
+  stopped,
+  certificate,
+  leftBehind,
+  failedStep,
+  split,
+  noLeader,
+  slow,
+  unhealthy,
+];
+
+const BY_KIND = new Map(RULES.map((rule) => [rule.kind, rule]));
+
+/** The rule that found a cause. Code that treats causes differently reads a property of it, and never the kind. */
+export const ruleFor = ({ kind }: Pick<RootCause, 'kind'>): CauseRule => BY_KIND.get(kind) ?? unhealthy;

@@ -1,0 +1,45 @@
+/** Causes where the endpoint is slow or fails, and nothing tells why. A restart is only worth a try. */
+
+import { targetPhrase } from '../../model/actions/action-name.ts';
+import { instanceSubject, type RootCause } from '../../model/cause.ts';
+import type { Cluster, InstanceState, JudgedCluster } from '../../model/cluster.ts';
+import { instancesAmong, isMute } from '../../model/lookup.ts';
+import { withObstacles } from '../next-steps/obstacles.ts';
+import { byHandOn, type Proposal, tryRestart } from '../next-steps/proposal.ts';
+import { unanimous } from './parts/instances.ts';
+import type { CauseRule } from './parts/rule.ts';
+import { instancesHeadline } from './parts/sentences.ts';
+
+const restartSteps = (cause: RootCause, cluster: Cluster): readonly Proposal[] => {
+  const instances = instancesAmong(cluster, cause.subjects);
+  if (cause.reason?.kind !== 'overrun') return withObstacles(cluster, tryRestart(cause, cluster, instances));
+  // Only its log tells whether a job hangs or has much to do.
+  return instances
+    .map(instanceSubject)
+    .map((job) => byHandOn(cause, cluster, job, `stop ${targetPhrase(job)} if its log says nothing new`));
+};
+
+export const slow: CauseRule = {
+  kind: 'slow',
+  passes: true,
+  fault: ({ reason }) => (reason?.kind === 'slow' ? {} : undefined),
+  headline: instancesHeadline,
+  steps: restartSteps,
+};
+
+/** In rescue mode systemd has stopped everything, itself included: each service only refuses its connections. */
+const muteSystemd = ({ node }: InstanceState, { nodes }: JudgedCluster): string | undefined => {
+  const link = nodes.get(node)?.link;
+  return link?.state === 'failed' && isMute(link) ? link.failure.detail : undefined;
+};
+
+export const unhealthy: CauseRule = {
+  kind: 'unhealthy',
+  passes: true,
+  fault: () => ({}),
+  // A single service may as well have failed by itself on a host that has no systemd.
+  inspect: ({ instances }, cluster) =>
+    instances.length < 2 ? {} : { obstacle: unanimous(instances.map((one) => muteSystemd(one, cluster))) },
+  headline: instancesHeadline,
+  steps: restartSteps,
+};

@@ -1,0 +1,146 @@
+/** Causes that systemd reports: the unit of an instance cannot be loaded, has failed, was skipped or is stopped. */
+
+import { targetPhrase } from '../../model/actions/action-name.ts';
+import type { RootCause, Subject } from '../../model/cause.ts';
+import type { Cluster, InstanceState, JudgedCluster } from '../../model/cluster.ts';
+import { loadFault, SKIP_SETTING } from '../../model/load-faults.ts';
+import { instanceAt, logLinesOn, subjectUnit } from '../../model/lookup.ts';
+import type { LogLine, UnitFacts } from '../../model/observation.ts';
+import { isFailing, isIdle, skippedBy, unmetNow } from '../../model/unit.ts';
+import { errorLine, gaveUp } from '../logs/error-line.ts';
+import { knownSign } from '../logs/known-errors.ts';
+import { knownFailure, missingUnit, withObstacles } from '../next-steps/obstacles.ts';
+import { byHandOn, onUnit, type Proposal } from '../next-steps/proposal.ts';
+import { unanimous } from './parts/instances.ts';
+import type { CauseDraft, CauseRule } from './parts/rule.ts';
+import { instancesHeadline } from './parts/sentences.ts';
+
+/** The unit of an instance that is down. Beside others that run, a unit that is down is a fault all the same. */
+const downUnit = ({ verdict, reason, unit }: InstanceState): UnitFacts | undefined =>
+  reason?.kind !== 'stopping' && (verdict === 'down' || reason?.kind === 'units') ? unit : undefined;
+
+/** What to do about a unit whose next start systemd would skip, too. Undefined for other units. */
+const meetCondition = (cause: RootCause, cluster: Cluster, subject: Subject): Proposal | undefined => {
+  if (subject.kind === 'service') return undefined;
+  const unit = subjectUnit(cluster, subject);
+  const unmet = unit && unmetNow(unit, cluster.facts.conditions.get(subject.node));
+  return unmet === undefined
+    ? undefined
+    : byHandOn(cause, cluster, subject, `${targetPhrase(subject)}: meet ${unmet}`);
+};
+
+/** A start of a stopped service or of what triggers it, unless systemd would skip it. */
+const startAlone = (cause: RootCause, cluster: Cluster, subject: Subject): Proposal | undefined => {
+  if (subject.kind === 'service' || meetCondition(cause, cluster, subject) !== undefined) return undefined;
+  const unit = subjectUnit(cluster, subject);
+  const [trigger] = unit?.triggers ?? [];
+  if (trigger !== undefined)
+    return byHandOn(cause, cluster, subject, `start ${trigger.unit} on ${subject.node}`);
+  const restart = onUnit(cause, cluster, 'restart', subject);
+  const by = unit && skippedBy(unit);
+  return restart && by
+    ? { ...restart, why: `its ${SKIP_SETTING[by]} was not met; systemd checks it again at each start` }
+    : restart;
+};
+
+/** Reruns failed units, after whatever has to be mended first. */
+export const rerunFailed = (cause: RootCause, cluster: Cluster): readonly Proposal[] =>
+  withObstacles(
+    cluster,
+    cause.subjects.flatMap(
+      (subject) => meetCondition(cause, cluster, subject) ?? onUnit(cause, cluster, 'rerun', subject) ?? [],
+    ),
+  );
+
+/** The error that failed units have logged. A process that still runs may log errors that have nothing to do with it. */
+export const readFailedLogs = (
+  { subjects, reason }: CauseDraft,
+  cluster: JudgedCluster,
+): Pick<RootCause, 'log' | 'obstacle'> => {
+  const { hosts } = cluster.facts;
+  const found = subjects.map((subject) => {
+    const unit = subjectUnit(cluster, subject);
+    if (unit === undefined || subject.kind === 'service') return undefined;
+    const lines = logLinesOn(cluster, subject.node, unit.unit);
+    if (!gaveUp(unit, lines)) return undefined;
+    const known = knownFailure(unit, lines, hosts.get(subject.node), hosts.values());
+    const isKnown = (text: string, before: readonly LogLine[]): boolean =>
+      known !== undefined && knownSign(text, before) !== undefined;
+    return { error: errorLine(unit, lines, isKnown), known };
+  });
+  return {
+    log: unanimous(found.map((one) => one?.error)),
+    // What is known of its disk tells more than "no space left on device".
+    obstacle: reason?.kind === 'host' ? undefined : unanimous(found.map((one) => one?.known?.why)),
+  };
+};
+
+/** systemd cannot run the unit: it is missing, masked or broken. */
+export const noUnit: CauseRule = {
+  kind: 'no-unit',
+  fault: (instance) => {
+    const unit = downUnit(instance);
+    return unit && loadFault(unit) ? {} : undefined;
+  },
+  headline: instancesHeadline,
+  steps: (cause, cluster) =>
+    cause.subjects.flatMap((subject) => {
+      if (subject.kind !== 'instance') return [];
+      const unit = instanceAt(cluster, subject)?.unit;
+      const remedy = (unit && loadFault(unit)?.remedy) ?? 'fix it';
+      return [byHandOn(cause, cluster, subject, `unit of ${targetPhrase(subject)}: ${remedy}`)];
+    }),
+};
+
+/** The unit has failed, or keeps failing. */
+export const failed: CauseRule = {
+  kind: 'failed',
+  hasUnitsDown: true,
+  fault: (instance) => {
+    const unit = downUnit(instance);
+    const { reason } = instance;
+    // A timer's job that runs again has failed until it succeeds.
+    const because = reason?.kind === 'units' ? reason.first.because : reason;
+    return unit && (isFailing(unit) || because?.kind === 'failed') ? {} : undefined;
+  },
+  inspect: readFailedLogs,
+  headline: instancesHeadline,
+  steps: rerunFailed,
+};
+
+/** systemd skipped the start, because a condition of the unit is not met. */
+export const skipped: CauseRule = {
+  kind: 'skipped',
+  hasUnitsDown: true,
+  fault: (instance) => {
+    const unit = downUnit(instance);
+    return unit && skippedBy(unit) ? {} : undefined;
+  },
+  headline: instancesHeadline,
+  steps: (cause, cluster) =>
+    cause.subjects.flatMap((subject) => meetCondition(cause, cluster, subject) ?? []),
+  start: startAlone,
+};
+
+const missingRequirement = ({ node, unit }: InstanceState, cluster: JudgedCluster): string | undefined =>
+  unit && missingUnit(cluster.facts, node, unit.unit)?.why;
+
+/** The unit stops or is stopped, and nothing will start it. */
+export const stopped: CauseRule = {
+  kind: 'stopped',
+  hasUnitsDown: true,
+  needsOnlyStart: true,
+  isDeliberate: true,
+  fault: (instance, cluster) => {
+    const unit = downUnit(instance);
+    const isStopping = instance.unit !== undefined && instance.reason?.kind === 'stopping';
+    if (!isStopping && !(unit && isIdle(unit))) return undefined;
+    // One that systemd did not start, for want of something that it requires, was stopped by nobody.
+    return missingRequirement(instance, cluster) === undefined ? {} : { variant: 'dropped' };
+  },
+  inspect: ({ instances }, cluster) => ({
+    obstacle: unanimous(instances.map((instance) => missingRequirement(instance, cluster))),
+  }),
+  headline: instancesHeadline,
+  start: startAlone,
+};

@@ -1,0 +1,155 @@
+/** A step that would help to repair a cluster, and the blocks from which rules build theirs. None is done automatically. */
+
+import type { ActionRequest, ActionTarget } from '../../model/action.ts';
+import { targetName, targetPhrase } from '../../model/actions/action-name.ts';
+import {
+  type CauseId,
+  instanceSubject,
+  type RootCause,
+  type Subject,
+  subjectName,
+} from '../../model/cause.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instancesAmong, subjectUnitName } from '../../model/lookup.ts';
+import { plural } from '../../model/text/durations.ts';
+import { expectedMs, requiredBy, serviceByUnit, stepByName } from '../../model/topology/graph.ts';
+import { topologyAt } from '../../model/topology/same-unit.ts';
+import { unitsThere } from '../../model/topology/service-units.ts';
+import type { ServiceName, UnitName } from '../../model/topology.ts';
+import { isUp, unitIn } from '../../model/unit.ts';
+import { causeText } from '../reasons/cause-text.ts';
+import { reasonText } from '../reasons/text.ts';
+
+export type NextStep = {
+  /** Stays the same while the step is about the same thing. */
+  readonly id: string;
+  readonly cause: CauseId;
+  /** The action that the console can run; absent if a person has to do it. */
+  readonly action?: ActionRequest;
+  /** For a step by hand: what it is about, so that its log can be read here. */
+  readonly about?: ActionTarget;
+  /** "rerun chainfire on node02", "renew the certificate of node02". */
+  readonly words: string;
+  /** "failed, exit 3". */
+  readonly why: string;
+  /** Not certain to help: to be tried when nothing else is left. */
+  readonly lastResort: boolean;
+  /** In the inventory's order. */
+  readonly nodes: readonly NodeName[];
+  /** Documented time until everything that it starts is back, ms; absent if that is not known. */
+  readonly expectedMs?: number;
+  /** Services that have their quorum again after this step. */
+  readonly regains: readonly ServiceName[];
+  /** How many instances are healthy again after this step, if all steps before it are done. */
+  readonly clears: number;
+};
+
+/** A step before it has its place among the others. */
+export type Proposal = Omit<NextStep, 'regains' | 'clears'> & {
+  /** The position of its first unit in the order in which units start. */
+  readonly place: number;
+  /** Instances that the step should bring back. */
+  readonly brings: readonly InstanceState[];
+};
+
+/** The unit that the action is about; undefined for a whole node, and for steps that a person does. */
+export const proposedUnit = (cluster: Cluster, { action }: Proposal): UnitName | undefined =>
+  action && subjectUnitName(cluster, action.target);
+
+/** The position of a unit in the order of starts: services as they are documented, each step after what it needs. */
+export const startPlace = (
+  cluster: Cluster,
+  unit: UnitName,
+  node: NodeName,
+  seen: readonly UnitName[] = [],
+): number => {
+  const service = serviceByUnit(topologyAt(cluster, node), unit);
+  if (service !== undefined) return cluster.topology.services.indexOf(service);
+  const step = stepByName(cluster.topology, unit);
+  if (step === undefined || seen.includes(unit)) return 0;
+  const needs = [...step.requires, ...step.after];
+  return Math.max(0, ...needs.map((name) => startPlace(cluster, name, node, [...seen, unit]))) + 0.01;
+};
+
+/** A restart or a rerun of an instance or a first-boot step; undefined for other subjects. */
+export const onUnit = (
+  cause: RootCause,
+  cluster: Cluster,
+  verb: 'restart' | 'rerun',
+  target: Subject,
+): Proposal | undefined => {
+  const unit = subjectUnitName(cluster, target);
+  if (unit === undefined || target.kind === 'service') return undefined;
+  const { node } = target;
+  const topology = topologyAt(cluster, node);
+  const snapshot = cluster.facts.units.get(node);
+  // systemd restarts these with it.
+  const along = unitsThere(requiredBy(topology, unit), snapshot).filter((one) => isUp(unitIn(snapshot, one)));
+  const brings = instancesAmong(cluster, [target]);
+  // One instance may have another reason than the cause: a disk may be full on one node only.
+  const own = brings[0]?.reason;
+  return {
+    id: `${verb} ${targetName(target)}`,
+    cause: cause.id,
+    action: { verb, target },
+    words: `${verb} ${targetPhrase(target)}`,
+    why: own === undefined || own.kind === cause.reason?.kind ? causeText(cause) : reasonText(own),
+    lastResort: false,
+    nodes: [node],
+    expectedMs: expectedMs(topology, [unit, ...along]),
+    place: startPlace(cluster, unit, node),
+    brings,
+  };
+};
+
+/** A restart of each instance, as a last resort. */
+export const tryRestart = (
+  cause: RootCause,
+  cluster: Cluster,
+  instances: readonly InstanceState[],
+): readonly Proposal[] =>
+  instances.flatMap((instance) => {
+    const restart = onUnit(cause, cluster, 'restart', instanceSubject(instance));
+    return restart === undefined ? [] : [{ ...restart, lastResort: true }];
+  });
+
+/** Something that a person does on all nodes of the cause. */
+export const byHand = (
+  cause: RootCause,
+  { topology }: Cluster,
+  words: string,
+  brings: readonly InstanceState[],
+): Proposal => {
+  const services = new Set(brings.map(({ service }) => service));
+  const [first = ''] = brings.length > 0 ? brings.map(({ id }) => id) : cause.subjects.map(subjectName);
+  return {
+    id: `${cause.kind} ${cause.nodes.join(' ')} ${first}`,
+    cause: cause.id,
+    words,
+    why: causeText(cause),
+    lastResort: false,
+    nodes: cause.nodes,
+    // A step that brings nothing back comes last.
+    place: services.size === 0 ? Infinity : topology.services.findIndex(({ name }) => services.has(name)),
+    brings,
+  };
+};
+
+/** Something that a person does about one subject of the cause. */
+export const byHandOn = (
+  cause: RootCause,
+  cluster: Cluster,
+  subject: ActionTarget,
+  words: string,
+): Proposal =>
+  byHand(
+    { ...cause, subjects: [subject], nodes: [subject.node] },
+    cluster,
+    words,
+    instancesAmong(cluster, [subject]),
+  );
+
+/** "read its log: etcd@node02 and 1 other". */
+export const readLog = ([first, ...others]: readonly InstanceState[]): string =>
+  `read its log: ${first?.id}${others.length === 0 ? '' : ` and ${plural(others.length, 'other')}`}`;

@@ -1,0 +1,7 @@
+/** Writes the subjects of causes as they are shown: "iam@node02" for an instance, "node02" for a node. */
+import { instanceSubject, nodeSubject, type Subject } from '../../src/model/cause.ts';
+
+export const named = (name: string): Subject => {
+  const [service = '', node] = name.split('@');
+  return node === undefined ? nodeSubject(name) : instanceSubject({ service, node });
+};
