@@ -3,6 +3,7 @@
  * configuration, and runs the store's effects.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { operationName } from '../act/plan/rollout-text.ts';
 import type { Operations } from '../act/rollout/run.ts';
 import type { Gate } from '../act/run/policy.ts';
 import type { Runner } from '../act/run/run.ts';
@@ -13,7 +14,9 @@ import type { LoadedConfig } from '../config/load.ts';
 import type { Config } from '../config/types.ts';
 import { stayingNodes } from '../diagnose/facts/fold-facts.ts';
 import { type Clock, utcOffsetMinutes } from '../lib/clock.ts';
+import { debugNote } from '../lib/debug-channel.ts';
 import type { ActionRequest, Job, Plan } from '../model/action.ts';
+import { actionName } from '../model/actions/action-name.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { LinkState, Observation } from '../model/observation.ts';
 import type { OperationPlan, OperationRequest } from '../model/rollout.ts';
@@ -25,10 +28,8 @@ import { createLogSessions } from '../observe/systemd/log-sessions.ts';
 import type { Effect } from '../state/events.ts';
 import type { AppState, ConfigStatus, Mode, Reloaded } from '../state/state.ts';
 import { type AppStore, createAppStore, dispatchObserved } from '../state/store.ts';
-import { noteFailedChecks } from './debug-notes.ts';
 import type { AskNodes } from './obstacles.ts';
 import { createLoadMeter } from './own-load.ts';
-import { reloadBlocker } from './reload-blocker.ts';
 import { type ClusterSession, createSession } from './session.ts';
 
 const TICK_MS = 1000;
@@ -355,3 +356,30 @@ const isSameSsh = (one: Config, other: Config): boolean => {
 
 const linkNodes = ({ inventory }: Config): readonly LinkNode[] =>
   inventory.nodes.flatMap(({ name, ssh }) => (ssh === undefined ? [] : [{ name, target: ssh }]));
+
+/** Tells a debug log which checks have failed; not the detail, which may quote what the service said. */
+const noteFailedChecks = (observations: readonly Observation[]): void => {
+  for (const one of observations) {
+    if (one.kind !== 'probe' || one.result.ok) continue;
+    const { check, result } = one;
+    debugNote(() => ({
+      what: 'check failed',
+      check,
+      kind: result.failure.kind,
+      ms: Math.round(result.phases.totalMs ?? 0),
+    }));
+  }
+};
+
+/** What a changed configuration has to wait for, as text that continues "when …"; undefined if nothing. */
+const reloadBlocker = (
+  state: AppState,
+  { runner, operations }: Pick<ClusterSession, 'runner' | 'operations'>,
+): string | undefined => {
+  const operation = operations?.running()[0];
+  if (operation !== undefined) return `${operationName(operation.plan)} has ended`;
+  const job = runner?.running()[0];
+  if (job !== undefined) return `${actionName(job.plan)} has ended`;
+  if (state.ui.dialog !== undefined) return 'the question is answered';
+  return state.ui.away ? 'the terminal is back' : undefined;
+};

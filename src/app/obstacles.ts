@@ -7,7 +7,7 @@ import type { NodeName } from '../model/inventory.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
 import type { Link } from '../observe/ssh/types.ts';
 import { askConditions } from '../observe/systemd/conditions.ts';
-import { askStarts } from '../observe/systemd/unit-starts.ts';
+import { askStarts } from '../observe/systemd/journal-query.ts';
 
 type AskOptions = {
   readonly link: (node: NodeName) => Link | undefined;

@@ -18,7 +18,7 @@ import type { Prober } from '../observe/checks/prober.ts';
 import type { NodeAsker } from '../observe/poll/ask-node.ts';
 import type { PollTask } from '../observe/poll/poller.ts';
 import type { Occasion } from '../observe/poll/questions.ts';
-import { sparingPorts } from './quiet-ports.ts';
+import { sparingPorts } from '../observe/poll/quiet-ports.ts';
 
 const taskId = (node: NodeName, question: string): string => `${node}#${question}`;
 

@@ -11,7 +11,7 @@ import type { Clock } from '../lib/clock.ts';
 import type { Plan } from '../model/action.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { Link } from '../observe/ssh/types.ts';
-import { askSudoActs } from '../observe/systemd/sudo-acts.ts';
+import { askSudoActs } from '../observe/systemd/journal-query.ts';
 import type { AppState } from '../state/state.ts';
 
 /** How many nodes of a rollout are asked; only two entries are shown anyway. */
@@ -42,6 +42,14 @@ export const timeOf = ({ facts }: AppState, node: NodeName): NodeTime | undefine
   return boot === undefined ? undefined : { boot, readings: facts.clocks.get(node) ?? [] };
 };
 
+/** The audit file is read only now and then, so actions that were just sent from here are taken from the jobs. */
+export const sentCommands = ({ jobs }: AppState) =>
+  jobs.map(({ plan, startedAtMs }) => ({
+    node: plan.target.node,
+    atMs: startedAtMs,
+    commands: plan.commands,
+  }));
+
 export const createRecent = (options: RecentOptions): Recent => {
   const { cluster, clock, self, state } = options;
   let asking = new AbortController();
@@ -50,11 +58,7 @@ export const createRecent = (options: RecentOptions): Recent => {
     const entries = options.entries();
     const nowMs = clock.now();
     const actor = { user: currentOperator(process.env), writer: self };
-    // The audit file is read only now and then, so actions that were just sent from here are taken from the jobs.
-    const jobs = state().jobs.map(({ plan, startedAtMs }) => ({
-      ...{ node: plan.target.node, atMs: startedAtMs, commands: plan.commands },
-    }));
-    const onNodes = recentSudoActs(acts, [...entries, ...jobs], plans, nowMs);
+    const onNodes = recentSudoActs(acts, [...entries, ...sentCommands(state())], plans, nowMs);
     return recentActs(entries, cluster, plans, actor, nowMs, onNodes);
   };
 

@@ -19,7 +19,7 @@ import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { ActionRequest, Job, Plan } from '../model/action.ts';
 import type { NodeName } from '../model/inventory.ts';
-import type { LinkState } from '../model/link.ts';
+import type { LinkState } from '../model/observation.ts';
 import type { OperationPlan, OperationRequest } from '../model/rollout.ts';
 import { stableMs } from '../model/topology/check-schedule.ts';
 import { createProber } from '../observe/checks/prober.ts';

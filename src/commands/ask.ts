@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { createQuietTimer } from '../lib/quiet-timer.ts';
+import { createQuietTimer } from '../lib/served.ts';
 import type { CommandContext } from './context.ts';
 
 /** Longer than the pause between two letters of a word that is being typed. */

@@ -13,8 +13,8 @@ import { unitNames, unitSet } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
 import { createLinks, type Links } from '../observe/ssh/control.ts';
 import type { JournalAsk } from '../observe/systemd/journal.ts';
+import { readJournal } from '../observe/systemd/journal.ts';
 import { createJournalIntake } from '../observe/systemd/journal-intake.ts';
-import { readJournal } from '../observe/systemd/journal-read.ts';
 import { createLogSessions, type LogSessions } from '../observe/systemd/log-sessions.ts';
 import { takeSnapshot } from '../observe/systemd/systemd.ts';
 import {
@@ -275,7 +275,6 @@ const readOnce = async (
     };
     const { sudo } = config.ssh;
     const trouble = await readJournal({
-      node,
       link,
       ask: ask(part, clock.now()),
       sudo,

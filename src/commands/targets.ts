@@ -2,8 +2,9 @@
 
 import { suggestName } from '../config/topology/names.ts';
 import type { Config } from '../config/types.ts';
-import type { ActionTarget, Verb } from '../model/action.ts';
+import type { ActionTarget } from '../model/action.ts';
 import { targetName, targetWord } from '../model/actions/action-name.ts';
+import type { Verb } from '../model/actions/verbs.ts';
 import { verbs } from '../model/actions/verbs.ts';
 import type { Inventory, NodeName } from '../model/inventory.ts';
 import { nodesTagged, tagInWord, tagText } from '../model/inventory.ts';

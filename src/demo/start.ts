@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ParsedKey } from 'ssh2';
 import type { Clock } from '../lib/clock.ts';
-import { abandonedDirectories, makeProcessDirectory } from '../lib/process-directory.ts';
+import { abandonedDirectories, makeProcessDirectory } from '../lib/process-alive.ts';
 import { isHttp } from '../model/checks/kinds.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { Topology } from '../model/topology.ts';

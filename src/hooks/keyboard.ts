@@ -2,7 +2,7 @@
  * Reads the operator's keyboard: passes keys to the key table, and tells the store when no key was pressed for a while.
  */
 
-import { createQuietTimer } from '../lib/quiet-timer.ts';
+import { createQuietTimer } from '../lib/served.ts';
 import { awaitedQuiet } from '../state/dialog.ts';
 import { createDecoder, type Keys } from '../state/keys/decode.ts';
 import { paste, press } from '../state/keys/resolve.ts';

@@ -1,5 +1,7 @@
-/** Tells whether a process on this machine still runs, even when its pid has been reused. */
-import { readFileSync } from 'node:fs';
+/** Tells whether a process on this machine still runs, and finds the private directories that ended ones have left. */
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { lstat, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 
 /** The fields of `/proc/PID/stat` after the process name; the first is the state. */
 const statArgs = (pid: number): readonly string[] => {
@@ -34,4 +36,30 @@ export const isRunning = (pid: number, start?: string): boolean => {
   if (hasEnded(pid)) return false;
   const now = start === undefined ? undefined : processStart(pid);
   return now === undefined || now === start;
+};
+
+/** Creates `PREFIX-PID-` plus six random characters in `parent`, for this user only; throws as mkdtemp does. */
+export const makeProcessDirectory = (parent: string, prefix: string): string =>
+  mkdtempSync(join(parent, `${prefix}-${process.pid}-`));
+
+/**
+ * The paths of such directories in `parent` whose process has ended. Only those that this user owns and no other may
+ * enter: in a shared /tmp anybody can create a directory of this name, and its contents are acted upon. Never rejects.
+ */
+export const abandonedDirectories = async (parent: string, prefix: string): Promise<string[]> => {
+  const named = new RegExp(`^${prefix}-(\\d{1,10})-[A-Za-z0-9]{6}$`, 'u');
+  const names = await readdir(parent).catch(() => []);
+  const abandoned = names.map(async (name): Promise<string[]> => {
+    const pid = named.exec(name)?.[1];
+    if (pid === undefined || isRunning(Number(pid))) return [];
+    const path = join(parent, name);
+    return (await isOursAlone(path)) ? [path] : [];
+  });
+  return (await Promise.all(abandoned)).flat();
+};
+
+const isOursAlone = async (path: string): Promise<boolean> => {
+  // lstat, because a link of this name could lead elsewhere.
+  const found = await lstat(path).catch(() => undefined);
+  return found?.isDirectory() === true && found.uid === process.getuid?.() && (found.mode & 0o077) === 0;
 };

@@ -4,11 +4,11 @@ import type { LatestAnswers } from './answers.ts';
 import type { CauseId, Contradiction, RootCause } from './cause.ts';
 import type { HostFault, HostReadings } from './host.ts';
 import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './inventory.ts';
-import type { LinkState } from './link.ts';
 import type {
   FeedName,
   FeedState,
   JobEnd,
+  LinkState,
   LogLine,
   NodeUnits,
   ProbeFailureKind,

@@ -3,8 +3,7 @@
 import type { Subject } from './cause.ts';
 import type { ClusterFacts, InstanceState, JudgedCluster, ObservedCluster, StepState } from './cluster.ts';
 import { type ClusterNode, type Inventory, instanceId, type NodeName } from './inventory.ts';
-import type { LinkState, SshFailure } from './link.ts';
-import type { LogLine, UnitFacts } from './observation.ts';
+import type { LinkState, LogLine, SshFailure, UnitFacts } from './observation.ts';
 import { serviceByName, stepByName } from './topology/graph.ts';
 import type { ServiceName, UnitName } from './topology.ts';
 import { unitIn } from './unit.ts';

@@ -1,7 +1,7 @@
 /** Opens the first-boot view by itself when the cluster boots, and leaves it again for an outage. */
 
 import { ruleFor } from '../diagnose/causes/rules.ts';
-import { isTrouble } from '../history/incident/trouble.ts';
+import { isTrouble } from '../history/incident/troubled-times.ts';
 import { isSystemBooting } from '../model/unit.ts';
 import { runningEntries } from './jobs.ts';
 import { withUi } from './outcome.ts';

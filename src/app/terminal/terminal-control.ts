@@ -168,3 +168,6 @@ export const createTerminalControl = ({ stopReading, takeBack }: Handling): Term
     },
   };
 };
+
+/** False if TERM is "dumb" or not set: such a terminal prints escape codes as text. */
+export const canPlaceCursor = (term = ''): boolean => term !== '' && term !== 'dumb';

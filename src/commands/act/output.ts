@@ -3,8 +3,9 @@
  * line. Pure.
  */
 
-import type { ActionTarget, Job, JobOutcome, JobPhase, Verb } from '../../model/action.ts';
+import type { ActionTarget, Job, JobOutcome, JobPhase } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
+import type { Verb } from '../../model/actions/verbs.ts';
 import { formatClock, formatElapsed } from '../../model/text/durations.ts';
 import { jsonLine, printedLine } from '../output.ts';
 

@@ -1,7 +1,7 @@
 /** Tells an operator who is not looking: by the terminal's bell, its notifications, and a command of their own. */
 import { dirname } from 'node:path';
 import type { App } from '../../app/app.ts';
-import { canPlaceCursor } from '../../app/terminal/can-place-cursor.ts';
+import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
 import type { Config } from '../../config/types.ts';
 import { type Alert, NOTHING_TOLD, nextAlert } from '../../diagnose/headline/alert.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';

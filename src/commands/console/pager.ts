@@ -2,7 +2,7 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ChildEnd } from '../../act/run/shell.ts';
-import { abandonedDirectories, makeProcessDirectory } from '../../lib/process-directory.ts';
+import { abandonedDirectories, makeProcessDirectory } from '../../lib/process-alive.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { ForegroundRunner, Words } from './run-in-foreground.ts';
 

@@ -8,8 +8,8 @@ import { createAnonymiser } from '../../history/recording/anonymise/anonymise.ts
 import { createNames, type NamesOptions } from '../../history/recording/anonymise/names.ts';
 import { headerOf, timesIn } from '../../history/recording/decode.ts';
 import { readFileName } from '../../history/recording/format.ts';
-import { filesIn, linesOf, someLinesOf } from '../../history/recording/lines.ts';
 import { Unreadable } from '../../history/recording/parse.ts';
+import { filesIn, linesOf, someLinesOf } from '../../history/recording/spans.ts';
 import { plural } from '../../model/text/durations.ts';
 
 export type CopyEnd = {

@@ -2,8 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actsOf } from '../../history/incident/acts.ts';
-import { isTrouble } from '../../history/incident/trouble.ts';
-import { createBeginning } from '../../history/incident/troubled-times.ts';
+import { createBeginning, isTrouble } from '../../history/incident/troubled-times.ts';
 import type { Moment } from '../../history/recording/moment.ts';
 import type { Recording } from '../../history/recording/reader.ts';
 import type { Clock } from '../../lib/clock.ts';

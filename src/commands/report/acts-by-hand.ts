@@ -3,8 +3,7 @@
 import type { AuditEntry } from '../../act/audit/model.ts';
 import { actsByHand } from '../../act/audit/recent.ts';
 import type { Config } from '../../config/types.ts';
-import { nodesToAsk } from '../../history/incident/acts.ts';
-import { asActs } from '../../history/incident/acts-by-hand.ts';
+import { asActs, nodesToAsk } from '../../history/incident/acts.ts';
 import type { Span } from '../../history/incident/tracker.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { Told } from '../../views/report/report.ts';

@@ -1,13 +1,13 @@
 /** Reads from the nodes' journals what happened while nobody recorded, and what people did there with sudo. */
 import PQueue from 'p-queue';
-import { askJournal } from '../../app/ask-journal.ts';
+import { askJournal } from '../../app/journals.ts';
 import type { Config } from '../../config/types.ts';
 import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import { nodeAskers } from '../../observe/poll/ask-node.ts';
 import type { Link } from '../../observe/ssh/types.ts';
-import { askSudoActs } from '../../observe/systemd/sudo-acts.ts';
+import { askSudoActs } from '../../observe/systemd/journal-query.ts';
 import type { Unrecorded } from '../../views/report/journal-blocks.ts';
 import type { CommandContext } from '../context.ts';
 import { openLinks } from '../open-links.ts';

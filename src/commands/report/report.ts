@@ -11,7 +11,7 @@ import { blamedIn } from '../../history/incident/blame.ts';
 import { createIncident } from '../../history/incident/incident.ts';
 import type { SeenCause } from '../../history/incident/seen-causes.ts';
 import type { Span } from '../../history/incident/tracker.ts';
-import { troubleIn } from '../../history/incident/trouble.ts';
+import { troubleIn } from '../../history/incident/troubled-times.ts';
 import type { Moment } from '../../history/recording/moment.ts';
 import { openRecording, type Recording } from '../../history/recording/reader.ts';
 import { troublesIn } from '../../history/recording/troubles.ts';

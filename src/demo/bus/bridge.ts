@@ -1,9 +1,9 @@
 /** Simulates a node's `systemd-stdio-bridge`: its system bus, as far as systemd's signals need it. */
-import { Frames } from '../../observe/systemd/dbus/frames.ts';
-import { busLabel } from '../../observe/systemd/dbus/label.ts';
 import {
+  busLabel,
   decodeMessage,
   encodeMessage,
+  Frames,
   MESSAGE_TYPE,
   type Message,
 } from '../../observe/systemd/dbus/message.ts';

@@ -3,10 +3,10 @@
 import { type AnswerName, mapAnswers, REPLACES } from '../../model/answers.ts';
 import type { CheckFacts, ClockReading, ClusterFacts, Sample } from '../../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
-import type { LinkState } from '../../model/link.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import type {
   AnswerObservation,
+  LinkState,
   NodeUnits,
   Observation,
   ProbeFailureKind,

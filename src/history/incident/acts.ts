@@ -1,9 +1,9 @@
 /** What operators did, from the audit of this account and from the recording, which also has what other consoles did. */
-
 import { type AuditEntry, personOf } from '../../act/audit/model.ts';
 import { ruleFor } from '../../diagnose/causes/rules.ts';
+import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
 import type { Job } from '../../model/action.ts';
-import { targetName, verbPhrase, withoutRemedy } from '../../model/actions/action-name.ts';
+import { targetName, unitLabel, verbPhrase, withoutRemedy } from '../../model/actions/action-name.ts';
 import { isVerb, type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import { nodeSubject, type Subject, subjectName, subjectNode } from '../../model/cause.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -11,6 +11,8 @@ import { partsOf } from '../../model/resource-ref.ts';
 import type { Operation } from '../../model/rollout.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
+import { hasUnit } from '../../model/topology/service-units.ts';
+import type { Service } from '../../model/topology.ts';
 import type { Ending, SeenCause } from './seen-causes.ts';
 
 export type Act = {
@@ -90,8 +92,14 @@ const whatOf = (
 const ofAudit = (entry: AuditEntry): Act => {
   const { id, atMs, user, verb, target, targets, node, reason = '', operation, end } = entry;
   return {
-    ...{ id, atMs, who: personOf(user), ...whatOf(verb, target, targets), why: reason },
-    ...{ node, ...effectOf(verb), ...(operation === undefined ? {} : { partOf: operation }) },
+    id,
+    atMs,
+    who: personOf(user),
+    ...whatOf(verb, target, targets),
+    why: reason,
+    node,
+    ...effectOf(verb),
+    ...(operation === undefined ? {} : { partOf: operation }),
     ...(end === undefined ? {} : endOf(end.atMs, end.outcome, end.words)),
   };
 };
@@ -106,13 +114,25 @@ const ofJob = ({
   outcome = 'unknown',
   words,
 }: Job): Act => ({
-  ...{ id, atMs: startedAtMs, who: from, ...whatOf(plan.verb, targetName(plan.target)), why: '' },
-  ...{ node: plan.target.node, ...effectOf(plan.verb), ...(part && { partOf: part.operation }) },
+  id,
+  atMs: startedAtMs,
+  who: from,
+  ...whatOf(plan.verb, targetName(plan.target)),
+  why: '',
+  node: plan.target.node,
+  ...effectOf(plan.verb),
+  ...(part && { partOf: part.operation }),
   ...(endedAtMs === undefined ? {} : endOf(endedAtMs, outcome, words)),
 });
 
 const ofOperation = ({ id, startedAtMs, plan, endedAtMs, state, words }: Operation): Act => ({
-  ...{ id, atMs: startedAtMs, who: '', why: '', node: '', stops: false, starts: false },
+  id,
+  atMs: startedAtMs,
+  who: '',
+  why: '',
+  node: '',
+  stops: false,
+  starts: false,
   ...whatOf(
     plan.verb,
     plan.name,
@@ -205,3 +225,44 @@ export const actsBehind = (
   }
   return found;
 };
+
+const STARTS = ['start', 'restart', 'try-restart', 'reload-or-restart', 'try-reload-or-restart'];
+const STOPS = [
+  ...[...STARTS.slice(1), 'stop', 'kill', 'isolate', 'default', 'rescue', 'emergency'],
+  ...['reboot', 'soft-reboot', 'kexec', 'poweroff', 'halt'],
+];
+/** systemd gives up on a start or a stop after this time, unless the unit says otherwise. */
+const TIMEOUT_MS = 90_000;
+
+type Named = Pick<Service, 'name' | 'unit' | 'moreUnits'>;
+
+const nameOf = (unit: string, services: readonly Named[]): string =>
+  services.find((service) => hasUnit(service, unit))?.name ?? unitLabel(unit);
+
+/**
+ * Tells as actions what people did with sudo on the nodes themselves, or with plasmatop on another host. An act on several
+ * units becomes one action for each. What neither stops nor starts anything is left out.
+ */
+export const asActs = (
+  found: readonly SudoAct[],
+  servicesOn: (node: NodeName) => readonly Named[],
+): readonly Act[] =>
+  found.flatMap(({ node, atMs, user, verb, units }): readonly Act[] => {
+    const [stops, starts] = [STOPS.includes(verb), STARTS.includes(verb)];
+    if (!stops && !starts) return [];
+    const targets =
+      units.length === 0 ? [node] : units.map((unit) => `${nameOf(unit, servicesOn(node))}@${node}`);
+    return targets.map((target) => ({
+      id: `${atMs} ${user} ${verb} ${target}`,
+      atMs,
+      who: `${user} with sudo on the node`,
+      what: `${verb} ${target}`,
+      verb,
+      targets: [target],
+      why: '',
+      node,
+      stops,
+      starts,
+      untilMs: atMs + TIMEOUT_MS,
+    }));
+  });

@@ -8,8 +8,8 @@ import type { CauseId, RootCause } from '../../model/cause.ts';
 import { subjectName } from '../../model/cause.ts';
 import type { ClusterState } from '../../model/cluster.ts';
 import { isFault } from './seen-causes.ts';
-import { createTally, type Tally, tallyOf } from './tally.ts';
-import { troubleIn } from './trouble.ts';
+import { createTally, type Tally, tallyOf } from './tracker.ts';
+import { troubleIn } from './troubled-times.ts';
 
 /** The cause that the first lines of the screen name. */
 export const blamedIn = ({ causes, headline }: ClusterState): RootCause | undefined =>

@@ -6,7 +6,7 @@ import type { CapabilityState, ClusterState, Verdict } from '../../model/cluster
 import { createBlame, sentenceOf } from './blame.ts';
 import { createSeenCauses, isFirstLook, type Judged, type SeenCause } from './seen-causes.ts';
 import { createTracker, type Span } from './tracker.ts';
-import { brokenIn, isTrouble } from './trouble.ts';
+import { brokenIn, isTrouble } from './troubled-times.ts';
 
 type Gap = { readonly fromMs: number; readonly toMs: number };
 
@@ -130,7 +130,10 @@ export const createIncident = () => {
       return {
         sentence,
         users: blame.users(sentence),
-        ...{ fromMs: Math.max(fromMs, within?.fromMs ?? fromMs), seenMs: lastMs, gaps, losses: losses.all() },
+        fromMs: Math.max(fromMs, within?.fromMs ?? fromMs),
+        seenMs: lastMs,
+        gaps,
+        losses: losses.all(),
         said: said
           .filter(
             (one, index) =>

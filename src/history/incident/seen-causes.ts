@@ -17,8 +17,7 @@ import { instanceAt } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
 import type { Topology } from '../../model/topology.ts';
-import { type Tally, tallyOf } from './tally.ts';
-import { createTracker, SAME_MS, type Span } from './tracker.ts';
+import { createTracker, SAME_MS, type Span, type Tally, tallyOf } from './tracker.ts';
 import { createUnitTimes } from './unit-times.ts';
 
 /** A unit of the cause stopped. */
@@ -237,7 +236,9 @@ export const createSeenCauses = () => {
     return start === undefined
       ? { atMs: toMs, subject, how: times.knownUntilMs(node) >= toMs ? 'unchanged' : 'unknown' }
       : {
-          ...{ atMs: start.atMs, begunMs: start.begunMs, subject },
+          atMs: start.atMs,
+          begunMs: start.begunMs,
+          subject,
           how: start.isAutomatic ? 'restarted' : 'started',
         };
   };
@@ -265,7 +266,15 @@ export const createSeenCauses = () => {
         ? { fromMs: changed.fromMs, toMs: Math.min(changed.toMs + waitMs, fromMs) }
         : { fromMs: stoppedMs, toMs: stoppedMs };
     return {
-      ...{ kind, where, log, subjects: own, explains, fromMs, toMs, isCut, why: whyIn(run) },
+      kind,
+      where,
+      log,
+      subjects: own,
+      explains,
+      fromMs,
+      toMs,
+      isCut,
+      why: whyIn(run),
       // systemd may tell that it began just after the console was opened.
       isOld: isOld && !(stoppedMs !== undefined && stoppedMs > watchedMs),
       ...(isOld && stoppedMs === undefined ? {} : { began }),
@@ -300,7 +309,12 @@ export const createSeenCauses = () => {
         for (const one of cause.subjects) subjects.set(subjectName(one), one);
         ends.set(whyOf(cause), processEndOf(cause));
         found.set(cause.id, {
-          ...{ kind, where: whereOf(cause), changed, explains, subjects: cause.subjects, why: whyOf(cause) },
+          kind,
+          where: whereOf(cause),
+          changed,
+          explains,
+          subjects: cause.subjects,
+          why: whyOf(cause),
           first: processEndOf(cause),
           isOld: !wasWell && !hasBroken && (isFirstLook(moment) || changed.fromMs <= facts.startedAtMs),
           ...(log === undefined ? {} : { log }),

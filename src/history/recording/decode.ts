@@ -22,8 +22,7 @@ import {
   type WrittenCheck,
   type WrittenFacts,
 } from './schema/facts.ts';
-import { jobSchema } from './schema/job.ts';
-import { operationSchema, type WrittenOperation } from './schema/rollout.ts';
+import { jobSchema, operationSchema, type WrittenOperation } from './schema/job.ts';
 import { inventorySchema, lagSchema, optionsSchema, topologySchema } from './schema/topology.ts';
 
 export const headerSchema = z.object({

@@ -3,11 +3,10 @@ import { basename } from 'node:path';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { changesIn, lastChangeBefore, timesIn } from './decode.ts';
 import { fileName, readFileName } from './format.ts';
-import { filesIn, linesOf } from './lines.ts';
 import type { Moment } from './moment.ts';
 import { Unreadable } from './parse.ts';
 import { momentsOf } from './play.ts';
-import { type Endings, reasonOf, type Span, spansOf, writersOf } from './spans.ts';
+import { type Endings, filesIn, linesOf, reasonOf, type Span, spansOf, writersOf } from './spans.ts';
 
 export type Range = {
   readonly fromMs?: number;

@@ -3,7 +3,7 @@
 import type { Job } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Operation, OperationStep } from '../../model/rollout.ts';
-import type { WrittenOperation } from './schema/rollout.ts';
+import type { WrittenOperation } from './schema/job.ts';
 
 const OPERATIONS_KEPT = 200;
 
@@ -15,7 +15,9 @@ export const writtenOperation = (operation: Operation, isKnown: boolean): Writte
     ...rest,
     ...(!isKnown && { plan: plan as WrittenOperation['plan'] }),
     steps: steps.map((step) => ({
-      ...{ place: places.get(targetName(step.plan.target)) ?? -1, role: step.role, state: step.state },
+      place: places.get(targetName(step.plan.target)) ?? -1,
+      role: step.role,
+      state: step.state,
       ...(step.state === 'ended' && { job: step.job.id, note: step.note }),
     })),
   };

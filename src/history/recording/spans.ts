@@ -1,11 +1,59 @@
-/** Finds which consoles have written a recording, and which of their files counts for which time. */
-import { stat } from 'node:fs/promises';
-import { basename } from 'node:path';
-import { reasonIn } from '../../lib/error-code.ts';
+/** Finds and unpacks the files of a recording: which consoles have written them, and which file counts for which time. */
+
+import { createReadStream } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { constants, createGunzip } from 'node:zlib';
+import { codeOf, reasonIn } from '../../lib/error-code.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { ownerOf, timesIn } from './decode.ts';
 import { FILE_MS, type FileName, readFileName } from './format.ts';
-import { someLinesOf } from './lines.ts';
+import { Unreadable } from './parse.ts';
+
+/** More than a console writes into one file; a small file can grow to any size when it is unpacked. */
+const FILE_CHARS = 512 * 1024 * 1024;
+
+/** Most files are read at once: each further part would wait for other threads, which takes long on a busy host. */
+const PART_BYTES = 1024 * 1024;
+
+/** The lines of a file that are complete. `problem`: why there are no more. */
+type Lines = { readonly lines: readonly string[]; readonly problem?: string };
+
+/** Unpacks a file, which may be cut short, damaged, or not ours. */
+export const linesOf = async (path: string): Promise<Lines> => {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  let problem: string | undefined;
+  // A file that is still written, or whose console was killed, has no end.
+  const gunzip = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH, chunkSize: PART_BYTES });
+  const file = createReadStream(path, { highWaterMark: PART_BYTES });
+  file.once('error', (error) => gunzip.destroy(error));
+  try {
+    for await (const chunk of file.pipe(gunzip)) {
+      chunks.push(chunk as Buffer);
+      size += (chunk as Buffer).length;
+      if (size > FILE_CHARS) throw new Unreadable('it is too large');
+    }
+  } catch (error) {
+    problem = codeOf(error).startsWith('Z_') ? 'it is damaged, or no recording' : reasonIn(error);
+    file.destroy();
+  }
+  const lines = Buffer.concat(chunks).toString('utf8').split('\n');
+  // The last line is empty, or was not written to its end.
+  lines.pop();
+  return { lines, problem };
+};
+
+/** The same of a file that has a first line; throws `Unreadable` with the reason if it has none. */
+export const someLinesOf = async (path: string): Promise<readonly [string, ...string[]]> => {
+  const { lines, problem = 'it is empty' } = await linesOf(path);
+  const [first, ...rest] = lines;
+  if (first === undefined) throw new Unreadable(problem);
+  return [first, ...rest];
+};
+
+export const filesIn = async (path: string): Promise<readonly string[]> =>
+  (await stat(path)).isDirectory() ? (await readdir(path)).map((name) => join(path, name)) : [path];
 
 type File = FileName & { readonly path: string };
 
@@ -106,7 +154,9 @@ export const spansOf = (writers: readonly Writer[]): readonly Span[] => {
       const next = files[index + 1]?.startMs ?? endMs;
       const longest = startMs + FILE_MS;
       return {
-        ...{ path, writer, startMs },
+        path,
+        writer,
+        startMs,
         afterMs: startMs - 1,
         untilMs: next < startMs ? longest : Math.min(next, longest),
       };

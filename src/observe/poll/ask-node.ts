@@ -8,11 +8,10 @@ import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { ranOutOfMemory } from '../../model/unit.ts';
 import type { Links } from '../ssh/control.ts';
-import { createCommandQuestion } from '../systemd/failed-command.ts';
 import { instancesIn } from '../systemd/instances.ts';
-import { createMemoryQuestion } from '../systemd/memory.ts';
 import { type SnapshotResult, takeSnapshot } from '../systemd/systemd.ts';
 import { triggerNames } from '../systemd/triggers.ts';
+import { createCommandQuestion, createMemoryQuestion } from '../systemd/unit-details.ts';
 import { type AskedNode, QUESTIONS, type Question } from './questions.ts';
 
 type AskerOptions = {

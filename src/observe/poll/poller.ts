@@ -1,6 +1,6 @@
 /**
  * Runs tasks repeatedly, each on its own schedule, until stopped. Never throws, never gives up on a task, and never
- * runs a task twice at once.
+ * runs a task twice at once. Their number is not limited, so that unreachable nodes cannot delay the others.
  */
 import type { Clock } from '../../lib/clock.ts';
 import { begin, FIRST_CONTACT_SPACING_MS, finish, firstSchedule, nudge, type Schedule } from './schedule.ts';
@@ -26,11 +26,6 @@ export type PollerOptions = {
   readonly random: () => number;
   /** A factor ≥ 1 for the interval of successful tasks, to reduce the load when this process cannot keep up. */
   readonly stretch?: () => number;
-  /**
-   * How many tasks may run at once; more wait in a queue. No limit by default: with one, unreachable nodes can delay
-   * the others.
-   */
-  readonly maxInFlight?: number;
 };
 
 export type Poller = {
@@ -40,14 +35,10 @@ export type Poller = {
    * started again.
    */
   readonly stop: () => Promise<void>;
-  /** Starts no more runs; running ones end by themselves. */
-  readonly pause: () => void;
-  /** Continues; tasks that became due meanwhile run now, spaced like first contacts. */
-  readonly resume: () => void;
-  /** The largest delay among tasks whose last run succeeded, ms; normally 0, also when paused. */
+  /** The largest delay among tasks whose last run succeeded, ms; normally 0. */
   readonly behindMs: () => number;
-  /** Runs these tasks now (all by default); when paused, at resume. */
-  readonly nudge: (ids?: Iterable<string>) => void;
+  /** Runs these tasks now. */
+  readonly nudge: (ids: Iterable<string>) => void;
 };
 
 /** A task is late only after two intervals: one for the wait with its jitter, and one for the run itself. */
@@ -66,31 +57,18 @@ type Entry = {
 
 /** Creates a poller that does nothing until `start()`. */
 export const createPoller = (options: PollerOptions): Poller => {
-  const { clock, random, stretch = () => 1, maxInFlight = Number.POSITIVE_INFINITY } = options;
+  const { clock, random, stretch = () => 1 } = options;
   const entries = new Map<string, Entry>();
   const running = new Map<Entry, { readonly controller: AbortController; readonly done: Promise<void> }>();
-  const queue = new Set<Entry>();
-  let state: 'new' | 'going' | 'paused' | 'stopped' = 'new';
+  let state: 'new' | 'going' | 'stopped' = 'new';
   let stopping: Promise<void> | undefined;
 
-  const disarm = (entry: Entry): void => {
-    clearTimeout(entry.timer);
-    entry.timer = undefined;
-    queue.delete(entry);
-  };
-
   const arm = (entry: Entry): void => {
-    disarm(entry);
+    clearTimeout(entry.timer);
     if (state !== 'going' || running.has(entry)) return;
     // Rounded up: setTimeout only has whole ms, and waking before the due time would need a second timer.
     const delayMs = Math.max(0, Math.ceil(entry.schedule.dueMs - clock.monotonic()));
-    entry.timer = setTimeout(() => onDue(entry), delayMs);
-  };
-
-  const onDue = (entry: Entry): void => {
-    entry.timer = undefined;
-    if (running.size < maxInFlight) launch(entry);
-    else queue.add(entry);
+    entry.timer = setTimeout(() => launch(entry), delayMs);
   };
 
   const launch = (entry: Entry): void => {
@@ -121,20 +99,11 @@ export const createPoller = (options: PollerOptions): Poller => {
     const intervalMs = ok ? plainMs * stretch() : plainMs;
     entry.schedule = finish({ ...entry.schedule, intervalMs }, ok, clock.monotonic(), random());
     arm(entry);
-    launchQueued();
-  };
-
-  const launchQueued = (): void => {
-    for (const next of queue) {
-      if (state !== 'going' || running.size >= maxInFlight) return;
-      queue.delete(next);
-      launch(next);
-    }
   };
 
   const stop = async (): Promise<void> => {
     state = 'stopped';
-    for (const entry of entries.values()) disarm(entry);
+    for (const entry of entries.values()) clearTimeout(entry.timer);
     const inFlight = [...running.values()];
     for (const { controller } of inFlight) controller.abort();
     let grace: NodeJS.Timeout | undefined;
@@ -159,25 +128,6 @@ export const createPoller = (options: PollerOptions): Poller => {
       stopping ??= stop();
       return stopping;
     },
-    pause: () => {
-      if (state !== 'going') return;
-      state = 'paused';
-      for (const entry of entries.values()) disarm(entry);
-    },
-    resume: () => {
-      if (state !== 'paused') return;
-      state = 'going';
-      const nowMs = clock.monotonic();
-      let overdue = 0;
-      for (const entry of entries.values()) {
-        if (entry.schedule.dueMs <= nowMs && entry.schedule.runningSinceMs === undefined) {
-          // After a long pause kept-alive connections may be closed, so these runs are spaced like first contacts.
-          entry.schedule = { ...entry.schedule, dueMs: nowMs + overdue * FIRST_CONTACT_SPACING_MS };
-          overdue += 1;
-        }
-        arm(entry);
-      }
-    },
     behindMs: () => {
       if (state !== 'going') return 0;
       const nowMs = clock.monotonic();
@@ -187,7 +137,7 @@ export const createPoller = (options: PollerOptions): Poller => {
       }
       return behindMs;
     },
-    nudge: (ids = entries.keys()) => {
+    nudge: (ids) => {
       const nowMs = clock.monotonic();
       let position = 0;
       for (const id of ids) {
@@ -195,7 +145,7 @@ export const createPoller = (options: PollerOptions): Poller => {
         if (entry === undefined) continue;
         entry.schedule = nudge(entry.schedule, nowMs + position * FIRST_CONTACT_SPACING_MS);
         position += 1;
-        if (!queue.has(entry)) arm(entry);
+        arm(entry);
       }
     },
   };

@@ -9,7 +9,7 @@ import { isFailing, isStartDone, skippedBy } from '../../model/unit.ts';
 import type { Link } from '../ssh/types.ts';
 import { createHostQuestion } from '../systemd/ask-host.ts';
 import { askConditions } from '../systemd/conditions.ts';
-import { readLastLines } from '../systemd/journal-read.ts';
+import { readLastLines } from '../systemd/journal.ts';
 import { askRelations, knownUnits } from '../systemd/relations.ts';
 import { askNodeRights } from '../systemd/rights.ts';
 

@@ -7,9 +7,9 @@ import { type SshEndpoint, sshArgv } from './argv.ts';
 import { classifyCommand, noClient } from './classify.ts';
 import { type Destination, type Forwarded, forwardFailure, startForward } from './forward.ts';
 import type { Master } from './master.ts';
-import { type OpenProcess, openProcess } from './open.ts';
 import { createRepeater, type Repeater } from './repeat.ts';
 import { createRoom, FEW_SESSIONS, type Room, type Use } from './room.ts';
+import { type OpenProcess, openProcess } from './run.ts';
 import type { Link, OpenEnd, ShellWay } from './types.ts';
 import { waitAtMost } from './wait.ts';
 

@@ -1,9 +1,9 @@
-/** Reads ssh's effective configuration for one destination with `ssh -G`, which does not connect. */
+/** Asks the ssh client of this host, without connecting: its effective configuration (`ssh -G`), and what it knows. */
 import { homedir } from 'node:os';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { type Destination, destinationArgv } from './argv.ts';
+import { type Destination, destinationArgv, SETTINGS_OF_8_7 } from './argv.ts';
 import { classifyConnection, noClient } from './classify.ts';
 import { runProcess } from './run.ts';
 
@@ -126,4 +126,11 @@ export const hasOwnMaster = async (to: Destination, clock: Clock, signal: AbortS
   const argv = [...destinationArgv(to), '-O', 'check', '--', to.target];
   const ran = await runProcess('ssh', argv, { timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, clock, signal });
   return ran.exitCode === 0;
+};
+
+/** True when the client refuses the settings that OpenSSH 8.7 has added. Never rejects. */
+export const isOldClient = async (clock: Clock, signal?: AbortSignal): Promise<boolean> => {
+  const argv = [...SETTINGS_OF_8_7.flatMap((setting) => ['-o', setting]), '-V'];
+  const { exitCode = 0 } = await runProcess('ssh', argv, { timeoutMs: 5000, maxBytes: 1024, clock, signal });
+  return exitCode !== 0;
 };

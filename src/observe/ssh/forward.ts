@@ -8,8 +8,7 @@ import type { Socket } from 'node:net';
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { type SshEndpoint, sshArgv } from './argv.ts';
-import { DETACHED, endWithUs } from './detached.ts';
-import { SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './run.ts';
+import { DETACHED, endWithUs, SSH_ENVIRONMENT, STDERR_KEPT_CHARS } from './run.ts';
 
 export type Destination = {
   /** A host name or address, as the node sees it. */

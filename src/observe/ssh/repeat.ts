@@ -6,7 +6,7 @@
 import { afterServed } from '../../lib/served.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
-import type { OpenProcess } from './open.ts';
+import type { OpenProcess } from './run.ts';
 import { createCollector, type ProcessOptions, type ProcessResult, STDERR_KEPT_CHARS } from './run.ts';
 
 /** Marks the end of each answer, on a line of its own. */

@@ -1,11 +1,37 @@
-/** Runs one process to its end: reads and limits both pipes, and at the deadline sends TERM, then KILL. */
+/** Runs processes detached from the operator's terminal: to their end, or with their pipes open. */
 
+import type { Readable, Writable } from 'node:stream';
 import type { Clock } from '../../lib/clock.ts';
 import { afterServed } from '../../lib/served.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
-import { DETACHED, endWithUs } from './detached.ts';
 
-export const KILL_AFTER_MS = 2000;
+type Killable = { readonly kill: () => boolean };
+
+const children = new Set<Killable>();
+let isListening = false;
+
+/**
+ * Options for execa that start a separate session. Otherwise a Ctrl-C or Ctrl-\ meant for a program in the foreground
+ * would end every connection. An ssh that asks questions on the terminal must not use them.
+ */
+export const DETACHED = { detached: true } as const;
+
+/** Kills a detached child, which survives the terminal, when this process exits by other means than SIGKILL. */
+export const endWithUs = (child: Killable, ended: Promise<unknown>): void => {
+  if (!isListening) {
+    isListening = true;
+    process.on('exit', () => {
+      for (const one of children) one.kill();
+    });
+  }
+  children.add(child);
+  const forget = (): void => {
+    children.delete(child);
+  };
+  ended.then(forget, forget);
+};
+
+const KILL_AFTER_MS = 2000;
 const LINGER_MS = 1000;
 export const STDERR_KEPT_CHARS = 8192;
 
@@ -68,7 +94,7 @@ export const createCollector = (maxBytes: number): Collector => {
   };
 };
 
-/** Runs `file` with `argv`; never rejects. Times in ms. */
+/** Runs `file` to its end: reads and limits both pipes, and at the deadline sends TERM, then KILL. Never rejects. */
 export const runProcess = async (
   file: string,
   argv: readonly string[],
@@ -135,5 +161,59 @@ export const runProcess = async (
       isOver && !isComplete ? 'timeout' : result.isCanceled ? 'cancelled' : ended ? 'exited' : 'not-started',
     reason: ended ? '' : sanitiseBlock(result.originalMessage ?? '', 200),
     durationMs: clock.monotonic() - startedAt,
+  };
+};
+
+export type OpenProcess = {
+  readonly stdin: Writable;
+  readonly stdout: Readable;
+  readonly stderr: Readable;
+  /**
+   * Never rejects. `exitCode` is undefined when the process was killed or did not start; `reason` says why it did not
+   * start.
+   */
+  readonly ended: Promise<{
+    readonly exitCode: number | undefined;
+    readonly stderr: string;
+    readonly reason: string;
+  }>;
+  /** Sends TERM, and KILL a little later. */
+  readonly close: () => void;
+};
+
+/** Starts a process whose pipes stay open, so that its output can be read as it arrives. */
+export const openProcess = async (file: string, argv: readonly string[]): Promise<OpenProcess> => {
+  const { execa } = await import('execa');
+  const subprocess = execa(file, argv, {
+    stdin: 'pipe',
+    stdout: 'pipe',
+    stderr: 'pipe',
+    buffer: false,
+    encoding: 'buffer',
+    reject: false,
+    env: SSH_ENVIRONMENT,
+    ...DETACHED,
+    forceKillAfterDelay: KILL_AFTER_MS,
+  });
+  endWithUs(subprocess, subprocess);
+  const err = createCollector(STDERR_KEPT_CHARS);
+  subprocess.stderr.on('data', err.take);
+  // Ignores errors of writes to a process that has just ended: `ended` reports what happened.
+  subprocess.stdin.on('error', () => {});
+  subprocess.stdout.on('error', () => {});
+  subprocess.stderr.on('error', () => {});
+  return {
+    stdin: subprocess.stdin,
+    stdout: subprocess.stdout,
+    stderr: subprocess.stderr,
+    ended: subprocess.then((result) => {
+      const isStarted = result.exitCode !== undefined || result.signal !== undefined;
+      return {
+        exitCode: result.exitCode,
+        stderr: sanitiseBlock(err.text(), STDERR_KEPT_CHARS),
+        reason: isStarted ? '' : sanitiseBlock(result.originalMessage ?? '', 200),
+      };
+    }),
+    close: () => subprocess.kill(),
   };
 };

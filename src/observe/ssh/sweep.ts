@@ -2,8 +2,8 @@
  * Ends the connections of a console that was killed: their ssh processes would run for as long as the nodes are up.
  */
 import { spawn } from 'node:child_process';
-import { abandonedDirectories } from '../../lib/process-directory.ts';
-import { DETACHED } from './detached.ts';
+import { abandonedDirectories } from '../../lib/process-alive.ts';
+import { DETACHED } from './run.ts';
 
 /**
  * Waits for the end of its input, asks the master behind each socket in its directory to exit, and removes the

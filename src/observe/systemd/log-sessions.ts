@@ -8,10 +8,8 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { FeedState, LinkState } from '../../model/observation.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
 import type { Link } from '../ssh/types.ts';
-import type { Feed } from './feed.ts';
-import { followJournal, type JournalAsk } from './journal.ts';
+import { followJournal, type JournalAsk, readJournal } from './journal.ts';
 import { createJournalIntake, type JournalIntake } from './journal-intake.ts';
-import { readJournal } from './journal-read.ts';
 
 /** How many old lines each node begins with. */
 const BACKLOG = 500;
@@ -153,24 +151,42 @@ export const createLogSessions = ({
       changed.set(node, source);
       soon();
     };
-    const withoutLink = (state: LinkState): void => {
-      if (state.state !== 'failed') return;
-      reportSource({ state: 'failed', detail: state.failure.detail, remedy: state.failure.remedy });
+    const onLink = (state: LinkState): void => {
+      if (reading === undefined) return;
+      if (state.state === 'failed') {
+        reportSource({ state: 'failed', detail: state.failure.detail, remedy: state.failure.remedy });
+      }
+      reading.onLink(state);
     };
-    const follow = (over: Link, maySudo: boolean): Reading => {
-      const feed: Feed = followJournal({
-        ...{ node, link: over, ask, sudo: maySudo, use: 'view', clock, intake },
+    const follow = (over: Link, maySudo: boolean): Reading =>
+      followJournal({
+        node,
+        link: over,
+        ask,
+        sudo: maySudo,
+        use: 'view',
+        clock,
+        intake,
         report: soon,
         observe: (seen) => {
           if (seen.kind === 'feed') reportSource(sourceOf(seen.state));
         },
       });
+    const readOnce = (over: Link, maySudo: boolean): Reading => {
+      const ending = new AbortController();
+      const { signal } = ending;
+      let isAsked = false;
+      const read = async (): Promise<void> => {
+        isAsked = true;
+        const trouble = await readJournal({ link: over, ask, sudo: maySudo, intake, report: soon, signal });
+        if (signal.aborted) return;
+        reportSource(trouble === undefined ? { state: 'read' } : { state: 'failed', ...trouble });
+      };
       return {
-        onLink: (state) => {
-          withoutLink(state);
-          feed.onLink(state);
+        onLink: ({ state }) => {
+          if (state === 'up' && !isAsked) void read();
         },
-        close: feed.close,
+        close: () => ending.abort(),
       };
     };
     const bind = (): void => {
@@ -184,56 +200,10 @@ export const createLogSessions = ({
         return;
       }
       reportSource({ state: 'opening' });
-      reading = ask.follow
-        ? follow(over, maySudo)
-        : readOnce(node, over, { ask, maySudo, intake, reportSource, withoutLink });
-      reading.onLink(over.state());
+      reading = ask.follow ? follow(over, maySudo) : readOnce(over, maySudo);
+      onLink(over.state());
     };
-    return {
-      node,
-      drain,
-      bind,
-      onLink: (state) => reading?.onLink(state),
-      close: () => reading?.close(),
-    };
-  };
-
-  type Once = {
-    readonly ask: JournalAsk;
-    readonly maySudo: boolean;
-    readonly intake: JournalIntake;
-    readonly reportSource: (source: LogSource) => void;
-    readonly withoutLink: (state: LinkState) => void;
-  };
-  const readOnce = (
-    node: NodeName,
-    over: Link,
-    { ask, maySudo, intake, reportSource, withoutLink }: Once,
-  ): Reading => {
-    const ending = new AbortController();
-    const { signal } = ending;
-    let isAsked = false;
-    const read = async (): Promise<void> => {
-      isAsked = true;
-      const trouble = await readJournal({
-        node,
-        link: over,
-        ask,
-        sudo: maySudo,
-        intake,
-        report: soon,
-        signal,
-      });
-      if (signal.aborted) return;
-      reportSource(trouble === undefined ? { state: 'read' } : { state: 'failed', ...trouble });
-    };
-    return {
-      onLink: (state) => {
-        withoutLink(state);
-        if (state.state === 'up' && !isAsked) void read();
-      },
-      close: () => ending.abort(),
-    };
+    return { node, drain, bind, onLink, close: () => reading?.close() };
   };
 
   const close = (): void => {

@@ -7,8 +7,7 @@ import { isUserUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 
-import { askSingly } from './ask-singly.ts';
-import { linesOf, parseProperties, parseSpan } from './show.ts';
+import { askSingly, blocksIn, linesOf, parseProperties, parseSpan, showProperties } from './show.ts';
 
 const TIMEOUT_MS = 10_000;
 
@@ -18,14 +17,8 @@ const BEGIN = 'plasmatop:begin';
 const RELATIONS = ['Requires', 'Requisite', 'BindsTo', 'PartOf', 'Wants', 'After'] as const;
 
 /** The `systemctl show` command for the dependencies of these units; needs no rights. */
-export const relationsCommand = (units: readonly UnitName[]): string[] => [
-  'systemctl',
-  'show',
-  '-p',
-  ['Id', 'LoadState', ...RELATIONS, 'StartLimitIntervalUSec', 'StartLimitBurst'].join(','),
-  '--',
-  ...units,
-];
+export const relationsCommand = (units: readonly UnitName[]): string[] =>
+  showProperties(['Id', 'LoadState', ...RELATIONS, 'StartLimitIntervalUSec', 'StartLimitBurst'], units);
 
 /** The units that are kept in a relation; units that the topology does not know are ignored. */
 export const knownUnits = (topology: Topology): ReadonlyMap<string, UnitName> =>
@@ -67,16 +60,13 @@ const relationsOf = (
 export const parseRelations = (
   stdout: string,
   known: ReadonlyMap<string, UnitName>,
-): readonly UnitRelations[] => {
-  const blocks: string[][] = [[]];
-  for (const line of linesOf(stdout).slice(0, -1)) {
-    if (line === '') blocks.push([]);
-    else blocks.at(-1)?.push(line);
-  }
-  return blocks.flatMap((lines) => relationsOf(lines, known) ?? []);
-};
+): readonly UnitRelations[] =>
+  blocksIn(linesOf(stdout).slice(0, -1)).flatMap((lines) => relationsOf(lines, known) ?? []);
 
-/** Reads the dependencies of the units of the node's own systemd, some of which only the node may know; undefined when the node did not answer. Never rejects. */
+/**
+ * Reads the dependencies of the units of the node's own systemd, some of which only the node may know; undefined when
+ * the node did not answer. Never rejects.
+ */
 export const askRelations = async (
   link: Link,
   watched: readonly UnitName[],

@@ -1,6 +1,9 @@
-/** Parses the output of `systemctl show`. Pure. Invalid or incomplete text gives fewer facts, never wrong ones. */
-import type { Trigger, UnitFacts } from '../../model/observation.ts';
+/** Asks `systemctl show` and parses its output. Invalid or incomplete text gives fewer facts, never wrong ones. */
+import type { SshFailure, Trigger, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { remoteSequence } from '../../model/text/shell-quote.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { Link, RunOptions } from '../ssh/types.ts';
 
 /** The requested properties. Older systemd versions leave out those they do not know. */
 export const UNIT_PROPERTIES = [
@@ -99,6 +102,36 @@ const LINES_MAX = 100_000;
 /** Splits also at CRLF, which a terminal or a proxy may have inserted. An answer with too many lines lacks its end. */
 export const linesOf = (text: string): string[] => text.split(/\r?\n/u, LINES_MAX);
 
+/** The lines of each unit. The last block is empty if the text ends with a line end. */
+export const blocksIn = (lines: readonly string[]): string[][] => {
+  const blocks: string[][] = [[]];
+  for (const line of lines) {
+    if (line === '') blocks.push([]);
+    else blocks.at(-1)?.push(line);
+  }
+  return blocks;
+};
+
+/** The text behind each `mark`, up to the next one. */
+export const textsAfter = (mark: string, lines: readonly string[]): readonly string[] => {
+  const parts: string[][] = [];
+  for (const line of lines) {
+    if (line === mark) parts.push([]);
+    else parts.at(-1)?.push(line);
+  }
+  return parts.map((part) => `${part.join('\n')}\n`);
+};
+
+/** The command that shows these properties of these units; needs no rights. */
+export const showProperties = (properties: readonly string[], units: readonly string[]): string[] => [
+  'systemctl',
+  'show',
+  '-p',
+  properties.join(','),
+  '--',
+  ...units,
+];
+
 const word = (value: string | undefined): string | undefined => {
   const text = value === undefined ? '' : sanitiseLine(value, WORD_CHARS);
   return text === '' || text === '[not set]' ? undefined : text;
@@ -176,13 +209,40 @@ export const factsOf = (properties: Properties): UnitFacts | undefined => {
  * The units of one `systemctl show`, in the requested order. Blocks without Id, ActiveState or SubState are left out,
  * and so is a last block without a line end, because it was cut off.
  */
-export const parseShow = (text: string): UnitFacts[] => {
-  const blocks: string[][] = [[]];
-  for (const line of linesOf(text)) {
-    if (line === '') blocks.push([]);
-    else blocks.at(-1)?.push(line);
+export const parseShow = (text: string): UnitFacts[] =>
+  blocksIn(linesOf(text))
+    .slice(0, -1)
+    .flatMap((lines) => factsOf(blockProperties(lines)) ?? []);
+
+const MARK = 'plasmatop:unit';
+
+type Singly =
+  /** The answer for each unit, empty for one that systemctl cannot show. */
+  | { readonly ok: true; readonly answers: ReadonlyMap<UnitName, string>; readonly stderr: string }
+  | { readonly ok: false; readonly failure: SshFailure };
+
+/**
+ * Asks for each unit by itself. Asked for several, `systemctl show` ends at the first whose command line has a byte that
+ * is not UTF-8, and the units after it are missing in its answer. `commandFor`: the command for one unit.
+ */
+export const askSingly = async (
+  link: Link,
+  units: readonly UnitName[],
+  commandFor: (unit: UnitName) => readonly string[],
+  options: RunOptions,
+): Promise<Singly> => {
+  const mark = ['echo', MARK];
+  const line = remoteSequence([...units.flatMap((unit) => [mark, commandFor(unit)]), mark]);
+  const ran = await link.runLine(line, options);
+  if (!ran.ok) return ran;
+  const parts = textsAfter(MARK, linesOf(ran.stdout));
+  if (parts.length <= units.length) {
+    const detail = 'the answer about single units was cut short';
+    return { ok: false, failure: { kind: 'closed', detail, remedy: 'it is asked again by itself' } };
   }
-  // Complete output ends with a line end, so the part after the last one is empty or cut off.
-  const whole = blocks.slice(0, -1);
-  return whole.flatMap((lines) => factsOf(blockProperties(lines)) ?? []);
+  return {
+    ok: true,
+    stderr: ran.stderr,
+    answers: new Map(units.map((unit, index) => [unit, parts[index] ?? ''])),
+  };
 };

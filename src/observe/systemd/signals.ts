@@ -8,7 +8,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { BusClient, BusRefusal } from './bus-client.ts';
-import { DbusError } from './dbus/frames.ts';
+import { DbusError } from './dbus/message.ts';
 import { createFeed, type Feed, type FeedSession, type FeedTrouble } from './feed.ts';
 import { isReloaded, UnitSignals } from './unit-signals.ts';
 

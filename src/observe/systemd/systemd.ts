@@ -3,7 +3,7 @@
 import { unreadFailure } from '../../diagnose/facts/readable.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { tryRead } from '../../lib/try-read.ts';
-import type { NodeUnits, SshFailure, UnitFacts } from '../../model/observation.ts';
+import type { NodeUnits, QueuedJob, SshFailure, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import { isPattern, isUserUnit } from '../../model/topology/service-units.ts';
@@ -11,7 +11,6 @@ import type { UnitName } from '../../model/topology.ts';
 import { isUnreadable } from '../../model/unit.ts';
 import { saidInstead } from '../ssh/said.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
-import { askSingly } from './ask-singly.ts';
 import {
   instancesCommand,
   parseInstances,
@@ -20,10 +19,37 @@ import {
   unmetPatterns,
   withUnloaded,
 } from './instances.ts';
-import { parseJobs } from './jobs.ts';
-import { linesOf, parseProperties, parseShow, UNIT_PROPERTIES } from './show.ts';
+import { askSingly, linesOf, parseProperties, parseShow, showProperties, UNIT_PROPERTIES } from './show.ts';
 import { parseTriggers, triggerNames, triggersCommand, withTriggers } from './triggers.ts';
 import { askUserUnits } from './user-units.ts';
+
+/** A boot has a few hundred jobs; more than this is not a real queue. */
+const JOBS_KEPT = 1000;
+const JOB = /^ *(\d{1,10}) +(\S{1,255}\.[a-z]+) +([a-z-]{1,32}) +(waiting|running) *$/u;
+const COUNT = /^(\d{1,10}) jobs? listed\.$/u;
+const NONE = /^No jobs (?:running|listed)\.$/u;
+
+/**
+ * Parses the output of `systemctl list-jobs`, from systemd 239 on. Undefined when there is no answer or the number of jobs
+ * differs from the count in its last line. If that line is missing (`--no-legend`), the listed jobs are taken as complete.
+ */
+export const parseJobs = (lines: readonly string[]): readonly QueuedJob[] | undefined => {
+  const jobs: QueuedJob[] = [];
+  let stated: number | undefined;
+  for (const line of lines) {
+    const [, id, unit, type, state] = JOB.exec(line) ?? [];
+    if (id !== undefined && unit !== undefined && type !== undefined && jobs.length < JOBS_KEPT) {
+      const isRunning = state === 'running';
+      const name = sanitiseLine(unit, 256);
+      jobs.push({ id: Number(id), unit: name, type, state: isRunning ? 'running' : 'waiting' });
+    }
+    const count = COUNT.exec(line)?.[1];
+    if (count !== undefined) stated = Number(count);
+    else if (NONE.test(line)) stated = 0;
+  }
+  if (stated === undefined) return jobs.length > 0 ? jobs : undefined;
+  return stated === jobs.length ? jobs : undefined;
+};
 
 const SNAPSHOT_TIMEOUT_MS = 5000;
 /** The answer about a hundred units. */
@@ -55,14 +81,7 @@ const UPTIME = /^(\d{1,12}(?:\.\d+)?) \d+(?:\.\d+)?$/u;
 const BOOT_ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
 
 /** The `systemctl show` command for these units; needs no rights. */
-export const showCommand = (units: readonly UnitName[]): string[] => [
-  'systemctl',
-  'show',
-  '-p',
-  UNIT_PROPERTIES.join(','),
-  '--',
-  ...units,
-];
+export const showCommand = (units: readonly UnitName[]): string[] => showProperties(UNIT_PROPERTIES, units);
 
 /**
  * The shell line that takes one snapshot. `triggers`: the known timers, sockets and paths that start these units.

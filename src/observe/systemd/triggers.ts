@@ -2,7 +2,7 @@
 import type { Trigger, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { linesOf, parseProperties, spanMs } from './show.ts';
+import { blocksIn, linesOf, parseProperties, showProperties, spanMs } from './show.ts';
 
 const DATE_CHARS = 40;
 
@@ -31,14 +31,8 @@ const everyOf = (line: string): readonly number[] => {
 };
 
 /** The `systemctl show` command for these triggers; needs no rights. */
-export const triggersCommand = (triggers: readonly UnitName[]): string[] => [
-  'systemctl',
-  'show',
-  '-p',
-  PROPERTIES.join(','),
-  '--',
-  ...triggers,
-];
+export const triggersCommand = (triggers: readonly UnitName[]): string[] =>
+  showProperties(PROPERTIES, triggers);
 
 const triggerOf = (lines: readonly string[]): Trigger | undefined => {
   const properties = parseProperties(lines);
@@ -59,7 +53,7 @@ const triggerOf = (lines: readonly string[]): Trigger | undefined => {
 
 /** Parses the answer to `triggersCommand`. */
 export const parseTriggers = (text: string): readonly Trigger[] =>
-  text.split(/(?:\r?\n){2,}/u).flatMap((block) => triggerOf(linesOf(block)) ?? []);
+  blocksIn(linesOf(text)).flatMap((lines) => triggerOf(lines) ?? []);
 
 /** The names of the triggers of these units, all or those for which `isWanted` holds. */
 export const triggerNames = (

@@ -68,7 +68,7 @@ export type ChangesAsk = Pick<JournalQuery, 'sudo' | 'signal'> & {
 };
 
 export const changesQuery = (units: readonly UnitName[], withinMs: number): Omit<JournalQuery, 'sudo'> => ({
-  since: `-${Math.ceil(withinMs / 1000)}s`,
+  withinMs,
   lines: MAX_LINES,
   fields: JOURNAL_FIELDS.filter((name) => !/INVOCATION|JOB|COREDUMP|OBJECT/u.test(name)),
   matches: [

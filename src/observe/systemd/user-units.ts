@@ -6,7 +6,7 @@ import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isUnreadable } from '../../model/unit.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
-import { linesOf, parseShow, UNIT_PROPERTIES } from './show.ts';
+import { linesOf, parseShow, textsAfter, UNIT_PROPERTIES } from './show.ts';
 
 const MARK = {
   lingers: 'plasmatop:lingers',
@@ -38,7 +38,9 @@ const RUNTIME_DIR = /^\/run\/user\/\d{1,10}$/u;
 
 /** What is known of a unit that was not shown. */
 const withoutFacts = (unit: UnitName, load: 'unreadable' | 'no-manager'): UnitFacts => ({
-  ...{ unit, load, result: '' },
+  unit,
+  load,
+  result: '',
   ...(isUnreadable({ load }) ? { active: 'unknown', sub: 'unknown' } : { active: 'inactive', sub: 'dead' }),
 });
 
@@ -53,13 +55,9 @@ export const parseUserUnits = (stdout: string, units: readonly UnitName[]): read
   };
   if (lines.includes(MARK.none))
     return units.map((unit) => ({ ...withoutFacts(unit, 'no-manager'), account }));
-  const parts: string[][] = [];
-  for (const line of lines.slice(0, lines.indexOf(MARK.end))) {
-    if (line === MARK.unit) parts.push([]);
-    else parts.at(-1)?.push(line);
-  }
+  const parts = textsAfter(MARK.unit, lines.slice(0, lines.indexOf(MARK.end)));
   return units.map((unit, index) => {
-    const [facts] = parseShow(`${(parts[index] ?? []).join('\n')}\n`);
+    const [facts] = parseShow(parts[index] ?? '');
     return { ...(facts ?? withoutFacts(unit, 'unreadable')), unit, account };
   });
 };

@@ -1,7 +1,7 @@
 /** The home view: the tree, the hosts, log and changes below it and, in a wide terminal, a page beside it. */
 import { Box } from 'ink';
 import type { PropsWithChildren, ReactNode } from 'react';
-import { isTrouble } from '../../history/incident/trouble.ts';
+import { isTrouble } from '../../history/incident/troubled-times.ts';
 import { paneColumns } from '../../hooks/screen/layout.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';

@@ -1,7 +1,7 @@
 /** Tests when the nodes are asked for what people did there by hand, and that no command of a console counts as that. */
 import { expect, it } from 'vitest';
-import { createActsByHand } from '../../../src/app/acts-by-hand.ts';
 import type { App } from '../../../src/app/app.ts';
+import { createActsByHand } from '../../../src/app/journals.ts';
 import type { Job } from '../../../src/model/action.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';

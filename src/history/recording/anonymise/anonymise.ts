@@ -14,8 +14,7 @@ import { subjectOf } from '../moment.ts';
 import { changed, checked, cleaned, cleanerOf, parsed, Unreadable } from '../parse.ts';
 import { momentsOf } from '../play.ts';
 import { eventSchema, memorySchema } from '../schema/facts.ts';
-import { jobSchema } from '../schema/job.ts';
-import { operationSchema } from '../schema/rollout.ts';
+import { jobSchema, operationSchema } from '../schema/job.ts';
 import { type Replace, scrub } from './scrub.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -3,12 +3,12 @@ import * as z from 'zod';
 import { ANSWER_NAMES, type AnswerName, type LatestAnswers } from '../../../model/answers.ts';
 import type { QuorumState } from '../../../model/cluster.ts';
 import { hostReadingsSchema } from '../../../model/host.ts';
-import { linkSchema } from '../../../model/link.ts';
 import {
   conditionsSchema,
   failureKindSchema,
   feedSchema,
   jobEndSchema,
+  linkSchema,
   logLineSchema,
   nodeAnswersSchema,
   resultSchema,

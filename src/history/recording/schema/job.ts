@@ -1,22 +1,23 @@
-/** The shape of actions in a recording. */
+/** The shape of actions and rollouts in a recording. */
 import * as z from 'zod';
 import type { Job } from '../../../model/action.ts';
 import { VERBS } from '../../../model/actions/verbs.ts';
+import type { OperationPlan } from '../../../model/rollout.ts';
 import * as say from '../../../model/schema.ts';
 
 const units = z.array(say.unit);
 const number = z.number();
 const maybe = number.optional();
 
-export const verbSchema = z.enum(VERBS);
-export const targetSchema = z.discriminatedUnion('kind', [
+const verbSchema = z.enum(VERBS);
+const targetSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('instance'), service: say.service, node: say.node }),
   z.object({ kind: z.literal('step'), step: say.name('step'), node: say.node }),
   z.object({ kind: z.literal('node'), node: say.node }),
 ]);
 const request = { verb: verbSchema, target: targetSchema };
 
-export const votesSchema = z.object({
+const votesSchema = z.object({
   service: say.service,
   expected: number,
   needed: number,
@@ -28,7 +29,7 @@ export const votesSchema = z.object({
   doubt: say.unsaid.optional(),
 });
 
-export const riskSchema = z.discriminatedUnion('kind', [
+const riskSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('split') }),
   z.object({ kind: z.literal('quorum') }),
   z.object({ kind: z.literal('capability'), titles: z.array(say.name('text')) }),
@@ -37,7 +38,7 @@ export const riskSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('stays-down') }),
 ]);
 
-export const planSchema = z.object({
+const planSchema = z.object({
   ...request,
   unit: say.unit,
   units,
@@ -85,3 +86,47 @@ export const jobSchema = z.object({
   stage: say.unsaid.optional(),
   brief: say.unsaid.optional(),
 }) satisfies z.ZodType<Job>;
+
+const role = z.enum(['down', 'alone', 'follower', 'leader', 'plain']);
+
+const operationPlanSchema = z.object({
+  verb: verbSchema,
+  targets: z.array(targetSchema),
+  name: say.name('rollout'),
+  batch: number,
+  steps: z.array(z.object({ plan: planSchema, role })),
+  gated: z.boolean(),
+  why: say.unsaid,
+  leftOut: z.array(z.object({ target: targetSchema, why: say.unsaid })),
+  quorum: z.array(votesSchema),
+  users: z.array(say.name('effect')),
+  gateMs: number,
+  expectedMs: number,
+  refusals: z.array(say.unsaid),
+  typed: say.unsaid.optional(),
+  risk: riskSchema.optional(),
+}) satisfies z.ZodType<OperationPlan>;
+
+/** What a rollout has in common with its actions is written only there. */
+export const operationSchema = z.object({
+  id: say.id,
+  /** Absent if it was written before. */
+  plan: operationPlanSchema.optional(),
+  state: z.enum(['running', 'gate', 'paused', 'stopped', 'done']),
+  asked: z.enum(['pause', 'abort']).optional(),
+  steps: z.array(
+    z.object({
+      /** The place in the steps of the plan. */
+      place: number,
+      role,
+      state: z.enum(['waiting', 'running', 'ended', 'skipped']),
+      job: say.id.optional(),
+      note: say.unsaid.optional(),
+    }),
+  ),
+  startedAtMs: number,
+  endedAtMs: number.optional(),
+  words: say.unsaid,
+});
+
+export type WrittenOperation = z.infer<typeof operationSchema>;

@@ -1,10 +1,59 @@
-/**
- * Encodes and decodes D-Bus messages. The library's reader trusts its input: it reads past the end, and some signatures
- * make it loop forever. The limits here keep the cost of a message in proportion to its size.
- */
+/** Reads and writes D-Bus: splits a byte stream into messages, decodes and encodes them, and names objects. Pure. */
 import DBusBuffer, { type SignatureTree } from '@homebridge/dbus-native/lib/dbus-buffer.js';
 import native from '@homebridge/dbus-native/lib/message.js';
-import { DbusError } from './frames.ts';
+
+/** The protocol allows 128 MiB; the answers expected here are far smaller than this. */
+const MESSAGE_BYTES_MAX = 1024 * 1024;
+const HEADER_BYTES = 16;
+const LITTLE = 0x6c;
+const BIG = 0x42;
+const VERSION = 1;
+
+/** The bytes are not D-Bus, or exceed a limit. */
+export class DbusError extends Error {}
+
+/** The length of the message that begins with these 16 bytes. Throws a DbusError. */
+const lengthOf = (header: Buffer): number => {
+  const [order, type = 0, , version] = header;
+  if ((order !== LITTLE && order !== BIG) || version !== VERSION || type === 0) {
+    throw new DbusError('what came is no D-Bus message');
+  }
+  const read = (at: number): number => (order === LITTLE ? header.readUInt32LE(at) : header.readUInt32BE(at));
+  const length = HEADER_BYTES + Math.ceil(read(12) / 8) * 8 + read(4);
+  if (length > MESSAGE_BYTES_MAX) throw new DbusError(`a message of ${length} bytes was announced`);
+  return length;
+};
+
+/** Collects bytes and returns whole messages; holds at most one message and one chunk. */
+export class Frames {
+  #chunks: Buffer[] = [];
+  #held = 0;
+  #wanted = HEADER_BYTES;
+
+  /** The messages that `chunk` completes. Throws a DbusError; after that nothing more can be read. */
+  feed(chunk: Buffer): readonly Buffer[] {
+    this.#chunks.push(chunk);
+    this.#held += chunk.length;
+    if (this.#held < this.#wanted) return [];
+    const bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks, this.#held);
+    const messages: Buffer[] = [];
+    let at = 0;
+    this.#wanted = HEADER_BYTES;
+    while (bytes.length - at >= HEADER_BYTES) {
+      const length = lengthOf(bytes.subarray(at, at + HEADER_BYTES));
+      if (bytes.length - at < length) {
+        this.#wanted = length;
+        break;
+      }
+      messages.push(bytes.subarray(at, at + length));
+      at += length;
+    }
+    const rest = bytes.subarray(at);
+    this.#chunks = rest.length === 0 ? [] : [rest];
+    this.#held = rest.length;
+    return messages;
+  }
+}
 
 export const MESSAGE_TYPE = { call: 1, reply: 2, error: 3, signal: 4 } as const;
 
@@ -141,3 +190,24 @@ export const decodeMessage = (bytes: Buffer): Message =>
 
 /** Encodes a message. Throws when the body does not match its signature, which is a bug in the caller. */
 export const encodeMessage = (message: OutgoingMessage): Buffer => native.marshall(message);
+
+/** `chainfire_2eservice`: every byte that is not a letter or digit, and a digit at the start, is written in hex. */
+export const busLabel = (name: string): string => {
+  if (name === '') return '_';
+  return [...Buffer.from(name)]
+    .map((byte, index) => {
+      const char = String.fromCharCode(byte);
+      const isPlain = /[A-Za-z]/u.test(char) || (index > 0 && /\d/u.test(char));
+      return isPlain ? char : `_${byte.toString(16).padStart(2, '0')}`;
+    })
+    .join('');
+};
+
+/** The name behind a label; undefined for text that is none. It comes from a node: it may be anything. */
+export const nameOfLabel = (label: string): string | undefined => {
+  if (!/^(?:[A-Za-z0-9]|_[0-9a-f]{2})+$/u.test(label)) return undefined;
+  const bytes = label.replaceAll(/_([0-9a-f]{2})/gu, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+  return Buffer.from(bytes, 'latin1').toString();
+};

@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Demo } from '../../../../src/demo/start.ts';
 import { BusClient } from '../../../../src/observe/systemd/bus-client.ts';
-import { busLabel } from '../../../../src/observe/systemd/dbus/label.ts';
 import type { Message } from '../../../../src/observe/systemd/dbus/message.ts';
+import { busLabel } from '../../../../src/observe/systemd/dbus/message.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 import { ssh, startTestDemo } from '../demos.ts';
 

@@ -10,9 +10,13 @@ import type { FeedState, JobEnd, LogLine, Observation } from '../../../../src/mo
 import { createLinks } from '../../../../src/observe/ssh/control.ts';
 import type { OpenEnd } from '../../../../src/observe/ssh/types.ts';
 import type { Feed } from '../../../../src/observe/systemd/feed.ts';
-import { journalCommand, journalFeed, refusalOf } from '../../../../src/observe/systemd/journal.ts';
+import {
+  journalCommand,
+  journalFeed,
+  readJournal,
+  refusalOf,
+} from '../../../../src/observe/systemd/journal.ts';
 import { createJournalIntake } from '../../../../src/observe/systemd/journal-intake.ts';
-import { readJournal } from '../../../../src/observe/systemd/journal-read.ts';
 import { answer, type Exec, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 import { ssh, startTestDemo } from '../../demo/demos.ts';
@@ -91,7 +95,11 @@ it('an aborted read of a journal takes in no more lines', async () => {
   const link = { open: () => Promise.resolve({ ok: true, command } as const) };
   const { signal } = giveUp;
   const reading = readJournal({
-    ...{ node: 'node01', link, ask, sudo: false, intake, signal },
+    link,
+    ask,
+    sudo: false,
+    intake,
+    signal,
     report: () => {},
   });
   stdout.write(line(1));

@@ -2,7 +2,7 @@ import xterm from '@xterm/headless';
 import { Chalk } from 'chalk';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { changedCells } from '../../../../src/app/terminal/changed-cells.ts';
+import { changedCells } from '../../../../src/app/terminal/frame-stream.ts';
 import { clip } from '../../../../src/views/text.ts';
 
 const COLUMNS = 30;

@@ -5,7 +5,7 @@ import { emptyFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
 import { NOTHING_TOLD, nextAlert } from '../../../../src/diagnose/headline/alert.ts';
 import { FAILED_UNITS_KEPT } from '../../../../src/diagnose/health/failed-steps.ts';
 import { waitState } from '../../../../src/diagnose/wait/state.ts';
-import type { SshFailureKind } from '../../../../src/model/link.ts';
+import type { SshFailureKind } from '../../../../src/model/observation.ts';
 import { judged, later, looked, rounds, START, seen, unit, type World, worldOf } from '../world.ts';
 
 const sshFails = (world: World, kind: SshFailureKind, ...nodes: readonly string[]): World => {

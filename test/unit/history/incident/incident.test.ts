@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { type Act, actBehind } from '../../../../src/history/incident/acts.ts';
 import { createIncident, type Incident } from '../../../../src/history/incident/incident.ts';
-import { troubleIn } from '../../../../src/history/incident/trouble.ts';
+import { troubleIn } from '../../../../src/history/incident/troubled-times.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { parseShow } from '../../../../src/observe/systemd/show.ts';
 import { named } from '../../../helpers/subjects.ts';

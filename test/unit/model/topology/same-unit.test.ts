@@ -5,7 +5,7 @@ import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { emptyFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
 import { plainInventory } from '../../../../src/diagnose/what-if/all-well.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
-import { asActs } from '../../../../src/history/incident/acts-by-hand.ts';
+import { asActs } from '../../../../src/history/incident/acts.ts';
 import type { Job, Plan } from '../../../../src/model/action.ts';
 import type { Inventory } from '../../../../src/model/inventory.ts';
 import { expectedTargets, watchedUnits } from '../../../../src/model/topology/graph.ts';

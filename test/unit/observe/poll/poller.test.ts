@@ -60,8 +60,6 @@ describe('the poller', () => {
     isLate = true;
     await vi.advanceTimersByTimeAsync(10_000);
     expect(poller.behindMs()).toBeGreaterThan(7000);
-    poller.pause();
-    expect(poller.behindMs()).toBe(0);
   });
 
   it('runs healthy tasks less often if told to, but failing ones as often as before', async () => {
@@ -111,7 +109,7 @@ describe('the poller', () => {
     poller.start();
     for (let i = 0; i < 40; i += 1) {
       await vi.advanceTimersByTimeAsync(250);
-      poller.nudge();
+      poller.nudge(['slow']);
     }
     expect(slow.seen.runs).toBe(3);
     expect(slow.seen.most).toBe(1);
@@ -176,46 +174,6 @@ describe('the poller', () => {
     expect(seen.runs).toBe(2);
   });
 
-  it('begins nothing while paused and catches up on resume', async () => {
-    const { task, seen } = counted('a');
-    const poller = poll([task]);
-    poller.start();
-    await vi.advanceTimersByTimeAsync(0);
-    poller.pause();
-    poller.nudge();
-    await vi.advanceTimersByTimeAsync(30_000);
-    expect(seen.runs).toBe(1);
-    poller.resume();
-    await vi.advanceTimersByTimeAsync(0);
-    expect(seen.runs).toBe(2);
-    await vi.advanceTimersByTimeAsync(1000);
-    expect(seen.runs).toBe(3);
-  });
-
-  it('keeps to maxInFlight and runs waiting tasks in their order', async () => {
-    const order: string[] = [];
-    let inFlight = 0;
-    let most = 0;
-    const tasks = Array.from(
-      { length: 6 },
-      (_, index): PollTask => ({
-        id: String(index),
-        intervalMs: 60_000,
-        run: async () => {
-          order.push(String(index));
-          most = Math.max(most, ++inFlight);
-          await new Promise((resolve) => setTimeout(resolve, 100));
-          inFlight -= 1;
-          return true;
-        },
-      }),
-    );
-    poll(tasks, { maxInFlight: 2 }).start();
-    await vi.advanceTimersByTimeAsync(1000);
-    expect(most).toBe(2);
-    expect(order).toEqual(['0', '1', '2', '3', '4', '5']);
-  });
-
   it('aborts running tasks on stop and begins none afterwards', async () => {
     let aborted = false;
     let runs = 0;
@@ -238,8 +196,7 @@ describe('the poller', () => {
     await poller.stop();
     expect(aborted).toBe(true);
     poller.start();
-    poller.resume();
-    poller.nudge();
+    poller.nudge(['a']);
     await vi.advanceTimersByTimeAsync(10_000);
     expect(runs).toBe(1);
     expect(vi.getTimerCount()).toBe(0);

@@ -1,10 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { BusClient, BusRefusal } from '../../../../src/observe/systemd/bus-client.ts';
-import { DbusError, Frames } from '../../../../src/observe/systemd/dbus/frames.ts';
 import {
+  DbusError,
   decodeMessage,
   encodeMessage,
+  Frames,
   MESSAGE_TYPE,
   type OutgoingMessage,
 } from '../../../../src/observe/systemd/dbus/message.ts';

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { UNIT_PROPERTIES } from '../../../../src/observe/systemd/show.ts';
 import {
   propertyText,
   READ_PROPERTIES,
   withProperties,
-} from '../../../../src/observe/systemd/bus-properties.ts';
-import { UNIT_PROPERTIES } from '../../../../src/observe/systemd/show.ts';
+} from '../../../../src/observe/systemd/unit-signals.ts';
 
 const known: UnitFacts = {
   unit: 'chainfire.service',

@@ -1,7 +1,6 @@
 /** What a real systemd 252 sent over `ssh NODE systemd-stdio-bridge`, login lines included. */
 import { readFileSync } from 'node:fs';
-import { Frames } from '../../../../src/observe/systemd/dbus/frames.ts';
-import { decodeMessage, type Message } from '../../../../src/observe/systemd/dbus/message.ts';
+import { decodeMessage, Frames, type Message } from '../../../../src/observe/systemd/dbus/message.ts';
 
 /**
  * `stop-start`: chainfire is stopped, then multi-user.target is started. `dependency`: a restart of chainfire fails,

@@ -6,7 +6,7 @@ import type { UnitFacts } from '../../../../src/model/observation.ts';
 import type { Service } from '../../../../src/model/topology.ts';
 import { endOf } from '../../../../src/model/unit.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { createCommandQuestion } from '../../../../src/observe/systemd/failed-command.ts';
+import { createCommandQuestion } from '../../../../src/observe/systemd/unit-details.ts';
 
 const { signal } = new AbortController();
 const TIMES = 'start_time=[Thu 2026-12-24 14:41:50 UTC] ; stop_time=[Thu 2026-12-24 14:41:52 UTC] ; pid=103';

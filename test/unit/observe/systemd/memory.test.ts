@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
-import { createMemoryQuestion } from '../../../../src/observe/systemd/memory.ts';
+import { createMemoryQuestion } from '../../../../src/observe/systemd/unit-details.ts';
 
 const { signal } = new AbortController();
 const MIB = 1024 ** 2;

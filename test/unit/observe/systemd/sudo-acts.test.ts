@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
-import { askSudoActs } from '../../../../src/observe/systemd/sudo-acts.ts';
+import { askSudoActs } from '../../../../src/observe/systemd/journal-query.ts';
 
 const { signal } = new AbortController();
 const entry = JSON.stringify({

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { askStarts, parseStarts } from '../../../../src/observe/systemd/unit-starts.ts';
+import { askStarts, parseStarts } from '../../../../src/observe/systemd/journal-query.ts';
 
 const stdout = readFileSync(new URL('../../../fixtures/systemd/starts-journal.out', import.meta.url), 'utf8');
 const counts = (starts: ReadonlyMap<string, readonly number[]>) =>

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Auth } from '../../../../../src/observe/systemd/dbus/auth.ts';
-import { DbusError } from '../../../../../src/observe/systemd/dbus/frames.ts';
+import { Auth } from '../../../../../src/observe/systemd/bus-client.ts';
+import { DbusError } from '../../../../../src/observe/systemd/dbus/message.ts';
 
 const OK = `OK ${'0123456789abcdef'.repeat(2)}\r\n`;
 const say = (auth: Auth, text: string): { readonly send: string; readonly rest: string | undefined } => {

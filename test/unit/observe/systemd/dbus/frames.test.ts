@@ -1,7 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { DbusError, Frames } from '../../../../../src/observe/systemd/dbus/frames.ts';
-import { encodeMessage, MESSAGE_TYPE } from '../../../../../src/observe/systemd/dbus/message.ts';
+import {
+  DbusError,
+  encodeMessage,
+  Frames,
+  MESSAGE_TYPE,
+} from '../../../../../src/observe/systemd/dbus/message.ts';
 
 const signal = (text: string, serial: number): Buffer =>
   encodeMessage({

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { busLabel } from '../../../../../src/observe/systemd/dbus/label.ts';
+import { busLabel } from '../../../../../src/observe/systemd/dbus/message.ts';
 
 it.each([
   ['chainfire.service', 'chainfire_2eservice'],

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { DbusError } from '../../../../../src/observe/systemd/dbus/frames.ts';
 import {
+  DbusError,
   decodeMessage,
   encodeMessage,
   MESSAGE_TYPE,

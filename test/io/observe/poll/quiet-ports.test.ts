@@ -1,13 +1,13 @@
 /** Tests how often a plain TCP check connects, with a real port and the real `ss` of this machine behind ssh. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { CONNECT_EVERY_MS, sparingPorts } from '../../../src/app/quiet-ports.ts';
-import { targetOf } from '../../../src/config/discovery/choose-checks.ts';
-import { systemClock } from '../../../src/lib/clock.ts';
-import { createProber } from '../../../src/observe/checks/prober.ts';
-import { linksTo } from '../../helpers/open-links.ts';
-import { createServers } from '../../helpers/servers.ts';
-import { answer, type SshServerOptions, startSshServer } from '../../helpers/ssh-server.ts';
-import { toolOrSkip } from '../../helpers/tool.ts';
+import { targetOf } from '../../../../src/config/discovery/choose-checks.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { createProber } from '../../../../src/observe/checks/prober.ts';
+import { CONNECT_EVERY_MS, sparingPorts } from '../../../../src/observe/poll/quiet-ports.ts';
+import { linksTo } from '../../../helpers/open-links.ts';
+import { createServers } from '../../../helpers/servers.ts';
+import { answer, type SshServerOptions, startSshServer } from '../../../helpers/ssh-server.ts';
+import { toolOrSkip } from '../../../helpers/tool.ts';
 
 const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
   const servers = createServers();

@@ -2,14 +2,47 @@
  * Spares the ports of plain TCP checks. Many programs log an error for each connection that ends without a word. Once a
  * port has accepted one, the node's own list of listening sockets stands in for the next ones.
  */
-import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
-import type { Clock } from '../lib/clock.ts';
-import type { CheckId, CheckTarget, NodeName } from '../model/inventory.ts';
-import type { ProbeResult } from '../model/observation.ts';
-import type { Prober } from '../observe/checks/prober.ts';
-import type { Link } from '../observe/ssh/types.ts';
-import { waitAtMost } from '../observe/ssh/wait.ts';
-import { askListeners, type Listeners } from '../observe/systemd/listeners.ts';
+import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
+import type { Clock } from '../../lib/clock.ts';
+import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import { remoteSequence } from '../../model/text/shell-quote.ts';
+import type { Prober } from '../checks/prober.ts';
+import type { Link } from '../ssh/types.ts';
+import { waitAtMost } from '../ssh/wait.ts';
+import { linesOf } from '../systemd/show.ts';
+
+const TIMEOUT_MS = 5000;
+
+/** Asks a node on which TCP ports it listens. Needs no rights. */
+export const LISTENERS_COMMAND = remoteSequence([
+  ['echo', 'plasmatop:begin'],
+  ['ss', '-n', '-l', '-t'],
+  ['echo', 'plasmatop:end'],
+]);
+
+/** The local addresses of each port, as one text. A socket whose queue is full accepts nobody, and is left out. */
+export type Listeners = ReadonlyMap<number, string>;
+
+/** Undefined if `ss` has printed no table. */
+const parseListeners = (stdout: string): Listeners | undefined => {
+  const rows = linesOf(stdout).map((line) => line.slice(0, 200).split(/ +/u));
+  if (!rows.some(([first]) => first === 'State')) return undefined;
+  const sockets = rows.flatMap(([state, waiting, room, local = '']) =>
+    state === 'LISTEN' && Number(waiting) <= Number(room) ? [local] : [],
+  );
+  const byPort = Map.groupBy(sockets, (local) => Number(local.slice(local.lastIndexOf(':') + 1)));
+  return new Map([...byPort].map(([port, locals]) => [port, [...new Set(locals)].toSorted().join(' ')]));
+};
+
+/** `unanswered`: ssh has failed this time. `untold`: the node has no `ss`, or may not run it. Never rejects. */
+const askListeners = async (
+  link: Link,
+  signal: AbortSignal,
+): Promise<Listeners | 'unanswered' | 'untold'> => {
+  const ran = await link.runLine(LISTENERS_COMMAND, { timeoutMs: TIMEOUT_MS, signal, isRepeated: true });
+  return ran.ok ? (parseListeners(ran.stdout) ?? 'untold') : 'unanswered';
+};
 
 /** The node does not see a firewall, so a real connection is still made this often. */
 export const CONNECT_EVERY_MS = 300_000;
