@@ -24,6 +24,27 @@ const FOLDERS = [
   'cli.ts',
 ];
 
+/** The same inside `diagnose/`, so that there is no cycle between its parts. */
+const DIAGNOSE = [
+  'reasons',
+  'facts',
+  'logs',
+  'health',
+  'impact',
+  'next-steps',
+  'causes',
+  'headline',
+  'contradictions.ts',
+  'judge.ts',
+  'events.ts',
+  'drift.ts',
+  'first-boot',
+  'tree',
+  'fleet',
+  'wait',
+  'what-if',
+];
+
 /** These do no I/O, so they import neither Node nor a file that is not pure. */
 const PURE =
   /^(?:model|diagnose|act\/(?:plan|audit)|history\/(?:incident|journals)|state|hooks(?!\/keyboard)|views)\//;
@@ -54,6 +75,15 @@ describe('import graph', () => {
     expect(new Set(files.map(folderOf))).toEqual(new Set(FOLDERS));
     const rank = (file: string): number => FOLDERS.indexOf(folderOf(file));
     expect(imports.filter((entry) => rank(targetOf(entry) ?? entry.file) > rank(entry.file))).toEqual([]);
+  });
+
+  it('has each part of diagnose/ import only those before it', () => {
+    const partOf = (file: string): string =>
+      folderOf(file) === 'diagnose' ? (file.split('/')[1] ?? '') : '';
+    expect(new Set(files.map(partOf))).toEqual(new Set(['', ...DIAGNOSE]));
+    const rank = (file: string): number => DIAGNOSE.indexOf(partOf(file));
+    const inside = imports.filter(({ file }) => partOf(file) !== '');
+    expect(inside.filter((entry) => rank(targetOf(entry) ?? entry.file) > rank(entry.file))).toEqual([]);
   });
 
   it('keeps I/O out of the pure folders', () => {
