@@ -11,17 +11,46 @@ const ELSEWHERE = /^(?:config(?!\/discovery)|demo|lib|observe\/(?:checks|ssh|sys
 const CUT = String.raw`\.(?:startsWith|endsWith|split|replace|replaceAll|match|search)\(`;
 const READ_BACK = new RegExp(
   [
-    String.raw`\b(?:words|why|reason|cause|sentence|mitigation)\??${CUT}`,
+    String.raw`\b(?:words|why|what|where|place|reason|cause|sentence|mitigation)\??${CUT}`,
+    String.raw`_WORDS\[\w+\]\s*${CUT}`,
     String.raw`\b(?:why|reason|sentence)\??\.includes\(`,
-    String.raw`\b\w+(?:Text|Name|Words)\([^()]*\)${CUT}`,
+    String.raw`\b(?!systemdName)\w+(?:Text|Name|Words)\([^()]*\)${CUT}`,
     String.raw`\.(?:test|exec)\((?:\w+\.)*(?:words|why|reason|sentence)\)`,
   ].join('|'),
   'u',
 );
 
-test('no code parses texts that plasmatop wrote itself', () => {
-  const found = globSync('**/*.{ts,tsx}', { cwd: src })
-    .filter((file) => !ELSEWHERE.test(file) && READ_BACK.test(readFileSync(`${src}${file}`, 'utf8')))
+const filesWith = (pattern: RegExp): readonly string[] =>
+  globSync('**/*.{ts,tsx}', { cwd: src })
+    .filter((file) => !ELSEWHERE.test(file) && pattern.test(readFileSync(`${src}${file}`, 'utf8')))
     .toSorted();
-  expect(found, 'look at `reason.kind`, see docs/architecture.md').toEqual([]);
+
+test('no code parses texts that plasmatop wrote itself', () => {
+  expect(filesWith(READ_BACK), 'look at `reason.kind`, see docs/architecture.md').toEqual([]);
+});
+
+const TEXT = '(?:reason|cause|short)Text';
+
+const COMPARED = new RegExp(
+  [
+    String.raw`\b${TEXT}\([^()]*\) [!=]== (?!'')`,
+    String.raw`[!=]== ${TEXT}\(`,
+    String.raw`(?:groupBy|new Set)\(.*\b${TEXT}\b`,
+    String.raw`\b(?:where|why) [!=]== (?!undefined|')`,
+  ].join('|'),
+  'u',
+);
+
+/** These compare texts only to say, or to offer, the same thing once. */
+const SAY_ONCE = [
+  'act/outcome/bring-up.ts',
+  'diagnose/headline/cause-line.ts',
+  'diagnose/health/rollup.ts',
+  'state/node-groups.ts',
+  'state/operations.ts',
+  'views/detail/why-section.tsx',
+];
+
+test('no code decides by comparing the texts of reasons or causes', () => {
+  expect(filesWith(COMPARED), 'compare the values behind the texts').toEqual(SAY_ONCE);
 });

@@ -114,7 +114,7 @@ const quorumWait = (
     return `${goal}: ${service} has ${votes}`;
   }
   if (wanted.held && standing !== 'held') return `${goal}: ${service} has no quorum`;
-  if (wanted.held && faults.some(({ kind }) => kind === 'no-leader')) {
+  if (wanted.held && faults.some((fault) => fault.kind === 'no-leader')) {
     return `${goal}: ${service} has no leader`;
   }
   const unseen = unseenVoter(quorum, cluster, sinceMs);

@@ -4,6 +4,7 @@ import { plural, sentenceList } from '../../model/text/durations.ts';
 import { allNodes } from '../../model/text/fit-line.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
+import { asSentence } from '../impact/user-impact.ts';
 import type { Fault, FaultKind, FleetCause, FleetService, NodeFault } from './model.ts';
 import { VAGUE_FAULTS } from './model.ts';
 import { countOf, type Place } from './read.ts';
@@ -12,20 +13,22 @@ import { countOf, type Place } from './read.ts';
 const GROUP_SHARE = 0.5;
 const GROUP_LEAST = 3;
 
-export const FAULT_WORDS: Readonly<Record<FaultKind, string>> = {
-  failed: 'failed',
-  stopped: 'is stopped',
-  starting: 'is starting',
-  stopping: 'is stopping',
-  inactive: 'is not active',
-  'no-answer': 'does not answer',
-  unreported: 'is not reported',
-  stale: 'has no new data',
-  'no-node': 'does not answer',
-  'no-data': 'is unknown',
+type Conjugated = readonly [one: string, many: string];
+
+export const FAULT_WORDS: Readonly<Record<FaultKind, Conjugated>> = {
+  failed: ['failed', 'failed'],
+  stopped: ['is stopped', 'are stopped'],
+  starting: ['is starting', 'are starting'],
+  stopping: ['is stopping', 'are stopping'],
+  inactive: ['is not active', 'are not active'],
+  'no-answer': ['does not answer', 'do not answer'],
+  unreported: ['is not reported', 'are not reported'],
+  stale: ['has no new data', 'have no new data'],
+  'no-node': ['does not answer', 'do not answer'],
+  'no-data': ['is unknown', 'are unknown'],
 };
 
-export const NODE_FAULT_WORDS: Readonly<Record<NodeFault['kind'], readonly [one: string, many: string]>> = {
+export const NODE_FAULT_WORDS: Readonly<Record<NodeFault['kind'], Conjugated>> = {
   silent: ['does not answer', 'do not answer'],
   exporter: ['has no exporter that answers', 'have no exporter that answers'],
   lost: ['is not scraped any more', 'are not scraped any more'],
@@ -34,17 +37,12 @@ export const NODE_FAULT_WORDS: Readonly<Record<NodeFault['kind'], readonly [one:
 
 /** "FlashDNS is stopped", "3 services are stopped". */
 const services = (titles: readonly string[], kind: FaultKind): string => {
-  const [title = ''] = titles;
-  if (titles.length === 1) return `${title} ${FAULT_WORDS[kind]}`;
-  const many = FAULT_WORDS[kind]
-    .replace(/^is /u, 'are ')
-    .replace(/^does /u, 'do ')
-    .replace(/^has /u, 'have ');
-  return `${titles.length <= 3 ? sentenceList(titles) : `${titles.length} services`} ${many}`;
+  const who = titles.length <= 3 ? sentenceList(titles) : `${titles.length} services`;
+  return `${who} ${FAULT_WORDS[kind][titles.length === 1 ? 0 : 1]}`;
 };
 
-/** "node07", "all 40 nodes of r7", "12 of 40 nodes of r7", "57 nodes in 31 groups". */
-const placeText = (placed: readonly Place[], sizeOf: (group: string) => number): string => {
+/** "node07", "all 40 nodes of r7", "12 of 40 nodes of r7", "57 nodes in 31 groups". `isFirst`: it begins a sentence. */
+const placeText = (placed: readonly Place[], sizeOf: (group: string) => number, isFirst = false): string => {
   const nodes = placed.flatMap(({ node }) => node ?? []);
   const count = countOf(placed);
   if (nodes.length === count && count <= 3) return sentenceList(nodes);
@@ -54,7 +52,8 @@ const placeText = (placed: readonly Place[], sizeOf: (group: string) => number):
     count,
     groups.reduce((sum, one) => sum + sizeOf(one), 0),
   );
-  const which = count === size ? allNodes(size) : `${count} of ${plural(size, 'node')}`;
+  const all = isFirst ? asSentence(allNodes(size)) : allNodes(size);
+  const which = count === size ? all : `${count} of ${plural(size, 'node')}`;
   if (groups.length > 1) {
     return count === size
       ? `${which} of ${groups.length} groups`
@@ -135,10 +134,8 @@ const nodeCauses = (faults: readonly NodeFault[], sizeOf: (group: string) => num
   [...Map.groupBy(faults, ({ kind }) => kind)].flatMap(([kind, same]) =>
     byPlace(same, sizeOf).map((placed): FleetCause => {
       const count = countOf(placed);
-      const place = placeText(placed, sizeOf);
       return {
-        // A node's name stays as it is written.
-        sentence: `${place.replace(/^all /u, 'All ')} ${NODE_FAULT_WORDS[kind][count === 1 ? 0 : 1]}.`,
+        sentence: `${placeText(placed, sizeOf, true)} ${NODE_FAULT_WORDS[kind][count === 1 ? 0 : 1]}.`,
         verdict: kind === 'silent' ? 'down' : 'unknown',
         count,
         services: [],

@@ -28,7 +28,9 @@ export const fleetRows = ({ faults, nodeFaults }: Fleet, { services }: Topology)
   for (const [node, here] of Map.groupBy(faults, (fault) => fault.node)) {
     // What befell the node says more than that nothing is known of its services.
     if (node === undefined || rows.has(node)) continue;
-    const words = here.map(({ service, kind }) => `${titles.get(service)} ${FAULT_WORDS[kind]}`).join(', ');
+    const words = here
+      .map(({ service, kind }) => `${titles.get(service)} ${FAULT_WORDS[kind][0]}`)
+      .join(', ');
     rows.set(node, {
       node,
       words,
