@@ -1,8 +1,8 @@
 /** Loads the configuration that the flags select, or refuses to go on. */
 import { existsSync } from 'node:fs';
-import { candidateFiles, requestedFile } from '../config/discover.ts';
 import type { LoadedConfig, LoadOptions } from '../config/load.ts';
 import { loadConfig } from '../config/load.ts';
+import { candidateFiles, requestedFile } from '../config/paths.ts';
 import type { Config } from '../config/types.ts';
 import { sshFailureOf } from '../model/lookup.ts';
 import type { Links } from '../observe/ssh/control.ts';

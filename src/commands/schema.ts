@@ -1,16 +1,8 @@
 /** `plasmatop schema [topology]`: prints the JSON Schema of the configuration or of a topology file, for editors. */
 
-import { configJsonSchema } from '../config/reference.ts';
-import { type JsonSchema, jsonSchemaOf } from '../config/topology/json-schema.ts';
-import { topologySchema } from '../config/topology/schema.ts';
+import { fileSchemas } from '../config/json-schema.ts';
 import { choice, OF_A_CLUSTER } from './command-line/flags.ts';
 import { defineCommand, exitCode } from './context.ts';
-
-export const fileSchemas = {
-  config: configJsonSchema,
-  topology: () =>
-    jsonSchemaOf(topologySchema, 'A plasmatop topology', 'The services of a cluster and their dependencies.'),
-} as const satisfies Record<string, () => JsonSchema>;
 
 export const command = defineCommand({
   words: { usage: '[topology]', type: choice('SCHEMA', 'a schema', ['config', 'topology'] as const) },

@@ -1,8 +1,8 @@
 /** `plasmatop trust`: lets the configuration in the current folder do all that it says, until its content changes. */
 
 import { basename } from 'node:path';
-import { CONFIG_FILE, candidateFiles, type Surroundings } from '../config/discover.ts';
 import { loadConfig } from '../config/load.ts';
+import { CONFIG_FILE, candidateFiles, type Surroundings } from '../config/paths.ts';
 import { recordTrust } from '../config/trust.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { OF_A_CLUSTER } from './command-line/flags.ts';

@@ -6,6 +6,8 @@ import type { Problem } from '../model/problem.ts';
 import type { Topology } from '../model/topology.ts';
 import { readPoll, withThresholds } from './check-schedule.ts';
 import { readCredentials, readPemFiles, readPrometheus } from './credentials.ts';
+import { buildInventory, inventoryOfFlag, sameUnits } from './inventory.ts';
+import { readKeys } from './keys.ts';
 import {
   candidateFiles,
   defaultAuditFile,
@@ -13,9 +15,7 @@ import {
   recordingDirectory,
   requestedFile,
   type Surroundings,
-} from './discover.ts';
-import { buildInventory, inventoryOfFlag, sameUnits } from './inventory.ts';
-import { readKeys } from './keys.ts';
+} from './paths.ts';
 import { SSH_CONFIG_MAX_KIB } from './read-text.ts';
 import { NO_OTHERS, namedFiles, readSafeText, type SafeText } from './safe-file.ts';
 import { type ConfigFile, configSchema, type NodeEntry } from './schema.ts';

@@ -53,7 +53,7 @@ const SET_BY_US = new Set([
 export const isNodeName = (name: string): boolean => NODE_NAME.test(name);
 
 /** A user name that no program mistakes for an option. */
-export const isUserName = (name: string): boolean => USER_NAME.test(name);
+const isUserName = (name: string): boolean => USER_NAME.test(name);
 
 /** A valid destination for ssh: an alias, host or address, optionally with `user@` in front. */
 const isSshName = (name: string): boolean => {

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Topology } from '../model/topology.ts';
-import { type Surroundings, trustDirectory } from './discover.ts';
+import { type Surroundings, trustDirectory } from './paths.ts';
 import { NO_OTHERS, readSafeText } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
 import { shippedSoftware } from './topology/known.ts';

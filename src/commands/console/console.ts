@@ -9,7 +9,7 @@ import { type App, createApp } from '../../app/app.ts';
 import { createActsByHand, createJournals } from '../../app/journals.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
-import { hintMarker, type Surroundings } from '../../config/discover.ts';
+import { hintMarker, type Surroundings } from '../../config/paths.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
 import { actionName } from '../../model/actions/action-name.ts';

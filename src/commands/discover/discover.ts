@@ -1,9 +1,9 @@
 /** `plasmatop discover`: reads what runs on the nodes, and writes it as a topology and a configuration. */
 
 import { resolve } from 'node:path';
-import { CONFIG_FILE } from '../../config/discover.ts';
 import { UNNAMED } from '../../config/discovery/describe.ts';
 import { configurationText, gapsIn, topologyText } from '../../config/discovery/write-files.ts';
+import { CONFIG_FILE } from '../../config/paths.ts';
 import type { Config } from '../../config/types.ts';
 import { canAsk } from '../ask.ts';
 import { directory, nodes, text } from '../command-line/flags.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { LoadedConfig } from '../../config/load.ts';
-import { inlineYaml } from '../../config/reference.ts';
+import { inlineYaml } from '../../config/topology/source.ts';
 import type { Config } from '../../config/types.ts';
 import { formatProblems } from '../../model/problem.ts';
 import { readLine } from '../ask.ts';

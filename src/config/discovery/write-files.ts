@@ -4,9 +4,9 @@ import type { NodeName } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { dataFolder, isDispensable } from '../../model/topology/graph.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
-import { inlineYaml } from '../reference.ts';
 import type { NodeEntry } from '../schema.ts';
 import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
+import { inlineYaml } from '../topology/source.ts';
 import { type ChosenCheck, tellsRole } from './choose-checks.ts';
 import type { Draft, DraftService, NodeFindings } from './draft.ts';
 

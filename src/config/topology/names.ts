@@ -29,7 +29,7 @@ export const isShortName = (name: string): boolean => name.length <= 63 && SHORT
 export const isUrlPath = (path: string): boolean => path.length <= 1024 && URL_PATH.test(path);
 
 /** A DNS name; labels may hold underscores, as SRV-like names do. */
-export const isHostName = (name: string): boolean => HOST_NAME.test(name);
+const isHostName = (name: string): boolean => HOST_NAME.test(name);
 
 /** A DNS name, an IPv4 or an IPv6 address (with a zone if need be). */
 export const isAddress = (address: string): boolean => isIP(address) !== 0 || isHostName(address);

@@ -1,5 +1,5 @@
 /** Parses YAML, checks it against a zod schema, and converts every error to a Problem with its line. */
-import { isMap, isNode, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml';
+import { isMap, isNode, isScalar, isSeq, LineCounter, type Node, parseDocument, stringify } from 'yaml';
 import * as z from 'zod';
 import type { Problem } from '../../model/problem.ts';
 import { suggestName } from './names.ts';
@@ -46,6 +46,10 @@ export const strict = <S extends z.ZodRawShape>(shape: S) =>
           issue.keys.map((key) => remedyFor(key, Object.keys(shape))).join('\n')
         : undefined,
   });
+
+/** Formats a value as YAML on one line. */
+export const inlineYaml = (value: unknown): string =>
+  stringify(value, { collectionStyle: 'flow', flowCollectionPadding: false, lineWidth: 0 }).trimEnd();
 
 /** Sorts by line; problems without a position come last. */
 export const sortProblems = (problems: readonly Problem[]): Problem[] =>

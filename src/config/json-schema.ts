@@ -1,5 +1,7 @@
-/** Converts a file's zod schema to JSON Schema, for editors and other tools. */
+/** Converts the schemas of plasmatop.yaml and of topology files to JSON Schema, for editors and other tools. */
 import * as z from 'zod';
+import { configSchema } from './schema.ts';
+import { topologySchema } from './topology/schema.ts';
 
 export type JsonSchema = z.core.JSONSchema.BaseSchema;
 
@@ -34,7 +36,7 @@ const withShorthand = (schema: JsonSchema): void => {
 };
 
 /** The JSON Schema for a file that `schema` reads, before any transformation. */
-export const jsonSchemaOf = (schema: z.ZodType, title: string, description: string): JsonSchema => {
+const jsonSchemaOf = (schema: z.ZodType, title: string, description: string): JsonSchema => {
   const { $schema, ...rest } = z.toJSONSchema(schema, {
     io: 'input',
     target: TARGET,
@@ -46,3 +48,9 @@ export const jsonSchemaOf = (schema: z.ZodType, title: string, description: stri
   });
   return { $schema, title, description, ...rest };
 };
+
+export const fileSchemas = {
+  config: () => jsonSchemaOf(configSchema, 'plasmatop.yaml', 'The configuration of plasmatop.'),
+  topology: () =>
+    jsonSchemaOf(topologySchema, 'A plasmatop topology', 'The services of a cluster and their dependencies.'),
+} as const satisfies Record<string, () => JsonSchema>;
