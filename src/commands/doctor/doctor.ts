@@ -5,7 +5,6 @@ import PQueue from 'p-queue';
 import { judgeOptionsOf } from '../../config/judge-options.ts';
 import type { Config } from '../../config/types.ts';
 import type { CheckTarget, ClusterNode } from '../../model/inventory.ts';
-import { nodesTagged, tagInWord, tagText } from '../../model/inventory.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import { createLinks, type Links } from '../../observe/ssh/control.ts';
