@@ -1,11 +1,31 @@
-/** Runs the app without a screen, and waits for what it sees. */
+/** Connects a command without a screen to the nodes, and waits for what it sees there. */
+
 import { tmpdir } from 'node:os';
 import type { App, AppOptions } from '../app/app.ts';
 import type { Config } from '../config/types.ts';
 import { afterServed } from '../lib/served.ts';
+import type { NodeName } from '../model/inventory.ts';
+import { createLinks, type Links } from '../observe/ssh/control.ts';
 import type { AppState } from '../state/state.ts';
 import type { AppStore } from '../state/store.ts';
 import type { CommandContext } from './context.ts';
+
+/** Opens the ssh connections to the nodes that have ssh, or to `only` these. The caller closes them. */
+export const connect = (
+  { ssh, inventory }: Config,
+  { clock }: Pick<CommandContext, 'clock'>,
+  only?: readonly NodeName[],
+  onState: Parameters<typeof createLinks>[0]['onState'] = () => {},
+): Links => {
+  const nodes = inventory.nodes.flatMap(({ name, ssh: target }) =>
+    target === undefined || only?.includes(name) === false ? [] : [{ name, target }],
+  );
+  return createLinks({ nodes, ssh, runtimeDir: tmpdir(), clock, onState });
+};
+
+/** The connections to all nodes; undefined when ssh is off in the configuration. */
+export const openLinks = (config: Config, context: Pick<CommandContext, 'clock'>): Links | undefined =>
+  config.ssh.enabled ? connect(config, context) : undefined;
 
 /**
  * Lends an app to `work`, which starts it, and stops it afterwards. Its connections use ssh's batch mode: there may be

@@ -7,7 +7,7 @@ import type { Config } from '../config/types.ts';
 import { sshFailureOf } from '../model/lookup.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { type CommandContext, exitCode, Refusal, refusal, wrongConfig } from './context.ts';
-import { openLinks } from './open-links.ts';
+import { openLinks } from './live.ts';
 
 /** Whether a configuration is named, or lies where it is looked for. */
 export const hasConfig = (context: CommandContext): boolean =>
@@ -82,7 +82,7 @@ export const searchConfig = async (
 ): Promise<Config> => {
   const written = readConfig(context);
   if (!written.isUndescribed) return written;
-  const links = await openLinks(written, context);
+  const links = openLinks(written, context);
   try {
     let config = await withFoundServices(written, links, context);
     const why = noServices(links);

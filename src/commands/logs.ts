@@ -1,5 +1,5 @@
 /** `plasmatop logs`: merges the journals of services, steps and nodes, and prints them once or follows them. */
-import { tmpdir } from 'node:os';
+
 import type { Config } from '../config/types.ts';
 import { appendBatches, EMPTY_LOG } from '../diagnose/logs/buffer.ts';
 import type { LogBatch, LogBuffer, LogPart, LogRow, LogSource } from '../diagnose/logs/model.ts';
@@ -11,7 +11,7 @@ import { sentenceList } from '../model/text/durations.ts';
 import { serviceByName, stepByName, watchedUnits } from '../model/topology/graph.ts';
 import { unitNames, unitSet } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
-import { createLinks, type Links } from '../observe/ssh/control.ts';
+import type { Links } from '../observe/ssh/control.ts';
 import type { JournalAsk } from '../observe/systemd/journal.ts';
 import { readJournal } from '../observe/systemd/journal.ts';
 import { createJournalIntake } from '../observe/systemd/journal-intake.ts';
@@ -29,6 +29,7 @@ import {
   wholeNumber,
 } from './command-line/flags.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from './context.ts';
+import { connect } from './live.ts';
 import { loadConfigFor } from './load-config.ts';
 import { asciiOnly } from './output.ts';
 import { hasSsh, readTargets } from './targets.ts';
@@ -152,15 +153,8 @@ const logs = async (context: Context): Promise<number> => {
     stderr.write(`plasmatop: not reading these nodes, because they have no ssh: ${leftOut.join(', ')}\n`);
 
   let sessions: LogSessions | undefined;
-  const links = createLinks({
-    nodes: config.inventory.nodes.flatMap(({ name, ssh: target }) =>
-      target === undefined || !wanted.some(({ node }) => node === name) ? [] : [{ name, target }],
-    ),
-    ssh: config.ssh,
-    runtimeDir: tmpdir(),
-    clock,
-    onState: (node, state) => sessions?.onLink(node, state),
-  });
+  const names = wanted.map(({ node }) => node);
+  const links = connect(config, context, names, (node, state) => sessions?.onLink(node, state));
   try {
     const snapshots = await takeSnapshots(links, wanted, context);
     const parts = flags.invocation ? withRuns(wanted, snapshots, context) : wanted;

@@ -14,8 +14,7 @@ import { HttpsServers } from './servers/https.ts';
 import { createPki, type Pki } from './servers/pki.ts';
 import { PortPool } from './servers/ports.ts';
 import { Runner } from './servers/runner.ts';
-import { type Ssh2, SshNode } from './servers/ssh.ts';
-import { newSshKey, parsedKey } from './servers/ssh-keys.ts';
+import { newSshKey, parsedKey, type Ssh2, SshNode } from './servers/ssh.ts';
 import { buildScenario, type ScenarioName } from './sim/scenarios.ts';
 import { World } from './sim/world.ts';
 
@@ -109,12 +108,17 @@ const buildNode = (
   );
   return [
     new HttpsServers({
-      ...{ runner, node, endpoints },
+      runner,
+      node,
+      endpoints,
       certificate: () => pki.issue(node, runner.world.certificate(node)),
     }),
     ...dns,
     new SshNode({
-      ...{ ssh2, runner, node, clientKey },
+      ssh2,
+      runner,
+      node,
+      clientKey,
       port: files.sshPort,
       hostKey: files.hostPrivateKey,
       ...(options.onCommand && { onCommand: options.onCommand }),
@@ -182,8 +186,12 @@ export const startDemo = async (options: DemoOptions): Promise<Demo> => {
         const host = newSshKey(ssh2.utils);
         const taken = await takePorts(ports, topology, services);
         return {
-          ...{ name, services, ports: taken.ports, sshPort: taken.ssh },
-          ...{ hostPublicKey: host.publicKey, hostPrivateKey: host.privateKey },
+          name,
+          services,
+          ports: taken.ports,
+          sshPort: taken.ssh,
+          hostPublicKey: host.publicKey,
+          hostPrivateKey: host.privateKey,
         };
       }),
     );

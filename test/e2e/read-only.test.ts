@@ -20,7 +20,7 @@ import {
 import { loadConfig } from '../../src/config/load.ts';
 import { builtinTopology } from '../../src/config/topology/builtin.ts';
 import type { Config } from '../../src/config/types.ts';
-import { loopBodies } from '../../src/demo/shell/loop.ts';
+import { loopBodies } from '../../src/demo/shell/words.ts';
 import { type Demo, startDemo } from '../../src/demo/start.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import type { ActionTarget, Verb } from '../../src/model/action.ts';

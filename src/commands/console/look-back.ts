@@ -72,7 +72,9 @@ export const lookBackOn = (
     leave = end;
     const [{ openRecording }, { createPlayer }] = await load();
     const player = createPlayer({
-      ...{ store: past, clock, speed: 1 },
+      store: past,
+      clock,
+      speed: 1,
       open: () => openRecording([config().record.directory], { known: endings, nowMs: clock.now() }),
       sayOlder: async ({ nowMs, facts }) => {
         await journals.read();

@@ -16,7 +16,7 @@ import type { KnownWays } from '../../observe/checks/ways.ts';
 import type { Links } from '../../observe/ssh/control.ts';
 import { type Follow, followFiles, type LoadWith } from '../console/watch-files.ts';
 import type { CommandContext } from '../context.ts';
-import { openLinks } from '../open-links.ts';
+import { openLinks } from '../live.ts';
 
 const RETRY_MS = 5000;
 /** How often an open console looks for new services. What was there twice is taken over. */
@@ -79,7 +79,7 @@ async function* findServices(
 
 /** What is known after all rounds; undefined when no node could be asked. */
 export const findAll = async (config: Config, context: CommandContext): Promise<Found | undefined> => {
-  const links = await openLinks(config, context);
+  const links = openLinks(config, context);
   let last: Found | undefined;
   let count = 0;
   try {

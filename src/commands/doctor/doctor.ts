@@ -7,11 +7,13 @@ import type { Config } from '../../config/types.ts';
 import type { CheckTarget, ClusterNode } from '../../model/inventory.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
-import { createLinks, type Links } from '../../observe/ssh/control.ts';
+import type { Links } from '../../observe/ssh/control.ts';
 import { json, nodes, onNode } from '../command-line/flags.ts';
 import { type CommandContext, defineCommand, exitCode } from '../context.ts';
+import { connect } from '../live.ts';
 import { searchConfig } from '../load-config.ts';
 import { loadWithInk } from '../load-ink.ts';
+import { pick } from '../output.ts';
 import { readNodeWord } from '../targets.ts';
 import { endpointFinding } from './endpoint.ts';
 import { type Finding, type Section, skipped, worstOf } from './finding.ts';
@@ -80,6 +82,15 @@ const sectionOf = async (doctor: Doctor, node: ClusterNode): Promise<Section> =>
 
 const flags = { ...onNode, ...nodes, ...json };
 
+/** The first section is that of this host. The field `schema` counts breaking changes. */
+const sectionsJson = (cluster: string, sections: readonly Section[]): string => {
+  const [here, ...nodes] = sections.map(({ title, findings }) => ({
+    name: title,
+    findings: findings.map((finding) => pick(finding, 'check', 'state', 'words', 'remedy', 'ms')),
+  }));
+  return `${JSON.stringify({ schema: 1, cluster, verdict: worstOf(sections), here: here?.findings ?? [], nodes })}\n`;
+};
+
 const EXIT = { ok: exitCode.ok, warning: exitCode.degraded, failed: exitCode.down } as const;
 
 const doctor = async (context: CommandContext<typeof flags>): Promise<number> => {
@@ -92,13 +103,7 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
   const report = (section: Section): void => {
     if (text !== undefined) stdout.write(`${text.sectionText(section, options)}\n`);
   };
-  const links = createLinks({
-    nodes: chosen.flatMap(({ name, ssh: target }) => (target === undefined ? [] : [{ name, target }])),
-    ssh: config.ssh,
-    runtimeDir: tmpdir(),
-    clock,
-    onState: () => {},
-  });
+  const links = connect(config, context, wanted);
   const prober = createProber({
     tls: config.tls,
     credentials: config.credentials,
@@ -125,20 +130,8 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
       sections.push(section);
       report(section);
     }
-    const verdict = worstOf(sections);
-    const [here, ...nodes] = sections;
-    stdout.write(
-      text === undefined
-        ? `${JSON.stringify({
-            schema: 1,
-            cluster: config.cluster,
-            verdict,
-            here: here?.findings ?? [],
-            nodes: nodes.map(({ title, findings }) => ({ name: title, findings })),
-          })}\n`
-        : text.summaryText(sections),
-    );
-    return EXIT[verdict];
+    stdout.write(text === undefined ? sectionsJson(config.cluster, sections) : text.summaryText(sections));
+    return EXIT[worstOf(sections)];
   } finally {
     // After a signal the running checks end at once. They must all have ended before the connections are closed.
     await Promise.allSettled(nodeSections);

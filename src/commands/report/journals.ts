@@ -1,16 +1,22 @@
 /** Reads from the nodes' journals what happened while nobody recorded, and what people did there with sudo. */
 import PQueue from 'p-queue';
+import type { AuditEntry } from '../../act/audit/model.ts';
+import { actsByHand } from '../../act/audit/recent.ts';
 import { askJournal } from '../../app/journals.ts';
 import type { Config } from '../../config/types.ts';
 import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
+import { asActs, nodesToAsk } from '../../history/incident/acts.ts';
+import type { Span } from '../../history/incident/tracker.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
+import { topologyAt } from '../../model/topology/same-unit.ts';
 import { nodeAskers } from '../../observe/poll/ask-node.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { askSudoActs } from '../../observe/systemd/journal-query.ts';
 import type { Unrecorded } from '../../views/report/journal-blocks.ts';
+import type { Told } from '../../views/report/report.ts';
 import type { CommandContext } from '../context.ts';
-import { openLinks } from '../open-links.ts';
+import { openLinks } from '../live.ts';
 
 /** As many nodes as log in at once. */
 const AT_ONCE = 8;
@@ -30,7 +36,7 @@ const askNodes = async <Answer>(
   context: CommandContext,
   ask: Ask<Answer>,
 ): Promise<readonly { readonly node: ClusterNode; readonly answer: Answer | undefined }[]> => {
-  const links = await openLinks(config, context);
+  const links = openLinks(config, context);
   const queue = new PQueue({ concurrency: AT_ONCE });
   const { clock, stopped: signal } = context;
   const askers = nodeAskers(config, links?.link, { clock, also: [] });
@@ -72,7 +78,7 @@ export const readJournals = async (
 };
 
 /** Nothing of the nodes that do not answer. */
-export const readSudoLogs = async (
+const readSudoLogs = async (
   config: Config,
   names: readonly NodeName[],
   fromMs: number,
@@ -89,4 +95,27 @@ export const readSudoLogs = async (
     return askSudoActs(link, { time, withinMs: clock.now() - fromMs, sudo: config.ssh.sudo, signal });
   });
   return answers.flatMap(({ answer = [] }) => answer);
+};
+
+/** What led to an incident, and what was done just after it. */
+export const AROUND_MS = 10_000;
+
+export const isWithin = (atMs: number, { fromMs, toMs = Number.POSITIVE_INFINITY }: Span): boolean =>
+  atMs >= fromMs - AROUND_MS && atMs <= toMs + AROUND_MS;
+
+/** Adds what was done by hand on the nodes, where nothing else tells who stopped or started something. */
+export const withActsByHand = async (
+  told: readonly Told[],
+  audit: readonly AuditEntry[],
+  config: Config,
+  context: CommandContext,
+): Promise<readonly Told[]> => {
+  const nodes = told.flatMap(({ incident, acts }) => nodesToAsk(incident.causes, acts));
+  const fromMs = Math.min(...told.map(({ incident }) => incident.fromMs)) - AROUND_MS;
+  const logged = await readSudoLogs(config, nodes, fromMs, context);
+  const byHand = asActs(actsByHand(logged, audit), (node) => topologyAt(config, node).services);
+  return told.map((one) => {
+    const own = byHand.filter(({ atMs }) => isWithin(atMs, one.incident));
+    return { ...one, acts: [...one.acts, ...own].toSorted((a, b) => a.atMs - b.atMs) };
+  });
 };

@@ -29,8 +29,7 @@ import { file, nodes, TIMES, time } from '../command-line/flags.ts';
 import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../context.ts';
 import { tryConfig } from '../load-config.ts';
 import { loadWithInk } from '../load-ink.ts';
-import { AROUND_MS, isWithin, withActsByHand } from './acts-by-hand.ts';
-import { readJournals } from './journals.ts';
+import { AROUND_MS, isWithin, readJournals, withActsByHand } from './journals.ts';
 
 /** A node that was out of reach has its ssh connection again so much later, and tells only then whether it had booted. */
 const AFTER_MS = 30_000;

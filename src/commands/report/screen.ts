@@ -24,7 +24,11 @@ type Shown = Pick<
 export const screenOf = (moment: Shown): Screen => {
   const { topology, inventory, options, nowMs, utcOffsetMinutes, facts, cluster, events } = moment;
   const blank = initialState({
-    ...{ topology, inventory, options, nowMs, utcOffsetMinutes },
+    topology,
+    inventory,
+    options,
+    nowMs,
+    utcOffsetMinutes,
     mode: { readOnly: true, source: 'past', keys: NO_KEYS },
   });
   const state = { ...blank, facts, cluster, events };

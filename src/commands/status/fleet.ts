@@ -1,12 +1,14 @@
 /** `plasmatop status` for a cluster whose nodes only Prometheus knows. */
+
 import type { Config } from '../../config/types.ts';
 import { judgeFleet } from '../../diagnose/fleet/judge.ts';
-import type { Fleet } from '../../diagnose/fleet/model.ts';
+import type { Fleet, Tally } from '../../diagnose/fleet/model.ts';
 import { fleetRows } from '../../diagnose/fleet/rows.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import type { PrometheusConfig } from '../../observe/prometheus/questions.ts';
 import { type CommandContext, exitCode, refusal } from '../context.ts';
+import { pick } from '../output.ts';
 import { verdictExit } from './output.ts';
 
 /** More nodes than these are only counted in the text. */
@@ -34,21 +36,25 @@ const fleetText = (fleet: Fleet, { cluster, topology }: Config): string => {
   ].join('\n');
 };
 
-const fleetJson = (fleet: Fleet, cluster: string, ageMs: number): string =>
-  `${JSON.stringify(
-    {
-      schema: 1,
-      cluster,
-      ...fleet,
-      services: fleet.services.map((service) => ({
-        ...service,
-        byGroup: Object.fromEntries(service.byGroup),
-      })),
-      ageMs: Math.round(ageMs),
-    },
-    undefined,
-    2,
-  )}\n`;
+const tallyJson = (tally: Tally) => pick(tally, 'total', 'down', 'starting', 'unknown');
+
+const fleetJson = (fleet: Fleet, cluster: string, ageMs: number): string => {
+  const fields = {
+    schema: 1,
+    cluster,
+    ...pick(fleet, 'nodes', 'groups', 'verdict', 'sentence', 'users'),
+    services: fleet.services.map((service) => ({
+      ...pick(service, 'name', 'title', 'verdict'),
+      ...tallyJson(service),
+      byGroup: Object.fromEntries([...service.byGroup].map(([group, tally]) => [group, tallyJson(tally)])),
+    })),
+    faults: fleet.faults.map((fault) => pick(fault, 'service', 'group', 'node', 'count', 'kind')),
+    nodeFaults: fleet.nodeFaults.map((fault) => pick(fault, 'group', 'node', 'count', 'kind')),
+    causes: fleet.causes.map((cause) => pick(cause, 'sentence', 'verdict', 'count', 'services')),
+    ageMs: Math.round(ageMs),
+  };
+  return `${JSON.stringify(fields, undefined, 2)}\n`;
+};
 
 export const fleetStatus = async (
   config: Config,

@@ -1,4 +1,4 @@
-/** Formats the cluster's state as plain text and as JSON, for scripts and pipes. Pure. */
+/** Formats the cluster's state as plain text, for people and pipes. Pure. */
 
 import { longestEvidence } from '../../diagnose/causes/engine/evidence.ts';
 import { nextSteps } from '../../diagnose/causes/engine/steps.ts';
@@ -13,23 +13,11 @@ import {
   uncertaintySeconds,
 } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import type { RootCause } from '../../model/cause.ts';
-import { subjectName } from '../../model/cause.ts';
-import type {
-  CapabilityState,
-  ClusterFacts,
-  ClusterState,
-  Headline,
-  QuorumState,
-  Verdict,
-} from '../../model/cluster.ts';
-import type { Inventory } from '../../model/inventory.ts';
+import type { Cluster, Verdict } from '../../model/cluster.ts';
 import { wayOf } from '../../model/lookup.ts';
-import type { Reason } from '../../model/reason.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
-import type { Topology } from '../../model/topology.ts';
 import { exitCode } from '../context.ts';
 
 /** A cause may explain thousands of symptoms. Comparing a few is enough to show their kind. */
@@ -58,7 +46,7 @@ export const verdictExit = (verdict: Verdict): number => {
  * Lines like `  New VMs  lost  chainfire: quorum lost, 1 of 3 votes  Existing VMs run`, for each capability that does
  * not fully work.
  */
-const impactLines = (cluster: ClusterState, topology: Topology): readonly string[] => {
+const impactLines = (cluster: Cluster): readonly string[] => {
   const touched = cluster.capabilities.filter(({ state }) => state !== 'works');
   const [first] = touched;
   // If every capability is unknown, the lines would all be the same.
@@ -69,11 +57,11 @@ const impactLines = (cluster: ClusterState, topology: Topology): readonly string
     capabilityWord(state),
     `${causes.map(({ service, words }) => `${service}: ${words}`).join('; ')}${mitigation === undefined ? '' : `  (${mitigation.words})`}`,
   ]);
-  const { sentence } = requestPath(topology, cluster);
+  const { sentence } = requestPath(cluster.topology, cluster);
   return ['', 'Impact', ...alignColumns(rows), ...(sentence === '' ? [] : [`  ${sentence}`])];
 };
 
-const causeLines = (cluster: ClusterState): readonly string[] => {
+const causeLines = (cluster: Cluster): readonly string[] => {
   const { causes, contradictions, atMs, facts } = cluster;
   const lines = causes.flatMap((cause) => {
     const { changed, where } = cause;
@@ -101,7 +89,7 @@ const causeLines = (cluster: ClusterState): readonly string[] => {
 /**
  * Lines like `  1  rerun chainfire on node02  0:10  fixes 7 instances  failed, exit 3`, in the order in which the steps help.
  */
-const nextLines = (cluster: ClusterState): readonly string[] => {
+const nextLines = (cluster: Cluster): readonly string[] => {
   const steps = nextSteps(cluster);
   if (steps.length === 0) return [];
   const rows = steps.map(({ action, words, why, expectedMs, clears, lastResort }, index) => [
@@ -114,7 +102,7 @@ const nextLines = (cluster: ClusterState): readonly string[] => {
   return ['', 'Next', ...alignColumns(rows)];
 };
 
-const failedUnitLines = ({ nodes }: ClusterState): readonly string[] => {
+const failedUnitLines = ({ nodes }: Cluster): readonly string[] => {
   const rows = [...nodes.values()].flatMap(({ name, failedUnits = [] }) =>
     failedUnits.map((unit) => [`  ${name}`, unit]),
   );
@@ -127,13 +115,8 @@ const failedUnitLines = ({ nodes }: ClusterState): readonly string[] => {
  * The whole state in lines without colour or escape codes: the headline, a row per service with a column per node, then
  * impact, causes, failures and next steps.
  */
-export const statusText = (
-  cluster: ClusterState,
-  inventory: Inventory,
-  topology: Topology,
-  facts: ClusterFacts,
-): string => {
-  const { headline } = cluster;
+export const statusText = (cluster: Cluster): string => {
+  const { headline, inventory, topology, facts } = cluster;
   const head = [
     ...(headline.here === undefined ? [] : [headline.here]),
     `${inventory.cluster}: ${headline.sentence}`,
@@ -165,7 +148,7 @@ export const statusText = (
   return [
     ...head,
     ...(cluster.services.size === 0 ? [] : ['', ...alignColumns(rows)]),
-    ...impactLines(cluster, topology),
+    ...impactLines(cluster),
     ...causeLines(cluster),
     ...(failing.length > 0 ? ['', 'Failing', ...alignColumns(failing)] : []),
     ...failedUnitLines(cluster),
@@ -184,108 +167,3 @@ export const statusText = (
     '',
   ].join('\n');
 };
-
-/** The path of a request: each hop has its two ends and its state. */
-const pathJson = (cluster: ClusterState, topology: Topology): object => {
-  const { hops, verdict: _, ...path } = requestPath(topology, cluster);
-  return {
-    ...path,
-    hops: hops.map(({ hop: { from, to, kind, label }, state, why, reached }) => ({
-      from,
-      to,
-      kind,
-      label,
-      state,
-      why,
-      reached,
-    })),
-  };
-};
-
-/** Leaves out the parts of the cause, which only serve to shorten it on a screen, and what only reports need. */
-const withoutParts = ({
-  causes: _causes,
-  about: _about,
-  ...headline
-}: Headline): Omit<Headline, 'causes' | 'about'> => headline;
-
-const capabilityJson = ({ causes, mitigation, ...capability }: CapabilityState): object => ({
-  ...capability,
-  causes: causes.map(({ brief: _brief, least: _least, ...cause }) => cause),
-  mitigation: mitigation?.words,
-});
-
-/** `details` are fields of their own in the JSON. */
-const causeJson = (cause: RootCause): object => ({
-  id: cause.id,
-  kind: cause.kind,
-  subjects: cause.subjects.map(subjectName),
-  nodes: cause.nodes,
-  services: cause.services,
-  where: cause.where,
-  sinceMs: cause.sinceMs,
-  isOlder: cause.isOlder,
-  changed: cause.changed,
-  shared: cause.shared,
-  ...cause.details,
-  after: cause.after,
-  log: cause.log,
-  obstacle: cause.obstacle,
-  verdict: cause.verdict,
-  explains: cause.explains,
-  why: causeText(cause),
-});
-
-/** In the JSON a reason is its text. */
-const withText = <T extends { readonly reason: Reason | undefined }>(
-  state: T,
-): T & { readonly reason: string } => ({ ...state, reason: reasonText(state.reason) });
-
-/** Without what only the next judgement needs. */
-const quorumJson = ({ unledSinceMs: _, ...quorum }: QuorumState) => ({
-  ...quorum,
-  faults: quorum.faults.map((fault) =>
-    fault.kind === 'size-disagreement' ? { ...fault, sizes: Object.fromEntries(fault.sizes) } : fault,
-  ),
-});
-
-/** The same as JSON. Times are ms since the epoch; durations are ms. The field `schema` counts breaking changes. */
-export const statusJson = (
-  cluster: ClusterState,
-  inventory: Inventory,
-  topology: Topology,
-  facts: ClusterFacts,
-): string =>
-  `${JSON.stringify(
-    {
-      schema: 1,
-      cluster: inventory.cluster,
-      atMs: cluster.atMs,
-      verdict: cluster.headline.verdict,
-      headline: withoutParts(cluster.headline),
-      counts: cluster.counts,
-      insecure: cluster.insecure,
-      capabilities: cluster.capabilities.map(capabilityJson),
-      path: pathJson(cluster, topology),
-      causes: cluster.causes.map(causeJson),
-      contradictions: cluster.contradictions,
-      services: [...cluster.services.values()].map(({ quorum, ...service }) => ({
-        ...withText(service),
-        ...(quorum && { quorum: quorumJson(quorum) }),
-      })),
-      instances: [...cluster.instances.values()].map((instance) => ({
-        ...withText(instance),
-        checks: instance.checks.map(withText),
-      })),
-      nodes: [...cluster.nodes.values()].map((node) => ({
-        ...withText(node),
-        steps: node.steps.map(withText),
-        host: facts.hosts.get(node.name)?.now,
-        via: wayOf(node.name, facts),
-      })),
-      next: nextSteps(cluster).map(({ about: _about, ...step }) => step),
-      drift: findDrift({ topology, inventory, relations: facts.relations }),
-    },
-    undefined,
-    2,
-  )}\n`;

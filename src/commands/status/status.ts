@@ -1,10 +1,12 @@
 /** `plasmatop status [--json]`: polls everything once, and reports the state as text and as exit code. */
+
 import { pollOnce } from '../../app/poll-once.ts';
 import { json, nodes } from '../command-line/flags.ts';
 import { defineCommand } from '../context.ts';
+import { openLinks } from '../live.ts';
 import { readConfig, withFoundServices } from '../load-config.ts';
-import { openLinks } from '../open-links.ts';
-import { statusJson, statusText, verdictExit } from './output.ts';
+import { statusJson } from './json.ts';
+import { statusText, verdictExit } from './output.ts';
 
 export const command = defineCommand({
   flags: { ...nodes, ...json },
@@ -26,15 +28,15 @@ export const command = defineCommand({
     if (written.isFleet && written.prometheus !== undefined)
       return (await import('./fleet.ts')).fleetStatus(written, written.prometheus, context);
     // The search and the poll share one login.
-    const links = await openLinks(written, context);
+    const links = openLinks(written, context);
     try {
       const config = await withFoundServices(written, links, context);
-      const { cluster, facts } = await pollOnce(config, links, {
+      const { cluster } = await pollOnce(config, links, {
         ...context,
         onFault: (fault) => context.stderr.write(`plasmatop: ${fault}\n`),
       });
       const format = context.flags.json ? statusJson : statusText;
-      context.stdout.write(format(cluster, config.inventory, config.topology, facts));
+      context.stdout.write(format(cluster));
       return verdictExit(cluster.headline.verdict);
     } finally {
       await links?.close();

@@ -9,8 +9,40 @@ import {
 } from '../../observe/systemd/dbus/message.ts';
 import type { Shell } from '../shell/reply.ts';
 import type { Manager } from '../sim/manager.ts';
-import { type MatchRule, matches, parseRule, type Signal } from './match.ts';
 import { changedProperties, fingerprint, jobPath } from './unit-properties.ts';
+
+type Signal = {
+  readonly sender: string;
+  readonly path: string;
+  readonly interface: string;
+  readonly member: string;
+};
+
+/** A match rule of the bus: `type='signal',path='/a/b'`. */
+type MatchRule = ReadonlyMap<string, string>;
+
+/** The parts of a rule. A value with a quote in it is not supported. */
+const parseRule = (text: string): MatchRule =>
+  new Map([...text.matchAll(/\b(\w+)='([^']*)'/gu)].map(([, key = '', value = '']) => [key, value]));
+
+/** `senders` maps well-known names to their owners. A rule about arguments matches no signal of a unit or a job. */
+const matches = (rule: MatchRule, signal: Signal, senders: ReadonlyMap<string, string>): boolean =>
+  [...rule].every(([key, value]) => {
+    switch (key) {
+      case 'type':
+        return value === 'signal';
+      case 'sender':
+        return (senders.get(value) ?? value) === signal.sender;
+      case 'path':
+      case 'interface':
+      case 'member':
+        return value === signal[key];
+      case 'path_namespace':
+        return signal.path === value || signal.path.startsWith(`${value}/`);
+      default:
+        return false;
+    }
+  });
 
 const BUS = 'org.freedesktop.DBus';
 const SYSTEMD = 'org.freedesktop.systemd1';
@@ -141,8 +173,14 @@ export class Bridge {
       case `${BUS}.Hello`:
         this.#reply(message, BUS, 's', [OWN_NAME]);
         this.#send({
-          ...{ type: MESSAGE_TYPE.signal, sender: BUS, destination: OWN_NAME, path: '/org/freedesktop/DBus' },
-          ...{ interface: BUS, member: 'NameAcquired', signature: 's', body: [OWN_NAME] },
+          type: MESSAGE_TYPE.signal,
+          sender: BUS,
+          destination: OWN_NAME,
+          path: '/org/freedesktop/DBus',
+          interface: BUS,
+          member: 'NameAcquired',
+          signature: 's',
+          body: [OWN_NAME],
         });
         return;
       case `${BUS}.AddMatch`:
@@ -154,8 +192,12 @@ export class Bridge {
         return;
       default:
         this.#send({
-          ...{ type: MESSAGE_TYPE.error, sender: BUS, destination: OWN_NAME, replySerial: message.serial },
-          ...{ errorName: `${BUS}.Error.UnknownMethod`, signature: 's' },
+          type: MESSAGE_TYPE.error,
+          sender: BUS,
+          destination: OWN_NAME,
+          replySerial: message.serial,
+          errorName: `${BUS}.Error.UnknownMethod`,
+          signature: 's',
           body: [`The demo does not know ${method}`],
         });
     }
@@ -174,7 +216,10 @@ export class Bridge {
 
   #reply(message: Message, sender: string, signature?: string, body?: readonly unknown[]): void {
     this.#send({
-      ...{ type: MESSAGE_TYPE.reply, sender, destination: OWN_NAME, replySerial: message.serial },
+      type: MESSAGE_TYPE.reply,
+      sender,
+      destination: OWN_NAME,
+      replySerial: message.serial,
       ...(signature !== undefined && body !== undefined && { signature, body }),
     });
   }

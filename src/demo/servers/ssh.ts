@@ -3,12 +3,38 @@ import type { Socket } from 'node:net';
 import type { AuthContext, Connection, ParsedKey, ServerChannel, Session, Server as SshServer } from 'ssh2';
 import type { NodeName } from '../../model/inventory.ts';
 import { Bridge, isBridge } from '../bus/bridge.ts';
-import { loopBodies } from '../shell/loop.ts';
 import type { Shell } from '../shell/reply.ts';
 import { ScriptRun } from '../shell/session.ts';
+import { loopBodies } from '../shell/words.ts';
 import { Gate, type GateMode } from './port.ts';
 import type { Runner } from './runner.ts';
 import { Terminal } from './terminal.ts';
+
+/** The part of ssh2's `utils` that is used here. */
+type KeyTools = {
+  readonly generateKeyPairSync: (type: 'ed25519') => { readonly public: string; readonly private: string };
+  readonly parseKey: (text: string) => ParsedKey | Error;
+};
+
+type SshKey = { readonly publicKey: string; readonly privateKey: string };
+
+/** A throw-away ed25519 key in OpenSSH's format. */
+export const newSshKey = (tools: KeyTools): SshKey => {
+  for (;;) {
+    const pair = tools.generateKeyPairSync('ed25519');
+    // ssh2 1.17 drops a leading zero byte, which makes one key in 256 unreadable.
+    if (!(tools.parseKey(pair.private) instanceof Error) && !(tools.parseKey(pair.public) instanceof Error)) {
+      return { publicKey: pair.public, privateKey: pair.private };
+    }
+  }
+};
+
+/** Parses a public key so that ssh2 can compare it and verify with it. */
+export const parsedKey = (tools: KeyTools, publicKey: string): ParsedKey => {
+  const parsed = tools.parseKey(publicKey);
+  if (parsed instanceof Error) throw parsed;
+  return parsed;
+};
 
 export type Ssh2 = typeof import('ssh2');
 

@@ -1,8 +1,7 @@
 /** The commands of a simulated node: those that the console sends, and those that an operator would type. */
 import { diskAt, loadAt, memoryAt } from '../sim/usage.ts';
 import { journalctl } from './journalctl.ts';
-import { isRoot, polkitOf } from './privilege.ts';
-import { done, failed, monotonicMs, type Reply, type Shell, systemdDate } from './reply.ts';
+import { done, failed, isRoot, monotonicMs, polkitOf, type Reply, type Shell, systemdDate } from './reply.ts';
 import { find, ln, rm } from './shared-memory.ts';
 import { systemctl } from './systemctl.ts';
 

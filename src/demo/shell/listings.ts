@@ -47,7 +47,10 @@ export const listUnits = (shell: Shell, listing: UnitListing): string => {
     );
   if (listing.json) {
     const rows = units.map((unit) => ({
-      ...{ unit: unit.definition.name, load: 'loaded', active: unit.active, sub: unit.sub },
+      unit: unit.definition.name,
+      load: 'loaded',
+      active: unit.active,
+      sub: unit.sub,
       description: unit.definition.description,
     }));
     return `${JSON.stringify(rows)}\n`;

@@ -1,9 +1,10 @@
-/** What a command on a simulated node returns: all output at once, or parts of it while the world goes on. */
+/** What a command on a simulated node may do, and what it returns: all output at once, or parts of it over time. */
 
 import type { NodeName } from '../../model/inventory.ts';
 import { fits, isPattern } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Manager } from '../sim/manager.ts';
+import type { Polkit } from '../sim/scenarios.ts';
 import type { World } from '../sim/world.ts';
 
 /** The text since the last poll. A `code` means that the command has ended. */
@@ -50,3 +51,19 @@ export const loadedUnits = ({ manager }: Shell, names: readonly UnitName[]): rea
       ? manager.units().flatMap(({ definition }) => (fits(name, definition.name) ? [definition.name] : []))
       : [name],
   );
+
+/** systemd lets root do everything, and others what polkit allows. */
+export const isRoot = ({ user }: Shell): boolean => user === 'root';
+
+export const polkitOf = ({ world, node }: Shell): Polkit => world.scenario.polkit?.get(node) ?? 'open';
+
+/**
+ * systemctl's refusal of what needs root, one line per `what`; undefined if the account may do it. `code`: the exit
+ * code on a node without polkit.
+ */
+export const refusalFor = (shell: Shell, what: readonly string[], code: number): Reply | undefined => {
+  const polkit = polkitOf(shell);
+  if (isRoot(shell) || polkit === 'open') return undefined;
+  const why = polkit === 'absent' ? 'Access denied' : 'Interactive authentication required.';
+  return failed(what.map((one) => `Failed to ${one}: ${why}\n`).join(''), polkit === 'absent' ? code : 1);
+};

@@ -1,8 +1,7 @@
 /** Runs one script on a simulated node: its commands one after the other, each until it ends. */
 import { runCommand } from './commands.ts';
-import { writtenOut } from './loop.ts';
 import type { Output, Reply, Shell } from './reply.ts';
-import { parseScript, type ShellCommand } from './words.ts';
+import { parseScript, type ShellCommand, writtenOut } from './words.ts';
 
 const EXIT = new Set(['exit', 'logout']);
 

@@ -4,8 +4,7 @@ import type { JobResult, JobType } from '../sim/jobs.ts';
 import { signalNumber } from '../sim/unit-state.ts';
 import { listJobs, listUnits, statusText } from './listings.ts';
 import { type OptionSpec, readOptions } from './options.ts';
-import { isRoot, refusalFor } from './privilege.ts';
-import { done, failed, loadedUnits, type Reply, type Shell, unitName } from './reply.ts';
+import { done, failed, isRoot, loadedUnits, type Reply, refusalFor, type Shell, unitName } from './reply.ts';
 import { managerProperties, printProperties, SYSTEMD_VERSION, unitProperties } from './show.ts';
 
 const SPEC: OptionSpec = {

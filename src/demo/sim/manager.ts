@@ -50,7 +50,9 @@ export class Manager {
     this.#units = new Map(options.definitions.map((definition) => [definition.name, newUnit(definition)]));
     this.#queue = new JobQueue(() => this.#graph);
     this.#machine = new ServiceMachine({
-      ...{ journal: this.journal, programs: options.programs, random: options.random },
+      journal: this.journal,
+      programs: options.programs,
+      random: options.random,
       nowMs: () => this.#nowMs,
       jobOf: (unit) => this.#queue.of(unit.definition.name),
       events: {
@@ -259,8 +261,14 @@ export class Manager {
     this.#nowMs = Math.max(this.#nowMs, nowMs);
     this.#sessionPid += 7;
     this.journal.append({
-      ...{ atMs: this.#nowMs, unit: 'session-1.scope', from: 'session' },
-      ...{ identifier, pid: this.#sessionPid, priority: 5, message, invocation: '' },
+      atMs: this.#nowMs,
+      unit: 'session-1.scope',
+      from: 'session',
+      identifier,
+      pid: this.#sessionPid,
+      priority: 5,
+      message,
+      invocation: '',
     });
   }
 

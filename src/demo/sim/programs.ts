@@ -3,7 +3,7 @@
  * ask the services.
  */
 import type { NodeName } from '../../model/inventory.ts';
-import type { Service, ServiceName, Step, Topology } from '../../model/topology.ts';
+import type { Service, ServiceName, Step, Topology, UnitName } from '../../model/topology.ts';
 import type { Raft } from './raft.ts';
 import type { Fault } from './scenarios.ts';
 import type { ProcessStep } from './unit-state.ts';
@@ -114,3 +114,32 @@ export const nextStep = (
   const doneAtMs = Math.max(nowMs, startedAtMs + unit.startMs);
   return { kind: 'exit', atMs: doneAtMs, code: 0 };
 };
+
+/** Remembers which programs exit at every start, and what still has to be done until they work again. */
+export class ExitFaults {
+  #faults: readonly { readonly fault: ExitFault; readonly left: number }[] = [];
+
+  add(fault: ExitFault): void {
+    const left = fault.heals.by === 'restart' ? fault.heals.times : 1;
+    this.#faults = [...this.#faults, { fault, left }];
+  }
+
+  of(node: NodeName, unit: UnitName): ExitFault | undefined {
+    return this.#faults.find(({ fault }) => fault.node === node && fault.unit === unit)?.fault;
+  }
+
+  /** An operator starts or restarts these units, or clears their failures. */
+  heal(by: ExitFault['heals']['by'], node: NodeName, units: readonly UnitName[]): void {
+    this.#faults = this.#faults
+      .map((one) => {
+        const { fault, left } = one;
+        const isMeant = fault.heals.by === by && fault.node === node && units.includes(fault.unit);
+        return isMeant ? { fault, left: left - 1 } : one;
+      })
+      .filter(({ left }) => left > 0);
+  }
+
+  clear(): void {
+    this.#faults = [];
+  }
+}

@@ -177,8 +177,14 @@ export class ServiceMachine {
   note(unit: Unit, priority: number, message: string, result?: JobResult): void {
     const job = this.#options.jobOf(unit);
     this.#options.journal.append({
-      ...{ atMs: this.#options.nowMs(), unit: unit.definition.name, from: 'systemd' },
-      ...{ identifier: 'systemd', pid: 1, priority, message, invocation: unit.invocation },
+      atMs: this.#options.nowMs(),
+      unit: unit.definition.name,
+      from: 'systemd',
+      identifier: 'systemd',
+      pid: 1,
+      priority,
+      message,
+      invocation: unit.invocation,
       ...(job === undefined ? {} : { job: { id: job.id, type: job.type, ...(result && { result }) } }),
     });
   }
@@ -187,8 +193,14 @@ export class ServiceMachine {
   say(unit: Unit, priority: number, message: string): void {
     const { name, identifier } = unit.definition;
     this.#options.journal.append({
-      ...{ atMs: this.#options.nowMs(), unit: name, from: 'process' },
-      ...{ identifier, pid: unit.pid, priority, message, invocation: unit.invocation },
+      atMs: this.#options.nowMs(),
+      unit: name,
+      from: 'process',
+      identifier,
+      pid: unit.pid,
+      priority,
+      message,
+      invocation: unit.invocation,
     });
   }
 

@@ -5,11 +5,10 @@
 import { fieldsOf, isHttp } from '../../model/checks/kinds.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { CheckSpec, ServiceName, Topology, UnitName } from '../../model/topology.ts';
-import { ExitFaults } from './exit-faults.ts';
 import { type HealthAnswer, healthAnswer, type InstanceView } from './health.ts';
 import type { JobType } from './jobs.ts';
 import { Manager, type RequestReply } from './manager.ts';
-import { nextStep, type Surroundings } from './programs.ts';
+import { ExitFaults, nextStep, type Surroundings } from './programs.ts';
 import { Raft } from './raft.ts';
 import { type CertificateState, CONTROL_NODES, type Fault, type Scenario } from './scenarios.ts';
 import { controlServices, type UnitEdit, unitDefinitions } from './units.ts';

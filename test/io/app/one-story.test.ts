@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
 import { createApp } from '../../../src/app/app.ts';
 import { pollOnce } from '../../../src/app/poll-once.ts';
-import { statusJson } from '../../../src/commands/status/output.ts';
+import { statusJson } from '../../../src/commands/status/json.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { scenarios } from '../../../src/demo/sim/scenarios.ts';
 import type { Demo } from '../../../src/demo/start.ts';
@@ -22,11 +22,8 @@ const OF_CONSOLE = ['rights', 'pushed'];
 type Row = Readonly<Record<string, unknown>>;
 
 /** What is said, without times and latencies; and which node has told which kind of fact. */
-const storyOf = (
-  { inventory, topology }: Config,
-  { cluster, facts }: Pick<AppState, 'cluster' | 'facts'>,
-) => {
-  const json = JSON.parse(statusJson(cluster, inventory, topology, facts));
+const storyOf = ({ cluster, facts }: Pick<AppState, 'cluster' | 'facts'>) => {
+  const json = JSON.parse(statusJson(cluster));
   const lines = (rows: readonly Row[], ...fields: readonly string[]): readonly string[] =>
     rows.map((row) =>
       fields
@@ -66,8 +63,8 @@ const agreedStory = async (demo: Demo) => {
   app.start();
   // `status` runs again each time: on a busy machine, one of its checks may be slow.
   return waitFor(async () => {
-    const story = storyOf(config, await askAsStatus(config));
-    expect(story).toEqual(storyOf(config, app.store.getState()));
+    const story = storyOf(await askAsStatus(config));
+    expect(story).toEqual(storyOf(app.store.getState()));
     return story;
   });
 };

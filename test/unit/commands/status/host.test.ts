@@ -1,7 +1,7 @@
 /** Tests what `status --json` tells of a node's own system. */
 import { expect, test } from 'vitest';
 import { statusSchema } from '../../../../scripts/status-schema.ts';
-import { statusJson } from '../../../../src/commands/status/output.ts';
+import { statusJson } from '../../../../src/commands/status/json.ts';
 import type { HostFacts } from '../../../../src/model/host.ts';
 import { judged, rounds, seen, worldOf } from '../../diagnose/world.ts';
 
@@ -26,9 +26,7 @@ test('the JSON status has all facts and faults of a host as its schema describes
     failedUnits: ['backup.service'],
   };
   const after = seen(world, [{ kind: 'host', node: 'node02', host }]);
-  const told = statusSchema.parse(
-    JSON.parse(statusJson(judged(after), after.inventory, after.topology, after.facts)),
-  );
+  const told = statusSchema.parse(JSON.parse(statusJson(judged(after))));
   expect(told.nodes.map((node) => node.host)).toEqual([undefined, host, undefined]);
   expect(told.nodes[1]?.hostFaults.map(({ kind }) => kind)).toEqual(['memory', 'full', 'hanging', 'clock']);
 });

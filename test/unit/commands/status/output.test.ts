@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { statusJson, statusText } from '../../../../src/commands/status/output.ts';
+import { statusJson } from '../../../../src/commands/status/json.ts';
+import { statusText } from '../../../../src/commands/status/output.ts';
 import { observe } from '../../../../src/diagnose/facts/fold-facts.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
@@ -8,10 +9,8 @@ import { fail, judged, pass, rounds, sick, type World, worldOf } from '../../dia
 type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 
 const seenAs = (answers?: Answers): World => rounds(rounds(worldOf(3), 3), 3, answers);
-const textOf = (world: World): string =>
-  statusText(judged(world), world.inventory, world.topology, world.facts);
-const jsonOf = (world: World) =>
-  JSON.parse(statusJson(judged(world), world.inventory, world.topology, world.facts));
+const textOf = (world: World): string => statusText(judged(world));
+const jsonOf = (world: World) => JSON.parse(statusJson(judged(world)));
 const lostIam: Answers = (target, atMs) => (target.service === 'iam' ? fail(atMs, 'refused') : undefined);
 
 describe('the impact on users', () => {

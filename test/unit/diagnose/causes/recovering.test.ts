@@ -1,7 +1,7 @@
 /** After a lost service is back, what needs it takes a moment longer: that is no new cause. */
 
 import { describe, expect, it } from 'vitest';
-import { statusJson } from '../../../../src/commands/status/output.ts';
+import { statusJson } from '../../../../src/commands/status/json.ts';
 import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
 import type { ClusterState } from '../../../../src/model/cluster.ts';
@@ -64,7 +64,7 @@ describe('a service that needs a quorum which is back', () => {
   it('is in the JSON status as the published schema says, before and after', () => {
     const judge = schemaJudge('status');
     for (const world of [lost(), rounds(lost(), 1, firstOf(noPrimary, noServer))]) {
-      const json: unknown = JSON.parse(statusJson(judged(world), world.inventory, shop, world.facts));
+      const json: unknown = JSON.parse(statusJson(judged(world)));
       expect(judge(json)).toEqual([]);
     }
   });

@@ -2,12 +2,10 @@
 
 import { describe, expect, test } from 'vitest';
 import { statusSchema } from '../../../../scripts/status-schema.ts';
-import { statusJson } from '../../../../src/commands/status/output.ts';
-import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import { statusJson } from '../../../../src/commands/status/json.ts';
 import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import type { RootCause } from '../../../../src/model/cause.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
-import { sampleInventory } from '../../../helpers/sample-cluster.ts';
 import { schemaJudge } from '../../../helpers/schema-judge.ts';
 import { startIncident } from './incident.ts';
 import { SITUATIONS } from './table.ts';
@@ -90,9 +88,7 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
   });
 
   test('has a JSON status that matches the published schema exactly', () => {
-    const reported: unknown = JSON.parse(
-      statusJson(state, sampleInventory(nodes), builtinTopology(), incident.known().facts),
-    );
+    const reported: unknown = JSON.parse(statusJson(state));
     // The schema is strict: an undocumented field fails like a missing one.
     expect(() => statusSchema.parse(reported)).not.toThrow();
     expect(judge(reported)).toEqual([]);

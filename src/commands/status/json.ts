@@ -1,0 +1,166 @@
+/** Writes the cluster's state as the JSON of `plasmatop status --json`: see docs/status.schema.json. Pure. */
+import { nextSteps } from '../../diagnose/causes/engine/steps.ts';
+import { findDrift } from '../../diagnose/drift.ts';
+import { requestPath } from '../../diagnose/impact/request-path.ts';
+import { causeText } from '../../diagnose/reasons/cause-text.ts';
+import { reasonText } from '../../diagnose/reasons/text.ts';
+import { type RootCause, subjectName } from '../../model/cause.ts';
+import type {
+  CapabilityState,
+  Cluster,
+  InstanceState,
+  NodeState,
+  QuorumState,
+  ServiceState,
+} from '../../model/cluster.ts';
+import { wayOf } from '../../model/lookup.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { pick } from '../output.ts';
+
+const capabilityJson = (capability: CapabilityState) => ({
+  ...pick(capability, 'id', 'title', 'state', 'because'),
+  causes: capability.causes.map((cause) => pick(cause, 'service', 'words', 'risk')),
+  mitigation: capability.mitigation?.words,
+});
+
+const pathJson = (cluster: Cluster) => {
+  const path = requestPath(cluster.topology, cluster);
+  return {
+    ...pick(path, 'state', 'sentence', 'diesAt', 'behind', 'meanwhile'),
+    hops: path.hops.map((one) => ({
+      ...pick(one.hop, 'from', 'to', 'kind', 'label'),
+      ...pick(one, 'state', 'why', 'reached'),
+    })),
+  };
+};
+
+const causeJson = (cause: RootCause) => ({
+  ...pick(cause, 'id', 'kind', 'verdict', 'nodes', 'services', 'where'),
+  subjects: cause.subjects.map(subjectName),
+  why: causeText(cause),
+  ...pick(cause, 'log', 'obstacle', 'sinceMs', 'isOlder', 'changed', 'shared', 'after', 'explains'),
+  // What its rule makes public.
+  ...cause.details,
+});
+
+const quorumJson = (quorum: QuorumState) => ({
+  ...pick(
+    quorum,
+    'service',
+    'members',
+    'voteless',
+    'expected',
+    'needed',
+    'votes',
+    'standing',
+    'everHeld',
+    'leader',
+  ),
+  faults: quorum.faults.map((fault) =>
+    fault.kind === 'size-disagreement' ? { kind: fault.kind, sizes: Object.fromEntries(fault.sizes) } : fault,
+  ),
+});
+
+const serviceJson = (service: ServiceState) => ({
+  ...pick(
+    service,
+    'name',
+    'verdict',
+    'blockedBy',
+    'partlyBlockedBy',
+    'lacks',
+    'recovers',
+    'instances',
+    'sinceMs',
+  ),
+  reason: reasonText(service.reason),
+  quorum: service.quorum && quorumJson(service.quorum),
+});
+
+const unitJson = (unit: UnitFacts) => ({
+  ...pick(unit, 'unit', 'load', 'active', 'sub', 'result', 'type', 'unitFile', 'needsReload', 'job'),
+  ...pick(unit, 'restarts', 'exitCode', 'exitHow', 'mainPid', 'statusText', 'invocation'),
+  ...pick(unit, 'inactiveExitMs', 'activeEnterMs', 'activeExitMs', 'inactiveEnterMs', 'stateChangeMs'),
+  ...pick(unit, 'timeoutStartMs', 'restartMs', 'nextRestartMs', 'failedRun', 'crashes'),
+  ...pick(unit, 'condition', 'conditionMs', 'assertion', 'triggers'),
+});
+
+const instanceJson = (instance: InstanceState) => ({
+  ...pick(instance, 'id', 'service', 'node', 'verdict', 'word'),
+  reason: reasonText(instance.reason),
+  ...pick(instance, 'blockedBy', 'left', 'unmet', 'split', 'because'),
+  ...pick(instance, 'sinceMs', 'downSinceMs', 'ageMs', 'stale', 'latencyMs', 'provenMs'),
+  ...pick(instance, 'raft', 'voteless', 'raftSinceMs', 'clusterSize', 'certificateNotAfterMs', 'insecure'),
+  checks: instance.checks.map((check) => ({
+    ...pick(check, 'id', 'name', 'verdict'),
+    reason: reasonText(check.reason),
+  })),
+  unit: instance.unit && unitJson(instance.unit),
+});
+
+const nodeJson = (node: NodeState, { facts }: Cluster) => {
+  const host = facts.hosts.get(node.name)?.now;
+  return {
+    ...pick(node, 'name', 'verdict', 'reachable', 'sinceMs', 'overdue', 'link', 'hostFaults', 'failedUnits'),
+    reason: reasonText(node.reason),
+    steps: node.steps.map((step) => ({
+      ...pick(step, 'name', 'unit', 'service', 'state', 'by', 'sinceMs'),
+      reason: reasonText(step.reason),
+    })),
+    host: host && {
+      ...pick(host, 'atMs', 'fileSystems', 'remoteMounts', 'hangingPaths', 'linkedFolders'),
+      ...pick(
+        host,
+        'memoryKib',
+        'swapKib',
+        'load',
+        'pressure',
+        'oomKills',
+        'clockMs',
+        'softReboots',
+        'failedUnits',
+      ),
+    },
+    via: wayOf(node.name, facts),
+  };
+};
+
+/** Times are ms since the epoch; durations are ms. The field `schema` counts breaking changes. */
+export const statusJson = (cluster: Cluster): string => {
+  const { topology, inventory, facts, headline } = cluster;
+  const fields = {
+    schema: 1,
+    cluster: inventory.cluster,
+    atMs: cluster.atMs,
+    verdict: headline.verdict,
+    headline: pick(headline, 'verdict', 'here', 'sentence', 'users', 'cause', 'remedy'),
+    counts: cluster.counts,
+    insecure: cluster.insecure,
+    capabilities: cluster.capabilities.map(capabilityJson),
+    path: pathJson(cluster),
+    causes: cluster.causes.map(causeJson),
+    contradictions: cluster.contradictions.map((one) => pick(one, 'id', 'kind', 'words', 'instances')),
+    services: [...cluster.services.values()].map(serviceJson),
+    instances: [...cluster.instances.values()].map(instanceJson),
+    nodes: [...cluster.nodes.values()].map((node) => nodeJson(node, cluster)),
+    next: nextSteps(cluster).map((step) =>
+      pick(
+        step,
+        'id',
+        'cause',
+        'action',
+        'words',
+        'why',
+        'lastResort',
+        'nodes',
+        'expectedMs',
+        'regains',
+        'clears',
+      ),
+    ),
+    drift: findDrift({ topology, inventory, relations: facts.relations }).map((one) =>
+      pick(one, 'unit', 'on', 'kind', 'expected', 'found', 'nodes', 'of'),
+    ),
+  };
+  return `${JSON.stringify(fields, undefined, 2)}\n`;
+};
