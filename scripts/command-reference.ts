@@ -4,7 +4,7 @@ import { everywhere, type Flags, nodes, type Row } from '../src/commands/command
 import { flagText } from '../src/commands/command-line/help.ts';
 import { COMMANDS, type CommandName, loadCommand, summarise } from '../src/commands/command-line/list.ts';
 import { usageLine } from '../src/commands/command-line/parse.ts';
-import type { Command, HelpSection } from '../src/commands/context.ts';
+import type { Command, HelpSection } from '../src/commands/command.ts';
 
 export type CommandReference = {
   readonly name: CommandName;

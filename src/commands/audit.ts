@@ -13,6 +13,7 @@ import { VERBS } from '../model/actions/verbs.ts';
 import { alignColumns } from '../model/text/columns.ts';
 import { formatDateTime, formatTook, plural } from '../model/text/durations.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
+import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
 import {
   choice,
   file,
@@ -24,7 +25,6 @@ import {
   time,
   wholeNumber,
 } from './command-line/flags.ts';
-import { type CommandContext, defineCommand, exitCode, refusal } from './context.ts';
 import { firstDataMs, untilState, withApp } from './live.ts';
 import { readConfig } from './load-config.ts';
 import { pick } from './output.ts';

@@ -2,8 +2,9 @@
  * `plasmatop completion SHELL`: prints the shell's completion script. The script asks the program for words at every
  * tab.
  */
+
+import { defineCommand, exitCode, refusal } from './command.ts';
 import { choice, OF_A_CLUSTER } from './command-line/flags.ts';
-import { defineCommand, exitCode, refusal } from './context.ts';
 
 const BASH = `# bash completion of plasmatop: source <(plasmatop completion bash)
 _plasmatop() {

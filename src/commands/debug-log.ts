@@ -12,7 +12,7 @@ import {
 import { arch, platform } from 'node:os';
 import { type DebugNote, debugChannel } from '../lib/debug-channel.ts';
 import { codeOf } from '../lib/error-code.ts';
-import { exitCode, refusal } from './context.ts';
+import { exitCode, refusal } from './command.ts';
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants;
 /** The file is renamed to FILE.1 before it gets larger. */

@@ -8,7 +8,7 @@ import type { NodeName } from '../model/inventory.ts';
 import { createLinks, type Links } from '../observe/ssh/control.ts';
 import type { AppState } from '../state/state.ts';
 import type { AppStore } from '../state/store.ts';
-import type { CommandContext } from './context.ts';
+import type { CommandContext } from './command.ts';
 
 /** Opens the ssh connections to the nodes that have ssh, or to `only` these. The caller closes them. */
 export const connect = (

@@ -6,7 +6,7 @@ import { candidateFiles, requestedFile } from '../config/paths.ts';
 import type { Config } from '../config/types.ts';
 import { sshFailureOf } from '../model/lookup.ts';
 import type { Links } from '../observe/ssh/control.ts';
-import { type CommandContext, exitCode, Refusal, refusal, wrongConfig } from './context.ts';
+import { type CommandContext, exitCode, Refusal, refusal, wrongConfig } from './command.ts';
 import { openLinks } from './live.ts';
 
 /** Whether a configuration is named, or lies where it is looked for. */

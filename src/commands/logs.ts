@@ -17,6 +17,7 @@ import { readJournal } from '../observe/systemd/journal.ts';
 import { createJournalIntake } from '../observe/systemd/journal-intake.ts';
 import { createLogSessions, type LogSessions } from '../observe/systemd/log-sessions.ts';
 import { takeSnapshot } from '../observe/systemd/systemd.ts';
+import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
 import {
   jsonLines,
   NotA,
@@ -28,7 +29,6 @@ import {
   type ValueType,
   wholeNumber,
 } from './command-line/flags.ts';
-import { type CommandContext, defineCommand, exitCode, refusal } from './context.ts';
 import { connect } from './live.ts';
 import { loadConfigFor } from './load-config.ts';
 import { asciiOnly } from './output.ts';

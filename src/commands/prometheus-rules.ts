@@ -1,7 +1,7 @@
 /** `plasmatop prometheus-rules`: prints the recording rules that make questions about thousands of nodes cheap. */
 import { USUAL_NAMES } from '../config/credentials.ts';
 import { recordingRules } from '../observe/prometheus/questions.ts';
-import { defineCommand, exitCode } from './context.ts';
+import { defineCommand, exitCode } from './command.ts';
 import { loadConfigFor } from './load-config.ts';
 
 export const command = defineCommand({

@@ -1,7 +1,8 @@
 /** `plasmatop record`: records like an open console, without a screen, until stopped. */
+
+import { defineCommand, exitCode } from './command.ts';
 import { nodes } from './command-line/flags.ts';
 import { recordConsole } from './console/record.ts';
-import { defineCommand, exitCode } from './context.ts';
 import { untilAborted, withApp } from './live.ts';
 import { loadConfigFor } from './load-config.ts';
 

@@ -1,7 +1,7 @@
 /** Runs the command that the arguments name and returns its exit code. Signals, streams and the exit are passed in. */
 import { resolve } from 'node:path';
+import { type Command, type CommandContext, exitCode, Refusal } from './command.ts';
 import { type Invocation, parseCommandLine } from './command-line/parse.ts';
-import { type Command, type CommandContext, exitCode, Refusal } from './context.ts';
 
 export type Surroundings = Pick<CommandContext, 'env' | 'cwd' | 'home' | 'stdout' | 'stderr'> & {
   readonly version: string;

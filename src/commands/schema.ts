@@ -1,8 +1,8 @@
 /** `plasmatop schema [topology]`: prints the JSON Schema of the configuration or of a topology file, for editors. */
 
 import { fileSchemas } from '../config/json-schema.ts';
+import { defineCommand, exitCode } from './command.ts';
 import { choice, OF_A_CLUSTER } from './command-line/flags.ts';
-import { defineCommand, exitCode } from './context.ts';
 
 export const command = defineCommand({
   words: { usage: '[topology]', type: choice('SCHEMA', 'a schema', ['config', 'topology'] as const) },

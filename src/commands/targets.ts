@@ -14,7 +14,7 @@ import { serviceByName, serviceByUnit, stepByName } from '../model/topology/grap
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { hasSeveral } from '../model/topology/service-units.ts';
 import type { Service, Step, Topology } from '../model/topology.ts';
-import { refusal } from './context.ts';
+import { refusal } from './command.ts';
 
 type Described = Pick<Config, 'topology' | 'inventory'>;
 

@@ -5,8 +5,8 @@ import { loadConfig } from '../config/load.ts';
 import { CONFIG_FILE, candidateFiles, type Surroundings } from '../config/paths.ts';
 import { recordTrust } from '../config/trust.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
+import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from './command.ts';
 import { OF_A_CLUSTER } from './command-line/flags.ts';
-import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from './context.ts';
 
 /**
  * Trusts a configuration that was just written for the operator. If that fails, it is refused where it needs trust, with

@@ -1,5 +1,5 @@
 /** Reads the refusals with which commands end. */
-import { Refusal } from '../../src/commands/context.ts';
+import { Refusal } from '../../src/commands/command.ts';
 
 /** "WHAT IS WRONG. REMEDY" in one line. Other errors are thrown on. */
 export const refusalText = (error: unknown): string => {

@@ -13,7 +13,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isSure } from '../../model/topology/check-schedule.ts';
 import type { AppState } from '../../state/state.ts';
 import { askToGoOn, canAsk } from '../ask.ts';
-import { type CommandContext, exitCode } from '../context.ts';
+import { type CommandContext, exitCode } from '../command.ts';
 import { firstDataMs, untilState } from '../live.ts';
 import type { NamedTargets } from '../targets.ts';
 import { type ActEnd, type ActWriter, changeKey, jsonWriter, textWriter } from './output.ts';

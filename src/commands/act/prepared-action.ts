@@ -10,7 +10,7 @@ import type { Verb } from '../../model/actions/verbs.ts';
 import type { Operation, OperationPlan, OperationRequest } from '../../model/rollout.ts';
 import { entriesOf } from '../../views/confirm/confirm-entries.ts';
 import { operationEntries } from '../../views/confirm/operation-entries.ts';
-import { exitCode } from '../context.ts';
+import { exitCode } from '../command.ts';
 import { pick } from '../output.ts';
 import type { ActEnd, PlanEntry } from './output.ts';
 

@@ -6,7 +6,7 @@
 import { join } from 'node:path';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
 import { nodesTagged, tagText } from '../../model/inventory.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext } from '../command.ts';
 import type { Row, ValueType } from './flags.ts';
 import { COMMANDS, type CommandName, summarise } from './list.ts';
 import { allFlags, locateCommand, tokenise } from './parse.ts';

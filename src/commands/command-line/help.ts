@@ -1,6 +1,6 @@
 /** The text of `--help`. Pure. */
 import { twoColumns, wrapWords } from '../../model/text/columns.ts';
-import type { Command } from '../context.ts';
+import type { Command } from '../command.ts';
 import { everywhere, type Flag, type Flags, nodes, type Row } from './flags.ts';
 import { COMMANDS, type CommandName, summarise } from './list.ts';
 import { commonFlags, usageLine } from './parse.ts';

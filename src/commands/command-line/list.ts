@@ -3,7 +3,7 @@
  * summary stands here.
  */
 import { VERBS, type Verb, verbs } from '../../model/actions/verbs.ts';
-import type { Command } from '../context.ts';
+import type { Command } from '../command.ts';
 
 type Listed = readonly [summary: string, load: () => Promise<{ readonly command: Command }>];
 

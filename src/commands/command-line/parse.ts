@@ -1,7 +1,7 @@
 /** Checks the command line strictly, has meow read it, and gives each value its type. Errors name the nearest known word. */
 import { parseArgs } from 'node:util';
 import { nearestName } from '../../config/topology/names.ts';
-import { type Command, type Refusal, refusal } from '../context.ts';
+import { type Command, type Refusal, refusal } from '../command.ts';
 import { everywhere, type Flag, type Flags, NotA, type ValueType } from './flags.ts';
 import { COMMANDS, type CommandName, isCommand, loadCommand } from './list.ts';
 

@@ -20,7 +20,7 @@ import { plural } from '../../model/text/durations.ts';
 import { createScreenStore } from '../../state/screen-store.ts';
 import type { Mode } from '../../state/state.ts';
 import type { AppStore } from '../../state/store.ts';
-import { type CommandContext, exitCode } from '../context.ts';
+import { type CommandContext, exitCode } from '../command.ts';
 import { loadWithInk } from '../load-ink.ts';
 import { lookBackOn } from './look-back.ts';
 import { notifyOn } from './notify.ts';

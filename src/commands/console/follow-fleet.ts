@@ -10,7 +10,7 @@ import { sentenceList } from '../../model/text/durations.ts';
 import { createPrometheusClient, type PrometheusClient } from '../../observe/prometheus/client.ts';
 import { openedNodes } from '../../observe/prometheus/opened-node.ts';
 import type { PrometheusConfig } from '../../observe/prometheus/questions.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext } from '../command.ts';
 import { type Follow, followFiles, type LoadWith } from './watch-files.ts';
 
 /** More often brings nothing new, even if Prometheus scrapes every second. */

@@ -5,7 +5,7 @@ import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
 import type { Config } from '../../config/types.ts';
 import { type Alert, NOTHING_TOLD, nextAlert } from '../../diagnose/headline/alert.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext } from '../command.ts';
 
 const COMMAND_MS = 10_000;
 const REASON_CHARS = 100;

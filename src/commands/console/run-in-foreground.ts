@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import type { ChildEnd } from '../../act/run/shell.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
 import { readHidden } from '../ask.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext } from '../command.ts';
 
 const KILL_AFTER_MS = 500;
 

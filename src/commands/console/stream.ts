@@ -7,7 +7,7 @@ import { formatDateTime } from '../../model/text/durations.ts';
 import { eventSubject } from '../../state/rows.ts';
 import type { ConfigStatus } from '../../state/state.ts';
 import { keptText } from '../../views/config-words.ts';
-import { type CommandContext, exitCode } from '../context.ts';
+import { type CommandContext, exitCode } from '../command.ts';
 import type { Follow } from './watch-files.ts';
 
 /** A time, and the parts that there are. */

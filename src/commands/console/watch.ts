@@ -1,6 +1,7 @@
 /** `plasmatop [watch]`: the console on the configured cluster. */
+
+import { defineCommand, wrongConfig } from '../command.ts';
 import { nodes, opening } from '../command-line/flags.ts';
-import { defineCommand, wrongConfig } from '../context.ts';
 import { tryConfig } from '../load-config.ts';
 import { runConsole } from './console.ts';
 import { followFiles, type LoadWith } from './watch-files.ts';

@@ -6,8 +6,8 @@ import { configurationText, gapsIn, topologyText } from '../../config/discovery/
 import { CONFIG_FILE } from '../../config/paths.ts';
 import type { Config } from '../../config/types.ts';
 import { canAsk } from '../ask.ts';
+import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
 import { directory, nodes, text } from '../command-line/flags.ts';
-import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../context.ts';
 import { hasConfig, tryConfig } from '../load-config.ts';
 import { trustWritten } from '../trust.ts';
 import { differences } from './differences.ts';

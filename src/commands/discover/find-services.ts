@@ -14,8 +14,8 @@ import { plural } from '../../model/text/durations.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import type { KnownWays } from '../../observe/checks/ways.ts';
 import type { Links } from '../../observe/ssh/control.ts';
+import type { CommandContext } from '../command.ts';
 import { type Follow, followFiles, type LoadWith } from '../console/watch-files.ts';
-import type { CommandContext } from '../context.ts';
 import { openLinks } from '../live.ts';
 
 const RETRY_MS = 5000;

@@ -7,7 +7,7 @@ import { inlineYaml } from '../../config/topology/source.ts';
 import type { Config } from '../../config/types.ts';
 import { formatProblems } from '../../model/problem.ts';
 import { readLine } from '../ask.ts';
-import { type CommandContext, exitCode, refusal } from '../context.ts';
+import { type CommandContext, exitCode, refusal } from '../command.ts';
 import { tryConfig } from '../load-config.ts';
 
 /** Keys of plasmatop.yaml, and their values. */

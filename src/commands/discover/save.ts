@@ -15,7 +15,7 @@ import { dirname } from 'node:path';
 import { configSchema } from '../../config/schema.ts';
 import { parseYaml } from '../../config/topology/source.ts';
 import { reasonIn } from '../../lib/error-code.ts';
-import { exitCode, type Refusal, refusal } from '../context.ts';
+import { exitCode, type Refusal, refusal } from '../command.ts';
 
 const WRITTEN: readonly string[] = ['topology', 'nodes'];
 const WRITTEN_OF_NODES: readonly string[] = ['name', 'address', 'services', 'ports'];

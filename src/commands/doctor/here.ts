@@ -6,7 +6,7 @@ import { isUtf8, localeOf } from '../../model/appearance.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { effectiveSsh } from '../../observe/ssh/effective.ts';
 import { runProcess } from '../../observe/ssh/run.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext } from '../command.ts';
 import { bad, type Finding, ok } from './finding.ts';
 
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8).padStart(4, '0');

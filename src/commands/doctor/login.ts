@@ -10,7 +10,7 @@ import type { Links } from '../../observe/ssh/control.ts';
 import { type EffectiveSsh, effectiveSsh } from '../../observe/ssh/effective.ts';
 import type { LoginResult } from '../../observe/ssh/login-test.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext } from '../command.ts';
 import { bad, type Finding, ok, skipped } from './finding.ts';
 
 const LOOKUP_MS = 5000;

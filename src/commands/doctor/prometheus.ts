@@ -4,7 +4,7 @@ import { judgeFleet } from '../../diagnose/fleet/judge.ts';
 import { plural } from '../../model/text/durations.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import { namelessQuestion, scrapeQuestion, strangersQuestion } from '../../observe/prometheus/questions.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext } from '../command.ts';
 import { bad, type Finding, ok } from './finding.ts';
 
 const STRANGERS_SHOWN = 10;

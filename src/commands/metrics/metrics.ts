@@ -1,8 +1,8 @@
 /** `plasmatop metrics`: serves what the console sees in Prometheus' text format, until stopped. */
 
 import type { App } from '../../app/app.ts';
+import { defineCommand, exitCode, refusal } from '../command.ts';
 import { nodes } from '../command-line/flags.ts';
-import { defineCommand, exitCode, refusal } from '../context.ts';
 import { untilAborted, withApp } from '../live.ts';
 import { loadConfigFor } from '../load-config.ts';
 import { authority, DEFAULT_LISTEN, isLoopback, listenAddress, listenTrouble } from './listen.ts';

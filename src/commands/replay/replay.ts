@@ -7,8 +7,8 @@ import type { Recording } from '../../history/recording/reader.ts';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
 import { lastTimeOfDay, parseClock } from '../../model/text/clock-time.ts';
 import { formatDateTime } from '../../model/text/durations.ts';
+import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
 import { directory, file, NotA, opening, speed, type ValueType } from '../command-line/flags.ts';
-import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../context.ts';
 import { tryConfig } from '../load-config.ts';
 
 /** A time of day, as it was written and as ms since midnight. */

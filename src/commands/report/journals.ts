@@ -15,7 +15,7 @@ import type { Link } from '../../observe/ssh/types.ts';
 import { askSudoActs } from '../../observe/systemd/journal-query.ts';
 import type { Unrecorded } from '../../views/report/journal-blocks.ts';
 import type { Told } from '../../views/report/report.ts';
-import type { CommandContext } from '../context.ts';
+import type { CommandContext } from '../command.ts';
 import { openLinks } from '../live.ts';
 
 /** As many nodes as log in at once. */

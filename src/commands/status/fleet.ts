@@ -7,7 +7,7 @@ import { fleetRows } from '../../diagnose/fleet/rows.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
 import type { PrometheusConfig } from '../../observe/prometheus/questions.ts';
-import { type CommandContext, exitCode, refusal } from '../context.ts';
+import { type CommandContext, exitCode, refusal } from '../command.ts';
 import { pick } from '../output.ts';
 import { verdictExit } from './output.ts';
 

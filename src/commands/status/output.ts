@@ -18,7 +18,7 @@ import { wayOf } from '../../model/lookup.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
-import { exitCode } from '../context.ts';
+import { exitCode } from '../command.ts';
 
 /** A cause may explain thousands of symptoms. Comparing a few is enough to show their kind. */
 const CHAINS_COMPARED = 12;

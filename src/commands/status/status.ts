@@ -1,8 +1,8 @@
 /** `plasmatop status [--json]`: polls everything once, and reports the state as text and as exit code. */
 
 import { pollOnce } from '../../app/poll-once.ts';
+import { defineCommand } from '../command.ts';
 import { json, nodes } from '../command-line/flags.ts';
-import { defineCommand } from '../context.ts';
 import { openLinks } from '../live.ts';
 import { readConfig, withFoundServices } from '../load-config.ts';
 import { statusJson } from './json.ts';

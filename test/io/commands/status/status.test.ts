@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { CommandContext } from '../../../../src/commands/context.ts';
+import type { CommandContext } from '../../../../src/commands/command.ts';
 import { command } from '../../../../src/commands/status/status.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createServers } from '../../../helpers/servers.ts';

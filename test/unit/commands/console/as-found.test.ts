@@ -1,7 +1,7 @@
 /** How an open console that searches the nodes for services follows its configuration. */
 import { expect, it, onTestFinished } from 'vitest';
 import type { App } from '../../../../src/app/app.ts';
-import type { CommandContext } from '../../../../src/commands/context.ts';
+import type { CommandContext } from '../../../../src/commands/command.ts';
 import { showAsFound } from '../../../../src/commands/discover/find-services.ts';
 import type { LoadedConfig } from '../../../../src/config/load.ts';
 import type { Config } from '../../../../src/config/types.ts';
