@@ -1,7 +1,7 @@
 /** Tests that `status` and the console, each asking the demo's nodes in its own way, know the same and say the same. */
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
-import { createApp } from '../../../src/app/app.ts';
+import { type App, createApp } from '../../../src/app/app.ts';
 import { pollOnce } from '../../../src/app/poll-once.ts';
 import { statusJson } from '../../../src/commands/status/json.ts';
 import type { Config } from '../../../src/config/types.ts';
@@ -35,12 +35,12 @@ const storyOf = ({ cluster, facts }: Pick<AppState, 'cluster' | 'facts'>) => {
     headline: lines([json.headline], 'verdict', 'sentence', 'users'),
     instances: lines(json.instances, 'id', 'verdict', 'reason'),
     causes: lines(json.causes, 'where', 'why'),
+    logged: cluster.headline.causes?.map(({ log }) => log),
     next: lines(json.next, 'words', 'why'),
     drift: json.drift,
     facts: Object.entries(facts).flatMap(([name, known]) =>
       known instanceof Map && !OF_CONSOLE.includes(name) ? [`${name}: ${[...known.keys()].toSorted()}`] : [],
     ),
-    memory: [...cluster.instances.values()].flatMap(({ id, unit }) => (unit?.memory ? [id] : [])),
   };
 };
 
@@ -55,12 +55,17 @@ const askAsStatus = async (config: Config) => {
   }
 };
 
-/** Waits until both tell the same story, and returns it. */
-const agreedStory = async (demo: Demo) => {
-  const config = configOf(demo);
+const openConsole = (config: Config): App => {
   const app = createApp({ config, clock, random: Math.random, source: 'demo', runtimeDir: tmpdir() });
   onTestFinished(async () => void (await app.stop()));
   app.start();
+  return app;
+};
+
+/** Waits until both tell the same story, and returns it. */
+const agreedStory = (demo: Demo) => {
+  const config = configOf(demo);
+  const app = openConsole(config);
   // `status` runs again each time: on a busy machine, one of its checks may be slow.
   return waitFor(async () => {
     const story = storyOf(await askAsStatus(config));
@@ -83,4 +88,18 @@ test('both name the condition for which systemd has skipped a start, and advise 
   const { next } = await agreedStory(demo);
   expect(next[0]).toContain('ConditionPathExists=/etc/chainfire/config.toml');
   expect(next.join('\n')).not.toMatch(/^(?:restart|start|rerun) chainfire/mu);
+});
+
+// The demo's units tell nothing of their memory, so only the question shows.
+test('both ask for the memory of a unit that does not do its work', async () => {
+  const asked: string[] = [];
+  const demo = await startTestDemo({
+    scenario: 'slow',
+    onCommand: (node, command) => void (command.includes('MemoryCurrent') && asked.push(node)),
+  });
+  demo.advanceTo(SETTLED_MS);
+  await askAsStatus(configOf(demo));
+  expect(asked.splice(0)).toContain('node02');
+  openConsole(configOf(demo));
+  await waitFor(() => expect(asked).toContain('node02'));
 });
