@@ -1,52 +1,71 @@
 /** An action as data: what would run, which units it affects, why it may be refused, and how it ended. */
-import type { Verb } from './actions/verbs.ts';
-import type { NodeName } from './inventory.ts';
-import type { ServiceName, UnitName } from './topology.ts';
+import * as z from 'zod';
+import { VERBS, type Verb } from './actions/verbs.ts';
+import * as say from './schema.ts';
 
 export type { Verb };
 
+const units = z.array(say.unit);
+const number = z.number();
+const maybe = number.optional();
+
+export const targetSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('instance'), service: say.service, node: say.node }),
+  z.object({ kind: z.literal('step'), step: say.name('step'), node: say.node }),
+  z.object({ kind: z.literal('node'), node: say.node }),
+]);
 /** What an action is about. A step is named by its short name; a node means everything that runs there. */
-export type ActionTarget =
-  | { readonly kind: 'instance'; readonly service: ServiceName; readonly node: NodeName }
-  | { readonly kind: 'step'; readonly step: string; readonly node: NodeName }
-  | { readonly kind: 'node'; readonly node: NodeName };
+export type ActionTarget = say.Shape<typeof targetSchema>;
 
-export type ActionRequest = { readonly verb: Verb; readonly target: ActionTarget };
+export const requestSchema = z.object({ verb: z.enum(VERBS), target: targetSchema });
+export type ActionRequest = say.Shape<typeof requestSchema>;
 
-export type QuorumForecast = {
-  readonly service: ServiceName;
-  readonly expected: number;
-  readonly needed: number;
-  readonly now: number;
-  readonly during: number;
+export const forecastSchema = z.object({
+  service: say.service,
+  expected: number,
+  needed: number,
+  now: number,
+  during: number,
   /** Votes after the action, once everything that it starts is back. */
-  readonly after: number;
+  after: number,
   /** True if the action takes the votes below what is needed, or keeps them there. */
-  readonly breaks: boolean;
+  breaks: z.boolean(),
   /**
    * Nodes whose votes are missing too, because a restart there has not ended, whoever runs it; absent if there are
    * none.
    */
-  readonly away?: readonly NodeName[];
+  away: z.array(say.node).optional(),
   /** Why the votes may be too few whatever these numbers say: "no check tells who votes". Absent if they are sure. */
-  readonly doubt?: string;
-};
+  doubt: say.unsaid.optional(),
+});
+export type QuorumForecast = say.Shape<typeof forecastSchema>;
 
+const leftDownSchema = z.object({ unit: say.unit, why: say.unsaid });
 /** A unit that is down and that the action does not start, with the reason: "failed, exit 3". */
-export type LeftDown = { readonly unit: UnitName; readonly why: string };
+export type LeftDown = say.Shape<typeof leftDownSchema>;
 
+const skippedSchema = z.object({ unit: say.unit, condition: say.condition });
 /** A unit that systemd would not start now, with the reason: "ConditionPathExists=/etc/iam.yaml". */
-export type Skipped = { readonly unit: UnitName; readonly condition: string };
+export type Skipped = say.Shape<typeof skippedSchema>;
 
-/** A systemd job, now or soon, on a unit that the action touches. Only the id is set if systemd did not say more. */
-export type PendingJob = {
-  readonly unit: UnitName;
-  readonly id: number;
+const pendingJobSchema = z.object({
+  unit: say.unit,
+  id: number,
   /** `start`, `stop`, `restart`, … */
-  readonly type?: string;
-  readonly state?: 'waiting' | 'running';
-};
+  type: say.word.optional(),
+  state: z.enum(['waiting', 'running']).optional(),
+});
+/** A systemd job, now or soon, on a unit that the action touches. Only the id is set if systemd did not say more. */
+export type PendingJob = say.Shape<typeof pendingJobSchema>;
 
+export const riskSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('split') }),
+  z.object({ kind: z.literal('quorum') }),
+  z.object({ kind: z.literal('capability'), titles: z.array(say.name('text')) }),
+  z.object({ kind: z.literal('unknown-votes') }),
+  z.object({ kind: z.literal('last-instance'), titles: z.array(say.service) }),
+  z.object({ kind: z.literal('stays-down') }),
+]);
 /**
  * Why the operator must type a word to confirm.
  * - `split`: the group has several leaders, and changes that only one side has accepted may be lost.
@@ -56,117 +75,122 @@ export type PendingJob = {
  * - `last-instance`: no instance of these services is seen to work then.
  * - `stays-down`: nothing is lost yet, but less is left than now, and nothing comes back by itself.
  */
-export type Risk =
-  | { readonly kind: 'split' }
-  | { readonly kind: 'quorum' }
-  | { readonly kind: 'unknown-votes' }
-  | { readonly kind: 'capability' | 'last-instance'; readonly titles: readonly string[] }
-  | { readonly kind: 'stays-down' };
+export type Risk = say.Shape<typeof riskSchema>;
 
+const turnSchema = z.object({ ...requestSchema.shape, id: say.id });
 /** An action of this console that must end first. */
-export type Turn = ActionRequest & { readonly id: string };
+export type Turn = say.Shape<typeof turnSchema>;
 
-/** An unfinished action of another console on the same units, or on votes that this action would take away too. */
-export type Beside = ActionRequest & {
+const besideSchema = z.object({
+  ...requestSchema.shape,
   /** Id of the job. */
-  readonly id: string;
+  id: say.id,
   /** Who runs it: "alice", "alice on jump2". */
-  readonly from: string;
-  readonly sinceMs: number;
-};
+  from: say.person,
+  sinceMs: number,
+});
+/** An unfinished action of another console on the same units, or on votes that this action would take away too. */
+export type Beside = say.Shape<typeof besideSchema>;
 
-export type Plan = ActionRequest & {
+export const planSchema = z.object({
+  ...requestSchema.shape,
   /** The first of `units`; if there are none, the target that the node boots to. */
-  readonly unit: UnitName;
+  unit: say.unit,
   /** The units that the commands name: the instance's, the step's, those of a node, or the target that it boots to. */
-  readonly units: readonly UnitName[];
+  units,
   /**
    * The commands that run on the node, one after the other, each as unquoted words:
    * ['sudo','-n','systemctl','restart','--','x.service'].
    */
-  readonly commands: readonly (readonly string[])[];
+  commands: z.array(z.array(say.command)),
   /** The same commands as the operator could type them: `ssh node02 -- sudo -n systemctl restart …`. */
-  readonly commandLines: readonly string[];
+  commandLines: z.array(say.command),
   /** Units that stop with `units` because they require them, nearest first; after a restart they start again. */
-  readonly takesAlong: readonly UnitName[];
+  takesAlong: units,
   /**
    * Stopped units that require `units`; a restart or a start leaves them stopped. The end of a waiting start also ends
    * theirs.
    */
-  readonly leavesStopped: readonly UnitName[];
+  leavesStopped: units,
   /** Units that are down and start besides `units`: everything that a bring-up starts, or what a start pulls in. */
-  readonly starts: readonly UnitName[];
+  starts: units,
   /** Present systemd jobs on any of the units above. */
-  readonly pending: readonly PendingJob[];
-  readonly leftDown: readonly LeftDown[];
+  pending: z.array(pendingJobSchema),
+  leftDown: z.array(leftDownSchema),
   /** Units whose start systemd would skip. A restart stops them all the same. Absent if there are none. */
-  readonly skips?: readonly Skipped[];
+  skips: z.array(skippedSchema).optional(),
   /** Documented time until all of these units are back, ms. */
-  readonly expectedMs: number;
-  readonly quorum: readonly QuorumForecast[];
+  expectedMs: number,
+  quorum: z.array(forecastSchema),
   /** What users lose during the action, or from then on, in sentences; empty if nothing that works now is lost. */
-  readonly users: readonly string[];
+  users: z.array(say.name('effect')),
   /** Why it may not run; empty if it may. */
-  readonly refusals: readonly string[];
+  refusals: z.array(say.unsaid),
   /** The word that the operator must type to go on; absent if Enter is enough. */
-  readonly typed?: string;
+  typed: say.unsaid.optional(),
   /** Why the word must be typed. */
-  readonly risk?: Risk;
+  risk: riskSchema.optional(),
   /**
    * Actions that must end before this one begins; the forecasts above assume that they have. Absent if it begins at
    * once.
    */
-  readonly behind?: readonly Turn[];
+  behind: z.array(turnSchema).optional(),
   /** Unfinished actions of other consoles; absent if there are none. */
-  readonly beside?: readonly Beside[];
-};
+  beside: z.array(besideSchema).optional(),
+});
+export type Plan = say.Shape<typeof planSchema>;
 
+const phaseSchema = z.enum(['waiting', 'audit', 'running', 'watching', 'done']);
 /** `waiting`: nothing was sent yet, because other actions come first. */
-export type JobPhase = 'waiting' | 'audit' | 'running' | 'watching' | 'done';
+export type JobPhase = say.Shape<typeof phaseSchema>;
 
+const outcomeSchema = z.enum([
+  'succeeded',
+  'failed',
+  'not-healthy',
+  'timeout',
+  'refused',
+  'cancelled',
+  'unknown',
+]);
 /** How an action ended. `succeeded` needs an active unit whose health check passes and stays so. */
-export type JobOutcome =
-  | 'succeeded'
-  | 'failed'
-  | 'not-healthy'
-  | 'timeout'
-  | 'refused'
-  | 'cancelled'
-  | 'unknown';
+export type JobOutcome = say.Shape<typeof outcomeSchema>;
 
-/** Which step of which rollout a job is. */
-export type OperationPart = {
-  readonly operation: string;
+const partSchema = z.object({
+  operation: say.id,
   /** Counted from 1. */
-  readonly step: number;
-  readonly of: number;
-};
+  step: number,
+  of: number,
+});
+/** Which step of which rollout a job is. */
+export type OperationPart = say.Shape<typeof partSchema>;
 
-export type Job = {
-  readonly id: string;
-  readonly plan: Plan;
+export const jobSchema = z.object({
+  id: say.id,
+  plan: planSchema,
   /**
    * Who sent it, if it was another console, or this one before it lost track of it; absent while this console runs it.
    */
-  readonly from?: string;
+  from: say.person.optional(),
   /** The console that sent it still tracks it, so there is nothing more to find out from here. */
-  readonly isWatchedElsewhere?: true;
+  isWatchedElsewhere: z.literal(true).optional(),
   /** Absent if the action is not part of a rollout. */
-  readonly part?: OperationPart;
-  readonly phase: JobPhase;
-  readonly startedAtMs: number;
-  readonly endedAtMs?: number;
-  readonly outcome?: JobOutcome;
+  part: partSchema.optional(),
+  phase: phaseSchema,
+  startedAtMs: number,
+  endedAtMs: maybe,
+  outcome: outcomeSchema.optional(),
   /** The command has returned and left systemd no job; only the recovery is still tracked. */
-  readonly isOver?: true;
+  isOver: z.literal(true).optional(),
   /** The action has ended, and nothing was sent to the node. */
-  readonly isUnsent?: true;
+  isUnsent: z.literal(true).optional(),
   /** InvocationIDs of the runs that the action started, by unit, added as they are seen. */
-  readonly runs?: ReadonlyMap<UnitName, string>;
+  runs: say.mapOf(say.unit, say.id).optional(),
   /** Progress or result: "recovered in 6 s: active after 2 s, healthy 4 s later". */
-  readonly words: string;
+  words: say.unsaid,
   /** While the action is tracked: stays the same as long as only the times in `words` change. */
-  readonly stage?: string;
+  stage: say.unsaid.optional(),
   /** A shorter result, "recovered in 6 s", if `words` says more than that. */
-  readonly brief?: string;
-};
+  brief: say.unsaid.optional(),
+});
+export type Job = say.Shape<typeof jobSchema>;

@@ -2,57 +2,67 @@
  * A rollout as data: one verb run on several targets, with the order, the effect on quorums and users, and the
  * progress.
  */
-import type { ActionTarget, Job, Plan, QuorumForecast, Risk, Verb } from './action.ts';
+import * as z from 'zod';
+import { forecastSchema, type Job, planSchema, requestSchema, riskSchema, targetSchema } from './action.ts';
+import * as say from './schema.ts';
 
-export type OperationRequest = {
-  readonly verb: Verb;
-  readonly targets: readonly ActionTarget[];
+const number = z.number();
+
+const operationRequestSchema = z.object({
+  verb: requestSchema.shape.verb,
+  targets: z.array(targetSchema),
   /** What is rolled out, as text: "chainfire on 3 nodes", "3 marked". */
-  readonly name: string;
+  name: say.name('rollout'),
   /** How many targets run at a time if each batch waits for the one before; at least 1. */
-  readonly batch: number;
-};
+  batch: number,
+});
+export type OperationRequest = say.Shape<typeof operationRequestSchema>;
 
+export const roleSchema = z.enum(['down', 'alone', 'follower', 'leader', 'plain']);
 /**
  * What a target is to its Raft group.
  * - `down`: already down, or cut off from its group, so restarting it costs no vote.
  * - `alone`: of several leaders, the one that counts the fewest members: the others have left it.
  * - `plain`: no member of a group, or its role is unknown.
  */
-export type StepRole = 'down' | 'alone' | 'follower' | 'leader' | 'plain';
+export type StepRole = say.Shape<typeof roleSchema>;
 
-export type PlannedStep = { readonly plan: Plan; readonly role: StepRole };
+const stepSchema = z.object({ plan: planSchema, role: roleSchema });
+export type PlannedStep = say.Shape<typeof stepSchema>;
 
-export type OperationPlan = OperationRequest & {
+export const operationPlanSchema = z.object({
+  ...operationRequestSchema.shape,
   /**
    * In the order in which they would run now. The order is worked out again before each batch, because leadership
    * moves.
    */
-  readonly steps: readonly PlannedStep[];
+  steps: z.array(stepSchema),
   /** Each batch waits until the one before has recovered and every quorum has its votes back. */
-  readonly gated: boolean;
+  gated: z.boolean(),
   /** Why in this order: "the leader last"; empty if any order would do. */
-  readonly why: string;
+  why: say.unsaid,
   /** Targets that are left out, because there is nothing to do or no way to do it, with the reason. */
-  readonly leftOut: readonly { readonly target: ActionTarget; readonly why: string }[];
+  leftOut: z.array(z.object({ target: targetSchema, why: say.unsaid })),
   /** For each quorum that the rollout touches: the votes now, at the worst moment, and after the end. */
-  readonly quorum: readonly QuorumForecast[];
+  quorum: z.array(forecastSchema),
   /** What users lose during the rollout, in sentences. */
-  readonly users: readonly string[];
+  users: z.array(say.name('effect')),
   /** How long the rollout waits at a gate before it stops, ms. */
-  readonly gateMs: number;
+  gateMs: number,
   /** Documented time of the whole rollout, ms. */
-  readonly expectedMs: number;
+  expectedMs: number,
   /** Why it may not run; empty if it may. */
-  readonly refusals: readonly string[];
+  refusals: z.array(say.unsaid),
   /** The word that the operator must type to go on; absent if Enter is enough. */
-  readonly typed?: string;
+  typed: say.unsaid.optional(),
   /** Why the word must be typed. */
-  readonly risk?: Risk;
-};
+  risk: riskSchema.optional(),
+});
+export type OperationPlan = say.Shape<typeof operationPlanSchema>;
 
+export const operationStateSchema = z.enum(['running', 'gate', 'paused', 'stopped', 'done']);
 /** `gate`: waiting until the next batch may begin. `stopped`: ended early; `words` says why. */
-export type OperationState = 'running' | 'gate' | 'paused' | 'stopped' | 'done';
+export type OperationState = say.Shape<typeof operationStateSchema>;
 
 export type OperationStep = PlannedStep &
   (

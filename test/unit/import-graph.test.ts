@@ -116,7 +116,7 @@ describe('import graph', () => {
   });
 
   it('loads the schemas of facts, and zod with them, only to read a recording', () => {
-    const schemas = /^model\/(?:schema|observation|host)\.ts$/;
+    const schemas = /^model\/(?:schema|observation|host|action|rollout)\.ts$/;
     const loading = files.filter((file) =>
       [...withoutComments(read(file)).matchAll(/^(?:import|export) (?!type )[^;=]*?from '([^']+)'/gm)].some(
         ([, specifier = '']) => schemas.test(targetOf({ file, specifier }) ?? ''),

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { emptyFacts } from '../../diagnose/facts/fold-facts.ts';
 import { judge } from '../../diagnose/judge.ts';
 import type { Job } from '../../model/action.ts';
+import { jobSchema } from '../../model/action.ts';
 import type { CheckFacts, ClusterEvent, ClusterFacts, ClusterState, OwnLag } from '../../model/cluster.ts';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
@@ -19,10 +20,11 @@ import {
   factsSchema,
   type Memory,
   memorySchema,
+  operationSchema,
   type WrittenCheck,
   type WrittenFacts,
+  type WrittenOperation,
 } from './schema/facts.ts';
-import { jobSchema, operationSchema, type WrittenOperation } from './schema/job.ts';
 import { inventorySchema, lagSchema, optionsSchema, topologySchema } from './schema/topology.ts';
 
 export const headerSchema = z.object({

@@ -3,7 +3,7 @@
 import type { Job } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Operation, OperationStep } from '../../model/rollout.ts';
-import type { WrittenOperation } from './schema/job.ts';
+import type { WrittenOperation } from './schema/facts.ts';
 
 const OPERATIONS_KEPT = 200;
 

@@ -1,6 +1,7 @@
 /** Copies the lines of a recording without what tells whose cluster it was. The copy is judged as the original. Pure. */
 import type * as z from 'zod';
 import { diffEvents } from '../../../diagnose/events.ts';
+import { jobSchema } from '../../../model/action.ts';
 import type { ClusterEvent } from '../../../model/cluster.ts';
 import type { Inventory } from '../../../model/inventory.ts';
 import type { Observation } from '../../../model/observation.ts';
@@ -13,8 +14,7 @@ import { FORMAT, VERSION } from '../format.ts';
 import { subjectOf } from '../moment.ts';
 import { changed, checked, cleaned, cleanerOf, parsed, Unreadable } from '../parse.ts';
 import { momentsOf } from '../play.ts';
-import { eventSchema, memorySchema } from '../schema/facts.ts';
-import { jobSchema, operationSchema } from '../schema/job.ts';
+import { eventSchema, memorySchema, operationSchema } from '../schema/facts.ts';
 import { type Replace, scrub } from './scrub.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,4 +1,4 @@
-/** The shape of a snapshot in a recording: all facts, and what the judgement remembers. */
+/** The shape of a snapshot in a recording: all facts, what the judgement remembers, changes and rollouts. */
 import * as z from 'zod';
 import { ANSWER_NAMES, type AnswerName, type LatestAnswers } from '../../../model/answers.ts';
 import type { QuorumState } from '../../../model/cluster.ts';
@@ -15,6 +15,7 @@ import {
   snapshotSchema,
   wallSchema,
 } from '../../../model/observation.ts';
+import { operationPlanSchema, operationStateSchema, roleSchema } from '../../../model/rollout.ts';
 import * as say from '../../../model/schema.ts';
 
 const nodes = z.array(say.node);
@@ -157,3 +158,27 @@ export const eventSchema = z.object({
 export type WrittenFacts = z.infer<typeof factsSchema>;
 export type WrittenCheck = z.infer<typeof checkFactsSchema>;
 export type Memory = z.infer<typeof memorySchema>;
+
+/** What a rollout has in common with its actions is written only there. */
+export const operationSchema = z.object({
+  id: say.id,
+  /** Absent if it was written before. */
+  plan: operationPlanSchema.optional(),
+  state: operationStateSchema,
+  asked: z.enum(['pause', 'abort']).optional(),
+  steps: z.array(
+    z.object({
+      /** The place in the steps of the plan. */
+      place: number,
+      role: roleSchema,
+      state: z.enum(['waiting', 'running', 'ended', 'skipped']),
+      job: say.id.optional(),
+      note: say.unsaid.optional(),
+    }),
+  ),
+  startedAtMs: number,
+  endedAtMs: number.optional(),
+  words: say.unsaid,
+});
+
+export type WrittenOperation = z.infer<typeof operationSchema>;

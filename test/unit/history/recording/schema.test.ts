@@ -2,13 +2,11 @@
 import { expect, test } from 'vitest';
 import type * as z from 'zod';
 import type { WrittenFacts } from '../../../../src/history/recording/schema/facts.ts';
-import type { jobSchema } from '../../../../src/history/recording/schema/job.ts';
 import type {
   inventorySchema,
   optionsSchema,
   topologySchema,
 } from '../../../../src/history/recording/schema/topology.ts';
-import type { Job } from '../../../../src/model/action.ts';
 import type { Answer } from '../../../../src/model/checks/kinds.ts';
 import type { ClusterFacts, JudgeOptions } from '../../../../src/model/cluster.ts';
 import type { Inventory } from '../../../../src/model/inventory.ts';
@@ -33,8 +31,7 @@ test('no field is lost', () => {
     IsWhole<typeof topologySchema, Topology>,
     IsWhole<typeof inventorySchema, Inventory>,
     IsWhole<typeof optionsSchema, JudgeOptions>,
-    IsWhole<typeof jobSchema, Job>,
     IsSame<Omit<WrittenFacts, 'checks'>, Omit<ClusterFacts, 'checks'>>,
-  ] = [true, true, true, true, true, true];
-  expect(areWhole).toHaveLength(6);
+  ] = [true, true, true, true, true];
+  expect(areWhole).toHaveLength(5);
 });
