@@ -74,7 +74,7 @@ test('two leaders need a search for the network fault first, and a restart only 
       action: { verb: 'restart', target: { kind: 'instance', service: 'chainfire', node } },
     });
     expect(any).toMatchObject({ risk: { kind: 'split' }, typed: 'chainfire' });
-    expect(any && saferThan(any, cluster, incident.known().facts)).toBe(
+    expect(any && saferThan(any, cluster)).toBe(
       `find the network fault between ${one} and ${other} first: changes on one side may be lost`,
     );
   }

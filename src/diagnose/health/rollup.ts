@@ -47,7 +47,7 @@ const only = (members: readonly Member[], verdict: Verdict): readonly Member[] =
   members.filter((member) => member.verdict === verdict);
 
 /** The reason of the members when it reads the same for all of them, else `otherwise`. */
-const commonReason = (members: readonly Member[], otherwise: Reason): Reason => {
+const agreedReason = (members: readonly Member[], otherwise: Reason): Reason => {
   const reason = members[0]?.reason;
   const text = reasonText(reason);
   return reason !== undefined && members.every((member) => reasonText(member.reason) === text)
@@ -115,11 +115,11 @@ const unseenService = (members: readonly Member[], unknown: readonly Member[]): 
   }
   const stale = unknown.filter((member) => member.stale);
   if (members.every(({ reason }) => reason?.kind === 'this-end')) {
-    return { verdict: 'unknown', reason: commonReason(members, { kind: 'unseen' }) };
+    return { verdict: 'unknown', reason: agreedReason(members, { kind: 'unseen' }) };
   }
   const reason =
     stale.length === members.length
-      ? commonReason(stale, { kind: 'all-stale' })
+      ? agreedReason(stale, { kind: 'all-stale' })
       : ({ kind: 'unseen' } as const);
   return { verdict: 'unknown', reason: members.length === 1 ? (members[0]?.reason ?? reason) : reason };
 };
@@ -139,20 +139,20 @@ const addUp = (members: readonly Member[], hasGrace: boolean): ServiceVerdict =>
   const isAwaited = (member: Member): boolean => hasGrace && isBooting(member);
 
   if (down.length + blocked.length + withoutContact.length === total) {
-    if (down.length > 0) return { verdict: 'down', reason: commonReason(down, countOf(0, total, 'up')) };
+    if (down.length > 0) return { verdict: 'down', reason: agreedReason(down, countOf(0, total, 'up')) };
     if (blocked.length > 0) return blockedService(members);
     if (!members.some(isAwaited)) return { verdict: 'down', reason: { kind: 'unreachable' } };
   }
   const refusing = degraded.filter(isRefusing);
   if (refusing.length > 0 && members.every(isOutOfWork)) {
-    return { verdict: 'down', reason: commonReason([...down, ...refusing], countOf(0, total, 'up')) };
+    return { verdict: 'down', reason: agreedReason([...down, ...refusing], countOf(0, total, 'up')) };
   }
   if (down.length > 0) {
     const reason = up > 0 ? countOf(up, total, 'up') : countOf(down.length, total, 'down');
     return { verdict: 'degraded', reason };
   }
   if (degraded.length > 0) {
-    const reason = commonReason(degraded, countOf(degraded.length, total, 'degraded'));
+    const reason = agreedReason(degraded, countOf(degraded.length, total, 'degraded'));
     return { verdict: 'degraded', reason: withoutDetail(reason) };
   }
   const [late] = only(members, 'late');

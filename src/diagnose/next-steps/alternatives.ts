@@ -4,8 +4,9 @@
  */
 
 import type { Plan } from '../../model/action.ts';
-import type { Blocker, ClusterFacts, ClusterState, InstanceState } from '../../model/cluster.ts';
+import type { Blocker, Cluster, InstanceState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
@@ -15,13 +16,11 @@ import { endFaultOf } from '../reasons/our-side.ts';
 import { reasonText } from '../reasons/text.ts';
 import { diskObstacle, missingUnit, obstacleOn } from './obstacles.ts';
 
-const downMembers = (cluster: ClusterState, service: ServiceName): readonly InstanceState[] =>
-  [...cluster.instances.values()].filter(
-    (one) => one.service === service && (one.verdict === 'down' || one.verdict === 'late'),
-  );
+const downMembers = (cluster: Cluster, service: ServiceName): readonly InstanceState[] =>
+  membersOf(cluster, service).filter(({ verdict }) => verdict === 'down' || verdict === 'late');
 
 /** Follows the chain of instances that wait for each other to its end. */
-const rootOf = (cluster: ClusterState, blocker: Blocker): Blocker => {
+const lastBlocker = (cluster: Cluster, blocker: Blocker): Blocker => {
   const seen = new Set<InstanceId>();
   let root = blocker;
   while (root.node !== undefined) {
@@ -48,7 +47,7 @@ export const CUT_FIRST = 'changes on one side may be lost';
  * Of two nodes that claim to lead, the one whose group has the fewest members: the others have left it. Undefined when
  * both report the same size, as in a group that is only cut in two: then no side is known to be the smaller.
  */
-export const loneLeader = (service: ServiceName, cluster: ClusterState): InstanceState | undefined => {
+export const loneLeader = (service: ServiceName, cluster: Cluster): InstanceState | undefined => {
   const leaders = concurrentLeadersOf(cluster.services.get(service) ?? {})
     .flatMap((leader) => cluster.instances.get(instanceId(service, leader)) ?? [])
     .toSorted((a, b) => (a.clusterSize ?? Infinity) - (b.clusterSize ?? Infinity));
@@ -71,16 +70,16 @@ const restartFirst = (service: ServiceName, node: NodeName | undefined, why: str
 const mendFirst = ({ first, why }: Obstacle): Safer => ({ words: `${first} first: ${why}` });
 
 /** Of the units that the action starts, the first that was stopped and misses something that no start brings, such as a mount. */
-const missingFor = ({ target, units, starts }: Plan, cluster: ClusterState, facts: ClusterFacts) =>
+const missingFor = ({ target, units, starts }: Plan, cluster: Cluster) =>
   [...cluster.instances.values()].flatMap(({ node, unit, reason }) =>
     node === target.node && reason?.kind === 'stopped' && unit && [...units, ...starts].includes(unit.unit)
-      ? (missingUnit(facts, node, unit.unit) ?? [])
+      ? (missingUnit(cluster.facts, node, unit.unit) ?? [])
       : [],
   )[0];
 
-const saferOf = (plan: Plan, cluster: ClusterState, facts: ClusterFacts): Safer | undefined => {
+const findSafer = (plan: Plan, cluster: Cluster): Safer | undefined => {
   const { target, verb } = plan;
-  const missing = missingFor(plan, cluster, facts);
+  const missing = missingFor(plan, cluster);
   if (missing !== undefined) return mendFirst(missing);
   // No other suggestion for stop, start and the others: a stop is the operator's own decision, and a start brings up what
   // it needs.
@@ -96,7 +95,7 @@ const saferOf = (plan: Plan, cluster: ClusterState, facts: ClusterFacts): Safer 
       words: `check this host first: ${target.service} may be healthy (${reasonText(instance.reason)})`,
     };
   }
-  const obstacle = diskObstacle(instance?.reason) ?? obstacleOn(facts, target.node, plan.unit);
+  const obstacle = diskObstacle(instance?.reason) ?? obstacleOn(cluster.facts, target.node, plan.unit);
   if (obstacle !== undefined) return mendFirst(obstacle);
   const lacks = cluster.services.get(target.service)?.lacks;
   if (lacks !== undefined) {
@@ -107,7 +106,7 @@ const saferOf = (plan: Plan, cluster: ClusterState, facts: ClusterFacts): Safer 
   }
   const blocker = instance?.blockedBy;
   if (blocker !== undefined) {
-    const root = rootOf(cluster, blocker);
+    const root = lastBlocker(cluster, blocker);
     const down = downMembers(cluster, root.service);
     const node = root.node ?? (down.find((one) => one.node === target.node) ?? down[0])?.node;
     return restartFirst(root.service, node, `${target.service} waits for it`);
@@ -121,25 +120,21 @@ const saferOf = (plan: Plan, cluster: ClusterState, facts: ClusterFacts): Safer 
 };
 
 /** The suggestion as one line; undefined when nothing is safer than the plan. */
-export const saferThan = (plan: Plan, cluster: ClusterState, facts: ClusterFacts): string | undefined =>
-  saferOf(plan, cluster, facts)?.words;
+export const saferThan = (plan: Plan, cluster: Cluster): string | undefined =>
+  findSafer(plan, cluster)?.words;
 
 /**
  * The same for several plans. Suggestions to restart an instance that is itself among the targets are left out: the
  * rollout orders them.
  */
-export const saferThanAll = (
-  plans: readonly Plan[],
-  cluster: ClusterState,
-  facts: ClusterFacts,
-): string | undefined => {
+export const saferThanAll = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
   const own = new Set(
     plans.flatMap(({ target }) =>
       target.kind === 'instance' ? [instanceId(target.service, target.node)] : [],
     ),
   );
   const [first] = plans
-    .flatMap((plan) => saferOf(plan, cluster, facts) ?? [])
+    .flatMap((plan) => findSafer(plan, cluster) ?? [])
     .filter(({ instead }) => instead === undefined || !own.has(instead));
   return first?.words;
 };

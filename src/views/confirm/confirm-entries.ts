@@ -208,7 +208,7 @@ export const entriesOf = (
   const doubt = plainWhen('rights', rightsDoubt(node, rights), 'degraded');
   const skips = skipEntries([plan]);
   const limit = limitEntries([plan], state.facts, state.cluster.atMs);
-  const safer = plainWhen('safer', saferThan(plan, state.cluster, state.facts), 'degraded');
+  const safer = plainWhen('safer', saferThan(plan, state.cluster), 'degraded');
   if (!isBrief) {
     return [
       ...refused,

@@ -121,7 +121,7 @@ export const operationEntries = (
     'degraded',
   );
   const quorum = quorumEntries(plan, cluster, isBrief || columns < NARROW);
-  const safer = plainWhen('safer', saferThanAll(plans, cluster, facts), 'degraded');
+  const safer = plainWhen('safer', saferThanAll(plans, cluster), 'degraded');
   const label = plan.gated ? 'meanwhile' : 'users';
   const users = listed(
     label,

@@ -76,7 +76,7 @@ describe('the plan of a restart', () => {
       typed: 'chainfire',
     });
     // The learner that is down would not bring back a vote.
-    expect(saferThan(plan(world, 'chainfire@node02'), world.cluster(), world.facts())).toMatch(
+    expect(saferThan(plan(world, 'chainfire@node02'), world.cluster())).toMatch(
       /^restart chainfire on node03/u,
     );
   });

@@ -44,16 +44,13 @@ describe('a quorum that others need', () => {
   ])('is named by the question about a restart of the database, %s', (_, count) => {
     const world = rounds(healthy(), count, firstOf(etcdLost, noPrimary));
     const cluster = judged(world);
-    const { facts } = world;
     const plan = planAction({
       cluster,
       sudo: false,
       verb: 'restart',
       target: { kind: 'instance', service: 'patroni', node: 'node01' },
     });
-    expect(saferThan(plan, cluster, facts)).toBe(
-      'restart etcd on node02 first: it is down, and patroni needs it',
-    );
+    expect(saferThan(plan, cluster)).toBe('restart etcd on node02 first: it is down, and patroni needs it');
   });
 
   it('does not blame the only member that answers before the others have been heard', () => {

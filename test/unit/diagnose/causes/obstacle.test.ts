@@ -345,7 +345,7 @@ describe('the next steps', () => {
     );
     const state = { ...unmounted, cluster: judged(unmounted) };
     const plan = planRestart({ ...state, instance: 'iam@node02', sudo: true });
-    expect(saferThan(plan, state.cluster, state.facts)).toMatch(/^repair srv-db\.mount .* first: /u);
+    expect(saferThan(plan, state.cluster)).toMatch(/^repair srv-db\.mount .* first: /u);
     const later = seen(unmounted, [
       { kind: 'job-end', node: 'node02', end: { ...end, id: 8, result: 'done' } },
     ]);
@@ -398,9 +398,7 @@ describe('the next steps', () => {
     const cluster = judged(unmounted);
     const target = { kind: 'node', node: 'node02' } as const;
     const plan = planAction({ ...unmounted, cluster, verb: 'bring-up', target, sudo: true });
-    expect(saferThan(plan, cluster, unmounted.facts)).toBe(
-      `repair srv-db.mount (systemctl status) first: ${why}`,
-    );
+    expect(saferThan(plan, cluster)).toBe(`repair srv-db.mount (systemctl status) first: ${why}`);
   });
 
   test('begin with the log when six starts by systemd have failed', () => {

@@ -6,8 +6,8 @@ import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts'
 import { splitBrain } from '../../../helpers/split-brain.ts';
 
 const safer = (situation: Situation, instance: InstanceId): string | undefined => {
-  const { cluster, facts } = sampleStore(situation).getState();
-  return saferThan(planRestart({ cluster, instance, sudo: true }), cluster, facts);
+  const { cluster } = sampleStore(situation).getState();
+  return saferThan(planRestart({ cluster, instance, sudo: true }), cluster);
 };
 
 describe('the safer alternative to a restart', () => {
@@ -25,7 +25,7 @@ describe('the safer alternative to a restart', () => {
   });
 
   it('is to renew an expired certificate, which a restart does not fix', () => {
-    const { cluster, facts } = sampleStore('healthy').getState();
+    const { cluster } = sampleStore('healthy').getState();
     const instances = new Map(cluster.instances);
     const old = instances.get('iam@node02');
     if (old === undefined) throw new Error('no such instance');
@@ -35,25 +35,23 @@ describe('the safer alternative to a restart', () => {
       instance: 'iam@node02',
       sudo: true,
     });
-    expect(saferThan(plan, { ...cluster, instances }, facts)).toContain(
-      'put a new certificate on node02 first',
-    );
+    expect(saferThan(plan, { ...cluster, instances })).toContain('put a new certificate on node02 first');
   });
 
   it('is to find the network fault for every member of a split group, and for no other service', () => {
-    const { cluster, facts } = sampleStore('healthy').getState();
+    const { cluster } = sampleStore('healthy').getState();
     const split = splitBrain(cluster);
     const plan = (instance: InstanceId) => planRestart({ cluster, instance, sudo: true });
     for (const instance of ['chainfire@node01', 'chainfire@node02', 'chainfire@node03'] as const) {
-      expect(saferThan(plan(instance), split, facts)).toBe(
+      expect(saferThan(plan(instance), split)).toBe(
         'find the network fault between node01 and node03 first: changes on one side may be lost',
       );
     }
-    expect(saferThan(plan('flaredb@node01'), split, facts)).toBeUndefined();
+    expect(saferThan(plan('flaredb@node01'), split)).toBeUndefined();
   });
 
   it('is to restart a member that is already down before one that still votes', () => {
-    const { cluster, facts } = sampleStore('healthy').getState();
+    const { cluster } = sampleStore('healthy').getState();
     const instances = new Map(cluster.instances);
     const dead = instances.get('chainfire@node03');
     if (dead === undefined) throw new Error('no such instance');
@@ -63,7 +61,7 @@ describe('the safer alternative to a restart', () => {
       instance: 'chainfire@node01',
       sudo: true,
     });
-    expect(saferThan(plan, { ...cluster, instances }, facts)).toBe(
+    expect(saferThan(plan, { ...cluster, instances })).toBe(
       'restart chainfire on node03 first: it is already down',
     );
   });
@@ -71,9 +69,9 @@ describe('the safer alternative to a restart', () => {
 
 describe('the safer alternative to several restarts', () => {
   const saferAll = (situation: Situation, instances: readonly InstanceId[]): string | undefined => {
-    const { cluster, facts } = sampleStore(situation).getState();
+    const { cluster } = sampleStore(situation).getState();
     const plans = instances.map((instance) => planRestart({ cluster, instance, sudo: true }));
-    return saferThanAll(plans, cluster, facts);
+    return saferThanAll(plans, cluster);
   };
 
   it('is to restart the service that all of them wait for', () => {
