@@ -185,7 +185,7 @@ export type InstanceState = {
   readonly service: ServiceName;
   readonly node: NodeName;
   readonly verdict: Verdict;
-  /** Text for a cell, at most 9 characters: "4 ms", "failed", "dns", "no leader". */
+  /** A word or two for a cell: "4 ms", "failed", "dns", "no leader". */
   readonly word: string;
   /** Usually undefined while it is healthy, except for warnings. */
   readonly reason: Reason | undefined;
@@ -379,6 +379,8 @@ export type Headline = {
   /** The services that the sentence is about; empty if it is about nodes. Undefined if nothing has failed. */
   readonly about?: readonly ServiceName[];
   readonly users?: string;
+  /** Other wordings of these two, the best first. A view takes the first that fits; all others take the whole texts. */
+  readonly shorter?: Readonly<Partial<Record<'sentence' | 'users', readonly string[]>>>;
   readonly cause?: string;
   /** What to do; only where nothing is known of the services, so that no next step can say it. */
   readonly remedy?: string;

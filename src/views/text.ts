@@ -25,10 +25,9 @@ export const spaces = (count: number): string =>
   count <= SPACES.length ? SPACES.slice(0, Math.max(0, count)) : ' '.repeat(count);
 
 /** Exactly `columns` columns: cut or padded. */
-export const padTo = (text: string, columns: number, align: 'left' | 'right' = 'left', cut = '…'): string => {
-  const kept = clip(text, columns, cut);
-  const pad = spaces(columns - width(kept));
-  return align === 'left' ? `${kept}${pad}` : `${pad}${kept}`;
+export const padTo = (text: string, columns: number): string => {
+  const kept = clip(text, columns);
+  return `${kept}${spaces(columns - width(kept))}`;
 };
 
 const hardSplit = (word: string, columns: number): string[] => {

@@ -115,7 +115,7 @@ describe('the demo scenario', () => {
       // During a retry systemd does not report how the last try ended. At first the member is only starting.
       const end = await statusUntil(
         cluster,
-        /FlareDB has not joined on node03: flaredb-cluster-join fail[\s\S]*cause {2}flaredb-cluster-join on node03 · join refused by leader/,
+        /FlareDB has not joined on node03: flaredb-cluster-join fail[\s\S]*cause {2}flaredb-cluster-join on node03 · .*join refused by leader/,
       );
       expect(end.exitCode).toBe(1);
       expect(end.stdout).toMatch(/flaredb@node03 +degraded +not joined: flaredb-cluster-join/);

@@ -9,7 +9,7 @@ type Edits = NonNullable<Parameters<typeof variantOf>[1]>;
 
 /** Nothing listens on this port, and only root may open it. */
 const CLOSED_PORT = 1;
-const ELSEWHERE = 'If the cloud works for others, the fault is between this host and the nodes.';
+const ELSEWHERE = 'If it works for others, the fault is between this host and the nodes.';
 
 describe('a healthy cluster', () => {
   const servers = createServers();

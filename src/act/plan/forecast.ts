@@ -3,7 +3,7 @@
 import { isRefusing } from '../../diagnose/health/check-verdict.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { isWorse, judgeEffects } from '../../diagnose/impact/capabilities.ts';
-import { forUsers, ownWords, usersLine } from '../../diagnose/impact/user-impact.ts';
+import { forUsers, ownWords, usersLines } from '../../diagnose/impact/user-impact.ts';
 import type { CapabilityChange, Consequences } from '../../diagnose/what-if/model.ts';
 import { isWorsened, newEffects, undescribedText } from '../../diagnose/what-if/sentence.ts';
 import { isOut, type UnitsOut, whileOut } from '../../diagnose/what-if/what-if.ts';
@@ -146,7 +146,7 @@ const usersOf = (topology: Topology, spec: VerbSpec, found: Consequences): reado
   const line =
     isFelt && !found.capabilities.some(isWorsened)
       ? undefined
-      : usersLine(topology, states, unreachable.length === 0, ownWords(topology, during, capabilities));
+      : usersLines(topology, states, unreachable.length === 0, ownWords(topology, during, capabilities))[0];
   const all = line === undefined ? said : [line, ...said];
   const undescribed = undescribedText(topology, found);
   return all.length > 0 || undescribed === undefined ? all : [undescribed];

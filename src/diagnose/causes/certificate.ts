@@ -6,7 +6,7 @@ import { instancesAmong } from '../../model/lookup.ts';
 import type { ProbeFailureKind } from '../../model/observation.ts';
 import type { TlsFailure } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
-import { firstThatFits, listNodes } from '../../model/text/fit-line.ts';
+import { listNodes } from '../../model/text/fit-line.ts';
 import { certificateKey } from '../facts/answer.ts';
 import { byHand } from '../next-steps/proposal.ts';
 import { draftInstances } from './parts/instances.ts';
@@ -109,7 +109,7 @@ export const certificate: CauseRule<CertificateDetails> = {
     const count = plural(cause.explains.length, cause.nodes.length === 1 ? 'service' : 'instance');
     return {
       rank: isDecisive ? RANK.doubtful : RANK.partlyDown,
-      sentence: firstThatFits([`${what}: ${count} there cannot be trusted.`, `${what}.`]),
+      sentence: [`${what}: ${count} there cannot be trusted.`, `${what}.`],
       users: carryOn(cluster),
     };
   },

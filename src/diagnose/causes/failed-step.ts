@@ -4,7 +4,7 @@ import { stepSubject } from '../../model/cause.ts';
 import type { JudgedCluster, StepState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isSymptomStep, subjectStep, unitOn } from '../../model/lookup.ts';
-import { firstThatFits, onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/fit-line.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseRule, RANK, type Root, rootAt } from './parts/rule.ts';
 import { membersGoOn, placedService, stillHealthy } from './parts/sentences.ts';
@@ -78,7 +78,7 @@ export const failedStep: CauseRule = {
       const lacks = `${service.title} has not ${service.quorum ? 'joined' : 'been set up'} on ${where}`;
       return {
         rank: RANK.unmet,
-        sentence: firstThatFits([`${lacks}: ${step.name} ${onceText(step)}.`, `${failure}.`]),
+        sentence: [`${lacks}: ${step.name} ${onceText(step)}.`, `${failure}.`],
         users: membersGoOn(service),
       };
     }
@@ -86,7 +86,7 @@ export const failedStep: CauseRule = {
     const effect = held ? `and ${held.name} waits for it` : service && `but ${service.title} is healthy`;
     return {
       rank: RANK.warning,
-      sentence: firstThatFits([...(effect === undefined ? [] : [`${failure}, ${effect}.`]), `${failure}.`]),
+      sentence: [...(effect === undefined ? [] : [`${failure}, ${effect}.`]), `${failure}.`],
       users: stillHealthy(service),
     };
   },

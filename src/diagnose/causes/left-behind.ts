@@ -8,7 +8,7 @@ import type { InstanceState, JudgedCluster, NodeState } from '../../model/cluste
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
-import { firstThatFits, onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/fit-line.ts';
 import type { Service, ServiceName, Step, UnitName } from '../../model/topology.ts';
 import { isIdle } from '../../model/unit.ts';
 import { type CauseRule, oncePerCluster, RANK, ruleRoot } from './parts/rule.ts';
@@ -138,11 +138,11 @@ export const leftBehind: CauseRule = {
     const then = after === undefined || others.length > 0 ? '' : ` after ${withoutSuffix(after)} restarted`;
     return {
       rank: harmless ? RANK.warning : RANK.partlyDown,
-      sentence: firstThatFits([
+      sentence: [
         ...(subjects.length === 1 ? [] : [`${who} not restarted${then}: ${list}.`]),
         `${who} not restarted${then}.`,
         `${who} not restarted.`,
-      ]),
+      ],
       users: harmless || service === undefined ? stillHealthy(service) : inForce(service),
     };
   },

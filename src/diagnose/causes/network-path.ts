@@ -10,7 +10,7 @@ import type { Lack } from '../../model/host.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import { isOverdue } from '../../model/lookup.ts';
 import { formatAge, formatLatency, plural } from '../../model/text/durations.ts';
-import { allNodes, firstThatFits, listNodes } from '../../model/text/fit-line.ts';
+import { allNodes, listNodes } from '../../model/text/fit-line.ts';
 import { leastTimeoutMs } from '../../model/topology/check-schedule.ts';
 import { elapsedOnNode } from '../../model/unit.ts';
 import { isOverloaded } from '../health/host-faults.ts';
@@ -137,10 +137,10 @@ export const networkPath: CauseRule<PathDetails> = {
       rank: isDecisive ? RANK.doubtful : RANK.unreachable,
       sentence: isEverywhere(nodes, cluster)
         ? `All ${nodes.length} nodes answer ssh, but no health check answers in time.`
-        : firstThatFits([
+        : [
             `${who}, but none of ${checks} within ${formatLatency(details.overdue.withinMs)}.`,
             `${who}, but no check.`,
-          ]),
+          ],
       users: details.fault === undefined ? othersGoOn(cluster) : OTHERS_MAY_SEE,
     };
   },

@@ -5,7 +5,7 @@ import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { isLinkUp } from '../../model/lookup.ts';
 import type { EndFault, ReasonOf } from '../../model/reason.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { firstThatFits, onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/fit-line.ts';
 import { dependentsOf, isHard } from '../../model/topology/graph.ts';
 import { END_FAULTS, endFaultOf } from '../reasons/our-side.ts';
 import { reasonText } from '../reasons/text.ts';
@@ -93,7 +93,7 @@ export const thisEnd: CauseRule<{ readonly fault: EndFault }> = {
       only: services.length === 1 ? placedService(cluster, services[0])?.title : undefined,
       unseen: `${count} ${count === 1 ? 'instance is' : 'instances are'} not checked.`,
     });
-    return { rank: RANK.unchecked, sentence: firstThatFits(sentences), users: witnessText(cause, cluster) };
+    return { rank: RANK.unchecked, sentence: sentences, users: witnessText(cause, cluster) };
   },
 
   // A single step, however many services cannot be checked. It changes nothing on a node.

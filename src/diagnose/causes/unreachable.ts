@@ -6,7 +6,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isOutOfReach, nodeByName } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
-import { firstThatFits, listNodes, onNodes } from '../../model/text/fit-line.ts';
+import { listNodes, onNodes } from '../../model/text/fit-line.ts';
 import { byHand } from '../next-steps/proposal.ts';
 import { type CauseDraft, type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
 import { OTHERS_MAY_SEE, othersGoOn, placeFirst, tightestQuorum } from './parts/sentences.ts';
@@ -93,10 +93,10 @@ export const unreachable: CauseRule = {
       };
     return {
       rank: RANK.unreachable,
-      sentence: firstThatFits([
+      sentence: [
         ...(hidden === 0 ? [] : [`${gone}: ${plural(hidden, 'instance')} unknown.${holds}`]),
         `${gone}.${holds}`,
-      ]),
+      ],
       users: othersGoOn(cluster),
     };
   },
@@ -128,7 +128,7 @@ export const booting: CauseRule = {
     const isStopping = nodes.every((node) => cluster.nodes.get(node)?.power === 'stopping');
     const sentence = isStopping
       ? `${who} ${nodes.length === 1 ? 'shuts' : 'shut'} down.`
-      : firstThatFits([`${who} may be booting: no data from systemd yet.`, `${who} may be booting.`]);
+      : [`${who} may be booting: no data from systemd yet.`, `${who} may be booting.`];
     return isAll
       ? { rank: RANK.allUnreachable, sentence, withoutData: true }
       : { rank: RANK.unreachable, sentence, users: othersGoOn(cluster) };

@@ -3,7 +3,6 @@
 import type { Changed, RootCause } from '../../model/cause.ts';
 import type { CauseParts } from '../../model/cluster.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { fitLine, LINE_CHARS } from '../../model/text/fit-line.ts';
 import { causeText } from '../reasons/cause-text.ts';
 
 /** How long `one` changed before `other`, from the middle of both intervals, ms; undefined unless it certainly did. */
@@ -33,34 +32,13 @@ const orderSummary = (cause: RootCause, others: readonly RootCause[]): string | 
   return first && `${first.where} failed first${rest}`;
 };
 
-/** In fewer characters a reason is unreadable. */
-const LEAST_WHY_CHARS = 4;
-
-/** "exit 3: cannot open raft log" */
-const wholeReason = ({ why, log }: Pick<CauseParts, 'why' | 'log'>): string =>
-  [why, log].filter(Boolean).join(': ');
-
-/**
- * `chainfire on node02 · exit 3: cannot open raft log · first seen 42 s ago · +1 more`. If the line is too long, it
- * loses first the order of the causes, then the words "first seen", then what systemd says about a unit that logged an
- * error itself, because the rows show that, and then the end of the reason. Only before a path, which names nothing once
- * it is cut, the number of other causes and the age go first. `order`: see `orderSummary`.
- */
-const causeLine = ({ where, why, log, age, isOlder }: CauseParts, others = 0, order?: string): string => {
-  const inBrief = log ?? why;
-  const more = others === 0 ? '' : `+${others} more`;
-  const reason = wholeReason({ why, log });
-  const join = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join(' · ');
-  const lines = [
-    ...(order === undefined ? [] : [join(where, reason, `${age} ago; ${order}`)]),
-    ...(isOlder ? [] : [join(where, reason, `first seen ${age} ago`, more)]),
-    join(where, reason, `${age} ago`, more),
-    ...(inBrief.startsWith('/') ? [join(where, inBrief, `${age} ago`), join(where, inBrief)] : []),
-  ];
-  const fits = lines.find((line) => line.length <= LINE_CHARS);
-  if (fits !== undefined) return fits;
-  const maxChars = LINE_CHARS - join(where, ' ', `${age} ago`, more).length + 1;
-  return join(where, maxChars < LEAST_WHY_CHARS ? '' : fitLine(inBrief, maxChars), `${age} ago`, more);
+/** `chainfire on node02 · exit 3: cannot open raft log · first seen 42 s ago · +1 more`. `order`: see `orderSummary`. */
+const causeLine = ({ where, why, log, age, isOlder }: CauseParts, others: number, order?: string): string => {
+  const when =
+    order === undefined
+      ? [`${isOlder ? '' : 'first seen '}${age} ago`, others === 0 ? '' : `+${others} more`]
+      : [`${age} ago; ${order}`];
+  return [where, [why, log].filter(Boolean).join(': '), ...when].filter(Boolean).join(' · ');
 };
 
 /** A disk that takes nothing more says it all; the process only complains about it. */
@@ -93,17 +71,17 @@ export const causeList = (faults: readonly RootCause[], nowMs: number): readonly
     ...Map.groupBy(faults, (cause) => [cause.services, causeText(cause), logOf(cause)].join('\n')).values(),
   ].map((alike) => describe(alike, nowMs));
 
-/** One line: the causes that only together have the effect if they fit, or else the first; all others are counted. */
+/** More causes than these make a line unreadable. */
+const NAMED_MAX = 3;
+
+/** One line: the causes that only together have the effect, or the first of many; all others are counted. */
 export const causeSummary = (
   behind: readonly RootCause[],
   faults: readonly RootCause[],
   nowMs: number,
 ): string => {
-  const lineOf = (named: readonly RootCause[]): string => {
-    const others = faults.filter((cause) => !named.includes(cause));
-    const order = named.length === 1 && named[0] !== undefined ? orderSummary(named[0], others) : undefined;
-    return causeLine(describe(named, nowMs), others.length, order);
-  };
-  const together = lineOf(behind);
-  return together.length <= LINE_CHARS ? together : lineOf(behind.slice(0, 1));
+  const named = behind.length > NAMED_MAX ? behind.slice(0, 1) : behind;
+  const others = faults.filter((cause) => !named.includes(cause));
+  const order = named.length === 1 && named[0] !== undefined ? orderSummary(named[0], others) : undefined;
+  return causeLine(describe(named, nowMs), others.length, order);
 };

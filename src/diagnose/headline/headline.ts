@@ -3,7 +3,7 @@
 import type { RootCause } from '../../model/cause.ts';
 import type { Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
-import { firstThatFits, fitLine, listNodes } from '../../model/text/fit-line.ts';
+import { listNodes } from '../../model/text/fit-line.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { isMissing } from '../../model/unit.ts';
@@ -11,14 +11,14 @@ import type { FoundCauses } from '../causes/engine/find.ts';
 import { toldBy } from '../causes/parts/sentences.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { lagText } from '../facts/own-lag.ts';
-import { usersText } from '../impact/user-impact.ts';
+import { usersTexts } from '../impact/user-impact.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText, shortText } from '../reasons/text.ts';
 import { causeList, causeSummary } from './cause-line.ts';
 import { failedUnits, unreadNodes } from './nodes.ts';
 import { slowNote, sshNote } from './our-side.ts';
 import type { HeadlineCandidate } from './ranking.ts';
-import { rankHeadlines } from './ranking.ts';
+import { rankHeadlines, worded } from './ranking.ts';
 import { bringUp } from './starting-up.ts';
 
 const instancesOf = (cluster: JudgedCluster): readonly InstanceState[] => [...cluster.instances.values()];
@@ -55,7 +55,7 @@ const unseen = (cluster: JudgedCluster): Headline => {
     return {
       verdict: 'unknown',
       sentence: `It is not known yet what runs on ${listNodes(awaited.map(({ name }) => name))}.`,
-      ...(topology.missing !== undefined && { cause: fitLine(`not found: ${topology.missing}`) }),
+      ...(topology.missing !== undefined && { cause: `not found: ${topology.missing}` }),
     };
   const known = all.length - cluster.counts.unknown;
   return { verdict: 'unknown', sentence: `${looking}: ${known} of ${all.length} instances known.` };
@@ -70,7 +70,7 @@ const worstService = (cluster: JudgedCluster): Headline | undefined => {
   const why = reason === undefined ? '' : `: ${reasonText(reason)}`;
   return {
     verdict: cluster.verdict,
-    sentence: fitLine(`${found.title} is ${cluster.verdict}${why}.`),
+    sentence: `${found.title} is ${cluster.verdict}${why}.`,
     about: [found.name],
   };
 };
@@ -112,7 +112,7 @@ const healthy = (cluster: JudgedCluster): Headline => {
     );
   const missing = topology.missing === undefined ? undefined : `not found: ${topology.missing}`;
   const note = hostNote(cluster) ?? sshNote(cluster) ?? missing ?? certificateSoonest(instancesOf(cluster));
-  const cause = note === undefined ? {} : { cause: fitLine(note) };
+  const cause = note === undefined ? {} : { cause: note };
   if (failed !== undefined)
     return { ...failed, users: 'The watched services work. Whether users notice is not known.', ...cause };
   return {
@@ -132,7 +132,7 @@ const faultsOf = (ranked: readonly HeadlineCandidate[], { causes }: FoundCauses)
   );
 
 /** "etcd is back, and Patroni is recovering: no leader." Undefined if one of the causes has nothing to do with that. */
-const recoveringLine = (topology: Topology, { causes }: HeadlineCandidate): string | undefined => {
+const recoveringLine = (topology: Topology, { causes }: HeadlineCandidate): readonly string[] | undefined => {
   const [after, ...others] = new Set(causes.map((cause) => cause.after));
   if (after === undefined || others.length > 0) return undefined;
   const titleOf = (name: ServiceName): string => serviceByName(topology, name)?.title ?? name;
@@ -142,11 +142,11 @@ const recoveringLine = (topology: Topology, { causes }: HeadlineCandidate): stri
   const [cause, ...more] = causes;
   const why = isStarting || more.length > 0 ? '' : shortText(toldBy(cause?.reason));
   const back = `${titleOf(after)} is back, and`;
-  return firstThatFits([
+  return [
     ...(why === '' ? [] : [`${back} ${sentenceList(titles)} ${does}: ${why}.`]),
     `${back} ${sentenceList(titles)} ${does}.`,
     `${back} ${titles.length} services ${does}.`,
-  ]);
+  ];
 };
 
 /**
@@ -165,8 +165,8 @@ const otherCluster = (cluster: JudgedCluster): Headline | undefined => {
   if (!instancesOf(cluster).every(({ unit }) => isMissing(unit))) return undefined;
   return {
     verdict,
-    sentence: fitLine(`${topology.title} is not installed on ${plural(nodes.size, 'node')}.`),
-    cause: fitLine('topology of another cluster? plasmatop discover writes the right one'),
+    sentence: `${topology.title} is not installed on ${plural(nodes.size, 'node')}.`,
+    cause: 'topology of another cluster? plasmatop discover writes the right one',
   };
 };
 
@@ -177,16 +177,15 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
   const ranked = rankHeadlines(cluster, found);
   const [top] = ranked;
   if (top !== undefined) {
-    const impact = top.withoutData === true ? undefined : usersText(topology, cluster, top.causes);
-    const users = impact ?? top.users;
+    const impact = top.withoutData === true ? [] : usersTexts(topology, cluster, top.causes);
+    const users = impact.length > 0 || top.users === undefined ? impact : [top.users];
     const faults = faultsOf(ranked, found);
     const recovering = recoveringLine(topology, top);
     const ofCauses = [...new Set(top.causes.flatMap(({ services }) => services))];
     return {
       verdict: cluster.verdict,
-      sentence: recovering ?? fitLine(top.sentence),
+      ...worded(recovering ?? [top.sentence].flat(), users),
       about: recovering === undefined && top.service !== undefined ? [top.service] : ofCauses,
-      ...(users === undefined ? {} : { users: fitLine(users) }),
       ...(top.causes.length > 0 && { cause: causeSummary(top.causes, faults, cluster.atMs) }),
       ...(faults.length > 0 && { causes: causeList(faults, cluster.atMs) }),
     };

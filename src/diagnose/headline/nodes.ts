@@ -2,9 +2,9 @@
 
 import type { Headline, JudgedCluster } from '../../model/cluster.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
-import { plural } from '../../model/text/durations.ts';
-import { firstThatFits, onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/fit-line.ts';
 import { sshWords } from './our-side.ts';
+import { worded } from './ranking.ts';
 
 /** Nothing is known of these nodes, because ssh fails and no check tells more. Undefined if there is none. */
 export const unreadNodes = ({ nodes }: JudgedCluster): Headline | undefined => {
@@ -22,7 +22,7 @@ export const unreadNodes = ({ nodes }: JudgedCluster): Headline | undefined => {
       : `${onNodes(names, nodes.size)} cannot be read over ssh`;
   return {
     verdict: 'unknown',
-    sentence: firstThatFits([`${what}: ${sshWords(told.failure)}.`, `${what}.`]),
+    ...worded([`${what}: ${sshWords(told.failure)}.`, `${what}.`]),
     cause: `${told.name} · ${told.failure.detail}`,
     remedy: told.failure.remedy,
   };
@@ -42,12 +42,9 @@ export const failedUnits = ({ nodes }: JudgedCluster): Headline | undefined => {
   if (units.length === 0)
     return { verdict: 'unknown', sentence: `systemd reports a failed unit on ${where}. Asking which …` };
   const names = units.map((unit) => unit.replace(/\.service$/u, ''));
-  const counted = `${plural(units.length, 'unit')} ${units.length === 1 ? 'has' : 'have'} failed on ${where}`;
-  return {
-    verdict: 'degraded',
-    sentence: firstThatFits([
-      ...(units.length === 1 ? [`${names[0]} has failed on ${where}.`] : []),
-      `${counted}: ${names.join(', ')}.`,
-    ]),
-  };
+  const sentence =
+    names.length === 1
+      ? `${names[0]} has failed on ${where}.`
+      : `${names.length} units have failed on ${where}: ${names.join(', ')}.`;
+  return { verdict: 'degraded', sentence };
 };

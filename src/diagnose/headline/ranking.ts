@@ -1,7 +1,13 @@
 /** Lists everything that could be the headline, worst first: services that serve nobody, and single causes. */
 
 import type { CauseId, RootCause } from '../../model/cause.ts';
-import type { CapabilityStatus, InstanceState, JudgedCluster, QuorumState } from '../../model/cluster.ts';
+import type {
+  CapabilityStatus,
+  Headline,
+  InstanceState,
+  JudgedCluster,
+  QuorumState,
+} from '../../model/cluster.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/fit-line.ts';
 import { needsOf } from '../../model/topology/graph.ts';
@@ -159,3 +165,13 @@ export const rankHeadlines = (cluster: JudgedCluster, found: FoundCauses): reado
     return isNew;
   });
 };
+
+/** The lines of a headline from their wordings, of which the first is the whole text. */
+export const worded = (
+  [sentence = '', ...sentences]: readonly string[],
+  [users, ...others]: readonly string[] = [],
+): Pick<Headline, 'sentence' | 'users' | 'shorter'> => ({
+  sentence,
+  ...(users !== undefined && { users }),
+  ...(sentences.length + others.length > 0 && { shorter: { sentence: sentences, users: others } }),
+});

@@ -3,7 +3,7 @@
 import type { Headline, InstanceState, JudgedCluster, QuorumState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
-import { fitLine, onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/fit-line.ts';
 import { startedAfter } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isInactive } from '../../model/unit.ts';
@@ -65,7 +65,7 @@ export const bringUp = (cluster: JudgedCluster): Headline => {
   const first = mostAwaited(cluster, coming);
   const ready = `${counts.ok} of ${all.length} instances ready.`;
   const users = formingLine(cluster);
-  const lines = users === undefined ? {} : { users: fitLine(users) };
+  const lines = users === undefined ? {} : { users: users };
   if (first === undefined) return { verdict, sentence: `Cluster is starting: ${ready}`, ...lines };
 
   const title = topology.services.find((service) => service.name === first.service)?.title ?? first.service;
@@ -84,8 +84,8 @@ export const bringUp = (cluster: JudgedCluster): Headline => {
     : `Cluster ${how}: ${ready}`;
   return {
     verdict,
-    sentence: fitLine(isLate || isOne ? `${title} ${how} on ${where}: ${ready}` : whole),
+    sentence: isLate || isOne ? `${title} ${how} on ${where}: ${ready}` : whole,
     ...lines,
-    cause: fitLine(`${first.service} on ${first.node} · ${reasonText(first.reason)}`),
+    cause: `${first.service} on ${first.node} · ${reasonText(first.reason)}`,
   };
 };

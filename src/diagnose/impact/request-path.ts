@@ -2,7 +2,6 @@
 
 import type { Verdict, Wording } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
-import { fitLine } from '../../model/text/fit-line.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { FlowHop, Service, ServiceName, Topology } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
@@ -168,7 +167,7 @@ export const requestPath = (topology: Topology, state: ImpactInput): RequestPath
     hops,
     state: sum,
     verdict: sum === 'dead' ? 'down' : (hops.find((hop) => hop.state === sum)?.verdict ?? 'unknown'),
-    sentence: fitLine(sentenceOf(context, hops)),
+    sentence: sentenceOf(context, hops),
     ...(dead === undefined ? {} : { diesAt: placeOf(dead.hop) }),
     behind: unique(
       behind.filter((one) => one.state === 'passes' || one.state === 'slow').map((one) => one.hop.to),

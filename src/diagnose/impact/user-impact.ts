@@ -6,7 +6,6 @@
 import type { RootCause } from '../../model/cause.ts';
 import type { CapabilityState, ClusterState, Risk } from '../../model/cluster.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { LINE_CHARS } from '../../model/text/fit-line.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import type { CapabilityId, ServiceName, Topology } from '../../model/topology.ts';
 import { judgeEffects } from '../impact/capabilities.ts';
@@ -31,20 +30,13 @@ export const forUsers = <T extends { readonly id: CapabilityId }>(
   return users.length > 0 ? users : states;
 };
 
-/** Lists as many titles as fit into `maxChars` characters and counts the rest, followed by `what`: "… fail." */
-export const clause = (
-  states: readonly { readonly title: string }[],
-  what: string,
-  maxChars: number,
-): string => {
+/** "New VMs, pods and metrics fail.", then ever shorter: "New VMs and 2 more fail." `what` ends each. */
+export const clauses = (states: readonly { readonly title: string }[], what: string): readonly string[] => {
   const titles = states.map((state) => inSentence(state.title));
-  for (let shown = titles.length; shown > 0; shown -= 1) {
-    const rest = titles.length - shown;
-    const items = rest === 0 ? titles : [...titles.slice(0, shown), `${rest} more`];
-    const text = `${asSentence(sentenceList(items))} ${what}`;
-    if (text.length <= maxChars || shown === 1) return text;
-  }
-  return '';
+  return titles.map((_, rest) => {
+    const items = rest === 0 ? titles : [...titles.slice(0, -rest), `${rest} more`];
+    return `${asSentence(sentenceList(items))} ${what}`;
+  });
 };
 
 /**
@@ -123,24 +115,21 @@ const riskSummary = (topology: Topology, capabilities: readonly CapabilityState[
     : [`${alone.length} services have only one instance left.`];
 };
 
-const firstFitting = (texts: readonly string[]): string | undefined =>
-  texts.find((text) => text.length <= LINE_CHARS);
-
 /** The state of every capability is known. Only then can we say that everything else works. */
 export const isSettled = (capabilities: readonly CapabilityState[]): boolean =>
   capabilities.every(({ state }) => state !== 'unknown' && state !== 'starting');
 
 /**
- * The effect on users, in at most 76 characters if possible; undefined if every capability works and would survive one
+ * The effect on users, the whole text first and then shorter ones; empty if every capability works and would survive one
  * more failure. Nothing is called unaffected unless all nodes can be seen (`isAllSeen`). `own`: a better sentence about
- * what is lost, used if it fits.
+ * what is lost.
  */
-export const usersLine = (
+export const usersLines = (
   topology: Topology,
   capabilities: readonly CapabilityState[],
   isAllSeen: boolean,
   own?: string,
-): string | undefined => {
+): readonly string[] => {
   const lost = forUsers(
     topology,
     capabilities.filter((state) => state.state === 'lost'),
@@ -152,25 +141,19 @@ export const usersLine = (
   const risks = riskSummary(topology, capabilities);
   if (lost.length === 0 && degraded.length === 0) {
     const lead = isSettled(capabilities) ? 'No user impact yet. ' : '';
-    return firstFitting(risks.map((words) => `${lead}${words}`));
+    return risks.map((words) => `${lead}${words}`);
   }
 
   const kept = isAllSeen ? spared(topology, capabilities) : undefined;
   const tail = kept === undefined ? '' : ` ${asSentence(kept.title)} are not affected.`;
+  const worse = clauses(degraded, 'are degraded.');
   if (lost.length === 0) {
-    const bare = clause(degraded, 'are degraded.', LINE_CHARS);
-    const both = firstFitting(risks.map((words) => `${bare} ${words}`));
-    return both ?? `${clause(degraded, 'are degraded.', LINE_CHARS - tail.length)}${tail}`;
+    return [...risks.map((words) => `${worse[0]} ${words}`), ...worse.map((words) => `${words}${tail}`)];
   }
-  const head =
-    own !== undefined && own.length + tail.length <= LINE_CHARS
-      ? own
-      : clause(lost, 'fail.', LINE_CHARS - tail.length);
-  if (degraded.length === 0) return `${head}${tail}`;
-  const middle = ` ${clause(degraded, 'are degraded.', LINE_CHARS)}`;
-  return head.length + middle.length + tail.length <= LINE_CHARS
-    ? `${head}${middle}${tail}`
-    : `${head}${tail}`;
+  const middles = [...worse.slice(0, 1).map((words) => ` ${words}`), ''];
+  return [...(own === undefined ? [] : [own]), ...clauses(lost, 'fail.')].flatMap((head) =>
+    middles.map((middle) => `${head}${middle}${tail}`),
+  );
 };
 
 /**
@@ -223,41 +206,35 @@ const lossLine = (
   return texts.length === 0 ? undefined : texts.join(' ');
 };
 
-/** The effect on users of these causes: the capabilities first, then what belongs to none, if the line has space. */
-export const usersText = (
+/** The effect on users of these causes: the capabilities, then what belongs to none. Variants, as of `usersLines`. */
+export const usersTexts = (
   topology: Topology,
   state: ImpactInput & Pick<ClusterState, 'capabilities'>,
   causes: readonly RootCause[],
-): string | undefined => {
+): readonly string[] => {
   const { capabilities } = state;
   const isAllSeen = [...state.nodes.values()].every((node) => node.reachable);
-  const line = usersLine(topology, capabilities, isAllSeen, ownWords(topology, state, capabilities));
+  const lines = usersLines(topology, capabilities, isAllSeen, ownWords(topology, state, capabilities));
   const loss = lossLine(topology, state, causes);
-  if (line === undefined || loss === undefined) return line ?? loss;
+  if (loss === undefined) return lines;
   // Without a worse capability the line only tells what one more failure would do.
-  if (!capabilities.some((one) => one.state === 'lost' || one.state === 'degraded')) return loss;
-  const both = `${line} ${loss}`;
-  return both.length <= LINE_CHARS ? both : line;
+  if (!capabilities.some((one) => one.state === 'lost' || one.state === 'degraded')) return [loss];
+  return lines.flatMap((line) => [`${line} ${loss}`, line]);
 };
 
-const BRIEF_CHARS = 36;
-
-/**
- * "Down: new VMs, API logins +3": as many titles as fit, with the first of `tails` that leaves space for at least one.
- */
+/** "Down: new VMs, API logins +3": ever fewer titles, with each of `tails` in turn. */
 const briefList = (
   lead: string,
   states: readonly CapabilityState[],
   tails: readonly string[] = [''],
-): string => {
+): readonly string[] => {
   const titles = states.map(({ title }) => inSentence(title));
-  const tries = tails.flatMap((tail) =>
+  return tails.flatMap((tail) =>
     titles.map((_, index) => {
       const rest = index === 0 ? '' : ` +${index}`;
       return `${lead}${titles.slice(0, titles.length - index).join(', ')}${rest}${tail}`;
     }),
   );
-  return tries.find((text) => text.length <= BRIEF_CHARS) ?? tries.at(-1) ?? '';
 };
 
 const briefRisk = (topology: Topology, capabilities: readonly CapabilityState[]): string | undefined => {
@@ -269,11 +246,11 @@ const briefRisk = (topology: Topology, capabilities: readonly CapabilityState[])
   return alone.length === 1 ? `${first.title} at risk` : `${alone.length} services at risk`;
 };
 
-/** The effect on users in a few words, for narrow screens; undefined if there is nothing to report. */
+/** The effect on users in a few words, for narrow screens, the best text first; empty if there is nothing to report. */
 export const usersBrief = (
   topology: Topology,
   capabilities: readonly CapabilityState[],
-): string | undefined => {
+): readonly string[] => {
   const lost = forUsers(
     topology,
     capabilities.filter(({ state }) => state === 'lost'),
@@ -284,7 +261,7 @@ export const usersBrief = (
     capabilities.filter(({ state }) => state === 'degraded'),
   );
   const risk = briefRisk(topology, capabilities);
-  if (degraded.length === 0) return risk === undefined ? undefined : asSentence(risk);
+  if (degraded.length === 0) return risk === undefined ? [] : [asSentence(risk)];
   const tails = [...(risk === undefined ? [] : [` degraded; ${risk}`]), ' degraded'];
-  return asSentence(briefList('', degraded, tails));
+  return briefList('', degraded, tails).map(asSentence);
 };

@@ -3,12 +3,6 @@ import type { AnswerFlaw, CheckReason, ReasonOf, TlsFailure } from '../../model/
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 import type { CellRows } from './row.ts';
 
-const FLAW_CHARS = 60;
-
-/** What a node has answered, cut to the length of a row. */
-const answerLine = (text: string): string =>
-  text.length <= FLAW_CHARS ? text : `${text.slice(0, FLAW_CHARS - 1)}…`;
-
 const flawText = (flaw: AnswerFlaw): string => {
   switch (flaw.kind) {
     case 'status':
@@ -47,8 +41,8 @@ const flawCell = (flaw: AnswerFlaw): string => {
 const answerText = ({ flaws, code = '', detail = '' }: ReasonOf<'answer'>): string => {
   const phrase = flaws.map(flawText).join(', ');
   const isPlain = flaws.every((flaw) => flaw.kind === 'status' && flaw.means !== undefined);
-  if (phrase !== '') return answerLine(code === '' || isPlain ? phrase : `${code} ${phrase}`);
-  return answerLine(detail || code || 'wrong answer');
+  if (phrase !== '') return code === '' || isPlain ? phrase : `${code} ${phrase}`;
+  return detail || code || 'wrong answer';
 };
 
 const answerCell = ({ flaws: [flaw], code }: ReasonOf<'answer'>): string =>
@@ -81,6 +75,7 @@ export const CHECK_ROWS: CellRows<CheckReason> = {
   slow: {
     text: ({ ms }) => (ms === undefined ? 'slow' : `slow ${formatLatency(ms)}`),
     cell: ({ ms }) => (ms === undefined ? 'slow' : formatLatency(ms)),
+    steady: ({ kind }) => ({ kind }),
   },
   certificate: { text: ({ failure }) => CERTIFICATE[failure], cell: 'cert' },
   'no-answer': {
@@ -91,8 +86,8 @@ export const CHECK_ROWS: CellRows<CheckReason> = {
     text: ({ failure, detail }) => {
       if (failure === 'too-large') return 'answer too large';
       // The remedy behind the dash is one of the next steps.
-      if (failure === 'ssh') return answerLine(detail.replace(/ – .*/su, ''));
-      return detail === '' ? 'not a proper answer' : answerLine(detail);
+      if (failure === 'ssh') return detail.replace(/ – .*/su, '');
+      return detail === '' ? 'not a proper answer' : detail;
     },
     cell: ({ failure }) => BAD_ANSWER_CELL[failure],
   },

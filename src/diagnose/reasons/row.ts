@@ -2,7 +2,9 @@
 import type { Reason } from '../../model/reason.ts';
 
 /** The columns of any reason, for one that is inside another; empty without a reason. */
-export type Say = Readonly<Record<'text' | 'short' | 'cell', (reason: Reason | undefined) => string>>;
+export type Say = Readonly<Record<'text' | 'short' | 'cell', (reason: Reason | undefined) => string>> & {
+  readonly steady: (reason: Reason | undefined, isDown: boolean) => Reason | undefined;
+};
 
 /** A fixed text, or one that is made from the reason. */
 export type Words<R> = string | ((reason: R, say: Say) => string);
@@ -16,6 +18,8 @@ export type ReasonRow<R> = {
   readonly cell?: Words<R>;
   /** The reason without the details that the instance's own row shows. Default: the reason itself. */
   readonly summary?: (reason: R) => Reason;
+  /** The reason without values that change at every poll, so that its cause stays the same. Default: the reason itself. */
+  readonly steady?: (reason: R, isDown: boolean, say: Say) => Reason;
 };
 
 /** A row for each of these reasons. */

@@ -35,6 +35,11 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
     text: ({ down, total, first }, say) =>
       `${down} of ${total} units: ${unitLabel(first.unit)} ${say.text(first.because)}`,
     cell: ({ down, total }) => `${total - down}/${total} up`,
+    // The first unit is down, even where the instance is not.
+    steady: (reason, _, say) => ({
+      ...reason,
+      first: { ...reason.first, because: say.steady(reason.first.because, true) },
+    }),
   },
   unchecked: { text: 'no health check', cell: 'no data' },
   host: { text: ({ fault }) => hostFaultText(fault), cell: ({ fault }) => DISK_CELL[fault.kind] },

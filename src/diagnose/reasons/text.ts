@@ -24,6 +24,10 @@ const fill = (words: Words<Reason>, reason: Reason): string =>
 /** Leaves out the details that the instance's own row shows, so that "1 of 2 checks" or "not joined" remains. */
 export const withoutDetail = (reason: Reason): Reason => rowFor(reason).summary?.(reason) ?? reason;
 
+/** Leaves out values that change at every poll, such as the number of restarts. `isDown`: its instance is down. */
+export const withoutChanging = (reason: Reason | undefined, isDown: boolean): Reason | undefined =>
+  reason && (rowFor(reason).steady?.(reason, isDown, SAY) ?? reason);
+
 /** One line for a row: "slow 1.5 s", "no quorum 1/3"; empty without a reason. */
 export const reasonText = (reason: Reason | undefined): string =>
   reason === undefined ? '' : fill(rowFor(reason).text, reason);
@@ -35,14 +39,8 @@ export const shortText = (reason: Reason | undefined): string => {
   return short === undefined ? reasonText(withoutDetail(reason)) : fill(short, reason);
 };
 
-const CELL_CHARS = 9;
-
-/** A text that was cut ends in a full stop. */
-const cut = (text: string): string =>
-  text.length <= CELL_CHARS ? text : `${text.slice(0, CELL_CHARS - 1)}.`;
-
 /** "refused", "exit 3", "0:07", "dns"; empty without a reason, and for those of services and nodes. */
 export const reasonCell = (reason: Reason | undefined): string =>
-  reason === undefined ? '' : cut(fill(rowFor(reason).cell ?? '', reason));
+  reason === undefined ? '' : fill(rowFor(reason).cell ?? '', reason);
 
-const SAY: Say = { text: reasonText, short: shortText, cell: reasonCell };
+const SAY: Say = { text: reasonText, short: shortText, cell: reasonCell, steady: withoutChanging };

@@ -74,7 +74,15 @@ const stoppedText = ({ how, end, by }: ReasonOf<'stopped'>): string => {
 };
 
 export const UNIT_ROWS: CellRows<UnitReason> = {
-  failed: { text: (reason) => failedText(reason), cell: failedCell },
+  failed: {
+    text: (reason) => failedText(reason),
+    cell: failedCell,
+    steady: (reason, isDown) => {
+      const { kind, end, state } = reason;
+      const isLooping = state === 'restarting' || state === 'crashing';
+      return isDown ? { kind, end, restarts: 0, state: isLooping ? state : 'failed' } : reason;
+    },
+  },
   'step-failed': {
     text: ({ final, end, tries }) =>
       joined(final ? 'failed' : 'fails', resultText(end), tries > 1 ? plural(tries, 'try', 'tries') : ''),
@@ -107,6 +115,7 @@ export const UNIT_ROWS: CellRows<UnitReason> = {
   stopping: {
     text: ({ elapsedMs }) => (elapsedMs === undefined ? 'stopping' : `stopping ${formatElapsed(elapsedMs)}`),
     cell: 'stopping',
+    steady: ({ kind }) => ({ kind }),
   },
   overrun: { text: 'still runs though its next run is due', cell: 'hangs?' },
   waiting: { text: waitingText, cell: 'waiting' },

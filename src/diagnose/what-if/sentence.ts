@@ -7,7 +7,7 @@ import { plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { isWorse } from '../impact/capabilities.ts';
-import { asSentence, clause, forUsers } from '../impact/user-impact.ts';
+import { asSentence, clauses, forUsers } from '../impact/user-impact.ts';
 import type { CapabilityChange, Cascade, QuorumChange, Stop, Weight, WhatIf } from './model.ts';
 
 type StopEffects = Omit<WhatIf, 'weight' | 'sentence'>;
@@ -73,8 +73,6 @@ const subjectOf = (topology: Topology, stop: Stop): string => {
   }
 };
 
-const SENTENCE_CHARS = 90;
-
 /** "New VMs, API logins and metrics would fail. Pods would be degraded." */
 const usersText = (topology: Topology, found: StopEffects): readonly string[] => {
   const worse = worsened(found);
@@ -87,8 +85,8 @@ const usersText = (topology: Topology, found: StopEffects): readonly string[] =>
     worse.filter(({ during }) => during === 'degraded'),
   );
   return [
-    ...(lost.length === 0 ? [] : [clause(lost, 'would fail.', SENTENCE_CHARS)]),
-    ...(degraded.length === 0 ? [] : [clause(degraded, 'would be degraded.', SENTENCE_CHARS)]),
+    ...(lost.length === 0 ? [] : clauses(lost, 'would fail.').slice(0, 1)),
+    ...(degraded.length === 0 ? [] : clauses(degraded, 'would be degraded.').slice(0, 1)),
     ...newEffects(found),
   ];
 };

@@ -1,4 +1,4 @@
-/** Fits text into one line: short lists of nodes, and truncation with an ellipsis. */
+/** Names many nodes or services in few words: as ranges, as a short list, or by their number. */
 
 import type { NodeName } from '../inventory.ts';
 import { plural, sentenceList } from './durations.ts';
@@ -55,13 +55,3 @@ export const listNodes = (nodes: readonly NodeName[]): string => {
 /** "iam, flaredb, novanet"; from four on "iam, flaredb +2". */
 export const listNames = (names: readonly string[]): string =>
   names.length <= 3 ? names.join(', ') : `${names.slice(0, 2).join(', ')} +${names.length - 2}`;
-
-export const LINE_CHARS = 76;
-
-/** Truncates a line that is too long, and marks the cut with an ellipsis. */
-export const fitLine = (text: string, maxChars = LINE_CHARS): string =>
-  text.length <= maxChars ? text : `${text.slice(0, Math.max(0, maxChars - 1)).trimEnd()}…`;
-
-/** The first of these lines that fits; if none does, the last one, truncated. */
-export const firstThatFits = (lines: readonly string[]): string =>
-  lines.find((line) => line.length <= LINE_CHARS) ?? fitLine(lines.at(-1) ?? '');

@@ -4,14 +4,13 @@ import { driftSummary } from '../../diagnose/drift.ts';
 import type { FleetReport } from '../../diagnose/fleet/headline.ts';
 import { usersBrief } from '../../diagnose/impact/user-impact.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
-import type { CauseParts } from '../../model/cluster.ts';
+import type { CauseParts, Headline } from '../../model/cluster.ts';
 import { formatAge, formatClock, formatDateTime } from '../../model/text/durations.ts';
-import { fitLine } from '../../model/text/fit-line.ts';
 import { anySignalEveryMs } from '../../model/topology/check-schedule.ts';
 import { driftOf } from '../../state/derived.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
 import { type AppState, shown } from '../../state/state.ts';
-import { clip, width, wrap, wrapTo } from '../text.ts';
+import { clip, firstFitting, width, wrap, wrapTo } from '../text.ts';
 
 type Words = readonly [text: string, tone: Tone];
 
@@ -23,6 +22,21 @@ export const hereInBrief = (state: AppState): string | undefined => {
   const { here, users, cause } = shown(state).cluster.headline;
   return users === undefined || cause === undefined ? undefined : here?.split(/[:,]/u)[0];
 };
+
+/** The sentence and the effect on users, each in its fullest wording that fits a line; else in the shortest, cut. */
+export const fittedHeadline = (headline: Headline, columns: number): Headline => {
+  const { sentence, users, shorter = {} } = headline;
+  const choose = (whole: string, others: readonly string[] = []): string =>
+    clip(firstFitting([whole, ...others], columns), columns);
+  return {
+    ...headline,
+    sentence: choose(sentence, shorter.sentence),
+    users: users && choose(users, shorter.users),
+  };
+};
+
+/** Where lines wrap, the words are those for a line of this width: a small terminal has no rows for more. */
+export const WRAPPED_COLUMNS = 76;
 
 /** Flags that change what a key or a number means. */
 export const flagsOf = (state: AppState, isNarrow: boolean): readonly Words[] => {
@@ -82,7 +96,7 @@ const earlierText = (state: AppState, columns: number): string => {
   const way = key === undefined ? '' : ` ${key} shows it.`;
   const space = columns - when.length - way.length;
   if (space < LEAST_SENTENCE) return `trouble ${clock.slice(0, 5)} for ${lasted}.${way}`;
-  return `${when}${fitLine(sentence, space)}${way}`;
+  return `${when}${clip(sentence, space)}${way}`;
 };
 
 /** A labelled text, wrapped. */
@@ -183,7 +197,8 @@ type Compact = { readonly sentence: readonly string[]; readonly rest: readonly W
 
 /** For a small terminal: the sentence, then the effect on users and the cause without labels, as far as the rows go. */
 export const compactWords = (state: AppState, columns: number, rows: number): Compact => {
-  const { headline, capabilities } = shown(state).cluster;
+  const { capabilities } = shown(state).cluster;
+  const headline = fittedHeadline(shown(state).cluster.headline, Math.max(columns, WRAPPED_COLUMNS));
   const { here, users, causes } = headline;
   const sentence = wrapTo(headline.sentence, columns, rows);
   const left = rows - sentence.length;
@@ -195,7 +210,7 @@ export const compactWords = (state: AppState, columns: number, rows: number): Co
     if (lines.length > 0) rest.push([lines.join('\n'), tone]);
     free -= lines.length;
   };
-  add((isLong ? usersBrief(state.topology, capabilities) : undefined) ?? users);
+  add((isLong && firstFitting(usersBrief(state.topology, capabilities), columns)) || users);
   add(here, 'alarm');
   if (causes === undefined) add(remarkOf(state, columns)?.[1]);
   else for (const { lines } of causeNotes(causes, columns, free)) add(lines.join('\n'));

@@ -15,7 +15,15 @@ import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { NextSteps } from '../steps/steps-view.tsx';
 import { clip, width } from '../text.ts';
 import { WORST_FIRST } from '../verdict-words.ts';
-import { compactWords, flagsOf, hereInBrief, notesOf, timeOf } from './header-words.ts';
+import {
+  compactWords,
+  fittedHeadline,
+  flagsOf,
+  hereInBrief,
+  notesOf,
+  timeOf,
+  WRAPPED_COLUMNS,
+} from './header-words.ts';
 
 const Counts = () => {
   const { counts } = useCluster();
@@ -112,8 +120,14 @@ const Notes = () => {
   );
 };
 
+/** The glyph before the sentence, and the blanks around both. */
+const MARGINS = 4;
+
 const Answer = () => {
-  const { here, verdict, sentence, users } = useCluster().headline;
+  const { here, verdict, sentence, users } = fittedHeadline(
+    useCluster().headline,
+    useViewport().columns - MARGINS,
+  );
   const isInTitle = hereInBrief(useAppState()) !== undefined;
   return (
     <>
@@ -137,7 +151,7 @@ const Answer = () => {
 
 const CompactAnswer = ({ rows }: { readonly rows: number }) => {
   const { verdict } = useCluster().headline;
-  const { sentence, rest } = compactWords(useAppState(), useViewport().columns - 4, rows);
+  const { sentence, rest } = compactWords(useAppState(), useViewport().columns - MARGINS, rows);
   return (
     <>
       <Sentence verdict={verdict} lines={sentence} />
@@ -162,7 +176,7 @@ export const Header = ({ rows }: { readonly rows?: number }) => (
 
 /** For a terminal that is too small: the verdict, and a line that says so. */
 export const TinyScreen = () => {
-  const { here, verdict, sentence } = useCluster().headline;
+  const { here, verdict, sentence } = fittedHeadline(useCluster().headline, WRAPPED_COLUMNS);
   const { columns, rows } = useViewport();
   return (
     <Stack>

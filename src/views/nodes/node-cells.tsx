@@ -9,7 +9,7 @@ import { instanceId } from '../../model/inventory.ts';
 import { shown, topFrame } from '../../state/state.ts';
 import { hostNow } from '../host-measures.ts';
 import { Cell, Label } from '../parts/text.tsx';
-import { isDead, linkLabel } from '../verdict-words.ts';
+import { isDead, linkLabel, shortWord } from '../verdict-words.ts';
 import { type Columns, WORDS_FROM } from './node-columns.ts';
 
 /** Only trouble has a colour. */
@@ -17,9 +17,10 @@ export const calmTone = (verdict: Verdict | 'plain'): Tone =>
   verdict === 'ok' || verdict === 'plain' ? 'faint' : verdict;
 
 /** A healthy cell is still: its latency is on its page. */
-const cellWord = ({ verdict, word, raft }: InstanceState): string => {
+const cellWord = (instance: InstanceState): string => {
+  const { verdict, raft } = instance;
   if (verdict === 'ok') return raft === 'leader' ? raft : '';
-  return verdict === 'blocked' ? '' : word;
+  return verdict === 'blocked' ? '' : shortWord(instance);
 };
 
 type ServiceProps = {

@@ -14,7 +14,7 @@ import type {
 } from '../../model/cluster.ts';
 import { nodeRanges } from '../../model/text/fit-line.ts';
 import { width } from '../text.ts';
-import { isDead } from '../verdict-words.ts';
+import { isDead, shortWord } from '../verdict-words.ts';
 
 /** Loudness follows importance: what is healthy is grey, and nothing else is. */
 export const toneOf = (verdict: Verdict): Tone =>
@@ -70,8 +70,10 @@ export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number)
 };
 
 /** A healthy cell is still, and the row says what blocks an instance: neither needs a word. Half a word is none. */
-export const cellWord = ({ verdict, word }: InstanceState, columns: number): string =>
-  verdict === 'ok' || verdict === 'blocked' || width(word) > columns ? '' : word;
+export const cellWord = (instance: InstanceState, columns: number): string => {
+  const word = instance.verdict === 'ok' || instance.verdict === 'blocked' ? '' : shortWord(instance);
+  return width(word) > columns ? '' : word;
+};
 
 type Group = { readonly verdict: Verdict; readonly words: string };
 

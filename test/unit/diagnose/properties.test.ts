@@ -44,20 +44,17 @@ describe('verdicts', () => {
       expect(total).toBe(expected.length);
       expect([...state.services.keys()]).toEqual(world.topology.services.map((service) => service.name));
       for (const instance of state.instances.values()) {
-        expect(instance.word.length).toBeLessThanOrEqual(9);
         if (instance.verdict !== 'ok') expect(reasonText(instance.reason)).not.toBe('');
       }
     });
   });
 
-  test('match the headline, whose texts fit on one line each', () => {
+  test('match the headline, whose texts are whole, and one line each', () => {
     always((state) => {
       const { sentence, users = '', cause = '' } = state.headline;
       expect(sentence).toMatch(/[.…]$/u);
-      for (const line of [sentence, users]) expect(line.length).toBeLessThanOrEqual(76);
-      expect(cause.length).toBeLessThanOrEqual(84);
       for (const line of [sentence, users, cause])
-        expect(line).not.toMatch(/\n|undefined|NaN|: \.|Infinity/u);
+        expect(line).not.toMatch(/\n|undefined|NaN|: \.|Infinity|\S…/u);
       const hasWarning = [...state.nodes.values()].some(({ failedUnits }) => failedUnits !== undefined);
       if (state.verdict === 'ok' && hasWarning) expect(state.headline.verdict).not.toBe('ok');
       else expect(state.headline.verdict).toBe(state.verdict);

@@ -24,7 +24,7 @@ import {
 } from './world.ts';
 
 const ALL = ['node01', 'node02', 'node03'];
-const ELSEWHERE = 'If the cloud works for others, the fault is between this host and the nodes.';
+const ELSEWHERE = 'If it works for others, the fault is between this host and the nodes.';
 
 /** systemd reports every unit as active on all nodes; `facts` change the unit of the service `name`. */
 const asked = (world: World, name = '', facts: Partial<UnitFacts> = {}): World =>

@@ -1,9 +1,11 @@
 /** Checks the short line about users: 36 characters, the loss first, and no name cut in two. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { usersBrief } from '../../../src/diagnose/impact/user-impact.ts';
 import type { CapabilityState, CapabilityStatus, Risk } from '../../../src/model/cluster.ts';
+import { firstFitting } from '../../../src/views/text.ts';
 
 const topology = builtinTopology();
 
@@ -16,7 +18,7 @@ const having = (states: Readonly<Record<string, CapabilityStatus>>, risk?: Risk)
   });
 
 const brief = (...reported: Parameters<typeof having>): string | undefined =>
-  usersBrief(topology, having(...reported));
+  firstFitting(usersBrief(topology, having(...reported)), 36) || undefined;
 
 test('the short line about users names as many losses as fit, and the number of the others', () => {
   expect(brief({ 'create-vms': 'lost', authentication: 'lost', metrics: 'lost' })).toBe(

@@ -79,3 +79,18 @@ it('tells an operator who comes late what was wrong, and how to see it', () => {
   expect(text(earlier, 40)).toContain('   trouble 03:00 for 3 m. b shows it.');
   expect(text(undefined, 80)).not.toContain('past');
 });
+
+it('shows the fullest wording that fits its width, and cuts only the shortest', () => {
+  const sentence = 'The certificates of all 3 nodes have expired: 27 instances there cannot be trusted.';
+  const shortest = 'The certificates of the first, the second and the third node have expired.';
+  const headline = { verdict: 'down', sentence, shorter: { sentence: [shortest] } } as const;
+  const state = { ...healthy, cluster: { ...healthy.cluster, headline } };
+  const shownAt = (columns: number) =>
+    textOf(<Header rows={4} />, state, { columns })
+      .split('\n')[1]
+      ?.slice(3)
+      .trim();
+  expect(shownAt(100)).toBe(sentence);
+  expect(shownAt(80)).toBe(shortest);
+  expect(shownAt(60)).toBe(`${shortest.slice(0, 55)}…`);
+});

@@ -31,23 +31,13 @@ describe('clip and padTo', () => {
   });
 
   it('fill a field exactly', () => {
-    fc.assert(
-      fc.property(
-        word,
-        fc.nat(30),
-        fc.constantFrom('left' as const, 'right' as const),
-        (text, columns, align) => {
-          return width(padTo(text, columns, align)) === columns;
-        },
-      ),
-    );
+    fc.assert(fc.property(word, fc.nat(30), (text, columns) => width(padTo(text, columns)) === columns));
   });
 
   it('mark a cut, unless only blanks are cut', () => {
     expect(clip('chainfire', 6)).toBe('chain…');
     expect(clip('chain      ', 6)).toBe('chain ');
     expect(clip('障害が発生', 5)).toBe('障害…');
-    expect(padTo('7 ms', 7, 'right')).toBe('   7 ms');
   });
 });
 

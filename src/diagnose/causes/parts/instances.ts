@@ -3,25 +3,13 @@
 import { instanceSubject } from '../../../model/cause.ts';
 import type { InstanceState } from '../../../model/cluster.ts';
 import type { Reason } from '../../../model/reason.ts';
+import { withoutChanging } from '../../reasons/text.ts';
 import { type CauseDraft, type FaultyInstance, instanceRoot } from './rule.ts';
 import { earliestBeforeStart, firstChange, unhealthySince } from './timing.ts';
 
-const steadyFailure = (reason: Reason | undefined): Reason | undefined => {
-  if (reason?.kind === 'stopping') return { kind: 'stopping' };
-  if (reason?.kind !== 'failed') return reason;
-  const { kind, end, state } = reason;
-  return { kind, end, restarts: 0, state: state === 'restarting' || state === 'crashing' ? state : 'failed' };
-};
-
 /** Its reason without values that change at every poll, such as the number of restarts or the latency. */
-export const steadyReason = ({ verdict, reason }: InstanceState): Reason | undefined => {
-  if (verdict === 'degraded' && reason?.kind === 'slow') return { kind: 'slow' };
-  if (reason?.kind === 'units') {
-    const { unit, because } = reason.first;
-    return { ...reason, first: { unit, because: steadyFailure(because) } };
-  }
-  return verdict === 'down' || reason?.kind === 'stopping' ? steadyFailure(reason) : reason;
-};
+export const steadyReason = ({ verdict, reason }: InstanceState): Reason | undefined =>
+  withoutChanging(reason, verdict === 'down');
 
 /** The reason that most of the instances have; if several are equally common, the first. */
 export const commonReason = (instances: readonly InstanceState[]): Reason | undefined => {

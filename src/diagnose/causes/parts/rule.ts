@@ -115,7 +115,8 @@ export const RANK = {
 export type CauseHeadline = {
   /** One of `RANK`. */
   readonly rank: number;
-  readonly sentence: string;
+  /** One sentence, or several wordings of it: the whole one first, then shorter ones for a narrow screen. */
+  readonly sentence: string | readonly string[];
   /** The line for users while every capability works. */
   readonly users?: string;
   /** There is no data about what users notice: the impact matrix would be a guess. */

@@ -45,7 +45,7 @@ export const placeFirst = (cause: RootCause, { nodes }: JudgedCluster): string =
 };
 
 /** Shown instead of the effect on users if it cannot be seen from here. */
-export const OTHERS_MAY_SEE = 'If the cloud works for others, the fault is between this host and the nodes.';
+export const OTHERS_MAY_SEE = 'If it works for others, the fault is between this host and the nodes.';
 
 /** Says that the others carry on only if the state of every capability is known, and who leads. */
 export const carryOn = ({ capabilities, services }: JudgedCluster): string => {

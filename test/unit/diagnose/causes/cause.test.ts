@@ -164,7 +164,9 @@ describe('nodes that share a tag', () => {
   test('are named by the tag when all of them failed together', () => {
     const state = judged(rounds(racks(), 3, darkOn('node01', 'node02')));
     expect(state.causes).toMatchObject([{ kind: 'unreachable', shared: { tag: 'r07', all: true } }]);
-    expect(state.headline.sentence).toBe('Both nodes of r07 are unreachable. Quorum holds, 4 of 6.');
+    expect(state.headline.sentence).toBe(
+      'Both nodes of r07 are unreachable: 18 instances unknown. Quorum holds, 4 of 6.',
+    );
     expect(state.headline.cause).toMatch(
       /^both nodes of r07 · no answer to any check, changed within 2 s · /u,
     );
@@ -191,7 +193,7 @@ describe('certificate faults', () => {
     ]);
     expect(state.headline).toMatchObject({
       verdict: 'down',
-      sentence: 'The certificates of all 3 nodes have expired.',
+      sentence: 'The certificates of all 3 nodes have expired: 27 instances there cannot be trusted.',
     });
   });
 
@@ -333,11 +335,11 @@ describe('the error that a failed unit logged', () => {
     ]);
   });
 
-  test('replaces what systemd says where the line is too short for both', () => {
-    const line = (text: string) => judged(logged(failed, 'node02', text)).headline.cause;
-    const text = 'cannot open /var/lib/iam/wal-000042: bad magic';
-    expect(line(text)).toBe(`iam on node02 · ${text} · 2 s ago`);
-    expect(line(`${text} at offset 4096`)).toBe(`iam on node02 · ${text} at… · 2 s ago`);
+  test('follows what systemd says in full, however long the line gets', () => {
+    const text = 'cannot open /var/lib/iam/wal-000042: bad magic at offset 4096';
+    expect(judged(logged(failed, 'node02', text)).headline.cause).toBe(
+      `iam on node02 · failed, exit 3: ${text} · first seen 2 s ago`,
+    );
   });
 
   test('is left out if several units of the cause logged different errors', () => {

@@ -57,7 +57,9 @@ describe('a certificate fault', () => {
         explains: ids,
       },
     ]);
-    expect(state.headline.sentence).toBe('The certificate of node02 and node03 has expired.');
+    expect(state.headline.sentence).toBe(
+      'The certificate of node02 and node03 has expired: 2 instances there cannot be trusted.',
+    );
   });
 
   test('is grouped by serial number and issuer when there is no fingerprint', () => {

@@ -66,6 +66,13 @@ describe('a lost quorum', () => {
       sentence: 'Chainfire has lost its quorum: 1 of 3 votes, 2 needed.',
       users: 'New VMs, API logins and metrics fail. Running VMs are not affected.',
       cause: 'chainfire on node02, node03 · failed, exit 3 · first seen 42 s ago',
+      shorter: {
+        sentence: [],
+        users: [
+          'New VMs, API logins and 1 more fail. Running VMs are not affected.',
+          'New VMs and 2 more fail. Running VMs are not affected.',
+        ],
+      },
     });
   });
 
@@ -128,6 +135,10 @@ describe('the headline', () => {
       sentence: 'node02 is unreachable: 9 instances unknown. Quorum holds, 2 of 3.',
       users: 'Pods are degraded. One more failure loses the Chainfire or FlareDB quorum.',
       cause: 'node02 · no answer to any check · first seen 12 s ago',
+      shorter: {
+        sentence: ['node02 is unreachable. Quorum holds, 2 of 3.'],
+        users: ['Pods are degraded. One more failure loses a quorum.', 'Pods are degraded.'],
+      },
     });
     expect(headline(rounds(healthy(5), 2, darkOn('node02'))).users).toBe('Pods are degraded.');
   });
@@ -175,7 +186,7 @@ describe('the headline', () => {
     expect(headline(rounds(healthy(), 2, darkOn('node01', 'node02', 'node03')))).toMatchObject({
       verdict: 'down',
       sentence: 'All 3 nodes are unreachable.',
-      users: 'If the cloud works for others, the fault is between this host and the nodes.',
+      users: 'If it works for others, the fault is between this host and the nodes.',
     });
   });
 

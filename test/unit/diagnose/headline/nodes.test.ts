@@ -31,6 +31,7 @@ describe('before any service is known', () => {
     expect(judged(unread('auth')).headline).toEqual({
       verdict: 'unknown',
       sentence: 'No node can be read over ssh: login refused.',
+      shorter: { sentence: ['No node can be read over ssh.'], users: [] },
       cause: 'node01 · what ssh said',
       remedy: 'what to do',
     });

@@ -123,7 +123,7 @@ describe('a failed first-boot step', () => {
     );
     const { headline } = withStep(world, FAILED, 'iam-initial-setup');
     expect(headline.sentence).toBe('NovaNET is down on node01: refused.');
-    expect(headline.cause).toContain('+1 more');
+    expect(headline.cause).toContain('iam-initial-setup on node03 failed first');
   });
 
   test('is reported for the node when it belongs to no service', () => {
@@ -141,8 +141,8 @@ describe('a failed first-boot step', () => {
       { name: 'flaredb-cluster-join', state: 'held', by: 'chainfire-cluster-join.service' },
     ]);
     expect(state.headline).toMatchObject({
-      sentence: 'chainfire-cluster-join on node02 fails, exit 1.',
-      cause: 'chainfire-cluster-join on node02 · fails, exit 1, blocks 1 step · 0 s ago',
+      sentence: 'chainfire-cluster-join on node02 fails, exit 1, and flaredb-cluster-join waits for it.',
+      cause: 'chainfire-cluster-join on node02 · fails, exit 1, blocks 1 step · first seen 0 s ago',
     });
   });
 

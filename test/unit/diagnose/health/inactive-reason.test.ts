@@ -134,7 +134,7 @@ describe('a unit that was not restarted', () => {
     expect(of(state, 'iam@node02')).toMatchObject({ verdict: 'blocked', reason: saying('by flaredb') });
     expect(state.verdict).toBe('degraded');
     expect(state.headline).toMatchObject({
-      sentence: '5 units on node02 were not restarted after chainfire restarted.',
+      sentence: '5 units on node02 were not restarted after chainfire restarted: flaredb, iam, 3 steps.',
       users: 'No user impact yet. One more FlareDB failure loses the quorum.',
       cause: 'flaredb +4 on node02 · not restarted: bring up · first seen 0 s ago',
     });
@@ -204,7 +204,7 @@ describe('a unit that was not restarted', () => {
     const five = looked(silent(ids)(rounds(worldOf(5), 3)), 'node02', RESTARTED);
     const held = judged(looked(five, 'node03', RESTARTED));
     expect(held.headline.sentence).toBe(
-      '10 units on node02 and node03 were not restarted after chainfire restarted.',
+      '10 units on node02 and node03 were not restarted after chainfire restarted: flaredb, iam, 3 steps.',
     );
     expect(held.headline.cause).not.toContain('more');
   });
@@ -239,9 +239,9 @@ describe('a unit that was not restarted', () => {
       reason: saying(/flaredb-cluster-join not restarted/u),
     });
     expect(state.headline).toMatchObject({
-      sentence: 'flaredb-cluster-join on node02 was not restarted.',
+      sentence: 'flaredb-cluster-join on node02 was not restarted after chainfire-cluster-join restarted.',
       users: 'No user impact: FlareDB is healthy.',
-      cause: 'flaredb-cluster-join on node02 · not restarted: bring up · 0 s ago',
+      cause: 'flaredb-cluster-join on node02 · not restarted: bring up · first seen 0 s ago',
     });
   });
 });

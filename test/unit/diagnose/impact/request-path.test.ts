@@ -170,8 +170,7 @@ test('any history gives a sentence of one line, and hops are reached only up to 
       for (const world of reported(history, judged)) {
         const path = pathOf(world);
         states.add(path.state);
-        expect(path.sentence.length).toBeLessThanOrEqual(76);
-        expect(path.sentence).toMatch(path.state === 'unwatched' ? /^$/u : /^\S.*[.…]$/u);
+        expect(path.sentence).toMatch(path.state === 'unwatched' ? /^$/u : /^\S.*\.$/u);
         expect(path.sentence).not.toMatch(/undefined|: \.|, \.|is \./u);
         const died = path.hops.findIndex((hop) => hop.state === 'dead');
         path.hops.forEach((hop, index) => {

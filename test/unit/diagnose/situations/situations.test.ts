@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { statusSchema } from '../../../../scripts/status-schema.ts';
 import { statusJson } from '../../../../src/commands/status/json.ts';
+import { statusText } from '../../../../src/commands/status/output.ts';
 import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import type { RootCause } from '../../../../src/model/cause.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
@@ -85,6 +86,11 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
     if (steps.length > 0 && state.causes.every(({ kind }) => kind !== 'late' && kind !== 'starting')) {
       expect(cleared).toBe(bad.length);
     }
+  });
+
+  test('is written to a pipe without a text that is cut', () => {
+    expect(statusText(state)).not.toMatch(/\S…/u);
+    expect(statusJson(state)).not.toMatch(/\S…/u);
   });
 
   test('has a JSON status that matches the published schema exactly', () => {

@@ -548,7 +548,7 @@ const PATHS: readonly Situation[] = [
     causes: [`path ${ALL.join(' ')}`],
     echoes: [],
     sentence: 'All 3 nodes answer ssh, but no health check answers in time.',
-    users: /^If the cloud works for others/u,
+    users: /^If it works for others/u,
     // Without an answer from any node, the capabilities are unknown.
     capabilities: undefined,
   },
