@@ -93,7 +93,7 @@ export type RootCause<Details = object | undefined> = {
   readonly explains: readonly InstanceId[];
 };
 
-export type ContradictionKind =
+type ContradictionKind =
   | 'child-without-parent'
   | 'two-leaders'
   | 'sizes'

@@ -43,7 +43,7 @@ export const instanceRoot = (instance: InstanceState): Root => rootAt(instanceSu
 export const ruleRoot = (sort: string, which = ''): Root => ({ key: `${sort}: ${which}`, sort });
 
 /** What a rule knows of an instance that it recognises; `{}` if that is nothing more than its kind. */
-export type InstanceFault = {
+type InstanceFault = {
   /** Said in place of the instance's own reason. */
   readonly reason?: Reason;
   /** Faults of one kind are never one cause if this differs. */
@@ -87,7 +87,7 @@ export type CauseDraft<Details = RootCause['details']> = {
 };
 
 /** What tracing has found. */
-export type Traced = {
+type Traced = {
   /** Where the chains of all failing instances end, each once. */
   readonly roots: readonly Root[];
   readonly rootOf: (instance: InstanceState) => Root;

@@ -72,7 +72,7 @@ export const othersGoOn = (cluster: JudgedCluster): string => {
     : carryOn(cluster);
 };
 
-export const quorumHolds = ({ votes, expected, needed }: QuorumState): string =>
+const quorumHolds = ({ votes, expected, needed }: QuorumState): string =>
   votes === needed
     ? `Quorum holds, ${votes} of ${expected}: one more failure loses it.`
     : `Quorum holds, ${votes} of ${expected}, ${needed} needed.`;
