@@ -55,10 +55,11 @@ const lateWidths = {
 
 /**
  * Each file costs a third of a millisecond before the first frame. What the console loads statically is therefore one
- * file; only what every command loads is another, so that `--version` does not wait for the console.
+ * file; only what every command loads is another, so that `--version` and `--help` do not wait for the console.
+ * It must hold all that cli.ts imports.
  */
 const groups = [
-  { name: 'base', test: /\/src\/commands\/run-words\.ts$/, priority: 2 },
+  { name: 'base', test: /\/src\/(?:commands\/run-words|lib\/clock)\.ts$/, priority: 2 },
   {
     name: 'console',
     test: /\/src\/(?:commands\/console\/(?:console|watch)|config\/load)\.ts$/,

@@ -5,7 +5,6 @@
  */
 import { join } from 'node:path';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
-import { nodesTagged, tagText } from '../../model/inventory.ts';
 import type { CommandContext } from '../command.ts';
 import type { Row, ValueType } from './flags.ts';
 import { COMMANDS, type CommandName, summarise } from './list.ts';
@@ -53,9 +52,10 @@ export const unquoted = (word: string): string => {
 
 /** The names in the configuration that the line selects. It is read only where a name may be typed. */
 const readNames = async ({ flags, surroundings: { env, cwd, home } }: TypedLine) => {
-  const [{ loadConfig }, { builtinTopology }] = await Promise.all([
+  const [{ loadConfig }, { builtinTopology }, { nodesTagged, tagText }] = await Promise.all([
     import('../../config/load.ts'),
     import('../../config/topology/builtin.ts'),
+    import('../../model/inventory.ts'),
   ]);
   const [file, topologyFile] = [flags.get('config'), flags.get('topology')].map((path) =>
     path?.startsWith('~/') ? join(home, path.slice(2)) : path,
