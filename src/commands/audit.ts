@@ -1,4 +1,5 @@
 /** `plasmatop audit`: prints the actions that were run from here, who ran them, and how they ended. */
+
 import { resolve } from 'node:path';
 import type { AuditEntry } from '../act/audit/model.ts';
 import type { AuditRead } from '../act/audit/read.ts';
@@ -10,6 +11,7 @@ import { utcOffsetMinutes } from '../lib/clock.ts';
 import { codeOf } from '../lib/error-code.ts';
 import type { Job, JobOutcome } from '../model/action.ts';
 import { VERBS } from '../model/actions/verbs.ts';
+import { pick } from '../model/pick.ts';
 import { alignColumns } from '../model/text/columns.ts';
 import { formatDateTime, formatTook, plural } from '../model/text/durations.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
@@ -27,7 +29,6 @@ import {
 } from './command-line/flags.ts';
 import { firstDataMs, untilState, withApp } from './live.ts';
 import { readConfig } from './load-config.ts';
-import { pick } from './output.ts';
 
 const OUTCOMES: readonly JobOutcome[] = [
   'succeeded',

@@ -15,7 +15,3 @@ export const printedLine = (text: string, ascii: boolean): string => {
 /** A line of a stream of JSON objects. The field `v` counts breaking changes. */
 export const jsonLine = (atMs: number, fields: object): string =>
   `${JSON.stringify({ v: 1, ts: new Date(atMs).toISOString(), ...fields })}\n`;
-
-/** Copies the named fields. Public JSON is made with it, so that a new field of an internal type does not get there. */
-export const pick = <Of extends object, Name extends keyof Of>(from: Of, ...names: Name[]): Pick<Of, Name> =>
-  Object.fromEntries(names.map((name) => [name, from[name]])) as Pick<Of, Name>;

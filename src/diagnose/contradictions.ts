@@ -6,7 +6,7 @@ import { type CheckTarget, type ClusterNode, instanceId, type NodeName } from '.
 import { isOverdue, membersOf } from '../model/lookup.ts';
 import type { Certificate } from '../model/observation.ts';
 import { plural, sentenceList } from '../model/text/durations.ts';
-import { onNodes } from '../model/text/fit-line.ts';
+import { onNodes } from '../model/text/name-lists.ts';
 import { dependenciesOf } from '../model/topology/graph.ts';
 import type { Service, ServiceName } from '../model/topology.ts';
 import { isFailing, isLoaded, isUp } from '../model/unit.ts';

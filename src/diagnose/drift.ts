@@ -6,7 +6,7 @@
 import { unitLabel } from '../model/actions/action-name.ts';
 import type { ClusterNode, Inventory, NodeName } from '../model/inventory.ts';
 import type { UnitRelations } from '../model/observation.ts';
-import { onNodes } from '../model/text/fit-line.ts';
+import { onNodes } from '../model/text/name-lists.ts';
 import { closure, watchedUnits } from '../model/topology/graph.ts';
 import { topologyOn } from '../model/topology/same-unit.ts';
 import type { Topology, UnitName } from '../model/topology.ts';

@@ -4,7 +4,7 @@ import type { BootEntry, BootState, DriftRow, NodeBoot } from '../diagnose/first
 import { bootProgress } from '../diagnose/first-boot/progress.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { formatTook } from '../model/text/durations.ts';
-import { nodeRanges } from '../model/text/fit-line.ts';
+import { nodeRanges } from '../model/text/name-lists.ts';
 import { oncePer, shownCluster } from './derived.ts';
 import type { AppState, ResourceId } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';

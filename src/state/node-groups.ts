@@ -4,7 +4,7 @@ import { reasonText } from '../diagnose/reasons/text.ts';
 import type { ClusterState, NodeState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { plural } from '../model/text/durations.ts';
-import { nodeRanges } from '../model/text/fit-line.ts';
+import { nodeRanges } from '../model/text/name-lists.ts';
 import type { ResourceId } from './state.ts';
 
 export type NodeGroup = {

@@ -27,7 +27,3 @@ export const withRoom = (state: AppState, { bodyRows, compact, roomy = false }: 
     ? state
     : withUi(state, { bodyRows, compact, roomy });
 };
-
-/** The object with only these fields. */
-export const pick = <T extends object, Key extends keyof T>(from: T, keys: readonly Key[]): Pick<T, Key> =>
-  Object.fromEntries(keys.map((key) => [key, from[key]])) as Pick<T, Key>;

@@ -1,8 +1,9 @@
 /** Lets a live console show the past: a state of its own, beside the one that goes on. Pure. */
 
 import type { ClusterEvent } from '../model/cluster.ts';
+import { pick } from '../model/pick.ts';
 import { runningEntries } from './jobs.ts';
-import { pick, withUi } from './outcome.ts';
+import { withUi } from './outcome.ts';
 import { eventRowId } from './rows.ts';
 import { type AppState, frameOf, type Present, shown, type Ui, type ViewState } from './state.ts';
 
@@ -30,7 +31,7 @@ export const withLater = (state: AppState, later: readonly ClusterEvent[]): AppS
 
 /** How the operator looks at the cluster: this stays the same on the way into the past and back. */
 const viewOf = (ui: Ui): Partial<Ui> => ({
-  ...pick(ui, ['unfolded', 'filter', 'helpSearch', 'helpInFull', 'onlyBroken', 'treeMode', 'byTag']),
+  ...pick(ui, 'unfolded', 'filter', 'helpSearch', 'helpInFull', 'onlyBroken', 'treeMode', 'byTag'),
   // Now may come by itself while the operator types: the letters must not become keys.
   palette: ui.palette,
 });

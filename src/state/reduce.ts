@@ -7,6 +7,7 @@ import { withFleet } from '../diagnose/fleet/headline.ts';
 import { judge } from '../diagnose/judge.ts';
 import type { Job } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
+import { pick } from '../model/pick.ts';
 import { share } from '../model/share.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import { followBoot, keepView } from './auto-boot.ts';
@@ -15,7 +16,7 @@ import type { AppEvent } from './events.ts';
 import { closeLogs, reopenLogs, takeBatches, takeSaved } from './logs/reduce.ts';
 import { pinned } from './move.ts';
 import { withOperation } from './operations.ts';
-import { type Outcome, pick, replaceTop, withoutEffects, withRoom, withUi } from './outcome.ts';
+import { type Outcome, replaceTop, withoutEffects, withRoom, withUi } from './outcome.ts';
 import { runChoice } from './palette.ts';
 import { lookAs, withLater } from './past.ts';
 import { resolveTarget } from './resolve-target.ts';
@@ -70,7 +71,8 @@ const undoEsc = (state: AppState, before: AppState): Outcome => {
     return { state, effects: [{ kind: 'travel', to: { beforeMs: before.nowMs + 1 } }] };
   }
   const restored = withUi(state, {
-    ...pick(before.ui, [
+    ...pick(
+      before.ui,
       'stack',
       'remembered',
       'filter',
@@ -82,7 +84,7 @@ const undoEsc = (state: AppState, before: AppState): Outcome => {
       'palette',
       'pageLines',
       'ignored',
-    ]),
+    ),
     dialog: state.ui.dialog ?? askedAgain(before.ui.dialog),
   });
   return before.logs === undefined ? withoutEffects(restored) : reopenLogs(restored, before.logs);
@@ -217,7 +219,7 @@ const atMoment = (
   const { facts, cluster, events, nowMs } = moment;
   return expireNotice({
     ...state,
-    ...pick(moment, ['topology', 'inventory', 'options', 'jobs', 'operations', 'utcOffsetMinutes']),
+    ...pick(moment, 'topology', 'inventory', 'options', 'jobs', 'operations', 'utcOffsetMinutes'),
     facts,
     cluster,
     events,

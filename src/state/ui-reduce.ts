@@ -3,6 +3,7 @@
 import { operationName } from '../act/plan/rollout-text.ts';
 import { actionName } from '../model/actions/action-name.ts';
 import { isVerb, type Verb } from '../model/actions/verbs.ts';
+import { pick } from '../model/pick.ts';
 import { confirm, editDialog, giveReason, turnDialog, UNSEEN, whyOf } from './dialog.ts';
 import type { Command, Destination } from './events.ts';
 import { editSearch, runLogsCommand } from './logs/reduce.ts';
@@ -19,7 +20,7 @@ import {
   singleTarget,
   stepsLike,
 } from './operations.ts';
-import { type Outcome, pick, withoutEffects, withUi } from './outcome.ts';
+import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { resolveShellNode } from './resolve-target.ts';
 import { jobPage, rowText } from './row-text.ts';
 import { nodeToWatch, selectedEvent, selectedJob, selectedQueued, selectedStep } from './rows.ts';
@@ -264,7 +265,7 @@ const changeBefore = (state: AppState): Destination => {
 };
 
 const holdNow = (state: AppState): AppState['held'] =>
-  pick(state, ['facts', 'cluster', 'fleet', 'events', 'nowMs']);
+  pick(state, 'facts', 'cluster', 'fleet', 'events', 'nowMs');
 
 /** Asks before a rollout is ended, a waiting job is taken back, or a job is no longer watched. Pausing never asks. */
 const cancelJob = (state: AppState): Outcome => {

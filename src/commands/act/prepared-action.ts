@@ -7,11 +7,11 @@ import type { App } from '../../app/app.ts';
 import type { ActionTarget, Job, JobOutcome, Plan, QuorumForecast } from '../../model/action.ts';
 import { actionTitle, targetName } from '../../model/actions/action-name.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
+import { pick } from '../../model/pick.ts';
 import type { Operation, OperationPlan, OperationRequest } from '../../model/rollout.ts';
 import { entriesOf } from '../../views/confirm/confirm-entries.ts';
 import { operationEntries } from '../../views/confirm/operation-entries.ts';
 import { exitCode } from '../command.ts';
-import { pick } from '../output.ts';
 import type { ActEnd, PlanEntry } from './output.ts';
 
 /** Wide enough that nothing is cut or wrapped, so that a command can be copied in one piece. */

@@ -8,7 +8,7 @@ import { whatIf } from '../../diagnose/what-if/what-if.ts';
 import type { CapabilityStatus, Cluster } from '../../model/cluster.ts';
 import type { ClusterNode, Inventory } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
-import { listNodes } from '../../model/text/fit-line.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import type { Service, Topology } from '../../model/topology.ts';
 import { block, type Part, type Row, table } from './text.ts';
 

@@ -1,4 +1,5 @@
 /** Writes the cluster's state as the JSON of `plasmatop status --json`: see docs/status.schema.json. Pure. */
+
 import { nextSteps } from '../../diagnose/causes/engine/steps.ts';
 import { findDrift } from '../../diagnose/drift.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
@@ -15,7 +16,7 @@ import type {
 } from '../../model/cluster.ts';
 import { wayOf } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { pick } from '../output.ts';
+import { pick } from '../../model/pick.ts';
 
 const capabilityJson = (capability: CapabilityState) => ({
   ...pick(capability, 'id', 'title', 'state', 'because'),

@@ -17,7 +17,7 @@ import type { Cluster, Verdict } from '../../model/cluster.ts';
 import { wayOf } from '../../model/lookup.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import { exitCode } from '../command.ts';
 
 /** A cause may explain thousands of symptoms. Comparing a few is enough to show their kind. */

@@ -3,9 +3,10 @@
 import type { FinalFailure, WaitGoal, WaitHolder, WaitItem } from '../../diagnose/wait/model.ts';
 import type { WaitChange } from '../../diagnose/wait/state.ts';
 import type { Inventory } from '../../model/inventory.ts';
+import { pick } from '../../model/pick.ts';
 import { formatClock, formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
 import type { Topology } from '../../model/topology.ts';
-import { jsonLine, pick, printedLine } from '../output.ts';
+import { jsonLine, printedLine } from '../output.ts';
 
 /** How the wait ended. `stopped`: by a signal. */
 export type WaitEnd = {

@@ -6,7 +6,7 @@ import { instancesAmong } from '../../model/lookup.ts';
 import type { ProbeFailureKind } from '../../model/observation.ts';
 import type { TlsFailure } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
-import { listNodes } from '../../model/text/fit-line.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { certificateKey } from '../facts/answer.ts';
 import { byHand } from '../next-steps/proposal.ts';
 import { draftInstances } from './parts/instances.ts';

@@ -4,7 +4,7 @@ import { stepSubject } from '../../model/cause.ts';
 import type { JudgedCluster, StepState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isSymptomStep, subjectStep, unitOn } from '../../model/lookup.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseRule, RANK, type Root, rootAt } from './parts/rule.ts';
 import { membersGoOn, placedService, stillHealthy } from './parts/sentences.ts';

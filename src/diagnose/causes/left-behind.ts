@@ -8,7 +8,7 @@ import type { InstanceState, JudgedCluster, NodeState } from '../../model/cluste
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import type { Service, ServiceName, Step, UnitName } from '../../model/topology.ts';
 import { isIdle } from '../../model/unit.ts';
 import { type CauseRule, oncePerCluster, RANK, ruleRoot } from './parts/rule.ts';

@@ -10,7 +10,7 @@ import type { Lack } from '../../model/host.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import { isOverdue } from '../../model/lookup.ts';
 import { formatAge, formatLatency, plural } from '../../model/text/durations.ts';
-import { allNodes, listNodes } from '../../model/text/fit-line.ts';
+import { allNodes, listNodes } from '../../model/text/name-lists.ts';
 import { leastTimeoutMs } from '../../model/topology/check-schedule.ts';
 import { elapsedOnNode } from '../../model/unit.ts';
 import { isOverloaded } from '../health/host-faults.ts';

@@ -5,7 +5,7 @@ import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { isLinkUp } from '../../model/lookup.ts';
 import type { EndFault, ReasonOf } from '../../model/reason.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import { dependentsOf, isHard } from '../../model/topology/graph.ts';
 import { END_FAULTS, endFaultOf } from '../reasons/our-side.ts';
 import { reasonText } from '../reasons/text.ts';

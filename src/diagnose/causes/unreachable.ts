@@ -6,7 +6,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, isOutOfReach, nodeByName } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
-import { listNodes, onNodes } from '../../model/text/fit-line.ts';
+import { listNodes, onNodes } from '../../model/text/name-lists.ts';
 import { byHand } from '../next-steps/proposal.ts';
 import { type CauseDraft, type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
 import { OTHERS_MAY_SEE, othersGoOn, placeFirst, tightestQuorum } from './parts/sentences.ts';

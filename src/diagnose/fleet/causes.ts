@@ -1,7 +1,7 @@
 /** Groups the faults of a large cluster by what explains them, and puts each explanation into a sentence. Pure. */
 
 import { plural, sentenceList } from '../../model/text/durations.ts';
-import { allNodes } from '../../model/text/fit-line.ts';
+import { allNodes } from '../../model/text/name-lists.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { asSentence } from '../impact/user-impact.ts';

@@ -3,7 +3,7 @@
 import type { RootCause } from '../../model/cause.ts';
 import type { Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
-import { listNodes } from '../../model/text/fit-line.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { isMissing } from '../../model/unit.ts';

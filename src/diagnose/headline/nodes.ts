@@ -2,7 +2,7 @@
 
 import type { Headline, JudgedCluster } from '../../model/cluster.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import { sshWords } from './our-side.ts';
 import { worded } from './ranking.ts';
 

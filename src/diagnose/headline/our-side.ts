@@ -7,7 +7,7 @@ import type { ClusterState, InstanceState } from '../../model/cluster.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { formatLatency } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import { endFaultOf } from '../reasons/our-side.ts';
 
 const SSH_WORDS: Readonly<Record<SshFailureKind, string>> = {

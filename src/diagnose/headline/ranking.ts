@@ -9,7 +9,7 @@ import type {
   QuorumState,
 } from '../../model/cluster.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import { needsOf } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';

@@ -3,7 +3,7 @@
 import type { Headline, InstanceState, JudgedCluster, QuorumState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import { startedAfter } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isInactive } from '../../model/unit.ts';

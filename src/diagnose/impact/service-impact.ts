@@ -13,7 +13,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { isOutOfReach, membersOf } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { allNodes, listNodes } from '../../model/text/fit-line.ts';
+import { allNodes, listNodes } from '../../model/text/name-lists.ts';
 import { needsOf, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';

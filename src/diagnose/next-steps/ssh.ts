@@ -7,7 +7,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { nodeByName, sshFailureOf } from '../../model/lookup.ts';
 import type { SshFailure } from '../../model/observation.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import type { Proposal } from './proposal.ts';
 
 type Barred = 'off' | SshFailure;

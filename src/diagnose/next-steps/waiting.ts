@@ -5,7 +5,7 @@ import type { Cluster, InstanceState, QuorumState } from '../../model/cluster.ts
 import type { NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { formatElapsed, plural } from '../../model/text/durations.ts';
-import { listNodes } from '../../model/text/fit-line.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { hardClosure, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { elapsedOnNode, isUp } from '../../model/unit.ts';

@@ -2,7 +2,7 @@
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceReason, ServiceReason } from '../../model/reason.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { listNodes } from '../../model/text/fit-line.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { concurrentLeadersText, leadersLabel, sizeText } from './group-text.ts';
 import { hostFaultText } from './host-text.ts';
 import { POWER } from './nodes.ts';

@@ -10,7 +10,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import type { Operation } from '../../model/rollout.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import type { Ending, SeenCause } from './seen-causes.ts';

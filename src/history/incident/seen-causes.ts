@@ -15,7 +15,7 @@ import type { ClusterFacts, ClusterState, InstanceState, JudgeOptions } from '..
 import type { InstanceId } from '../../model/inventory.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import type { Topology } from '../../model/topology.ts';
 import { createTracker, SAME_MS, type Span, type Tally, tallyOf } from './tracker.ts';
 import { createUnitTimes } from './unit-times.ts';

@@ -1,7 +1,7 @@
 /** Chooses the columns of the matrix of a boot, and words its rows. */
 import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/model.ts';
 import { formatAge, formatTook } from '../../model/text/durations.ts';
-import { nodeRanges } from '../../model/text/fit-line.ts';
+import { nodeRanges } from '../../model/text/name-lists.ts';
 import { bootOf, type MatrixRow, problemOf } from '../../state/boot.ts';
 import type { AppState } from '../../state/state.ts';
 import { width } from '../text.ts';

@@ -12,7 +12,7 @@ import type {
   ServiceState,
   Verdict,
 } from '../../model/cluster.ts';
-import { nodeRanges } from '../../model/text/fit-line.ts';
+import { nodeRanges } from '../../model/text/name-lists.ts';
 import { width } from '../text.ts';
 import { isDead, shortWord } from '../verdict-words.ts';
 

@@ -18,7 +18,7 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { plural } from '../../model/text/durations.ts';
-import { onNodes } from '../../model/text/fit-line.ts';
+import { onNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { selectedSubject } from '../../state/rows.ts';
 import { stopOf, whatIfOf } from '../../state/what-if.ts';

@@ -4,7 +4,7 @@ import { type Changed, type RootCause, type Shared, subjectName } from '../../..
 import type { InstanceState, JudgedCluster } from '../../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../../model/inventory.ts';
 import { instanceAt, isOutOfReach, membersOf } from '../../../model/lookup.ts';
-import { listNames, listNodes } from '../../../model/text/fit-line.ts';
+import { listNames, listNodes } from '../../../model/text/name-lists.ts';
 import { recoversAfter } from '../../health/blocked.ts';
 import { taggedNodes } from '../../reasons/cause-text.ts';
 import { draftInstances, steadyReason, unanimous } from '../parts/instances.ts';

@@ -6,7 +6,7 @@ import type { Cluster } from '../../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../../model/inventory.ts';
 import { instanceAt } from '../../../model/lookup.ts';
 import type { NodeUnits } from '../../../model/observation.ts';
-import { listNames } from '../../../model/text/fit-line.ts';
+import { listNames } from '../../../model/text/name-lists.ts';
 import { expectedMs, serviceByUnit } from '../../../model/topology/graph.ts';
 import { topologyOn } from '../../../model/topology/same-unit.ts';
 import type { UnitName } from '../../../model/topology.ts';

@@ -4,7 +4,7 @@ import type { RootCause } from '../../../model/cause.ts';
 import type { InstanceState, JudgedCluster, QuorumState, ServiceState } from '../../../model/cluster.ts';
 import { instancesAmong, membersOf } from '../../../model/lookup.ts';
 import type { Reason } from '../../../model/reason.ts';
-import { onNodes } from '../../../model/text/fit-line.ts';
+import { onNodes } from '../../../model/text/name-lists.ts';
 import { serviceByName } from '../../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../../model/topology.ts';
 import { isVoter } from '../../../model/votes.ts';

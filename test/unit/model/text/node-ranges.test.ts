@@ -1,6 +1,6 @@
 /** Checks the short notation for the names of many nodes. */
 import { expect, it } from 'vitest';
-import { nodeRanges } from '../../../../src/model/text/fit-line.ts';
+import { nodeRanges } from '../../../../src/model/text/name-lists.ts';
 
 it.each([
   ['', ''],

@@ -1,0 +1,5 @@
+/** Copies some fields of an object. */
+
+/** Public JSON is made with it, so that a new field of an internal type does not get there. */
+export const pick = <Of extends object, Name extends keyof Of>(from: Of, ...names: Name[]): Pick<Of, Name> =>
+  Object.fromEntries(names.map((name) => [name, from[name]])) as Pick<Of, Name>;
