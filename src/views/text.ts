@@ -21,14 +21,8 @@ export const clip = (text: string, columns: number, cut = '…'): string => {
 
 const SPACES = ' '.repeat(400);
 /** `count` spaces; none for a negative count. */
-export const spaces = (count: number): string =>
+const spaces = (count: number): string =>
   count <= SPACES.length ? SPACES.slice(0, Math.max(0, count)) : ' '.repeat(count);
-
-/** Exactly `columns` columns: cut or padded. */
-export const padTo = (text: string, columns: number): string => {
-  const kept = clip(text, columns);
-  return `${kept}${spaces(columns - width(kept))}`;
-};
 
 const hardSplit = (word: string, columns: number): string[] => {
   const pieces: string[] = [];

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
-import { clip, padTo, width, wrap } from '../../../src/views/text.ts';
+import { clip, width, wrap } from '../../../src/views/text.ts';
 
 const word = fc.string({
   unit: fc.constantFrom('a', 'Z', '7', ' ', '障', '害', 'é', 'e\u0301', '●', '…', '👍'),
@@ -21,17 +21,13 @@ describe('width', () => {
   });
 });
 
-describe('clip and padTo', () => {
+describe('clip', () => {
   it('never take more columns than there are', () => {
     fc.assert(fc.property(word, fc.nat(30), (text, columns) => width(clip(text, columns)) <= columns));
   });
 
   it('leave text that fits unchanged', () => {
     fc.assert(fc.property(word, (text) => clip(text, width(text)) === text));
-  });
-
-  it('fill a field exactly', () => {
-    fc.assert(fc.property(word, fc.nat(30), (text, columns) => width(padTo(text, columns)) === columns));
   });
 
   it('mark a cut, unless only blanks are cut', () => {
