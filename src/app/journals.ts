@@ -11,7 +11,6 @@ import type { ClusterEvent, ClusterFacts } from '../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
 import type { NodeUnits } from '../model/observation.ts';
-import { partsOf } from '../model/resource-ref.ts';
 import { sentenceList } from '../model/text/durations.ts';
 import { watchedUnits } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
@@ -132,7 +131,7 @@ export const createJournals = ({
 };
 
 const nodeOf = ({ subject }: ClusterEvent): NodeName | undefined =>
-  subject.kind === 'instance' ? partsOf(subject.id).node : subject.kind === 'node' ? subject.name : undefined;
+  subject.kind === 'instance' ? subject.node : subject.kind === 'node' ? subject.name : undefined;
 
 export type ActsByHand = {
   /** Asks every node that is connected now. */

@@ -15,6 +15,12 @@ type Change = Pick<ClusterEvent, 'subject' | 'from' | 'to' | 'reason'>;
 const isCoveredByNode = (state: ClusterState | undefined, instance: InstanceState): boolean =>
   state !== undefined && (isOutOfReach(state, instance.node) || isOverdue(state, instance));
 
+const subjectFor = ({ service, node }: InstanceState): ClusterEvent['subject'] => ({
+  kind: 'instance',
+  service,
+  node,
+});
+
 /** How the node responds. */
 const reachabilityOf = (node: NodeState | undefined): 'unreachable' | 'overdue' | 'answering' =>
   node?.reachable === false ? 'unreachable' : node?.overdue === undefined ? 'answering' : 'overdue';
@@ -50,7 +56,7 @@ const instanceChange = (
   if (cameBackFine || isFirstLook) return [];
   return [
     {
-      subject: { kind: 'instance', id: instance.id },
+      subject: subjectFor(instance),
       from: before?.verdict,
       to: instance.verdict,
       reason: reasonText(instance.reason),
@@ -115,7 +121,7 @@ const contradictionChanges = (previous: ClusterState | undefined, next: ClusterS
     const isEvent = kind === 'active-but-silent' || kind === 'two-leaders' || isOdd;
     if (known.has(id) || isEvent || instance === undefined) return [];
     const { verdict } = instance;
-    return [{ subject: { kind: 'instance', id: instance.id }, from: verdict, to: verdict, reason: words }];
+    return [{ subject: subjectFor(instance), from: verdict, to: verdict, reason: words }];
   });
 };
 

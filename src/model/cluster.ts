@@ -428,8 +428,8 @@ export type ClusterState = Cluster;
 export type ClusterEvent = {
   readonly seq: number;
   readonly atMs: number;
-  readonly subject:
-    | { readonly kind: 'instance'; readonly id: InstanceId }
+  readonly subject: // What an operator did may be about a step or another unit: then `service` is the name of that.
+    | { readonly kind: 'instance'; readonly service: ServiceName; readonly node: NodeName }
     | { readonly kind: 'node'; readonly name: NodeName }
     | { readonly kind: 'service'; readonly name: ServiceName }
     | { readonly kind: 'cluster' };

@@ -9,11 +9,12 @@ import { causeRow, type TreeRow, treeRows } from '../diagnose/tree/rows.ts';
 import { type ActEvent, actEvent, inOrderOfTime, isAct } from '../history/incident/act-events.ts';
 import { type Act, actsOf } from '../history/incident/acts.ts';
 import type { ActionTarget, Job } from '../model/action.ts';
+import { targetName } from '../model/actions/action-name.ts';
 import type { ClusterEvent, InstanceState, NodeState, Verdict } from '../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
 import { isTagged, nodesByTag } from '../model/inventory.ts';
 import { instanceAt, nodeByName } from '../model/lookup.ts';
-import { partsOf, refOf } from '../model/resource-ref.ts';
+import { refOf } from '../model/resource-ref.ts';
 import type { Operation } from '../model/rollout.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
 import { bootRowIds, holderRow } from './boot.ts';
@@ -151,7 +152,7 @@ export const eventSubject = (event: ClusterEvent): string => {
   const { subject } = event;
   switch (subject.kind) {
     case 'instance':
-      return subject.id;
+      return targetName(subject);
     case 'node':
     case 'service':
       return subject.name;
@@ -165,7 +166,7 @@ export const eventSubject = (event: ClusterEvent): string => {
 /** The tags of the event's node; empty if the event is not about one node. */
 const eventTags = ({ inventory }: AppState, { subject }: ClusterEvent): readonly string[] => {
   if (subject.kind !== 'instance' && subject.kind !== 'node') return [];
-  const name = subject.kind === 'node' ? subject.name : partsOf(subject.id).node;
+  const name = subject.kind === 'node' ? subject.name : subject.node;
   return nodeByName(inventory, name)?.tags ?? [];
 };
 
@@ -316,10 +317,11 @@ const eventTarget = ({ topology }: AppState, event: ClusterEvent | undefined): R
   const { subject } = event;
   switch (subject.kind) {
     case 'instance': {
-      const { name, node } = partsOf(subject.id);
+      const { service: name, node } = subject;
       // An action may be on a step, or on a unit that has no page.
-      if (!isAct(event) || serviceByName(topology, name) !== undefined) return `instance:${subject.id}`;
-      return stepByName(topology, name) === undefined ? nodeRowId(node) : `step:${subject.id}`;
+      if (!isAct(event) || serviceByName(topology, name) !== undefined)
+        return `instance:${targetName(subject)}`;
+      return stepByName(topology, name) === undefined ? nodeRowId(node) : `step:${targetName(subject)}`;
     }
     case 'node':
       return nodeRowId(subject.name);

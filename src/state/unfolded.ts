@@ -1,6 +1,5 @@
 /** Decides which levels and services of the tree are unfolded. */
 import type { Verdict } from '../model/cluster.ts';
-import { partsOf } from '../model/resource-ref.ts';
 import type { ServiceName } from '../model/topology.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 
@@ -49,7 +48,7 @@ const brokenServices = (state: AppState): ReadonlySet<ServiceName> => {
   for (const { atMs, subject, from } of events) {
     if (nowMs - atMs > CALM_MS) break;
     if (subject.kind === 'instance' && from !== undefined && BROKEN.includes(from))
-      found.add(partsOf(subject.id).name);
+      found.add(subject.service);
   }
   return found;
 };

@@ -1,6 +1,5 @@
 /** Tells what operators did as rows between the changes of the cluster. Pure. */
 import type { ClusterEvent, Verdict } from '../../model/cluster.ts';
-import { instanceId } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import type { Act } from './acts.ts';
 
@@ -16,7 +15,7 @@ const subjectOf = (targets: readonly string[]): ClusterEvent['subject'] => {
   if (first === undefined) return { kind: 'cluster' };
   const isAlone = parts.length === 1;
   if (isAlone && first.node === '') return { kind: 'node', name: first.name };
-  if (isAlone) return { kind: 'instance', id: instanceId(first.name, first.node) };
+  if (isAlone) return { kind: 'instance', service: first.name, node: first.node };
   const isOneService = parts.every(({ name, node }) => node !== '' && name === first.name);
   return isOneService ? { kind: 'service', name: first.name } : { kind: 'cluster' };
 };

@@ -1,6 +1,7 @@
 /** Finds in the nodes' journals what came first in a trouble that is older than the recording. Pure. */
 
 import type { JournalEvent } from '../../diagnose/logs/model.ts';
+import { targetName } from '../../model/actions/action-name.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { createBeginning } from '../incident/troubled-times.ts';
 
@@ -17,7 +18,7 @@ export type Beginning = {
 };
 
 const nameOf = ({ subject }: ClusterEvent): string =>
-  subject.kind === 'instance' ? subject.id : subject.kind === 'cluster' ? '' : subject.name;
+  subject.kind === 'instance' ? targetName(subject) : subject.kind === 'cluster' ? '' : subject.name;
 
 const keyOf = (event: JournalEvent): string => `${nameOf(event)} ${event.unit ?? ''}`;
 

@@ -4,7 +4,7 @@ import type { NodeClock } from '../../diagnose/logs/model.ts';
 import { type JournalEvent, MARK, type UnitRecord } from '../../diagnose/logs/model.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Verdict } from '../../model/cluster.ts';
-import { type ClusterNode, instanceId } from '../../model/inventory.ts';
+import type { ClusterNode } from '../../model/inventory.ts';
 import { hasSeveral, hasUnit } from '../../model/topology/service-units.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 
@@ -48,7 +48,7 @@ const subjectsOf = ({ services, node }: NodeOfRecords) => {
       subject:
         service === undefined
           ? { kind: 'node', name: node.name }
-          : { kind: 'instance', id: instanceId(service.name, node.name) },
+          : { kind: 'instance', service: service.name, node: node.name },
       prefix: unit !== undefined && isNamed ? `${unit} ` : '',
     };
   };

@@ -6,7 +6,6 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { nodesByTag } from '../../model/inventory.ts';
-import { partsOf } from '../../model/resource-ref.ts';
 import { plural } from '../../model/text/durations.ts';
 import type { NodeGroup } from '../../state/node-groups.ts';
 import { nodeRowId, nodeRowsOf, selectedGroup, selectedSubject, type TagRow } from '../../state/rows.ts';
@@ -101,7 +100,8 @@ const GroupCells = ({
   const { glyph, symbols } = useTheme();
   const { columns } = useViewport();
   const marks = useSelector(({ ui }) => ui.marks);
-  const marked = new Set([...marks].map((id) => partsOf(id).node));
+  const { instances } = useCluster();
+  const marked = new Set([...marks].map((id) => instances.get(id)?.node));
   return (
     <Row gap={1} flexGrow={1} flexBasis={0}>
       <Cell tone="faint">{isFolded ? symbols.folded : symbols.unfolded}</Cell>

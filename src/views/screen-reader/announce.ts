@@ -4,7 +4,6 @@ import { operationName, operationText } from '../../act/plan/rollout-text.ts';
 import { rowLine } from '../../diagnose/logs/text.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import type { ClusterEvent, Verdict } from '../../model/cluster.ts';
-import { partsOf } from '../../model/resource-ref.ts';
 import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
 import { isPlain, planOf, questionOf } from '../../state/dialog.ts';
 import { logRows } from '../../state/logs/state.ts';
@@ -27,17 +26,17 @@ const isWorthALine = ({ from, to, subject }: ClusterEvent): boolean =>
 /** The same change of a service on several nodes is said once. */
 const sayEvents = (events: readonly ClusterEvent[]): readonly string[] => {
   const groups = Map.groupBy(events, ({ subject, to, reason, seq }) =>
-    subject.kind === 'instance' ? `${partsOf(subject.id).name} ${to} ${reason}` : seq,
+    subject.kind === 'instance' ? `${subject.service} ${to} ${reason}` : seq,
   );
   return [...groups.values()].map((group) => {
     const [first] = group;
     if (first === undefined) return '';
     const { from, to, reason } = first;
-    const places = group.map((event) => partsOf(eventSubject(event)));
+    const nodes = group.flatMap(({ subject }) => (subject.kind === 'instance' ? [subject.node] : []));
     const who =
-      group.length === 1
-        ? eventSubject(first)
-        : `${places[0]?.name} on ${sentenceList(places.map(({ node }) => node))}`;
+      first.subject.kind === 'instance' && nodes.length > 1
+        ? `${first.subject.service} on ${sentenceList(nodes)}`
+        : eventSubject(first);
     const isOne = group.every((event) => event.from === from);
     const was = from === undefined || from === to || !isOne ? '' : `, was ${from}`;
     return screenReaderLine(

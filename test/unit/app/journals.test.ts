@@ -61,7 +61,7 @@ it('asks nobody before the events are opened, and each node once, when it is con
   expect(asked).toEqual(['node01', 'node03']);
   const subjects = store.getState().journals.map(({ subject }) => subject);
   for (const node of ['node01', 'node03']) {
-    expect(subjects).toContainEqual({ kind: 'instance', id: `iam@${node}` });
+    expect(subjects).toContainEqual({ kind: 'instance', service: 'iam', node });
   }
   journals.close();
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { diffEvents } from '../../../src/diagnose/events.ts';
+import { targetName } from '../../../src/model/actions/action-name.ts';
 import type { ClusterEvent } from '../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../src/model/inventory.ts';
 import { fail, judged, pass, rounds, sick, type World, worldOf } from './world.ts';
@@ -10,7 +11,11 @@ const between = (before: World | undefined, after: World, nextSeq = 1): ClusterE
 const said = (events: readonly ClusterEvent[]): string[] =>
   events.map(({ subject, from, to, reason }) => {
     const who =
-      subject.kind === 'instance' ? subject.id : subject.kind === 'cluster' ? 'cluster' : subject.name;
+      subject.kind === 'instance'
+        ? targetName(subject)
+        : subject.kind === 'cluster'
+          ? 'cluster'
+          : subject.name;
     return `${who} ${from ?? '-'} → ${to}: ${reason}`;
   });
 const unreachable = (target: CheckTarget, atMs: number) =>

@@ -7,6 +7,7 @@ import { causeText } from '../../../src/diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import { nextProblem, treeRows } from '../../../src/diagnose/tree/rows.ts';
 import { subjectName } from '../../../src/model/cause.ts';
+import { targetName } from '../../../src/model/actions/action-name.ts';
 import type { Blocker, ClusterState, Verdict } from '../../../src/model/cluster.ts';
 import { instanceId } from '../../../src/model/inventory.ts';
 import type { Observation } from '../../../src/model/observation.ts';
@@ -512,7 +513,7 @@ describe('events', () => {
           const changes = events.filter((event) => !words.has(event.reason));
           const told_ = new Map(
             changes.flatMap((event) =>
-              event.subject.kind === 'instance' ? [[event.subject.id as string, event] as const] : [],
+              event.subject.kind === 'instance' ? [[targetName(event.subject), event] as const] : [],
             ),
           );
           for (const [id, instance] of state.instances) {

@@ -60,7 +60,7 @@ describe('new observations', () => {
       [...events.map((event) => event.seq)].sort((a, b) => b - a),
     );
     expect(events).toContainEqual(
-      expect.objectContaining({ subject: { kind: 'instance', id: 'iam@node02' }, to: 'down' }),
+      expect.objectContaining({ subject: { kind: 'instance', service: 'iam', node: 'node02' }, to: 'down' }),
     );
   });
 

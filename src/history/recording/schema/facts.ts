@@ -145,7 +145,7 @@ export const eventSchema = z.object({
   seq: number,
   atMs: number,
   subject: z.discriminatedUnion('kind', [
-    z.object({ kind: z.literal('instance'), id: say.instanceId }),
+    z.object({ kind: z.literal('instance'), service: say.service, node: say.node }),
     z.object({ kind: z.literal('node'), name: say.node }),
     z.object({ kind: z.literal('service'), name: say.service }),
     z.object({ kind: z.literal('cluster') }),

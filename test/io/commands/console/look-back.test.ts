@@ -139,7 +139,7 @@ describe('a live console', () => {
     expect(cluster.instances.get('flashdns@node03')?.verdict).toBe('ok');
     await expect
       .poll(() => one.screen.getState().later.map(({ subject }) => subject))
-      .toContainEqual({ kind: 'instance', id: 'flashdns@node03' });
+      .toContainEqual({ kind: 'instance', service: 'flashdns', node: 'node03' });
     await one.close();
   });
 

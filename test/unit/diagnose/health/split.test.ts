@@ -8,6 +8,7 @@ import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import { concurrentLeadersText, sizeText } from '../../../../src/diagnose/reasons/group-text.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
+import { targetName } from '../../../../src/model/actions/action-name.ts';
 import type { ClusterEvent, ClusterState } from '../../../../src/model/cluster.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { saying } from '../../../helpers/saying.ts';
@@ -82,7 +83,7 @@ const twoLead =
 const of = (events: readonly ClusterEvent[]): readonly string[] =>
   events.flatMap(({ subject, from, to, reason }) => {
     if (subject.kind === 'node' || subject.kind === 'cluster') return [];
-    return [`${subject.kind === 'instance' ? subject.id : subject.name} ${from} → ${to}: ${reason}`];
+    return [`${subject.kind === 'instance' ? targetName(subject) : subject.name} ${from} → ${to}: ${reason}`];
   });
 
 const between = (before: ClusterState, after: ClusterState): readonly string[] =>

@@ -1,9 +1,11 @@
 /** Reads what a real systemd 252 and a 257 wrote about the same units, and finds what came first. */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { JournalEvent } from '../../../../src/diagnose/logs/model.ts';
 import { beginningIn } from '../../../../src/history/journals/beginning.ts';
 import { unitEvents } from '../../../../src/history/journals/unit-events.ts';
+import { partsOf } from '../../../../src/model/resource-ref.ts';
 import { parseChanges } from '../../../../src/observe/systemd/unit-changes.ts';
 import { eventSubject } from '../../../../src/state/rows.ts';
 
@@ -83,7 +85,12 @@ describe('the beginning of a trouble', () => {
     id: `${string}@${string}`,
     what: 'started' | 'stopped' | 'failed',
   ): JournalEvent => ({
-    ...{ seq: -atMs, atMs, subject: { kind: 'instance', id }, from: undefined },
+    ...{
+      seq: -atMs,
+      atMs,
+      subject: { kind: 'instance', service: partsOf(id).name, node: partsOf(id).node },
+      from: undefined,
+    },
     ...{ to: what === 'started' ? 'ok' : 'down', reason: `journal: ${what}`, isFromJournal: true },
     ...{ change: what, told: what },
   });

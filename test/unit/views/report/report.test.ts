@@ -170,7 +170,12 @@ describe('an incident report', () => {
 
   it('tells from the journals what failed and was started again, not every start of a boot', () => {
     const event = (name: string, at: number, to: 'ok' | 'down'): JournalEvent => ({
-      ...{ seq: at, atMs: START + at * 1000, subject: { kind: 'instance', id: `${name}@node02` }, to },
+      ...{
+        seq: at,
+        atMs: START + at * 1000,
+        subject: { kind: 'instance', service: name, node: 'node02' },
+        to,
+      },
       ...{ from: undefined, reason: '', isFromJournal: true, change: to === 'ok' ? 'started' : 'failed' },
       ...{ told: to === 'ok' ? 'started' : 'failed, exit 3', unit: `${name}.service` },
     });
