@@ -102,20 +102,6 @@ const compareTie = (expected: Tie | undefined, found: Tie | undefined): DriftKin
   return RANK[found] < RANK[expected] ? 'weaker' : 'stronger';
 };
 
-const finding = (
-  unit: UnitName,
-  on: UnitName,
-  kind: DriftKind,
-  expected: Relation | undefined,
-  found: Relation | undefined,
-): Finding => ({
-  unit,
-  on,
-  kind,
-  expected,
-  found,
-});
-
 /**
  * The differences of one unit. `here` holds the units of the node: a dependency on a unit that the node does not have
  * is ignored.
@@ -136,14 +122,16 @@ const findingsOf = (
     const kind = compareTie(should, is);
     const isTarget = on.endsWith('.target');
     const tie =
-      kind === undefined || (isTarget && kind === 'extra') ? [] : [finding(unit, on, kind, should, is)];
+      kind === undefined || (isTarget && kind === 'extra')
+        ? []
+        : [{ unit, on, kind, expected: should, found: is }];
     // When the dependency itself is missing, its missing order is not reported as well.
     if (kind === 'missing' && !after.has(on)) return tie;
     if (expected.after.has(on) && !after.has(on)) {
-      return [...tie, finding(unit, on, 'missing', 'after', undefined)];
+      return [...tie, { unit, on, kind: 'missing', expected: 'after' }];
     }
     const isExtra = after.has(on) && !expected.afterAll.has(on) && !isTarget && kind !== 'extra';
-    return isExtra ? [...tie, finding(unit, on, 'extra', undefined, 'after')] : tie;
+    return isExtra ? [...tie, { unit, on, kind: 'extra', found: 'after' }] : tie;
   });
 };
 

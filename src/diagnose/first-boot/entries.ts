@@ -44,17 +44,7 @@ type BootUnit = {
 };
 
 /** A boot entry before its dependencies are evaluated. */
-export type Reading = Pick<
-  BootEntry,
-  'unit' | 'name' | 'inChain' | 'state' | 'documentedMs' | 'words' | 'detail'
-> & {
-  /**
-   * Times since the boot began, for the unit's start during the boot and not a later one. Undefined when systemd cannot
-   * tell.
-   */
-  readonly beginMs: number | undefined;
-  readonly endMs: number | undefined;
-  readonly elapsedMs: number | undefined;
+export type Reading = Omit<BootEntry, 'expected' | 'waitsFor'> & {
   /** Units after it do not wait for its port. */
   readonly isActiveAtOnce: boolean;
   /** systemd has a job to start it. Without one, nothing starts it. */
@@ -116,7 +106,15 @@ const isToStart = (unit: UnitFacts, snapshot: NodeUnits): boolean => {
   return type !== undefined && type !== 'stop';
 };
 
-const downState = (unit: UnitFacts, of: Service | Step, over: boolean, snapshot: NodeUnits): BootState => {
+type BootContext = {
+  readonly snapshot: NodeUnits;
+  readonly over: boolean;
+  readonly begunMs: number | undefined;
+  readonly nowMs: number;
+  readonly answers: (of: Service | Step, unit: UnitFacts) => boolean;
+};
+
+const downState = (unit: UnitFacts, of: Service | Step, { over, snapshot }: BootContext): BootState => {
   if (isToStart(unit, snapshot)) return 'waiting';
   if (isOnCall(unit) || (isStep(of) && isStartDone(unit))) return 'done';
   return over || skippedBy(unit) !== undefined ? 'left-behind' : 'waiting';
@@ -129,15 +127,13 @@ const isWarming = (of: Service | Step, upMs: number | undefined, answers: boolea
 const stateOf = (
   unit: UnitFacts,
   of: Service | Step,
-  over: boolean,
   startingMs: number | undefined,
-  answers: boolean,
-  snapshot: NodeUnits,
+  context: BootContext,
 ): BootState => {
   if (loadFault(unit) !== undefined || isFailing(unit)) return 'failed';
   switch (phaseOf(unit)) {
     case 'running':
-      return isWarming(of, startingMs, answers) ? 'starting' : 'done';
+      return isWarming(of, startingMs, context.answers(of, unit)) ? 'starting' : 'done';
     case 'reloading':
       return 'done';
     case 'starting': {
@@ -147,7 +143,7 @@ const stateOf = (
     }
     case 'inactive':
     case 'stopping':
-      return downState(unit, of, over, snapshot);
+      return downState(unit, of, context);
     default:
       return 'unknown';
   }
@@ -186,8 +182,7 @@ const entryTextOf = (
   state: BootState,
   elapsedMs: number | undefined,
   isOfBoot: boolean,
-  snapshot: NodeUnits,
-  nowMs: number,
+  { snapshot, nowMs }: BootContext,
 ): EntryText => {
   switch (state) {
     case 'failed': {
@@ -224,23 +219,15 @@ const entryTextOf = (
 const since = (timeMs: number | undefined, begunMs: number | undefined): number | undefined =>
   timeMs === undefined || timeMs <= 0 || begunMs === undefined ? undefined : Math.max(0, timeMs - begunMs);
 
-type Context = {
-  readonly snapshot: NodeUnits;
-  readonly over: boolean;
-  readonly begunMs: number | undefined;
-  readonly nowMs: number;
-  readonly answers: (of: Service | Step, unit: UnitFacts) => boolean;
-};
-
 const readUnit = (
   { unit: name, name: title, inChain }: BootUnit,
   of: Service | Step,
   unit: UnitFacts,
-  context: Context,
+  context: BootContext,
 ): Reading => {
   const { snapshot, over, begunMs, nowMs } = context;
   const startingMs = elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs);
-  const state = stateOf(unit, of, over, startingMs, context.answers(of, unit), snapshot);
+  const state = stateOf(unit, of, startingMs, context);
   const isOfBoot = !(over && wasDown(unit));
   const isAtOnce = isActiveAtOnce(of.type);
   // For a unit that is down, the start time belongs to an earlier run, if there was one.
@@ -260,7 +247,7 @@ const readUnit = (
     endMs,
     elapsedMs,
     documentedMs: of.startMs,
-    ...entryTextOf(unit, of, state, elapsedMs, isOfBoot, snapshot, nowMs),
+    ...entryTextOf(unit, of, state, elapsedMs, isOfBoot, context),
     isActiveAtOnce: isAtOnce,
     isQueued: isToStart(unit, snapshot),
   };
@@ -271,10 +258,7 @@ const unseen = ({ unit, name, inChain, of }: BootUnit): Reading => ({
   name,
   inChain,
   state: 'unknown',
-  beginMs: undefined,
-  endMs: undefined,
-  elapsedMs: undefined,
-  ...(of?.startMs === undefined ? {} : { documentedMs: of.startMs }),
+  documentedMs: of?.startMs,
   ...entryText('no data yet'),
   isActiveAtOnce: isActiveAtOnce(of?.type),
   isQueued: true,
@@ -308,7 +292,7 @@ export const readNode = (cluster: Cluster, node: ClusterNode): NodeReading => {
   const facts = new Map(snapshot.units.map((unit) => [unit.unit, unit]));
   const over = isBootOver(snapshot);
   const begunMs = firstStart(boots.flatMap(({ unit }) => facts.get(unit) ?? []));
-  const context: Context = {
+  const context: BootContext = {
     snapshot,
     over,
     begunMs,

@@ -122,19 +122,6 @@ export const forecastOf = (topology: Topology, readings: readonly Reading[]): Ma
 
 const isOpen = (state: BootState): boolean => state === 'waiting' || state === 'starting' || state === 'late';
 
-/** True when an earlier entry holds this one up. */
-const isHeld = (reading: Reading, holder: Reading): boolean =>
-  reading.state === 'waiting' && reading.isQueued && holder.unit !== reading.unit;
-
-/** "waits for flaredb: starting 0:07 of 0:15", or the entry's own text. */
-const waitText = (reading: Reading, holder: Reading): Pick<BootEntry, 'words' | 'detail'> =>
-  isHeld(reading, holder) && holder.words !== ''
-    ? {
-        words: `waits for ${holder.name}: ${holder.words}`,
-        detail: `waits for ${holder.name}: ${holder.words}`,
-      }
-    : { words: reading.words, detail: reading.detail };
-
 /** `elapsedMs` is the time since the node's boot began; undefined when not known. */
 export const buildEntries = (
   readings: readonly Reading[],
@@ -142,21 +129,16 @@ export const buildEntries = (
   elapsedMs: number | undefined,
 ): BootEntry[] =>
   readings.map((reading): BootEntry => {
-    const { unit, name, inChain, state, documentedMs, beginMs, endMs } = reading;
+    const { isActiveAtOnce: _, isQueued, ...entry } = reading;
+    const { unit, state, beginMs } = entry;
     const forecast = forecasts.get(unit);
     const holder = forecast?.holder ?? reading;
+    const isHeld = state === 'waiting' && isQueued && holder.unit !== unit;
+    const waits = `waits for ${holder.name}: ${holder.words}`;
     // When a failure ends is not known, and so neither is when the entries after it start.
     const isExpected = isOpen(state) && Number.isFinite(forecast?.endsInMs);
-    const waitsFor = isHeld(reading, holder) ? holder.name : undefined;
     return {
-      unit,
-      name,
-      inChain,
-      state,
-      beginMs,
-      endMs,
-      elapsedMs: reading.elapsedMs,
-      documentedMs,
+      ...entry,
       ...(isExpected && forecast !== undefined && elapsedMs !== undefined
         ? {
             expected: {
@@ -166,7 +148,7 @@ export const buildEntries = (
             },
           }
         : {}),
-      waitsFor,
-      ...waitText(reading, holder),
+      waitsFor: isHeld ? holder.name : undefined,
+      ...(isHeld && holder.words !== '' && { words: waits, detail: waits }),
     };
   });

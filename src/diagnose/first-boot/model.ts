@@ -18,6 +18,7 @@ export type BootEntry = {
   /** Part of the documented chain; the other entries start in parallel. */
   readonly inChain: boolean;
   readonly state: BootState;
+  /** Of its start during the boot, and not of a later one; absent when systemd cannot tell. */
   readonly beginMs?: number;
   readonly endMs?: number;
   /** How long it has been starting, or how long the start took; absent when systemd cannot tell. */

@@ -7,6 +7,7 @@ import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
+import { elapsedOnNode } from '../../model/unit.ts';
 import { readNode } from './entries.ts';
 import { buildEntries, forecastOf } from './forecast.ts';
 import type { BootEntry, BootPhase, BootProgress, DriftRow, Holder, NodeBoot } from './model.ts';
@@ -53,10 +54,7 @@ const bootOn = (node: ClusterNode, cluster: Cluster): OwnBoot => {
   const topology = topologyOn(cluster.topology, node);
   const snapshot = facts.units.get(node.name);
   const { over, readings, begunMs } = readNode(cluster, node);
-  const elapsedMs =
-    snapshot?.monotonicMs === undefined || begunMs === undefined
-      ? undefined
-      : Math.max(0, snapshot.monotonicMs + (nowMs - snapshot.atMs) - begunMs);
+  const elapsedMs = snapshot && elapsedOnNode(snapshot, begunMs, nowMs);
   const forecasts = forecastOf(topology, readings);
   const entries = buildEntries(readings, forecasts, elapsedMs);
   const ready = entries.find((entry) => entry.unit === topology.firstBoot.ready.unit);

@@ -13,23 +13,9 @@ export type VerdictsSoFar = {
   readonly neighbour: (name: ServiceName) => InstanceReading | undefined;
 };
 
-const isInTheWay = (dependency: InstanceReading, reading: InstanceReading): boolean => {
-  switch (dependency.verdict) {
-    case 'down':
-    case 'late':
-    case 'blocked':
-      return true;
-    case 'starting':
-      // While both are starting, the verdict `starting` is enough.
-      return !reading.waiting;
-    case 'ok':
-    case 'degraded':
-    case 'unknown':
-      return false;
-    default:
-      return dependency.verdict satisfies never;
-  }
-};
+/** While both are starting, the verdict `starting` is enough. */
+const isInTheWay = ({ verdict }: InstanceReading, { waiting }: InstanceReading): boolean =>
+  verdict === 'down' || verdict === 'late' || verdict === 'blocked' || (verdict === 'starting' && !waiting);
 
 /**
  * A dependency whose checks time out, though systemd reports it as active, does not explain a unit that systemd itself

@@ -45,19 +45,11 @@ const judgeStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProble
   }
   if (!isIdle(unit) || isDisabled(unit) || isStartDone(unit)) return undefined;
   const inactive = inactiveReasonOf(unit, step.requires, snapshot);
-  switch (inactive.kind) {
-    case 'held':
-      return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactive.by };
-    case 'left-behind':
-      return isBootOver(snapshot)
-        ? { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by: inactive.after }
-        : undefined;
-    case 'stopped':
-    case 'never':
-      return undefined;
-    default:
-      return inactive satisfies never;
-  }
+  if (inactive.kind === 'held')
+    return { state: 'held', reason: { kind: 'stopped', how: 'stopped' }, by: inactive.by };
+  return inactive.kind === 'left-behind' && isBootOver(snapshot)
+    ? { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by: inactive.after }
+    : undefined;
 };
 
 /**

@@ -42,7 +42,7 @@ import { contradiction, judgeUnit, stopping, type UnitVerdict } from './unit-ver
 const withoutStalePass = (input: InstanceInput, reading: CheckReading): CheckReading => {
   const { status, readAtMs, state } = reading;
   // The snapshot may be of any age: time alone does not make an outdated pass valid again.
-  const unit = input.snapshot && unitIn(input.snapshot, input.service.unit);
+  const unit = unitIn(input.snapshot, input.service.unit);
   if (unit === undefined || !isOutOfService(unit) || (status !== 'passing' && status !== 'pending'))
     return reading;
   const pushedMs = input.snapshot?.pushedMs?.get(unit.unit) ?? Number.NEGATIVE_INFINITY;
@@ -107,7 +107,7 @@ const notForLong = (
   const answeredMs = Math.max(...answers.map(({ readAtMs = 0 }) => readAtMs));
   // Only a newer answer outdates the snapshot: time alone does not make the instance healthy.
   const known = answers.length === 0 ? undefined : freshPoll(snapshot, answeredMs);
-  const unit = known && unitIn(known, service.unit);
+  const unit = unitIn(known, service.unit);
   if (known === undefined || unit === undefined) return undefined;
   if (isCrashing(unit)) return judgeUnit(service, unit, known, nowMs);
   if (!isStopping(unit)) return undefined;
@@ -204,11 +204,6 @@ const newestSnapshot = (facts: readonly CheckFacts[]): number | undefined => {
     if (last !== undefined && (newestMs === undefined || last.atMs > newestMs)) newestMs = last.atMs;
   }
   return newestMs;
-};
-
-const unitOf = (input: InstanceInput): UnitFacts | undefined => {
-  const snapshot = freshPoll(input.snapshot, input.nowMs);
-  return snapshot === undefined ? undefined : unitIn(snapshot, input.service.unit);
 };
 
 /**
@@ -350,7 +345,7 @@ const isOnlySilent = (
  * Judges one instance on its own facts. Ages are rounded to whole poll intervals, so that the state of a healthy
  * instance does not change.
  */
-export const judgeInstance = (input: InstanceInput): InstanceReading => {
+const judgeInstance = (input: InstanceInput): InstanceReading => {
   const { service, node, nodeContext, options, nowMs } = input;
   const id = instanceId(service.name, node);
   const readings: CheckReading[] = [];
@@ -361,7 +356,7 @@ export const judgeInstance = (input: InstanceInput): InstanceReading => {
     if (known !== undefined) facts.push(known);
     readings.push(withoutStalePass(input, judgeCheck(check, spec.id, known, options, nowMs)));
   }
-  const unit = unitOf(input);
+  const unit = unitIn(freshPoll(input.snapshot, nowMs), service.unit);
   const found = nodeContext.reachable
     ? forWantOfStep(input, judgeTogether(input, readings, unit), unit)
     : plain('unknown', { kind: 'node-unreachable', ...(nodeContext.power && { power: nodeContext.power }) });

@@ -56,6 +56,7 @@ export const contextJudge = (
     const snapshot = facts.units.get(name);
     const before = previous?.nodes.get(name);
     const probed = answering(checks, options);
+    const host = facts.hosts.get(name);
     const link = facts.links.get(name);
     const { power, refusingSinceMs } = powerOf(checks, snapshot, link, options, nowMs, before);
     // Before any service is known, a silence is more likely that of this host's own network.
@@ -80,6 +81,7 @@ export const contextJudge = (
       wokeMs !== undefined &&
       nowMs - wokeMs < options.firstPollMs &&
       isSnapshotDue(link, snapshot);
+    const services = (byNode[at] ?? []).map(({ service }) => service);
     return {
       reachable,
       answers: probed.answers,
@@ -90,16 +92,12 @@ export const contextJudge = (
       power,
       isUndecided: isOpen,
       hostFaults: [
-        ...memoryFaultsOf(facts.hosts.get(name), nowMs),
-        ...diskFaultsOf(
-          facts.hosts.get(name),
-          (byNode[at] ?? []).map(({ service }) => service),
-          nowMs,
-        ),
-        ...hangFaultsOf(facts.hosts.get(name), nowMs),
-        ...clockFaultsOf(facts.hosts.get(name), clockMs, nowMs),
+        ...memoryFaultsOf(host, nowMs),
+        ...diskFaultsOf(host, services, nowMs),
+        ...hangFaultsOf(host, nowMs),
+        ...clockFaultsOf(host, clockMs, nowMs),
       ],
-      failed: findFailedUnits(snapshot, facts.hosts.get(name)?.now, options.ignoredUnits),
+      failed: findFailedUnits(snapshot, host?.now, options.ignoredUnits),
       isUnread,
       // After a shutdown, the last systemd snapshot is no longer true.
       steps:

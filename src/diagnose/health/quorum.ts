@@ -65,6 +65,14 @@ const isSettled = (voters: readonly Member[]): boolean => settledForMs(voters) >
 /** `outside`: how many members are not in the inventory; each of them may vote. */
 type Size = { readonly expected: number; readonly needed: number; readonly outside: number };
 
+/** A group at one judgement. `members`: those with a vote. `watchedMs`: how long this process has been polling. */
+type Group = Size & {
+  readonly service: Service;
+  readonly members: readonly Member[];
+  readonly previous: QuorumState | undefined;
+  readonly watchedMs: number;
+};
+
 /** The size on which more than half of the members that report one agree, else the size that the leader reports. */
 const statedSize = (members: readonly Member[]): number | undefined => {
   const reportedSizes = members.flatMap(({ clusterSize }) => clusterSize ?? []).filter(Number.isSafeInteger);
@@ -100,13 +108,9 @@ const ELECTION_MS = 10_000;
  * All members keep following, so their leader is not in the inventory. This is concluded only while no member reports a
  * cluster size; once found, it stays true until one does.
  */
-const isLedFromElsewhere = (
-  { quorum }: Service,
-  members: readonly Member[],
-  previous: QuorumState | undefined,
-): boolean => {
+const isLedFromElsewhere = ({ service, members, previous }: Group): boolean => {
   if (
-    quorum?.votes !== undefined ||
+    service.quorum?.votes !== undefined ||
     members.length === 0 ||
     members.some(({ clusterSize }) => clusterSize !== undefined)
   )
@@ -131,12 +135,7 @@ const latestPollMs = (voters: readonly Member[]): number =>
   Math.max(0, ...voters.map(({ raftSeenMs }) => raftSeenMs ?? 0));
 
 /** When such a group was first seen without a leader; undefined if it has one. */
-const unledSince = (
-  service: Service,
-  members: readonly Member[],
-  { outside }: Size,
-  previous: QuorumState | undefined,
-): number | undefined => {
+const unledSince = ({ service, members, outside, previous }: Group): number | undefined => {
   const voters = members.filter(isVoting);
   if (!hasWriter(service) || outside > 0 || voters.length === 0) return undefined;
   if (voters.some(({ raft }) => raft === 'leader')) return undefined;
@@ -146,10 +145,7 @@ const unledSince = (
 
 /** The standing of such a group while nobody is seen to lead it. Once lost, it is lost until somebody is. */
 const unledStanding = (
-  service: Service,
-  members: readonly Member[],
-  previous: QuorumState | undefined,
-  watchedMs: number,
+  { service, members, previous, watchedMs }: Group,
   sinceMs: number,
 ): QuorumState['standing'] => {
   if (previous?.standing === 'lost') return 'lost';
@@ -166,9 +162,7 @@ const unledStanding = (
  * and none leads, there is no leader.
  */
 const isLeaderless = (
-  { quorum }: Service,
-  members: readonly Member[],
-  { needed, outside }: Size,
+  { service, members, needed, outside }: Group,
   standing: QuorumState['standing'],
 ): boolean => {
   if (standing !== 'held') return standing === 'lost';
@@ -178,7 +172,7 @@ const isLeaderless = (
   if (members.filter(isLed).length < needed) return true;
   // If no size is reported, the members may follow a leader outside the inventory, too.
   return (
-    quorum?.votes === undefined &&
+    service.quorum?.votes === undefined &&
     voters.length === members.length &&
     voters.some(({ clusterSize }) => clusterSize !== undefined) &&
     voters.every(({ raft }) => raft !== 'leader') &&
@@ -187,9 +181,9 @@ const isLeaderless = (
 };
 
 const faultsOf = (
-  members: readonly Member[],
-  { expected, outside }: Size,
-  { leaderless, elsewhere }: { readonly leaderless: boolean; readonly elsewhere: boolean },
+  { members, expected, outside }: Group,
+  leaderless: boolean,
+  elsewhere: boolean,
 ): QuorumFault[] => {
   const faults: QuorumFault[] = [];
   const voters = members.filter(isVoting);
@@ -214,30 +208,17 @@ const faultsOf = (
 };
 
 /** A quorum that crashes have cost does not form again with each automatic restart: the verdict would flicker. */
-const comingOf = (
-  service: Service,
-  members: readonly Member[],
-  previous: QuorumState | undefined,
-  watchedMs: number,
-): readonly Member[] =>
+const comingOf = ({ service, members, previous, watchedMs }: Group): readonly Member[] =>
   members.filter(
     (member) =>
       isComing(member, service, watchedMs) &&
       !(previous?.standing === 'lost' && (member.unit?.restarts ?? 0) > 0),
   );
 
-const standingOf = (
-  service: Service,
-  members: readonly Member[],
-  size: Size,
-  previous: QuorumState | undefined,
-  watchedMs: number,
-  unledSinceMs: number | undefined,
-): QuorumState['standing'] => {
-  const { needed, outside } = size;
+const standingOf = (group: Group): QuorumState['standing'] => {
+  const { members, needed, outside, previous } = group;
   const voters = members.filter(isVoting);
   const led = members.filter(isLed).length;
-  if (unledSinceMs !== undefined) return unledStanding(service, members, previous, watchedMs, unledSinceMs);
   if (led >= needed) return 'held';
   // The inventory has too few members for a majority. If all of them lead or follow, there is one.
   if (outside > 0 && led > 0 && led === members.length && led + outside >= needed) return 'held';
@@ -246,7 +227,7 @@ const standingOf = (
   if (voters.length >= needed && previous?.standing === 'held' && !isSettled(voters)) return 'held';
   const unseen = members.filter(mayVote).length + outside;
   if (led + unseen >= needed) return 'unknown';
-  const coming = comingOf(service, members, previous, watchedMs).length;
+  const coming = comingOf(group).length;
   return previous?.everHeld !== true && led + unseen + coming >= needed ? 'forming' : 'lost';
 };
 
@@ -255,12 +236,11 @@ const standingOf = (
  * quorum that is `lost` by the count, for as long as one boot takes. The time starts anew once all hosts are dark.
  */
 const whilePoweringOn = (
+  group: Group,
   standing: QuorumState['standing'],
-  members: readonly Member[],
-  coming: readonly Member[],
-  previous: QuorumState | undefined,
-  watchedMs: number,
 ): Pick<QuorumState, 'standing' | 'begunAfterMs'> => {
+  const { members, previous, watchedMs } = group;
+  const coming = comingOf(group);
   const responding = members.filter((member) => !member.unreachable || isBooting(member));
   if (standing === 'held' || previous?.everHeld === true || responding.length === 0) return { standing };
   const isExcused =
@@ -303,24 +283,16 @@ export const judgeQuorum = (
   const instances = withRoles(service, readings);
   const members = instances.filter(isVoter);
   const voteless = instances.filter((member) => !isVoter(member));
-  const size = sizeOf(service, members, voteless, previous);
-  const { expected, needed } = size;
+  const group = { service, members, previous, watchedMs, ...sizeOf(service, members, voteless, previous) };
+  const { expected, needed } = group;
   const voters = members.filter(isVoting);
-  const unledSinceMs = unledSince(service, members, size, previous);
-  const byCount = standingOf(service, members, size, previous, watchedMs, unledSinceMs);
+  const unledSinceMs = unledSince(group);
+  const byCount = unledSinceMs === undefined ? standingOf(group) : unledStanding(group, unledSinceMs);
   const { standing: counted, begunAfterMs } =
-    hasGrace && unledSinceMs === undefined
-      ? whilePoweringOn(
-          byCount,
-          members,
-          comingOf(service, members, previous, watchedMs),
-          previous,
-          watchedMs,
-        )
-      : { standing: byCount };
-  const elsewhere = isLedFromElsewhere(service, members, previous);
+    hasGrace && unledSinceMs === undefined ? whilePoweringOn(group, byCount) : { standing: byCount };
+  const elsewhere = isLedFromElsewhere(group);
   const standing = counted === 'lost' && elsewhere ? 'unknown' : counted;
-  const leaderless = isLeaderless(service, members, size, standing);
+  const leaderless = isLeaderless(group, standing);
   const leader = leaderless ? undefined : newestLeader(voters.filter((member) => member.raft === 'leader'));
   return {
     service: service.name,
@@ -334,6 +306,6 @@ export const judgeQuorum = (
     ...(leader === undefined ? {} : { leader: leader.node }),
     ...(unledSinceMs === undefined ? {} : { unledSinceMs }),
     ...(begunAfterMs === undefined ? {} : { begunAfterMs }),
-    faults: faultsOf(members, size, { leaderless, elsewhere }),
+    faults: faultsOf(group, leaderless, elsewhere),
   };
 };

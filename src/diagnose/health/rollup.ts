@@ -181,29 +181,15 @@ const votesOf = ({ votes, expected, leader }: QuorumState): Reason => ({
 
 const formingOf = ({ votes, expected }: QuorumState): Reason => ({ kind: 'forming', votes, expected });
 
-const withFaults = (sum: ServiceVerdict, quorum: QuorumState): ServiceVerdict => {
-  const [fault] = quorum.faults;
-  if (fault === undefined) return sum;
-  switch (fault.kind) {
-    case 'no-leader':
-      // `blocked` already has a better explanation.
-      return sum.verdict === 'blocked' || isWorse(sum.verdict, 'degraded')
-        ? sum
-        : { verdict: 'degraded', reason: { kind: 'no-leader' } };
-    case 'size-disagreement': {
-      if (sum.verdict !== 'ok') return sum;
-      return {
-        verdict: 'degraded',
-        reason: { kind: 'sizes-differ', sizes: distinctSizes(fault.sizes.values()) },
-      };
-    }
-    case 'two-leaders':
-    case 'beyond-inventory':
-    case 'leader-elsewhere':
-      return sum;
-    default:
-      return fault satisfies never;
-  }
+const withFaults = (sum: ServiceVerdict, { faults: [fault] }: QuorumState): ServiceVerdict => {
+  // `blocked` already has a better explanation.
+  if (fault?.kind === 'no-leader' && sum.verdict !== 'blocked' && !isWorse(sum.verdict, 'degraded'))
+    return { verdict: 'degraded', reason: { kind: 'no-leader' } };
+  if (fault?.kind !== 'size-disagreement' || sum.verdict !== 'ok') return sum;
+  return {
+    verdict: 'degraded',
+    reason: { kind: 'sizes-differ', sizes: distinctSizes(fault.sizes.values()) },
+  };
 };
 
 const withQuorum = (members: readonly Member[], quorum: QuorumState, sum: ServiceVerdict): ServiceVerdict => {

@@ -78,28 +78,18 @@ export const isWorse = (a: CapabilityStatus, b: CapabilityStatus): boolean =>
 const isShown = (one: CapabilityStatus, sum: CapabilityStatus): boolean =>
   one === sum || (sum === 'lost' && one === 'degraded');
 
-const byStatus = (row: ImpactRow, impact: ServiceImpact): CapabilityStatus => {
-  switch (impact.kind) {
-    case 'lost':
-      return row.severity;
-    case 'failing':
-      return 'degraded';
-    case 'starting':
-    case 'at-risk':
-      return impact.kind;
-    case 'unseen':
-      return 'unknown';
-    case 'works':
-      return 'works';
-    default:
-      return impact.kind satisfies never;
-  }
+const STATUS_BY_IMPACT: Readonly<Record<Exclude<ServiceImpact['kind'], 'lost'>, CapabilityStatus>> = {
+  failing: 'degraded',
+  starting: 'starting',
+  'at-risk': 'at-risk',
+  unseen: 'unknown',
+  works: 'works',
 };
 
 /** The effect of one row of the matrix on its capabilities now. */
 const effectOf = (row: ImpactRow, impact: ServiceImpact): CapabilityStatus => {
   if (row.severity === 'works') return 'works';
-  const effect = byStatus(row, impact);
+  const effect = impact.kind === 'lost' ? row.severity : STATUS_BY_IMPACT[impact.kind];
   const isNodeFailed = row.perNode === true && impact.out.length > 0;
   return isNodeFailed && isWorse(row.severity, effect) ? row.severity : effect;
 };

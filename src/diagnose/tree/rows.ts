@@ -182,6 +182,9 @@ export type TreeInput = {
   readonly onlyBroken: boolean;
 };
 
+/** What a row at the root has that cannot be folded. */
+const PLAIN_ROOT = { depth: 0, foldable: false, folded: false, prefix: [] } as const;
+
 type Selection = {
   readonly candidates: readonly Candidate[];
   /** Healthy services that pass the filter and are hidden by `onlyBroken`. */
@@ -274,15 +277,7 @@ const nodeRows = ({ cluster, filter, keptNode }: TreeInput): TreeRow[] => {
     ...new Set(subjects.flatMap((subject) => (subject.kind === 'node' ? subject.node : []))),
   ].slice(0, NODE_ROWS_MAX);
   const listed = [...nodes.values()].filter(({ name }) => first.includes(name) || name === keptNode);
-  return listed.map((node) => ({
-    kind: 'node',
-    id: `node:${node.name}`,
-    depth: 0,
-    foldable: false,
-    folded: false,
-    prefix: [],
-    node,
-  }));
+  return listed.map((node) => ({ kind: 'node', id: `node:${node.name}`, ...PLAIN_ROOT, node }));
 };
 
 /** All rows of the home view, top to bottom. Row ids are unique and do not depend on verdicts. */
@@ -294,19 +289,8 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
       : dependencyRows(input.cluster.topology, input.unfolded, candidates);
   const rows = services.length === 0 ? [] : [...services, ...nodeRows(input)];
   if (hidden === 0) return rows;
-  return [
-    ...rows,
-    {
-      kind: 'summary',
-      id: 'summary:ok',
-      depth: 0,
-      foldable: false,
-      folded: false,
-      prefix: [],
-      count: hidden,
-      text: rows.length === 0 ? `all ${hidden} ok` : `${hidden} more ok`,
-    },
-  ];
+  const text = rows.length === 0 ? `all ${hidden} ok` : `${hidden} more ok`;
+  return [...rows, { kind: 'summary', id: 'summary:ok', ...PLAIN_ROOT, count: hidden, text }];
 };
 
 const rowVerdict = (row: TreeRow): Verdict | undefined => {

@@ -6,8 +6,7 @@
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
-import { instanceId } from '../../model/inventory.ts';
-import { unitOn } from '../../model/lookup.ts';
+import { instanceAt, unitOn } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import {
   ownerOfUnit,
@@ -68,7 +67,7 @@ const fromFacts = (unit: UnitFacts): StopFrom | undefined => {
 const stopFrom = (cluster: Cluster, node: NodeName, unit: UnitName): StopFrom | undefined => {
   const seen = unitOn(cluster, node, unit);
   const service = serviceByUnit(topologyAt(cluster, node), unit)?.name;
-  const instance = service === undefined ? undefined : cluster.instances.get(instanceId(service, node));
+  const instance = service === undefined ? undefined : instanceAt(cluster, { service, node });
   // An instance has unit facts only while the snapshot is fresh; otherwise its checks are newer than the snapshot.
   if (instance?.unit !== undefined) return fromFacts(seen ?? instance.unit);
   const reported = (instance?.checks ?? []).map(({ verdict }) => verdict);

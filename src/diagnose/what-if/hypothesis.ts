@@ -66,13 +66,15 @@ const unavailable = (
   return { ok: false, atMs, phases: { totalMs: 1 }, failure, answer };
 };
 
+const STOPPED = { active: 'inactive', sub: 'dead', result: 'success' };
+
 const stoppedUnit = (unit: UnitFacts, monotonicMs: number | undefined): UnitFacts => {
   const { job: _job, mainPid: _mainPid, ...rest } = unit;
   const stamps =
     monotonicMs === undefined
       ? {}
       : { activeExitMs: monotonicMs, inactiveEnterMs: monotonicMs, stateChangeMs: monotonicMs };
-  return { ...rest, active: 'inactive', sub: 'dead', result: 'success', ...stamps };
+  return { ...rest, ...STOPPED, ...stamps };
 };
 
 const stoppedSnapshot = (snapshot: NodeUnits, units: ReadonlySet<UnitName>): NodeUnits => ({
@@ -86,13 +88,7 @@ const stoppedSnapshot = (snapshot: NodeUnits, units: ReadonlySet<UnitName>): Nod
 /** A snapshot for a node that has none: these units are down, and none is still starting. */
 const assumedSnapshot = (units: ReadonlySet<UnitName>, atMs: number): NodeUnits => ({
   atMs,
-  units: [...units].map((unit) => ({
-    unit,
-    load: 'loaded',
-    active: 'inactive',
-    sub: 'dead',
-    result: 'success',
-  })),
+  units: [...units].map((unit) => ({ unit, load: 'loaded', ...STOPPED })),
 });
 
 /**

@@ -61,16 +61,9 @@ export const weightOf = (found: StopEffects): Weight => {
 };
 
 const subjectOf = (topology: Topology, stop: Stop): string => {
-  switch (stop.kind) {
-    case 'instance':
-      return `${serviceTitle(topology, stop.service)} on ${stop.node}`;
-    case 'service':
-      return serviceTitle(topology, stop.service);
-    case 'node':
-      return stop.node;
-    default:
-      return stop satisfies never;
-  }
+  if (stop.kind === 'node') return stop.node;
+  const title = serviceTitle(topology, stop.service);
+  return stop.kind === 'service' ? title : `${title} on ${stop.node}`;
 };
 
 /** "New VMs, API logins and metrics would fail. Pods would be degraded." */

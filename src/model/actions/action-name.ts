@@ -3,18 +3,8 @@ import type { ActionRequest, ActionTarget, PendingJob, Verb } from '../action.ts
 import { verbs } from './verbs.ts';
 
 /** "chainfire@node02", "flaredb-cluster-join@node03", "node02". */
-export const targetName = (target: ActionTarget): string => {
-  switch (target.kind) {
-    case 'instance':
-      return `${target.service}@${target.node}`;
-    case 'step':
-      return `${target.step}@${target.node}`;
-    case 'node':
-      return target.node;
-    default:
-      return target satisfies never;
-  }
-};
+export const targetName = (target: ActionTarget): string =>
+  target.kind === 'node' ? target.node : `${targetWord(target)}@${target.node}`;
 
 /**
  * The target without its node, as the operator types it to confirm a risky action: the service, the step or the node.
