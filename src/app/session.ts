@@ -19,6 +19,7 @@ import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { ActionRequest, Job, Plan } from '../model/action.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { unitOn } from '../model/lookup.ts';
 import type { LinkState } from '../model/observation.ts';
 import type { OperationPlan, OperationRequest } from '../model/rollout.ts';
 import { stableMs } from '../model/topology/check-schedule.ts';
@@ -139,12 +140,7 @@ export const createSession = ({
     clock,
     observe,
     push: inbox.push,
-    known: (node, unit) =>
-      inbox.waiting(node, unit) ??
-      store
-        .getState()
-        .facts.units.get(node)
-        ?.units.find((facts) => facts.unit === unit),
+    known: (node, unit) => inbox.waiting(node, unit) ?? unitOn(store.getState(), node, unit),
     onMoved: tasks.checkMoved,
     takeSnapshot: tasks.look,
     onReloaded: (node) => tasks.askAt(node, 'reload'),

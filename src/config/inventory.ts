@@ -1,7 +1,9 @@
 /** Builds the inventory from the nodes of the configuration or of `--nodes`. */
+
 import { isIP } from 'node:net';
 import type { ClusterNode, Inventory, NodeName } from '../model/inventory.ts';
 import { nodesTagged, tagInWord, tagText } from '../model/inventory.ts';
+import { nodeByName } from '../model/lookup.ts';
 import type { Problem } from '../model/problem.ts';
 import { servicesAlike, unitInBoth } from '../model/topology/same-unit.ts';
 import { systemdName } from '../model/topology/service-units.ts';
@@ -175,8 +177,6 @@ export const inventoryOfFlag = (
     const tag = tagInWord(word);
     return tag === undefined ? [word] : nodesTagged(inventory, tag);
   });
-  const nodes = [...new Set(names)].map(
-    (name) => inventory.nodes.find((node) => node.name === name) ?? nodeOf(source, { name }),
-  );
+  const nodes = [...new Set(names)].map((name) => nodeByName(inventory, name) ?? nodeOf(source, { name }));
   return { ok: true, inventory: { ...inventory, nodes } };
 };

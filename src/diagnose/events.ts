@@ -1,5 +1,6 @@
 /** Lists what changed between two cluster states, one line each, for the events view and the plain output. */
 
+import { instanceSubject } from '../model/cause.ts';
 import type { ClusterEvent, ClusterState, InstanceState, NodeState, ServiceState } from '../model/cluster.ts';
 import type { InstanceId } from '../model/inventory.ts';
 import { isOutOfReach, isOverdue } from '../model/lookup.ts';
@@ -14,12 +15,6 @@ type Change = Pick<ClusterEvent, 'subject' | 'from' | 'to' | 'reason'>;
  */
 const isCoveredByNode = (state: ClusterState | undefined, instance: InstanceState): boolean =>
   state !== undefined && (isOutOfReach(state, instance.node) || isOverdue(state, instance));
-
-const subjectFor = ({ service, node }: InstanceState): ClusterEvent['subject'] => ({
-  kind: 'instance',
-  service,
-  node,
-});
 
 /** How the node responds. */
 const reachabilityOf = (node: NodeState | undefined): 'unreachable' | 'overdue' | 'answering' =>
@@ -56,7 +51,7 @@ const instanceChange = (
   if (cameBackFine || isFirstLook) return [];
   return [
     {
-      subject: subjectFor(instance),
+      subject: instanceSubject(instance),
       from: before?.verdict,
       to: instance.verdict,
       reason: reasonText(instance.reason),
@@ -121,7 +116,7 @@ const contradictionChanges = (previous: ClusterState | undefined, next: ClusterS
     const isEvent = kind === 'active-but-silent' || kind === 'two-leaders' || isOdd;
     if (known.has(id) || isEvent || instance === undefined) return [];
     const { verdict } = instance;
-    return [{ subject: subjectFor(instance), from: verdict, to: verdict, reason: words }];
+    return [{ subject: instanceSubject(instance), from: verdict, to: verdict, reason: words }];
   });
 };
 

@@ -190,7 +190,7 @@ export const judge = (input: JudgeInput): ClusterState => {
   );
   const capabilities = share(
     previous?.capabilities,
-    judgeCapabilities(topology, { services: judgedServices, instances: shown.byId, nodes }),
+    judgeCapabilities({ topology, services: judgedServices, instances: shown.byId, nodes }),
   );
   const newestMs = newestFact(facts);
   const judged: JudgedCluster = {

@@ -14,7 +14,11 @@ export type Subject = ActionTarget | { readonly kind: 'service'; readonly servic
 export const instanceSubject = (instance: {
   readonly service: ServiceName;
   readonly node: NodeName;
-}): ActionTarget => ({ kind: 'instance', service: instance.service, node: instance.node });
+}): Extract<Subject, { readonly kind: 'instance' }> => ({
+  kind: 'instance',
+  service: instance.service,
+  node: instance.node,
+});
 
 export const stepSubject = (step: { readonly name: string }, node: NodeName): ActionTarget => ({
   kind: 'step',

@@ -1,7 +1,7 @@
 /** Reads systemd's state strings. No other file compares them: it asks for a phase, or calls a predicate. */
 
 import { shownMemory } from './memory-limit.ts';
-import type { NodeUnits, Trigger, UnitEnd, UnitFacts, UnmetConditions } from './observation.ts';
+import type { JobEnd, NodeUnits, Trigger, UnitEnd, UnitFacts, UnmetConditions } from './observation.ts';
 import type { LoadFaultKind, SkippedBy } from './reason.ts';
 import type { UnitName } from './topology.ts';
 
@@ -164,6 +164,9 @@ export const endOf = ({ result, exitCode, exitHow, type, memory, failedCommand }
   type: result === 'protocol' ? type : undefined,
   ...(result === 'oom-kill' && memory !== undefined ? { memory: shownMemory(memory) } : {}),
 });
+
+/** systemd dropped this job, because a unit that it requires did not start. */
+export const lackedDependency = (end: JobEnd | undefined): boolean => end?.result === 'dependency';
 
 /** systemd has a job for the unit, waiting or running. */
 export const hasJob = ({ job = 0 }: UnitFacts): boolean => job > 0;

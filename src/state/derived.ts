@@ -35,9 +35,7 @@ export const driftOf = oncePer(
     }),
 );
 
-export const requestPathOf = oncePer(shownCluster, (state) =>
-  requestPath(state.topology, shownCluster(state)),
-);
+export const requestPathOf = oncePer(shownCluster, (state) => requestPath(shownCluster(state)));
 
 /** "New VMs lost; Metrics lost. A create-VM request dies at …", to paste into a message. */
 export const impactText = (state: AppState): string => {

@@ -6,6 +6,7 @@ import type { Tone } from '../hooks/screen/theme.ts';
 import { unitLabel } from '../model/actions/action-name.ts';
 import type { InstanceState } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { logLinesOn } from '../model/lookup.ts';
 import type { FeedState, LogLine } from '../model/observation.ts';
 import { formatAge, formatClock } from '../model/text/durations.ts';
 import { serviceByName } from '../model/topology/graph.ts';
@@ -22,7 +23,7 @@ export const logTime = (state: AppState, { atMs }: LogLine): string =>
   formatClock(atMs, state.utcOffsetMinutes);
 
 export const logOf = (state: AppState, node: NodeName, unit: UnitName): readonly LogLine[] =>
-  shown(state).facts.pushed.get(node)?.logs.get(unit) ?? [];
+  logLinesOn(shown(state), node, unit);
 
 /** The log of an instance. The lines of several units are in the order of their times, each with the name of its unit. */
 export const instanceLog = (

@@ -106,6 +106,24 @@ describe('import graph', () => {
     expect(offenders).toEqual([]);
   });
 
+  it("has systemd's state strings compared only in model/unit.ts", () => {
+    const field = String.raw`\b(?:active|sub|load|result|unitFile|systemState)\b`;
+    const comparison = new RegExp(
+      [
+        String.raw`${field}(?: \?\? '[\w-]*'\))? [=!]== '`,
+        String.raw`switch \([\w.?()]*${field}\)`,
+        String.raw`(?:includes|has)\([\w.?]*${field}\)`,
+        String.raw`${field}\??\.(?:includes|startsWith)\(`,
+      ].join('|'),
+    );
+    // The demo simulates systemd.
+    const comparing = files.filter(
+      (file) => folderOf(file) !== 'demo' && comparison.test(withoutComments(read(file))),
+    );
+    // The first one has the words for each result of a run.
+    expect(comparing.toSorted()).toEqual(['diagnose/reasons/unit-end.ts', 'model/unit.ts']);
+  });
+
   // The check after each file sees every process but those that are waited for synchronously.
   it('keeps processes out of the quick tests', () => {
     const quick = globSync('../test/{unit,frames}/**/*.{ts,tsx}', { cwd: src });

@@ -14,7 +14,7 @@ import type { NodeUnits } from '../../model/observation.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { isBetweenTries, isStartDone } from '../../model/unit.ts';
+import { isBetweenTries, isInactive, isRunning, isStartDone, unitIn } from '../../model/unit.ts';
 import { type RecoveryStatus, recoveryStatusOf } from './recovery-status.ts';
 import { isNewRun, runStatus } from './unit-run.ts';
 
@@ -56,9 +56,9 @@ const progressOf = (
   sinceMs: number,
 ): Progress => {
   const { node } = target;
-  const known = before?.units.find((other) => other.unit === unit);
+  const known = unitIn(before, unit);
   // The unit was up before the command, which therefore starts no new run: its present run counts.
-  const invocationBefore = known?.active === 'active' && !again ? undefined : known?.invocation;
+  const invocationBefore = isRunning(known) && !again ? undefined : known?.invocation;
   const ends = stepByName(topology, unit)?.remainAfterExit === false;
   const run = runStatus(facts, { node, unit, sinceMs, invocationBefore, isCertain, ends });
   const moving =
@@ -85,7 +85,7 @@ const progressOf = (
     case 'failed': {
       // A unit that failed because it started too early may succeed when systemd tries again.
       const why = resultText(run.unit) || run.unit.active;
-      if (run.unit.active === 'inactive') return missing('stopped again', true);
+      if (isInactive(run.unit)) return missing('stopped again', true);
       return isBetweenTries(run.unit) ? missing(`${why}, tried again`) : missing(`failed, ${why}`, true);
     }
     case 'done': {

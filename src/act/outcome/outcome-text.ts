@@ -12,7 +12,7 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { ServiceName, UnitName } from '../../model/topology.ts';
-import { isBetweenTries } from '../../model/unit.ts';
+import { hasFailed, isBetweenTries } from '../../model/unit.ts';
 
 type FailedCommand = {
   readonly plan: Plan;
@@ -155,7 +155,7 @@ export const runFailedText = (
 export const noRunText = (unit: UnitFacts, { skips }: Pick<Plan, 'skips'>): string => {
   const why =
     whySkipped(unit, skips) ??
-    (unit.active === 'failed'
+    (hasFailed(unit)
       ? 'it failed too often, or a unit that it requires did not start'
       : 'a unit that it requires did not start, or its job was cancelled');
   return `systemd did not start it: ${why}`;

@@ -4,8 +4,10 @@ import { byItself } from '../../diagnose/health/split.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
+import { isLinkUp } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { isRunning } from '../../model/unit.ts';
 import { factsIn } from './unit-run.ts';
 
 export type Watched = {
@@ -59,10 +61,8 @@ export const recoveryStatusOf = (
       ? undefined
       : unit.invocation !== watched.invocationBefore;
   // While ssh is up, a new snapshot will come and is waited for; without ssh, the health checks alone decide.
-  const needsUnit =
-    known !== undefined && (isSnapshotNew || cluster.nodes.get(watched.node)?.link.state === 'up');
-  const isUnitHealthy =
-    !needsUnit || (unit?.active === 'active' && unit.job === undefined && renewed !== false);
+  const needsUnit = known !== undefined && (isSnapshotNew || isLinkUp(cluster, watched.node));
+  const isUnitHealthy = !needsUnit || (isRunning(unit) && unit?.job === undefined && renewed !== false);
   const areChecksNew = polls.every((atMs) => atMs >= watched.sinceMs);
   // The verdict changes only after `fall` failures in a row; until then it may rest on polls from before the command.
   const failed = newest.find((known) => (known?.failuresInRow ?? 0) > 0)?.last;
@@ -72,7 +72,7 @@ export const recoveryStatusOf = (
   const why = (inWords: (reason: Reason | undefined) => string): string => {
     if (instance === undefined) return 'plasmatop does not watch it';
     if (unit !== undefined && !isUnitHealthy) {
-      return unit.active === 'active'
+      return isRunning(unit)
         ? 'systemd has not restarted it yet'
         : `its unit is ${unit.active} (${unit.sub})`;
     }
@@ -90,7 +90,7 @@ export const recoveryStatusOf = (
     green,
     unseen: !green && !isUnitUnhealthy && !areChecksUnhealthy,
     renewed,
-    moving: unit !== undefined && unit.active !== 'active',
+    moving: unit !== undefined && !isRunning(unit),
     seenMs: polls.length > 0 ? Math.min(...polls) : snapshotMs,
     reason: why(reasonText),
     stage: why((reason) => reason?.kind ?? ''),

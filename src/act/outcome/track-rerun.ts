@@ -6,12 +6,21 @@ import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
+import { nodeByName } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatElapsed, sentenceList } from '../../model/text/durations.ts';
 import { requiredBy, stepByName } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { hasJob, isRecurring, skippedBy } from '../../model/unit.ts';
+import {
+  hasJob,
+  isActivating,
+  isInactive,
+  isLoaded,
+  isRecurring,
+  isRunning,
+  skippedBy,
+} from '../../model/unit.ts';
 import { commandMs, type RunnerOptions } from '../run/runner-options.ts';
 import { awaitFacts } from './await-facts.ts';
 import { doneText, noRunText, runFailedText } from './outcome-text.ts';
@@ -57,19 +66,19 @@ const aftermathText = (
 ): string => {
   const topology = topologyOn(whole, node);
   const { starts } = deadUnits(topology, node, after, undefined);
-  const isUp = factsIn(after, unit)?.active === 'active';
+  const isUp = isRunning(factsIn(after, unit));
   const up: UnitName[] = [];
   const starting: UnitName[] = [];
   const dead: UnitName[] = [];
   for (const name of behind(topology, unit)) {
     const now = factsIn(after, name);
-    if (now === undefined || now.load !== 'loaded') continue;
-    if (now.active === 'active') {
+    if (now === undefined || !isLoaded(now)) continue;
+    if (isRunning(now)) {
       const was = factsIn(before, name);
       // A unit that was already starting did not wait for the rerun unit.
-      if (was !== undefined && was.active !== 'active' && was.active !== 'activating') up.push(name);
-    } else if (hasJob(now) || now.active === 'activating') starting.push(name);
-    else if (now.active === 'inactive' && (!isUp || (starts.includes(name) && skippedBy(now) === undefined)))
+      if (was !== undefined && !isRunning(was) && !isActivating(was)) up.push(name);
+    } else if (hasJob(now) || isActivating(now)) starting.push(name);
+    else if (isInactive(now) && (!isUp || (starts.includes(name) && skippedBy(now) === undefined)))
       dead.push(name);
   }
   const words = [
@@ -131,7 +140,7 @@ const trackRun = async (options: RunnerOptions, tracked: Tracking): Promise<RunE
       const isAtWork =
         unit !== undefined &&
         isRecurring(unit) &&
-        unit.active === 'activating' &&
+        isActivating(unit) &&
         isNewRun(unit, sought.invocationBefore);
       return { kind: 'end', end: { kind: 'late', words, unseen: unit === undefined, isAtWork } };
     }
@@ -166,7 +175,7 @@ export const trackRerun = async (options: RunnerOptions, tracked: Tracking): Pro
       : { outcome: 'timeout', words: `not done after ${formatElapsed(oursMs)}: ${end.words}` };
   }
   const { status } = end;
-  const node: ClusterNode | undefined = inventory.nodes.find((one) => one.name === plan.target.node);
+  const node: ClusterNode | undefined = nodeByName(inventory, plan.target.node);
   const behind = node === undefined ? '' : aftermathText(topology, node, plan.unit, before, status.snapshot);
   switch (status.kind) {
     case 'done': {

@@ -4,7 +4,15 @@ import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import { pendingText, unitLabel } from '../../model/actions/action-name.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { formatElapsed, sentenceList } from '../../model/text/durations.ts';
-import { isDownForGood, isFailing, isOnCall } from '../../model/unit.ts';
+import {
+  hasFailed,
+  isDownForGood,
+  isFailing,
+  isInactive,
+  isMissing,
+  isOnCall,
+  isRunning,
+} from '../../model/unit.ts';
 import { commandMs, type RunnerOptions, watchMs } from '../run/runner-options.ts';
 import { awaitFacts } from './await-facts.ts';
 import { unitsSummary } from './bring-up.ts';
@@ -54,8 +62,7 @@ const awaitGoal = async (options: RunnerOptions, tracked: Tracking, goal: Goal):
 /** "flaredb is deactivating (stop-sigterm)". */
 const stateText = ({ unit, active, sub }: UnitFacts): string => `${unitLabel(unit)} is ${active} (${sub})`;
 
-const hasStopped = (unit: UnitFacts): boolean =>
-  isDownForGood(unit) || isOnCall(unit) || unit.load === 'not-found';
+const hasStopped = (unit: UnitFacts): boolean => isDownForGood(unit) || isOnCall(unit) || isMissing(unit);
 
 /** Also reports the units that failed while they stopped. */
 export const trackStop = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
@@ -73,7 +80,7 @@ export const trackStop = (options: RunnerOptions, tracked: Tracking): Promise<En
     const tookMs = (lost === undefined ? returned.monotonicMs : options.clock.monotonic()) - sent.monotonicMs;
     // Units that had failed before the stop are not reported.
     const failures = units
-      .filter((unit) => unit.active === 'failed' && hasChanged(unit))
+      .filter((unit) => hasFailed(unit) && hasChanged(unit))
       .map((unit) => [`${unitLabel(unit.unit)} has failed`, resultText(unit)].filter(Boolean).join(', '));
     return {
       outcome: failures.length === 0 ? 'succeeded' : 'failed',
@@ -92,7 +99,7 @@ export const trackReset = (options: RunnerOptions, tracked: Tracking): Promise<E
     end: (units) => {
       const failing = units?.filter(isFailing);
       if (failing?.length === 0) {
-        const rest = units?.every(({ active }) => active === 'active') ? '' : '; not started';
+        const rest = units?.every(isRunning) ? '' : '; not started';
         const names = sentenceList(plan.units.map(unitLabel));
         return { outcome: 'succeeded', words: `failed state cleared: ${names}${rest}` };
       }
@@ -120,7 +127,7 @@ export const trackCancel = (options: RunnerOptions, tracked: Tracking): Promise<
       if (!isReached(unit)) return { outcome: 'timeout', words: `${what} is still there` };
       const behind = plan.leavesStopped.map(unitLabel);
       const along = behind.length === 0 ? '' : `, and with it the start of ${sentenceList(behind)}`;
-      const state = unit.active === 'inactive' ? '' : `; ${stateText(unit)}`;
+      const state = isInactive(unit) ? '' : `; ${stateText(unit)}`;
       return { outcome: 'succeeded', words: `cancelled: ${what}${along}${state}` };
     },
   });

@@ -7,7 +7,19 @@ import type { ClusterFacts } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { hasJob, isBetweenTries, isFailing, isStartDone, isUp } from '../../model/unit.ts';
+import {
+  hasFailed,
+  hasJob,
+  hasSucceeded,
+  isActivating,
+  isBetweenTries,
+  isInactive,
+  isOutOfService,
+  isStartDone,
+  isStopping,
+  isUnreadable,
+  isUp,
+} from '../../model/unit.ts';
 
 export type TrackedRun = {
   readonly node: NodeName;
@@ -33,7 +45,7 @@ export type RunStatus =
 
 /** The unit in the snapshot; undefined if nothing is known about it, also because systemctl cannot show it. */
 export const factsIn = (snapshot: NodeUnits | undefined, name: UnitName): UnitFacts | undefined =>
-  snapshot?.units.find(({ unit, load }) => unit === name && load !== 'unreadable');
+  snapshot?.units.find((one) => one.unit === name && !isUnreadable(one));
 
 /** Whether the unit has an InvocationID that it did not have before the command. */
 export const isNewRun = (unit: UnitFacts, invocationBefore: string | undefined): boolean =>
@@ -45,9 +57,9 @@ export const isNewRun = (unit: UnitFacts, invocationBefore: string | undefined):
  */
 export const runEnd = (unit: UnitFacts, ends: boolean): 'up' | 'done' | 'failed' | 'stopped' | 'moving' => {
   if (isUp(unit)) return 'up';
-  if (unit.active === 'failed' || isBetweenTries(unit)) return 'failed';
-  if (unit.active !== 'inactive') return 'moving';
-  return (ends && unit.result === 'success') || isStartDone(unit) ? 'done' : 'stopped';
+  if (hasFailed(unit) || isBetweenTries(unit)) return 'failed';
+  if (!isInactive(unit)) return 'moving';
+  return (ends && hasSucceeded(unit)) || isStartDone(unit) ? 'done' : 'stopped';
 };
 
 const newRun = (unit: UnitFacts, snapshot: NodeUnits, ends: boolean): RunStatus => {
@@ -56,7 +68,7 @@ const newRun = (unit: UnitFacts, snapshot: NodeUnits, ends: boolean): RunStatus 
     case 'done':
       return { kind: 'done', unit, snapshot };
     case 'moving':
-      return { kind: 'open', words: unit.active === 'deactivating' ? 'stops' : 'runs', unit };
+      return { kind: 'open', words: isStopping(unit) ? 'stops' : 'runs', unit };
     default:
       return { kind: 'failed', unit, snapshot };
   }
@@ -71,11 +83,10 @@ export const runStatus = (facts: ClusterFacts, run: TrackedRun): RunStatus => {
   }
   const isNew = isNewRun(unit, run.invocationBefore);
   if (hasJob(unit)) {
-    const isRunning = isNew && unit.active === 'activating' && !isBetweenTries(unit);
+    const isRunning = isNew && isActivating(unit) && !isBetweenTries(unit);
     return { kind: 'open', words: isRunning ? 'runs' : 'queued by systemd', unit };
   }
   if (isNew) return newRun(unit, snapshot, run.ends);
-  const isDown = unit.active === 'inactive' || isFailing(unit);
-  if (run.isCertain && isDown) return { kind: 'refused', unit, snapshot };
+  if (run.isCertain && isOutOfService(unit)) return { kind: 'refused', unit, snapshot };
   return { kind: 'open', words: 'not started yet', unit };
 };

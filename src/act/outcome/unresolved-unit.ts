@@ -11,7 +11,7 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
-import { hasJob, isFailing, isIdle } from '../../model/unit.ts';
+import { hasFailed, hasJob, isFailing, isIdle, isInactive, isStopping } from '../../model/unit.ts';
 import type { AuditEntry } from '../audit/model.ts';
 import { runEnd } from './unit-run.ts';
 
@@ -162,7 +162,7 @@ export const stopOutcome = (seen: Seen, unit: UnitFacts): UnitOutcome => {
   const { entry } = seen;
   const name = unitLabel(unit.unit);
   if (hasJob(unit)) return { kind: 'open', why: `systemd still has a job for ${name}` };
-  if (unit.active === 'inactive' || unit.active === 'failed') {
+  if (isInactive(unit) || hasFailed(unit)) {
     const endedMs = sinceSent(seen, unit.inactiveEnterMs);
     if (isOtherRun(seen, unit)) return { kind: 'unclear', why: `${name} was started again and then stopped` };
     if (endedMs !== undefined && endedMs < -SLACK_MS) {
@@ -173,11 +173,11 @@ export const stopOutcome = (seen: Seen, unit: UnitFacts): UnitOutcome => {
     }
     const others = byAnother(seen, { unit, afterMs: endedMs });
     if (others !== undefined) return others;
-    return unit.active === 'failed'
+    return hasFailed(unit)
       ? { kind: 'failed', why: `${name} ${resultText(unit) || 'failed'}`, run: unit.invocation ?? '' }
       : { kind: 'done', ...after(endedMs) };
   }
-  if (unit.active === 'deactivating') return { kind: 'open', why: `${name} is deactivating` };
+  if (isStopping(unit)) return { kind: 'open', why: `${name} is deactivating` };
   const before = entry.before.get(unit.unit);
   return before !== undefined && before !== '' && unit.invocation === before
     ? { kind: 'same' }

@@ -8,6 +8,7 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
 import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
+import { isLinkUp } from '../../model/lookup.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
@@ -150,7 +151,7 @@ export const findingOf = (entry: AuditEntry, context: FindingContext): Finding =
   const { tracking, needsHealth, did, done = did } = verbs[entry.verb];
   const snapshot = facts.units.get(entry.node);
   if (snapshot === undefined || snapshot.atMs < sinceMs) {
-    const isUp = cluster.nodes.get(entry.node)?.link.state === 'up';
+    const isUp = isLinkUp(cluster, entry.node);
     const why = isUp ? '' : `: no ssh to ${entry.node} yet`;
     return { kind: 'looking', words: `it may have run: checking${why}` };
   }

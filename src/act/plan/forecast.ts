@@ -16,7 +16,7 @@ import type { UnitFacts } from '../../model/observation.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { isSameService, topologyAt } from '../../model/topology/same-unit.ts';
 import { hasSeveral, hasUnit, unitNames } from '../../model/topology/service-units.ts';
-import type { Service, ServiceName, Topology, UnitName } from '../../model/topology.ts';
+import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
 import { freshPoll, isActivating, isStopping } from '../../model/unit.ts';
 import { isVoter } from '../../model/votes.ts';
 import { bothRisks } from './risk.ts';
@@ -135,10 +135,11 @@ const newlyWorse = (
 };
 
 /** What users lose: the capabilities first, then what the topology says without naming one. */
-const usersOf = (topology: Topology, spec: VerbSpec, found: Consequences): readonly string[] => {
+const usersOf = (spec: VerbSpec, found: Consequences): readonly string[] => {
   const { during, unreachable } = found;
+  const { topology } = during;
   const capabilities = newlyWorse(spec, found.capabilities, during.capabilities);
-  const effects = newlyWorse(spec, found.effects, judgeEffects(topology, during));
+  const effects = newlyWorse(spec, found.effects, judgeEffects(during));
   const said = newEffects(found);
   const isFelt = said.length > 0 || found.capabilities.some(isWorsened);
   // While users lose something, it does not matter what one more failure would do.
@@ -217,7 +218,6 @@ const riskOf = (
  */
 export const meanwhile = (scope: Scope, spec: VerbSpec, units: readonly UnitName[]): Meanwhile => {
   if (units.length === 0) return { quorum: [], users: [] };
-  const { topology } = scope.cluster;
   const found = whileOut(scope.cluster, outOf(scope, spec.interrupts ? units : []));
   const quorum = topologyAt(scope.cluster, scope.node)
     .services.filter(
@@ -227,7 +227,7 @@ export const meanwhile = (scope: Scope, spec: VerbSpec, units: readonly UnitName
   if (!spec.interrupts) return { quorum, users: [] };
   return {
     quorum,
-    users: usersOf(topology, spec, found),
+    users: usersOf(spec, found),
     risk: riskOf(scope, spec, quorum, found),
   };
 };

@@ -3,9 +3,11 @@
  * action to other consoles, through notes on the nodes and the audit file, and then checks the plan once more against
  * what those consoles have announced.
  */
+
 import type { Plan } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
+import { isLinkUp } from '../../model/lookup.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { AuditRecord } from '../audit/model.ts';
@@ -28,7 +30,7 @@ const refreshSnapshots = async (options: RunnerOptions, plan: Plan): Promise<voi
     return service?.quorum === undefined ? [] : [service.name];
   });
   const nodes: readonly NodeName[] = inventory.nodes
-    .filter(({ name }) => options.cluster().nodes.get(name)?.link.state === 'up')
+    .filter(({ name }) => isLinkUp(options.cluster(), name))
     .filter((node) => node.services.some((service) => services.includes(service)))
     .map(({ name }) => name);
   const begunMs = clock.monotonic();

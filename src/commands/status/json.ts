@@ -25,7 +25,7 @@ const capabilityJson = (capability: CapabilityState) => ({
 });
 
 const pathJson = (cluster: Cluster) => {
-  const path = requestPath(cluster.topology, cluster);
+  const path = requestPath(cluster);
   return {
     ...pick(path, 'state', 'sentence', 'diesAt', 'behind', 'meanwhile'),
     hops: path.hops.map((one) => ({

@@ -57,7 +57,7 @@ const impactLines = (cluster: Cluster): readonly string[] => {
     capabilityWord(state),
     `${causes.map(({ service, words }) => `${service}: ${words}`).join('; ')}${mitigation === undefined ? '' : `  (${mitigation.words})`}`,
   ]);
-  const { sentence } = requestPath(cluster.topology, cluster);
+  const { sentence } = requestPath(cluster);
   return ['', 'Impact', ...alignColumns(rows), ...(sentence === '' ? [] : [`  ${sentence}`])];
 };
 

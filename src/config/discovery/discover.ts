@@ -1,9 +1,11 @@
 /** Reads a cluster that nobody has described: first the units, then ports and health pages, then who needs whom. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { SHORT_BYTES, tryRead } from '../../lib/try-read.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { isLoaded } from '../../model/unit.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import type { AskedNode, ChosenCheck } from './choose-checks.ts';
@@ -342,7 +344,7 @@ export const hasUnits = (
   isComplete: boolean,
 ): boolean => {
   const counts = nodes.map(
-    ({ units }) => units.filter(({ unit, load }) => load === 'loaded' && wanted.has(unit)).length,
+    ({ units }) => units.filter((one) => isLoaded(one) && wanted.has(one.unit)).length,
   );
   if (2 * counts.filter((count) => count > 1).length > nodes.length + silent.length) return true;
   return isComplete && counts.length > 0 && counts.every((count) => 2 * count > wanted.size);

@@ -1,6 +1,8 @@
 /** Concludes from the answers of all nodes which services a cluster has, and who needs whom. Pure. */
+
 import type { NodeName } from '../../model/inventory.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
+import { hasFailed, isEnabled, isInactive, isLoaded, isRunning } from '../../model/unit.ts';
 import type { KnownSoftware } from '../topology/known.ts';
 import { knownSoftware } from '../topology/known.ts';
 import { type Groups, type GroupUnits, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
@@ -72,18 +74,18 @@ const isOwn = ({ file, source, unit }: FoundUnit): boolean =>
 
 /** It runs, or it should: during an incident, what is down belongs to the cluster, too. */
 const runsHere = ({ active, unitFile, hasRun, isDone, triggers }: FoundUnit): boolean =>
-  active !== 'inactive' || triggers.length > 0 || (!isDone && (unitFile.startsWith('enabled') || hasRun));
+  !isInactive({ active }) || triggers.length > 0 || (!isDone && (isEnabled({ unitFile }) || hasRun));
 
 /** systemd starts one for each connection to a socket with `Accept=yes`. */
 const isOfConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
 
 /** What runs once has no health to watch, unless it does so again and again, or has failed and others may wait for it. */
 const isWatchable = ({ type, triggers, remains, active }: FoundUnit): boolean =>
-  type !== 'oneshot' || triggers.length > 0 || (remains && active === 'failed');
+  type !== 'oneshot' || triggers.length > 0 || (remains && hasFailed({ active }));
 
 export const isCandidate = (unit: FoundUnit): boolean =>
   unit.unit.endsWith('.service') &&
-  unit.load === 'loaded' &&
+  isLoaded(unit) &&
   !unit.isTransient &&
   !unit.isSkipped &&
   !isOfConnection(unit) &&
@@ -340,8 +342,7 @@ const isApart = (id: string, found: readonly NodeFindings[], { peerPorts }: Ties
   !peerPorts.has(id) &&
   found.filter(
     ({ units, sockets }) =>
-      units.some(({ unit, active }) => unit === id && active === 'active') &&
-      listenersOf(id, sockets).length > 0,
+      units.some((one) => one.unit === id && isRunning(one)) && listenersOf(id, sockets).length > 0,
   ).length > 1;
 
 const localPortsOf = (listeners: readonly Listener[]): readonly number[] => {
@@ -372,7 +373,7 @@ export const draftOf = (
     for (const unit of all.filter(isCandidate)) {
       const isWanted = listening.has(unit.unit) || isOwn(unit) || softwareOf(unit) !== undefined;
       // The description and the start time are taken from a node on which it runs.
-      if (isWanted && (units.get(unit.unit)?.active ?? 'inactive') === 'inactive') units.set(unit.unit, unit);
+      if (isWanted && (!units.has(unit.unit) || isInactive(units.get(unit.unit)))) units.set(unit.unit, unit);
     }
   }
   const names = namesOf([...units.keys()], given, labelOf);

@@ -1,8 +1,10 @@
 /**
  * Gives each group of members a unit name of its own, so that ports, needs and connections are found for each. Pure.
  */
+
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { isRunning } from '../../model/unit.ts';
 import type { FoundSockets, FoundUnit } from './node-answers.ts';
 
 export type Group = {
@@ -30,9 +32,7 @@ export const renamed = <T extends Findings>(findings: T, nameOf: (unit: UnitName
   const rename = <U extends { readonly unit: UnitName }>(one: U): U => ({ ...one, unit: nameOf(one.unit) });
   const { units, sockets } = findings;
   // In a map, the last one with a name counts.
-  const ordered = units
-    .toReversed()
-    .toSorted((a, b) => Number(a.active === 'active') - Number(b.active === 'active'));
+  const ordered = units.toReversed().toSorted((a, b) => Number(isRunning(a)) - Number(isRunning(b)));
   const byName = new Map(ordered.map((unit) => [nameOf(unit.unit), rename(unit)]));
   const names = new Set(units.map(({ unit }) => nameOf(unit)));
   return {

@@ -2,7 +2,9 @@
  * Adds later answers of a node to what was found there. What is down now belongs to the cluster all the same, so nothing
  * is removed, except a port that another one has replaced. Pure.
  */
+
 import { isUserUnit } from '../../model/topology/service-units.ts';
+import { isRunning } from '../../model/unit.ts';
 import { isCandidate, type NodeFindings, placesOf } from './draft.ts';
 import {
   type Ends,
@@ -39,7 +41,7 @@ export const withLater = (
     const isLasting = isUserUnit(unit.unit) || lasting.has(runningUnit(unit));
     // Logins and commands of `systemd-run` get a new unit each, and are no services.
     const isWanted = units.has(unit.unit) || isCandidate(unit);
-    if (isLasting && isWanted && units.get(unit.unit)?.active !== 'active') units.set(unit.unit, unit);
+    if (isLasting && isWanted && !isRunning(units.get(unit.unit))) units.set(unit.unit, unit);
   }
   const found = { ...before, units: [...units.values()] };
   const { sockets } = before;

@@ -4,6 +4,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { dataFolder, isDispensable } from '../../model/topology/graph.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
+import { isRunning } from '../../model/unit.ts';
 import type { NodeEntry } from '../schema.ts';
 import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
 import { inlineYaml } from '../topology/source.ts';
@@ -230,7 +231,7 @@ const isLost = (
 ): boolean =>
   sockets !== undefined &&
   service.answering?.includes(node) !== true &&
-  units.some((here) => here.unit === service.unit.unit && here.active === 'active') &&
+  units.some((here) => here.unit === service.unit.unit && isRunning(here)) &&
   (sockets.listeners === undefined
     ? (checks.get(service.name) ?? []).some(
         ({ check, isOff }) => !isOff && check.kind !== 'dns' && !sockets.open.has(check.port),

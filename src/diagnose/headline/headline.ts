@@ -4,7 +4,7 @@ import type { RootCause } from '../../model/cause.ts';
 import type { Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { isMissing } from '../../model/unit.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
@@ -135,7 +135,7 @@ const faultsOf = (ranked: readonly HeadlineCandidate[], { causes }: FoundCauses)
 const recoveringLine = (topology: Topology, { causes }: HeadlineCandidate): readonly string[] | undefined => {
   const [after, ...others] = new Set(causes.map((cause) => cause.after));
   if (after === undefined || others.length > 0) return undefined;
-  const titleOf = (name: ServiceName): string => serviceByName(topology, name)?.title ?? name;
+  const titleOf = (name: ServiceName): string => serviceTitle(topology, name);
   const titles = [...new Set(causes.flatMap(({ services }) => services))].map(titleOf);
   const isStarting = causes.every((cause) => ruleFor(cause).isUnderWay);
   const does = `${titles.length === 1 ? 'is' : 'are'} ${isStarting ? 'starting' : 'recovering'}`;

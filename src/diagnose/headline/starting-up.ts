@@ -4,7 +4,7 @@ import type { Headline, InstanceState, JudgedCluster, QuorumState } from '../../
 import { instanceId } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
-import { startedAfter } from '../../model/topology/graph.ts';
+import { serviceTitle, startedAfter } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isInactive } from '../../model/unit.ts';
 import { reasonText } from '../reasons/text.ts';
@@ -68,7 +68,7 @@ export const bringUp = (cluster: JudgedCluster): Headline => {
   const lines = users === undefined ? {} : { users: users };
   if (first === undefined) return { verdict, sentence: `Cluster is starting: ${ready}`, ...lines };
 
-  const title = topology.services.find((service) => service.name === first.service)?.title ?? first.service;
+  const title = serviceTitle(topology, first.service);
   const how = isLate ? 'is late' : 'is starting';
   const behind = new Set(all.flatMap(({ verdict: its, node }) => (its === 'ok' ? [] : [node])));
   // If all other nodes are healthy, one node restarts or boots, not the whole cluster.

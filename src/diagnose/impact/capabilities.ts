@@ -17,7 +17,7 @@ import type {
   ServiceName,
   Topology,
 } from '../../model/topology.ts';
-import { type ImpactInput, outText, type ServiceImpact, serviceImpactsOf } from './service-impact.ts';
+import { outText, type ServiceImpact, type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
 
 /** "Raft quorum (3/5)" → "Raft quorum". The documented numbers are replaced by those of this cluster. */
 const bare = (text: string): string => text.replace(/ \([^()]*\)$/u, '');
@@ -123,7 +123,7 @@ const contributionsTo = (
     return effect === undefined ? [] : [{ service, impact, effect }];
   });
 
-const causeOf = ({ service, impact }: Contribution, state: ImpactInput): CapabilityCause => {
+const causeOf = ({ service, impact }: Contribution, state: ServiceVerdicts): CapabilityCause => {
   const isByNode = impact.kind === 'works' || impact.kind === 'at-risk';
   // The service works on other nodes, so the nodes where it does not are the cause.
   const out = isByNode && service.impact.some((row) => row.perNode) ? outText(impact, state) : undefined;
@@ -141,8 +141,9 @@ const causeOf = ({ service, impact }: Contribution, state: ImpactInput): Capabil
  * What the impact matrix says of services in sentences that belong to no capability, in the form of capabilities:
  * "Nobody can log in" is the title, and `lost` means that it is true now. The same sentence is listed only once.
  */
-export const judgeEffects = (topology: Topology, state: ImpactInput): readonly CapabilityState[] => {
-  const impacts = serviceImpactsOf(topology, state);
+export const judgeEffects = (state: ServiceVerdicts): readonly CapabilityState[] => {
+  const { topology } = state;
+  const impacts = serviceImpactsOf(state);
   const parts = new Map<string, readonly (Contribution & { readonly title: string })[]>();
   for (const service of topology.services) {
     const impact = impacts.get(service.name);
@@ -169,8 +170,9 @@ export const judgeEffects = (topology: Topology, state: ImpactInput): readonly C
 };
 
 /** Every capability that depends on a service of this cluster, in the topology's order. */
-export const judgeCapabilities = (topology: Topology, state: ImpactInput): readonly CapabilityState[] => {
-  const impacts = serviceImpactsOf(topology, state);
+export const judgeCapabilities = (state: ServiceVerdicts): readonly CapabilityState[] => {
+  const { topology } = state;
+  const impacts = serviceImpactsOf(state);
   const hasNoData = [...impacts.values()].every((impact) => impact.kind === 'unseen');
   return topology.capabilities.flatMap(({ id, title }): CapabilityState[] => {
     const parts = contributionsTo(id, topology, impacts);

@@ -3,9 +3,9 @@
 import type { Verdict, Wording } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
-import type { FlowHop, Service, ServiceName, Topology } from '../../model/topology.ts';
+import type { FlowHop, Service, ServiceName } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
-import type { ImpactInput, ServiceImpact } from './service-impact.ts';
+import type { ServiceImpact, ServiceVerdicts } from './service-impact.ts';
 import { serviceImpactsOf } from './service-impact.ts';
 
 /** `unwatched`: the hop leads out of the cluster, where nothing is monitored. */
@@ -38,8 +38,7 @@ export type RequestPath = {
 };
 
 type Context = {
-  readonly topology: Topology;
-  readonly state: ImpactInput;
+  readonly state: ServiceVerdicts;
   readonly impacts: ReadonlyMap<ServiceName, ServiceImpact>;
 };
 
@@ -58,7 +57,7 @@ const PASSES: Received = { state: 'passes', verdict: 'ok', why: '', brief: '', l
 
 /** The receiver decides: a request passes while any of the receiver's instances works. */
 const receive = (context: Context, name: ServiceName): Received => {
-  if (serviceByName(context.topology, name) === undefined)
+  if (serviceByName(context.state.topology, name) === undefined)
     return { state: 'unwatched', verdict: 'unknown', why: '', brief: '', least: '' };
   const impact = context.impacts.get(name);
   if (impact === undefined) {
@@ -107,7 +106,7 @@ const rootOf = (context: Context, name: ServiceName): ServiceName => {
 const rootText = (context: Context, name: ServiceName, place: ServiceName): string => {
   const root = rootOf(context, name);
   const { quorum, verdict } = context.state.services.get(root) ?? {};
-  const title = serviceTitle(context.topology, root);
+  const title = serviceTitle(context.state.topology, root);
   const subject = root === place ? '' : `${title} `;
   if (quorum?.standing === 'lost' && verdict !== 'blocked') {
     const lack = quorum.votes < quorum.needed ? 'no quorum' : 'no leader';
@@ -122,16 +121,16 @@ const rootText = (context: Context, name: ServiceName, place: ServiceName): stri
 const placeOf = ({ from, to, kind }: FlowHop): ServiceName => (kind === 'call' ? from : to);
 
 const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
-  const what = context.topology.request ?? 'request';
+  const what = context.state.topology.request ?? 'request';
   const first = (state: HopState): PathHop | undefined => hops.find((hop) => hop.state === state);
   const dead = first('dead');
   if (dead !== undefined) {
     const place = placeOf(dead.hop);
-    return `A ${what} fails at ${serviceTitle(context.topology, place)}: ${rootText(context, dead.hop.to, place)}.`;
+    return `A ${what} fails at ${serviceTitle(context.state.topology, place)}: ${rootText(context, dead.hop.to, place)}.`;
   }
   const unsure = first('uncertain');
   if (unsure !== undefined) {
-    const title = serviceTitle(context.topology, unsure.hop.to);
+    const title = serviceTitle(context.state.topology, unsure.hop.to);
     if (unsure.verdict === 'starting') return `A ${what} does not succeed yet: ${title} is ${unsure.why}.`;
     return unsure.verdict === 'degraded'
       ? `A ${what} may fail at ${title}: ${unsure.why}.`
@@ -139,7 +138,7 @@ const sentenceOf = (context: Context, hops: readonly PathHop[]): string => {
   }
   const slow = first('slow');
   if (slow !== undefined)
-    return `A ${what} succeeds slowly: ${serviceTitle(context.topology, slow.hop.to)}, ${slow.why}.`;
+    return `A ${what} succeeds slowly: ${serviceTitle(context.state.topology, slow.hop.to)}, ${slow.why}.`;
   return first('passes') === undefined ? '' : `A ${what} succeeds.`;
 };
 
@@ -154,8 +153,9 @@ const withoutIt = (service: Service): string | undefined => {
 const unique = <T>(items: readonly T[]): readonly T[] => [...new Set(items)];
 
 /** Applies the documented path of a request to the judged cluster. */
-export const requestPath = (topology: Topology, state: ImpactInput): RequestPath => {
-  const context: Context = { topology, state, impacts: serviceImpactsOf(topology, state) };
+export const requestPath = (state: ServiceVerdicts): RequestPath => {
+  const { topology } = state;
+  const context: Context = { state, impacts: serviceImpactsOf(state) };
   const received = topology.flow.map((hop) => ({ hop, ...receive(context, hop.to) }));
   const died = received.findIndex((one) => one.state === 'dead');
   const hops = received.map((one, index): PathHop => ({ ...one, reached: died < 0 || index <= died }));
@@ -173,7 +173,7 @@ export const requestPath = (topology: Topology, state: ImpactInput): RequestPath
       behind.filter((one) => one.state === 'passes' || one.state === 'slow').map((one) => one.hop.to),
     ),
     meanwhile: lost.flatMap((name) => {
-      const service = serviceByName(context.topology, name);
+      const service = serviceByName(context.state.topology, name);
       const text = service === undefined ? undefined : withoutIt(service);
       return text === undefined ? [] : [{ service: name, text }];
     }),

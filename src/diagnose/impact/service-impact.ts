@@ -24,7 +24,7 @@ import { leadersLabel } from '../reasons/group-text.ts';
 import { reasonText } from '../reasons/text.ts';
 
 /** The part of a judged state that the impact depends on; a hypothetical state works, too. */
-export type ImpactInput = Pick<ClusterState, 'services' | 'instances' | 'nodes'>;
+export type ServiceVerdicts = Pick<ClusterState, 'topology' | 'services' | 'instances' | 'nodes'>;
 
 /**
  * - `lost`: no instance does its work, the quorum is lost, or everything that the service needs is lost.
@@ -84,7 +84,7 @@ const wording = (words: string, brief = words, least = brief): Wording => ({ wor
 const wordingOrLeast = (words: string, least: string): Wording => wording(words, words, least);
 
 /** Where a service does not work: "down on node02, unreachable on node03"; undefined if there is no such node. */
-export const outText = ({ out, total }: ServiceImpact, state: ImpactInput): Wording | undefined => {
+export const outText = ({ out, total }: ServiceImpact, state: ServiceVerdicts): Wording | undefined => {
   const unreachableNodes = out.filter((node) => isOutOfReach(state, node));
   const down = out.filter((node) => !unreachableNodes.includes(node));
   const downOn = `down ${onOf(down, total)}`;
@@ -224,9 +224,8 @@ const areAllHealthy = ({ verdict, quorum }: ServiceState, members: readonly Inst
   members.every((member) => member.verdict === 'ok');
 
 const serviceImpactOf = (
-  topology: Topology,
   service: Service,
-  all: ImpactInput,
+  all: ServiceVerdicts,
   hasNoData: boolean,
 ): ServiceImpact | undefined => {
   const state = all.services.get(service.name);
@@ -249,7 +248,9 @@ const serviceImpactOf = (
   const isAllSlow = answering.length > 0 && answering.every(isSlow);
   return {
     service: service.name,
-    ...(hasNoData ? { kind: 'unseen', ...wording('no node answers') } : standingOf(topology, state, members)),
+    ...(hasNoData
+      ? { kind: 'unseen', ...wording('no node answers') }
+      : standingOf(all.topology, state, members)),
     slow: isAllSlow && !members.some((member) => member.verdict === 'ok'),
     out: hasNoData
       ? []
@@ -312,14 +313,12 @@ const passedOn = (topology: Topology, impacts: Impacts): Impacts => {
  * The impact of each service that runs on some node. If no node is reachable, nothing is known to be lost, and every
  * service is `unseen`.
  */
-export const serviceImpactsOf = (
-  topology: Topology,
-  state: ImpactInput,
-): ReadonlyMap<ServiceName, ServiceImpact> => {
+export const serviceImpactsOf = (state: ServiceVerdicts): ReadonlyMap<ServiceName, ServiceImpact> => {
+  const { topology } = state;
   const hasNoData = state.nodes.size > 0 && [...state.nodes.values()].every((node) => !node.reachable);
   const own = new Map(
     topology.services.flatMap((service): [ServiceName, ServiceImpact][] => {
-      const impact = serviceImpactOf(topology, service, state, hasNoData);
+      const impact = serviceImpactOf(service, state, hasNoData);
       return impact === undefined ? [] : [[service.name, impact]];
     }),
   );

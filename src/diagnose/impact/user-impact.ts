@@ -6,10 +6,10 @@
 import type { RootCause } from '../../model/cause.ts';
 import type { CapabilityState, ClusterState, Risk } from '../../model/cluster.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { hardClosure } from '../../model/topology/graph.ts';
+import { hardClosure, serviceTitle } from '../../model/topology/graph.ts';
 import type { CapabilityId, ServiceName, Topology } from '../../model/topology.ts';
 import { judgeEffects } from '../impact/capabilities.ts';
-import type { ImpactInput } from '../impact/service-impact.ts';
+import type { ServiceVerdicts } from '../impact/service-impact.ts';
 import { serviceImpactsOf } from '../impact/service-impact.ts';
 
 /** "New VMs" → "new VMs" inside a sentence. DNS, API and the like keep their capitals. */
@@ -84,7 +84,7 @@ const atRisk = (
     for (const { service, risk } of causes) if (risk?.kind === kind) found.set(service, risk);
   }
   return [...found].map(([name, risk]) => ({
-    title: topology.services.find((service) => service.name === name)?.title ?? name,
+    title: serviceTitle(topology, name),
     risk,
   }));
 };
@@ -161,16 +161,16 @@ export const usersLines = (
  * matrix speak, or if the one that does leaves out a lost capability.
  */
 export const ownWords = (
-  topology: Topology,
-  state: ImpactInput,
+  state: ServiceVerdicts,
   capabilities: readonly CapabilityState[],
 ): string | undefined => {
+  const { topology } = state;
   const lost = forUsers(
     topology,
     capabilities.filter((one) => one.state === 'lost'),
   );
   if (lost.length === 0) return undefined;
-  const impacts = serviceImpactsOf(topology, state);
+  const impacts = serviceImpactsOf(state);
   const rows = topology.services
     .filter(({ name }) => impacts.get(name)?.kind === 'lost')
     .flatMap(({ impact }) => impact)
@@ -188,12 +188,12 @@ export const ownWords = (
  */
 const lossLine = (
   topology: Topology,
-  state: ImpactInput,
+  state: ServiceVerdicts,
   causes: readonly RootCause[],
 ): string | undefined => {
   const failing = new Set(causes.flatMap(({ services }) => services));
   // Only a sentence that is true now is the title of its effect.
-  const felt = judgeEffects(topology, state).filter(
+  const felt = judgeEffects(state).filter(
     (effect) => effect.state === 'lost' || (effect.state === 'degraded' && effect.title === effect.id),
   );
   const own = felt.filter(({ because }) => because.some((name) => failing.has(name)));
@@ -209,7 +209,7 @@ const lossLine = (
 /** The effect on users of these causes: the capabilities, then what belongs to none. Variants, as of `usersLines`. */
 export const usersTexts = (
   topology: Topology,
-  state: ImpactInput & Pick<ClusterState, 'capabilities'>,
+  state: ServiceVerdicts & Pick<ClusterState, 'capabilities'>,
   causes: readonly RootCause[],
 ): readonly string[] => {
   const { capabilities } = state;

@@ -6,7 +6,7 @@
 import type { Plan } from '../../model/action.ts';
 import type { Blocker, Cluster, InstanceState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { membersOf } from '../../model/lookup.ts';
+import { instanceAt, membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
@@ -84,7 +84,7 @@ const findSafer = (plan: Plan, cluster: Cluster): Safer | undefined => {
   // No other suggestion for stop, start and the others: a stop is the operator's own decision, and a start brings up what
   // it needs.
   if (target.kind !== 'instance' || (verb !== 'restart' && verb !== 'rerun')) return undefined;
-  const instance = cluster.instances.get(instanceId(target.service, target.node));
+  const instance = instanceAt(cluster, target);
   if ((instance?.certificateNotAfterMs ?? cluster.atMs + 1) <= cluster.atMs) {
     return { words: `put a new certificate on ${target.node} first: a restart alone does not help` };
   }

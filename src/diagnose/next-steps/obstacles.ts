@@ -13,7 +13,18 @@ import type { LogLine, UnitFacts, UnitMemory } from '../../model/observation.ts'
 import type { Reason } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { hasFailed, isActivating, isBetweenTries, isInactive, unitIn } from '../../model/unit.ts';
+import {
+  exitedWithError,
+  hasFailed,
+  hasTimedOut,
+  hitStartLimit,
+  isActivating,
+  isBetweenTries,
+  isInactive,
+  lackedDependency,
+  ranOutOfMemory,
+  unitIn,
+} from '../../model/unit.ts';
 import { clockFaultsOf, commonClockMs, usedUpDisks } from '../health/host-faults.ts';
 import { knownError, type Obstacle, setupError } from '../logs/known-errors.ts';
 import { hasWorked, linesOfFailure } from '../logs/runs.ts';
@@ -43,7 +54,7 @@ const lastWords = (unit: UnitFacts, lines: readonly LogLine[]): readonly LogLine
   const end = lines.find(
     ({ from, invocation, text }) => from === 'systemd' && invocation === run && ENDED.test(text),
   );
-  if (end === undefined || !hasWorked(unit) || ['timeout', 'watchdog'].includes(unit.result)) return own;
+  if (end === undefined || !hasWorked(unit) || hasTimedOut(unit)) return own;
   return own.filter(({ atMs }) => atMs > end.atMs - RECENT_MS);
 };
 
@@ -94,8 +105,8 @@ export const knownFailure = (
   host?: HostReadings,
   hosts: Iterable<HostReadings> = [],
 ): Obstacle | undefined => {
-  const { exitCode = 0, exitHow = 1, result } = unit;
-  const hasExited = result === 'exit-code' || (result === 'start-limit-hit' && exitHow === 1);
+  const { exitCode = 0, exitHow = 1 } = unit;
+  const hasExited = exitedWithError(unit) || (hitStartLimit(unit) && exitHow === 1);
   const found = (hasExited ? setupError(exitCode) : undefined) ?? knownError(lastWords(unit, lines));
   if (found?.ask === undefined || host === undefined) return found;
   if (found.ask === 'clock') return wrongClock(host, hosts) ?? found;
@@ -111,14 +122,14 @@ export const obstacleOf = (
   hosts: Iterable<HostReadings> = [],
 ): Obstacle | undefined => {
   if (!hasFailed(unit) && !isBetweenTries(unit)) return undefined;
-  if (unit.result === 'oom-kill') {
+  if (ranOutOfMemory(unit)) {
     return { why: `it was ${resultText(unit)}`, first: memoryFirst(unit.memory) };
   }
   const known = knownFailure(unit, lines, host, hosts);
   if (known !== undefined) return known;
-  const { result, restarts = 0 } = unit;
+  const { restarts = 0 } = unit;
   if (restarts < STARTS_IN_VAIN || hasWorked(unit)) return undefined;
-  const how = result === 'start-limit-hit' ? '' : resultText(unit);
+  const how = hitStartLimit(unit) ? '' : resultText(unit);
   return {
     why: `${restarts + 1} starts by systemd failed${how === '' ? '' : `, ${how}`}`,
     first: 'read its log',
@@ -143,7 +154,7 @@ export const missingUnit = (
   const unit = unitIn(facts.units.get(node), name);
   const { logs, jobEnds } = facts.pushed.get(node) ?? {};
   const said = logs?.get(name)?.findLast(({ from }) => from === 'systemd')?.text ?? '';
-  const isDropped = jobEnds?.get(name)?.result === 'dependency' || DROPPED.test(said);
+  const isDropped = lackedDependency(jobEnds?.get(name)) || DROPPED.test(said);
   if (!isInactive(unit) || !isDropped) return undefined;
   const failed = facts.hosts.get(node)?.now.failedUnits ?? [];
   const [mount, ...others] = failed.filter((one) => one.endsWith('.mount'));

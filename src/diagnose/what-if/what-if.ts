@@ -188,7 +188,7 @@ const capabilityChanges = (
 
 /** What changes while these units are stopped, judged from the current facts. */
 export const whileOut = (cluster: Cluster, out: UnitsOut): Consequences => {
-  const { topology, inventory } = cluster;
+  const { inventory } = cluster;
   const stopped = stoppedOf(cluster, out);
   const during = stopped.units.size === 0 ? cluster : settled(cluster, stopped);
   const lostBefore = lostServices(cluster);
@@ -198,7 +198,7 @@ export const whileOut = (cluster: Cluster, out: UnitsOut): Consequences => {
     quorums: quorumChanges(cluster, during, stopped),
     losses,
     capabilities: capabilityChanges(cluster.capabilities, during.capabilities),
-    effects: capabilityChanges(judgeEffects(topology, cluster), judgeEffects(topology, during)),
+    effects: capabilityChanges(judgeEffects(cluster), judgeEffects(during)),
     touched: [...new Set([...stops, ...losses.map(({ service }) => service)])],
     gone: [...lostServices(during)].filter((name) => !lostBefore.has(name)),
     unreachable: inventory.nodes.map((node) => node.name).filter((name) => isOutOfReach(cluster, name)),

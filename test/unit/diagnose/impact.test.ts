@@ -335,7 +335,7 @@ describe('the capabilities for any verdicts', () => {
   /** `verdicts` has one row for each service, in the topology's order, with one verdict for each node. */
   const stateOf = (
     verdicts: readonly (readonly Verdict[])[],
-  ): Pick<ClusterState, 'services' | 'instances' | 'nodes'> => {
+  ): Pick<ClusterState, 'topology' | 'services' | 'instances' | 'nodes'> => {
     const instances = new Map<InstanceId, InstanceState>();
     const services = new Map<string, ServiceState>();
     topology.services.forEach((service, index) => {
@@ -367,7 +367,7 @@ describe('the capabilities for any verdicts', () => {
         ...(service.quorum === undefined ? {} : { quorum: quorumOf(service.name, members) }),
       });
     });
-    return { services, instances, nodes: new Map() };
+    return { topology, services, instances, nodes: new Map() };
   };
 
   const verdictsFor = fc.integer({ min: 1, max: NODES.length }).chain((nodes) =>
@@ -383,13 +383,13 @@ describe('the capabilities for any verdicts', () => {
     let better = 0;
     fc.assert(
       fc.property(verdictsFor, fc.nat(), fc.nat(), (verdicts, service, node) => {
-        const before = judgeCapabilities(topology, stateOf(verdicts));
+        const before = judgeCapabilities(stateOf(verdicts));
         const at = service % verdicts.length;
         const on = node % (verdicts[at]?.length ?? 1);
         const healed = verdicts.map((row, index) =>
           index === at ? row.map((one, place) => (place === on ? 'ok' : one)) : row,
         );
-        const then = judgeCapabilities(topology, stateOf(healed));
+        const then = judgeCapabilities(stateOf(healed));
         // Without any data, the state before cannot be compared.
         if (before.every((one) => one.state === 'unknown')) return;
         then.forEach((one, index) => {
@@ -407,7 +407,7 @@ describe('the capabilities for any verdicts', () => {
     fc.assert(
       fc.property(verdictsFor, (verdicts) => {
         const state = stateOf(verdicts);
-        for (const { id, state: standing, because, causes } of judgeCapabilities(topology, state)) {
+        for (const { id, state: standing, because, causes } of judgeCapabilities(state)) {
           seen.add(standing);
           expect(causes.map((cause) => cause.service)).toEqual(because);
           expect(because.length > 0).toBe(standing !== 'works');

@@ -132,7 +132,7 @@ describe('a fault at this end', () => {
     expect(verdict).toBe('unknown');
     expect(causes).toHaveLength(1);
     expect(lostOrWorse(world)).toEqual([]);
-    expect(requestPath(world.topology, judged(world)).state).toBe('uncertain');
+    expect(requestPath(judged(world)).state).toBe('uncertain');
     const found = steps(world);
     expect(found[0]?.words).toBe(first);
     expect(found.filter(({ action }) => action !== undefined)).toEqual([]);

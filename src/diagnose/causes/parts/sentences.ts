@@ -5,7 +5,7 @@ import type { InstanceState, JudgedCluster, QuorumState, ServiceState } from '..
 import { instancesAmong, membersOf } from '../../../model/lookup.ts';
 import type { Reason } from '../../../model/reason.ts';
 import { onNodes } from '../../../model/text/name-lists.ts';
-import { serviceByName } from '../../../model/topology/graph.ts';
+import { serviceTitle } from '../../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../../model/topology.ts';
 import { isVoter } from '../../../model/votes.ts';
 import { byItself } from '../../health/split.ts';
@@ -28,7 +28,7 @@ export const placedService = (
 ): PlacedService | undefined => {
   const state = name === undefined ? undefined : cluster.services.get(name);
   if (state === undefined || state.instances.length === 0) return undefined;
-  const title = serviceByName(cluster.topology, state.name)?.title ?? state.name;
+  const title = serviceTitle(cluster.topology, state.name);
   return { ...state, title, members: membersOf(cluster, state.name) };
 };
 

@@ -11,7 +11,7 @@ import { fail, judged, looked, pass, rounds, sick, unit, type World, worldOf } f
 
 type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 
-const pathOf = (world: World): RequestPath => requestPath(world.topology, judged(world));
+const pathOf = (world: World): RequestPath => requestPath(judged(world));
 const having = (answers?: Answers, nodes = 3): RequestPath =>
   pathOf(rounds(rounds(worldOf(nodes), 3), 3, answers));
 const refused =
@@ -159,8 +159,12 @@ test('a topology without a flow gives no sentence, and one without a request nam
   const world = rounds(worldOf(1), 3);
   const { request: _, ...wordless } = world.topology;
   const still: Topology = { ...wordless, flow: [] };
-  expect(requestPath(still, judged(world))).toMatchObject({ hops: [], sentence: '', state: 'unwatched' });
-  expect(requestPath(wordless, judged(world)).sentence).toBe('A request succeeds.');
+  expect(requestPath({ ...judged(world), topology: still })).toMatchObject({
+    hops: [],
+    sentence: '',
+    state: 'unwatched',
+  });
+  expect(requestPath({ ...judged(world), topology: wordless }).sentence).toBe('A request succeeds.');
 });
 
 test('any history gives a sentence of one line, and hops are reached only up to the failing one', () => {
