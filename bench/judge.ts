@@ -8,7 +8,7 @@ import { nextSteps } from '../src/diagnose/causes/engine/steps.ts';
 import { emptyFacts, observe } from '../src/diagnose/facts/fold-facts.ts';
 import { judge } from '../src/diagnose/judge.ts';
 import { kindOf } from '../src/model/checks/kinds.ts';
-import type { ClusterFacts, ClusterState } from '../src/model/cluster.ts';
+import type { Cluster, ClusterFacts } from '../src/model/cluster.ts';
 import type { CheckTarget, Inventory } from '../src/model/inventory.ts';
 import type { Observation } from '../src/model/observation.ts';
 import { expectedTargets, watchedUnits } from '../src/model/topology/graph.ts';
@@ -98,7 +98,7 @@ const measure = (share: number, isBad: (target: CheckTarget) => boolean): Measur
     ...units(nowMs),
   ]);
   facts = observe(facts, seen(targets, nowMs + 1));
-  let previous: ClusterState | undefined;
+  let previous: Cluster | undefined;
   const judged: number[] = [];
   const passed: number[] = [];
   const every = Math.round(1 / share);

@@ -7,7 +7,7 @@ import { readable, unreadFailure } from '../diagnose/facts/readable.ts';
 import { judge } from '../diagnose/judge.ts';
 import type { Clock } from '../lib/clock.ts';
 import { tryRead } from '../lib/try-read.ts';
-import type { ClusterFacts, ClusterState, JudgeOptions } from '../model/cluster.ts';
+import type { Cluster, ClusterFacts, JudgeOptions } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { Observation, SshFailure } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
@@ -36,7 +36,7 @@ type OnceOptions = {
 
 type ProbeObservation = Extract<Observation, { readonly kind: 'probe' }>;
 
-type JudgedFacts = { readonly cluster: ClusterState; readonly facts: ClusterFacts };
+type JudgedFacts = { readonly cluster: Cluster; readonly facts: ClusterFacts };
 
 /** Polls every check, failed ones up to `fall` times, and judges the results. */
 export const pollOnce = async (
@@ -105,11 +105,7 @@ export const pollOnce = async (
     const timeoutMs = Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE));
     const asking = Promise.all(askers.map((asker) => askNode(asker, silent, timeoutMs, stopped)));
     const [answers, probes] = await Promise.all([asking, probing]);
-    const judged = (
-      before: ClusterFacts,
-      all: readonly Observation[],
-      previous?: ClusterState,
-    ): JudgedFacts => {
+    const judged = (before: ClusterFacts, all: readonly Observation[], previous?: Cluster): JudgedFacts => {
       const attempt = (some: readonly Observation[]): JudgedFacts => {
         const facts = observe(before, some);
         const cluster = judge({

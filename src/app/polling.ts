@@ -5,7 +5,7 @@ import { type Reading, readAnswer } from '../diagnose/facts/answer.ts';
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
 import { isUnreachable } from '../diagnose/health/reachability.ts';
 import type { Clock } from '../lib/clock.ts';
-import type { ClusterState } from '../model/cluster.ts';
+import type { Cluster } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { NodeUnits, Observation, ProbeResult, UnitFacts } from '../model/observation.ts';
 import { share } from '../model/share.ts';
@@ -32,7 +32,7 @@ export type PollTaskOptions = {
   /** Whether an action waits for the next poll, whatever its result. */
   readonly isAwaited: () => boolean;
   /** The newest judgement. */
-  readonly cluster: () => ClusterState;
+  readonly cluster: () => Cluster;
   /** Requests that these tasks run now. */
   readonly nudge: (ids: readonly string[]) => void;
   /** Called when a silent node has answered: ssh may reach it again, too. */

@@ -1,7 +1,7 @@
 /** Lists what changed between two cluster states, one line each, for the events view and the plain output. */
 
 import { instanceSubject } from '../model/cause.ts';
-import type { ClusterEvent, ClusterState, InstanceState, NodeState, ServiceState } from '../model/cluster.ts';
+import type { Cluster, ClusterEvent, InstanceState, NodeState, ServiceState } from '../model/cluster.ts';
 import type { InstanceId } from '../model/inventory.ts';
 import { isOutOfReach, isOverdue } from '../model/lookup.ts';
 import { concurrentLeadersOf } from './health/split.ts';
@@ -13,7 +13,7 @@ type Change = Pick<ClusterEvent, 'subject' | 'from' | 'to' | 'reason'>;
  * The event of the node already covers this instance: the node is unreachable, or none of its checks is answered in
  * time.
  */
-const isCoveredByNode = (state: ClusterState | undefined, instance: InstanceState): boolean =>
+const isCoveredByNode = (state: Cluster | undefined, instance: InstanceState): boolean =>
   state !== undefined && (isOutOfReach(state, instance.node) || isOverdue(state, instance));
 
 /** How the node responds. */
@@ -34,11 +34,7 @@ const isUnseen = (instance: InstanceState | undefined): boolean =>
   (instance.verdict === 'unknown' &&
     (instance.ageMs === undefined || ['unseen', 'asked-again'].includes(instance.reason?.kind ?? '')));
 
-const instanceChange = (
-  previous: ClusterState | undefined,
-  next: ClusterState,
-  instance: InstanceState,
-): Change[] => {
+const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: InstanceState): Change[] => {
   const before = previous?.instances.get(instance.id);
   if (isCoveredByNode(next, instance)) return [];
   const wasCoveredByNode = isCoveredByNode(previous, instance);
@@ -68,14 +64,10 @@ const quorumStatus = (service: ServiceState | undefined): string | undefined => 
 };
 
 /** New checks of a service that runs, such as those just found, have no answer yet: that is no change. */
-const isFirstAsked = (next: ClusterState, instances: Iterable<InstanceId>): boolean =>
+const isFirstAsked = (next: Cluster, instances: Iterable<InstanceId>): boolean =>
   [...instances].every((id) => next.instances.get(id)?.ageMs === undefined);
 
-const serviceChange = (
-  before: ServiceState | undefined,
-  service: ServiceState,
-  next: ClusterState,
-): Change[] => {
+const serviceChange = (before: ServiceState | undefined, service: ServiceState, next: Cluster): Change[] => {
   const status = quorumStatus(service);
   const was = quorumStatus(before);
   if (status === undefined || status === was) return [];
@@ -92,7 +84,7 @@ const serviceChange = (
   ];
 };
 
-const clusterChange = (previous: ClusterState | undefined, next: ClusterState): Change[] =>
+const clusterChange = (previous: Cluster | undefined, next: Cluster): Change[] =>
   previous?.verdict === next.verdict ||
   (next.verdict === 'unknown' && (previous === undefined || isFirstAsked(next, next.instances.keys())))
     ? []
@@ -106,7 +98,7 @@ const clusterChange = (previous: ClusterState | undefined, next: ClusterState): 
       ];
 
 /** New contradictions between facts, which leave the verdict as it was. */
-const contradictionChanges = (previous: ClusterState | undefined, next: ClusterState): Change[] => {
+const contradictionChanges = (previous: Cluster | undefined, next: Cluster): Change[] => {
   if (previous === undefined || previous.contradictions === next.contradictions) return [];
   const known = new Set(previous.contradictions.map(({ id }) => id));
   return next.contradictions.flatMap(({ id, kind, instances, words }): Change[] => {
@@ -125,11 +117,7 @@ const contradictionChanges = (previous: ClusterState | undefined, next: ClusterS
  * unreachable or come back, instances, quorums, contradictions, the cluster. A node that is unreachable, or that
  * answers only over ssh, is one event and not one per service. The first result of a healthy instance is no event.
  */
-export const diffEvents = (
-  previous: ClusterState | undefined,
-  next: ClusterState,
-  nextSeq: number,
-): ClusterEvent[] => {
+export const diffEvents = (previous: Cluster | undefined, next: Cluster, nextSeq: number): ClusterEvent[] => {
   if (previous === next) return [];
   const changes: Change[] = [];
   if (previous?.nodes !== next.nodes) {

@@ -2,8 +2,8 @@
 
 import type { CauseId } from '../model/cause.ts';
 import type {
+  Cluster,
   ClusterFacts,
-  ClusterState,
   InstanceState,
   JudgedCluster,
   LevelState,
@@ -140,7 +140,7 @@ const clusterWith = ({ reachable, power, steps, reason }: NodeState): Verdict =>
  * Judges the facts as of `nowMs`. Pure, and never throws. Parts that equal those of the previous state are the same
  * objects.
  */
-export const judge = (input: JudgeInput): ClusterState => {
+export const judge = (input: JudgeInput): Cluster => {
   const { topology, inventory, facts, nowMs, previous, options } = input;
   const places = placesOf(topology, inventory);
   const cache = cacheFor(input, places);

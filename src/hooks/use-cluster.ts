@@ -1,7 +1,7 @@
 /** Gives components the judged cluster. */
-import type { ClusterState } from '../model/cluster.ts';
+import type { Cluster } from '../model/cluster.ts';
 import { shown } from '../state/state.ts';
 import { useSelector } from './use-store.ts';
 
 /** Verdicts, causes and impact as the screen shows them: while paused, those of that moment. */
-export const useCluster = (): ClusterState => useSelector((state) => shown(state).cluster);
+export const useCluster = (): Cluster => useSelector((state) => shown(state).cluster);

@@ -422,8 +422,6 @@ export type Cluster = JudgedCluster & {
   readonly contradictions: readonly Contradiction[];
 };
 
-export type ClusterState = Cluster;
-
 /** One line of the events view. */
 export type ClusterEvent = {
   readonly seq: number;

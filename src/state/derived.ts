@@ -6,7 +6,7 @@ import { capabilityWord } from '../diagnose/impact/capabilities.ts';
 import { requestPath } from '../diagnose/impact/request-path.ts';
 import type { NextStep } from '../diagnose/next-steps/proposal.ts';
 
-import type { ClusterState } from '../model/cluster.ts';
+import type { Cluster } from '../model/cluster.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 
 /** Caches `compute` for each key: a frame, its cursor and the keys all need the same value. */
@@ -22,7 +22,7 @@ export const oncePer = <Value extends object>(
   };
 };
 
-export const shownCluster = (state: AppState): ClusterState => shown(state).cluster;
+export const shownCluster = (state: AppState): Cluster => shown(state).cluster;
 
 /** The units whose dependencies on the nodes differ from the topology. */
 export const driftOf = oncePer(

@@ -1,7 +1,7 @@
 /** Groups many nodes by their trouble, so that the exceptions fit on one screen. Pure. */
 import { isWorse } from '../diagnose/health/rollup.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
-import type { ClusterState, NodeState, Verdict } from '../model/cluster.ts';
+import type { Cluster, NodeState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { plural } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
@@ -21,7 +21,7 @@ export type NodeGroup = {
 };
 
 /** The trouble of each node, without numbers that differ from node to node or from poll to poll; empty if it has none. */
-const troubleFinder = ({ instances }: ClusterState): ((node: NodeState) => string) => {
+const troubleFinder = ({ instances }: Cluster): ((node: NodeState) => string) => {
   const unwell = Map.groupBy(
     [...instances.values()].filter(({ verdict }) => verdict !== 'ok'),
     ({ node }): NodeName => node,
@@ -39,7 +39,7 @@ const troubleFinder = ({ instances }: ClusterState): ((node: NodeState) => strin
 };
 
 /** The worst trouble comes first, and the healthy rest last. Each group keeps the order of `nodes`. */
-export const groupNodes = (nodes: readonly NodeState[], cluster: ClusterState): readonly NodeGroup[] => {
+export const groupNodes = (nodes: readonly NodeState[], cluster: Cluster): readonly NodeGroup[] => {
   const troubleAt = troubleFinder(cluster);
   const alike = Map.groupBy(nodes, (node) => `nodes:${node.verdict} ${troubleAt(node)}`);
   const groups = [...alike].flatMap(([id, members]): NodeGroup | [] => {

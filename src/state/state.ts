@@ -7,7 +7,7 @@ import type { Act } from '../history/incident/acts.ts';
 import type { OverTrouble } from '../history/incident/troubled-times.ts';
 import type { Job, Plan } from '../model/action.ts';
 import type { Banner } from '../model/appearance.ts';
-import type { ClusterEvent, ClusterFacts, ClusterState, JudgeOptions, Verdict } from '../model/cluster.ts';
+import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions, Verdict } from '../model/cluster.ts';
 import type { InstanceId, Inventory, NodeName } from '../model/inventory.ts';
 import type { Problem } from '../model/problem.ts';
 import type { Operation, OperationPlan } from '../model/rollout.ts';
@@ -184,7 +184,7 @@ export type Present = {
 /** What the screen shows: the live state, or the copy made when the operator paused. */
 export type Shown = {
   readonly facts: ClusterFacts;
-  readonly cluster: ClusterState;
+  readonly cluster: Cluster;
   /** Set if only Prometheus knows the nodes. The inventory then holds those that were opened. */
   readonly fleet: FleetReport | undefined;
   /** Newest first. */

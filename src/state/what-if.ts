@@ -2,7 +2,7 @@
 
 import type { Stop, WhatIf } from '../diagnose/what-if/model.ts';
 import { whatIf } from '../diagnose/what-if/what-if.ts';
-import type { ClusterState } from '../model/cluster.ts';
+import type { Cluster } from '../model/cluster.ts';
 import { refOf } from '../model/resource-ref.ts';
 import { instanceOfSubject } from './rows.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
@@ -21,7 +21,7 @@ export const stopOf = (state: AppState, id: ResourceId | undefined): Stop | unde
 const keyOf = (stop: Stop): string =>
   stop.kind === 'node' ? `node:${stop.node}` : `${stop.service}@${stop.kind === 'service' ? '' : stop.node}`;
 
-const cache = new WeakMap<ClusterState, Map<string, WhatIf>>();
+const cache = new WeakMap<Cluster, Map<string, WhatIf>>();
 
 /** The effect of the stop on the state that the screen shows. */
 export const whatIfOf = (state: AppState, stop: Stop): WhatIf => {

@@ -3,13 +3,7 @@
 import type { Tone } from '../hooks/screen/theme.ts';
 import type { Job, JobOutcome } from '../model/action.ts';
 import { isPowerless } from '../model/actions/permissions.ts';
-import type {
-  CapabilityStatus,
-  ClusterState,
-  InstanceState,
-  PushedEvents,
-  Verdict,
-} from '../model/cluster.ts';
+import type { CapabilityStatus, Cluster, InstanceState, PushedEvents, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isMute } from '../model/lookup.ts';
 import type { LinkState, NodeRights } from '../model/observation.ts';
@@ -33,7 +27,7 @@ export const shortWord = ({ word }: InstanceState): string =>
   word.length <= WORD_CHARS ? word : `${word.slice(0, WORD_CHARS - 1)}.`;
 
 /** A node that does not answer while others do. Its services are unknown, but are shown as down: users do not get them. */
-export const isDead = ({ nodes }: ClusterState, name: NodeName): boolean => {
+export const isDead = ({ nodes }: Cluster, name: NodeName): boolean => {
   const node = nodes.get(name);
   return (
     node?.reachable === false &&

@@ -2,9 +2,9 @@
 
 import { countVerdicts } from '../../src/diagnose/health/rollup.ts';
 import { withSplit } from '../../src/diagnose/health/split.ts';
-import type { ClusterState, ServiceState } from '../../src/model/cluster.ts';
+import type { Cluster, ServiceState } from '../../src/model/cluster.ts';
 
-export const splitBrain = (cluster: ClusterState): ClusterState => {
+export const splitBrain = (cluster: Cluster): Cluster => {
   const instances = new Map(cluster.instances);
   for (const [node, clusterSize] of [
     ['node01', 2],

@@ -8,7 +8,7 @@ import { whySkipped } from '../../diagnose/next-steps/skipped-text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
@@ -52,7 +52,7 @@ const progressOf = (
   { topology, target, before, isCertain, again = false, skips }: BringUp,
   unit: UnitName,
   facts: ClusterFacts,
-  cluster: ClusterState,
+  cluster: Cluster,
   sinceMs: number,
 ): Progress => {
   const { node } = target;
@@ -106,7 +106,7 @@ const progressOf = (
 export const bringUpStatus = (
   bringUp: BringUp,
   facts: ClusterFacts,
-  cluster: ClusterState,
+  cluster: Cluster,
   sinceMs: number,
 ): BringUpStatus => {
   const all = bringUp.starts.map(

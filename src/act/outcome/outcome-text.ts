@@ -7,7 +7,7 @@ import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Plan, Verb } from '../../model/action.ts';
 import { unitLabel, withRemedy } from '../../model/actions/action-name.ts';
 import { isSudoRefusal, ruleFor } from '../../model/actions/sudo.ts';
-import type { ClusterState } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -121,7 +121,7 @@ export const stoppedPartText = (units: readonly UnitName[]): string =>
 /**
  * Names the groups whose members still contradict each other (split brain), by service if there were several to repair.
  */
-export const stillSplitText = ({ services }: ClusterState, names: readonly ServiceName[]): string =>
+export const stillSplitText = ({ services }: Cluster, names: readonly ServiceName[]): string =>
   names
     .map((name) => ({ name, words: stillSplit(services.get(name)) }))
     .filter(({ words }) => words !== '')

@@ -2,7 +2,7 @@
 
 import { byItself } from '../../diagnose/health/split.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
 import { isLinkUp } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
@@ -43,11 +43,7 @@ export type RecoveryStatus = {
 };
 
 /** The status of the instance. Polls from before `watched.sinceMs` do not count, not even successful ones. */
-export const recoveryStatusOf = (
-  facts: ClusterFacts,
-  cluster: ClusterState,
-  watched: Watched,
-): RecoveryStatus => {
+export const recoveryStatusOf = (facts: ClusterFacts, cluster: Cluster, watched: Watched): RecoveryStatus => {
   const instance = cluster.instances.get(watched.instance);
   const newest = (instance?.checks ?? []).map((check) => facts.checks.get(check.id));
   const polls = newest.map((known) => known?.last?.atMs ?? 0);

@@ -6,7 +6,7 @@
 import type { JobOutcome } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
-import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { isLinkUp } from '../../model/lookup.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
@@ -50,7 +50,7 @@ export type Finding =
 export type FindingContext = {
   readonly topology: Topology;
   readonly facts: ClusterFacts;
-  readonly cluster: ClusterState;
+  readonly cluster: Cluster;
   readonly nowMs: number;
   /** Wall time from which snapshots and polls count, ms. */
   readonly sinceMs: number;

@@ -8,7 +8,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { isRunning } from '../../lib/process-alive.ts';
 import type { Job, JobOutcome, Verb } from '../../model/action.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
-import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { Topology } from '../../model/topology.ts';
@@ -29,7 +29,7 @@ export type UnresolvedOptions = {
   readonly inventory: Inventory;
   readonly clock: Clock;
   readonly facts: () => ClusterFacts;
-  readonly cluster: () => ClusterState;
+  readonly cluster: () => Cluster;
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;
   readonly onJob: (job: Job) => void;

@@ -147,7 +147,7 @@ const usersOf = (spec: VerbSpec, found: Consequences): readonly string[] => {
   const line =
     isFelt && !found.capabilities.some(isWorsened)
       ? undefined
-      : usersLines(topology, states, unreachable.length === 0, ownWords(topology, during, capabilities))[0];
+      : usersLines(topology, states, unreachable.length === 0, ownWords(during, capabilities))[0];
   const all = line === undefined ? said : [line, ...said];
   const undescribed = undescribedText(topology, found);
   return all.length > 0 || undescribed === undefined ? all : [undescribed];

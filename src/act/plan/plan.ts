@@ -4,7 +4,7 @@ import type { ActionRequest, Beside, Job, PendingJob, Plan, Skipped } from '../.
 import { targetWord } from '../../model/actions/action-name.ts';
 import { clearable } from '../../model/actions/permissions.ts';
 import { verbCommands, verbs } from '../../model/actions/verbs.ts';
-import type { ClusterState } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { type SshLineSettings, sshCommandLine } from '../../model/text/shell-quote.ts';
 import { expectedMs, serviceByUnit } from '../../model/topology/graph.ts';
@@ -17,7 +17,7 @@ import { refusalsFor } from './guard.ts';
 import { turnOf } from './turn.ts';
 
 export type PlanInput = ActionRequest & {
-  readonly cluster: ClusterState;
+  readonly cluster: Cluster;
   readonly sudo: boolean;
   /** sudo on the nodes asks for a password. */
   readonly sudoAsks?: boolean;

@@ -2,7 +2,7 @@
 
 import { votesNeeded, withRoles } from '../../diagnose/health/quorum.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
-import type { Cluster, ClusterState, InstanceState, QuorumState } from '../../model/cluster.ts';
+import type { Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
@@ -10,22 +10,22 @@ import type { CheckSpec, Service } from '../../model/topology.ts';
 import { isRunning } from '../../model/unit.ts';
 import { isLed, isVoter, isVoting } from '../../model/votes.ts';
 
-const membersWithRoles = (cluster: ClusterState, service: Service): readonly InstanceState[] =>
+const membersWithRoles = (cluster: Cluster, service: Service): readonly InstanceState[] =>
   withRoles(service, membersOf(cluster, service.name));
 
 /**
  * The members whose votes count: those that are seen to lead or follow. Only while nobody does, those that wait for an
  * election count instead.
  */
-export const countedMembers = (cluster: ClusterState, service: Service): readonly InstanceState[] => {
+export const countedMembers = (cluster: Cluster, service: Service): readonly InstanceState[] => {
   const members = membersWithRoles(cluster, service);
   return members.filter(members.some(isLed) ? isLed : isVoting);
 };
 
 /** Those of the counted members that still answer in the state `during`. */
 export const remainingMembers = (
-  cluster: ClusterState,
-  during: ClusterState,
+  cluster: Cluster,
+  during: Cluster,
   service: Service,
 ): readonly InstanceState[] => {
   const answering = new Set(
@@ -37,7 +37,7 @@ export const remainingMembers = (
 };
 
 /** Whether the group has the vote of this node's member now; undefined without data. */
-export const holdsVote = (cluster: ClusterState, service: Service, node: NodeName): boolean | undefined => {
+export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): boolean | undefined => {
   const members = membersWithRoles(cluster, service);
   const own = members.find((member) => member.node === node);
   const quorum = cluster.services.get(service.name)?.quorum;

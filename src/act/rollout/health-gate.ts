@@ -6,7 +6,7 @@ import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { ActionTarget } from '../../model/action.ts';
 import { stepSubject, subjectName } from '../../model/cause.ts';
 import { fieldsOf } from '../../model/checks/kinds.ts';
-import type { CheckFacts, Cluster, ClusterState, InstanceState, QuorumState } from '../../model/cluster.ts';
+import type { CheckFacts, Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
 import { isLinkUp, membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
@@ -31,7 +31,7 @@ export type Gate = { readonly open: true } | { readonly open: false; readonly wo
  * Unfinished first-boot steps count as known trouble: if one is still not done after the units it waits for are back,
  * that is not a new problem.
  */
-const troubleOf = (cluster: ClusterState): readonly string[] => [
+const troubleOf = (cluster: Cluster): readonly string[] => [
   ...cluster.causes.flatMap(({ subjects, explains }) => [...subjects.map(subjectName), ...explains]),
   ...[...cluster.nodes.values()].flatMap(({ name, steps }) =>
     steps.map((step) => subjectName(stepSubject(step, name))),
@@ -46,7 +46,7 @@ const votersOf = (cluster: Cluster, { service, needed }: QuorumState): ReadonlyS
  * relies on what earlier ones restored.
  */
 export const baselineOf = (
-  cluster: ClusterState,
+  cluster: Cluster,
   before?: Baseline,
   mended: readonly ActionTarget[] = [],
 ): Baseline => {
@@ -92,7 +92,7 @@ const isSeen = ({ target, last }: CheckFacts, sinceMs: number): boolean =>
  */
 const unseenVoter = (
   { service, members }: QuorumState,
-  cluster: ClusterState,
+  cluster: Cluster,
   sinceMs: number,
 ): NodeName | undefined =>
   members.find((node) => {
@@ -105,7 +105,7 @@ const unseenVoter = (
 const quorumWait = (
   quorum: QuorumState,
   wanted: { readonly voters: ReadonlySet<NodeName>; readonly held: boolean },
-  cluster: ClusterState,
+  cluster: Cluster,
   sinceMs: number,
 ): string | undefined => {
   const { service, votes, expected, standing, faults } = quorum;
@@ -141,7 +141,7 @@ const waitsForNext = (
  */
 export const gateStatus = (
   baseline: Baseline,
-  cluster: ClusterState,
+  cluster: Cluster,
   sinceMs: number,
   touched: ReadonlySet<NodeName>,
   next: readonly NodeName[],

@@ -5,7 +5,7 @@
 
 import { loneLeader } from '../../diagnose/next-steps/alternatives.ts';
 import type { ActionTarget } from '../../model/action.ts';
-import type { ClusterState } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { StepRole } from '../../model/rollout.ts';
 
@@ -18,7 +18,7 @@ const RANK: Readonly<Record<StepRole, number>> = {
 };
 
 /** The target's role in its quorum group now. */
-export const roleOf = (cluster: ClusterState, target: ActionTarget): StepRole => {
+export const roleOf = (cluster: Cluster, target: ActionTarget): StepRole => {
   if (target.kind === 'step') return 'plain';
   if (target.kind === 'node') {
     // Everything on the node restarts with it, so one leader there is enough.
@@ -40,7 +40,7 @@ export const roleOf = (cluster: ClusterState, target: ActionTarget): StepRole =>
 
 /** Sorts by the present roles; targets with equal rank keep their order. */
 export const inOrder = <T extends { readonly target: ActionTarget }>(
-  cluster: ClusterState,
+  cluster: Cluster,
   items: readonly T[],
 ): readonly T[] => {
   const rank = new Map(items.map((item) => [item, RANK[roleOf(cluster, item.target)]]));

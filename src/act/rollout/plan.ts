@@ -5,7 +5,7 @@
 import type { ActionTarget, Job, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { Cluster, ClusterState } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { Operation, OperationPlan, OperationRequest, PlannedStep } from '../../model/rollout.ts';
 import { staysDown } from '../../model/unit.ts';
@@ -69,7 +69,7 @@ const isTargetDown = (cluster: Cluster, target: ActionTarget): boolean => {
 };
 
 /** Its group has its quorum as soon as this member is back, whatever the others do. */
-const oneIsEnough = ({ services }: ClusterState, target: ActionTarget): boolean => {
+const oneIsEnough = ({ services }: Cluster, target: ActionTarget): boolean => {
   const quorum = target.kind === 'instance' ? services.get(target.service)?.quorum : undefined;
   return quorum === undefined || quorum.votes + 1 >= quorum.needed;
 };

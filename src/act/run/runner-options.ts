@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { Job, Plan } from '../../model/action.ts';
-import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
@@ -29,7 +29,7 @@ export type RunnerOptions = {
   readonly clock: Clock;
   readonly readOnly: boolean;
   /** The newest judgement and the facts behind it. */
-  readonly cluster: () => ClusterState;
+  readonly cluster: () => Cluster;
   readonly facts: () => ClusterFacts;
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;

@@ -2,7 +2,7 @@
 
 import type { App } from '../../app/app.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
-import type { ClusterEvent, ClusterState } from '../../model/cluster.ts';
+import type { Cluster, ClusterEvent } from '../../model/cluster.ts';
 import { formatDateTime } from '../../model/text/durations.ts';
 import { eventSubject } from '../../state/rows.ts';
 import type { ConfigStatus } from '../../state/state.ts';
@@ -24,7 +24,7 @@ const eventLine = (event: ClusterEvent): string =>
   );
 
 /** The headline in one line: what is wrong, what users notice, and the cause. */
-const headlineLine = ({ atMs, headline }: ClusterState): string => {
+const headlineLine = ({ atMs, headline }: Cluster): string => {
   const { verdict, here, sentence, users, cause, remedy } = headline;
   return timedLine(atMs, verdict, here, sentence, users, cause && `cause: ${cause}`, remedy);
 };

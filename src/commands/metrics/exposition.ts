@@ -5,13 +5,7 @@
 
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { disksOf, isFresh } from '../../diagnose/facts/host-samples.ts';
-import type {
-  ClusterFacts,
-  ClusterState,
-  JudgeOptions,
-  QuorumFault,
-  QuorumState,
-} from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts, JudgeOptions, QuorumFault, QuorumState } from '../../model/cluster.ts';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';
 import type { Observation } from '../../model/observation.ts';
 import { expectedTargets } from '../../model/topology/graph.ts';
@@ -38,7 +32,7 @@ export type Watched = {
 
 /** The state at one moment. */
 export type Known = {
-  readonly cluster: ClusterState;
+  readonly cluster: Cluster;
   readonly facts: ClusterFacts;
   readonly options: Pick<JudgeOptions, 'lag'>;
   readonly nowMs: number;

@@ -1,5 +1,5 @@
 /** Puts the judgement of a large cluster where that of a small one is: into the headline and the counts. Pure. */
-import type { ClusterState, Headline, Verdict } from '../../model/cluster.ts';
+import type { Cluster, Headline, Verdict } from '../../model/cluster.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import type { Fleet, FleetService } from './model.ts';
 
@@ -50,7 +50,7 @@ const headlineOf = (report: FleetReport, nowMs: number): Headline => {
 };
 
 /** The cluster with the fleet's headline, verdict and counts. The nodes that are watched directly keep their own states. */
-export const withFleet = (cluster: ClusterState, report: FleetReport, nowMs: number): ClusterState => {
+export const withFleet = (cluster: Cluster, report: FleetReport, nowMs: number): Cluster => {
   const headline = headlineOf(report, nowMs);
   const counts = countsOf(report.fleet?.services ?? []);
   const all = Object.values(counts).reduce((sum, count) => sum + count, 0);

@@ -1,7 +1,7 @@
 /** Decides when an operator who is not looking at the screen should be told. Pure. */
 
 import type { RootCause } from '../../model/cause.ts';
-import type { ClusterState, Verdict } from '../../model/cluster.ts';
+import type { Cluster, Verdict } from '../../model/cluster.ts';
 import { causeText } from '../reasons/cause-text.ts';
 
 export type Alert = {
@@ -64,7 +64,7 @@ const remembered = ({ grade, atMs }: Told, isWell: boolean, nowMs: number): Told
 /** The alert for the present state, if there is one, and what has been told by then. */
 export const nextAlert = (
   told: Told,
-  { verdict, headline, causes, atMs }: ClusterState,
+  { verdict, headline, causes, atMs }: Cluster,
 ): { readonly told: Told; readonly alert?: Alert } => {
   const grade = GRADES[verdict];
   if (grade === undefined) return { told };

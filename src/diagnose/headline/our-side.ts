@@ -3,7 +3,7 @@
  * beside the headline and do not count as failures.
  */
 
-import type { ClusterState, InstanceState } from '../../model/cluster.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { formatLatency } from '../../model/text/durations.ts';
@@ -47,7 +47,7 @@ export const slowNote = (instances: readonly InstanceState[]): string | undefine
  * One line; undefined while no connection fails. Without ssh to a node, nobody sees its disks, and no action can run there.
  * The reason that most nodes have comes first.
  */
-export const sshNote = ({ nodes }: Pick<ClusterState, 'nodes'>): string | undefined => {
+export const sshNote = ({ nodes }: Pick<Cluster, 'nodes'>): string | undefined => {
   const failing = [...nodes.values()].flatMap(({ name, link }) => {
     const failure = sshFailureOf(link);
     return failure === undefined ? [] : [{ name, failure }];

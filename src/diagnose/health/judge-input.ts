@@ -3,7 +3,7 @@
 import type {
   CheckFacts,
   ClockReading,
-  ClusterState,
+  Cluster,
   InstanceState,
   JudgeOptions,
   LeftBehind,
@@ -23,7 +23,7 @@ export type JudgeInput = ObservedCluster & {
   /** Wall time of the judgement, ms. */
   readonly nowMs: number;
   /** The previous judgement: what is unchanged keeps its timestamps and its identity. */
-  readonly previous?: ClusterState | undefined;
+  readonly previous?: Cluster | undefined;
   /** The facts are hypothetical: there will be no further poll, so silence is judged at once. */
   readonly isSupposed?: true;
 };

@@ -4,13 +4,7 @@
  */
 
 import { ANSWER_NAMES } from '../../model/answers.ts';
-import type {
-  ClusterFacts,
-  ClusterState,
-  InstanceState,
-  JudgeOptions,
-  NodeState,
-} from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts, InstanceState, JudgeOptions, NodeState } from '../../model/cluster.ts';
 import type { ClusterNode, InstanceId, Inventory, NodeName } from '../../model/inventory.ts';
 import { share, shareMap } from '../../model/share.ts';
 import type { Placement, Placements } from '../../model/topology/placements.ts';
@@ -91,7 +85,7 @@ const NO_RESULTS: Results = {
 };
 
 /** The results live as long as the state that was made from them. */
-const kept = new WeakMap<ClusterState, Kept>();
+const kept = new WeakMap<Cluster, Kept>();
 
 /** True when the context stays the same until its node has new facts, whatever the time. */
 const isLasting = ({ answers, awaitsFirstPoll, power, isUndecided, steps }: NodeContext): boolean =>
@@ -232,7 +226,7 @@ export const cacheFor = (input: JudgeInput, places: Placements) => {
     },
 
     /** Keeps the results for the judgement after this one. */
-    keep: (state: ClusterState, results: Results): void => {
+    keep: (state: Cluster, results: Results): void => {
       kept.set(state, { ...results, atMs: nowMs, facts, options, places });
     },
   };

@@ -1,7 +1,7 @@
 /** Finds out whether each service still works for its callers, no matter which of its instances do the work. */
 
 import type {
-  ClusterState,
+  Cluster,
   InstanceState,
   NodeState,
   QuorumState,
@@ -24,7 +24,7 @@ import { leadersLabel } from '../reasons/group-text.ts';
 import { reasonText } from '../reasons/text.ts';
 
 /** The part of a judged state that the impact depends on; a hypothetical state works, too. */
-export type ServiceVerdicts = Pick<ClusterState, 'topology' | 'services' | 'instances' | 'nodes'>;
+export type ServiceVerdicts = Pick<Cluster, 'topology' | 'services' | 'instances' | 'nodes'>;
 
 /**
  * - `lost`: no instance does its work, the quorum is lost, or everything that the service needs is lost.

@@ -4,7 +4,7 @@
  */
 
 import type { RootCause } from '../../model/cause.ts';
-import type { CapabilityState, ClusterState, Risk } from '../../model/cluster.ts';
+import type { CapabilityState, Cluster, Risk } from '../../model/cluster.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { hardClosure, serviceTitle } from '../../model/topology/graph.ts';
 import type { CapabilityId, ServiceName, Topology } from '../../model/topology.ts';
@@ -209,12 +209,12 @@ const lossLine = (
 /** The effect on users of these causes: the capabilities, then what belongs to none. Variants, as of `usersLines`. */
 export const usersTexts = (
   topology: Topology,
-  state: ServiceVerdicts & Pick<ClusterState, 'capabilities'>,
+  state: ServiceVerdicts & Pick<Cluster, 'capabilities'>,
   causes: readonly RootCause[],
 ): readonly string[] => {
   const { capabilities } = state;
   const isAllSeen = [...state.nodes.values()].every((node) => node.reachable);
-  const lines = usersLines(topology, capabilities, isAllSeen, ownWords(topology, state, capabilities));
+  const lines = usersLines(topology, capabilities, isAllSeen, ownWords(state, capabilities));
   const loss = lossLine(topology, state, causes);
   if (loss === undefined) return lines;
   // Without a worse capability the line only tells what one more failure would do.

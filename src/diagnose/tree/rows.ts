@@ -3,7 +3,7 @@
 import type { RootCause } from '../../model/cause.ts';
 import { hasSubject, instanceSubject, nodeSubject } from '../../model/cause.ts';
 import type {
-  ClusterState,
+  Cluster,
   InstanceState,
   LevelState,
   NodeState,
@@ -169,7 +169,7 @@ const dependencyRows = (
 };
 
 export type TreeInput = {
-  readonly cluster: ClusterState;
+  readonly cluster: Cluster;
   readonly mode: 'levels' | 'dependencies';
   /** Ids of unfolded rows; services start folded. */
   readonly unfolded: ReadonlySet<string>;
@@ -363,10 +363,7 @@ export const nextProblem = (
   );
 
 /** The row of the cause that the headline names first: its node, or else its service. Undefined if there is none. */
-export const causeRow = (
-  rows: readonly TreeRow[],
-  { causes, headline }: ClusterState,
-): TreeRow | undefined => {
+export const causeRow = (rows: readonly TreeRow[], { causes, headline }: Cluster): TreeRow | undefined => {
   // A sentence without a known cause has nothing to do with the other faults.
   if (headline.cause === undefined) return undefined;
   const first = causes.filter(({ id }) => id === headline.causes?.[0]?.ids[0]);

@@ -5,14 +5,7 @@
 
 import type { JsonScalar } from '../../model/checks/check-kind.ts';
 import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
-import type {
-  CheckFacts,
-  CheckSchedule,
-  Cluster,
-  ClusterFacts,
-  ClusterState,
-  Sample,
-} from '../../model/cluster.ts';
+import type { CheckFacts, CheckSchedule, Cluster, ClusterFacts, Sample } from '../../model/cluster.ts';
 import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, ProbeResult, UnitFacts } from '../../model/observation.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
@@ -95,7 +88,7 @@ const assumedSnapshot = (units: ReadonlySet<UnitName>, atMs: number): NodeUnits 
  * Stopping a member does not change the size of its group. Where the size is known only from what the members report,
  * the remaining ones go on reporting it.
  */
-const withSize = (facts: CheckFacts, cluster: ClusterState): CheckFacts => {
+const withSize = (facts: CheckFacts, cluster: Cluster): CheckFacts => {
   const { spec, service } = facts.target;
   const quorum = cluster.services.get(service)?.quorum;
   const { last } = facts;
@@ -143,7 +136,7 @@ const raftField = (facts: CheckFacts): string | undefined =>
   fieldsOf(facts.target.spec).find(({ role }) => role === 'raft')?.name;
 
 /** The instance answers, so its answer can become worse. */
-const isAnswering = (cluster: ClusterState, id: InstanceId): boolean => {
+const isAnswering = (cluster: Cluster, id: InstanceId): boolean => {
   const verdict = cluster.instances.get(id)?.verdict;
   return verdict === 'ok' || verdict === 'degraded';
 };

@@ -3,13 +3,7 @@
  * the screen shows during a real stop. Pure.
  */
 
-import type {
-  CapabilityState,
-  Cluster,
-  ClusterFacts,
-  ClusterState,
-  QuorumState,
-} from '../../model/cluster.ts';
+import type { CapabilityState, Cluster, ClusterFacts, QuorumState } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
 import { isOutOfReach, membersOf } from '../../model/lookup.ts';
@@ -68,7 +62,7 @@ const stoppedOf = (cluster: Cluster, out: UnitsOut): Stopped => {
 };
 
 /** The services that no longer do their work. */
-const lostServices = (cluster: ClusterState): ReadonlySet<ServiceName> =>
+const lostServices = (cluster: Cluster): ReadonlySet<ServiceName> =>
   new Set(
     [...cluster.services.values()]
       .filter(({ name, quorum }) =>
@@ -84,11 +78,7 @@ const lostServices = (cluster: ClusterState): ReadonlySet<ServiceName> =>
   );
 
 /** A service that needs several others goes on with a part of its work until all of them are lost. */
-const failsWithout = (
-  dependent: Dependency,
-  during: ClusterState,
-  lost: ReadonlySet<ServiceName>,
-): boolean => {
+const failsWithout = (dependent: Dependency, during: Cluster, lost: ReadonlySet<ServiceName>): boolean => {
   if (dependent.by !== 'needs') return isHard(dependent);
   const { topology } = during;
   const { vital } = needsOf(topology, serviceByName(topology, dependent.service) ?? { needs: [] });
@@ -99,7 +89,7 @@ const failsWithout = (
 /** The instances that fail without the service. Where its unit is another service, they require that one instead. */
 const failingWithout = (
   gone: ServiceName,
-  during: ClusterState,
+  during: Cluster,
   lost: ReadonlySet<ServiceName>,
 ): ReadonlySet<InstanceId> => {
   const { topology } = during;
@@ -117,9 +107,9 @@ const failingWithout = (
 };
 
 /** The cluster once the effects of the stop have spread: each service that fails takes along those that need it. */
-const settled = (cluster: Cluster, stopped: Stopped): ClusterState => {
+const settled = (cluster: Cluster, stopped: Stopped): Cluster => {
   const { topology, inventory, options } = cluster;
-  const judged = (facts: ClusterFacts): ClusterState =>
+  const judged = (facts: ClusterFacts): Cluster =>
     judge({ topology, inventory, facts, options, nowMs: cluster.atMs, previous: cluster, isSupposed: true });
   const shown = new Set(lostServices(cluster));
   let during = judged(withStopped(cluster, stopped));
@@ -134,17 +124,13 @@ const settled = (cluster: Cluster, stopped: Stopped): ClusterState => {
   }
 };
 
-const unseenMembers = (cluster: ClusterState, quorum: QuorumState): readonly NodeName[] =>
+const unseenMembers = (cluster: Cluster, quorum: QuorumState): readonly NodeName[] =>
   quorum.members.filter((node) => {
     const member = cluster.instances.get(instanceId(quorum.service, node));
     return member?.verdict === 'unknown' && member.raft === undefined && !isOutOfReach(cluster, node);
   });
 
-const quorumChanges = (
-  before: ClusterState,
-  during: ClusterState,
-  { instances }: Stopped,
-): readonly QuorumChange[] =>
+const quorumChanges = (before: Cluster, during: Cluster, { instances }: Stopped): readonly QuorumChange[] =>
   [...before.services.values()].flatMap(({ name, quorum: was }): QuorumChange[] => {
     const becomes = during.services.get(name)?.quorum;
     if (was === undefined || becomes === undefined) return [];
@@ -166,7 +152,7 @@ const quorumChanges = (
     ];
   });
 
-const lossesOf = (before: ClusterState, during: ClusterState, { instances }: Stopped): readonly Loss[] =>
+const lossesOf = (before: Cluster, during: Cluster, { instances }: Stopped): readonly Loss[] =>
   [...during.instances.values()].flatMap((instance): Loss[] => {
     const known = before.instances.get(instance.id);
     const was = known && byItself(known);

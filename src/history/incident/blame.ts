@@ -6,17 +6,17 @@
 import { ruleFor } from '../../diagnose/causes/rules.ts';
 import type { CauseId, RootCause } from '../../model/cause.ts';
 import { subjectName } from '../../model/cause.ts';
-import type { ClusterState } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { isFault } from './seen-causes.ts';
 import { createTally, type Tally, tallyOf } from './tracker.ts';
 import { troubleIn } from './troubled-times.ts';
 
 /** The cause that the first lines of the screen name. */
-export const blamedIn = ({ causes, headline }: ClusterState): RootCause | undefined =>
+export const blamedIn = ({ causes, headline }: Cluster): RootCause | undefined =>
   causes.find(({ id }) => id === headline.causes?.[0]?.ids[0]) ?? causes[0];
 
 /** The headline as a report tells it. */
-export const sentenceOf = (cluster: ClusterState): string => {
+export const sentenceOf = (cluster: Cluster): string => {
   const { sentence, cause, causes } = cluster.headline;
   const blamed = blamedIn(cluster);
   const isOnly = blamed !== undefined && cause !== undefined && causes?.[0]?.ids.length === 1;
@@ -57,7 +57,7 @@ export const createBlame = () => {
   };
 
   return {
-    add: (cluster: ClusterState, lastedMs: number): void => {
+    add: (cluster: Cluster, lastedMs: number): void => {
       const loss = troubleIn(cluster) * lastedMs;
       if (loss === 0) return;
       for (const cause of cluster.causes) {

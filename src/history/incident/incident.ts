@@ -2,7 +2,7 @@
  * Gathers what happened from moments that were judged again: what users lost and for how long, the causes, and what the
  * cluster was said to be.
  */
-import type { CapabilityState, ClusterState, Verdict } from '../../model/cluster.ts';
+import type { CapabilityState, Cluster, Verdict } from '../../model/cluster.ts';
 import { createBlame, sentenceOf } from './blame.ts';
 import { createSeenCauses, isFirstLook, type Judged, type SeenCause } from './seen-causes.ts';
 import { createTracker, type Span } from './tracker.ts';
@@ -81,7 +81,7 @@ export const createIncident = () => {
   let wasBroken = false;
   const blame = createBlame();
   let wasWell = false;
-  let before: ClusterState | undefined;
+  let before: Cluster | undefined;
   return {
     add: (moment: Judged): void => {
       const { nowMs, cluster } = moment;

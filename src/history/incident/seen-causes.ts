@@ -11,7 +11,7 @@ import {
   subjectNode,
   subjectWord,
 } from '../../model/cause.ts';
-import type { ClusterFacts, ClusterState, InstanceState, JudgeOptions } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts, InstanceState, JudgeOptions } from '../../model/cluster.ts';
 import type { InstanceId } from '../../model/inventory.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
@@ -66,7 +66,7 @@ export type SeenCause = Span & {
 /** The part of a moment that is needed. */
 export type Judged = {
   readonly nowMs: number;
-  readonly cluster: ClusterState;
+  readonly cluster: Cluster;
   readonly facts: ClusterFacts;
   readonly topology: Topology;
   readonly options: Pick<JudgeOptions, 'timeoutMs'>;

@@ -1,20 +1,20 @@
 /** Tells how bad a moment is, and finds the times in which a cluster was not well from the recorded changes alone. Pure. */
 import { ruleFor } from '../../diagnose/causes/rules.ts';
-import type { ClusterEvent, ClusterState, Verdict } from '../../model/cluster.ts';
+import type { Cluster, ClusterEvent, Verdict } from '../../model/cluster.ts';
 import type { Span } from './tracker.ts';
 
 const TROUBLE: readonly Verdict[] = ['down', 'degraded', 'late', 'blocked'];
 export const isTrouble = (verdict: Verdict): boolean => TROUBLE.includes(verdict);
 
 /** What users have lost counts before the number of instances that are down, blocked or out of reach. */
-export const brokenIn = ({ capabilities, counts, causes }: ClusterState): number =>
+export const brokenIn = ({ capabilities, counts, causes }: Cluster): number =>
   1000 * capabilities.filter(({ state }) => state === 'lost').length +
   counts.down +
   counts.blocked +
   causes.reduce((sum, cause) => sum + (ruleFor(cause).hidesInstances ? cause.explains.length : 0), 0);
 
 /** Trouble that fails no instance counts least: it must not hide a short failure, however long it lasts. */
-export const troubleIn = (cluster: ClusterState): number =>
+export const troubleIn = (cluster: Cluster): number =>
   isTrouble(cluster.verdict) ? brokenIn(cluster) + cluster.counts.degraded / 10 + 1 / 100 : 0;
 
 /** Trouble that comes back within this time belongs to the same incident. */

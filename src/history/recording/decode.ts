@@ -4,7 +4,7 @@ import { emptyFacts } from '../../diagnose/facts/fold-facts.ts';
 import { judge } from '../../diagnose/judge.ts';
 import type { Job } from '../../model/action.ts';
 import { jobSchema } from '../../model/action.ts';
-import type { CheckFacts, ClusterEvent, ClusterFacts, ClusterState, OwnLag } from '../../model/cluster.ts';
+import type { CheckFacts, Cluster, ClusterEvent, ClusterFacts, OwnLag } from '../../model/cluster.ts';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -101,7 +101,7 @@ const factsOf = (
 };
 
 /** The state before the first moment, as far as the next judgement reads it. */
-const remembered = ({ instances, services, nodes }: Memory, blank: ClusterState): ClusterState => ({
+const remembered = ({ instances, services, nodes }: Memory, blank: Cluster): Cluster => ({
   ...blank,
   instances: new Map(
     instances.map((one) => [
@@ -144,7 +144,7 @@ export const subjectsIn = (start: unknown, targets: readonly CheckTarget[]): Map
 type Begin = {
   readonly state: Recorded;
   /** A judgement without any node. */
-  readonly blank: ClusterState;
+  readonly blank: Cluster;
   /** What is known at the start, as it is written. */
   readonly raw: Map<string, unknown>;
   readonly memory: unknown;
@@ -203,7 +203,7 @@ export type OpenedFile = {
   /** Reads moments that need no judgement of their own: the same facts, in a fraction of the time. */
   readonly readTogether: (lines: readonly string[]) => readonly Written[];
   /** What the judgement of the last moment that was read has left for the next one. */
-  readonly remembered: () => ClusterState;
+  readonly remembered: () => Cluster;
 };
 
 /** Reads the first two lines. Throws `Unreadable`, as `read` does. */

@@ -8,8 +8,8 @@ import { mayExplain } from '../../diagnose/logs/error-line.ts';
 import type { Job } from '../../model/action.ts';
 import type {
   CheckFacts,
+  Cluster,
   ClusterFacts,
-  ClusterState,
   InstanceState,
   NodeState,
   PushedEvents,
@@ -95,7 +95,7 @@ const following = <State extends Fields, Kept extends Fields>(pick: (state: Stat
 /** Picks from a judgement what the next one takes from it. The function must be given the judgements in their order. */
 const createMemory = () => {
   const [instances, services, nodes] = [following(ofInstance), following(ofService), following(ofNode)];
-  return (cluster: ClusterState) =>
+  return (cluster: Cluster) =>
     ({
       instances: instances(cluster.instances),
       services: services(cluster.services),

@@ -1,6 +1,6 @@
 /** What a recording holds of one moment, and what the judgement of the next moment needs from it. */
 import type { Job } from '../../model/action.ts';
-import type { ClusterEvent, ClusterFacts, ClusterState, JudgeOptions } from '../../model/cluster.ts';
+import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions } from '../../model/cluster.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import type { Observation } from '../../model/observation.ts';
 import type { Operation } from '../../model/rollout.ts';
@@ -12,7 +12,7 @@ export type Recorded = {
   readonly inventory: Inventory;
   readonly options: JudgeOptions;
   readonly facts: ClusterFacts;
-  readonly cluster: ClusterState;
+  readonly cluster: Cluster;
   /** Newest first. */
   readonly events: readonly ClusterEvent[];
   /** Newest first. */

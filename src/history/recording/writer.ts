@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { constants, createGzip, type Gzip } from 'node:zlib';
 import type { Clock } from '../../lib/clock.ts';
 import { reasonIn } from '../../lib/error-code.ts';
-import type { ClusterState } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { Observation } from '../../model/observation.ts';
 import { beginFile, type Encoder } from './encode.ts';
 import { FILE_MS, fileName } from './format.ts';
@@ -177,7 +177,7 @@ export const createRecorder = (options: RecorderOptions): Recorder => {
     return opened;
   };
 
-  let last: ClusterState | undefined;
+  let last: Cluster | undefined;
   /** The file is long enough. Or it cannot go on, because the configuration has changed, or moments were left out. */
   const isOver = ({ startMs, out }: OpenFile, { cluster }: Recorded): boolean => {
     const ageMs = clock.now() - startMs;

@@ -1,6 +1,6 @@
 /** Asks one node for snapshots of its units, and the listed questions. The console and the commands share it. */
 
-import type { ClusterState } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { type Inventory, instanceId } from '../../model/inventory.ts';
 import type { NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
@@ -18,7 +18,7 @@ type AskerOptions = {
   /** The names of the questions that may call sudo and are wanted. All other questions are always asked. */
   readonly also: readonly string[];
   /** The newest judgement, if there is one. */
-  readonly cluster?: () => ClusterState | undefined;
+  readonly cluster?: () => Cluster | undefined;
 };
 
 /** A question to one node. `ask` resolves with undefined while the node is not connected, too. */

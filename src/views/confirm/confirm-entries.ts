@@ -12,7 +12,7 @@ import type { Plan, QuorumForecast, Turn, Verb } from '../../model/action.ts';
 import { actionName, pendingText, unitLabel } from '../../model/actions/action-name.ts';
 import { rightsDoubt } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { ClusterFacts, ClusterState } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
@@ -111,10 +111,7 @@ const unitsEntry = ({ target, units, verb }: Plan, { topology, facts }: AppState
 };
 
 /** Warns that a group's votes are not reliable while it has more than one leader. */
-const concurrentEntries = (
-  quorum: readonly QuorumForecast[],
-  { services }: ClusterState,
-): readonly Entry[] => {
+const concurrentEntries = (quorum: readonly QuorumForecast[], { services }: Cluster): readonly Entry[] => {
   const concurrentLeaders = quorum
     .map(({ service }) => concurrentLeadersOf(services.get(service) ?? {}))
     .find((nodes) => nodes.length > 0);
@@ -125,7 +122,7 @@ const concurrentEntries = (
 
 export const quorumEntries = (
   plan: Pick<Plan, 'quorum' | 'verb'>,
-  cluster: ClusterState,
+  cluster: Cluster,
   isBrief: boolean,
 ): readonly Entry[] => {
   const forecasts = plan.quorum.map(

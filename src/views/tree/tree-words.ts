@@ -5,8 +5,8 @@ import type { ServiceRow, TreeRow } from '../../diagnose/tree/rows.ts';
 import type { Theme, Tone } from '../../hooks/screen/theme.ts';
 import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
 import type {
+  Cluster,
   ClusterFacts,
-  ClusterState,
   InstanceState,
   Sample,
   ServiceState,
@@ -20,7 +20,7 @@ import { isDead, shortWord } from '../verdict-words.ts';
 export const toneOf = (verdict: Verdict): Tone =>
   verdict === 'ok' ? 'faint' : verdict === 'blocked' || verdict === 'unknown' ? 'plain' : verdict;
 
-export const shownVerdict = ({ verdict, node }: InstanceState, cluster: ClusterState): Verdict =>
+export const shownVerdict = ({ verdict, node }: InstanceState, cluster: Cluster): Verdict =>
   isDead(cluster, node) ? 'down' : verdict;
 
 /** Verdicts are padded to this width, so that the reasons are aligned. */
@@ -80,7 +80,7 @@ type Group = { readonly verdict: Verdict; readonly words: string };
 const WORST_FIRST: readonly Verdict[] = ['down', 'late', 'degraded', 'unknown', 'blocked', 'starting'];
 
 /** For many nodes: the exceptions in ranges, worst first, then the number of the healthy ones. */
-export const nodeGroups = (instances: readonly InstanceState[], cluster: ClusterState): readonly Group[] => {
+export const nodeGroups = (instances: readonly InstanceState[], cluster: Cluster): readonly Group[] => {
   const groups = Map.groupBy(instances, (instance) => shownVerdict(instance, cluster));
   const exceptions = WORST_FIRST.flatMap((verdict): Group[] => {
     const nodes = groups.get(verdict)?.map(({ node }) => node);

@@ -4,7 +4,7 @@ import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { emptyFacts, observe } from '../../../src/diagnose/facts/fold-facts.ts';
 import { judge } from '../../../src/diagnose/judge.ts';
 import { kindOf } from '../../../src/model/checks/kinds.ts';
-import type { ClusterFacts, ClusterState, JudgeOptions } from '../../../src/model/cluster.ts';
+import type { Cluster, ClusterFacts, JudgeOptions } from '../../../src/model/cluster.ts';
 import type { CheckTarget, InstanceId, Inventory, NodeName } from '../../../src/model/inventory.ts';
 import type { LinkState, Observation, ProbeResult, UnitFacts } from '../../../src/model/observation.ts';
 import { expectedTargets, watchedUnits } from '../../../src/model/topology/graph.ts';
@@ -65,7 +65,7 @@ const activeUnit = (unit: string, changes: Partial<UnitFacts> = {}): UnitFacts =
 export type World = {
   readonly inventory: Inventory;
   readonly facts: () => ClusterFacts;
-  readonly cluster: () => ClusterState;
+  readonly cluster: () => Cluster;
   readonly observe: (observations: readonly Observation[], nowMs: number) => void;
   /** Polls the checks of the instances in `only` (all by default) once. Those in `down` refuse. */
   readonly poll: (nowMs: number, down?: readonly InstanceId[], only?: readonly InstanceId[]) => void;

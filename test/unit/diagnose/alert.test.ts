@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { NOTHING_TOLD, nextAlert } from '../../../src/diagnose/headline/alert.ts';
-import type { ClusterState, Verdict } from '../../../src/model/cluster.ts';
+import type { Cluster, Verdict } from '../../../src/model/cluster.ts';
 
 const state = (atMs: number, verdict: Verdict, cause?: string) =>
   ({
@@ -8,10 +8,10 @@ const state = (atMs: number, verdict: Verdict, cause?: string) =>
     verdict,
     headline: { verdict, sentence: `it is ${verdict}` },
     causes: cause === undefined ? [] : [{ id: cause }],
-  }) as unknown as ClusterState;
+  }) as unknown as Cluster;
 
 /** What is told while the cluster goes through these states. */
-const toldIn = (...states: readonly ClusterState[]): readonly string[] => {
+const toldIn = (...states: readonly Cluster[]): readonly string[] => {
   let told = NOTHING_TOLD;
   return states.flatMap((one) => {
     const next = nextAlert(told, one);
@@ -35,7 +35,7 @@ describe('an operator who does not look', () => {
 
   it('is told what an outage has become, not its first seconds', () => {
     const at = (atMs: number, verdict: Verdict) =>
-      ({ ...state(atMs, verdict, 'a'), causes: [{ id: 'a', sinceMs: 1000 }] }) as unknown as ClusterState;
+      ({ ...state(atMs, verdict, 'a'), causes: [{ id: 'a', sinceMs: 1000 }] }) as unknown as Cluster;
     expect(toldIn(at(1000, 'degraded'), at(3000, 'down'))).toEqual(['3000 down']);
     expect(toldIn(at(1000, 'degraded'), at(5000, 'degraded'), at(6000, 'degraded'))).toEqual([
       '6000 degraded',
@@ -69,7 +69,7 @@ describe('an operator who does not look', () => {
       reason: { kind: 'no-answer', failure: 'refused' },
     });
     const at = (atMs: number, ...causes: readonly ReturnType<typeof cause>[]) =>
-      ({ ...state(atMs, 'down'), causes }) as unknown as ClusterState;
+      ({ ...state(atMs, 'down'), causes }) as unknown as Cluster;
     const [first, soon, later] = [cause('a', 0), cause('b', 20_000), cause('c', 300_000)];
     const states = [
       at(0, first),

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { World as Simulation } from '../../../src/demo/sim/world.ts';
 import type { JsonScalar } from '../../../src/model/checks/check-kind.ts';
-import type { ClusterState } from '../../../src/model/cluster.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
 import type { CheckTarget, ClusterNode } from '../../../src/model/inventory.ts';
 import type { Observation, ProbeResult } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
@@ -53,7 +53,7 @@ const SNAPSHOT_MS = 2000;
 const BACKOFF_MS = 15_000;
 
 /** Returns every judgement of a first boot until the cluster is healthy. The course sets the poll intervals. */
-const watched = ({ seed, nodes, speed, fromMs, pauses }: Course): ClusterState[] => {
+const watched = ({ seed, nodes, speed, fromMs, pauses }: Course): Cluster[] => {
   const simulation = simulationOf('first-boot', { nodes, seed });
   let world = worldOf(nodes);
   const due = new Map<string, number>();
@@ -63,7 +63,7 @@ const watched = ({ seed, nodes, speed, fromMs, pauses }: Course): ClusterState[]
     return 200 + (pauses[turn % pauses.length] ?? 1) * longestMs;
   };
   const isDue = (id: string, atMs: number): boolean => (due.get(id) ?? 0) <= atMs;
-  const states: ClusterState[] = [];
+  const states: Cluster[] = [];
   for (let passedMs = STEP_MS; passedMs < 300_000; passedMs += STEP_MS) {
     const nowMs = START + passedMs;
     simulation.advance(fromMs + passedMs * speed);

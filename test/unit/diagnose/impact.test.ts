@@ -6,7 +6,7 @@ import { judgeCapabilities } from '../../../src/diagnose/impact/capabilities.ts'
 import type {
   CapabilityState,
   CapabilityStatus,
-  ClusterState,
+  Cluster,
   InstanceState,
   QuorumState,
   ServiceState,
@@ -29,10 +29,10 @@ const unreachable =
   (...nodes: readonly string[]): Answers =>
   (target, atMs) =>
     nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
-const having = (answers: Answers, nodes = 3): ClusterState => judged(rounds(healthy(nodes), 3, answers));
+const having = (answers: Answers, nodes = 3): Cluster => judged(rounds(healthy(nodes), 3, answers));
 
 /** The capabilities that do not fully work, as `id: [state, causes]`. */
-const touched = (state: ClusterState): Readonly<Record<string, readonly [CapabilityStatus, string]>> =>
+const touched = (state: Cluster): Readonly<Record<string, readonly [CapabilityStatus, string]>> =>
   Object.fromEntries(
     state.capabilities
       .filter((capability) => capability.state !== 'works')
@@ -45,7 +45,7 @@ const touched = (state: ClusterState): Readonly<Record<string, readonly [Capabil
       ]),
   );
 
-const helped = (state: ClusterState): Readonly<Record<string, string>> =>
+const helped = (state: Cluster): Readonly<Record<string, string>> =>
   Object.fromEntries(
     state.capabilities.flatMap(({ id, mitigation }) =>
       mitigation === undefined ? [] : [[id, mitigation.words]],
@@ -335,7 +335,7 @@ describe('the capabilities for any verdicts', () => {
   /** `verdicts` has one row for each service, in the topology's order, with one verdict for each node. */
   const stateOf = (
     verdicts: readonly (readonly Verdict[])[],
-  ): Pick<ClusterState, 'topology' | 'services' | 'instances' | 'nodes'> => {
+  ): Pick<Cluster, 'topology' | 'services' | 'instances' | 'nodes'> => {
     const instances = new Map<InstanceId, InstanceState>();
     const services = new Map<string, ServiceState>();
     topology.services.forEach((service, index) => {

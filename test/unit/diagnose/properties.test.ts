@@ -6,9 +6,9 @@ import { isWorse, worst } from '../../../src/diagnose/health/rollup.ts';
 import { causeText } from '../../../src/diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import { nextProblem, treeRows } from '../../../src/diagnose/tree/rows.ts';
-import { subjectName } from '../../../src/model/cause.ts';
 import { targetName } from '../../../src/model/actions/action-name.ts';
-import type { Blocker, ClusterState, Verdict } from '../../../src/model/cluster.ts';
+import { subjectName } from '../../../src/model/cause.ts';
+import type { Blocker, Cluster, Verdict } from '../../../src/model/cluster.ts';
 import { instanceId } from '../../../src/model/inventory.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
@@ -23,7 +23,7 @@ const statesOf = (history: History) =>
 let sample: readonly ReturnType<typeof statesOf>[] | undefined;
 
 /** Runs `check` on every judged state of every generated history. The histories are judged once, for all properties. */
-const always = (check: (state: ClusterState, world: World) => void): void => {
+const always = (check: (state: Cluster, world: World) => void): void => {
   sample ??= fc.sample(histories, cases(150)).map(statesOf);
   for (const { state, world } of sample.flat()) check(state, world);
 };
@@ -113,7 +113,7 @@ describe('an instance at start-up', () => {
 });
 
 describe('blockers', () => {
-  const verdictOf = (state: ClusterState, at: Blocker): [Verdict | undefined, Blocker | undefined] => {
+  const verdictOf = (state: Cluster, at: Blocker): [Verdict | undefined, Blocker | undefined] => {
     const found =
       at.node === undefined
         ? state.services.get(at.service)
@@ -162,7 +162,7 @@ describe('root causes', () => {
   const FAILING: readonly Verdict[] = ['down', 'degraded', 'late', 'blocked'];
 
   /** At the start, a member that answers badly may only lack the others, which have not been polled yet. */
-  const isOpen = (service: string, state: ClusterState, { facts, nowMs, options }: World): boolean =>
+  const isOpen = (service: string, state: Cluster, { facts, nowMs, options }: World): boolean =>
     nowMs - facts.startedAtMs < options.firstPollMs &&
     state.services.get(service)?.quorum?.standing === 'unknown';
 

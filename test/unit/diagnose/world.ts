@@ -5,7 +5,7 @@ import { emptyFacts, observe } from '../../../src/diagnose/facts/fold-facts.ts';
 import { judge } from '../../../src/diagnose/judge.ts';
 import type { JsonScalar } from '../../../src/model/checks/check-kind.ts';
 import { kindOf } from '../../../src/model/checks/kinds.ts';
-import type { ClusterFacts, ClusterState, InstanceState, JudgeOptions } from '../../../src/model/cluster.ts';
+import type { Cluster, ClusterFacts, InstanceState, JudgeOptions } from '../../../src/model/cluster.ts';
 import type { CheckTarget, InstanceId, Inventory } from '../../../src/model/inventory.ts';
 import type {
   Observation,
@@ -106,7 +106,7 @@ export type World = {
   readonly targets: readonly CheckTarget[];
   readonly facts: ClusterFacts;
   readonly nowMs: number;
-  readonly previous: ClusterState | undefined;
+  readonly previous: Cluster | undefined;
   readonly options: JudgeOptions;
 };
 
@@ -121,7 +121,7 @@ export const worldOf = (
   return { topology, inventory, targets, facts, nowMs: START, previous: undefined, options: OPTIONS };
 };
 
-export const judged = (world: World): ClusterState =>
+export const judged = (world: World): Cluster =>
   judge({
     topology: world.topology,
     inventory: world.inventory,

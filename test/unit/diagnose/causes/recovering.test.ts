@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { statusJson } from '../../../../src/commands/status/json.ts';
 import { nextSteps } from '../../../../src/diagnose/causes/engine/steps.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import { schemaJudge } from '../../../helpers/schema-judge.ts';
 import { etcdLost, firstOf, noPrimary, noServer, shop, shopWithoutCapabilities } from '../shop.ts';
 import { startIncident } from '../situations/incident.ts';
@@ -111,7 +111,7 @@ describe('a cluster whose quorum comes back', () => {
   incident.crash('chainfire.service', ['node02', 'node03']);
   incident.wait();
   incident.mend();
-  const seen: ClusterState[] = [];
+  const seen: Cluster[] = [];
   const idle: string[] = [];
   const credited = new Set<string>();
   for (let second = 0; second < 40; second += 1) {

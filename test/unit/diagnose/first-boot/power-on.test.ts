@@ -1,7 +1,7 @@
 /** Watches boots from before power-on. Answers arrive one by one and in any order, and every state is judged. */
 
 import { describe, expect, it } from 'vitest';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { ClusterNode } from '../../../../src/model/inventory.ts';
 import type { LinkState, Observation, SshFailureKind } from '../../../../src/model/observation.ts';
 import { expectedTargets, watchedUnits } from '../../../../src/model/topology/graph.ts';
@@ -75,7 +75,7 @@ const statesOf = ({ seed, nodes, earlyMs, before, logins = [] }: Course, untilMs
       link: { state: 'connecting', sinceMs: nowMs },
     })),
   });
-  const states: ClusterState[] = [];
+  const states: Cluster[] = [];
   for (; nowMs < NOW_MS + earlyMs + untilMs; nowMs += STEP_MS) {
     if (!isEarly()) world.advance(nowMs - NOW_MS - earlyMs);
     for (const source of sources.toSorted((one, other) => one.dueMs - other.dueMs)) {
@@ -89,7 +89,7 @@ const statesOf = ({ seed, nodes, earlyMs, before, logins = [] }: Course, untilMs
 };
 
 /** A node without power is a fault, and so is what follows from it. Once every node responds, there is none. */
-const falseAlarms = (state: ClusterState): readonly string[] => {
+const falseAlarms = (state: Cluster): readonly string[] => {
   const { verdict, headline, instances, services, nodes, capabilities } = state;
   const isDark = [...nodes.values()].some(({ reachable, power }) => !reachable && power === undefined);
   const judged = [

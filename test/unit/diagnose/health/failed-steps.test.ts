@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { parseShow } from '../../../../src/observe/systemd/show.ts';
 import { saying } from '../../../helpers/saying.ts';
@@ -31,7 +31,7 @@ const outsider = (): World =>
       ? sick(atMs, { status: 'degraded', raft: 'candidate', chainfire: 'connected', term: 1 })
       : undefined,
   );
-const withStep = (world: World, step: Partial<UnitFacts>, name = 'flaredb-cluster-join'): ClusterState =>
+const withStep = (world: World, step: Partial<UnitFacts>, name = 'flaredb-cluster-join'): Cluster =>
   judged(looked(world, 'node03', [unit('chainfire'), unit('flaredb'), unit('iam'), unit(name, step)]));
 
 describe('a member that never joined', () => {

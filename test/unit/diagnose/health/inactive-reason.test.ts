@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { type InactiveReason, inactiveReasonOf } from '../../../../src/diagnose/health/unit-verdict.ts';
-import type { ClusterState, InstanceState } from '../../../../src/model/cluster.ts';
+import type { Cluster, InstanceState } from '../../../../src/model/cluster.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
 import { isBootOver } from '../../../../src/model/unit.ts';
@@ -114,12 +114,12 @@ describe('the reason why a unit is inactive', () => {
 const DEAD = ['flaredb@node02', 'iam@node02'];
 const silent = (ids: readonly string[]) => (world: World) =>
   rounds(world, 2, (target, atMs) => (ids.includes(target.instance) ? fail(atMs, 'refused') : undefined));
-const of = (state: ClusterState, id: InstanceId): InstanceState => {
+const of = (state: Cluster, id: InstanceId): InstanceState => {
   const found = state.instances.get(id);
   if (found === undefined) throw new Error(`no ${id}`);
   return found;
 };
-const reported = (units: readonly UnitFacts[], ids: readonly string[] = DEAD): ClusterState =>
+const reported = (units: readonly UnitFacts[], ids: readonly string[] = DEAD): Cluster =>
   judged(looked(silent(ids)(rounds(worldOf(3), 3)), 'node02', units));
 
 describe('a unit that was not restarted', () => {

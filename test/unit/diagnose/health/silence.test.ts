@@ -3,7 +3,7 @@
  * every moment between two answers is judged.
  */
 import { describe, expect, test } from 'vitest';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { LinkState, ProbeResult } from '../../../../src/model/observation.ts';
 import { deepTest } from '../../../helpers/cases.ts';
@@ -35,13 +35,13 @@ const play = (
 ): {
   readonly world: World;
   readonly reported: readonly string[];
-  readonly states: readonly ClusterState[];
+  readonly states: readonly Cluster[];
 } => {
   let world = start;
   const from = start.nowMs;
   const due = new Map(start.targets.map(({ id }, index) => [id, from + ((index * 730) % INTERVAL_MS)]));
   let coming: { readonly atMs: number; readonly target: CheckTarget; readonly result: ProbeResult }[] = [];
-  const states: ClusterState[] = [];
+  const states: Cluster[] = [];
   for (let nowMs = from; nowMs <= from + forMs; nowMs += STEP_MS) {
     for (const target of world.targets) {
       if ((due.get(target.id) ?? 0) > nowMs) continue;
@@ -70,7 +70,7 @@ const darkOn =
   (target, atMs) =>
     nodes.includes(target.node) ? unreachable(target, atMs) : undefined;
 
-const quorumsLost = (states: readonly ClusterState[]): boolean =>
+const quorumsLost = (states: readonly Cluster[]): boolean =>
   states.some(({ services }) => [...services.values()].some(({ quorum }) => quorum?.standing === 'lost'));
 
 describe('a network failure', () => {

@@ -7,9 +7,9 @@ import { byItself, stillSplit } from '../../../../src/diagnose/health/split.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import { concurrentLeadersText, sizeText } from '../../../../src/diagnose/reasons/group-text.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
-import { subjectName } from '../../../../src/model/cause.ts';
 import { targetName } from '../../../../src/model/actions/action-name.ts';
-import type { ClusterEvent, ClusterState } from '../../../../src/model/cluster.ts';
+import { subjectName } from '../../../../src/model/cause.ts';
+import type { Cluster, ClusterEvent } from '../../../../src/model/cluster.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { saying } from '../../../helpers/saying.ts';
 import { type Answers, fail, judged, later, pass, rounds, seen, sick, worldOf } from '../world.ts';
@@ -86,7 +86,7 @@ const of = (events: readonly ClusterEvent[]): readonly string[] =>
     return [`${subject.kind === 'instance' ? targetName(subject) : subject.name} ${from} → ${to}: ${reason}`];
   });
 
-const between = (before: ClusterState, after: ClusterState): readonly string[] =>
+const between = (before: Cluster, after: Cluster): readonly string[] =>
   of(diffEvents(before, after, 1)).filter((line) => line.startsWith('chainfire'));
 
 describe('two leaders whose group loses its quorum', () => {

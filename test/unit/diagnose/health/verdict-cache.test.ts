@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { cases, enough } from '../../../helpers/cases.ts';
 import { histories } from '../arbitrary.ts';
@@ -21,7 +21,7 @@ import {
 } from '../world.ts';
 
 /** A copy of the state, for which nothing is cached. */
-const forgotten = (state: ClusterState): ClusterState => ({ ...state });
+const forgotten = (state: Cluster): Cluster => ({ ...state });
 
 type Tell = (batch: readonly Observation[], chance: () => number) => readonly Observation[];
 
@@ -43,11 +43,9 @@ const TELLS: Readonly<Record<string, Tell>> = {
 };
 
 /** Judges each world with and without the cache of the previous one, and compares the results. */
-const compared = (
-  world: World,
-): { readonly step: (next: World) => ClusterState; readonly now: () => World } => {
+const compared = (world: World): { readonly step: (next: World) => Cluster; readonly now: () => World } => {
   let current = world;
-  const step = (next: World): ClusterState => {
+  const step = (next: World): Cluster => {
     const state = judged(next);
     expect(state).toEqual(judged({ ...next, previous: next.previous && forgotten(next.previous) }));
     current = { ...next, previous: state };

@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import { firstOf, topologyOf } from '../shop.ts';
 import { type Answers, judged, rounds, sick, silentOn, type World, worldOf } from '../world.ts';
 
@@ -31,12 +31,12 @@ services:
     3,
   );
 
-const without = (services: readonly string[], told: Told = {}): ClusterState =>
+const without = (services: readonly string[], told: Told = {}): Cluster =>
   judged(
     rounds(worldWith(told), 4, silentOn(...services.flatMap((name) => [`${name}@node01`, `${name}@node02`]))),
   );
 
-const orders = ({ capabilities }: ClusterState): string | undefined => capabilities[0]?.state;
+const orders = ({ capabilities }: Cluster): string | undefined => capabilities[0]?.state;
 
 describe('a lost cache', () => {
   test('degrades a program that needs nothing else', () => {
@@ -73,7 +73,7 @@ describe('a lost cache', () => {
   });
 
   test('does not take away a program that says it is degraded, but one that turns its callers away', () => {
-    const withApp = (status: number): ClusterState => {
+    const withApp = (status: number): Cluster => {
       const app: Answers = (target, atMs) => (target.service === 'app' ? sick(atMs, {}, status) : undefined);
       return judged(rounds(worldWith({}), 4, firstOf(silentOn('redis@node01', 'redis@node02'), app)));
     };

@@ -7,7 +7,7 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { Verb } from '../../../../src/model/action.ts';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import { formatProblems } from '../../../../src/model/problem.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { type Answers, judged, rounds, silentOn, type World, worldOf } from '../world.ts';
@@ -60,11 +60,11 @@ services:
 const worldIn = (impacts: Impacts, answers: Answers = () => undefined): World =>
   rounds(rounds(worldOf(2, undefined, shopOf(impacts)), 3), 4, answers);
 
-const states = ({ capabilities }: ClusterState): Readonly<Record<string, string>> =>
+const states = ({ capabilities }: Cluster): Readonly<Record<string, string>> =>
   Object.fromEntries(capabilities.map(({ id, state }) => [id, state]));
 
 describe('a service that needs a lost quorum', () => {
-  const withoutEtcd = (impacts: Impacts): ClusterState =>
+  const withoutEtcd = (impacts: Impacts): Cluster =>
     judged(worldIn(impacts, silentOn('etcd@node01', 'etcd@node02')));
 
   test('takes its capabilities away although its own checks pass, and those of a proxy in part', () => {

@@ -1,7 +1,7 @@
 /** A database of which one member takes changes, asked as Patroni is: who leads is chosen elsewhere. */
 import { describe, expect, it } from 'vitest';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import { known } from '../../../helpers/known.ts';
 import { topologyOf } from '../shop.ts';
 import { type Answers, fail, judged, looked, pass, rounds, unit, type World, worldOf } from '../world.ts';
@@ -34,7 +34,7 @@ const saying =
     return target.spec.id === 'role' ? pass(target, atMs, json) : undefined;
   };
 
-const judgedWhen = (count: number, members: Readonly<Record<string, Said>>, world = well()): ClusterState =>
+const judgedWhen = (count: number, members: Readonly<Record<string, Said>>, world = well()): Cluster =>
   judged(rounds(world, count, saying(members)));
 
 const replicas = { node01: { role: 'replica' }, node02: { role: 'replica' }, node03: { role: 'replica' } };

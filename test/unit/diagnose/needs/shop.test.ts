@@ -1,13 +1,13 @@
 /** A cluster in which systemd does not know who needs whom: what fails is told with what it means for the others. */
 import { describe, expect, it } from 'vitest';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import { etcdLost, firstOf, noPrimary, shopWithoutCapabilities, topologyOf } from '../shop.ts';
 import { type Answers, judged, rounds, sick, silentOn, worldOf } from '../world.ts';
 
-const judgedWith = (answers: Answers, count = 8): ClusterState =>
+const judgedWith = (answers: Answers, count = 8): Cluster =>
   judged(rounds(rounds(worldOf(3, undefined, shopWithoutCapabilities), 3), count, answers));
 
-const told = ({ headline: { sentence, users, cause }, services }: ClusterState) => ({
+const told = ({ headline: { sentence, users, cause }, services }: Cluster) => ({
   sentence,
   users,
   cause,

@@ -2,7 +2,7 @@
 
 import type { ScenarioName } from '../../../../src/demo/sim/scenarios.ts';
 import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { CheckTarget, NodeName } from '../../../../src/model/inventory.ts';
 import type {
   LinkState,
@@ -71,7 +71,7 @@ export type Incident = {
   readonly changeSnapshot: (node: NodeName, change: (snapshot: NodeUnits) => NodeUnits) => void;
   /** Runs and polls the cluster for this long; 90 s by default. */
   readonly wait: (seconds?: number) => void;
-  readonly state: () => ClusterState;
+  readonly state: () => Cluster;
   /** The console's whole state. */
   readonly known: () => AppState;
   /** Runs a command on the node, as the console does. */

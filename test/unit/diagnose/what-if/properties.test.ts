@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import type { Stop, WhatIf } from '../../../../src/diagnose/what-if/model.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
-import type { CapabilityState, ClusterState } from '../../../../src/model/cluster.ts';
+import type { CapabilityState, Cluster } from '../../../../src/model/cluster.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { histories, reported } from '../arbitrary.ts';
 import { judged, type World } from '../world.ts';
@@ -19,7 +19,7 @@ const RANK: Readonly<Record<CapabilityState['state'], number>> = {
 };
 const STANDING = { held: 0, unknown: 1, forming: 2, lost: 3 } as const;
 
-type Moment = { readonly world: World; readonly cluster: ClusterState };
+type Moment = { readonly world: World; readonly cluster: Cluster };
 
 const stopsIn = ({ inventory, topology }: World): Stop[] => [
   ...inventory.nodes.flatMap((node) => [
@@ -45,10 +45,10 @@ const always = (check: (moment: Moment, stop: Stop) => void): void => {
   );
 };
 
-const ranks = ({ capabilities }: ClusterState): number[] => capabilities.map(({ state }) => RANK[state]);
+const ranks = ({ capabilities }: Cluster): number[] => capabilities.map(({ state }) => RANK[state]);
 
 /** The lowest possible ranks: a capability that is unknown may have worked all along. */
-const knownRanks = ({ capabilities }: ClusterState): number[] =>
+const knownRanks = ({ capabilities }: Cluster): number[] =>
   capabilities.map(({ state }) => (state === 'unknown' ? RANK.works : RANK[state]));
 
 describe('a stop', () => {

@@ -3,7 +3,7 @@
 import { beginFile } from '../../../../src/history/recording/encode.ts';
 import type { Recorded } from '../../../../src/history/recording/moment.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
-import type { ClusterState } from '../../../../src/model/cluster.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { formatAge } from '../../../../src/model/text/durations.ts';
 import { reduce } from '../../../../src/state/reduce.ts';
@@ -47,7 +47,7 @@ export const recorded = (
 export const linesOf = (file: string): readonly string[] => file.split('\n').filter((line) => line !== '');
 
 /** The judgement without latencies, which are recorded only roughly. */
-export const judgementOf = ({ atMs, facts, instances, services, nodes, ...cluster }: ClusterState) => ({
+export const judgementOf = ({ atMs, facts, instances, services, nodes, ...cluster }: Cluster) => ({
   ...cluster,
   atMs,
   services: [...services.values()],
@@ -59,7 +59,7 @@ export const judgementOf = ({ atMs, facts, instances, services, nodes, ...cluste
 });
 
 /** The judgement with places instead of names, to compare clusters that differ only in these. */
-export const withoutNames = (cluster: ClusterState) => {
+export const withoutNames = (cluster: Cluster) => {
   const { atMs, verdict, counts, instances, services, nodes, causes, capabilities } = cluster;
   const places = new Map(
     [nodes, services, instances].flatMap((all) => [...all.keys()].map((id, place) => [id, place] as const)),
