@@ -4,6 +4,7 @@ import type { Config } from '../config/types.ts';
 import { emptyFacts, failureOf, observe } from '../diagnose/facts/fold-facts.ts';
 import { lagOfPoll } from '../diagnose/facts/own-lag.ts';
 import { readable, unreadFailure } from '../diagnose/facts/readable.ts';
+import { slowLimitMs, tookTooLong } from '../diagnose/health/check-verdict.ts';
 import { judge } from '../diagnose/judge.ts';
 import type { Clock } from '../lib/clock.ts';
 import { tryRead } from '../lib/try-read.ts';
@@ -38,7 +39,7 @@ type ProbeObservation = Extract<Observation, { readonly kind: 'probe' }>;
 
 type JudgedFacts = { readonly cluster: Cluster; readonly facts: ClusterFacts };
 
-/** Polls every check, failed ones up to `fall` times, and judges the results. */
+/** Polls every check, failed and slow ones up to `fall` times, and judges the results. */
 export const pollOnce = async (
   config: Config,
   links: Links | undefined,
@@ -153,7 +154,10 @@ const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
     else setTimeout(resolve, ms);
   });
 
-/** Polls until one result is good or `fall` results are bad. */
+/**
+ * Polls until one result is good, or `fall` results are bad or slow. One more is allowed for a result that was slow
+ * while this process was busy, as it often is with the first handshakes.
+ */
 const untilSure = async (
   target: CheckTarget,
   {
@@ -161,17 +165,20 @@ const untilSure = async (
     fall,
     signal,
   }: {
-    readonly attempt: (target: CheckTarget) => Promise<Observation>;
+    readonly attempt: (target: CheckTarget) => Promise<ProbeObservation>;
     readonly fall: number;
     readonly signal: AbortSignal;
   },
 ): Promise<Observation[]> => {
   const seen: Observation[] = [];
-  while (seen.length < fall && !signal.aborted) {
+  let bad = 0;
+  while (bad < fall && seen.length <= fall && !signal.aborted) {
     if (seen.length > 0) await sleep(AGAIN_MS, signal);
     const observation = await attempt(target);
     seen.push(observation);
-    if (observation.kind === 'probe' && failureOf(target, observation.result) === undefined) break;
+    const { result } = observation;
+    if (failureOf(target, result) !== undefined || tookTooLong({ target }, result.phases)) bad += 1;
+    else if (result.phases.totalMs <= slowLimitMs({ target })) break;
   }
   return seen;
 };

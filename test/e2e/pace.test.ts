@@ -35,7 +35,7 @@ describe('a check with its own schedule', () => {
         .poll(() => checkIn(files.configFile))
         .toMatchObject({ verdict: 'failing', reason: 'timeout' });
       // The service answers late, but within the timeout of all other checks.
-      expect(await checkIn(cluster.configFile)).toMatchObject({ verdict: 'ok' });
+      expect((await checkIn(cluster.configFile))?.verdict).toMatch(/^(?:ok|degraded)$/u);
       const others = (await instancesIn(files.configFile)).filter(({ id }) => id !== 'lightningstor@node02');
       expect(others.flatMap(({ checks }) => checks.map(({ verdict }) => verdict))).not.toContain('failing');
     } finally {

@@ -8,7 +8,7 @@ import type {
   JudgeOptions,
   RaftRole,
 } from '../../model/cluster.ts';
-import type { ProbeResult } from '../../model/observation.ts';
+import type { Phases, ProbeResult } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { shownAgeMs, shownLatencyMs } from '../../model/text/durations.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
@@ -79,15 +79,16 @@ const trendOf = (facts: CheckFacts, pace: CheckSchedule): Trend => {
 const LATE_SHARE = 1 / 4;
 
 /** An answer that takes longer is slow. */
-export const slowLimitMs = ({ target }: CheckFacts): number => target.spec.slowMs ?? DEFAULT_SLOW_MS;
+export const slowLimitMs = ({ target }: Pick<CheckFacts, 'target'>): number =>
+  target.spec.slowMs ?? DEFAULT_SLOW_MS;
 
-const isSlow = (facts: CheckFacts, fall: number): boolean => {
-  if (facts.history.length < fall) return false;
-  const limitMs = slowLimitMs(facts);
-  return facts.history
-    .slice(-Math.max(1, fall))
-    .every(({ ok, totalMs, lateMs = 0 }) => ok && totalMs > limitMs && lateMs < LATE_SHARE * totalMs);
-};
+/** It took too long, and this process was not to blame for that. */
+export const tookTooLong = (check: Pick<CheckFacts, 'target'>, { totalMs, lateMs = 0 }: Phases): boolean =>
+  totalMs > slowLimitMs(check) && lateMs < LATE_SHARE * totalMs;
+
+const isSlow = (facts: CheckFacts, fall: number): boolean =>
+  facts.history.length >= fall &&
+  facts.history.slice(-Math.max(1, fall)).every((sample) => sample.ok && tookTooLong(facts, sample));
 
 const silencesInRow = (facts: CheckFacts): number =>
   facts.history.length - 1 - facts.history.findLastIndex((sample) => sample.ok || isAnswer(sample.failure));

@@ -63,9 +63,14 @@ const openConsole = (config: Config): App => {
 };
 
 /** Waits until both tell the same story, and returns it. */
-const agreedStory = (demo: Demo) => {
+const agreedStory = async (demo: Demo) => {
   const config = configOf(demo);
   const app = openConsole(config);
+  // Before that, the console may not have seen what `status` overlooks.
+  await waitFor(() => {
+    const polls = [...app.store.getState().facts.checks.values()].map(({ history }) => history.length);
+    expect(Math.min(...polls)).toBeGreaterThanOrEqual(config.poll.fall);
+  });
   // `status` runs again each time: on a busy machine, one of its checks may be slow.
   return waitFor(async () => {
     const story = storyOf(await askAsStatus(config));
@@ -94,7 +99,7 @@ test('both name the condition for which systemd has skipped a start, and advise 
 test('both ask for the memory of a unit that does not do its work', async () => {
   const asked: string[] = [];
   const demo = await startTestDemo({
-    scenario: 'slow',
+    scenario: 'quorum-loss',
     onCommand: (node, command) => void (command.includes('MemoryCurrent') && asked.push(node)),
   });
   demo.advanceTo(SETTLED_MS);

@@ -204,26 +204,15 @@ const darkened = (
 ): readonly Observation[] =>
   batch.flatMap((one): Observation[] => {
     switch (one.kind) {
-      case 'units':
-        return unreachable.has(one.node) ? [] : [one];
       case 'probe': {
         const node = one.check.slice(one.check.indexOf('@') + 1, one.check.indexOf('#'));
         return [unreachable.has(node) ? { ...one, result: fail(atMs, 'timeout') } : one];
       }
-      case 'unit':
-      case 'relations':
-      case 'conditions':
-      case 'starts':
-      case 'host':
-      case 'rights':
-      case 'job-end':
-      case 'log':
-        return unreachable.has(one.node) ? [] : [one];
       case 'link':
       case 'feed':
         return [one];
       default:
-        return one satisfies never;
+        return unreachable.has(one.node) ? [] : [one];
     }
   });
 
