@@ -186,7 +186,6 @@ export const createSession = ({
         password: ssh.sudo && ssh.sudoAsks ? password : undefined,
         clock,
         cluster,
-        facts,
         subscribe,
         // As long as it takes to detect that a service is unhealthy.
         stableMs: (services) => stableMs(topology, poll, services),
@@ -204,7 +203,6 @@ export const createSession = ({
       clusterName: inventory.cluster,
       runner,
       cluster,
-      facts,
       subscribe,
       nudge: tasks.nudgeNode,
       clock,
@@ -331,7 +329,6 @@ export const createSession = ({
         topology,
         inventory,
         clock,
-        facts,
         cluster,
         subscribe,
         onJob: (job) => store.dispatch({ kind: 'job', job }),

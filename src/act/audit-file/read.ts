@@ -34,14 +34,14 @@ const isKept = (other: string, name: string): boolean => {
   );
 };
 
-type Found = { readonly path: string; readonly ino: number; readonly mtimeMs: number };
+type AuditFile = { readonly path: string; readonly ino: number; readonly mtimeMs: number };
 
 /** The audit file first, then the rotated ones. */
-const filesOf = async (file: string): Promise<readonly Found[]> => {
+const filesOf = async (file: string): Promise<readonly AuditFile[]> => {
   const [directory, name] = [dirname(file), basename(file)];
   const names = await readdir(directory).catch(() => []);
   const kept = names.filter((other) => isKept(other, name));
-  const found: Found[] = [];
+  const found: AuditFile[] = [];
   for (const path of [file, ...kept.map((one) => join(directory, one))]) {
     const stats = await stat(path).catch(() => undefined);
     if (stats === undefined || found.some((one) => one.ino === stats.ino)) continue;
@@ -50,7 +50,7 @@ const filesOf = async (file: string): Promise<readonly Found[]> => {
   return found;
 };
 
-const readWhole = async ({ path, ino }: Pick<Found, 'path' | 'ino'>): Promise<string | undefined> => {
+const readWhole = async ({ path, ino }: Pick<AuditFile, 'path' | 'ino'>): Promise<string | undefined> => {
   const handle = await open(path, 'r');
   try {
     if ((await handle.stat()).ino !== ino) return undefined;

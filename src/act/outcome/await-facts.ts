@@ -18,7 +18,7 @@ export type FactsSource = {
   readonly signal: AbortSignal;
 };
 
-export type Turn<End> =
+export type WaitStep<End> =
   | { readonly kind: 'end'; readonly end: End }
   /** `calm`: what is waited for has happened, and polls at their normal interval are enough. */
   | { readonly kind: 'open'; readonly calm: boolean };
@@ -30,7 +30,7 @@ export type Turn<End> =
 export const awaitFacts = <End>(
   { subscribe, nudge, clock, signal }: FactsSource,
   sinceMs: number,
-  turn: (nowMs: number, sinceMs: number, isSetBack: boolean) => Turn<End>,
+  turn: (nowMs: number, sinceMs: number, isSetBack: boolean) => WaitStep<End>,
 ): Promise<End | 'cancelled'> =>
   new Promise((resolve) => {
     let countsFromMs = sinceMs;

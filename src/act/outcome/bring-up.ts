@@ -8,7 +8,7 @@ import { whySkipped } from '../../diagnose/next-steps/skipped-text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
@@ -51,11 +51,11 @@ type Progress = { readonly seenMs: number; readonly moving: boolean; readonly no
 const progressOf = (
   { topology, target, before, isCertain, again = false, skips }: BringUp,
   unit: UnitName,
-  facts: ClusterFacts,
   cluster: Cluster,
   sinceMs: number,
 ): Progress => {
   const { node } = target;
+  const { facts } = cluster;
   const known = unitIn(before, unit);
   // The unit was up before the command, which therefore starts no new run: its present run counts.
   const invocationBefore = isRunning(known) && !again ? undefined : known?.invocation;
@@ -92,7 +92,7 @@ const progressOf = (
       const service = serviceByUnit(topology, unit);
       if (service === undefined) return { seenMs: snapshotMs, moving };
       const instance = instanceId(service.name, node);
-      const status = recoveryStatusOf(facts, cluster, { instance, node, unit, sinceMs });
+      const status = recoveryStatusOf(cluster, { instance, node, unit, sinceMs });
       return status.green
         ? { seenMs: status.seenMs, moving }
         : missing(`active, ${status.reason}`, false, status.unseen, `active, ${status.stage}`);
@@ -103,15 +103,8 @@ const progressOf = (
 };
 
 /** The state of all units together, judged only by polls since `sinceMs`. */
-export const bringUpStatus = (
-  bringUp: BringUp,
-  facts: ClusterFacts,
-  cluster: Cluster,
-  sinceMs: number,
-): BringUpStatus => {
-  const all = bringUp.starts.map(
-    (unit) => [unit, progressOf(bringUp, unit, facts, cluster, sinceMs)] as const,
-  );
+export const bringUpStatus = (bringUp: BringUp, cluster: Cluster, sinceMs: number): BringUpStatus => {
+  const all = bringUp.starts.map((unit) => [unit, progressOf(bringUp, unit, cluster, sinceMs)] as const);
   const notBack = all.flatMap(([, { notBack: missing }]) => missing ?? []);
   const back = all.filter(([, progress]) => progress.notBack === undefined).map(([unit]) => unit);
   const [first] = notBack;

@@ -2,7 +2,7 @@
 
 import { byItself } from '../../diagnose/health/split.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
-import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
 import { isLinkUp } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
@@ -10,7 +10,7 @@ import type { UnitName } from '../../model/topology.ts';
 import { isRunning } from '../../model/unit.ts';
 import { factsIn } from './unit-run.ts';
 
-export type Watched = {
+export type Recovering = {
   readonly instance: InstanceId;
   readonly node: NodeName;
   readonly unit: UnitName;
@@ -43,7 +43,8 @@ export type RecoveryStatus = {
 };
 
 /** The status of the instance. Polls from before `watched.sinceMs` do not count, not even successful ones. */
-export const recoveryStatusOf = (facts: ClusterFacts, cluster: Cluster, watched: Watched): RecoveryStatus => {
+export const recoveryStatusOf = (cluster: Cluster, watched: Recovering): RecoveryStatus => {
+  const { facts } = cluster;
   const instance = cluster.instances.get(watched.instance);
   const newest = (instance?.checks ?? []).map((check) => facts.checks.get(check.id));
   const polls = newest.map((known) => known?.last?.atMs ?? 0);

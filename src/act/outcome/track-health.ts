@@ -49,14 +49,14 @@ export const trackHealth = async (
   say(`${doing}not healthy yet`);
   /** The unit, if it is down although the command succeeded: systemd has skipped its start, or it has ended again. */
   const idleSince = (since: number): UnitFacts | undefined => {
-    const now = currentSnapshot(options.facts().units.get(target.node), since, [unit]);
+    const now = currentSnapshot(options.cluster().facts.units.get(target.node), since, [unit]);
     const known = factsIn(now, unit);
     return lost === undefined && known !== undefined && isIdle(known) ? known : undefined;
   };
   const end = await watchRecovery({
     ...sourceOf(options, tracked),
     status: (since) => {
-      const status = recoveryStatusOf(options.facts(), options.cluster(), {
+      const status = recoveryStatusOf(options.cluster(), {
         instance: instanceId(target.service, target.node),
         node: target.node,
         unit,
@@ -123,7 +123,7 @@ export const trackGroup = async (
   { units, again = false, ...words }: Group,
 ): Promise<End> => {
   const { plan, sent, before, lost, say } = tracked;
-  const { facts, cluster } = options;
+  const { cluster } = options;
   const topology = topologyAt(options, plan.target.node);
   const group = {
     topology,
@@ -138,7 +138,7 @@ export const trackGroup = async (
   const timeoutMs = watchMs(options, plan.expectedMs);
   const end = await watchRecovery({
     ...sourceOf(options, tracked),
-    status: (since) => bringUpStatus(group, facts(), cluster(), since),
+    status: (since) => bringUpStatus(group, cluster(), since),
     sinceMs: sinceMs(tracked),
     stableMs: options.stableMs(services),
     timeoutMs,

@@ -129,8 +129,8 @@ const trackRun = async (options: RunnerOptions, tracked: Tracking): Promise<RunE
   let failedMs: number | undefined;
   return awaitFacts<RunEnd>(sourceOf(options, tracked), sinceMs(tracked), (nowMs, since) => {
     reportRuns(options, tracked, [plan.unit]);
-    const status = runStatus(options.facts(), { ...sought, sinceMs: since });
-    if (status.kind === 'failed' && isLogDue(options.facts(), plan, status.unit)) {
+    const status = runStatus(options.cluster().facts, { ...sought, sinceMs: since });
+    if (status.kind === 'failed' && isLogDue(options.cluster().facts, plan, status.unit)) {
       failedMs ??= nowMs;
       if (nowMs - failedMs < LOG_DUE_MS) return { kind: 'open', calm: true };
     }
@@ -188,7 +188,7 @@ export const trackRerun = async (options: RunnerOptions, tracked: Tracking): Pro
     }
     case 'failed': {
       const words = runFailedText(status.unit, status.snapshot, oursMs, clock.now());
-      const lastLog = lastMessages(options.facts(), plan.target.node, runOf(status.unit));
+      const lastLog = lastMessages(options.cluster().facts, plan.target.node, runOf(status.unit));
       return {
         outcome: 'failed',
         words: `${words}${lastLog === undefined ? '' : `; last log: ${lastLog}`}${behind}`,

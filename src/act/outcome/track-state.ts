@@ -46,7 +46,7 @@ const awaitGoal = async (options: RunnerOptions, tracked: Tracking, goal: Goal):
   const { clock } = options;
   const fromMs = clock.served();
   const end = await awaitFacts<End>(sourceOf(options, tracked), sinceMs(tracked), (_, since) => {
-    const snapshot = currentSnapshot(options.facts().units.get(plan.target.node), since, plan.units);
+    const snapshot = currentSnapshot(options.cluster().facts.units.get(plan.target.node), since, plan.units);
     const units =
       snapshot && [...plan.units, ...plan.takesAlong].flatMap((name) => factsIn(snapshot, name) ?? []);
     const open = units?.find((unit) => !goal.isReached(unit));

@@ -69,7 +69,7 @@ export const currentSnapshot = (
 /** Reports each unit's new run as soon as a snapshot shows it. */
 export const reportRuns = (options: RunnerOptions, tracked: Tracking, units: readonly UnitName[]): void => {
   const { plan, before, onRuns } = tracked;
-  const snapshot = options.facts().units.get(plan.target.node);
+  const snapshot = options.cluster().facts.units.get(plan.target.node);
   if (snapshot === undefined || snapshot.atMs < sinceMs(tracked)) return;
   const runs = units.flatMap((name): [UnitName, string][] => {
     const unit = factsIn(snapshot, name);

@@ -35,7 +35,7 @@ export type UnitOutcome =
 /** Another action on the same cluster. `isRunning`: its console still watches it. */
 export type ConcurrentAction = { readonly entry: AuditEntry; readonly isRunning: boolean };
 
-export type Seen = {
+export type LookUp = {
   readonly entry: AuditEntry;
   readonly snapshot: NodeUnits;
   readonly topology: Topology;
@@ -46,7 +46,7 @@ export type Seen = {
  * Converts a time of the node's monotonic clock to ms since the command; undefined when the node's clock is not known.
  */
 export const sinceSent = (
-  { entry, snapshot }: Pick<Seen, 'entry' | 'snapshot'>,
+  { entry, snapshot }: Pick<LookUp, 'entry' | 'snapshot'>,
   atMs: number | undefined,
 ): number | undefined =>
   atMs === undefined || atMs === 0 || snapshot.monotonicMs === undefined
@@ -70,7 +70,10 @@ type Effect = {
  * Checks whether another action may have caused this: either its record names the run, or it came in between and its
  * result is not known.
  */
-const byAnother = ({ entry, concurrent }: Seen, { unit, run, afterMs }: Effect): UnitOutcome | undefined => {
+const byAnother = (
+  { entry, concurrent }: LookUp,
+  { unit, run, afterMs }: Effect,
+): UnitOutcome | undefined => {
   const isAlike = ({ verb }: AuditEntry): boolean =>
     isVerb(verb) && verbs[verb][run === undefined ? 'leavesDown' : 'needsHealth'] === true;
   const name = unitLabel(unit.unit);
@@ -96,7 +99,7 @@ const byAnother = ({ entry, concurrent }: Seen, { unit, run, afterMs }: Effect):
 };
 
 /** The result for a unit without a new run: systemd may have stopped it and then skipped or cancelled its start. */
-const withoutRun = (seen: Seen, unit: UnitFacts): UnitOutcome => {
+const withoutRun = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
   const stoppedMs = sinceSent(seen, unit.inactiveEnterMs);
   const triedMs = sinceSent(seen, unit.conditionMs);
   const isSince = (ms: number | undefined): boolean => ms !== undefined && ms >= -SLACK_MS;
@@ -114,7 +117,7 @@ const withoutRun = (seen: Seen, unit: UnitFacts): UnitOutcome => {
 };
 
 /** The result for a unit that should have got a new run. */
-export const runOutcome = (seen: Seen, unit: UnitFacts): UnitOutcome => {
+export const runOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
   const { entry, topology } = seen;
   const name = unitLabel(unit.unit);
   const before = entry.before.get(unit.unit);
@@ -153,12 +156,12 @@ export const runOutcome = (seen: Seen, unit: UnitFacts): UnitOutcome => {
 };
 
 /** The unit has a run, and it is not the one from before the command. */
-const isOtherRun = ({ entry }: Seen, { unit, invocation = '' }: UnitFacts): boolean => {
+const isOtherRun = ({ entry }: LookUp, { unit, invocation = '' }: UnitFacts): boolean => {
   const before = entry.before.get(unit) ?? '';
   return before !== '' && invocation !== '' && invocation !== before;
 };
 
-export const stopOutcome = (seen: Seen, unit: UnitFacts): UnitOutcome => {
+export const stopOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
   const { entry } = seen;
   const name = unitLabel(unit.unit);
   if (hasJob(unit)) return { kind: 'open', why: `systemd still has a job for ${name}` };
@@ -184,7 +187,7 @@ export const stopOutcome = (seen: Seen, unit: UnitFacts): UnitOutcome => {
     : { kind: 'unclear', why: `${name} was started again` };
 };
 
-export const resetOutcome = (seen: Seen, unit: UnitFacts): UnitOutcome => {
+export const resetOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
   const name = unitLabel(unit.unit);
   if (!isFailing(unit)) {
     // A new start also clears the failed state.
@@ -196,7 +199,7 @@ export const resetOutcome = (seen: Seen, unit: UnitFacts): UnitOutcome => {
 };
 
 /** Which job it was is not known any more: a job may also have ended by itself. */
-export const cancelOutcome = (seen: Seen, unit: UnitFacts): UnitOutcome => {
+export const cancelOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
   const name = unitLabel(unit.unit);
   if (hasJob(unit)) return { kind: 'unclear', why: `systemd has a job for ${name}` };
   return isOtherRun(seen, unit)

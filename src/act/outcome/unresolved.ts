@@ -6,7 +6,7 @@
 import type { JobOutcome } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
-import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { isLinkUp } from '../../model/lookup.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
@@ -19,9 +19,9 @@ import { factsIn } from './unit-run.ts';
 import {
   type ConcurrentAction,
   cancelOutcome,
+  type LookUp,
   resetOutcome,
   runOutcome,
-  type Seen,
   sinceSent,
   stopOutcome,
 } from './unresolved-unit.ts';
@@ -49,7 +49,6 @@ export type Finding =
 
 export type FindingContext = {
   readonly topology: Topology;
-  readonly facts: ClusterFacts;
   readonly cluster: Cluster;
   readonly nowMs: number;
   /** Wall time from which snapshots and polls count, ms. */
@@ -117,13 +116,13 @@ type Unrecovered = { readonly why: string; readonly unseen: boolean };
 const unhealthy = (
   entry: AuditEntry,
   units: readonly UnitName[],
-  { topology, facts, cluster, sinceMs }: FindingContext,
+  { topology, cluster, sinceMs }: FindingContext,
 ): Unrecovered | undefined => {
   for (const unit of units) {
     const service = serviceByUnit(topology, unit);
     if (service === undefined) continue;
     const { node } = entry;
-    const status = recoveryStatusOf(facts, cluster, {
+    const status = recoveryStatusOf(cluster, {
       instance: instanceId(service.name, node),
       node,
       unit,
@@ -144,12 +143,12 @@ const found = (
 
 /** What is known now about an unresolved action. */
 export const findingOf = (entry: AuditEntry, context: FindingContext): Finding => {
-  const { topology, facts, cluster, nowMs, sinceMs } = context;
+  const { topology, cluster, nowMs, sinceMs } = context;
   const away = elsewhere(entry, context);
   if (away !== undefined) return { kind: 'elsewhere', words: away };
   if (!isVerb(entry.verb)) return found('unknown', 'outcome not known');
   const { tracking, needsHealth, did, done = did } = verbs[entry.verb];
-  const snapshot = facts.units.get(entry.node);
+  const snapshot = cluster.facts.units.get(entry.node);
   if (snapshot === undefined || snapshot.atMs < sinceMs) {
     const isUp = isLinkUp(cluster, entry.node);
     const why = isUp ? '' : `: no ssh to ${entry.node} yet`;
@@ -171,7 +170,7 @@ export const findingOf = (entry: AuditEntry, context: FindingContext): Finding =
   if (isSearching && nowMs - sinceMs < SEARCH_MS)
     return { kind: 'looking', words: 'it may have run: checking once the services are found' };
   if (units.length === 0) return found('unknown', `outcome not known: ${entry.node} has none of its units`);
-  const seen: Seen = { entry, snapshot, topology, concurrent: concurrentActionsOf(entry, context) };
+  const seen: LookUp = { entry, snapshot, topology, concurrent: concurrentActionsOf(entry, context) };
   const outcomes = units.map((unit) => [unit.unit, OUTCOMES[tracking](seen, unit)] as const);
   const runs = new Map(
     outcomes.flatMap(([unit, one]) =>

@@ -8,7 +8,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { isRunning } from '../../lib/process-alive.ts';
 import type { Job, JobOutcome, Verb } from '../../model/action.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
-import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { Topology } from '../../model/topology.ts';
@@ -28,7 +28,6 @@ export type UnresolvedOptions = {
   readonly topology: Topology;
   readonly inventory: Inventory;
   readonly clock: Clock;
-  readonly facts: () => ClusterFacts;
   readonly cluster: () => Cluster;
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;
@@ -165,7 +164,6 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
       if (sinceMs === undefined) shown.set(entry.id, nowMs);
       const finding = findingOf(entry, {
         topology: topologyAt(options, entry.node),
-        facts: options.facts(),
         cluster: options.cluster(),
         nowMs,
         sinceMs: sinceMs ?? nowMs,

@@ -5,7 +5,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { Job, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
-import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Operation, OperationPlan, OperationStep } from '../../model/rollout.ts';
 import { formatAge, formatTook, plural } from '../../model/text/durations.ts';
@@ -58,9 +58,8 @@ export type OperationsOptions = {
   /** The cluster's name, for the audit. */
   readonly clusterName: string;
   readonly runner: Pick<Runner, 'execute' | 'objections'>;
-  /** The newest judgement and the facts behind it. */
+  /** The newest judgement, with its facts. */
   readonly cluster: () => Cluster;
-  readonly facts: () => ClusterFacts;
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;
   /** Requests a poll of this node now. */

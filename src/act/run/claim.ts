@@ -44,7 +44,7 @@ const refreshSnapshots = async (options: RunnerOptions, plan: Plan): Promise<voi
     clock.now(),
     (nowMs, sinceMs) =>
       nowMs - begunMs >= REFRESH_MS ||
-      nodes.every((node) => (options.facts().units.get(node)?.atMs ?? 0) >= sinceMs)
+      nodes.every((node) => (options.cluster().facts.units.get(node)?.atMs ?? 0) >= sinceMs)
         ? { kind: 'end', end: 'seen' }
         : { kind: 'open', calm: false },
   );

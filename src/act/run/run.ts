@@ -202,7 +202,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
 
   /** The units' runs before the command, for comparison with those after it. */
   const runsBefore = (plan: Plan): Readonly<Record<UnitName, string>> => {
-    const snapshot = options.facts().units.get(plan.target.node);
+    const snapshot = options.cluster().facts.units.get(plan.target.node);
     const names = [...new Set([plan.unit, ...plan.units, ...plan.takesAlong, ...plan.starts])];
     return Object.fromEntries(
       names.flatMap((name) => {
@@ -220,8 +220,8 @@ export const createRunner = (options: RunnerOptions): Runner => {
     input: string | undefined,
   ): Promise<End> => {
     const { node } = plan.target;
-    const before = options.facts().units.get(node);
-    const rights = options.facts().rights.get(node);
+    const before = options.cluster().facts.units.get(node);
+    const rights = options.cluster().facts.rights.get(node);
     const changed = verbs[plan.verb].namesJobs ? await jobChanged(plan, link, signal) : undefined;
     if (changed !== undefined) return { outcome: 'refused', words: changed };
     let sent = momentNow();

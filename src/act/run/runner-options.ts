@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { Job, Plan } from '../../model/action.ts';
-import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
@@ -28,9 +28,8 @@ export type RunnerOptions = {
   readonly needsReason?: boolean;
   readonly clock: Clock;
   readonly readOnly: boolean;
-  /** The newest judgement and the facts behind it. */
+  /** The newest judgement, with its facts. */
   readonly cluster: () => Cluster;
-  readonly facts: () => ClusterFacts;
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;
   /** Requests a poll of this node now. */

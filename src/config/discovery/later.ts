@@ -64,13 +64,13 @@ export const withLater = (
 };
 
 /** The owner of a closed connection is not known. */
-type Seen = Ends & { readonly unit?: string };
+type SeenConnection = Ends & { readonly unit?: string };
 
-const keyOf = ({ unit = '', local, peer }: Seen): string =>
+const keyOf = ({ unit = '', local, peer }: SeenConnection): string =>
   `${unit} ${local.host}:${local.port} ${peer.host}:${peer.port}`;
 
 /** The connections of several lists, each once. */
-export const joined = <T extends Seen>(...lists: readonly (readonly T[])[]): readonly T[] => [
+export const joined = <T extends SeenConnection>(...lists: readonly (readonly T[])[]): readonly T[] => [
   ...new Map(lists.flat().map((one) => [keyOf(one), one])).values(),
 ];
 
@@ -87,7 +87,7 @@ export const withinCluster = (found: readonly NodeFindings[]): readonly NodeFind
 };
 
 /** What all connections from one place to another have in common: one end chooses a new port for each, but which one? */
-const waysOf = ({ unit = '', local, peer }: Seen): readonly string[] => [
+const waysOf = ({ unit = '', local, peer }: SeenConnection): readonly string[] => [
   `${unit} ${local.host}:${local.port} ${peer.host}`,
   `${unit} ${local.host} ${peer.host}:${peer.port}`,
 ];
@@ -103,5 +103,5 @@ export const countedWays = (found: Iterable<NodeFindings>): ReadonlySet<string> 
     ),
   );
 
-export const isCounted = (counted: ReadonlySet<string>, connection: Seen): boolean =>
+export const isCounted = (counted: ReadonlySet<string>, connection: SeenConnection): boolean =>
   waysOf(connection).some((way) => counted.has(way));

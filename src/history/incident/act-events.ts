@@ -39,8 +39,13 @@ const reasonOf = ({ who, what, targets, end, untilMs }: Act, isRunning: boolean)
 
 /** `isRunning`: an action without an end has not ended yet; otherwise nobody has recorded its end. */
 export const actEvent = (act: Act, isRunning: boolean): ActEvent => ({
-  ...{ seq: act.atMs, atMs: act.atMs, from: undefined, subject: subjectOf(act.targets), act },
-  ...{ to: verdictOf(act, isRunning), reason: reasonOf(act, isRunning) },
+  seq: act.atMs,
+  atMs: act.atMs,
+  from: undefined,
+  subject: subjectOf(act.targets),
+  act,
+  to: verdictOf(act, isRunning),
+  reason: reasonOf(act, isRunning),
 });
 
 /** Both come newest first. */

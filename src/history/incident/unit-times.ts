@@ -51,7 +51,8 @@ export const createUnitTimes = () => {
     const startMs = ours(unit.activeEnterMs);
     if (unit.activeEnterMs !== undefined && startMs !== undefined)
       keep(starts, id, unit.activeEnterMs, {
-        ...{ atMs: startMs, begunMs: Math.min(startMs, ours(unit.inactiveExitMs) ?? startMs) },
+        atMs: startMs,
+        begunMs: Math.min(startMs, ours(unit.inactiveExitMs) ?? startMs),
         isAutomatic: (unit.restarts ?? 0) > 0,
       });
   };

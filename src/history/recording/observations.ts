@@ -33,7 +33,9 @@ export type ObservationReader = {
 const numberAt = (list: readonly number[], place: number): number => list[place] ?? Number.NaN;
 
 const probeOf = (check: CheckTarget['id'], result: ProbeResult, atMs: number): Observation => ({
-  ...{ kind: 'probe', check, result: { ...result, atMs } },
+  kind: 'probe',
+  check,
+  result: { ...result, atMs },
 });
 const unitsOf = (node: NodeName, snapshot: NodeUnits): Observation => ({ kind: 'units', node, snapshot });
 

@@ -233,7 +233,9 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
       ok: true,
       answers: {
         ...(found as Answers),
-        ...{ states, asked, answeringProbeList },
+        states,
+        asked,
+        answeringProbeList,
         isCounted: read.isCounted,
       },
       ageMs: (age?.value ?? 0) * 1000,

@@ -175,7 +175,8 @@ const fileSystemsIn = (
     const first = sanitiseLine(target, PATH_CHARS);
     const here = mounts.findLast((mount) => mount.target === first);
     const use = {
-      ...{ sizeKib: Number(size), freeKib: Number(avail) },
+      sizeKib: Number(size),
+      freeKib: Number(avail),
       ...(Number(inodes) > 0 && { freeInodes: Number(freeInodes) }),
     };
     if (here === undefined) return [{ mounts: [first], ...use }];

@@ -61,8 +61,12 @@ export const sampleOf = (pattern: UnitName): UnitName => pattern.replace('*', 'p
 export const standIn = (pattern: UnitName, sample: UnitFacts | undefined): UnitFacts => {
   const { load = 'not-found', unitFile } = sample ?? {};
   return {
-    ...{ unit: pattern, load: isLoaded(sample) ? 'unloaded' : load, active: 'inactive', sub: 'dead' },
-    ...{ result: '', unitFile },
+    unit: pattern,
+    load: isLoaded(sample) ? 'unloaded' : load,
+    active: 'inactive',
+    sub: 'dead',
+    result: '',
+    unitFile,
   };
 };
 

@@ -63,7 +63,11 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
     for (const { link, units } of nodes) {
       const { node } = link;
       const feed = busFeed({
-        ...{ node, link, units, clock, observe: push },
+        node,
+        link,
+        units,
+        clock,
+        observe: push,
         known: (unit) => options.known(node, unit),
         onMoved: (moved) => options.onMoved(node, moved),
         takeSnapshot: () => options.takeSnapshot(node),

@@ -115,7 +115,6 @@ export const bench = async (
     clock: systemClock,
     readOnly: false,
     cluster: world.cluster,
-    facts: world.facts,
     subscribe: world.subscribe,
     nudge: () => {},
     onJob: (job) => jobs.push(job),

@@ -7,7 +7,7 @@ const RETURNED = NOW + 100;
 const INSTANCE = 'fiberlb@node02';
 
 const sight = (world: World) =>
-  recoveryStatusOf(world.facts(), world.cluster(), {
+  recoveryStatusOf(world.cluster(), {
     instance: INSTANCE,
     node: 'node02',
     unit: 'fiberlb.service',
@@ -34,7 +34,7 @@ describe('the recovery status', () => {
     const world = restarted();
     world.lead('node01', 'node02');
     const sees = () =>
-      recoveryStatusOf(world.facts(), world.cluster(), {
+      recoveryStatusOf(world.cluster(), {
         ...{ instance: id, node: 'node02', unit: 'chainfire.service', sinceMs: RETURNED },
       });
     for (const afterMs of [1000, 3000, 5000]) world.poll(RETURNED + afterMs);

@@ -75,7 +75,6 @@ const finding = (
   findingOf(entry, {
     entries: [entry, ...others],
     topology: known,
-    facts: world.facts(),
     cluster: world.cluster(),
     nowMs,
     sinceMs,

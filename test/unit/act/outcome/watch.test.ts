@@ -23,7 +23,7 @@ const watching = () => {
   let ended: WatchEnd<RecoveryStatus> | 'cancelled' | undefined;
   const watched = { instance: 'fiberlb@node01', node: 'node01', unit: 'fiberlb.service' } as const;
   const end = watchRecovery({
-    status: (sinceMs) => recoveryStatusOf(world.facts(), world.cluster(), { ...watched, sinceMs }),
+    status: (sinceMs) => recoveryStatusOf(world.cluster(), { ...watched, sinceMs }),
     sinceMs: time.wallMs,
     subscribe: world.subscribe,
     nudge: () => {

@@ -104,7 +104,6 @@ export const rolling = ({
   const operations = createOperations({
     clusterName: 'test',
     cluster: world.cluster,
-    facts: world.facts,
     subscribe: world.subscribe,
     nudge: () => {
       if (awaitsFirstPoll) return;
