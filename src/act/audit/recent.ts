@@ -7,7 +7,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { type AuditEntry, isSameWriter, type Operator, personOf, type Writer } from './model.ts';
 
-export const RECENT_MS = 600_000;
+const RECENT_MS = 600_000;
 const MAX_ACTS = 2;
 
 const didLabel = (verb: string): string => (isVerb(verb) ? verbs[verb].did : `did ${verb}:`);

@@ -51,7 +51,7 @@ const failedPartText = (plan: OperationPlan, steps: readonly OperationStep[]): s
     .join('; ');
 
 /** "3 of 3 done in 0:42". */
-export const doneText = (steps: readonly OperationStep[], tookMs: number): string =>
+const doneText = (steps: readonly OperationStep[], tookMs: number): string =>
   `${steps.length} of ${plural(steps.length, 'done', 'done')} in ${formatTook(tookMs)}`;
 
 export type OperationsOptions = {
