@@ -40,7 +40,7 @@ const restText = (plan: OperationPlan, steps: readonly OperationStep[]): string 
   ].join('');
 };
 
-export /** "node02: restarted, but not healthy after 30 s: down", for each step that did not succeed. */
+/** "node02: restarted, but not healthy after 30 s: down", for each step that did not succeed. */
 const failedPartText = (plan: OperationPlan, steps: readonly OperationStep[]): string =>
   steps
     .flatMap((step) =>

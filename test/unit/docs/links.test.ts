@@ -42,6 +42,18 @@ describe('the documentation', () => {
     expect(lost.map(({ page, file, anchor }) => `${page}: ${file}#${anchor}`)).toEqual([]);
   });
 
+  it('names only files and folders of the project that exist', () => {
+    const named = ['CONTRIBUTING.md', 'docs/architecture.md'].flatMap((page) =>
+      [...read(page).matchAll(/`([\w.-]+\/(?:[\w/.-]+(?:\.tsx?|\.yaml|\.md|\/))?)`/g)].map(
+        ([, path = '']) => path,
+      ),
+    );
+    expect(named.length).toBeGreaterThan(50);
+    const isThere = (path: string): boolean =>
+      ['.', 'src', 'src/observe', 'src/act'].some((folder) => existsSync(join(root, folder, path)));
+    expect(named.filter((path) => path !== 'release/' && path !== 'dist/' && !isThere(path))).toEqual([]);
+  });
+
   it('can be reached completely through links from the README', () => {
     const found = new Set(['README.md']);
     for (const page of found)
