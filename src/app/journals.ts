@@ -167,7 +167,7 @@ export const createActsByHand = ({
     const { entries } = await readRecentAudit(audit.file).catch(() => ({ entries: [] }));
     const byHand = actsByHand([...found.values()].flat(), [...entries, ...sentCommands(store.getState())]);
     const state = store.getState();
-    const acts = asActs(byHand, (node) => topologyAt(state, node).services);
+    const acts = asActs(byHand, (node) => topologyAt(state, node));
     store.dispatch({ kind: 'acts-by-hand', acts });
   };
 

@@ -37,14 +37,12 @@ type OnceOptions = {
 
 type ProbeObservation = Extract<Observation, { readonly kind: 'probe' }>;
 
-type JudgedFacts = { readonly cluster: Cluster; readonly facts: ClusterFacts };
-
 /** Polls every check, failed and slow ones up to `fall` times, and judges the results. */
 export const pollOnce = async (
   config: Config,
   links: Links | undefined,
   context: OnceOptions,
-): Promise<JudgedFacts> => {
+): Promise<Cluster> => {
   const { topology, inventory } = config;
   const { clock, random, stopped } = context;
   const { createProber } = await import('../observe/checks/prober.ts');
@@ -91,8 +89,8 @@ export const pollOnce = async (
     const intervalMs = Math.max(options.intervalMs, tookMs / 2);
     return { ...options, intervalMs, ...(lag === undefined ? {} : { lag }) };
   };
-  let first: JudgedFacts | undefined;
-  const askers = nodeAskers(config, links?.link, { clock, also: ['log'], cluster: () => first?.cluster });
+  let first: Cluster | undefined;
+  const askers = nodeAskers(config, links?.link, { clock, also: ['log'], cluster: () => first });
   try {
     const probing = Promise.all(
       targets.map(async (target, index) => {
@@ -106,19 +104,16 @@ export const pollOnce = async (
     const timeoutMs = Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE));
     const asking = Promise.all(askers.map((asker) => askNode(asker, silent, timeoutMs, stopped)));
     const [answers, probes] = await Promise.all([asking, probing]);
-    const judged = (before: ClusterFacts, all: readonly Observation[], previous?: Cluster): JudgedFacts => {
-      const attempt = (some: readonly Observation[]): JudgedFacts => {
-        const facts = observe(before, some);
-        const cluster = judge({
+    const judged = (before: ClusterFacts, all: readonly Observation[], previous?: Cluster): Cluster => {
+      const attempt = (some: readonly Observation[]): Cluster =>
+        judge({
           topology,
           inventory,
-          facts,
+          facts: observe(before, some),
           options: optionsNow(),
           nowMs: clock.now(),
           previous,
         });
-        return { cluster, facts };
-      };
       const whole = tryRead(() => attempt(all));
       if (whole.ok) return whole.value;
       const { observations, faults } = readable(all, attempt);
@@ -126,7 +121,9 @@ export const pollOnce = async (
       return attempt(observations);
     };
     first = judged(emptyFacts(targets, inventory.nodes, startedAtMs), [...answers, ...probes].flat());
-    const memories = Promise.all(askers.map((asker) => askMemory(asker, stopped)));
+    const { units } = first.facts;
+    const answering = askers.filter(({ node }) => units.has(node.name));
+    const memories = Promise.all(answering.map((asker) => askMemory(asker, stopped)));
 
     // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
     const quorate = new Set(topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])));
@@ -136,7 +133,7 @@ export const pollOnce = async (
     const again = await Promise.all(
       targets.filter((target) => quorate.has(target.service) || passed.has(target)).map(probe),
     );
-    return judged(first.facts, [...(await memories).flat(), ...again], first.cluster);
+    return judged(first.facts, [...(await memories).flat(), ...again], first);
   } finally {
     await prober.close();
   }
@@ -155,8 +152,8 @@ const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
   });
 
 /**
- * Polls until one result is good, or `fall` results are bad or slow. One more is allowed for a result that was slow
- * while this process was busy, as it often is with the first handshakes.
+ * Polls until one result is good, or `fall` in a row have failed or are slow: the judge counts those apart. A result that
+ * was slow while this process was busy, as it often is with the first handshakes, counts as neither.
  */
 const untilSure = async (
   target: CheckTarget,
@@ -171,14 +168,16 @@ const untilSure = async (
   },
 ): Promise<Observation[]> => {
   const seen: Observation[] = [];
-  let bad = 0;
-  while (bad < fall && seen.length <= fall && !signal.aborted) {
+  let [failed, slow] = [0, 0];
+  while (failed < fall && slow < fall && seen.length < 2 * fall && !signal.aborted) {
     if (seen.length > 0) await sleep(AGAIN_MS, signal);
     const observation = await attempt(target);
     seen.push(observation);
     const { result } = observation;
-    if (failureOf(target, result) !== undefined || tookTooLong({ target }, result.phases)) bad += 1;
-    else if (result.phases.totalMs <= slowLimitMs({ target })) break;
+    const hasFailed = failureOf(target, result) !== undefined;
+    if (!hasFailed && result.phases.totalMs <= slowLimitMs({ target })) break;
+    failed = hasFailed ? failed + 1 : 0;
+    slow = !hasFailed && tookTooLong({ target }, result.phases) ? slow + 1 : 0;
   }
   return seen;
 };

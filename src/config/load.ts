@@ -137,7 +137,7 @@ const findFile = (options: LoadOptions): { readonly ok: true; readonly file?: So
       {
         path: '',
         message: `no configuration found; looked for ${candidates.join(', ')}`,
-        remedy: 'write one of these, name nodes with --nodes a,b,c, or try "plasmatop demo"',
+        remedy: 'write one with "plasmatop discover", name nodes with --nodes a,b,c, or try "plasmatop demo"',
       },
     ],
   };

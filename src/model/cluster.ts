@@ -185,7 +185,7 @@ export type InstanceState = {
   readonly service: ServiceName;
   readonly node: NodeName;
   readonly verdict: Verdict;
-  /** A word or two for a cell: "4 ms", "failed", "dns", "no leader". */
+  /** For a cell, which may have to cut it: "4 ms", "failed", "no leader", or the status that the service reports. */
   readonly word: string;
   /** Usually undefined while it is healthy, except for warnings. */
   readonly reason: Reason | undefined;

@@ -100,7 +100,7 @@ it('discover keeps a configuration that it replaces, and names the settings that
   const { stdout } = await runInside(['discover', '--force', '--out', directory, '--config', replaced]);
   const lines = stdout.trimEnd().split('\n');
   expect(lines.slice(-2)).toEqual([
-    `kept ${replaced}.old: take over what the new file lacks (ssh, ssh of nodes)`,
+    `kept ${replaced}.old: take over what the new file lacks (ssh of nodes)`,
     `next: correct what is wrong, then plasmatop --config ${replaced}`,
   ]);
   expect(readFileSync(`${replaced}.old`, 'utf8')).toBe(readFileSync(file, 'utf8'));

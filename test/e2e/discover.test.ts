@@ -37,7 +37,8 @@ it('asks again after a wrong answer, and keeps the answers if no node can be ask
     [/Name of the cluster/, 'prod'],
     [/CA of the certificates/, 'absent.pem'],
     [/tls\.ca: /, ''],
-    [/User on the nodes/, 'ops'],
+    [/User on the nodes/, '-x'],
+    [/ssh\.user: /, 'ops'],
     [/Read-only: refuse every action/, 'y'],
   ] as const) {
     await session.until(question);
@@ -77,6 +78,22 @@ it('asks nothing that a flag says, and needs no file for services whose topology
     cluster: 'prod',
     readOnly: true,
   });
+});
+
+it('keeps the answers when it replaces their file, and trusts what it has written', async () => {
+  const kept = { cluster: 'prod', ssh: { config: steady.sshConfigFile }, readOnly: true };
+  writeFileSync(written(), JSON.stringify({ nodes: ['node01'], ...kept }), { mode: 0o644 });
+  expect(await runProgram(['audit'], { cwd, env: env() })).toMatchObject({ exitCode: 78 });
+  const end = await runProgram(['discover', '--config', written(), '--force'], { cwd, env: env() });
+  expect(end).toMatchObject({ exitCode: 0, stdout: expect.not.stringContaining('lacks') as unknown });
+  expect(read(written())).toMatchObject({ topology: 'topology.yaml', ...kept });
+  expect(await runProgram(['audit'], { cwd, env: env() })).toMatchObject({ exitCode: 0 });
+});
+
+it('asks nothing if a flag is wrong', async () => {
+  const session = open(['--topology', 'absent.yaml']);
+  expect(await session.exited).toMatchObject({ code: 78 });
+  expect(session.text()).toContain('absent.yaml');
 });
 
 it('writes nothing after Ctrl-C', async () => {

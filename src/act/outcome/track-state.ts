@@ -36,8 +36,11 @@ type Goal = {
   /** What is shown while this unit has not reached it. */
   readonly waitsFor: (unit: UnitFacts) => string;
   readonly timeoutMs: number;
-  /** The result, from the units when they have reached it or the time is over; undefined without a snapshot since. */
-  readonly end: (units: readonly UnitFacts[] | undefined) => End;
+  /**
+   * The result, when the units have reached it or the time is over. `units`: undefined without a current snapshot.
+   * `seen`: as the last such snapshot had them.
+   */
+  readonly end: (units: readonly UnitFacts[] | undefined, seen: readonly UnitFacts[]) => End;
 };
 
 /** Waits until the plan's units, and those that they take along, have reached the goal. */
@@ -45,13 +48,16 @@ const awaitGoal = async (options: RunnerOptions, tracked: Tracking, goal: Goal):
   const { plan, sent, lost, say } = tracked;
   const { clock } = options;
   const fromMs = clock.served();
+  let seen: readonly UnitFacts[] = [];
   const end = await awaitFacts<End>(sourceOf(options, tracked), sinceMs(tracked), (_, since) => {
     const snapshot = currentSnapshot(options.cluster().facts.units.get(plan.target.node), since, plan.units);
     const units =
       snapshot && [...plan.units, ...plan.takesAlong].flatMap((name) => factsIn(snapshot, name) ?? []);
+    seen = units ?? seen;
     const open = units?.find((unit) => !goal.isReached(unit));
     const isOver = units !== undefined && open === undefined;
-    if (isOver || clock.served() - fromMs >= goal.timeoutMs) return { kind: 'end', end: goal.end(units) };
+    if (isOver || clock.served() - fromMs >= goal.timeoutMs)
+      return { kind: 'end', end: goal.end(units, seen) };
     const why = open === undefined ? NO_DATA : goal.waitsFor(open);
     say(`${lostText(lost)}${why}, ${formatElapsed(clock.monotonic() - sent.monotonicMs)}`, why);
     return { kind: 'open', calm: false };
@@ -69,10 +75,10 @@ export const trackStop = (options: RunnerOptions, tracked: Tracking): Promise<En
   const { plan, sent, returned, before, lost } = tracked;
   const timeoutMs = commandMs(options, plan.expectedMs);
   const hasChanged = ({ unit, active }: UnitFacts): boolean => active !== factsIn(before, unit)?.active;
-  const end: Goal['end'] = (units) => {
+  const end: Goal['end'] = (units, seen) => {
     const up = units?.find((unit) => !hasStopped(unit));
     if (units === undefined || up !== undefined) {
-      if (lost !== undefined && !units?.some(hasChanged)) return noSign(lost, 'it was stopped');
+      if (lost !== undefined && !seen.some(hasChanged)) return noSign(lost, 'it was stopped');
       return up === undefined
         ? { outcome: 'unknown', words: `not known if it stopped: ${NO_DATA}` }
         : { outcome: 'timeout', words: `not stopped after ${formatElapsed(timeoutMs)}: ${stateText(up)}` };

@@ -62,7 +62,11 @@ export const locateCommand = async (argv: readonly string[]): Promise<Located> =
     if (first?.index === at) return { name, command, at };
   }
   const watch = await loadCommand('watch');
-  const at = tokenise(argv, allFlags(watch)).find(({ kind }) => kind === 'positional')?.index;
+  const firstWord = (flags: Flags) => tokenise(argv, flags).find(({ kind }) => kind === 'positional')?.index;
+  if (firstWord(allFlags(watch)) === undefined) return { name: 'watch', command: watch, at: undefined };
+  // Something is wrong. The word to blame is no value of any command's flag.
+  const all = await Promise.all(COMMANDS.map(loadCommand));
+  const at = firstWord(Object.assign({}, ...all.map(({ flags }) => flags), allFlags(watch)));
   const name = argv[at ?? -1] ?? '';
   // It stands behind a flag that it does not take.
   return isCommand(name)

@@ -3,16 +3,11 @@
  * and running actions go on behind it: they know only the store of now.
  */
 
-import { readRecentAudit } from '../../act/audit-file/read.ts';
 import { operationName, operationText } from '../../act/plan/rollout-text.ts';
 import type { App } from '../../app/app.ts';
 import type { Journals } from '../../app/journals.ts';
-import { type Act, actsOf } from '../../history/incident/acts.ts';
-import type { OverTrouble } from '../../history/incident/troubled-times.ts';
 import { beginningIn, beginningText } from '../../history/journals/beginning.ts';
-import { openRecording } from '../../history/recording/reader.ts';
 import type { Endings } from '../../history/recording/spans.ts';
-import { lastTroubleIn, RECENT_MS } from '../../history/recording/troubles.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { share } from '../../model/share.ts';
@@ -23,32 +18,6 @@ import { pastOf, presentOf } from '../../state/past.ts';
 import type { ScreenStore } from '../../state/screen-store.ts';
 import type { Entry } from '../../state/state.ts';
 import { type AppStore, createStoreFrom } from '../../state/store.ts';
-
-/** The actions on this cluster before `untilMs`, newest first; empty without an audit. */
-export const earlierActs = async (
-  file: string,
-  clusterName: string,
-  untilMs: number,
-): Promise<readonly Act[]> => {
-  const { entries } = await readRecentAudit(file).catch(() => ({ entries: [] }));
-  const wanted = entries.filter(
-    ({ cluster, atMs }) => cluster === clusterName && atMs < untilMs && atMs >= untilMs - RECENT_MS,
-  );
-  // A rollout tells for its steps.
-  return actsOf(wanted, [], [])
-    .filter(({ partOf }) => partOf === undefined)
-    .toReversed();
-};
-
-/** Undefined without a recording. */
-export const earlierTrouble = async (
-  directory: string,
-  known: Endings,
-  nowMs: number,
-): Promise<OverTrouble | undefined> => {
-  const recording = await openRecording([directory], { known, nowMs }).catch(() => undefined);
-  return recording && lastTroubleIn(recording, nowMs);
-};
 
 /** After this time the operator is told that something happens: a day of many nodes takes seconds. */
 const SLOW_MS = 500;
@@ -149,7 +118,7 @@ export const lookBackOn = (
 
   /** Tells an operator who comes late what was wrong, and what was done. */
   const tellEarlier = async (): Promise<void> => {
-    const [{ earlierActs, earlierTrouble }] = await Promise.all([import('./look-back.ts'), load()]);
+    const [{ earlierActs, earlierTrouble }] = await Promise.all([import('./earlier.ts'), load()]);
     const { inventory, facts } = store.getState();
     const { audit, record } = config();
     const acts = await earlierActs(audit.file, inventory.cluster, facts.startedAtMs);

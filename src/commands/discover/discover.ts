@@ -12,7 +12,7 @@ import { hasConfig, tryConfig } from '../load-config.ts';
 import { trustWritten } from '../trust.ts';
 import { differences } from './differences.ts';
 import { findAll, isBuiltin } from './find-services.ts';
-import { askSettings, type Settings, settingsText } from './questions.ts';
+import { answeredIn, askSettings, type Settings, settingsText } from './questions.ts';
 import { checkPlace, saveFile } from './save.ts';
 
 const TOPOLOGY_FILE = 'topology.yaml';
@@ -73,7 +73,10 @@ const discover = async (context: Context): Promise<number> => {
   if (found === undefined) {
     // The answers are kept: the doctor needs them.
     if (settings !== undefined) deliver({ [CONFIG_FILE]: settingsText(settings) }, context);
-    const remedy = `plasmatop doctor${settings === undefined ? '' : ` --config ${configPath}`} says why`;
+    const remedy =
+      settings === undefined || out === '-'
+        ? 'plasmatop doctor says why'
+        : `plasmatop doctor --config ${configPath} says why; then discover again with this --config and --force`;
     throw refusal('no node could be asked over ssh', remedy, exitCode.unavailable);
   }
   if (settings !== undefined && isBuiltin(found)) {
@@ -94,7 +97,8 @@ const discover = async (context: Context): Promise<number> => {
     stdout.write(lines.length === 0 ? 'no differences\n' : `${lines.join('\n')}\n`);
     return lines.length === 0 ? exitCode.ok : exitCode.degraded;
   }
-  const { nodes: _described, ...others } = settings ?? {};
+  const former = settings === undefined && config.file !== undefined ? resolve(cwd, config.file) : undefined;
+  const { nodes: _described, ...others } = settings ?? (former === configPath ? answeredIn(former) : {});
   deliver(
     {
       [TOPOLOGY_FILE]: topologyText(found, cluster),
@@ -102,12 +106,11 @@ const discover = async (context: Context): Promise<number> => {
     },
     context,
   );
-  const former = settings === undefined ? config.file : undefined;
   const then =
-    former === undefined || resolve(cwd, former) === configPath
+    former === undefined || former === configPath
       ? `plasmatop --config ${configPath}`
       : // The new file has no other settings, such as those of ssh and TLS.
-        `take its topology and nodes over into ${former}`;
+        `take its topology and nodes over into ${config.file}`;
   sayNext(`correct what is wrong, then ${then}`);
   return exitCode.ok;
 };

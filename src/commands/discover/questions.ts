@@ -1,13 +1,14 @@
 /** Asks for the nodes and the first settings of a cluster that has no configuration yet. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { parse } from 'yaml';
 import type { LoadedConfig } from '../../config/load.ts';
 import { inlineYaml } from '../../config/topology/source.ts';
 import type { Config } from '../../config/types.ts';
-import { formatProblems } from '../../model/problem.ts';
+import { formatProblems, type Problem } from '../../model/problem.ts';
 import { readLine } from '../ask.ts';
-import { type CommandContext, exitCode, refusal } from '../command.ts';
+import { type CommandContext, exitCode, refusal, wrongConfig } from '../command.ts';
 import { tryConfig } from '../load-config.ts';
 
 /** Keys of plasmatop.yaml, and their values. */
@@ -31,6 +32,18 @@ const loadSettings = (settings: Settings, context: CommandContext): LoadedConfig
   }
 };
 
+/** The operator has written no file, so the place in it says nothing. */
+const withoutPlaces = (problems: readonly Problem[]): readonly Problem[] =>
+  problems.map(({ path, message, remedy }) => ({ path, message, remedy }));
+
+/** What the questions would ask, as the file has it: a configuration that replaces this one keeps it. */
+export const answeredIn = (file: string): Settings =>
+  Object.fromEntries(
+    Object.entries<unknown>(parse(readFileSync(file, 'utf8')) ?? {}).filter(([key]) =>
+      ['cluster', 'tls', 'ssh', 'readOnly'].includes(key),
+    ),
+  );
+
 /** Parses `node01` or `node02=10.0.0.12`. */
 const readNode = (word: string): unknown => {
   const [name, address] = word.split(/=(.*)/su);
@@ -46,6 +59,9 @@ export const askSettings = async (
   cluster: string | undefined,
 ): Promise<{ readonly settings: Settings; readonly config: Config }> => {
   const { stderr, cwd, home, flags } = context;
+  // No answer could mend a wrong flag.
+  const byFlags = loadSettings({ nodes: ['node01'], ...(cluster !== undefined && { cluster }) }, context);
+  if (!byFlags.ok) throw wrongConfig(withoutPlaces(byFlags.problems));
   let settings: Settings = {};
   const ask = async (question: string, read: (typed: string) => Settings): Promise<Config> => {
     for (;;) {
@@ -61,9 +77,7 @@ export const askSettings = async (
         settings = next;
         return loaded.config;
       }
-      // The operator has written no file, so the place in it says nothing.
-      const problems = loaded.problems.map(({ path, message, remedy }) => ({ path, message, remedy }));
-      stderr.write(`${formatProblems(problems)}\n`);
+      stderr.write(`${formatProblems(withoutPlaces(loaded.problems))}\n`);
     }
   };
   const askOptional = (question: string, read: (typed: string) => Settings): Promise<Config> =>

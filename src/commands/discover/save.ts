@@ -62,7 +62,8 @@ export const checkPlace = (path: string, force: boolean): void => {
 const keepFormer = (path: string, text: string): readonly string[] => {
   const former = existsSync(path) ? readFileSync(path, 'utf8') : text;
   if (former === text) return [];
-  const settings = settingsOf(former);
+  const kept = settingsOf(text);
+  const settings = settingsOf(former).filter((name) => !kept.includes(name));
   const lacks = settings.length > 0 ? `: take over what the new file lacks (${settings.join(', ')})` : '';
   return [`kept ${copy(path)}${lacks}`];
 };

@@ -113,7 +113,7 @@ export const withActsByHand = async (
   const nodes = told.flatMap(({ incident, acts }) => nodesToAsk(incident.causes, acts));
   const fromMs = Math.min(...told.map(({ incident }) => incident.fromMs)) - AROUND_MS;
   const logged = await readSudoLogs(config, nodes, fromMs, context);
-  const byHand = asActs(actsByHand(logged, audit), (node) => topologyAt(config, node).services);
+  const byHand = asActs(actsByHand(logged, audit), (node) => topologyAt(config, node));
   return told.map((one) => {
     const own = byHand.filter(({ atMs }) => isWithin(atMs, one.incident));
     return { ...one, acts: [...one.acts, ...own].toSorted((a, b) => a.atMs - b.atMs) };

@@ -31,7 +31,7 @@ export const command = defineCommand({
     const links = openLinks(written, context);
     try {
       const config = await withFoundServices(written, links, context);
-      const { cluster } = await pollOnce(config, links, {
+      const cluster = await pollOnce(config, links, {
         ...context,
         onFault: (fault) => context.stderr.write(`plasmatop: ${fault}\n`),
       });

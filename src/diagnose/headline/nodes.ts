@@ -2,7 +2,7 @@
 
 import type { Headline, JudgedCluster } from '../../model/cluster.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
-import { onNodes } from '../../model/text/name-lists.ts';
+import { listNames, onNodes } from '../../model/text/name-lists.ts';
 import { sshWords } from './our-side.ts';
 import { worded } from './ranking.ts';
 
@@ -45,6 +45,6 @@ export const failedUnits = ({ nodes }: JudgedCluster): Headline | undefined => {
   const sentence =
     names.length === 1
       ? `${names[0]} has failed on ${where}.`
-      : `${names.length} units have failed on ${where}: ${names.join(', ')}.`;
+      : `${names.length} units have failed on ${where}: ${listNames(names)}.`;
   return { verdict: 'degraded', sentence };
 };

@@ -11,8 +11,9 @@ import { partsOf } from '../../model/resource-ref.ts';
 import type { Operation } from '../../model/rollout.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
+import { stepByName } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
-import type { Service } from '../../model/topology.ts';
+import type { Topology } from '../../model/topology.ts';
 import type { Ending, SeenCause } from './seen-causes.ts';
 
 export type Act = {
@@ -234,24 +235,20 @@ const STOPS = [
 /** systemd gives up on a start or a stop after this time, unless the unit says otherwise. */
 const TIMEOUT_MS = 90_000;
 
-type Named = Pick<Service, 'name' | 'unit' | 'moreUnits'>;
-
-const nameOf = (unit: string, services: readonly Named[]): string =>
-  services.find((service) => hasUnit(service, unit))?.name ?? unitLabel(unit);
+const nameOf = (unit: string, topology: Topology): string =>
+  (topology.services.find((service) => hasUnit(service, unit)) ?? stepByName(topology, unit))?.name ??
+  unitLabel(unit);
 
 /**
  * Tells as actions what people did with sudo on the nodes themselves, or with plasmatop on another host. An act on several
  * units becomes one action for each. What neither stops nor starts anything is left out.
  */
-export const asActs = (
-  found: readonly SudoAct[],
-  servicesOn: (node: NodeName) => readonly Named[],
-): readonly Act[] =>
+export const asActs = (found: readonly SudoAct[], topologyOn: (node: NodeName) => Topology): readonly Act[] =>
   found.flatMap(({ node, atMs, user, verb, units }): readonly Act[] => {
     const [stops, starts] = [STOPS.includes(verb), STARTS.includes(verb)];
     if (!stops && !starts) return [];
     const targets =
-      units.length === 0 ? [node] : units.map((unit) => `${nameOf(unit, servicesOn(node))}@${node}`);
+      units.length === 0 ? [node] : units.map((unit) => `${nameOf(unit, topologyOn(node))}@${node}`);
     return targets.map((target) => ({
       id: `${atMs} ${user} ${verb} ${target}`,
       atMs,

@@ -27,8 +27,9 @@ export const parseDuration = (text: string): number | undefined => {
 const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d)?)(Z)?)?$/u;
 
 /**
- * Reads `2h` (that long ago), `today`, `yesterday`, `2026-11-23` or `2026-11-23 09:41`, in local time unless a Z follows.
- * Returns the function from the time of now to that moment, in ms since the epoch; undefined for any other text.
+ * Reads `2h` (that long ago), `today`, `yesterday`, `09:41` (when it was last that time), `2026-11-23` or
+ * `2026-11-23 09:41`, in local time unless a Z follows. Returns the function from the time of now to that moment, in ms
+ * since the epoch; undefined for any other text.
  */
 export const parsePastTime = (text: string): ((nowMs: number) => number) | undefined => {
   const agoMs = parseDuration(text);
@@ -38,6 +39,15 @@ export const parsePastTime = (text: string): ((nowMs: number) => number) | undef
     return (nowMs) => {
       const now = new Date(nowMs);
       return new Date(now.getFullYear(), now.getMonth(), now.getDate() - daysAgo).getTime();
+    };
+  }
+  const ofDayMs = parseClock(text);
+  if (ofDayMs !== undefined) {
+    return (nowMs) => {
+      const now = new Date(nowMs);
+      const on = (date: number): number =>
+        new Date(now.getFullYear(), now.getMonth(), date, 0, 0, 0, ofDayMs).getTime();
+      return on(now.getDate()) <= nowMs ? on(now.getDate()) : on(now.getDate() - 1);
     };
   }
   const [, day, clock = '00:00', zone = ''] = DATE.exec(text) ?? [];

@@ -8,8 +8,8 @@ import type { Config } from '../../../src/config/types.ts';
 import { scenarios } from '../../../src/demo/sim/scenarios.ts';
 import type { Demo } from '../../../src/demo/start.ts';
 import { systemClock as clock } from '../../../src/lib/clock.ts';
+import type { Cluster } from '../../../src/model/cluster.ts';
 import { createLinks } from '../../../src/observe/ssh/control.ts';
-import type { AppState } from '../../../src/state/state.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
 import { configOf, ssh, startTestDemo } from '../demo/demos.ts';
 
@@ -22,7 +22,7 @@ const OF_CONSOLE = ['rights', 'pushed'];
 type Row = Readonly<Record<string, unknown>>;
 
 /** What is said, without times and latencies; and which node has told which kind of fact. */
-const storyOf = ({ cluster, facts }: Pick<AppState, 'cluster' | 'facts'>) => {
+const storyOf = (cluster: Cluster) => {
   const json = JSON.parse(statusJson(cluster));
   const lines = (rows: readonly Row[], ...fields: readonly string[]): readonly string[] =>
     rows.map((row) =>
@@ -38,7 +38,7 @@ const storyOf = ({ cluster, facts }: Pick<AppState, 'cluster' | 'facts'>) => {
     logged: cluster.headline.causes?.map(({ log }) => log),
     next: lines(json.next, 'words', 'why'),
     drift: json.drift,
-    facts: Object.entries(facts).flatMap(([name, known]) =>
+    facts: Object.entries(cluster.facts).flatMap(([name, known]) =>
       known instanceof Map && !OF_CONSOLE.includes(name) ? [`${name}: ${[...known.keys()].toSorted()}`] : [],
     ),
   };
@@ -74,7 +74,7 @@ const agreedStory = async (demo: Demo) => {
   // `status` runs again each time: on a busy machine, one of its checks may be slow.
   return waitFor(async () => {
     const story = storyOf(await askAsStatus(config));
-    expect(story).toEqual(storyOf(app.store.getState()));
+    expect(story).toEqual(storyOf(app.store.getState().cluster));
     return story;
   });
 };

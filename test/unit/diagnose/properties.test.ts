@@ -13,6 +13,7 @@ import { instanceId } from '../../../src/model/inventory.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
 import { isCrashing, isUp } from '../../../src/model/unit.ts';
+import { shortWord } from '../../../src/views/verdict-words.ts';
 import { cases, enough } from '../../helpers/cases.ts';
 import { type History, histories, reported } from './arbitrary.ts';
 import { fail, judged, later, pass, rounds, seen, unit, type World, worldOf } from './world.ts';
@@ -45,6 +46,7 @@ describe('verdicts', () => {
       expect(total).toBe(expected.length);
       expect([...state.services.keys()]).toEqual(world.topology.services.map((service) => service.name));
       for (const instance of state.instances.values()) {
+        expect(shortWord(instance).length).toBeLessThanOrEqual(9);
         if (instance.verdict !== 'ok') expect(reasonText(instance.reason)).not.toBe('');
       }
     });

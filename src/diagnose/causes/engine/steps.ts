@@ -53,13 +53,15 @@ const startsOn = (
   const topology = topologyOn(cluster.topology, node);
   const up = reruns.flatMap((one) => proposedUnit(cluster, one) ?? []);
   const { starts } = deadUnits(topology, node, withUp(snapshot, up), facts.conditions.get(node.name));
-  const singles = causes.flatMap((cause) =>
-    cause.subjects.flatMap((subject) =>
-      'node' in subject && subject.node === node.name
-        ? (ruleFor(cause).start?.(cause, cluster, subject) ?? [])
-        : [],
-    ),
-  );
+  const singles = causes
+    .filter((cause) => ruleFor(cause).start !== undefined)
+    .flatMap((cause) =>
+      cause.subjects.flatMap((subject) =>
+        'node' in subject && subject.node === node.name
+          ? (ruleFor(cause).start?.(cause, cluster, subject) ?? [])
+          : [],
+      ),
+    );
   const alone = singles.map((one) => proposedUnit(cluster, one));
   if (starts.every((unit) => alone.includes(unit))) return withObstacles(cluster, singles);
   const bringUp: Proposal = {

@@ -3,7 +3,7 @@
 import { instanceSubject } from '../../../model/cause.ts';
 import type { InstanceState } from '../../../model/cluster.ts';
 import type { Reason } from '../../../model/reason.ts';
-import { withoutChanging } from '../../reasons/text.ts';
+import { reasonText, withoutChanging } from '../../reasons/text.ts';
 import { type CauseDraft, type FaultyInstance, instanceRoot } from './rule.ts';
 import { earliestBeforeStart, firstChange, unhealthySince } from './timing.ts';
 
@@ -11,9 +11,9 @@ import { earliestBeforeStart, firstChange, unhealthySince } from './timing.ts';
 export const steadyReason = ({ verdict, reason }: InstanceState): Reason | undefined =>
   withoutChanging(reason, verdict === 'down');
 
-/** The reason that most of the instances have; if several are equally common, the first. */
+/** The reason that most of the instances have; if several are equally common, the first. Reasons that read alike are one. */
 export const commonReason = (instances: readonly InstanceState[]): Reason | undefined => {
-  const groups = [...Map.groupBy(instances.map(steadyReason), (reason) => JSON.stringify(reason)).values()];
+  const groups = [...Map.groupBy(instances.map(steadyReason), reasonText).values()];
   const most = Math.max(0, ...groups.map((group) => group.length));
   return groups.find((group) => group.length === most)?.[0];
 };

@@ -239,7 +239,7 @@ describe('a file that is not good', () => {
     await expect(openRecording([directory])).rejects.toThrow('there is no recording');
     const { path, lines } = await record();
     const [header = '', ...rest] = lines;
-    put(path, [header.replace('"version":1', '"version":9'), ...rest]);
+    put(path, [header.replace(/"version":\d+/u, '"version":9'), ...rest]);
     await expect(openRecording([path])).rejects.toThrow('another version of plasmatop wrote it');
     put(path, ['{"format":"other"}', ...rest]);
     await expect(openRecording([path])).rejects.toThrow('no recording of plasmatop');

@@ -64,6 +64,7 @@ describe('the command line parser', () => {
   });
 
   it('suggests the nearest command and flag', async () => {
+    expect(await refused('--timeout', '5m', 'wiat')).toContain('unknown command "wiat"');
     expect(await refused('statsu')).toContain('unknown command "statsu". Did you mean status?');
     expect(await refused('--readonly')).toContain('unknown flag "--readonly". Did you mean --read-only?');
     expect(await refused('demo', '--scenari', 'x')).toContain('Did you mean --scenario?');

@@ -47,6 +47,8 @@ describe('a time', () => {
     ['7d', NOW - 7 * 86_400_000],
     ['today', new Date(2026, 10, 23).getTime()],
     ['yesterday', new Date(2026, 10, 22).getTime()],
+    ['09:41', new Date(2026, 10, 23, 9, 41).getTime()],
+    ['23:50', new Date(2026, 10, 22, 23, 50).getTime()],
     ['2026-11-23', new Date(2026, 10, 23).getTime()],
     ['2026-11-23T09:30', new Date(2026, 10, 23, 9, 30).getTime()],
     ['2026-11-23 09:30:05', new Date(2026, 10, 23, 9, 30, 5).getTime()],

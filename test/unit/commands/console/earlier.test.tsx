@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { earlierActs, earlierTrouble } from '../../../../src/commands/console/look-back.ts';
+import { earlierActs, earlierTrouble } from '../../../../src/commands/console/earlier.ts';
 import { JobsView } from '../../../../src/views/jobs/jobs-view.tsx';
 import { textOf } from '../../../helpers/mount.tsx';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';

@@ -99,6 +99,10 @@ describe('a failed unit beside healthy services', () => {
     expect(judged(failedOn(healthy, 'a.service', 'srv.mount')).headline.sentence).toBe(
       '2 units have failed on node02: a, srv.mount.',
     );
+    const many = Array.from({ length: 150 }, (_, at) => `run-${at}.service`);
+    expect(judged(failedOn(healthy, ...many)).headline.sentence).toBe(
+      '150 units have failed on node02: run-0, run-1 +148.',
+    );
   });
 
   test('is a warning: it pages nobody and holds up no wait', () => {

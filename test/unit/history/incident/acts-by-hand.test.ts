@@ -13,7 +13,7 @@ const ending = { subject: named('iam@node02'), atMs: AT_MS + 4000, how: 'started
 it('what was done by hand explains what it started and stopped, for as long as systemd tries', () => {
   const acts = asActs(
     [act('restart', ['iam.service', 'other.service']), act('reset-failed', ['iam.service'])],
-    () => topology.services,
+    () => topology,
   );
   expect(acts.map(({ what }) => what)).toEqual(['restart iam@node02', 'restart other@node02']);
   expect(actBehind(acts, 'starts', ending)).toMatchObject({ who: 'alice with sudo on the node' });
@@ -22,8 +22,23 @@ it('what was done by hand explains what it started and stopped, for as long as s
   expect(actBehind(acts, 'starts', { ...ending, subject: named('iam@node03') })).toBeUndefined();
 });
 
+it('what was done by hand to the unit of a step is about that step, whatever its name', () => {
+  const steps = topology.firstBoot.steps.slice(0, 1).map((step) => ({ ...step, name: 'join' }));
+  const renamed = { ...topology, firstBoot: { ...topology.firstBoot, steps } };
+  const acts = asActs(
+    [
+      act(
+        'restart',
+        steps.map(({ unit }) => unit),
+      ),
+    ],
+    () => renamed,
+  );
+  expect(acts.map(({ what }) => what)).toEqual(['restart join@node02']);
+});
+
 it('what was done by hand to one unit explains others only if they start or stop with it', () => {
-  const acts = asActs([act('restart', ['rsyslog.service'])], () => topology.services);
+  const acts = asActs([act('restart', ['rsyslog.service'])], () => topology);
   const at = (begunMs: number) => ({ ...ending, begunMs: AT_MS + begunMs, atMs: AT_MS + begunMs + 20_000 });
   expect(actBehind(acts, 'starts', at(1000))?.what).toBe('restart rsyslog@node02');
   expect(actBehind(acts, 'starts', at(50_000))).toBeUndefined();
@@ -36,7 +51,7 @@ it.each(['reboot', 'soft-reboot', 'kexec', 'halt', 'poweroff', 'default'])(
     const stop = { subject: named('iam@node02'), atMs: AT_MS + 50_000 };
     expect(
       actBehind(
-        asActs([act(verb, [])], () => topology.services),
+        asActs([act(verb, [])], () => topology),
         'stops',
         stop,
       )?.what,
@@ -51,7 +66,7 @@ it('only those nodes are asked where nothing tells who stopped or started someth
   expect(
     nodesToAsk(
       [cause],
-      asActs([act('restart', ['iam.service'])], () => topology.services),
+      asActs([act('restart', ['iam.service'])], () => topology),
     ),
   ).toEqual([]);
   expect(nodesToAsk([{ ...cause, kind: 'failed', endings: [] }], [])).toEqual([]);

@@ -113,7 +113,7 @@ describe('two clusters whose members run as the same unit', () => {
       node: 'node04',
       words: [],
     };
-    const [restart] = asActs([act], (node) => topologyAt(world, node).services);
+    const [restart] = asActs([act], (node) => topologyAt(world, node));
     expect(restart?.what).toBe('restart users@node04');
   });
 

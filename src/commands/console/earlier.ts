@@ -1,0 +1,33 @@
+/** Finds out for an operator who comes late what was wrong in the last hours, and what was done. */
+import { readRecentAudit } from '../../act/audit-file/read.ts';
+import { type Act, actsOf } from '../../history/incident/acts.ts';
+import type { OverTrouble } from '../../history/incident/troubled-times.ts';
+import { openRecording } from '../../history/recording/reader.ts';
+import type { Endings } from '../../history/recording/spans.ts';
+import { lastTroubleIn, RECENT_MS } from '../../history/recording/troubles.ts';
+
+/** The actions on this cluster before `untilMs`, newest first; empty without an audit. */
+export const earlierActs = async (
+  file: string,
+  clusterName: string,
+  untilMs: number,
+): Promise<readonly Act[]> => {
+  const { entries } = await readRecentAudit(file).catch(() => ({ entries: [] }));
+  const wanted = entries.filter(
+    ({ cluster, atMs }) => cluster === clusterName && atMs < untilMs && atMs >= untilMs - RECENT_MS,
+  );
+  // A rollout tells for its steps.
+  return actsOf(wanted, [], [])
+    .filter(({ partOf }) => partOf === undefined)
+    .toReversed();
+};
+
+/** Undefined without a recording. */
+export const earlierTrouble = async (
+  directory: string,
+  known: Endings,
+  nowMs: number,
+): Promise<OverTrouble | undefined> => {
+  const recording = await openRecording([directory], { known, nowMs }).catch(() => undefined);
+  return recording && lastTroubleIn(recording, nowMs);
+};
