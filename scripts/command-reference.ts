@@ -1,10 +1,10 @@
 /** What docs/commands.md and the man page say, gathered from the commands themselves. */
 
+import type { Command, HelpSection } from '../src/commands/command.ts';
 import { everywhere, type Flags, nodes, type Row } from '../src/commands/command-line/flags.ts';
 import { flagText } from '../src/commands/command-line/help.ts';
 import { COMMANDS, type CommandName, loadCommand, summarise } from '../src/commands/command-line/list.ts';
 import { usageLine } from '../src/commands/command-line/parse.ts';
-import type { Command, HelpSection } from '../src/commands/command.ts';
 
 export type CommandReference = {
   readonly name: CommandName;
@@ -56,6 +56,7 @@ export const FILES: readonly Row[] = [
     '$XDG_STATE_HOME/plasmatop/audit.jsonl',
     'the audit: actions sent from this host; $XDG_STATE_HOME is ~/.local/state by default',
   ],
+  ['$XDG_STATE_HOME/plasmatop/recordings/', 'what consoles and plasmatop record have seen'],
   ['$XDG_STATE_HOME/plasmatop/logs/', 'saved log lines'],
   ['$XDG_STATE_HOME/plasmatop/trusted/', 'what plasmatop trust has allowed; delete a file to take it back'],
   ['$XDG_STATE_HOME/plasmatop/hint-shown', 'marks that this user has seen the first hint'],

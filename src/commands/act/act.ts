@@ -9,9 +9,13 @@ import { withApp } from '../live.ts';
 import { loadConfigFor } from '../load-config.ts';
 import { readTargets } from '../targets.ts';
 
+const canRoll = (verb: Verb): boolean => verbs[verb].interrupts === true && !verbs[verb].leavesDown;
+
+const ROLLING = sentenceList(VERBS.filter(canRoll));
+
 const flags = {
   ...onNode,
-  rolling: { help: 'several targets one after the other, each when the last is healthy' },
+  rolling: { help: `for ${ROLLING}: one target after the other, each when the last is healthy` },
   batch: { type: wholeNumber(1, 9999), help: 'with --rolling: N targets at a time (default 1)' },
   'all-at-once': { help: 'all targets at the same time' },
   'dry-run': { help: 'show what would run and its effects; change nothing' },
@@ -46,8 +50,6 @@ const ACTION_EXITS: readonly Row[] = [
   ['130, 143', 'a signal ended the watching; the action itself continues'],
 ];
 
-const canRoll = (verb: Verb): boolean => verbs[verb].interrupts === true && !verbs[verb].leavesDown;
-
 /**
  * How many of `count` targets run at a time; undefined for a single target. A verb that interrupts services needs
  * --rolling or --all-at-once for several, so that a slip does not take them all down. Throws a `Refusal`.
@@ -62,8 +64,7 @@ export const chooseBatch = (
     throw refusal('--rolling and --all-at-once cannot be combined', 'Remove one of them.');
   if (batch !== undefined && !rolling) throw refusal('--batch needs --rolling', 'Add --rolling.');
   if (rolling && !canRoll(verb)) {
-    const others = sentenceList(VERBS.filter(canRoll));
-    throw refusal(`--rolling does not work with ${verb}`, `It works with ${others}. Remove --rolling.`);
+    throw refusal(`--rolling does not work with ${verb}`, `It works with ${ROLLING}. Remove --rolling.`);
   }
   if (count === 1) return undefined;
   if (interrupts && !rolling && !allAtOnce) {

@@ -143,7 +143,7 @@ export const speed: ValueType<number> = {
 /** Flags of every command. */
 export const everywhere = {
   config: { type: file, short: 'c', help: 'configuration file (default: the first plasmatop.yaml found)' },
-  topology: { type: file, help: 'topology file (default: the built-in plasmacloud)' },
+  topology: { type: file, help: 'topology file (default: as configured, or found on the nodes)' },
   'read-only': { help: 'refuse every action on the cluster' },
   'no-color': { help: 'no colours; NO_COLOR does the same' },
   ascii: { help: 'use ASCII characters only' },

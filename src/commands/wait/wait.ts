@@ -90,7 +90,7 @@ const TIMEOUT_MS = 600_000;
 export const command = defineCommand({
   flags: {
     for: { type: text('WHAT', 'goal'), help: 'what to wait for; see below (default: ready)' },
-    timeout: { type: duration, help: 'give up after this time: 90s, 1h30m; 0 checks once' },
+    timeout: { type: duration, help: 'give up after this time (default 10m); 0 checks once' },
     ...nodes,
     ...jsonLines,
   },
