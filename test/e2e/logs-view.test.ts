@@ -238,7 +238,8 @@ it('plasmatop logs prints the lines of all nodes in the order of time', async ()
   expect(times).toEqual(times.toSorted());
   expect(new Set(lines.map((line) => line.split(' ')[1]))).toEqual(new Set(['node01', 'node02', 'node03']));
 
-  const since = await cluster.run('logs', 'chainfire', '--since', '1h30m');
+  // The nodes have been up for days, and the scenario's fault may not have happened yet.
+  const since = await cluster.run('logs', 'chainfire', '--since', '90d12h');
   expect(since).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('node02') as unknown });
 
   const json = await cluster.run(

@@ -28,7 +28,8 @@ const settingsOf = (text: string): readonly string[] => {
   const parsed = parseYaml({ text, schema: configSchema });
   if (!parsed.ok) return [];
   const { nodes = [] } = parsed.value;
-  const common = Object.keys(parsed.value).filter((key) => !WRITTEN.includes(key));
+  // The schema adds the defaults, which nobody has to take over.
+  const common = Object.keys(parsed.written ?? {}).filter((key) => !WRITTEN.includes(key));
   const ofNodes = nodes.flatMap(Object.keys).filter((key) => !WRITTEN_OF_NODES.includes(key));
   return [...common, ...new Set(ofNodes.map((key) => `${key} of nodes`))];
 };
