@@ -1,12 +1,12 @@
 /** Determines the target of an action: what the selected row names, or the only sensible choice below it. */
 
-import { isOffered } from '../act/plan/eligibility.ts';
+import { FITS, type FittingState, isOffered } from '../act/plan/eligibility.ts';
 import { deadUnits } from '../diagnose/health/units-to-start.ts';
 import { LONE_LEADER, loneLeader } from '../diagnose/next-steps/alternatives.ts';
 import type { TreeRow } from '../diagnose/tree/rows.ts';
 import type { ActionTarget } from '../model/action.ts';
 import { targetName, targetWord } from '../model/actions/action-name.ts';
-import { type Verb, type VerbSpec, verbs } from '../model/actions/verbs.ts';
+import { type Verb, verbs } from '../model/actions/verbs.ts';
 import type { InstanceState, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
@@ -38,26 +38,6 @@ export type ResolvedTarget =
 /** ": node02 and node03"; more than three are only counted. */
 const namesIfFew = (names: readonly string[]): string => (names.length > 3 ? '' : `: ${sentenceList(names)}`);
 
-type UnitState = NonNullable<VerbSpec['fits']>;
-
-/** Why the verb does not apply: `not` for a single unit, `none` for all units below a row. */
-type Texts = {
-  readonly not: string;
-  readonly none: string;
-  /** Replaces both texts when systemd keeps restarting one of the units. */
-  readonly retried?: string;
-};
-
-const TEXTS: Readonly<Record<UnitState, Texts>> = {
-  down: {
-    not: 'it is not down',
-    none: 'nothing here is down',
-    retried: 'systemd keeps restarting it: rerun it',
-  },
-  up: { not: 'it is already down', none: 'everything here is already down' },
-  failed: { not: 'it has not failed', none: 'nothing here has failed' },
-};
-
 const UNSEEN: ResolvedTarget = { kind: 'none', words: 'no data from systemd yet' };
 
 /** The units that the verb applies to; undefined without a systemd snapshot of the node. */
@@ -79,7 +59,7 @@ const fitting = (
 /** Why the verb applies to none of the units. */
 const noneOf = (
   state: AppState,
-  { none, retried }: Texts,
+  { none, retried }: FittingState,
   nodes: readonly NodeName[],
   names: readonly UnitName[],
   otherwise = none,
@@ -91,7 +71,7 @@ const noneOf = (
 };
 
 /** The target for a row that names one unit, or a node with all of its units. */
-const selected = (state: AppState, verb: Verb, fits: UnitState, target: ActionTarget): ResolvedTarget => {
+const selected = (state: AppState, verb: Verb, fits: FittingState, target: ActionTarget): ResolvedTarget => {
   const { topology, inventory } = state;
   switch (target.kind) {
     case 'instance':
@@ -105,7 +85,7 @@ const selected = (state: AppState, verb: Verb, fits: UnitState, target: ActionTa
       const found = fitting(state, verb, target.node, names);
       if (found === undefined) return UNSEEN;
       return found.length === 0
-        ? noneOf(state, TEXTS[fits], [target.node], names, TEXTS[fits].not)
+        ? noneOf(state, fits, [target.node], names, fits.not)
         : { kind: 'selected', target };
     }
     case 'node': {
@@ -116,9 +96,7 @@ const selected = (state: AppState, verb: Verb, fits: UnitState, target: ActionTa
         .filter((unit) => verbs[verb].onNode === 'units' || !stepByName(topology, unit));
       const found = fitting(state, verb, target.node, services);
       if (found === undefined) return UNSEEN;
-      return found.length === 0
-        ? noneOf(state, TEXTS[fits], [target.node], services)
-        : { kind: 'selected', target };
+      return found.length === 0 ? noneOf(state, fits, [target.node], services) : { kind: 'selected', target };
     }
     default:
       return target satisfies never;
@@ -126,7 +104,7 @@ const selected = (state: AppState, verb: Verb, fits: UnitState, target: ActionTa
 };
 
 /** The target for a service's row: the only instance that the verb applies to, or all such instances. */
-const ofService = (state: AppState, verb: Verb, fits: UnitState, service: string): ResolvedTarget => {
+const ofService = (state: AppState, verb: Verb, fits: FittingState, service: string): ResolvedTarget => {
   const known = serviceByName(state.topology, service);
   const units = known === undefined ? [] : unitNames(known);
   const nodes = state.inventory.nodes.filter((node) => node.services.includes(service));
@@ -138,7 +116,7 @@ const ofService = (state: AppState, verb: Verb, fits: UnitState, service: string
   if (one === undefined)
     return noneOf(
       state,
-      TEXTS[fits],
+      fits,
       nodes.map(({ name }) => name),
       units,
     );
@@ -155,7 +133,7 @@ const ofService = (state: AppState, verb: Verb, fits: UnitState, service: string
 };
 
 /** The target of the verb on the selected row. */
-const resolveUnitTarget = (state: AppState, verb: Verb, fits: UnitState): ResolvedTarget => {
+const resolveUnitTarget = (state: AppState, verb: Verb, fits: FittingState): ResolvedTarget => {
   const id = selectedSubject(state);
   const target = targetOf(id);
   if (target !== undefined) return selected(state, verb, fits, target);
@@ -322,7 +300,7 @@ const resolveBringUp = (state: AppState): ResolvedTarget => {
 /** The target of an action on the selected row. */
 export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
   const { fits } = verbs[verb];
-  if (fits !== undefined) return resolveUnitTarget(state, verb, fits);
+  if (fits !== undefined) return resolveUnitTarget(state, verb, FITS[fits]);
   if (verb === 'rerun') return resolveRerun(state);
   return verb === 'bring-up' ? resolveBringUp(state) : resolveRestart(state);
 };

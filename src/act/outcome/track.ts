@@ -1,12 +1,150 @@
-/** Tracks an action from its command to its result, in the way that its verb needs. */
+/**
+ * Tracks an action from its command to its result, in the way that its verb needs. A stop, a reset and a cancel end when
+ * systemd shows the state that they ask for.
+ */
 
+import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Plan } from '../../model/action.ts';
+import { pendingText, unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { RunnerOptions } from '../run/runner-options.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { formatElapsed, sentenceList } from '../../model/text/durations.ts';
+import {
+  hasFailed,
+  isDownForGood,
+  isFailing,
+  isInactive,
+  isMissing,
+  isOnCall,
+  isRunning,
+} from '../../model/unit.ts';
+import { commandMs, type RunnerOptions, watchMs } from '../run/runner-options.ts';
+import { awaitFacts } from './await-facts.ts';
+import { unitsSummary } from './bring-up.ts';
+import { stoppedInText } from './outcome-text.ts';
 import { trackGroup, trackHealth } from './track-health.ts';
 import { trackRerun } from './track-rerun.ts';
-import { trackCancel, trackReset, trackStop } from './track-state.ts';
-import { type End, sinceMs, type Tracking } from './tracking.ts';
+import {
+  CANCELLED,
+  currentSnapshot,
+  type End,
+  lostText,
+  noSign,
+  sinceMs,
+  sourceOf,
+  type Tracking,
+} from './tracking.ts';
+import { factsIn } from './unit-run.ts';
+
+const NO_DATA = 'no systemd data since then';
+
+type Goal = {
+  readonly isReached: (unit: UnitFacts) => boolean;
+  /** What is shown while this unit has not reached it. */
+  readonly waitsFor: (unit: UnitFacts) => string;
+  readonly timeoutMs: number;
+  /**
+   * The result, when the units have reached it or the time is over. `units`: undefined without a current snapshot.
+   * `seen`: as the last such snapshot had them.
+   */
+  readonly end: (units: readonly UnitFacts[] | undefined, seen: readonly UnitFacts[]) => End;
+};
+
+/** Waits until the plan's units, and those that they take along, have reached the goal. */
+const awaitGoal = async (options: RunnerOptions, tracked: Tracking, goal: Goal): Promise<End> => {
+  const { plan, sent, lost, say } = tracked;
+  const { clock } = options;
+  const fromMs = clock.served();
+  let seen: readonly UnitFacts[] = [];
+  const end = await awaitFacts<End>(sourceOf(options, tracked), sinceMs(tracked), (_, since) => {
+    const snapshot = currentSnapshot(options.cluster().facts.units.get(plan.target.node), since, plan.units);
+    const units =
+      snapshot && [...plan.units, ...plan.takesAlong].flatMap((name) => factsIn(snapshot, name) ?? []);
+    seen = units ?? seen;
+    const open = units?.find((unit) => !goal.isReached(unit));
+    const isOver = units !== undefined && open === undefined;
+    if (isOver || clock.served() - fromMs >= goal.timeoutMs)
+      return { kind: 'end', end: goal.end(units, seen) };
+    const why = open === undefined ? NO_DATA : goal.waitsFor(open);
+    say(`${lostText(lost)}${why}, ${formatElapsed(clock.monotonic() - sent.monotonicMs)}`, why);
+    return { kind: 'open', calm: false };
+  });
+  return end === 'cancelled' ? CANCELLED : end;
+};
+
+/** "flaredb is deactivating (stop-sigterm)". */
+const stateText = ({ unit, active, sub }: UnitFacts): string => `${unitLabel(unit)} is ${active} (${sub})`;
+
+const hasStopped = (unit: UnitFacts): boolean => isDownForGood(unit) || isOnCall(unit) || isMissing(unit);
+
+/** Also reports the units that failed while they stopped. */
+const trackStop = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+  const { plan, sent, returned, before, lost } = tracked;
+  const timeoutMs = commandMs(options, plan.expectedMs);
+  const hasChanged = ({ unit, active }: UnitFacts): boolean => active !== factsIn(before, unit)?.active;
+  const end: Goal['end'] = (units, seen) => {
+    const up = units?.find((unit) => !hasStopped(unit));
+    if (units === undefined || up !== undefined) {
+      if (lost !== undefined && !seen.some(hasChanged)) return noSign(lost, 'it was stopped');
+      return up === undefined
+        ? { outcome: 'unknown', words: `not known if it stopped: ${NO_DATA}` }
+        : { outcome: 'timeout', words: `not stopped after ${formatElapsed(timeoutMs)}: ${stateText(up)}` };
+    }
+    const tookMs = (lost === undefined ? returned.monotonicMs : options.clock.monotonic()) - sent.monotonicMs;
+    // Units that had failed before the stop are not reported.
+    const failures = units
+      .filter((unit) => hasFailed(unit) && hasChanged(unit))
+      .map((unit) => [`${unitLabel(unit.unit)} has failed`, resultText(unit)].filter(Boolean).join(', '));
+    return {
+      outcome: failures.length === 0 ? 'succeeded' : 'failed',
+      words: [stoppedInText(tookMs, unitsSummary(options.topology, plan.takesAlong)), ...failures].join('; '),
+    };
+  };
+  return awaitGoal(options, tracked, { isReached: hasStopped, waitsFor: stateText, timeoutMs, end });
+};
+
+const trackReset = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+  const { plan, lost } = tracked;
+  return awaitGoal(options, tracked, {
+    isReached: (unit) => !isFailing(unit),
+    waitsFor: stateText,
+    timeoutMs: watchMs(options, plan.expectedMs),
+    end: (units) => {
+      const failing = units?.filter(isFailing);
+      if (failing?.length === 0) {
+        const rest = units?.every(isRunning) ? '' : '; not started';
+        const names = sentenceList(plan.units.map(unitLabel));
+        return { outcome: 'succeeded', words: `failed state cleared: ${names}${rest}` };
+      }
+      if (lost !== undefined) return noSign(lost, 'the failed state was cleared');
+      if (failing === undefined) return { outcome: 'unknown', words: NO_DATA };
+      const why = failing.map((unit) => [unitLabel(unit.unit), resultText(unit)].filter(Boolean).join(' '));
+      return { outcome: 'failed', words: `still failed: ${sentenceList(why)}` };
+    },
+  });
+};
+
+const trackCancel = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+  const { plan, lost } = tracked;
+  const job = plan.pending.find(({ unit }) => unit === plan.unit);
+  const what = job === undefined ? 'the job' : pendingText({ ...job, state: undefined });
+  const isReached = (unit: UnitFacts): boolean => unit.unit !== plan.unit || unit.job !== job?.id;
+  return awaitGoal(options, tracked, {
+    isReached,
+    waitsFor: () => `${what} is still there`,
+    timeoutMs: watchMs(options, plan.expectedMs),
+    end: ([unit] = []) => {
+      // Without its exit code, a cancelled job looks like one that ended by itself.
+      if (lost !== undefined) return noSign(lost, 'the job was cancelled');
+      if (unit === undefined) return { outcome: 'unknown', words: NO_DATA };
+      if (!isReached(unit)) return { outcome: 'timeout', words: `${what} is still there` };
+      const behind = plan.leavesStopped.map(unitLabel);
+      const along = behind.length === 0 ? '' : `, and with it the start of ${sentenceList(behind)}`;
+      const state = isInactive(unit) ? '' : `; ${stateText(unit)}`;
+      return { outcome: 'succeeded', words: `cancelled: ${what}${along}${state}` };
+    },
+  });
+};
 
 /** Several units that were restarted, and those that systemd restarts with them. */
 const restartedGroup = ({ units, takesAlong }: Plan) =>

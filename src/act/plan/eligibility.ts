@@ -3,7 +3,7 @@
 import { nothingToStart } from '../../diagnose/health/units-to-start.ts';
 import type { ActionRequest, LeftDown } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
-import { type Verb, verbs } from '../../model/actions/verbs.ts';
+import { type Verb, type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -24,17 +24,6 @@ import {
   phaseOf,
   runsMainCommand,
 } from '../../model/unit.ts';
-
-/** True for a unit that a key offers, and that an action on its whole node includes. Without data it counts as up. */
-export const isOffered = (verb: Verb, unit: UnitFacts | undefined): boolean => {
-  const { fits } = verbs[verb];
-  if (fits === 'failed') return hasFailed(unit);
-  // A timer or a socket starts it: only work under way can be stopped.
-  if (unit !== undefined && (isOnCall(unit) || isRecurring(unit)))
-    return fits === 'up' && (isUp(unit) || isActivating(unit));
-  const isStopped = unit !== undefined && isDownForGood(unit);
-  return fits === undefined || isStopped === (fits === 'down');
-};
 
 const workInstead = (what: string): string => `${what} does its work and ends: rerun does it now`;
 
@@ -84,22 +73,65 @@ const mayRerun = (unit: UnitFacts, what: string, isStep: boolean): true | string
 const mayCancel = (unit: UnitFacts, what: string): true | string =>
   hasJob(unit) ? true : `systemd has no job for ${what}`;
 
+/** A timer or a socket starts it, so only its work under way can be stopped. */
+const isTriggered = (unit: UnitFacts): boolean => isOnCall(unit) || isRecurring(unit);
+
+export type FittingState = {
+  /** A key offers such a unit, and an action on its whole node includes it. `unit`: undefined without data. */
+  readonly has: (unit: UnitFacts | undefined) => boolean;
+  /** True if a verb for this state may act on the unit, or why not. `what`: "iam on node02". */
+  readonly may: (unit: UnitFacts, what: string, isStep: boolean) => true | string;
+  /** Why there is nothing to do on a whole node. */
+  readonly onNode: (node: NodeName, leftDown: readonly LeftDown[]) => string;
+  /** Why the key is off on the row of one unit, and on the row of several. */
+  readonly not: string;
+  readonly none: string;
+  /** Replaces both when systemd keeps restarting one of the units. */
+  readonly retried?: string;
+};
+
+/** The states of a unit that a verb can be for: see `fits` in the table of verbs. */
+export const FITS: Readonly<Record<NonNullable<VerbSpec['fits']>, FittingState>> = {
+  down: {
+    has: (unit) => unit !== undefined && !isTriggered(unit) && isDownForGood(unit),
+    may: mayStart,
+    onNode: nothingToStart,
+    not: 'it is not down',
+    none: 'nothing here is down',
+    retried: 'systemd keeps restarting it: rerun it',
+  },
+  up: {
+    has: (unit) =>
+      unit === undefined || (isTriggered(unit) ? isUp(unit) || isActivating(unit) : !isDownForGood(unit)),
+    may: mayStop,
+    onNode: (node) => `nothing runs on ${node}`,
+    not: 'it is already down',
+    none: 'everything here is already down',
+  },
+  failed: {
+    has: hasFailed,
+    may: mayReset,
+    onNode: (node) => `nothing has failed on ${node}`,
+    not: 'it has not failed',
+    none: 'nothing here has failed',
+  },
+};
+
+/** True for a unit that a key offers, and that an action on its whole node includes. Without data it counts as up. */
+export const isOffered = (verb: Verb, unit: UnitFacts | undefined): boolean => {
+  const { fits } = verbs[verb];
+  return fits === undefined ? unit === undefined || !isTriggered(unit) : FITS[fits].has(unit);
+};
+
 /** True if the verb may act on its target's unit, or why not. */
 export const eligibility = ({ verb, target }: ActionRequest, unit: UnitFacts): true | string => {
   const what = `${unitLabel(unit.unit)} on ${target.node}`;
   const isStep = target.kind === 'step';
-  switch (verbs[verb].fits) {
-    case 'down':
-      return mayStart(unit, what, isStep);
-    case 'up':
-      return mayStop(unit, what);
-    case 'failed':
-      return mayReset(unit, what);
-    default:
-      if (verb === 'rerun') return mayRerun(unit, what, isStep);
-      if (verb === 'cancel') return mayCancel(unit, what);
-      return isRecurring(unit) ? workInstead(what) : true;
-  }
+  const { fits } = verbs[verb];
+  if (fits !== undefined) return FITS[fits].may(unit, what, isStep);
+  if (verb === 'rerun') return mayRerun(unit, what, isStep);
+  if (verb === 'cancel') return mayCancel(unit, what);
+  return isRecurring(unit) ? workInstead(what) : true;
 };
 
 /** The same for a whole node. `units`: those that the verb would stop, start or reset there. */
@@ -108,14 +140,4 @@ export const nodeEligibility = (
   node: NodeName,
   units: readonly UnitName[],
   leftDown: readonly LeftDown[],
-): true | string => {
-  if (units.length > 0) return true;
-  switch (verbs[verb].fits) {
-    case 'up':
-      return `nothing runs on ${node}`;
-    case 'failed':
-      return `nothing has failed on ${node}`;
-    default:
-      return nothingToStart(node, leftDown);
-  }
-};
+): true | string => units.length > 0 || FITS[verbs[verb].fits ?? 'down'].onNode(node, leftDown);

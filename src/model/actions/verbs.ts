@@ -19,7 +19,7 @@ export type VerbSpec = {
   readonly did: string;
   /** "found: run again 3 s after the command"; absent if `did` says it. */
   readonly done?: string;
-  /** How the end of the action is found: see actions/outcome/track.ts. */
+  /** How the end of the action is found: see act/outcome/track.ts. */
   readonly tracking: 'start' | 'rerun' | 'bring-up' | 'stop' | 'reset' | 'cancel';
   /** The command names the systemd jobs of the units, by id, in place of the units. */
   readonly namesJobs?: true;

@@ -289,8 +289,8 @@ describe('events', () => {
     diffEvents(judged(from), judged(to), 1)
       .filter(({ subject }) => subject.kind === 'node' || subject.kind === 'instance')
       .map(({ subject, to: verdict, reason }) =>
-        'id' in subject
-          ? `${subject.id} ${verdict} ${reason}`
+        subject.kind === 'instance'
+          ? `${subject.service}@${subject.node} ${verdict} ${reason}`
           : `${'name' in subject ? subject.name : ''} ${verdict} ${reason}`,
       );
   const before = (): World => lookAt(rounds(worldOf(3), 3), ALL);

@@ -68,7 +68,7 @@ const hostile = (schema: z.core.$ZodType, seed: number, next: () => number): unk
     case 'template_literal':
       return `${SECRET}${next()}@${SECRET}${next()}#${SECRET}${next()}`;
     case 'number':
-      return 1;
+      return [1, 200].find((number) => (schema as z.ZodNumber).safeParse(number).success);
     case 'boolean':
       return true;
     case 'literal':
