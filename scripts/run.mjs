@@ -18,6 +18,7 @@ const targets = {
     join(root, 'test', 'release', 'vitest.config.ts'),
   ],
   bench: [join(root, 'scripts', 'bench.mjs')],
+  faults: [join(root, 'bench', 'faults', 'run.ts')],
   pictures: [join(root, 'scripts', 'pictures.ts')],
   fix: [join(root, 'node_modules', '.bin', 'biome'), 'check', '--write', '.'],
   release: [join(root, 'scripts', 'release.mjs')],

@@ -10,7 +10,7 @@ export LAB_SUITE=${LAB_SUITE:-bookworm}
 export LAB_CLUSTER=${LAB_CLUSTER:-plasmacloud}
 
 [ -e "$here/$LAB_CLUSTER/cluster.sh" ] || {
-  echo "lab: LAB_CLUSTER=$LAB_CLUSTER is no cluster of the lab: write plasmacloud or shop" >&2
+  echo "lab: LAB_CLUSTER=$LAB_CLUSTER is no cluster of the lab: write plasmacloud, shop or hpc" >&2
   exit 64
 }
 . "$here/$LAB_CLUSTER/cluster.sh"
@@ -28,6 +28,8 @@ usage: npm run lab -- COMMAND
   up [N]                     build what is missing and boot N hosts (3), first boot from nothing
   down                       power everything off and take it away; the packages stay in \$LAB_DIR
   status                     what systemd says of each host, and its link
+  settled                    fail unless every host has booted and the cluster is whole
+  use                        do once what the cluster's user does, and fail if that does
   ssh NODE [COMMAND…]        as the operator, the way the console goes
   jump COMMAND…              run something beside the hosts
   exec NODE COMMAND…         the back door: root on the host, without its network
@@ -37,6 +39,7 @@ usage: npm run lab -- COMMAND
   cut NODE [drop|link]       packets vanish silently, or the cable is out
   apart NODE                 the other hosts and it do not reach each other; the console reaches all
   slow NODE [MS]             every packet takes so much longer, each way (500)
+  filter NODE PORTS all|new  a firewall drops what comes to these ports (80,443), or only new connections; needs nft
   refuse NODE                sshd and all services are stopped: every connection is refused
   heal NODE                  the link is as it was
   reboot NODE                in order
@@ -49,7 +52,7 @@ usage: npm run lab -- COMMAND
   trust                      let the console's ssh know the host keys as they are now
 LAB_DIR is $LAB_DIR; LAB_SCALE=$LAB_SCALE shortens the start times.
 LAB_SUITE=$LAB_SUITE is the release of Debian on the hosts: bookworm (systemd 252), trixie (257) or sid.
-LAB_CLUSTER=$LAB_CLUSTER is what runs on them: plasmacloud (simulated) or shop (Debian's own packages, without faults).
+LAB_CLUSTER=$LAB_CLUSTER is what runs on them: plasmacloud (simulated); shop or hpc (Debian's own packages).
 With LAB_NAME=NAME a command is for another lab, which stands beside the others and knows nothing of them.
 X
 }
@@ -65,6 +68,8 @@ case $command in
   up) fetch && alone "$lab/lock" _up "${1:-3}" ;;
   down) [ ! -d "$lab" ] || alone "$lab/lock" _down ;;
   status) status ;;
+  settled) settled ;;
+  use) use_cluster ;;
   ssh) exec ip netns exec "${prefix}jump" ssh -F "$lab/ssh_config" "$@" ;;
   jump) jump "$@" ;;
   exec) back_door "$@" ;;
@@ -74,6 +79,7 @@ case $command in
   cut) cut_link "$1" "${2:-drop}" ;;
   apart) cut_apart "$1" ;;
   slow) slow_link "$1" "${2:-500}" ;;
+  filter) filter_ports "$1" "$2" "$3" ;;
   refuse) stop_all "$1" ;;
   heal) heal_link "$1" ;;
   reboot) back_door "$1" systemctl reboot ;;

@@ -180,6 +180,12 @@ down() {
   rm -rf --one-file-system "$lab/nodes" "$lab/audit.jsonl" "$lab/up"
 }
 
+settled() {
+  local node
+  for node in $(nodes); do [ "$(back_door "$node" systemctl is-system-running)" = running ] || return 1; done
+  is_whole
+}
+
 status() {
   local node state failed
   for node in $(nodes); do

@@ -62,8 +62,16 @@ cut_apart() {
   done
 }
 
+# filter_ports NODE PORTS all|new: the host itself still reaches them, as behind most firewalls.
+filter_ports() {
+  local match="meta l4proto { tcp, udp } th dport { $2 }"
+  [ "$3" = all ] || match="tcp dport { $2 } tcp flags & (syn | ack) == syn"
+  within "$1" nft "table inet lab { chain input { type filter hook input priority 0; iifname host0 $match drop; }; }"
+}
+
 heal_link() {
   end_delay "$1"
+  ! command -v nft >/dev/null || within "$1" nft flush ruleset
   within "$1" ip route flush type blackhole
   within labsw ip link set "p-$1" up
   within labsw bridge link set dev "p-$1" state 3

@@ -13,3 +13,11 @@ build_cluster() {
 }
 
 seed_cluster() { printf 'LAB_NODE=%s\nLAB_SCALE=%s\nLAB_PEERS=%s\n' "$1" "$LAB_SCALE" "$3" >"$2/etc/lab/env"; }
+
+is_whole() { :; }
+
+# A request to create a VM needs each service of its path, on any node.
+use_cluster() {
+  within jump chroot "$base" python3 - "$(<"$lab/pki/ca.crt")" $(for node in $(nodes); do node_ip "$node"; done) \
+    <"$here/plasmacloud/user.py"
+}

@@ -28,3 +28,16 @@ seed_cluster() {
   cp -r "$here/shop/all/." "$here/shop/$1/." "$2"
   grep -rlZ '@NODE@' "$2/etc" | xargs -0 sed -i "s/@NODE@/$1/g; s/@ADDRESS@/$(node_ip "$1")/g"
 }
+
+is_whole() { [ "$(back_door node01 patronictl -c /etc/patroni/15-shop.yml list | grep -c ' running ')" = 3 ]; }
+
+# A customer gets a page and places an order, through either HAProxy.
+use_cluster() {
+  local address
+  for address in "$(node_ip node01)" "$(node_ip node02)"; do
+    within jump curl -fsS --noproxy '*' -m 3 -o /dev/null "http://$address/" &&
+      within jump timeout -s KILL 3 chroot "$base" /usr/lib/postgresql/15/bin/psql -q -h "$address" -p 5000 -U postgres \
+        -c 'create table if not exists orders (at timestamptz); insert into orders values (now())' && return
+  done
+  return 1
+}

@@ -1,0 +1,65 @@
+# break.sh PHASE KIND UNIT: runs as root on a host of the lab, and knows no program by its name.
+# The phase `prepare` comes before the console opens. It exits with 2 if the unit cannot have this kind of fault.
+set -eu
+phase=$1 kind=$2 unit=$3
+show() { systemctl show -P "$1" -- "$unit"; }
+pids() { find "/sys/fs/cgroup$(show ControlGroup)" -name cgroup.procs -exec cat {} +; }
+restart() { systemctl restart --no-block -- "$unit"; }
+
+# What it starts: a script in place of its interpreter.
+program() {
+  show ExecStart | grep -Po 'argv\[\]=\K[^;]*' | tr ' ' '\n' | grep ^/ | grep -Ev '/(ba|da)?sh$|/python3$' | head -n 1
+}
+
+# A file that its processes were told to read, or else one that is called like the unit.
+configuration() {
+  local name=${unit%%[@.]*} pid file
+  for file in $(for pid in $(pids); do tr '\0=' '\n\n' <"/proc/$pid/cmdline"; done | grep ^/etc/) \
+    /etc/"$name"{,/"$name"}{.conf,.cfg,d_config} /etc/*/"$name".conf; do
+    [ ! -f "$file" ] || { echo "$file" && return; }
+  done
+}
+
+# The folder below /var/lib in which its processes work, or have files open.
+data_folder() {
+  for pid in $(pids); do readlink "/proc/$pid/cwd" "/proc/$pid"/fd/* || true; done |
+    grep -Eo '^/var/lib/[^/ ]+' | sort | uniq -c | sort -rn | awk 'NR == 1 { print $2 }'
+}
+
+# The ports at which other hosts reach it, with commas. PROTOCOLS: t, or tu.
+ports() {
+  ss -Hlnp"$1" | grep -E "pid=($(pids | paste -sd '|'))," | grep -Po '\S+:\d+(?= )' | grep -Ev '^(127\.|\[::1\])' |
+    sed 's/.*://' | sort -nu | paste -sd ,
+}
+
+need() { [ -n "$1" ] || exit 2; }
+
+case $phase:$kind in
+  prepare:configuration) need "$(configuration)" ;;
+  prepare:program) need "$(program)" ;;
+  prepare:port) need "$(ports tu)" ;;
+  prepare:new-connections) need "$(ports t)" ;;
+  prepare:full-folder)
+    # The folder gets a small file system of its own, so that only it is full.
+    folder=$(data_folder)
+    need "$folder"
+    echo "$folder" >/run/full-folder
+    systemctl stop -- "$unit"
+    mv "$folder" "$folder.before" && mkdir "$folder"
+    mount -t tmpfs -o "size=$(($(du -sm "$folder.before" | cut -f1) + 100))m" data "$folder"
+    cp -a "$folder.before/." "$folder"
+    systemctl start -- "$unit"
+    ;;
+  prepare:*) ;;
+  break:kill) kill -KILL $(pids) ;;
+  break:freeze) kill -STOP $(pids) ;;
+  break:stop) systemctl stop --no-block -- "$unit" ;;
+  break:configuration) sed -i '1i {{ this is a mistake' "$(configuration)" && restart ;;
+  break:program) file=$(program) && mv "$file" "$file.gone" && restart ;;
+  break:descriptors) for pid in $(pids); do prlimit --pid "$pid" --nofile=3: || true; done ;;
+  break:full-folder) cat /dev/zero >"$(cat /run/full-folder)/filler" 2>/dev/null || true ;;
+  # The filter is set from outside: the hosts have no program for it.
+  break:port) ports tu ;;
+  break:new-connections) ports t ;;
+  *) exit 64 ;;
+esac

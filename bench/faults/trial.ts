@@ -1,0 +1,222 @@
+/** One trial: boots a cluster from nothing, breaks something at random, and watches both a user and the console. */
+import { createHash } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as pass } from 'node:timers/promises';
+import { execa, type Options } from 'execa';
+import { launch, type ProcessSession } from '../../test/e2e/driver.ts';
+import { labHome, labScript } from '../../test/lab/script.ts';
+import type { Attempt, Fault, Header, Trial } from './score.ts';
+
+const NODES = ['node01', 'node02', 'node03'];
+/** See break.sh. */
+const OF_UNITS = [
+  'kill',
+  'stop',
+  'freeze',
+  'configuration',
+  'program',
+  'descriptors',
+  'full-folder',
+  'port',
+  'new-connections',
+];
+/** Commands of the lab. */
+const OF_NODES = ['apart', 'slow', 'yank'];
+/** After these a unit may run again by itself. */
+const MAY_PASS = ['kill', 'configuration', 'program'];
+
+const SETTLE_MS = 180_000;
+/** How long a console that is open first has to find the services. */
+const WARM_MS = 20_000;
+/** How long after the fault a late console opens. */
+const LATE_MS = 10_000;
+const WATCH_MS = 45_000;
+
+export type Setting = {
+  readonly cluster: string;
+  readonly seed: string;
+  /** The entry of the built program. */
+  readonly program: string;
+  readonly signal: AbortSignal;
+};
+
+/** Numbers in [0, 1) that depend on the name alone, so that one trial can be repeated without the others. */
+const dice = (name: string): (() => number) => {
+  let thrown = 0;
+  return () => {
+    thrown += 1;
+    return createHash('sha256').update(`${name} ${thrown}`).digest().readUInt32BE() / 2 ** 32;
+  };
+};
+
+const openLab = ({ cluster, signal }: Setting) => {
+  const env = { LAB_CLUSTER: cluster, LAB_NAME: `faults${cluster}`.slice(0, 16) };
+  const run = (words: readonly string[], options: Pick<Options, 'reject' | 'inputFile'> = {}) =>
+    execa(labScript, words, { env, cancelSignal: signal, ...options });
+  return {
+    env,
+    run,
+    ask: (...words: readonly string[]) => run(words, { reject: false }),
+    down: () => execa(labScript, ['down'], { env }),
+    breakUnit: (phase: 'prepare' | 'break', node: string, kind: string, unit: string) =>
+      run(['exec', node, 'bash', '-s', phase, kind, unit], {
+        inputFile: join(import.meta.dirname, 'break.sh'),
+        reject: false,
+      }),
+  };
+};
+
+type Lab = ReturnType<typeof openLab>;
+
+/** Waits until the cluster is whole and its user has been served three times in a row. */
+const settle = async (lab: Lab, signal: AbortSignal): Promise<void> => {
+  const untilMs = performance.now() + SETTLE_MS;
+  for (let served = 0; served < 3; await pass(1000, undefined, { signal })) {
+    if (performance.now() > untilMs)
+      throw new Error(`the cluster does not settle:\n${(await lab.ask('status')).stdout}`);
+    served = (await lab.ask('settled')).failed || (await lab.ask('use')).failed ? 0 : served + 1;
+  }
+};
+
+/** Every service that is enabled and runs, whatever the console finds. Scripts in /etc/init.d count as `generated`. */
+const enabledUnits = async (lab: Lab, node: string): Promise<readonly string[]> => {
+  const show = ['systemctl', 'show', '--property=Id,UnitFileState', '--state=running', '*.service'];
+  const { stdout } = await lab.run(['exec', node, ...show]);
+  return [...stdout.matchAll(/^Id=(.+)\nUnitFileState=(?:enabled|generated)$/gmu)]
+    .map(([, unit = '']) => unit)
+    .sort();
+};
+
+/** Draws faults until one is possible, and prepares it. One of four hits its unit on every node, as a change does. */
+const drawFault = async (lab: Lab, random: () => number, other?: Fault): Promise<Fault> => {
+  const oneOf = (items: readonly string[]): string => items[Math.floor(random() * items.length)] ?? '';
+  const units = new Map(
+    await Promise.all(NODES.map(async (node) => [node, await enabledUnits(lab, node)] as const)),
+  );
+  const kinds = [...OF_UNITS, ...OF_NODES].filter((kind) => kind !== other?.kind);
+  for (;;) {
+    const [kind, node] = [oneOf(kinds), oneOf(NODES)];
+    if (OF_NODES.includes(kind)) return { kind, nodes: [node] };
+    const unit = oneOf((units.get(node) ?? []).filter((one) => one !== other?.unit));
+    const places = random() < 0.25 ? NODES.filter((one) => units.get(one)?.includes(unit)) : [node];
+    const nodes: string[] = [];
+    for (const place of places) {
+      const { exitCode, message } = await lab.breakUnit('prepare', place, kind, unit);
+      if (exitCode === 0) nodes.push(place);
+      else if (exitCode !== 2) throw new Error(message);
+    }
+    if (nodes.length > 0) return { kind, nodes, unit };
+  }
+};
+
+const inflict = async (lab: Lab, { kind, nodes, unit }: Fault): Promise<void> => {
+  for (const node of nodes) {
+    if (unit === undefined) {
+      await lab.run([kind, node]);
+      continue;
+    }
+    const { stdout, failed, message } = await lab.breakUnit('break', node, kind, unit);
+    if (failed) throw new Error(message);
+    if (kind === 'port' || kind === 'new-connections')
+      await lab.run(['filter', node, String(stdout), kind === 'port' ? 'all' : 'new']);
+  }
+};
+
+const isLasting = async (lab: Lab, { kind, nodes, unit = '' }: Fault): Promise<boolean> => {
+  if (!MAY_PASS.includes(kind)) return true;
+  const asked = await Promise.all(nodes.map((node) => lab.ask('exec', node, 'systemctl', 'is-active', unit)));
+  return asked.some(({ failed }) => failed);
+};
+
+/** The operator knows only the names of the nodes. The jump host trusts the cluster's authority. */
+const openConsole = (lab: Lab, program: string, home: string): ProcessSession =>
+  launch({
+    args: [],
+    command: [labScript, 'jump', process.execPath, program, '--nodes', NODES.join(',')],
+    columns: 160,
+    rows: 40,
+    cwd: home,
+    env: {
+      ...lab.env,
+      LAB_DIR: labHome,
+      XDG_CONFIG_HOME: home,
+      XDG_STATE_HOME: home,
+      NODE_EXTRA_CA_CERTS: join(labHome, 'labs', lab.env.LAB_NAME, 'pki', 'ca.crt'),
+    },
+  });
+
+const readHeader = (session: ProcessSession): Header => {
+  const [, ...lines] = session.screen();
+  const tabs = lines.findIndex((line) => line.startsWith('─'));
+  return {
+    atMs: performance.now(),
+    lines: lines
+      .slice(0, tabs < 0 ? 4 : tabs)
+      .map((line) => line.trim().replace(/ {2,}/gu, ' '))
+      .filter(Boolean),
+  };
+};
+
+/** In trials with an even number, the console opens after the fault. Rejects if the lab fails, and takes it down. */
+export const runTrial = async (setting: Setting, number: number): Promise<Trial> => {
+  const { cluster, seed, program, signal } = setting;
+  const random = dice(`${seed} ${cluster} ${number}`);
+  const lab = openLab(setting);
+  const home = mkdtempSync(join(tmpdir(), 'plasmatop-faults-'));
+  const attempts: Attempt[] = [];
+  const headers: Header[] = [];
+  let session: ProcessSession | undefined;
+  let isOver = false;
+  const reading = setInterval(() => session && headers.push(readHeader(session)), 1000);
+  const use = async (): Promise<void> => {
+    while (!isOver) {
+      const fromMs = performance.now();
+      const { failed } = await lab.ask('use');
+      attempts.push({ fromMs, toMs: performance.now(), hasWorked: !failed });
+      await pass(Math.max(0, fromMs + 1000 - performance.now()));
+    }
+  };
+  let openedAtMs = 0;
+  const open = (): void => {
+    openedAtMs = performance.now();
+    session = openConsole(lab, program, home);
+  };
+  try {
+    await lab.down();
+    await lab.run(['up']);
+    await settle(lab, signal);
+    const first = await drawFault(lab, random);
+    const drawn = random() < 0.15 ? [first, await drawFault(lab, random, first)] : [first];
+    // A unit can no longer be broken on a node that is off.
+    const faults = drawn.toSorted(
+      (one, other) => Number(one.unit === undefined) - Number(other.unit === undefined),
+    );
+    await settle(lab, signal);
+    void use();
+    const isLate = number % 2 === 0;
+    if (!isLate) {
+      open();
+      await pass(WARM_MS, undefined, { signal });
+    }
+    const brokenAtMs = performance.now();
+    for (const fault of faults) await inflict(lab, fault);
+    if (isLate) {
+      await pass(LATE_MS, undefined, { signal });
+      open();
+    }
+    await pass(WATCH_MS, undefined, { signal });
+    const isUserServed = attempts.at(-1)?.hasWorked === true;
+    const lasts = await Promise.all(faults.map((fault) => isLasting(lab, fault)));
+    // Where every unit runs again and the user still fails, what has passed is to blame all the same.
+    const lasting = isUserServed || lasts.includes(true) ? faults.filter((_, at) => lasts[at]) : faults;
+    return { faults, lasting, brokenAtMs, openedAtMs, attempts: [...attempts], headers };
+  } finally {
+    isOver = true;
+    clearInterval(reading);
+    session?.dispose();
+    await lab.down();
+    rmSync(home, { recursive: true, force: true });
+  }
+};

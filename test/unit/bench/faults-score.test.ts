@@ -1,0 +1,78 @@
+/** Checks how `npm run faults` scores a trial. */
+import { expect, test } from 'vitest';
+import { type Fault, scoreTrial, type Trial } from '../../../bench/faults/score.ts';
+
+const GREEN = ['● All 5 services on 3 nodes are healthy.'];
+const causedBy = (where: string, users = 'Orders fail.'): readonly string[] => [
+  '✖ Something is down.',
+  users,
+  `cause ${where} · failed, redis on node01 said so`,
+  'cause redis on node03 · failed',
+];
+const redis: Fault = { kind: 'stop', nodes: ['node03'], unit: 'redis-server@cart.service' };
+
+type Story = {
+  /** The header at each second. The fault comes at second 10, and the trial ends at 60. */
+  readonly shows: (second: number) => readonly string[];
+  readonly fails?: (second: number) => boolean;
+};
+
+const scored = ({ shows, fails = () => false }: Story, more: Partial<Trial> = {}) => {
+  const seconds = Array.from({ length: 60 }, (_, second) => second);
+  return scoreTrial({
+    faults: [redis],
+    lasting: [redis],
+    brokenAtMs: 10_000,
+    openedAtMs: 0,
+    attempts: seconds.map((at) => ({ fromMs: at * 1000, toMs: at * 1000 + 100, hasWorked: !fails(at) })),
+    headers: seconds.map((at) => ({ atMs: at * 1000, lines: shows(at) })),
+    ...more,
+  });
+};
+
+test('a calm header is false only after the user has failed for 20 s on end', () => {
+  const shows = () => GREEN;
+  expect(scored({ shows, fails: (at) => at >= 10 }).falseCalm).toMatchObject({ atMs: 31_000 });
+  expect(scored({ shows, fails: (at) => at >= 10 && at % 15 !== 0 }).falseCalm).toBeUndefined();
+  expect(scored({ shows: (at) => (at < 25 ? GREEN : causedBy('x')), fails: (at) => at >= 10 })).toMatchObject(
+    {
+      hasUserFailed: true,
+      falseCalm: undefined,
+    },
+  );
+});
+
+test('"no user impact" is calm, and so is green below a line about the jump host', () => {
+  const fails = () => true;
+  expect(scored({ shows: () => causedBy('x', 'No user impact yet.'), fails }).falseCalm).toBeDefined();
+  expect(scored({ shows: () => ['This host is too busy.', ...GREEN], fails })).toMatchObject({
+    falseCalm: { atMs: 21_000 },
+    falseAlarm: undefined,
+  });
+});
+
+test('a header that is not green just before the fault is a false alarm', () => {
+  expect(scored({ shows: (at) => (at === 9 ? causedBy('x') : GREEN) }).falseAlarm).toBeDefined();
+  expect(scored({ shows: (at) => (at === 9 ? GREEN : causedBy('x')) }).falseAlarm).toBeUndefined();
+});
+
+test.each([
+  ['redis on node03', true],
+  ['redis on node02, node03', true],
+  ['redis on node01', false],
+  ['redis on all 3 nodes', false],
+  ['nginx on node03', false],
+  ['node03', false],
+])('the first cause "%s" is the right place: %s', (where, isPlaceRight) => {
+  expect(scored({ shows: () => causedBy(where) })).toMatchObject({ isPlaceRight });
+});
+
+test('the time counts until the place is right for good', () => {
+  const shows = (at: number) => (at === 12 || at >= 17 ? causedBy('redis on node03') : GREEN);
+  expect(scored({ shows }).rightAfterMs).toBe(7000);
+  expect(scored({ shows }, { openedAtMs: 15_000 }).rightAfterMs).toBe(2000);
+});
+
+test('a fault that has passed has no place', () => {
+  expect(scored({ shows: () => GREEN }, { lasting: [] }).isPlaceRight).toBeUndefined();
+});
