@@ -11,19 +11,22 @@ program() {
   show ExecStart | grep -Po 'argv\[\]=\K[^;]*' | tr ' ' '\n' | grep ^/ | grep -Ev '/(ba|da)?sh$|/python3$' | head -n 1
 }
 
-# A file that its processes were told to read, or else one that is called like the unit.
+# A file that its processes were told to read, or else one that is called like the unit, or like the start of its name.
 configuration() {
   local name=${unit%%[@.]*} pid file
   for file in $(for pid in $(pids); do tr '\0=' '\n\n' <"/proc/$pid/cmdline"; done | grep ^/etc/) \
-    /etc/"$name"{,/"$name"}{.conf,.cfg,d_config} /etc/*/"$name".conf; do
+    /etc/"$name"{,/"$name"}{.conf,.cfg,d_config} /etc/*/"$name".{conf,cnf} /etc/"${name:0:5}"/"${name:0:5}"*.conf; do
     [ ! -f "$file" ] || { echo "$file" && return; }
   done
 }
 
-# The folder below /var/lib in which its processes work, or have files open.
+# The folder below /var/lib that its own account has, or else one in which its processes write.
 data_folder() {
-  for pid in $(pids); do readlink "/proc/$pid/cwd" "/proc/$pid"/fd/* || true; done |
-    grep -Eo '^/var/lib/[^/ ]+' | sort | uniq -c | sort -rn | awk 'NR == 1 { print $2 }'
+  local pid
+  for pid in $(pids); do
+    find /var/lib -maxdepth 1 -uid "$(stat -c %u "/proc/$pid")" ! -uid 0
+    find "/proc/$pid/fd" -type l -perm -u+w -printf '%l\n'
+  done 2>/dev/null | grep -Eo '^/var/lib/[^/ ]+' | head -n 1
 }
 
 # The ports at which other hosts reach it, with commas. PROTOCOLS: t, or tu.
@@ -48,6 +51,7 @@ case $phase:$kind in
     mv "$folder" "$folder.before" && mkdir "$folder"
     mount -t tmpfs -o "size=$(($(du -sm "$folder.before" | cut -f1) + 100))m" data "$folder"
     cp -a "$folder.before/." "$folder"
+    chmod --reference="$folder.before" "$folder"
     systemctl start -- "$unit"
     ;;
   prepare:*) ;;
