@@ -111,9 +111,6 @@ const failedUnitLines = ({ nodes }: Cluster): readonly string[] => {
   return rows.length === 0 ? [] : ['', 'Other failed units', ...alignColumns(rows), advice];
 };
 
-/** A longer reason would push the columns of the nodes out of sight. It stands whole among the causes. */
-const REASON_CHARS = 80;
-
 /**
  * The whole state in lines without colour or escape codes: the headline, a row per service with a column per node, then
  * impact, causes, failures and next steps.
@@ -131,8 +128,7 @@ export const statusText = (cluster: Cluster): string => {
   const rows = [['SERVICE', 'STATE', 'REASON', ...nodes.map(({ name }) => name)]];
   for (const service of cluster.services.values()) {
     const cells = nodes.map((node) => cluster.instances.get(`${service.name}@${node.name}`)?.verdict ?? '-');
-    const reason = reasonText(service.reason) || '-';
-    rows.push([service.name, service.verdict, reason.length > REASON_CHARS ? 'see below' : reason, ...cells]);
+    rows.push([service.name, service.verdict, reasonText(service.reason) || '-', ...cells]);
   }
   const failing = [...cluster.instances.values()]
     .filter(({ verdict }) => verdict !== 'ok' && verdict !== 'blocked' && verdict !== 'unknown')
