@@ -256,12 +256,16 @@ export const pollTasks = ({
     };
   };
 
+  /** An answer that the facts hold already need not be judged, nor recorded. */
+  const isKnown = (said: Observation): boolean =>
+    'answer' in said && isDeepStrictEqual(cluster().facts[said.kind].get(said.node), said.answer);
+
   const questionTasks = ({ node, questions }: NodeAsker): readonly PollTask[] =>
     questions.flatMap(({ name, everyMs, isRoutine = false, ask }) => {
       const run: PollTask['run'] = async (signal) => {
         const answer = await ask(signal);
         if (answer === undefined || signal.aborted) return false;
-        observe(answer, isRoutine && !isAwaited());
+        if (!isKnown(answer)) observe(answer, isRoutine && !isAwaited());
         return true;
       };
       return everyMs === undefined ? [] : [{ id: taskId(node.name, name), intervalMs: everyMs, run }];

@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { hostSchema } from './host.ts';
 import type { NodeName } from './inventory.ts';
 import * as say from './schema.ts';
+import { vitalsSchema } from './vitals.ts';
 
 const units = z.array(say.unit);
 const number = z.number();
@@ -432,6 +433,7 @@ export const nodeAnswersSchema = z.object({
   rights: rightsSchema,
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
   starts: say.mapOf(say.unit, z.array(number)),
+  vitals: vitalsSchema,
 });
 /** What a node answers to the questions of which only the latest answer counts. `answers.ts` has one row for each. */
 export type NodeAnswers = say.Shape<typeof nodeAnswersSchema>;

@@ -7,6 +7,7 @@ import type { DiskFault, HostFault, Lack } from './host.ts';
 import type { NodeName } from './inventory.ts';
 import type { ProbeFailureKind, UnitEnd } from './observation.ts';
 import type { ServiceName, UnitName } from './topology.ts';
+import type { ProcessFault } from './vitals.ts';
 
 /** What is wrong with the content of a health answer. */
 export type AnswerFlaw =
@@ -161,6 +162,10 @@ export type InstanceReason =
       readonly first: { readonly unit: UnitName; readonly because: Reason | undefined };
     }
   | { readonly kind: 'unchecked' }
+  /** Its unit is active, but its main process cannot work. */
+  | ({ readonly kind: 'process' } & Pick<ProcessFault, 'fault' | 'limit'>)
+  /** New connections from these nodes get neither an answer nor a refusal. */
+  | { readonly kind: 'unheard'; readonly from: readonly NodeName[]; readonly port: number }
   /** It fails on a node that cannot store its data. */
   | { readonly kind: 'host'; readonly fault: DiskFault }
   | { readonly kind: 'node-unreachable'; readonly power?: Power }
@@ -269,6 +274,7 @@ export type CauseReason =
       readonly ports: readonly number[];
       readonly because: Reason | undefined;
     }
+  | { readonly kind: 'cut-off'; readonly from: readonly NodeName[] }
   | { readonly kind: 'each-leads' }
   | { readonly kind: 'step-holds'; readonly because: Reason; readonly steps: number }
   | { readonly kind: 'start-overdue' }

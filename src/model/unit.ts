@@ -48,6 +48,9 @@ export const phaseOf = ({ active, sub }: Active): UnitPhase => {
 /** It runs, and does not reload. */
 export const isRunning = (unit: Active | undefined): boolean => unit?.active === 'active';
 
+/** A service that runs, and not one that stays active after its process has ended. */
+export const hasProcesses = (unit: Active): boolean => isRunning(unit) && unit.sub === 'running';
+
 /** It runs or reloads. */
 export const isUp = (unit: Active | undefined): boolean =>
   unit !== undefined && (isRunning(unit) || phaseOf(unit) === 'reloading');

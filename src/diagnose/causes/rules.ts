@@ -2,12 +2,14 @@
 
 import type { RootCause } from '../../model/cause.ts';
 import { certificate } from './certificate.ts';
+import { cut } from './cut.ts';
 import { failedStep } from './failed-step.ts';
 import { noLeader, split } from './group.ts';
 import { leftBehind } from './left-behind.ts';
 import { networkPath } from './network-path.ts';
 import type { CauseRule } from './parts/rule.ts';
 import { late, starting } from './starting.ts';
+import { stuckProcess } from './stuck-process.ts';
 import { thisEnd } from './this-end.ts';
 import { slow, unhealthy } from './unhealthy.ts';
 import { failed, noUnit, skipped, stopped } from './unit-down.ts';
@@ -19,6 +21,8 @@ export const RULES: readonly CauseRule[] = [
   booting,
   networkPath,
   thisEnd,
+  cut,
+  stuckProcess,
   late,
   starting,
   noUnit,

@@ -224,9 +224,13 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
         if (changed !== undefined && changed !== known) set('units', node, changed);
         break;
       }
-      case 'link':
+      case 'link': {
         set('links', node, retried(next.links.get(node), observation.link));
+        // Nobody would tell when these connections work again.
+        const vitals = observation.link.state === 'up' ? undefined : next.vitals.get(node);
+        if (vitals?.unanswered.length) set('vitals', node, { ...vitals, unanswered: [] });
         break;
+      }
       case 'conditions': {
         const { asked, unmet } = observation;
         const known = [...(next.conditions.get(node) ?? [])];

@@ -15,7 +15,8 @@ import type { HostFault } from '../../model/host.ts';
 import type { CheckId, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { Power, Reason } from '../../model/reason.ts';
-import type { Service, UnitName } from '../../model/topology.ts';
+import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
+import type { ProcessFault } from '../../model/vitals.ts';
 import type { CheckReading } from './check-verdict.ts';
 import type { FailedUnits } from './failed-steps.ts';
 
@@ -46,6 +47,13 @@ export type NodeContext = {
   /** The node is silent, and it is not known yet whether the cause is the node or the network. */
   readonly isUndecided: boolean;
   readonly hostFaults: readonly HostFault[];
+  readonly processes: readonly ProcessFault[];
+  /** Its services to which other nodes connect in vain. */
+  readonly unheard: readonly {
+    readonly service: ServiceName;
+    readonly from: readonly NodeName[];
+    readonly port: number;
+  }[];
   readonly failed: FailedUnits;
   /** Its ssh connection does not work or has brought nothing yet, or its services could not be found. */
   readonly isUnread: boolean;

@@ -33,7 +33,8 @@ import { faultyStep, heldStep } from './failed-steps.ts';
 import { type InstanceInput, joinChecks, plain, type Words } from './judge-input.ts';
 import { isUnreachable } from './reachability.ts';
 import { awaitingFirstPoll, comingUp, provenStart } from './startup-grace.ts';
-import { contradiction, judgeUnit, stopping, type UnitVerdict } from './unit-verdict.ts';
+import { contradiction, judgeUnit, stopping } from './unit-verdict.ts';
+import { judgeProcess, withVitals } from './vitals.ts';
 
 /**
  * Turns a check's reading into silence when its last pass is older than its unit's stop, or when its newest poll
@@ -365,7 +366,7 @@ const judgeInstance = (input: InstanceInput): InstanceReading => {
   const words =
     isOpen && isOnlySilent(input, readings, unit)
       ? plain('unknown', { kind: 'asked-again' })
-      : forWantOfDisk(input, found, unit);
+      : withVitals(input, forWantOfDisk(input, found, unit), unit);
   const isOk = words.verdict === 'ok';
   const latencyMs = latencyOf(facts);
   const notAfterMs = certificateEnd(facts);
@@ -396,15 +397,18 @@ const judgeInstance = (input: InstanceInput): InstanceReading => {
   return growing;
 };
 
-type JudgedUnit = { readonly unit: UnitFacts; readonly found: UnitVerdict | undefined };
+type JudgedUnit = { readonly unit: UnitFacts; readonly found: Words | undefined };
 
 /** A unit that is starting is no fault as long as others run. */
 const isBad = ({ found }: JudgedUnit): boolean => found?.verdict === 'down' || found?.verdict === 'late';
 
-const judgeEach = (service: Service, snapshot: NodeUnits, nowMs: number): readonly JudgedUnit[] =>
+const judgeEach = (
+  { service, nodeContext, nowMs }: InstanceInput,
+  snapshot: NodeUnits,
+): readonly JudgedUnit[] =>
   inService(unitsOf(service, snapshot)).map((unit) => ({
     unit,
-    found: judgeUnit(service, unit, snapshot, nowMs),
+    found: judgeProcess(nodeContext, unit) ?? judgeUnit(service, unit, snapshot, nowMs),
   }));
 
 /**
@@ -414,7 +418,7 @@ const judgeEach = (service: Service, snapshot: NodeUnits, nowMs: number): readon
 export const judgeUnits = (input: InstanceInput): InstanceReading => {
   const { service, nowMs } = input;
   const snapshot = hasSeveral(service) ? freshPoll(input.snapshot, nowMs) : undefined;
-  const units = snapshot === undefined ? [] : judgeEach(service, snapshot, nowMs);
+  const units = snapshot === undefined ? [] : judgeEach(input, snapshot);
   const bad = units.filter(isBad);
   const worst = bad.find(({ unit }) => isFailing(unit)) ?? bad[0];
   const others = units.filter((one) => !isBad(one));

@@ -17,6 +17,7 @@ import {
   type Responses,
   responsesOf,
 } from './reachability.ts';
+import { unheardByNode, unheardServices } from './vitals.ts';
 
 export const NO_CONTEXT: NodeContext = {
   reachable: true,
@@ -28,6 +29,8 @@ export const NO_CONTEXT: NodeContext = {
   power: undefined,
   isUndecided: false,
   hostFaults: [],
+  processes: [],
+  unheard: [],
   failed: NONE_FAILED,
   isUnread: false,
   steps: [],
@@ -48,10 +51,12 @@ export const contextJudge = (
     return found;
   };
   const clockMs = commonClockMs(facts.hosts.values(), nowMs);
+  const unheard = unheardByNode(facts.vitals);
   function* others(at: number): Generator<Responses> {
     for (const other of byNode.keys()) if (other !== at) yield responsesAt(other);
   }
-  return ({ name }, at) => {
+  return (node, at) => {
+    const { name } = node;
     const checks = checksAt(at);
     const snapshot = facts.units.get(name);
     const before = previous?.nodes.get(name);
@@ -97,6 +102,8 @@ export const contextJudge = (
         ...hangFaultsOf(host, nowMs),
         ...clockFaultsOf(host, clockMs, nowMs),
       ],
+      processes: facts.vitals.get(name)?.processes ?? [],
+      unheard: unheardServices(node, services, unheard.get(name)),
       failed: findFailedUnits(snapshot, host?.now, options.ignoredUnits),
       isUnread,
       // After a shutdown, the last systemd snapshot is no longer true.

@@ -26,6 +26,9 @@ const checksThatDiffer = (before: ClusterFacts, facts: ClusterFacts, found: Set<
   for (const other of others) found.add(other.target.node);
 };
 
+const hasUnanswered = ({ vitals }: ClusterFacts): boolean =>
+  [...vitals.values()].some(({ unanswered }) => unanswered.length > 0);
+
 /** Every node whose checks, snapshot, clock readings, link or answers changed. The result may contain unchanged nodes, too. */
 export const nodesWithNewFacts = (
   { nodes }: Inventory,
@@ -33,7 +36,9 @@ export const nodesWithNewFacts = (
   facts: ClusterFacts,
 ): ReadonlySet<NodeName> => {
   const found = new Set<NodeName>();
-  if (before.startedAtMs !== facts.startedAtMs) return new Set(nodes.map(({ name }) => name));
+  // What one node says of its connections is about the others.
+  const isOfOthers = before.vitals !== facts.vitals && (hasUnanswered(before) || hasUnanswered(facts));
+  if (before.startedAtMs !== facts.startedAtMs || isOfOthers) return new Set(nodes.map(({ name }) => name));
   if (before.checks !== facts.checks) checksThatDiffer(before, facts, found);
   const compare = <T>(old: ReadonlyMap<NodeName, T>, now: ReadonlyMap<NodeName, T>): void => {
     if (old === now) return;

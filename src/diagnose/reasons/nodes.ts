@@ -1,6 +1,7 @@
 /** The words of the reasons that a node can have, and a cause that has none of an instance, a step or a service. */
 import type { CauseReason, NodeReason, Power, ReasonOf, TlsFailure } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { hostFaultText, lackText } from './host-text.ts';
 import { END_FAULTS, SLOW_LINK } from './our-side.ts';
 import { joined, type ReasonRows, type Say } from './row.ts';
@@ -75,6 +76,7 @@ export const CAUSE_ROWS: ReasonRows<CauseReason> = {
     text: ({ fault, hosts, ports, because }, say) =>
       END_FAULTS[fault].text({ hosts, ports, said: say.text(because) }),
   },
+  'cut-off': { text: ({ from }) => `no connections between it and ${listNodes(from)}` },
   'each-leads': { text: 'each claims to be the leader' },
   'step-holds': {
     text: ({ because, steps }, say) => `${say.text(because)}, blocks ${plural(steps, 'step')}`,

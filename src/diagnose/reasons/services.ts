@@ -42,6 +42,14 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
     }),
   },
   unchecked: { text: 'no health check', cell: 'no data' },
+  process: {
+    text: ({ fault, limit }) =>
+      fault === 'suspended'
+        ? 'its process is suspended (SIGSTOP)'
+        : `no file descriptors left, limit ${limit}`,
+    cell: ({ fault }) => (fault === 'suspended' ? 'suspended' : 'no files'),
+  },
+  unheard: { text: ({ from, port }) => `port ${port} does not answer ${listNodes(from)}`, cell: 'cut off' },
   host: { text: ({ fault }) => hostFaultText(fault), cell: ({ fault }) => DISK_CELL[fault.kind] },
   'node-unreachable': {
     text: ({ power }) => `node ${power === undefined ? 'unreachable' : POWER[power]}`,

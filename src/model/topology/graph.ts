@@ -54,6 +54,12 @@ export const serviceByName = (topology: Topology, name: ServiceName): Service | 
 export const serviceByUnit = (topology: Topology, unit: UnitName): Service | undefined =>
   topology.services.find((service) => hasUnit(service, unit));
 
+/** The TCP ports that the topology names for a service, or asks. */
+export const portsOf = ({ ports, checks }: Service): readonly number[] => [
+  ...ports.flatMap(({ port, protocol }) => (protocol === 'tcp' ? port : [])),
+  ...checks.flatMap((check) => ('port' in check ? check.port : [])),
+];
+
 /** The first-boot step with this unit or this short name. */
 export const stepByName = (topology: Topology, name: string): Step | undefined =>
   topology.firstBoot.steps.find((step) => step.unit === name || step.name === name);

@@ -3,7 +3,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import type { NodeUnits, Observation } from '../../model/observation.ts';
-import { dataFolders, serviceByUnit, watchedUnits } from '../../model/topology/graph.ts';
+import { dataFolders, portsOf, serviceByUnit, watchedUnits } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { isFailing, isStartDone, skippedBy } from '../../model/unit.ts';
 import type { Link } from '../ssh/types.ts';
@@ -12,6 +12,7 @@ import { askConditions } from '../systemd/conditions.ts';
 import { readLastLines } from '../systemd/journal.ts';
 import { askRelations, knownUnits } from '../systemd/relations.ts';
 import { askNodeRights } from '../systemd/rights.ts';
+import { createVitalsQuestion } from '../systemd/vitals.ts';
 
 /** A node with an ssh connection, and what its questions may use. */
 export type AskedNode = {
@@ -102,6 +103,20 @@ const host: Question = {
   },
 };
 
+const vitals: Question = {
+  name: 'vitals',
+  // Nothing tells when a process is stopped by a signal, and a program waits for a connection only for seconds.
+  everyMs: 4000,
+  isDue: (_, before) => before === undefined,
+  begin: ({ node, link, topology, clock }) => {
+    const ask = createVitalsQuestion(link, new Set(topology.services.flatMap(portsOf)));
+    return async (snapshot, signal) => {
+      const answer = snapshot && (await ask(snapshot.units, clock.monotonic(), signal));
+      return answer && { kind: 'vitals', node: node.name, answer };
+    };
+  },
+};
+
 const rights: Question = {
   name: 'rights',
   // Rights may be granted or withdrawn at any time, and a failed action may mean that they were.
@@ -130,4 +145,4 @@ const log: Question = {
     },
 };
 
-export const QUESTIONS: readonly Question[] = [relations, conditions, host, rights, log];
+export const QUESTIONS: readonly Question[] = [relations, conditions, host, vitals, rights, log];

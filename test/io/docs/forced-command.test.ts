@@ -19,6 +19,7 @@ import { queryCommand } from '../../../src/observe/systemd/journal-query.ts';
 import { relationsCommand } from '../../../src/observe/systemd/relations.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
+import { PROCESSES_COMMAND, vitalsCommand } from '../../../src/observe/systemd/vitals.ts';
 
 const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
 const filter = /^```sh\n(#!\/bin\/sh\n[\s\S]*?)^```$/m.exec(page)?.[1] ?? '';
@@ -34,7 +35,7 @@ beforeAll(() => {
   directory = mkdtempSync(join(tmpdir(), 'plasmatop-filter-'));
   writeFileSync(join(directory, 'filter'), filter);
   // These commands only print how they were called, so the tests do not need systemd.
-  for (const name of ['systemctl', 'journalctl', 'systemd-stdio-bridge', 'sudo', 'rm', 'id', 'ss']) {
+  for (const name of ['systemctl', 'journalctl', 'systemd-stdio-bridge', 'sudo', 'rm', 'id', 'ss', 'ps']) {
     writeFileSync(join(directory, name), `#!/bin/sh\necho "ran ${name} $*"\n`);
     chmodSync(join(directory, name), 0o755);
   }
@@ -90,6 +91,12 @@ describe('the forced command', () => {
     ['its disks one by one', hostCommand(singly(false)), /\d \/\n/],
     ['its disks one by one, where df is that of busybox', hostCommand(singly(true)), /% \/\n/],
     ['its ports', LISTENERS_COMMAND, /ran ss -n -l -t/],
+    ['its processes', remoteCommand(PROCESSES_COMMAND), /ran ps -e/],
+    [
+      'what its kernel knows',
+      vitalsCommand([process.pid]),
+      /State:[\s\S]*open files[\s\S]*fd:\d[\s\S]*ran ss/,
+    ],
     ['the bridge', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],
   ])('lets %s through', async (_, line, said) => {
     const end = await sent(line);

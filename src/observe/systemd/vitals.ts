@@ -1,0 +1,137 @@
+/**
+ * Asks a node what its kernel knows and systemd does not: whether the main process of a unit can work at all, and whether
+ * the node's own connections get an answer. It needs no rights, and knows no program by its name.
+ */
+import { isIP } from 'node:net';
+import type { UnitFacts } from '../../model/observation.ts';
+import { remoteSequence } from '../../model/text/shell-quote.ts';
+import { hasProcesses } from '../../model/unit.ts';
+import type { Endpoint, ProcessFault, Vitals } from '../../model/vitals.ts';
+import type { Link } from '../ssh/types.ts';
+import { linesOf } from './show.ts';
+
+const TIMEOUT_MS = 5000;
+const END = 'plasmatop:end';
+/** Each takes three paths in the command. */
+const PROCESSES_ASKED = 200;
+const ADDRESSES_KEPT = 64;
+const ENDPOINTS_TRIED = 8;
+/** An endpoint that no program has wanted for so long is not tried any more: it may have been given up. */
+const WANTED_MS = 120_000;
+
+/** From Linux 6.2 on, the size of `/proc/PID/fd` is the number of open files, and every account may read it. */
+export const vitalsCommand = (pids: readonly number[]): string => {
+  const files = (...names: readonly string[]) =>
+    pids.flatMap((pid) => names.map((name) => `/proc/${pid}/${name}`));
+  return remoteSequence([
+    ...(pids.length === 0
+      ? []
+      : [
+          ['grep', '-s', '-e', 'State:', '-e', 'open.files', '--', ...files('status', 'limits')],
+          ['stat', '-c', '%n:%s', '--', ...files('fd')],
+        ]),
+    ['ip', '-o', 'addr', 'show', 'scope', 'global'],
+    ['ss', '-H', '-n', '-o', '-t', 'state', 'syn-sent'],
+    ['echo', END],
+  ]);
+};
+
+/** For units of which systemd knows no main process, such as the scripts of `/etc/init.d`. */
+export const PROCESSES_COMMAND = ['ps', '-e', '--sort=start_time', '-o', 'pid,unit:256'] as const;
+
+/** Connects to all `HOST/PORT` at once, and prints those that neither accept nor refuse within two seconds. */
+const CONNECT_SCRIPT = `for to; do (timeout 2 bash -c ': <>"/dev/tcp/$0"' "$to"; [ $? = 124 ] && echo "$to") & done; wait`;
+
+/** The first group of each line that fits, with the second. */
+const pairsIn = (lines: readonly string[], pattern: RegExp): readonly (readonly [string, string])[] =>
+  lines.flatMap((line) => {
+    const [, key, value = ''] = pattern.exec(line.slice(0, 400)) ?? [];
+    return key === undefined ? [] : [[key, value] as const];
+  });
+
+const processFaults = (
+  lines: readonly string[],
+  mains: ReadonlyMap<number, UnitFacts>,
+): readonly ProcessFault[] => {
+  const states = new Map(pairsIn(lines, /^\/proc\/(\d+)\/status:State:\s+(\w)/u));
+  const limits = new Map(pairsIn(lines, /^\/proc\/(\d+)\/limits:Max open files +(\d+)/u));
+  // Older kernels say 0.
+  const files = new Map(pairsIn(lines, /^\/proc\/(\d+)\/fd:([1-9]\d*)$/u));
+  return [...mains].flatMap(([pid, { unit, invocation }]): ProcessFault[] => {
+    if (states.get(`${pid}`) === 'T') return [{ unit, invocation, fault: 'suspended' }];
+    const limit = Number(limits.get(`${pid}`));
+    return Number(files.get(`${pid}`)) >= limit ? [{ unit, invocation, fault: 'no-files', limit }] : [];
+  });
+};
+
+/** A connection whose first packet had to be sent again has had no answer for a second. */
+const RETRIED = /^\d+ +\d+ +\S+ +\[?(?:::ffff:)?([\da-f.:]+)\]?:(\d{1,5}) +timer:\(on,[^,]*,[1-9]/u;
+
+const pathOf = ({ host, port }: Endpoint): string => `${host}/${port}`;
+
+type AskVitals = (
+  units: readonly UnitFacts[],
+  nowMs: number,
+  signal: AbortSignal,
+) => Promise<Vitals | undefined>;
+
+/**
+ * `ports`: those of the watched services. A connection to one of them that waits is only a suspicion, as packets do get
+ * lost: the node then tries that endpoint itself, each time until it answers. Without bash it cannot, and reports none.
+ * The question resolves with undefined if the node could not be asked. `nowMs` is monotonic.
+ */
+export const createVitalsQuestion = (link: Link, ports: ReadonlySet<number>): AskVitals => {
+  const suspects = new Map<string, Endpoint & { readonly wantedMs: number }>();
+  let oldest = { runs: '', pids: new Map<string, number>() };
+
+  const mainProcesses = async (units: readonly UnitFacts[], signal: AbortSignal) => {
+    const running = units.filter(hasProcesses).slice(0, PROCESSES_ASKED);
+    const runs = running.flatMap(({ mainPid, invocation }) => (mainPid ? [] : [invocation])).join();
+    if (runs !== '' && runs !== oldest.runs) {
+      const ran = await link.run(PROCESSES_COMMAND, { timeoutMs: TIMEOUT_MS, signal });
+      const all = ran.ok ? pairsIn(linesOf(ran.stdout), /^ *(\d{1,9}) (\S+)/u).toReversed() : undefined;
+      if (all !== undefined) oldest = { runs, pids: new Map(all.map(([pid, unit]) => [unit, Number(pid)])) };
+    }
+    return new Map(
+      running.flatMap((unit) => {
+        const pid = unit.mainPid || oldest.pids.get(unit.unit);
+        return pid === undefined ? [] : [[pid, unit] as const];
+      }),
+    );
+  };
+
+  const unanswered = async (lines: readonly string[], nowMs: number, signal: AbortSignal) => {
+    for (const [path, { wantedMs }] of suspects) if (nowMs - wantedMs > WANTED_MS) suspects.delete(path);
+    for (const [host, port] of pairsIn(lines, RETRIED)) {
+      const suspect = { host, port: Number(port), wantedMs: nowMs };
+      const hasRoom = suspects.size < ENDPOINTS_TRIED || suspects.has(pathOf(suspect));
+      if (isIP(host) !== 0 && ports.has(suspect.port) && hasRoom) suspects.set(pathOf(suspect), suspect);
+    }
+    if (suspects.size === 0) return [];
+    const command = ['bash', '-c', CONNECT_SCRIPT, 'bash', ...suspects.keys()];
+    const ran = await link.run(command, { timeoutMs: TIMEOUT_MS, signal });
+    if (!ran.ok) return undefined;
+    const silent = linesOf(ran.stdout);
+    for (const path of suspects.keys()) if (!silent.includes(path)) suspects.delete(path);
+    return [...suspects.values()].map(({ host, port }) => ({ host, port }));
+  };
+
+  return async (units, nowMs, signal) => {
+    const mains = await mainProcesses(units, signal);
+    const ran = await link.runLine(vitalsCommand([...mains.keys()]), {
+      timeoutMs: TIMEOUT_MS,
+      signal,
+      isRepeated: true,
+    });
+    const lines = ran.ok ? linesOf(ran.stdout) : [];
+    const silent = lines.includes(END) ? await unanswered(lines, nowMs, signal) : undefined;
+    const addresses = pairsIn(lines, /^\d+: \S+ +inet6? ([\da-f.:]+)/u).map(([address]) => address);
+    return (
+      silent && {
+        processes: processFaults(lines, mains),
+        addresses: addresses.slice(0, ADDRESSES_KEPT),
+        unanswered: silent,
+      }
+    );
+  };
+};

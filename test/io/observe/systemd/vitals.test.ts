@@ -1,0 +1,68 @@
+/** Asks this machine's kernel, over a real sshd, about processes that are really stuck. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { statSync } from 'node:fs';
+import { connect } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { createVitalsQuestion } from '../../../../src/observe/systemd/vitals.ts';
+import { linksTo } from '../../../helpers/open-links.ts';
+import { startSshd } from '../../../helpers/sshd.ts';
+import { toolOrSkip } from '../../../helpers/tool.ts';
+import { unit } from '../../../unit/diagnose/world.ts';
+
+const SERVER = `const server = require('net').createServer((socket) => socket.on('error', () => {}))
+  .listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => console.log(String(server.address().port)))`;
+
+const watchServer = async () => {
+  const child = spawn(process.execPath, ['-e', SERVER], { stdio: ['ignore', 'pipe', 'ignore'] });
+  const ended = once(child, 'exit');
+  onTestFinished(async () => {
+    child.kill('SIGKILL');
+    await ended;
+  });
+  const port = Number(String(await once(child.stdout, 'data')));
+  const sshd = await startSshd();
+  onTestFinished(sshd.close);
+  const ask = createVitalsQuestion(linksTo(sshd.configFile).link, new Set([port]));
+  const units = [unit('api', { mainPid: child.pid, invocation: 'a1' })];
+  return { child, port, vitals: () => ask(units, 0, new AbortController().signal) };
+};
+
+const canRun = ['sshd', 'ss', 'prlimit'].every((name) => toolOrSkip(name) !== undefined);
+
+it.runIf(canRun)(
+  'finds a suspended process, and the connections that wait for it, until it goes on',
+  async () => {
+    const { child, port, vitals } = await watchServer();
+    await expect.poll(vitals).toMatchObject({ processes: [], unanswered: [] });
+
+    child.kill('SIGSTOP');
+    // Once its queue is full, the kernel drops first packets as a firewall does.
+    const clients = Array.from({ length: 4 }, () => connect(port, '127.0.0.1').on('error', () => {}));
+    onTestFinished(() => {
+      for (const client of clients) client.destroy();
+    });
+    const stuck = {
+      processes: [{ unit: 'api.service', invocation: 'a1', fault: 'suspended' }],
+      unanswered: [{ host: '127.0.0.1', port }],
+    };
+    await expect.poll(vitals).toMatchObject(stuck);
+    // The client has given up, and the endpoint is as silent as before.
+    for (const client of clients) client.destroy();
+    expect(await vitals()).toMatchObject(stuck);
+
+    child.kill('SIGCONT');
+    await expect.poll(vitals).toMatchObject({ processes: [], unanswered: [] });
+  },
+);
+
+it.runIf(canRun && statSync('/proc/self/fd').size > 0)(
+  'finds a process that can open no more files',
+  async () => {
+    const { child, vitals } = await watchServer();
+    execFileSync('prlimit', ['--pid', String(child.pid), '--nofile=8:']);
+    await expect
+      .poll(vitals)
+      .toMatchObject({ processes: [{ unit: 'api.service', fault: 'no-files', limit: 8 }] });
+  },
+);

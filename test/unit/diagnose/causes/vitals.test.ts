@@ -1,0 +1,89 @@
+/** Causes that only the nodes' kernels tell: every check from here passes. */
+import { expect, test } from 'vitest';
+import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
+import type { Vitals } from '../../../../src/model/vitals.ts';
+import { noServer, shop } from '../shop.ts';
+import { type Answers, judged, looked, rounds, seen, unit, type World, worldOf } from '../world.ts';
+
+const NODES = ['node01', 'node02', 'node03'];
+const addressOf = (node: string): string => `10.0.0.${node.at(-1)}`;
+
+const running = (answers?: Answers): World =>
+  NODES.reduce(
+    (world, node) =>
+      looked(
+        world,
+        node,
+        shop.services.map((service) => unit(service.unit, { invocation: 'a1' })),
+      ),
+    rounds(rounds(worldOf(3, undefined, shop), 3), 3, answers),
+  );
+
+const told = (world: World, vitals: Readonly<Record<string, Partial<Vitals>>>): World =>
+  seen(
+    world,
+    NODES.map((node) => ({
+      kind: 'vitals',
+      node,
+      answer: { processes: [], addresses: [addressOf(node), '172.17.0.1'], unanswered: [], ...vitals[node] },
+    })),
+  );
+
+/** `flows`: "node01 node02:6379". */
+const waiting = (world: World, ...flows: readonly string[]): World => {
+  const all = flows.map((flow) => flow.split(/[ :]/u));
+  const of = (node: string) =>
+    all.flatMap(([from, to = '', port]) =>
+      from === node ? { host: addressOf(to), port: Number(port) } : [],
+    );
+  return told(world, Object.fromEntries(NODES.map((node) => [node, { unanswered: of(node) }])));
+};
+
+const causes = (world: World): readonly string[] =>
+  judged(world).causes.map((cause) => `${cause.where}: ${causeText(cause)}`);
+
+test('a process that cannot work is down, although its port takes connections', () => {
+  const stuck = (invocation: string, fault: 'suspended' | 'no-files') =>
+    told(running(), { node02: { processes: [{ unit: 'redis.service', invocation, fault, limit: 1024 }] } });
+  expect(causes(stuck('a1', 'suspended'))).toEqual(['redis on node02: its process is suspended (SIGSTOP)']);
+  expect(judged(stuck('a1', 'no-files')).headline.sentence).toBe(
+    'Redis is down on node02: no file descriptors left, limit 1024.',
+  );
+  expect(causes(stuck('an earlier run', 'suspended'))).toEqual([]);
+});
+
+test.each([
+  [['node01 node02:6379', 'node03 node02:6379'], 'redis on node02: port 6379 does not answer node01, node03'],
+  [['node01 node02:6379', 'node01 node03:6379'], 'redis on node02, node03: port 6379 does not answer node01'],
+  [['node01 node02:6379', 'node03 node02:8080'], 'node02: no connections between it and node01, node03'],
+  [
+    ['node01 node02:2379', 'node02 node01:2379', 'node02 node03:2379'],
+    'node02: no connections between it and node01, node03',
+  ],
+  [['node01 node02:2379', 'node02 node03:2379', 'node03 node01:2379'], expect.stringMatching(/^etcd on /u)],
+])('connections without an answer are one cause: %j', (flows, cause) => {
+  expect(causes(waiting(running(), ...flows))).toEqual([cause]);
+});
+
+test('it explains the complaints of those that wait', () => {
+  const onFirst: Answers = (target, atMs) => (target.node === 'node01' ? noServer(target, atMs) : undefined);
+  const [cause, ...others] = judged(waiting(running(onFirst), 'node01 node02:8080')).causes;
+  expect(cause).toMatchObject({ where: 'nginx on node02', explains: ['haproxy@node01'] });
+  expect(others).toEqual([]);
+});
+
+test('foreign hosts, addresses of several nodes and ports of no service are no fault', () => {
+  const unanswered = [
+    { host: '192.0.2.1', port: 6379 },
+    { host: '172.17.0.1', port: 6379 },
+    { host: addressOf('node02'), port: 9 },
+  ];
+  expect(judged(told(running(), { node01: { unanswered } })).verdict).toBe('ok');
+});
+
+test('what a node has said of its connections ends with its login', () => {
+  const link = { state: 'connecting', sinceMs: 0 } as const;
+  const cut = waiting(running(), 'node01 node02:6379');
+  const after = seen({ ...cut, previous: judged(cut) }, [{ kind: 'link', node: 'node01', link }]);
+  expect(causes(after)).toEqual([]);
+});
