@@ -4,11 +4,14 @@ import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { program } from '../../test/e2e/driver.ts';
 import { labScript } from '../../test/lab/script.ts';
+import { FIXED } from './fixed.ts';
 import { type Header, type Score, scoreTrial, type Trial } from './score.ts';
-import { runTrial, type Setting } from './trial.ts';
+import { type Plan, runTrial } from './trial.ts';
 
-const CLUSTERS = ['plasmacloud', 'shop', 'hpc'];
-const USAGE = `usage: npm run faults -- --seed WORD [--count 40] [--first 1] [--cluster ${CLUSTERS.join('|')}] [--program FILE]`;
+const CLUSTERS = ['plasmacloud', 'shop', 'hpc', 'mail'];
+const USAGE = `usage: npm run faults -- --seed WORD [--count 40] [--first 1] [--cluster ${CLUSTERS.join('|')}]
+       npm run faults -- --fixed
+       both also with [--labs 3] [--program FILE]`;
 
 const refuse = (why: string, code: number): never => {
   console.error(`faults: ${why}`);
@@ -20,6 +23,8 @@ const readFlags = () => {
     return parseArgs({
       options: {
         seed: { type: 'string', default: '' },
+        fixed: { type: 'boolean', default: false },
+        labs: { type: 'string', default: '3' },
         count: { type: 'string', default: '40' },
         first: { type: 'string', default: '1' },
         cluster: { type: 'string', multiple: true, default: CLUSTERS },
@@ -32,8 +37,9 @@ const readFlags = () => {
 };
 
 const flags = readFlags();
-const [count, first] = [Number(flags.count), Number(flags.first)];
-if (flags.seed === '' || !(count >= 1 && first >= 1) || flags.cluster.some((one) => !CLUSTERS.includes(one)))
+const [count, first, labs] = [Number(flags.count), Number(flags.first), Number(flags.labs)];
+const isUnknown = flags.cluster.some((one) => !CLUSTERS.includes(one));
+if (flags.fixed === (flags.seed !== '') || !(count >= 1 && first >= 1 && labs >= 1) || isUnknown)
   refuse(USAGE, 64);
 const check = spawnSync(labScript, ['check'], { encoding: 'utf8' });
 if (check.status !== 0) refuse(`no lab can run here:\n${check.stdout}`, 69);
@@ -85,31 +91,62 @@ const tableRow = (name: string, scores: readonly Score[]): string => {
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
 
-/** A trial in which the lab itself fails is not counted, and fails the run. */
-const scoreCluster = async (setting: Setting): Promise<readonly Score[]> => {
-  const scores: Score[] = [];
-  for (let number = first; number < first + count && !stop.signal.aborted; number += 1) {
-    const name = `${setting.cluster} ${number}`;
-    try {
-      const trial = await runTrial(setting, number);
-      const score = scoreTrial(trial);
-      scores.push(score);
-      console.log(trialText(name, trial, score));
-    } catch (error) {
-      console.log(`${name}: not counted: ${(error as Error).message}`);
-      process.exitCode = 1;
-    }
+type Wanted = Plan & { readonly cluster: string; readonly number: number };
+
+/** In trials with an even number, the console opens after the fault. */
+const drawn = (cluster: string, number: number): Wanted => ({
+  cluster,
+  number,
+  faults: `${flags.seed} ${cluster} ${number}`,
+  isLate: number % 2 === 0,
+});
+
+const waiting: Wanted[] = flags.fixed
+  ? FIXED.filter(({ cluster }) => flags.cluster.includes(cluster)).map((one, at) => ({
+      ...one,
+      number: at + 1,
+    }))
+  : Array.from({ length: count }, (_, at) =>
+      flags.cluster.map((cluster) => drawn(cluster, first + at)),
+    ).flat();
+const scores: (Score & { readonly cluster: string })[] = [];
+
+const isMiss = ({ falseAlarm, falseCalm, isPlaceRight }: Score): boolean =>
+  falseAlarm !== undefined || falseCalm !== undefined || isPlaceRight !== true;
+
+/** Undefined if the lab itself has failed. */
+const scoreOne = async (wanted: Wanted, lab: string): Promise<Score | undefined> => {
+  const { cluster, number } = wanted;
+  try {
+    const trial = await runTrial(
+      { cluster, lab, program: resolve(flags.program), signal: stop.signal },
+      wanted,
+    );
+    const score = scoreTrial(trial);
+    console.log(trialText(`${cluster} ${number}`, trial, score));
+    return score;
+  } catch (error) {
+    console.log(`${cluster} ${number}: not counted: ${(error as Error).message}`);
+    return undefined;
   }
-  return scores;
 };
 
-const scores = await Promise.all(
-  flags.cluster.map((cluster) =>
-    scoreCluster({ cluster, seed: flags.seed, program: resolve(flags.program), signal: stop.signal }),
-  ),
-);
+/** A trial that is not counted fails the run, and so does a miss of a fixed one. In CI, that gets a second try. */
+const work = async (lab: string): Promise<void> => {
+  const fails = (score: Score | undefined): boolean => score === undefined || (flags.fixed && isMiss(score));
+  for (let next = waiting.shift(); next !== undefined && !stop.signal.aborted; next = waiting.shift()) {
+    let score = await scoreOne(next, lab);
+    if (fails(score) && process.env.CI === 'true') score = await scoreOne(next, lab);
+    if (fails(score)) process.exitCode = 1;
+    if (score !== undefined) scores.push({ ...score, cluster: next.cluster });
+  }
+};
+
+await Promise.all(Array.from({ length: labs }, (_, at) => work(`faults${at + 1}`)));
 console.log(`
-| seed ${flags.seed} | trials | the user fails | false calm | false alarm | right place | median time |
+| ${flags.fixed ? 'fixed' : `seed ${flags.seed}`} | trials | the user fails | false calm | false alarm | right place | median time |
 |---|---|---|---|---|---|---|`);
-for (const [at, cluster] of flags.cluster.entries()) console.log(tableRow(cluster, scores[at] ?? []));
-console.log(tableRow('all', scores.flat()));
+for (const [cluster, own] of Map.groupBy(scores, (score) => score.cluster))
+  console.log(tableRow(cluster, own));
+console.log(tableRow('all', scores));
+if (scores.length === 0) process.exitCode = 1;

@@ -44,7 +44,7 @@ const failingForMs = (attempts: readonly Attempt[], atMs: number): number => {
 /** It begins with the glyph of the verdict. A line about the jump host may stand above it. */
 const sentenceIn = ({ lines }: Header): string => lines.find((line) => /^\W /u.test(line)) ?? '';
 
-const isGreen = (header: Header): boolean => sentenceIn(header).startsWith('●');
+export const isGreen = (header: Header): boolean => sentenceIn(header).startsWith('●');
 
 const isCalm = (header: Header): boolean =>
   isGreen(header) || /no user impact/iu.test(header.lines.join(' '));
@@ -69,13 +69,15 @@ const namesPlace = (text: string, { nodes, unit }: Fault): boolean => {
   return hasNode && (unit === undefined || namesUnit(text, unit));
 };
 
+/** Whether the first cause has the unit and a node of one of these faults. */
+export const isRightAbout = (faults: readonly Fault[], header: Header): boolean =>
+  !isGreen(header) && faults.some((fault) => namesPlace(blamed(header), fault));
+
 export const scoreTrial = ({ lasting, brokenAtMs, openedAtMs, attempts, headers }: Trial): Score => {
   const before = headers.findLast(({ atMs }) => atMs < brokenAtMs);
   const after = headers.filter(({ atMs }) => atMs >= brokenAtMs);
   const inOutage = after.filter(({ atMs }) => failingForMs(attempts, atMs) >= OUTAGE_MS);
-  const isRight = (header: Header): boolean =>
-    !isGreen(header) && lasting.some((fault) => namesPlace(blamed(header), fault));
-  const rightFrom = after[after.findLastIndex((header) => !isRight(header)) + 1];
+  const rightFrom = after[after.findLastIndex((header) => !isRightAbout(lasting, header)) + 1];
   return {
     hasUserFailed: inOutage.length > 0,
     falseCalm: inOutage.find(isCalm),

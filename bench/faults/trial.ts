@@ -7,7 +7,7 @@ import { setTimeout as pass } from 'node:timers/promises';
 import { execa, type Options } from 'execa';
 import { launch, type ProcessSession } from '../../test/e2e/driver.ts';
 import { labHome, labScript } from '../../test/lab/script.ts';
-import type { Attempt, Fault, Header, Trial } from './score.ts';
+import { type Attempt, type Fault, type Header, isGreen, isRightAbout, type Trial } from './score.ts';
 
 const NODES = ['node01', 'node02', 'node03'];
 /** See break.sh. */
@@ -32,15 +32,21 @@ const SETTLE_MS = 180_000;
 const WARM_MS = 20_000;
 /** How long after the fault a late console opens. */
 const LATE_MS = 10_000;
-const WATCH_MS = 45_000;
+const WATCH_MS = 35_000;
+/** A trial with fixed faults waits for states instead, and at most so long. */
+const PATIENCE_MS = 90_000;
 
 export type Setting = {
   readonly cluster: string;
-  readonly seed: string;
+  /** Trials that run at the same time need labs of different names. */
+  readonly lab: string;
   /** The entry of the built program. */
   readonly program: string;
   readonly signal: AbortSignal;
 };
+
+/** `faults`: fixed ones, or the name from which they are drawn. `isLate`: the console opens after them. */
+export type Plan = { readonly faults: readonly Fault[] | string; readonly isLate: boolean };
 
 /** Numbers in [0, 1) that depend on the name alone, so that one trial can be repeated without the others. */
 const dice = (name: string): (() => number) => {
@@ -51,8 +57,8 @@ const dice = (name: string): (() => number) => {
   };
 };
 
-const openLab = ({ cluster, signal }: Setting) => {
-  const env = { LAB_CLUSTER: cluster, LAB_NAME: `faults${cluster}`.slice(0, 16) };
+const openLab = ({ cluster, lab, signal }: Setting) => {
+  const env = { LAB_CLUSTER: cluster, LAB_NAME: lab };
   const run = (words: readonly string[], options: Pick<Options, 'reject' | 'inputFile'> = {}) =>
     execa(labScript, words, { env, cancelSignal: signal, ...options });
   return {
@@ -111,6 +117,23 @@ const drawFault = async (lab: Lab, random: () => number, other?: Fault): Promise
   }
 };
 
+/** The faults of a plan, prepared. */
+const prepare = async (lab: Lab, { faults }: Plan): Promise<readonly Fault[]> => {
+  if (typeof faults !== 'string') {
+    for (const { kind, nodes, unit } of faults)
+      for (const node of unit === undefined ? [] : nodes) {
+        const { failed, message } = await lab.breakUnit('prepare', node, kind, unit ?? '');
+        if (failed) throw new Error(message);
+      }
+    return faults;
+  }
+  const random = dice(faults);
+  const first = await drawFault(lab, random);
+  const drawn = random() < 0.15 ? [first, await drawFault(lab, random, first)] : [first];
+  // A unit can no longer be broken on a node that is off.
+  return drawn.toSorted((one, other) => Number(one.unit === undefined) - Number(other.unit === undefined));
+};
+
 const inflict = async (lab: Lab, { kind, nodes, unit }: Fault): Promise<void> => {
   for (const node of nodes) {
     if (unit === undefined) {
@@ -159,10 +182,9 @@ const readHeader = (session: ProcessSession): Header => {
   };
 };
 
-/** In trials with an even number, the console opens after the fault. Rejects if the lab fails, and takes it down. */
-export const runTrial = async (setting: Setting, number: number): Promise<Trial> => {
-  const { cluster, seed, program, signal } = setting;
-  const random = dice(`${seed} ${cluster} ${number}`);
+/** Rejects if the lab fails, and takes it down. */
+export const runTrial = async (setting: Setting, plan: Plan): Promise<Trial> => {
+  const { program, signal } = setting;
   const lab = openLab(setting);
   const home = mkdtempSync(join(tmpdir(), 'plasmatop-faults-'));
   const attempts: Attempt[] = [];
@@ -183,22 +205,24 @@ export const runTrial = async (setting: Setting, number: number): Promise<Trial>
     openedAtMs = performance.now();
     session = openConsole(lab, program, home);
   };
+  const watch = async (ms: number, isEnough: (header: Header) => boolean): Promise<void> => {
+    if (typeof plan.faults === 'string') return pass(ms, undefined, { signal });
+    const [from, untilMs] = [headers.length, performance.now() + PATIENCE_MS];
+    // Three in a row, so that a header that is right only in passing does not count.
+    const isSteady = (): boolean => headers.length >= from + 3 && headers.slice(-3).every(isEnough);
+    while (!isSteady() && performance.now() < untilMs) await pass(250, undefined, { signal });
+  };
   try {
     await lab.down();
     await lab.run(['up']);
     await settle(lab, signal);
-    const first = await drawFault(lab, random);
-    const drawn = random() < 0.15 ? [first, await drawFault(lab, random, first)] : [first];
-    // A unit can no longer be broken on a node that is off.
-    const faults = drawn.toSorted(
-      (one, other) => Number(one.unit === undefined) - Number(other.unit === undefined),
-    );
+    const faults = await prepare(lab, plan);
     await settle(lab, signal);
     void use();
-    const isLate = number % 2 === 0;
+    const { isLate } = plan;
     if (!isLate) {
       open();
-      await pass(WARM_MS, undefined, { signal });
+      await watch(WARM_MS, isGreen);
     }
     const brokenAtMs = performance.now();
     for (const fault of faults) await inflict(lab, fault);
@@ -206,7 +230,7 @@ export const runTrial = async (setting: Setting, number: number): Promise<Trial>
       await pass(LATE_MS, undefined, { signal });
       open();
     }
-    await pass(WATCH_MS, undefined, { signal });
+    await watch(WATCH_MS, (header) => isRightAbout(faults, header));
     const isUserServed = attempts.at(-1)?.hasWorked === true;
     const lasts = await Promise.all(faults.map((fault) => isLasting(lab, fault)));
     // Where every unit runs again and the user still fails, what has passed is to blame all the same.

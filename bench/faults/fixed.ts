@@ -1,0 +1,29 @@
+/** The trials that CI runs: one for each kind of fault, half of them before the console opens. */
+import type { Plan } from './trial.ts';
+
+const trial = (
+  cluster: string,
+  opened: 'before' | 'after',
+  kind: string,
+  nodes: string,
+  unit?: string,
+): Plan & { readonly cluster: string } => ({
+  cluster,
+  isLate: opened === 'after',
+  faults: [{ kind, nodes: nodes.split(' '), ...(unit !== undefined && { unit: `${unit}.service` }) }],
+});
+
+export const FIXED = [
+  trial('plasmacloud', 'before', 'new-connections', 'node01 node02 node03', 'iam'),
+  trial('shop', 'before', 'descriptors', 'node01 node02', 'haproxy'),
+  trial('shop', 'after', 'program', 'node01 node02', 'nginx'),
+  trial('hpc', 'before', 'stop', 'node01', 'munge'),
+  trial('hpc', 'after', 'kill', 'node01', 'slapd'),
+  trial('hpc', 'after', 'freeze', 'node02', 'munge'),
+  trial('hpc', 'before', 'configuration', 'node01', 'slurmdbd'),
+  trial('hpc', 'after', 'full-folder', 'node01', 'mariadb'),
+  trial('hpc', 'before', 'port', 'node03', 'slurmd'),
+  trial('hpc', 'after', 'apart', 'node02'),
+  trial('hpc', 'before', 'slow', 'node03'),
+  trial('hpc', 'after', 'yank', 'node03'),
+];
