@@ -28,7 +28,7 @@ const watchServer = async () => {
   return { child, port, vitals: () => ask(units, 0, new AbortController().signal) };
 };
 
-const canRun = ['sshd', 'ss', 'prlimit'].every((name) => toolOrSkip(name) !== undefined);
+const canRun = ['sshd', 'ss', 'prlimit'].every((name) => toolOrSkip(name) === undefined);
 
 it.runIf(canRun)(
   'finds a suspended process, and the connections that wait for it, until it goes on',
