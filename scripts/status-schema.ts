@@ -269,6 +269,10 @@ const sshFailure = z.strictObject({
   detail: z.string(),
   remedy: z.string(),
   atJump: z.literal(true).optional().describe('it is the jump host that fails, not the node'),
+  isGoingDown: z
+    .literal(true)
+    .optional()
+    .describe('the node refuses logins, because it is about to shut down'),
 });
 
 const goneMs = ms.optional().describe('when the last connection ended');
@@ -307,6 +311,8 @@ const hostFacts = z
     oomKills: z.number().optional().describe('processes killed for lack of memory since the boot'),
     clockMs: z.number().optional().describe('how far its clock is ahead of this host’s'),
     softReboots: z.number().optional(),
+    changedUnits: z.array(unit).optional().describe('their files were written after systemd loaded them'),
+    shutdown: z.strictObject({ isReboot: z.boolean(), atMs: z.number() }).optional(),
     failedUnits: z.array(unit).optional(),
   })
   .describe('its disks, memory and load; what the node does not tell is absent');
@@ -345,6 +351,11 @@ const nodeState = z.strictObject({
           ms: z.number().describe('how far its clock is ahead; negative if it is behind'),
         }),
         z.strictObject({ kind: z.literal('memory') }).describe('hardly any memory is left'),
+        z.strictObject({
+          kind: z.literal('shutdown'),
+          isReboot: z.boolean(),
+          atMs: z.number().describe('for when it is scheduled, by the clock of the node'),
+        }),
         z.strictObject({
           kind: z.literal('hanging'),
           path: z.string().optional().describe('the mount or folder for which df does not answer, if known'),

@@ -63,7 +63,7 @@ const isPlain = ({ unit, verdict }: InstanceState): boolean =>
 const withUnit = (instance: InstanceState, cluster: JudgedCluster): readonly Contradiction[] => {
   const { id, unit, verdict, reason, checks } = instance;
   if (unit === undefined) return NONE;
-  if (isPlain(instance)) return NONE;
+  if (isPlain(instance) || reason?.kind === 'frozen') return NONE;
   // An answer from before the unit went down is no contradiction.
   const clock = cluster.facts.clocks.get(instance.node) ?? [];
   const answeredMs = nodeTimeAt(clock, lastHealthyMs(instance, cluster));

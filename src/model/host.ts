@@ -46,6 +46,10 @@ export const hostSchema = z.object({
   softReboots: maybe,
   /** Failed units, also those that the topology does not know. */
   failedUnits: z.array(say.unit).optional(),
+  /** Units and templates whose file or drop-in was written after systemd last loaded them. */
+  changedUnits: z.array(say.unit).optional(),
+  /** What `shutdown` has scheduled, and for when by the node's clock. */
+  shutdown: z.object({ isReboot: z.boolean(), atMs: number }).optional(),
 });
 /** Absent fields are not known: old kernels, containers and small systems report less. */
 export type HostFacts = say.Shape<typeof hostSchema>;
@@ -99,4 +103,6 @@ export type MemoryFault = { readonly kind: 'memory' };
 /** `df` hangs: at this mount or folder or, without one, only when it is asked about all at once. */
 export type HangFault = { readonly kind: 'hanging'; readonly path?: string };
 
-export type HostFault = DiskFault | ClockFault | MemoryFault | HangFault;
+export type ShutdownFault = { readonly kind: 'shutdown' } & NonNullable<HostFacts['shutdown']>;
+
+export type HostFault = DiskFault | ClockFault | MemoryFault | HangFault | ShutdownFault;

@@ -12,7 +12,7 @@ export type LoadFault = {
   readonly words: string;
   /** Short, for a row. */
   readonly remedy: string;
-  /** For a unit whose endpoint answers all the same. */
+  /** For a service that works all the same. */
   readonly yet: string;
   /** The remedy in full; `unit` is the unit's name. */
   readonly advice: (unit: string) => string;
@@ -24,7 +24,7 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     word: 'no unit',
     words: 'no such unit',
     remedy: 'deploy it',
-    yet: 'answers, but systemd knows no such unit',
+    yet: 'runs, but systemd knows no such unit',
     advice: (unit) => `deploy ${unit} here, or take the service off this node in the configuration`,
   },
   masked: {
@@ -32,7 +32,7 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     word: 'masked',
     words: 'unit is masked',
     remedy: 'unmask it',
-    yet: 'answers, but its unit is masked',
+    yet: 'runs, but its unit is masked',
     advice: (unit) => `${systemctlText('unmask', unit)}, then start it`,
   },
   'bad-setting': {
@@ -40,7 +40,7 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     word: 'bad unit',
     words: 'unit file has a bad setting',
     remedy: 'fix it',
-    yet: 'answers, but its unit file has a bad setting',
+    yet: 'runs, but its unit file has a bad setting',
     advice: (unit) => `systemd-analyze verify ${unit} shows it; then systemctl daemon-reload`,
   },
   error: {
@@ -48,7 +48,7 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     word: 'bad unit',
     words: 'unit file cannot be read',
     remedy: 'fix it',
-    yet: 'answers, but its unit file cannot be read',
+    yet: 'runs, but its unit file cannot be read',
     advice: (unit) => `systemd-analyze verify ${unit} shows why; then systemctl daemon-reload`,
   },
   'no-manager': {
@@ -56,7 +56,7 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     word: 'no linger',
     words: 'systemd does not run for its account',
     remedy: 'loginctl enable-linger',
-    yet: 'answers, but systemd does not run for its account',
+    yet: 'runs, but systemd does not run for its account',
     advice: () => 'loginctl enable-linger starts it, now and at each boot',
   },
   frozen: {
@@ -64,7 +64,7 @@ export const LOAD_FAULTS: Readonly<Record<LoadFaultKind, LoadFault>> = {
     word: 'frozen',
     words: 'unit is frozen',
     remedy: 'thaw it',
-    yet: 'answers, but its unit is frozen',
+    yet: 'runs, but its unit is frozen',
     advice: (unit) => systemctlText('thaw', unit),
   },
 };
@@ -109,6 +109,15 @@ export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => [
       ]
     : []),
   ...(isUnreadable(facts) ? [{ how: 'unreadable' as const, advice: unreadableAdvice(facts) }] : []),
+  ...(facts.hasFailedReload === true
+    ? [
+        {
+          how: 'reload-failed' as const,
+          advice:
+            'its reload failed, so it runs with its old configuration: mend the new one before a restart',
+        },
+      ]
+    : []),
   ...(facts.needsReload === true
     ? [{ how: 'changed-on-disk' as const, advice: 'its file changed on disk: systemctl daemon-reload' }]
     : []),

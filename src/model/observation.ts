@@ -201,6 +201,8 @@ const unitSchema = z.object({
   invocation: say.id.optional(),
   needsReload: z.boolean().optional(),
   isFrozen: z.boolean().optional(),
+  /** The last `systemctl reload` of this run has failed. */
+  hasFailedReload: z.boolean().optional(),
   /** Id of the unit's queued or running systemd job. */
   job: maybe,
   /** Times on the node's monotonic clock, ms; `NodeUnits.monotonicMs` is the time of the snapshot on the same clock. */
@@ -317,6 +319,8 @@ const sshFailureSchema = z.object({
   remedy: say.unsaid,
   /** The jump host (ProxyJump, ProxyCommand) cannot be reached, and not the node itself. */
   atJump: z.literal(true).optional(),
+  /** The node refuses logins, because it shuts down within minutes. */
+  isGoingDown: z.literal(true).optional(),
 });
 export type SshFailure = say.Shape<typeof sshFailureSchema>;
 

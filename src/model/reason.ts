@@ -29,7 +29,7 @@ export type LoadFaultKind = 'not-found' | 'masked' | 'bad-setting' | 'error' | '
 /** The setting of a unit file that made systemd skip a start: a `Condition…=` or an `Assert…=`. */
 export type SkippedBy = 'condition' | 'assertion';
 
-export type UnitNoteKind = 'changed-on-disk' | 'disabled' | 'unreadable' | 'until-logout';
+export type UnitNoteKind = 'reload-failed' | 'changed-on-disk' | 'disabled' | 'unreadable' | 'until-logout';
 
 /** How long a start has taken, and its documented time, ms. */
 export type Start = { readonly elapsedMs: number; readonly documentedMs: number };
@@ -98,6 +98,8 @@ export type UnitReason =
   /** A first-boot step failed; `tries` includes the first attempt. */
   | { readonly kind: 'step-failed'; readonly final: boolean; readonly end: UnitEnd; readonly tries: number }
   | { readonly kind: 'unusable'; readonly load: LoadFaultKind }
+  /** Its processes exist, but do not run. `freezer`: `systemctl freeze` has stopped its cgroup. */
+  | { readonly kind: 'frozen'; readonly by: 'freezer' }
   | {
       readonly kind: 'stopped';
       /** `dropped`: enabled, and yet never started in this boot. `untriggered`: `by`, which would start it, is stopped. */
@@ -118,12 +120,9 @@ export type UnitReason =
   | { readonly kind: 'just-active' }
   /** systemd's `ActiveState`, for a service without checks. */
   | { readonly kind: 'active-state'; readonly state: string }
-  /**
-   * It runs, but will not start at the next boot, or systemd still uses an old version of its unit file, or systemctl cannot
-   * show the unit.
-   */
+  /** It runs, but needs attention, or systemctl cannot show the unit. */
   | { readonly kind: 'unit-note'; readonly how: UnitNoteKind }
-  /** The endpoint answers, although systemd reports this state of the unit. */
+  /** It works, although systemd reports this state of the unit. */
   | { readonly kind: 'contradicted'; readonly unit: LoadFaultKind | 'failed' | 'restarting' | 'stopped' };
 
 /**

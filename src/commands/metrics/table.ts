@@ -105,7 +105,7 @@ export const METRICS = {
   },
   plasmatop_node_host_fault: {
     kind: 'gauge',
-    help: '1 while something is wrong with the disks, the memory or the clock of a node: full, no-inodes, read-only, filling, hanging, memory or clock; otherwise absent',
+    help: '1 while something is wrong with the disks, the memory or the clock of a node, or it is to shut down: full, no-inodes, read-only, filling, hanging, memory, clock or shutdown; otherwise absent',
     labels: ['node', 'kind'],
   },
   plasmatop_node_load1: {

@@ -110,6 +110,7 @@ const nodeJson = (node: NodeState, { facts }: Cluster) => {
     })),
     host: host && {
       ...pick(host, 'atMs', 'fileSystems', 'remoteMounts', 'hangingPaths', 'linkedFolders'),
+      ...pick(host, 'changedUnits', 'shutdown'),
       ...pick(
         host,
         'memoryKib',

@@ -47,6 +47,8 @@ export const rm = (shell: Shell, args: readonly string[]): Reply => {
 /** `find /dev/shm … -name 'PREFIX*' -printf FORMAT`, with %T@, %f and %l. */
 export const find = (shell: Shell, args: readonly string[]): Reply => {
   const valueAfter = (option: string): string => args[args.indexOf(option) + 1] ?? '';
+  // The simulated systemd itself tells which unit files have changed.
+  if (args.includes('-cnewer')) return done('');
   if (args[0] !== PLACE || !args.includes('-name') || !args.includes('-printf')) {
     return failed(`find: the demo has find ${PLACE} -name 'NAME*' -printf FORMAT alone\n`, 1);
   }

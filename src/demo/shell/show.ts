@@ -85,6 +85,7 @@ export const unitProperties = (shell: Shell, name: UnitName): readonly Property[
     ['LoadState', 'loaded'],
     ['ActiveState', unit.active],
     ['FreezerState', 'running'],
+    ['ReloadResult', 'success'],
     ['SubState', unit.sub],
     ['FragmentPath', `/etc/systemd/system/${name}`],
     ['UnitFileState', definition.kind === 'target' ? 'static' : 'enabled'],

@@ -3,6 +3,7 @@
 import type { RootCause } from '../../model/cause.ts';
 import { certificate } from './certificate.ts';
 import { failedStep } from './failed-step.ts';
+import { frozen } from './frozen.ts';
 import { noLeader, split } from './group.ts';
 import { leftBehind } from './left-behind.ts';
 import { networkPath } from './network-path.ts';
@@ -21,6 +22,7 @@ export const RULES: readonly CauseRule[] = [
   thisEnd,
   late,
   starting,
+  frozen,
   noUnit,
   failed,
   skipped,

@@ -14,6 +14,7 @@ import type {
 } from '../../model/observation.ts';
 import { share } from '../../model/share.ts';
 import { isAnswer, readAnswer } from './answer.ts';
+import { withChangedFiles } from './changed-files.ts';
 import { withReading } from './host-samples.ts';
 import { clockSetBack } from './node-clock.ts';
 import { continueFrom, NOTHING_PUSHED, withPushed, withUnit } from './pushed-events.ts';
@@ -214,7 +215,7 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
         const { snapshot } = observation;
         const known = next.units.get(node);
         if (snapshot.atMs < (known?.atMs ?? -Infinity)) return afterSetBack(snapshot.atMs, index);
-        set('units', node, continueFrom(snapshot, known));
+        set('units', node, withChangedFiles(continueFrom(snapshot, known), next.hosts.get(node)?.now));
         set('clocks', node, readClock(next.clocks.get(node), known, snapshot));
         break;
       }
@@ -235,9 +236,13 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
           set('conditions', node, new Map([...others, ...unmet]));
         break;
       }
-      case 'host':
+      case 'host': {
         set('hosts', node, withReading(next.hosts.get(node), observation.host));
+        const known = next.units.get(node);
+        if (known && observation.host.changedUnits)
+          set('units', node, withChangedFiles(known, observation.host));
         break;
+      }
       case 'job-end':
       case 'log':
       case 'feed':

@@ -38,9 +38,12 @@ export const withUnit = (snapshot: NodeUnits, pushed: UnitFacts, atMs: number): 
   if (known === undefined || isNewer(known, pushed)) return snapshot;
   const { monotonicMs } = snapshot;
   const nowMs = monotonicMs && Math.max(monotonicMs, pushed.stateChangeMs ?? 0);
+  // No signal tells of changed files, and what the snapshot said of them has been corrected.
+  const { needsReload } = known;
+  const next = pushed.needsReload === needsReload ? pushed : { ...pushed, needsReload };
   return {
     ...snapshot,
-    units: snapshot.units.map((unit) => (unit === known ? withPast(pushed, known, nowMs) : unit)),
+    units: snapshot.units.map((unit) => (unit === known ? withPast(next, known, nowMs) : unit)),
     pushedMs: new Map(snapshot.pushedMs).set(pushed.unit, atMs),
   };
 };

@@ -6,7 +6,7 @@ import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
-import { isMissing } from '../../model/unit.ts';
+import { isLoaded, isMissing } from '../../model/unit.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
 import { toldBy } from '../causes/parts/sentences.ts';
 import { ruleFor } from '../causes/rules.ts';
@@ -14,6 +14,7 @@ import { lagText } from '../facts/own-lag.ts';
 import { usersTexts } from '../impact/user-impact.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText, shortText } from '../reasons/text.ts';
+import { restartWarning } from '../reasons/units.ts';
 import { causeList, causeSummary } from './cause-line.ts';
 import { failedUnits, unreadNodes } from './nodes.ts';
 import { slowNote, sshNote } from './our-side.ts';
@@ -85,6 +86,15 @@ const hostNote = ({ nodes }: JudgedCluster): string | undefined => {
   return `${first.name} · ${hostFaultText(first.fault)}${more}`;
 };
 
+/** What the next start of a healthy instance would meet. A file that has only changed comes last. */
+const unitNote = (instances: readonly InstanceState[]): string | undefined => {
+  const warned = instances.filter(({ unit }) => restartWarning(unit) !== undefined);
+  const first = warned.find(({ unit }) => unit?.hasFailedReload || !isLoaded(unit)) ?? warned[0];
+  if (first === undefined) return undefined;
+  const more = warned.length === 1 ? '' : ` · +${warned.length - 1} more`;
+  return `${first.service} on ${first.node} · ${restartWarning(first.unit)}${more}`;
+};
+
 /** The certificate that ends first among those that healthy instances warn of; undefined if there is none. */
 const certificateSoonest = (instances: readonly InstanceState[]): string | undefined => {
   const [soonest] = instances
@@ -111,7 +121,8 @@ const healthy = (cluster: JudgedCluster): Headline => {
       }
     );
   const missing = topology.missing === undefined ? undefined : `not found: ${topology.missing}`;
-  const note = hostNote(cluster) ?? sshNote(cluster) ?? missing ?? certificateSoonest(instancesOf(cluster));
+  const all = instancesOf(cluster);
+  const note = hostNote(cluster) ?? sshNote(cluster) ?? unitNote(all) ?? missing ?? certificateSoonest(all);
   const cause = note === undefined ? {} : { cause: note };
   if (failed !== undefined)
     return { ...failed, users: 'The watched services work. Whether users notice is not known.', ...cause };

@@ -30,9 +30,12 @@ const SSH_WORDS: Readonly<Record<SshFailureKind, string>> = {
   cancelled: 'cancelled',
 };
 
+const failureWords = ({ kind, isGoingDown }: SshFailure): string =>
+  isGoingDown ? 'it is about to shut down' : SSH_WORDS[kind];
+
 /** Why ssh fails, in a few words: "login refused at the jump host". */
-export const sshWords = ({ kind, atJump }: SshFailure): string =>
-  `${SSH_WORDS[kind]}${atJump === true ? ' at the jump host' : ''}`;
+export const sshWords = (failure: SshFailure): string =>
+  `${failureWords(failure)}${failure.atJump === true ? ' at the jump host' : ''}`;
 
 /** Undefined unless everything that answers is slow. Shown before any other text. */
 export const slowNote = (instances: readonly InstanceState[]): string | undefined => {
@@ -52,12 +55,12 @@ export const sshNote = ({ nodes }: Pick<Cluster, 'nodes'>): string | undefined =
     const failure = sshFailureOf(link);
     return failure === undefined ? [] : [{ name, failure }];
   });
-  const [found] = [
-    ...Map.groupBy(failing, ({ failure }) => `${failure.kind} ${failure.atJump}`).values(),
-  ].toSorted((one, other) => other.length - one.length);
+  const [found] = [...Map.groupBy(failing, ({ failure }) => sshWords(failure)).values()].toSorted(
+    (one, other) => other.length - one.length,
+  );
   const failure = found?.[0]?.failure;
   if (found === undefined || failure === undefined) return undefined;
   const names = found.map(({ name }) => name);
   const where = nodes.size === 1 ? 'the node' : onNodes(names, nodes.size);
-  return `ssh to ${where} fails${failure.atJump === true ? ' at the jump host' : ''} · ${SSH_WORDS[failure.kind]}`;
+  return `ssh to ${where} fails${failure.atJump === true ? ' at the jump host' : ''} · ${failureWords(failure)}`;
 };

@@ -9,6 +9,7 @@ import type {
   HostReadings,
   Lack,
   MemoryFault,
+  ShutdownFault,
 } from '../../model/host.ts';
 import { dataFolder } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
@@ -118,6 +119,11 @@ export const hangFaultsOf = (readings: Readings | undefined, nowMs: number): rea
     .filter((path) => !paths?.some((other) => other !== path && isWithin(path, other)))
     .map((path) => ({ kind: 'hanging', path }));
 };
+
+export const shutdownFaultsOf = (readings: Readings | undefined, nowMs: number): readonly ShutdownFault[] =>
+  readings?.now.shutdown !== undefined && isFresh(readings, nowMs)
+    ? [{ kind: 'shutdown', ...readings.now.shutdown }]
+    : [];
 
 /** No fault by itself: a healthy node may work to capacity. */
 export const isOverloaded = (readings: Lacking | undefined, nowMs: number): boolean =>

@@ -90,7 +90,7 @@ const unchecked = (input: InstanceInput, unit: UnitFacts | undefined): Words => 
   return (
     fromUnit(input, unit) ??
     (isUp(unit) || isOnCall(unit) || isRecurring(unit)
-      ? plain('ok')
+      ? plain('ok', contradiction(unit))
       : plain('unknown', { kind: 'active-state', state: unit.active }))
   );
 };
@@ -120,7 +120,8 @@ const judgeTogether = (
   readings: readonly CheckReading[],
   unit: UnitFacts | undefined,
 ): Words => {
-  if (readings.length === 0) return unchecked(input, unit);
+  // The kernel accepts connections for a frozen unit, so that a check of its port passes.
+  if (readings.length === 0 || unit?.isFrozen) return unchecked(input, unit);
   const soonDown = notForLong(input, readings);
   if (soonDown !== undefined) return soonDown;
   const bad = readings.filter((reading) => reading.status === 'answering' || reading.status === 'silent');

@@ -5,7 +5,14 @@ import type { ClusterNode } from '../../model/inventory.ts';
 import type { Placements } from '../../model/topology/placements.ts';
 import { freshPoll } from '../../model/unit.ts';
 import { findFailedUnits, NONE_FAILED, stepsOf } from './failed-steps.ts';
-import { clockFaultsOf, commonClockMs, diskFaultsOf, hangFaultsOf, memoryFaultsOf } from './host-faults.ts';
+import {
+  clockFaultsOf,
+  commonClockMs,
+  diskFaultsOf,
+  hangFaultsOf,
+  memoryFaultsOf,
+  shutdownFaultsOf,
+} from './host-faults.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import { awaitsFirstPoll, isAnswering, isSnapshotDue, powerOf } from './power.ts';
 import {
@@ -95,6 +102,7 @@ export const contextJudge = (
         ...memoryFaultsOf(host, nowMs),
         ...diskFaultsOf(host, services, nowMs),
         ...hangFaultsOf(host, nowMs),
+        ...shutdownFaultsOf(host, nowMs),
         ...clockFaultsOf(host, clockMs, nowMs),
       ],
       failed: findFailedUnits(snapshot, host?.now, options.ignoredUnits),

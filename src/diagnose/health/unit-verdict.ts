@@ -231,7 +231,9 @@ export const judgeUnit = (
   snapshot: NodeUnits,
   nowMs: number,
 ): UnitVerdict | undefined => {
-  const fault = loadFault(unit);
+  if (unit.isFrozen) return { ...down({ kind: 'frozen', by: 'freezer' }), explainable: false };
+  // A unit that runs does not need its file.
+  const fault = isUp(unit) ? undefined : loadFault(unit);
   if (fault !== undefined) return { ...down({ kind: 'unusable', load: fault.kind }), explainable: false };
   if (isCrashing(unit)) return down(failureOf(unit, snapshot, nowMs));
   switch (phaseOf(unit)) {

@@ -1,7 +1,7 @@
 /** Finds the line of a unit's log that says why it failed. Pure. */
 
 import type { LogLine, UnitFacts } from '../../model/observation.ts';
-import { hasGivenUp, hasSucceeded } from '../../model/unit.ts';
+import { exitedWithError, hasGivenUp, hasSucceeded } from '../../model/unit.ts';
 import { ERROR, WARNING } from './model.ts';
 import { failedRun, linesOfFailure } from './runs.ts';
 
@@ -72,6 +72,19 @@ export const mayExplain = (line: LogLine): boolean => line.priority <= WARNING |
 export const gaveUp = (unit: UnitFacts, lines: readonly LogLine[]): boolean =>
   hasGivenUp(unit) || hadGivenUp(unit, failedRun(unit, lines), lines);
 
+/** At a daemon-reload systemd forgets how the commands beside the main process ended. Its journal still tells. */
+const controlEnd = (unit: UnitFacts, lines: readonly LogLine[]): string | undefined => {
+  if (!exitedWithError(unit) || unit.failedCommand !== undefined || (unit.exitHow === 1 && unit.exitCode))
+    return undefined;
+  const run = failedRun(unit, lines);
+  const [status] = lines
+    .filter(({ from, invocation }) => from === 'systemd' && invocation === run)
+    .flatMap(
+      ({ text }) => /: Control process exited, code=exited, status=(\d{1,3})\//u.exec(text)?.[1] ?? [],
+    );
+  return status && `a command beside its main process ended with exit ${status}`;
+};
+
 /**
  * The last error in the log of a failed run, or the last that `isKnown` by its text and the lines before it; undefined if
  * there is none, or if the run was killed.
@@ -89,5 +102,5 @@ export const errorLine = (
     run.findLast((line, at) => mayBe(line) && isKnown(line.text, run.slice(0, at))) ??
     run.findLast((line) => mayBe(line) && !SUMMARY.test(line.text)) ??
     run.findLast(mayBe);
-  return found && withoutLead(found.text);
+  return found === undefined ? controlEnd(unit, lines) : withoutLead(found.text);
 };

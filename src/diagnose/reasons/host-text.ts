@@ -28,6 +28,10 @@ export const hostFaultText = (fault: HostFault): string => {
   if (fault.kind === 'clock') return `its clock is ${clockText(fault.ms)}`;
   if (fault.kind === 'memory') return 'its memory is used up';
   if (fault.kind === 'hanging') return `df does not answer${fault.path ? ` for ${fault.path}` : ''}`;
+  if (fault.kind === 'shutdown') {
+    const [day, time = ''] = new Date(fault.atMs).toISOString().split('T');
+    return `${fault.isReboot ? 'reboots' : 'powers off'} at ${time.slice(0, 5)} UTC on ${day}`;
+  }
   const { kind, mount, ms = 0 } = fault;
   switch (kind) {
     case 'full':

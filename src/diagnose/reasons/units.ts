@@ -1,10 +1,11 @@
 /** The words of the reasons that a systemd unit can have, and the instance or step that it runs. */
 
 import { unitLabel } from '../../model/actions/action-name.ts';
-import { LOAD_FAULTS } from '../../model/load-faults.ts';
+import { LOAD_FAULTS, loadFault } from '../../model/load-faults.ts';
+import type { UnitFacts } from '../../model/observation.ts';
 import type { ReasonOf, Start, UnitNoteKind, UnitReason, Waiting } from '../../model/reason.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
-import { exitedWithError } from '../../model/unit.ts';
+import { exitedWithError, isUp } from '../../model/unit.ts';
 import { type CellRows, joined } from './row.ts';
 import { resultText } from './unit-end.ts';
 
@@ -12,10 +13,20 @@ const waitingText = ({ unit }: Waiting): string =>
   unit === undefined ? 'queued by systemd' : `waits for ${unitLabel(unit)}`;
 
 const UNIT_NOTES: Readonly<Record<UnitNoteKind, string>> = {
+  'reload-failed': 'reload failed: a restart may fail, too',
   'changed-on-disk': 'unit file changed on disk: daemon-reload',
   disabled: 'disabled: will not start at boot',
   unreadable: 'systemctl cannot show its unit',
   'until-logout': 'runs only while its account is logged in',
+};
+
+/** What the next start of a running unit would meet: it fails, or it does not use the file on disk. Usually undefined. */
+export const restartWarning = (unit: UnitFacts | undefined): string | undefined => {
+  if (unit === undefined || !isUp(unit)) return undefined;
+  const fault = loadFault(unit);
+  if (fault !== undefined) return `${fault.words}: it cannot start again`;
+  if (unit.hasFailedReload) return UNIT_NOTES['reload-failed'];
+  return unit.needsReload ? UNIT_NOTES['changed-on-disk'] : undefined;
 };
 
 /** "0:07 of 0:10". */
@@ -93,6 +104,7 @@ export const UNIT_ROWS: CellRows<UnitReason> = {
     short: ({ load }) => LOAD_FAULTS[load].words,
     cell: ({ load }) => LOAD_FAULTS[load].word,
   },
+  frozen: { text: 'frozen', cell: 'frozen' },
   stopped: {
     text: stoppedText,
     short: (reason) => (reason.how === 'dropped' ? 'never started in this boot' : stoppedText(reason)),

@@ -90,6 +90,7 @@ const HOST_MS = 12_000;
 const host: Question = {
   name: 'host',
   everyMs: HOST_MS,
+  dueAt: ['reload'],
   // It changes when the first unit fails, and when the last one is mended. The host's answer says which.
   isDue: (now, before) => now.systemState !== before?.systemState,
   isRoutine: true,

@@ -8,6 +8,7 @@ type Rule = {
   /** Tested on each line; the last line that matches becomes the detail. */
   readonly says: RegExp;
   readonly remedy: string;
+  readonly isGoingDown?: true;
 };
 
 export const noClient = (detail: string): SshFailure => ({
@@ -63,7 +64,13 @@ const RULES: readonly Rule[] = [
   },
   {
     kind: 'closed',
-    says: /not permitted to log in|^"?System is (?:booting up|going down)/u,
+    says: /^"?System is going down/u,
+    remedy: 'it reboots or powers off within five minutes; `shutdown -c` as root there cancels that',
+    isGoingDown: true,
+  },
+  {
+    kind: 'closed',
+    says: /not permitted to log in|^"?System is booting up/u,
     remedy: 'wait until it has booted; if it stays like this, remove /run/nologin there as root',
   },
   {
@@ -142,13 +149,13 @@ export const classifyConnection = (stderr: string): SshFailure => {
   // Whatever went wrong before it, such as a key that cannot be read: the host has counted a refused login.
   const last = lines.findLast((line) => !/^(?:kex_exchange_identification|Connection closed by)/u.test(line));
   const isDenied = last?.includes('Permission denied (') === true;
-  for (const { kind, says, remedy } of RULES) {
+  for (const { kind, says, remedy, isGoingDown } of RULES) {
     if (isDenied && kind !== 'asks' && kind !== 'auth') continue;
     const detail = lines.findLast((line) => says.test(line));
     if (detail === undefined) continue;
     return isAtJump(lines, detail)
       ? { kind, detail, remedy: kind === 'asks' ? remedy : JUMP_REMEDY, atJump: true }
-      : { kind, detail, remedy };
+      : { kind, detail, remedy, ...(isGoingDown && { isGoingDown }) };
   }
   // What the node says before it closes the connection is the reason.
   const errorText = lines.filter((line) => !/^(?:Connection closed by|Disconnected from) /u.test(line));

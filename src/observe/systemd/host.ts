@@ -20,11 +20,23 @@ export const MARK = {
   folders: 'plasmatop:folders',
   mounts: 'plasmatop:mounts',
   units: 'plasmatop:failed',
+  files: 'plasmatop:files',
   end: 'plasmatop:end',
 } as const;
 
 /** What the lines contain that count. Only those about the load have a slash. */
 const NUMBERS = ['/', 'MemTotal', 'MemAvailable', 'SwapTotal', 'SwapFree', 'some', 'oom_kill'] as const;
+
+const SHUTDOWN = '/run/systemd/shutdown/scheduled';
+
+/**
+ * systemd makes the folder of its generators anew each time it loads the units. The time of the inode counts, because a
+ * file that is put back keeps its old time of modification.
+ */
+const CHANGED_FILES = [
+  ...['find', '/etc/systemd/system', '/run/systemd/system', '/usr/lib/systemd/system'],
+  ...['-maxdepth', '2', '-cnewer', '/run/systemd/generator'],
+];
 
 /** File systems that other hosts hold. `df -l` leaves them out, because they may hang. */
 const REMOTE_TYPES = ['nfs', 'cifs', 'ceph', 'fuse'] as const;
@@ -60,8 +72,10 @@ export const hostCommand = (questions: readonly DiskQuestion[]): string =>
     // First, so that the time of the answer says the most.
     NOW,
     [
-      ...['grep', '-s', ...NUMBERS.flatMap((word) => ['-e', word]), '/proc/loadavg', '/proc/meminfo'],
+      ...['grep', '-s', ...NUMBERS.flatMap((word) => ['-e', word]), '-e', 'USEC=', '-e', 'MODE='],
+      ...['/proc/loadavg', '/proc/meminfo'],
       ...['/proc/pressure/cpu', '/proc/pressure/memory', '/proc/pressure/io', '/proc/vmstat'],
+      SHUTDOWN,
     ],
     ['systemctl', 'show', '-p', 'SoftRebootsCount'],
     ...diskCommands(questions),
@@ -70,6 +84,8 @@ export const hostCommand = (questions: readonly DiskQuestion[]): string =>
     ['grep', '-s', ...REMOTE_TYPES.flatMap((type) => ['-e', type]), '-e', '/dev/', '/proc/self/mountinfo'],
     ['echo', MARK.units],
     ['systemctl', 'list-units', '--failed', '--plain', '--no-legend', '--no-pager', '--full'],
+    ['echo', MARK.files],
+    CHANGED_FILES,
     ['echo', MARK.end],
   ]);
 
@@ -232,6 +248,29 @@ const linkedIn = (folders: readonly Folder[], host: Mounts): NonNullable<HostFac
 
 const UNIT = /^(?:\S+ )?([\w:.\\@-]+\.[a-z]+) /u;
 
+const UNIT_FILE = /^\/(?:etc|run|usr\/lib)\/systemd\/system\/([\w:.\\@-]{1,255})(\/[^/]{1,255})?$/u;
+const CHANGED_KEPT = 200;
+
+const changedUnitsIn = (lines: readonly string[]): readonly string[] => {
+  // A host without a clock of its own loads its units in the past, so that even the files of systemd seem newer.
+  if (lines.includes('/usr/lib/systemd/system/basic.target')) return [];
+  const units = lines.flatMap((line) => {
+    const [, name = '', inside] = UNIT_FILE.exec(line) ?? [];
+    if (inside === undefined) return name.endsWith('.service') ? [name] : [];
+    return name.endsWith('.service.d') && inside.endsWith('.conf') ? [name.slice(0, -'.d'.length)] : [];
+  });
+  return [...new Set(units)].slice(0, CHANGED_KEPT);
+};
+
+/** `shutdown -k` only warns the users; its mode begins with `dry-`. */
+const shutdownIn = (lines: readonly string[]): HostFacts['shutdown'] => {
+  const atUs = numberIn(lines, /^\/run\/systemd\/shutdown\/scheduled:USEC=([1-9]\d{14,15})$/u);
+  const has = (mode: string): boolean => lines.includes(`${SHUTDOWN}:MODE=${mode}`);
+  const isReboot = ['reboot', 'kexec', 'soft-reboot'].some(has);
+  const isReal = isReboot || ['poweroff', 'halt'].some(has);
+  return atUs !== undefined && isReal ? { isReboot, atMs: Math.floor(atUs / 1000) } : undefined;
+};
+
 /** busybox prints no fraction. */
 const DATE = /^(\d{9,11})(?:\.(\d{3})\d{6}|\.?(?:%?N)?)$/u;
 
@@ -306,6 +345,8 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
   ];
   const linked = linkedIn(folders, places);
   const failed = after(MARK.units)?.flatMap((line) => UNIT.exec(line)?.[1] ?? []);
+  const changedUnits = changedUnitsIn(after(MARK.files) ?? []);
+  const shutdown = shutdownIn(head);
   return {
     atMs,
     fileSystems,
@@ -319,5 +360,7 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
     ...(softReboots !== undefined && { softReboots }),
     ...(clockMs !== undefined && { clockMs }),
     ...(failed !== undefined && { failedUnits: failed.slice(0, FAILED_UNITS_KEPT) }),
+    ...(changedUnits.length > 0 && { changedUnits }),
+    ...(shutdown !== undefined && { shutdown }),
   };
 };

@@ -22,6 +22,7 @@ export const UNIT_PROPERTIES = [
   'InvocationID',
   'NeedDaemonReload',
   'FreezerState',
+  'ReloadResult',
   'Job',
   'InactiveExitTimestampMonotonic',
   'ActiveEnterTimestampMonotonic',
@@ -189,6 +190,7 @@ export const factsOf = (properties: Properties): UnitFacts | undefined => {
     needsReload: flag(get('NeedDaemonReload')),
     // From systemd 256 on, also `frozen-by-parent`.
     isFrozen: get('FreezerState')?.startsWith('frozen') || undefined,
+    hasFailedReload: (word(get('ReloadResult')) ?? 'success') !== 'success' || undefined,
     job: positive(get('Job')),
     inactiveExitMs: monotonicMs(get('InactiveExitTimestampMonotonic')),
     activeEnterMs: monotonicMs(get('ActiveEnterTimestampMonotonic')),

@@ -5,6 +5,7 @@ import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { saferThan } from '../../diagnose/next-steps/alternatives.ts';
 import { skippedText } from '../../diagnose/next-steps/skipped-text.ts';
 import { startLimitDoubt } from '../../diagnose/next-steps/start-limit.ts';
+import { startWarning } from '../../diagnose/next-steps/start-warnings.ts';
 import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
@@ -176,6 +177,9 @@ export const skipEntries = (plans: readonly Plan[], isNamed = false): readonly E
     'flag',
   );
 
+export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readonly Entry[] =>
+  plainWhen('warning', startWarning(plans, cluster), 'flag');
+
 const turnText = (turn: Turn): string => `until ${actionName(turn)} ends`;
 
 /** The entries in reading order. Brief ones may not all fit, and come in the order of their importance. */
@@ -203,7 +207,7 @@ export const entriesOf = (
   const { node } = plan.target;
   const rights = isUserUnit(plan.unit) ? undefined : state.facts.rights.get(node);
   const doubt = plainWhen('rights', rightsDoubt(node, rights), 'degraded');
-  const skips = skipEntries([plan]);
+  const skips = [...skipEntries([plan]), ...warningEntries([plan], state.cluster)];
   const limit = limitEntries([plan], state.facts, state.cluster.atMs);
   const safer = plainWhen('safer', saferThan(plan, state.cluster), 'degraded');
   if (!isBrief) {

@@ -14,6 +14,7 @@ import {
   mayRunEntries,
   quorumEntries,
   skipEntries,
+  warningEntries,
 } from './confirm-entries.ts';
 import {
   commandEntries,
@@ -130,7 +131,7 @@ export const operationEntries = (
   );
   const along = alongEntry(plan, topology, columns - LABEL_COLUMNS);
   const runs = runsEntries(plan, isBrief);
-  const skips = skipEntries(plans, true);
+  const skips = [...skipEntries(plans, true), ...warningEntries(plans, cluster)];
   const limit = limitEntries(plans, facts, cluster.atMs);
   return isBrief
     ? [

@@ -236,6 +236,11 @@ describe('a connection by the real ssh client', () => {
       'closed',
       /remove \/run\/nologin/,
     ],
+    [
+      'System is going down. Unprivileged users are not permitted to log in anymore.',
+      'closed',
+      /shutdown -c/,
+    ],
     ['Your account has expired; please contact your system administrator.', 'expired', /chage -l/],
     ['Closed until 5 pm.', 'auth', /does not let this account in/],
   ])('fails with what the node says: %s', async (refusal, kind, remedy) => {

@@ -24,9 +24,17 @@ test('the JSON status has all facts and faults of a host as its schema describes
     clockMs: 600_000,
     softReboots: 1,
     failedUnits: ['backup.service'],
+    changedUnits: ['iam.service'],
+    shutdown: { isReboot: true, atMs: world.nowMs + 1_200_000 },
   };
   const after = seen(world, [{ kind: 'host', node: 'node02', host }]);
   const told = statusSchema.parse(JSON.parse(statusJson(judged(after))));
   expect(told.nodes.map((node) => node.host)).toEqual([undefined, host, undefined]);
-  expect(told.nodes[1]?.hostFaults.map(({ kind }) => kind)).toEqual(['memory', 'full', 'hanging', 'clock']);
+  expect(told.nodes[1]?.hostFaults.map(({ kind }) => kind)).toEqual([
+    'memory',
+    'full',
+    'hanging',
+    'shutdown',
+    'clock',
+  ]);
 });

@@ -8,7 +8,7 @@ import { fail, judged, looked, rounds, unit, type World, worldOf } from '../worl
 
 const ID = 'plasmavmc@node02';
 const withUnit = (world: World, facts: Partial<UnitFacts>): InstanceState => {
-  const found = judged(looked(world, 'node02', [unit('plasmavmc', facts)])).instances.get(ID);
+  const found = judged(looked(world, 'node02', [unit('plasmavmc', facts), unit('iam')])).instances.get(ID);
   if (found === undefined) throw new Error('no instance');
   return found;
 };
@@ -21,22 +21,22 @@ const FAULTS: readonly (readonly [string, string, string, string, RegExp])[] = [
     'not-found',
     'no unit',
     'no such unit: deploy it',
-    'answers, but systemd knows no such unit',
+    'runs, but systemd knows no such unit',
     /deploy plasmavmc\.service/u,
   ],
-  ['masked', 'masked', 'unit is masked: unmask it', 'answers, but its unit is masked', /systemctl unmask/u],
+  ['masked', 'masked', 'unit is masked: unmask it', 'runs, but its unit is masked', /systemctl unmask/u],
   [
     'bad-setting',
     'bad unit',
     'unit file has a bad setting: fix it',
-    'answers, but its unit file has a bad setting',
+    'runs, but its unit file has a bad setting',
     /systemd-analyze verify/u,
   ],
   [
     'error',
     'bad unit',
     'unit file cannot be read: fix it',
-    'answers, but its unit file cannot be read',
+    'runs, but its unit file cannot be read',
     /daemon-reload/u,
   ],
 ];
@@ -88,7 +88,7 @@ describe('a note on a unit file', () => {
     expect(unitNotes(unit('plasmavmc', facts))[0]?.advice).toContain('systemctl cat plasmavmc.service');
   });
 
-  test('does not appear in the headline', () => {
+  test('does not change the sentence of the headline', () => {
     const world = looked(healthy(), 'node02', [
       unit('plasmavmc', { unitFile: 'disabled', needsReload: true }),
     ]);
