@@ -72,7 +72,7 @@ export const hostCommand = (questions: readonly DiskQuestion[]): string =>
     // First, so that the time of the answer says the most.
     NOW,
     [
-      ...['grep', '-s', ...NUMBERS.flatMap((word) => ['-e', word]), '-e', 'USEC=', '-e', 'MODE='],
+      ...['grep', '-s', ...NUMBERS.flatMap((word) => ['-e', word]), '-e', 'USEC', '-e', 'MODE'],
       ...['/proc/loadavg', '/proc/meminfo'],
       ...['/proc/pressure/cpu', '/proc/pressure/memory', '/proc/pressure/io', '/proc/vmstat'],
       SHUTDOWN,

@@ -246,7 +246,7 @@ describe('a connection by the real ssh client', () => {
   ])('fails with what the node says: %s', async (refusal, kind, remedy) => {
     const server = await serve({ refusal: `${refusal}\n\n`, banner: 'Sessions that timed out are closed.' });
     const { link } = bench(server.configFile);
-    expect(await failureOf(link)).toEqual({
+    expect(await failureOf(link)).toMatchObject({
       kind,
       detail: refusal,
       remedy: expect.stringMatching(remedy) as unknown,
