@@ -30,7 +30,7 @@ export type LoadFaultKind = 'not-found' | 'masked' | 'bad-setting' | 'error' | '
 /** The setting of a unit file that made systemd skip a start: a `Condition…=` or an `Assert…=`. */
 export type SkippedBy = 'condition' | 'assertion';
 
-export type UnitNoteKind = 'changed-on-disk' | 'disabled' | 'unreadable' | 'until-logout';
+export type UnitNoteKind = 'reload-failed' | 'changed-on-disk' | 'disabled' | 'unreadable' | 'until-logout';
 
 /** How long a start has taken, and its documented time, ms. */
 export type Start = { readonly elapsedMs: number; readonly documentedMs: number };
@@ -119,12 +119,9 @@ export type UnitReason =
   | { readonly kind: 'just-active' }
   /** systemd's `ActiveState`, for a service without checks. */
   | { readonly kind: 'active-state'; readonly state: string }
-  /**
-   * It runs, but will not start at the next boot, or systemd still uses an old version of its unit file, or systemctl cannot
-   * show the unit.
-   */
+  /** It runs, but needs attention, or systemctl cannot show the unit. */
   | { readonly kind: 'unit-note'; readonly how: UnitNoteKind }
-  /** The endpoint answers, although systemd reports this state of the unit. */
+  /** It works, although systemd reports this state of the unit. */
   | { readonly kind: 'contradicted'; readonly unit: LoadFaultKind | 'failed' | 'restarting' | 'stopped' };
 
 /**
@@ -162,8 +159,8 @@ export type InstanceReason =
       readonly first: { readonly unit: UnitName; readonly because: Reason | undefined };
     }
   | { readonly kind: 'unchecked' }
-  /** Its unit is active, but its main process cannot work. */
-  | ({ readonly kind: 'process' } & Pick<ProcessFault, 'fault' | 'limit'>)
+  /** Its unit is active, but its main process cannot work. `frozen`: by `systemctl freeze`. */
+  | { readonly kind: 'process'; readonly fault: ProcessFault['fault'] | 'frozen'; readonly limit?: number }
   /** New connections from these nodes get neither an answer nor a refusal. */
   | { readonly kind: 'unheard'; readonly from: readonly NodeName[]; readonly port: number }
   /** It fails on a node that cannot store its data. */

@@ -1,6 +1,10 @@
-/** The cause where the main process of an active unit cannot work: a signal has stopped it, or it can open no file. */
+/** The cause where systemd calls a unit active, but its process is frozen or suspended, or can open no file. */
 
-import { onUnit } from '../next-steps/proposal.ts';
+import { targetPhrase } from '../../model/actions/action-name.ts';
+import { instanceSubject } from '../../model/cause.ts';
+import { instancesAmong } from '../../model/lookup.ts';
+import { systemctlText } from '../../model/topology/service-units.ts';
+import { byHandOn, onUnit } from '../next-steps/proposal.ts';
 import type { CauseRule } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 
@@ -11,7 +15,12 @@ export const stuckProcess: CauseRule = {
     return own?.kind === 'process' ? { variant: own.fault } : undefined;
   },
   headline: instancesHeadline,
-  // systemd lets a suspended process go on when it stops the unit, and a new process has no open files.
+  // systemd lets a suspended process go on when it stops the unit. But 257 refuses to restart a frozen one.
   steps: (cause, cluster) =>
-    cause.subjects.flatMap((subject) => onUnit(cause, cluster, 'restart', subject) ?? []),
+    instancesAmong(cluster, cause.subjects).flatMap((instance) => {
+      const subject = instanceSubject(instance);
+      if (!instance.unit?.isFrozen) return onUnit(cause, cluster, 'restart', subject) ?? [];
+      const thaw = systemctlText('thaw', instance.unit.unit);
+      return byHandOn(cause, cluster, subject, `${targetPhrase(subject)}: ${thaw}`);
+    }),
 };

@@ -43,11 +43,11 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
   },
   unchecked: { text: 'no health check', cell: 'no data' },
   process: {
-    text: ({ fault, limit }) =>
-      fault === 'suspended'
-        ? 'its process is suspended (SIGSTOP)'
-        : `no file descriptors left, limit ${limit}`,
-    cell: ({ fault }) => (fault === 'suspended' ? 'suspended' : 'no files'),
+    text: ({ fault, limit }) => {
+      if (fault === 'no-files') return `no file descriptors left, limit ${limit}`;
+      return fault === 'suspended' ? 'suspended by a signal' : fault;
+    },
+    cell: ({ fault }) => (fault === 'no-files' ? 'no files' : fault),
   },
   unheard: { text: ({ from, port }) => `port ${port} does not answer ${listNodes(from)}`, cell: 'cut off' },
   host: { text: ({ fault }) => hostFaultText(fault), cell: ({ fault }) => DISK_CELL[fault.kind] },

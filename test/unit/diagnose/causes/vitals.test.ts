@@ -45,7 +45,7 @@ const causes = (world: World): readonly string[] =>
 test('a process that cannot work is down, although its port takes connections', () => {
   const stuck = (invocation: string, fault: 'suspended' | 'no-files') =>
     told(running(), { node02: { processes: [{ unit: 'redis.service', invocation, fault, limit: 1024 }] } });
-  expect(causes(stuck('a1', 'suspended'))).toEqual(['redis on node02: its process is suspended (SIGSTOP)']);
+  expect(causes(stuck('a1', 'suspended'))).toEqual(['redis on node02: suspended by a signal']);
   expect(judged(stuck('a1', 'no-files')).headline.sentence).toBe(
     'Redis is down on node02: no file descriptors left, limit 1024.',
   );
