@@ -19,6 +19,7 @@ import { findCauses } from './causes/engine/find.ts';
 import { findContradictions } from './contradictions.ts';
 import { buildHeadline } from './headline/headline.ts';
 import { isStepCause } from './health/failed-steps.ts';
+import { takesNoWrites } from './health/host-faults.ts';
 import type { JudgeInput } from './health/judge-input.ts';
 import type { InstanceReading } from './health/judge-instance.ts';
 import { judgeUnits } from './health/judge-instance.ts';
@@ -129,9 +130,9 @@ const withCauses = (
  * The best verdict that the cluster can have with this node, whatever its services report. A booting host counts as
  * starting, as its services do.
  */
-const clusterWith = ({ reachable, power, steps, reason }: NodeState): Verdict => {
+const clusterWith = ({ reachable, power, steps, reason, hostFaults }: NodeState): Verdict => {
   if (reason?.kind === 'node-unread') return 'unknown';
-  if (steps.some(isStepCause)) return 'degraded';
+  if (steps.some(isStepCause) || hostFaults.some(takesNoWrites)) return 'degraded';
   if (reachable) return 'ok';
   return power === 'booting' ? 'starting' : 'degraded';
 };

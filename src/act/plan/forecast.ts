@@ -3,9 +3,9 @@
 import { isRefusing } from '../../diagnose/health/check-verdict.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { isWorse, judgeEffects } from '../../diagnose/impact/capabilities.ts';
-import { forUsers, ownWords, usersLines } from '../../diagnose/impact/user-impact.ts';
+import { forUsers, notYet, ownWords, usersLines } from '../../diagnose/impact/user-impact.ts';
 import type { CapabilityChange, Consequences } from '../../diagnose/what-if/model.ts';
-import { isWorsened, newEffects, undescribedText } from '../../diagnose/what-if/sentence.ts';
+import { doubtText, isWorsened, newEffects } from '../../diagnose/what-if/sentence.ts';
 import { isOut, type UnitsOut, whileOut } from '../../diagnose/what-if/what-if.ts';
 import type { Job, Plan, QuorumForecast, Risk } from '../../model/action.ts';
 import { type VerbSpec, verbs } from '../../model/actions/verbs.ts';
@@ -148,9 +148,10 @@ const usersOf = (spec: VerbSpec, found: Consequences): readonly string[] => {
     isFelt && !found.capabilities.some(isWorsened)
       ? undefined
       : usersLines(topology, states, unreachable.length === 0, ownWords(during, capabilities))[0];
-  const all = line === undefined ? said : [line, ...said];
-  const undescribed = undescribedText(topology, found);
-  return all.length > 0 || undescribed === undefined ? all : [undescribed];
+  const doubt = doubtText(topology, found);
+  // The question takes an empty list for "no new user impact".
+  if (line === undefined) return said.length > 0 || doubt === undefined ? said : [doubt];
+  return [isFelt || doubt !== undefined ? line : notYet(line), ...said];
 };
 
 const isTaken = ({ before, during }: CapabilityChange): boolean =>

@@ -79,7 +79,7 @@ export const failedStep: CauseRule = {
       return {
         rank: RANK.unmet,
         sentence: [`${lacks}: ${step.name} ${onceText(step)}.`, `${failure}.`],
-        users: membersGoOn(service),
+        users: membersGoOn(service, cluster),
       };
     }
     const [held] = heldBy(cluster, node, step);
@@ -87,7 +87,7 @@ export const failedStep: CauseRule = {
     return {
       rank: RANK.warning,
       sentence: [...(effect === undefined ? [] : [`${failure}, ${effect}.`]), `${failure}.`],
-      users: stillHealthy(service),
+      users: stillHealthy(service, cluster),
     };
   },
 

@@ -22,7 +22,7 @@ const groupHeadline = (
     service && {
       rank: RANK.degraded,
       sentence: `${service.title} is degraded: ${reasonText(service.reason)}.`,
-      users: inForce(service),
+      users: inForce(service, cluster),
     }
   );
 };

@@ -143,7 +143,7 @@ export const leftBehind: CauseRule = {
         `${who} not restarted${then}.`,
         `${who} not restarted.`,
       ],
-      users: harmless || service === undefined ? stillHealthy(service) : inForce(service),
+      users: harmless || service === undefined ? stillHealthy(service, cluster) : inForce(service, cluster),
     };
   },
 };

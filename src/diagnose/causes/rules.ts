@@ -2,6 +2,7 @@
 
 import type { RootCause } from '../../model/cause.ts';
 import { certificate } from './certificate.ts';
+import { disk } from './disk.ts';
 import { failedStep } from './failed-step.ts';
 import { noLeader, split } from './group.ts';
 import { leftBehind } from './left-behind.ts';
@@ -19,6 +20,7 @@ export const RULES: readonly CauseRule[] = [
   booting,
   networkPath,
   thisEnd,
+  disk,
   late,
   starting,
   noUnit,

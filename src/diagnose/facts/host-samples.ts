@@ -70,6 +70,8 @@ const FRESH_MS = 300_000;
 
 /** With less, the kernel can hardly keep the programs themselves in memory. */
 const LEAST_MEMORY = 1 / 50;
+/** On a large host that share is still much. ZFS leaves no more, and its cache does not count as available. */
+const LEAST_MEMORY_KIB = 256 * 1024;
 
 /** Little memory is normal where nothing waits for it. A service at a limit of its own waits, too, while much is left. */
 const LITTLE_MEMORY = 1 / 10;
@@ -87,7 +89,8 @@ const LACKS: Readonly<Record<Lack, (host: HostFacts, by: number) => boolean>> = 
   memory: ({ memoryKib, pressure }, by) => {
     if (memoryKib === undefined) return false;
     const left = memoryKib.available / memoryKib.total / by;
-    return left < LEAST_MEMORY || (left < LITTLE_MEMORY && (pressure?.memory ?? 0) * by >= WAITS_PERCENT);
+    const isGone = left < LEAST_MEMORY && memoryKib.available / by < LEAST_MEMORY_KIB;
+    return isGone || (left < LITTLE_MEMORY && (pressure?.memory ?? 0) * by >= WAITS_PERCENT);
   },
   cpu: ({ pressure }, by) => (pressure?.cpu ?? 0) * by >= BUSY_PERCENT,
 };

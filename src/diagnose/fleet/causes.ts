@@ -22,6 +22,7 @@ export const FAULT_WORDS: Readonly<Record<FaultKind, Conjugated>> = {
   stopping: ['is stopping', 'are stopping'],
   inactive: ['is not active', 'are not active'],
   'no-answer': ['does not answer', 'do not answer'],
+  unprobed: ['has no probe result', 'have no probe result'],
   unreported: ['is not reported', 'are not reported'],
   stale: ['has no new data', 'have no new data'],
   'no-node': ['does not answer', 'do not answer'],

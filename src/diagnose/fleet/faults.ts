@@ -96,9 +96,9 @@ const addMissing = (
 };
 
 /** Where nodes are only counted, those with another fault of this service most likely fail its probe, too. */
-const addFailing = (found: FaultList, service: ServiceName, place: Place): void => {
+const addFailing = (found: FaultList, service: ServiceName, place: Place, kind: FaultKind): void => {
   const same = found.all().filter((one) => one.service === service && one.group === place.group);
-  found.add(service, { ...place, count: Math.max(0, place.count - countOf(same)) }, 'no-answer');
+  found.add(service, { ...place, count: Math.max(0, place.count - countOf(same)) }, kind);
 };
 
 /** What systemd says of a unit comes before what a probe says of its service. */
@@ -122,18 +122,22 @@ export const serviceFaults = (input: FleetInput, ofNodes: readonly NodeFault[]):
     if (place.node === undefined) addMissing(found, service, place, ofNodes);
     else found.add(service, place, kindOnNode(onNode.get(place.node), 'unreported'));
   }
-  for (const sample of answers.failedProbeList) {
+  const probes = [
+    ...answers.failedProbeList.map((sample) => [sample, 'no-answer'] as const),
+    ...answers.silentProbeList.map((sample) => [sample, 'unprobed'] as const),
+  ];
+  for (const [sample, own] of probes) {
     const service = probedService(topology.services, sample.labels);
     if (service === undefined) continue;
     const place = placeOf(sample, input);
     const node = probedNode(sample, labels);
     if (answers.isCounted || node === undefined) {
-      addFailing(found, service, place);
+      addFailing(found, service, place, own);
       continue;
     }
     const fault = onNode.get(node);
     // A dead exporter does not explain why a service does not answer.
-    const kind = kindOnNode(fault === 'exporter' ? undefined : fault, 'no-answer');
+    const kind = kindOnNode(fault === 'exporter' ? undefined : fault, own);
     found.add(service, { group: place.group, node, count: 1 }, kind);
   }
   return found.all();

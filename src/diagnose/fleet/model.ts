@@ -24,7 +24,9 @@ export type QuestionName =
   | 'staleUnitList'
   /** How many nodes are probed, by group and port. */
   | 'probes'
-  | 'failedProbeList';
+  | 'failedProbeList'
+  /** Probes without a result: they take longer than a scrape may, or their exporter does not answer. */
+  | 'silentProbeList';
 
 export type Answers = Readonly<Record<QuestionName, readonly Sample[]>> & {
   /** The lists only count: their samples have no label for the node, and their values are numbers of nodes. */
@@ -42,6 +44,7 @@ export type Answers = Readonly<Record<QuestionName, readonly Sample[]>> & {
  * - `failed`, `stopped`, `starting`, `stopping`: the state of its unit.
  * - `inactive`: its unit is not active. Its exact state was not asked, because there are too many of them.
  * - `no-answer`: its unit is active, but its probe fails.
+ * - `unprobed`: its unit is active, but its probe gives no result.
  * - `unreported`: its node answers, and does not report the unit.
  * - `stale`: Prometheus has no new data of it.
  * - `no-node`: its node does not answer.
@@ -54,13 +57,14 @@ export type FaultKind =
   | 'stopping'
   | 'inactive'
   | 'no-answer'
+  | 'unprobed'
   | 'unreported'
   | 'stale'
   | 'no-node'
   | 'no-data';
 
 /** These leave open whether the service works, so they say less than a probe that fails. */
-export const VAGUE_FAULTS: readonly FaultKind[] = ['unreported', 'stale', 'no-data'];
+export const VAGUE_FAULTS: readonly FaultKind[] = ['unprobed', 'unreported', 'stale', 'no-data'];
 
 /** A service that is not known to work, on one node or, where there are too many to name, on `count` nodes of a group. */
 export type Fault = {

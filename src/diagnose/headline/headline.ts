@@ -75,7 +75,7 @@ const worstService = (cluster: JudgedCluster): Headline | undefined => {
   };
 };
 
-/** What is wrong with a node whose services are healthy, such as a disk that is nearly full; undefined if nothing is. */
+/** What is wrong with a node whose services are healthy, such as a disk that will soon be full; undefined if nothing is. */
 const hostNote = ({ nodes }: JudgedCluster): string | undefined => {
   const [first, ...others] = [...nodes.values()].flatMap(({ name, hostFaults }) =>
     hostFaults.map((fault) => ({ name, fault })),

@@ -6,6 +6,7 @@ import type {
   FileSystem,
   HangFault,
   HostFacts,
+  HostFault,
   HostReadings,
   Lack,
   MemoryFault,
@@ -123,13 +124,14 @@ export const hangFaultsOf = (readings: Readings | undefined, nowMs: number): rea
 export const isOverloaded = (readings: Lacking | undefined, nowMs: number): boolean =>
   isLacking('cpu', readings, nowMs);
 
-/** Where any service may write, whatever it keeps elsewhere: its log, its temporary files. */
-const SHARED = /^\/(?:tmp|run|var(?:\/(?:log|tmp))?)?$/u;
+/** Nothing can be written there now, and nobody wants it so. */
+export const takesNoWrites = (fault: HostFault): fault is DiskFault =>
+  'mount' in fault && fault.kind !== 'filling' && fault.isChosen !== true;
 
-/**
- * The faults of the file systems on which these services keep data, and of those that everything needs. Others, such as
- * an installation medium, are no matter.
- */
+/** Views of the kernel, media, and what belongs to one login or container. */
+const NO_MATTER = /^\/(?:proc|sys|dev|run|snap|media|var\/lib\/(?:kubelet|docker|containers))\/./u;
+
+/** The faults of the file systems on which these services keep data, then those of the others: somebody writes there. */
 export const diskFaultsOf = (
   readings: Readings | undefined,
   services: readonly Service[],
@@ -142,8 +144,10 @@ export const diskFaultsOf = (
     if (fileSystem === undefined || found === undefined) return [];
     return [{ ...found, mount: fileSystem.mounts[0] ?? '/', services: here.map(({ name }) => name) }];
   });
-  const shared = usedUpDisks(readings.now).filter(
-    ({ mount }) => SHARED.test(mount) && !faults.some((fault) => fault.mount === mount),
-  );
-  return [...faults, ...shared];
+  const others = readings.now.fileSystems.flatMap((fileSystem): DiskFault[] => {
+    const [mount = '/'] = fileSystem.mounts;
+    const found = held.has(fileSystem) || NO_MATTER.test(mount) ? undefined : kindOf(fileSystem, readings);
+    return found === undefined ? [] : [{ ...found, mount, services: [] }];
+  });
+  return [...faults, ...others.filter(takesNoWrites)];
 };

@@ -227,16 +227,25 @@ const forWantOfStep = (input: InstanceInput, words: Words, unit: UnitFacts | und
 
 /**
  * A unit that cannot write its data fails with whatever exit code, and a program that goes on without it, such as the
- * one that runs a database, answers with whatever words: the disk explains more.
+ * one that runs a database, hangs or answers with whatever words: the disk explains more. Checks that pass prove
+ * nothing, because they do not write.
  */
-const forWantOfDisk = (input: InstanceInput, words: Words, unit: UnitFacts | undefined): Words => {
-  const fault = input.nodeContext.hostFaults
+const forWantOfDisk = (
+  { nodeContext, service }: InstanceInput,
+  words: Words,
+  unit: UnitFacts | undefined,
+): Words => {
+  const fault = nodeContext.hostFaults
     .filter((one) => 'mount' in one)
-    .find(({ kind, services }) => kind !== 'filling' && services.includes(input.service.name));
-  if (fault === undefined || unit === undefined) return words;
-  const isFailed = words.verdict === 'down' && isFailing(unit);
-  const isUnwell = words.verdict === 'degraded' && words.explainable && fault.isChosen !== true;
-  return isFailed || isUnwell ? { ...words, reason: { kind: 'host', fault } } : words;
+    .find(({ kind, services }) => kind !== 'filling' && services.includes(service.name));
+  if (fault === undefined) return words;
+  const reason = { kind: 'host', fault } as const;
+  const isDown = words.verdict === 'down' && unit !== undefined;
+  if (isDown && isFailing(unit)) return { ...words, reason };
+  if (fault.isChosen) return words;
+  if (words.verdict === 'ok') return plain('degraded', reason);
+  const hangs = isDown && isUp(unit) && !nodeContext.allTimedOut;
+  return hangs || (words.verdict === 'degraded' && words.explainable) ? { ...words, reason } : words;
 };
 
 /** A warning about a healthy instance, the most urgent one first; usually undefined. */

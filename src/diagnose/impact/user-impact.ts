@@ -9,6 +9,7 @@ import { sentenceList } from '../../model/text/durations.ts';
 import { hardClosure, serviceTitle } from '../../model/topology/graph.ts';
 import type { CapabilityId, ServiceName, Topology } from '../../model/topology.ts';
 import { judgeEffects } from '../impact/capabilities.ts';
+import { hasNoUserImpact } from '../impact/evidence.ts';
 import type { ServiceVerdicts } from '../impact/service-impact.ts';
 import { serviceImpactsOf } from '../impact/service-impact.ts';
 
@@ -115,9 +116,8 @@ const riskSummary = (topology: Topology, capabilities: readonly CapabilityState[
     : [`${alone.length} services have only one instance left.`];
 };
 
-/** The state of every capability is known. Only then can we say that everything else works. */
-export const isSettled = (capabilities: readonly CapabilityState[]): boolean =>
-  capabilities.every(({ state }) => state !== 'unknown' && state !== 'starting');
+/** Before what one more failure would do, where `hasNoUserImpact` allows it. */
+export const notYet = (risk: string): string => `No user impact yet. ${risk}`;
 
 /**
  * The effect on users, the whole text first and then shorter ones; empty if every capability works and would survive one
@@ -139,10 +139,7 @@ export const usersLines = (
     capabilities.filter((state) => state.state === 'degraded'),
   );
   const risks = riskSummary(topology, capabilities);
-  if (lost.length === 0 && degraded.length === 0) {
-    const lead = isSettled(capabilities) ? 'No user impact yet. ' : '';
-    return risks.map((words) => `${lead}${words}`);
-  }
+  if (lost.length === 0 && degraded.length === 0) return risks;
 
   const kept = isAllSeen ? spared(topology, capabilities) : undefined;
   const tail = kept === undefined ? '' : ` ${asSentence(kept.title)} are not affected.`;
@@ -216,7 +213,7 @@ export const usersTexts = (
   const isAllSeen = [...state.nodes.values()].every((node) => node.reachable);
   const lines = usersLines(topology, capabilities, isAllSeen, ownWords(state, capabilities));
   const loss = lossLine(topology, state, causes);
-  if (loss === undefined) return lines;
+  if (loss === undefined) return lines.length > 0 && hasNoUserImpact(state) ? lines.map(notYet) : lines;
   // Without a worse capability the line only tells what one more failure would do.
   if (!capabilities.some((one) => one.state === 'lost' || one.state === 'degraded')) return [loss];
   return lines.flatMap((line) => [`${line} ${loss}`, line]);

@@ -87,6 +87,8 @@ export type Consequences = {
   readonly effects: readonly CapabilityChange[];
   /** Services of which an instance stops or no longer does its work. */
   readonly touched: readonly ServiceName[];
+  /** There is evidence that users lose nothing by it that they have now. */
+  readonly isHarmless: boolean;
   /** Services that work now and fail during the stop. */
   readonly gone: readonly ServiceName[];
   /** Unreachable nodes; instances there do not count as working. */

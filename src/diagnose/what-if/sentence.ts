@@ -25,20 +25,19 @@ const worsened = ({ capabilities }: StopEffects): readonly CapabilityChange[] =>
 export const newEffects = ({ effects }: Pick<StopEffects, 'effects'>): readonly string[] =>
   effects.filter(isWorsened).map(({ title }) => `${title}.`);
 
-/** "impact not described"; undefined if the topology describes the impact of every affected service. */
-export const undescribedText = (
-  topology: Topology,
-  { touched }: Pick<StopEffects, 'touched'>,
-): string | undefined => {
+type Evidence = Pick<StopEffects, 'touched' | 'isHarmless'>;
+
+/** Said in place of "no user impact": "impact not described". Undefined if there is evidence for that claim. */
+export const doubtText = (topology: Topology, { touched, isHarmless }: Evidence): string | undefined => {
   const names = touched.filter((name) => serviceByName(topology, name)?.impact.length === 0);
-  if (names.length === 0) return undefined;
+  if (names.length === 0) return isHarmless ? undefined : 'impact not known';
   const of = names.length > FEW ? plural(names.length, 'service') : sentenceList(names);
   return `impact not described${names.length === touched.length ? '' : `: ${of}`}`;
 };
 
 /** Said where no loss is forecast: "No user impact." */
-export const noImpactText = (topology: Topology, found: Pick<StopEffects, 'touched'>): string =>
-  asSentence(`${undescribedText(topology, found) ?? 'no user impact'}.`);
+export const noImpactText = (topology: Topology, found: Evidence): string =>
+  asSentence(`${doubtText(topology, found) ?? 'no user impact'}.`);
 
 const broken = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ was, becomes }) => becomes === 'lost' && was !== 'lost');
@@ -135,7 +134,7 @@ const riskSummary = ({ topology }: Cluster, found: StopEffects): string => {
   const [lost] = lostAlready(found);
   if (lost !== undefined) {
     const title = serviceTitle(topology, lost.service);
-    return `${title}'s quorum is already lost: ${votesText(lost)} left. ${undescribedText(topology, found) === undefined ? 'No further user impact.' : noImpactText(topology, found)}`;
+    return `${title}'s quorum is already lost: ${votesText(lost)} left. ${doubtText(topology, found) === undefined ? 'No further user impact.' : noImpactText(topology, found)}`;
   }
   return `No ${sentenceList(found.gone.map((name) => serviceTitle(topology, name)))} would be left. ${noImpactText(topology, found)}`;
 };
@@ -155,8 +154,8 @@ export const sentenceOf = (cluster: Cluster, found: StopEffects, weight: Weight)
     case 'risk':
       return riskSummary(cluster, found);
     case 'safe': {
-      const safe = found.unreachable.length === 0 ? 'Safe' : 'Safe as far as is known';
-      return `${safe}: ${staying(cluster, found)}, ${undescribedText(cluster.topology, found) ?? 'no user impact'}.`;
+      const safe = found.unreachable.length === 0 && found.isHarmless ? 'Safe' : 'Safe as far as is known';
+      return `${safe}: ${staying(cluster, found)}, ${doubtText(cluster.topology, found) ?? 'no user impact'}.`;
     }
     default:
       return weight satisfies never;

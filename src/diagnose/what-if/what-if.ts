@@ -23,6 +23,7 @@ import { isUp } from '../../model/unit.ts';
 import { isFunctionLost } from '../health/rollup.ts';
 import { byItself } from '../health/split.ts';
 import { judgeEffects } from '../impact/capabilities.ts';
+import { hasNoUserImpact } from '../impact/evidence.ts';
 import { judge } from '../judge.ts';
 import { cascadeOn } from './cascade.ts';
 import { type Stopped, withoutFunction, withStopped } from './hypothesis.ts';
@@ -180,7 +181,13 @@ export const whileOut = (cluster: Cluster, out: UnitsOut): Consequences => {
   const lostBefore = lostServices(cluster);
   const losses = lossesOf(cluster, during, stopped);
   const stops = [...stopped.instances].flatMap((id) => cluster.instances.get(id)?.service ?? []);
+  // What does no work now cannot be missed.
+  const working = [...stopped.instances, ...losses.map(({ instance }) => instance)].flatMap((id) => {
+    const { service = '', verdict } = cluster.instances.get(id) ?? {};
+    return verdict === 'down' || verdict === 'blocked' || lostBefore.has(service) ? [] : [service];
+  });
   return {
+    isHarmless: hasNoUserImpact(during, working),
     quorums: quorumChanges(cluster, during, stopped),
     losses,
     capabilities: capabilityChanges(cluster.capabilities, during.capabilities),

@@ -2,6 +2,8 @@
  * Gathers what happened from moments that were judged again: what users lost and for how long, the causes, and what the
  * cluster was said to be.
  */
+import { judgeEffects } from '../../diagnose/impact/capabilities.ts';
+import { hasNoUserImpact } from '../../diagnose/impact/evidence.ts';
 import type { CapabilityState, Cluster, Verdict } from '../../model/cluster.ts';
 import { createBlame, sentenceOf } from './blame.ts';
 import { createSeenCauses, isFirstLook, type Judged, type SeenCause } from './seen-causes.ts';
@@ -16,6 +18,8 @@ export type Loss = Span & {
   readonly state: 'lost' | 'degraded';
   /** It was there before anybody watched, so it began earlier. */
   readonly isOld?: true;
+  /** It belongs to no capability, and its title is a whole sentence. */
+  readonly isSentence?: true;
 };
 
 /** What the first lines of the screen said from a moment on. */
@@ -34,6 +38,8 @@ export type Incident = Span & {
   readonly seenMs: number;
   /** False if nothing is down any more, and something is still wrong. */
   readonly isMended: boolean;
+  /** There was evidence all the time that users noticed nothing. */
+  readonly isHarmless: boolean;
   /** Oldest first. */
   readonly said: readonly Said[];
   /** Oldest first. */
@@ -51,13 +57,13 @@ const GAP_MS = 60_000;
 
 /** A capability that was lost and later degraded has two rows. */
 const lossesIn = (
-  capabilities: readonly CapabilityState[],
+  capabilities: readonly (CapabilityState & Pick<Loss, 'isSentence'>)[],
   isOld: boolean,
 ): ReadonlyMap<string, Omit<Loss, keyof Span>> =>
   new Map(
-    capabilities.flatMap(({ id, title, state }) =>
+    capabilities.flatMap(({ id, title, state, isSentence }) =>
       state === 'lost' || state === 'degraded'
-        ? [[`${state} ${id}`, { title, state, ...(isOld && { isOld }) }]]
+        ? [[`${state} ${id}`, { title, state, ...(isOld && { isOld }), ...(isSentence && { isSentence }) }]]
         : [],
     ),
   );
@@ -81,11 +87,14 @@ export const createIncident = () => {
   let wasBroken = false;
   const blame = createBlame();
   let wasWell = false;
+  let doubtfulMs = 0;
   let before: Cluster | undefined;
   return {
     add: (moment: Judged): void => {
       const { nowMs, cluster } = moment;
-      const { verdict, capabilities } = cluster;
+      const { verdict } = cluster;
+      const effects = judgeEffects(cluster).map((effect) => ({ ...effect, isSentence: true as const }));
+      const capabilities = [...cluster.capabilities, ...effects];
       const sentence = sentenceOf(cluster);
       if (lastMs !== undefined && nowMs - lastMs > GAP_MS) {
         gaps.push({ fromMs: lastMs, toMs: nowMs });
@@ -94,6 +103,7 @@ export const createIncident = () => {
         wasWell = false;
       } else if (before !== undefined && lastMs !== undefined) {
         blame.add(before, nowMs - lastMs);
+        if (isTrouble(before.verdict) && !hasNoUserImpact(before)) doubtfulMs += nowMs - lastMs;
       }
       before = cluster;
       lastMs = nowMs;
@@ -128,6 +138,7 @@ export const createIncident = () => {
       const isGuess = (from: number, to = toMs): boolean => to - from < GUESS_MS;
       const sentence = blame.sentence() ?? said.find(({ verdict }) => isTrouble(verdict))?.sentence ?? '';
       return {
+        isHarmless: doubtfulMs < Math.min(GUESS_MS, toMs - fromMs),
         sentence,
         users: blame.users(sentence),
         fromMs: Math.max(fromMs, within?.fromMs ?? fromMs),

@@ -107,6 +107,7 @@ const LISTS: readonly QuestionName[] = [
   'lostUnitList',
   'staleUnitList',
   'failedProbeList',
+  'silentProbeList',
 ];
 const TOTALS: readonly QuestionName[] = ['nodes', 'units', 'probes'];
 

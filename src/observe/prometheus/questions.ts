@@ -44,6 +44,7 @@ const RECORDED: Readonly<Record<QuestionName, string>> = {
   staleUnitList: 'stale_unit',
   probes: 'probes',
   failedProbeList: 'failed_probe',
+  silentProbeList: 'silent_probe',
 };
 
 /** How long after it was last seen a node or unit is still missed. */
@@ -71,9 +72,20 @@ const unitMatcher = ({ topology }: Watched): string =>
 const unitsMatcher = (names: readonly UnitName[]): string =>
   `name=~${JSON.stringify(names.map((name) => escapePattern(name).replace('\\*', '.+')).join('|'))}`;
 
-/** The port in the address that a probe checks, as a label. */
+/** The port in the address that a probe checks, as a label. A URL without one has that of its scheme. */
 const withPort = (probes: string): string =>
-  `label_replace(${probes}, "port", "$1", "instance", ".*:([0-9]+)(?:/.*)?")`;
+  [
+    ['80', 'http://.*'],
+    ['443', 'https://.*'],
+    ['$1', '(?:[^/]*//)?[^/]*:([0-9]+)(?:[/?].*)?'],
+  ].reduce(
+    (of, [port, address]) => `label_replace(${of}, "port", "${port}", "instance", "${address}")`,
+    probes,
+  );
+
+/** One series for each target and each value of `labels`: a pair of Prometheus servers writes everything twice. */
+const once = ({ prometheus: { group, node } }: Watched, of: string, labels: readonly string[] = []): string =>
+  `max by (${[...new Set([group ?? node, node, 'instance', ...labels])].join(', ')}) (${of})`;
 
 /** The host in an address such as `https://node07:8080/health`, as a label. */
 const withHost = (series: string, label: string): string =>
@@ -84,28 +96,34 @@ const nodesOf = ({ prometheus: { job, select } }: Watched, matcher = ''): string
 
 /** Every question that can be recorded. */
 export const questionsOf = (watched: Watched): Readonly<Record<QuestionName, string>> => {
-  const { select, node, group, scrapeMs } = watched.prometheus;
+  const { select, job, node, group, scrapeMs } = watched.prometheus;
   const nodes = nodesOf(watched);
   const units = selector('node_systemd_unit_state', ['state="active"', unitMatcher(watched), select]);
-  const probes = withPort(selector('probe_success', [select]));
+  const probes = selector('probe_success', [select]);
+  const probers = `${selector('up', [`job!=${JSON.stringify(job)}`, select])} and on (job) last_over_time(${probes}[${MISSED}])`;
+  // A target that one server reaches is there. A unit or probe that one has seen to fail does not work.
+  const eachNode = (of: string): string => once(watched, of);
+  const eachUnit = (of: string): string => once(watched, of, ['name']);
+  const eachProbe = (of: string): string => once(watched, withPort(of), ['service', 'port']);
   const countBy = (labels: readonly string[], of: string): string =>
     `count by (${[...(group === undefined ? [] : [group]), ...labels].join(', ')}) (${of})`;
   const staleAfter = (SCRAPES_TO_STALE * scrapeMs) / 1000;
   return {
-    nodes: countBy([], nodes),
-    silentNodeList: `${nodes} == 0`,
-    lostNodeList: `last_over_time(${nodes}[${MISSED}]) unless on (${node}) ${nodes}`,
-    staleNodeList: `time() - timestamp(${nodes}) > ${staleAfter}`,
-    units: countBy(['name'], units),
-    inactiveUnitList: `${units} == 0`,
-    lostUnitList: `last_over_time(${units}[${MISSED}]) unless on (${node}, name) ${units}`,
-    staleUnitList: `time() - timestamp(${units}) > ${staleAfter}`,
+    nodes: countBy([], eachNode(nodes)),
+    silentNodeList: `${eachNode(nodes)} == 0`,
+    lostNodeList: eachNode(`last_over_time(${nodes}[${MISSED}]) unless on (${node}) ${nodes}`),
+    staleNodeList: `time() - ${eachNode(`timestamp(${nodes})`)} > ${staleAfter}`,
+    units: countBy(['name'], eachUnit(units)),
+    inactiveUnitList: eachUnit(`${units} == 0`),
+    lostUnitList: eachUnit(`last_over_time(${units}[${MISSED}]) unless on (${node}, name) ${units}`),
+    staleUnitList: `time() - ${eachUnit(`timestamp(${units})`)} > ${staleAfter}`,
     // Two probes of one service on a node, such as of two addresses, count once.
     probes: countBy(
       ['service', 'port'],
-      countBy(['service', 'port', 'host'], withHost(withHost(probes, 'instance'), node)),
+      countBy(['service', 'port', 'host'], withHost(withHost(withPort(probes), 'instance'), node)),
     ),
-    failedProbeList: `${probes} == 0`,
+    failedProbeList: eachProbe(`${probes} == 0`),
+    silentProbeList: `${eachProbe(probers)} == 0`,
   };
 };
 
@@ -128,7 +146,7 @@ export const namelessQuestion = (watched: Watched): string =>
 /** Probes whose address names no node that has an exporter. */
 export const strangersQuestion = (watched: Watched): string => {
   const { node, select } = watched.prometheus;
-  return `${withHost(selector('probe_success', [select]), 'instance')} unless on (host) ${withHost(nodesOf(watched), node)}`;
+  return `${withHost(withHost(selector('probe_success', [select]), 'instance'), node)} unless on (host) ${withHost(nodesOf(watched), node)}`;
 };
 
 /** A matcher for all addresses on these hosts. */
@@ -162,7 +180,7 @@ const MEMBERS_MAX = 7;
 
 /** Asks on which nodes a service runs; no answer if there are too many. */
 export const membersQuestion = (watched: Watched, service: Pick<Service, 'unit' | 'moreUnits'>): string => {
-  const units = activeUnits(watched, [unitsMatcher(unitNames(service))]);
+  const units = once(watched, activeUnits(watched, [unitsMatcher(unitNames(service))]), ['name']);
   return `${units} and on () (count(${units}) <= ${MEMBERS_MAX})`;
 };
 

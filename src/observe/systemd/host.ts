@@ -66,8 +66,13 @@ export const hostCommand = (questions: readonly DiskQuestion[]): string =>
     ['systemctl', 'show', '-p', 'SoftRebootsCount'],
     ...diskCommands(questions),
     ['echo', MARK.mounts],
-    // Not the mounts of containers, of which there may be hundreds.
-    ['grep', '-s', ...REMOTE_TYPES.flatMap((type) => ['-e', type]), '-e', '/dev/', '/proc/self/mountinfo'],
+    // Not the mounts of containers, of which there may be hundreds. What is read-only may be full by design.
+    [
+      'grep',
+      '-s',
+      ...[...REMOTE_TYPES, '/dev/', 'ro,'].flatMap((word) => ['-e', word]),
+      '/proc/self/mountinfo',
+    ],
     ['echo', MARK.units],
     ['systemctl', 'list-units', '--failed', '--plain', '--no-legend', '--no-pager', '--full'],
     ['echo', MARK.end],
@@ -102,10 +107,10 @@ type Mount = {
 /** Whoever mounts something read-only sets the option of the mount. After an error, only the file system has it. */
 const readOnlyOf = (type: string, mount: string, fileSystem: string): Mount['readOnly'] => {
   const has = (options: string, word: string): boolean => options.split(',').includes(word);
-  if (!WRITABLE.test(type)) return undefined;
   if (has(fileSystem, 'emergency_ro')) return 'error';
   if (has(mount, 'ro')) return 'chosen';
-  return has(fileSystem, 'ro') ? 'error' : undefined;
+  if (!has(fileSystem, 'ro')) return undefined;
+  return WRITABLE.test(type) ? 'error' : 'chosen';
 };
 
 const mountsIn = (lines: readonly string[]): readonly Mount[] =>

@@ -75,7 +75,7 @@ const lossRow = (losses: readonly Loss[], seenMs: number, clock: Clock): readonl
   const isCut = losses.some((one) => one.isCut);
   return [
     first.title,
-    first.state === 'lost' ? 'did not work' : 'worked in part',
+    first.isSentence ? 'was the case' : first.state === 'lost' ? 'did not work' : 'worked in part',
     `${first.isOld ? 'before ' : ''}${clock(first.fromMs)}`,
     losses.length === 1
       ? `${first.isOld ? 'at least ' : ''}${lasted(first, seenMs)}`
@@ -83,9 +83,15 @@ const lossRow = (losses: readonly Loss[], seenMs: number, clock: Clock): readonl
   ];
 };
 
-const usersBlocks = ({ losses, seenMs }: Incident, clock: Clock): readonly Block[] =>
+const usersBlocks = ({ losses, seenMs, isHarmless }: Incident, clock: Clock): readonly Block[] =>
   losses.length === 0
-    ? [text('Nothing that users need was lost, as far as the topology tells.')]
+    ? [
+        text(
+          isHarmless
+            ? 'Nothing that users need was lost, as far as the topology tells.'
+            : 'No loss was seen, but it is not known whether users noticed.',
+        ),
+      ]
     : [
         {
           kind: 'table',

@@ -1,15 +1,17 @@
-/** Sentences that several rules share: where a cause is, what fails, and why users notice nothing of it. */
+/** Sentences that several rules share: where a cause is, what fails, and what is left for users. */
 
 import type { RootCause } from '../../../model/cause.ts';
 import type { InstanceState, JudgedCluster, QuorumState, ServiceState } from '../../../model/cluster.ts';
-import { instancesAmong, membersOf } from '../../../model/lookup.ts';
+import { instancesAmong, isOutOfReach, membersOf } from '../../../model/lookup.ts';
 import type { Reason } from '../../../model/reason.ts';
+import { plural } from '../../../model/text/durations.ts';
 import { onNodes } from '../../../model/text/name-lists.ts';
 import { serviceTitle } from '../../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../../model/topology.ts';
 import { isVoter } from '../../../model/votes.ts';
 import { byItself } from '../../health/split.ts';
-import { asSentence, isSettled } from '../../impact/user-impact.ts';
+import { hasNoUserImpact } from '../../impact/evidence.ts';
+import { asSentence, notYet } from '../../impact/user-impact.ts';
 import { taggedNodes } from '../../reasons/cause-text.ts';
 import { shortText } from '../../reasons/text.ts';
 import { commonReason } from './instances.ts';
@@ -47,15 +49,30 @@ export const placeFirst = (cause: RootCause, { nodes }: JudgedCluster): string =
 /** Shown instead of the effect on users if it cannot be seen from here. */
 export const OTHERS_MAY_SEE = 'If it works for others, the fault is between this host and the nodes.';
 
-/** Says that the others carry on only if the state of every capability is known, and who leads. */
-export const carryOn = ({ capabilities, services }: JudgedCluster): string => {
-  const unled = [...services.values()].find(
+/** What is left; with "No user impact" before it only on evidence. */
+const left = (cluster: JudgedCluster, count: string, alone = count): string =>
+  hasNoUserImpact(cluster) ? `No user impact: ${count}` : alone;
+
+const worksOn = ({ title, members }: PlacedService): string =>
+  `${title} works on ${members.filter(({ verdict }) => verdict === 'ok').length} of ${plural(members.length, 'node')}`;
+
+/** Says that the others carry on or, without evidence for that, counts the service of which least is left. */
+export const carryOn = (cluster: JudgedCluster): string => {
+  if (hasNoUserImpact(cluster)) return 'No user impact: the other nodes still work.';
+  const services = [...cluster.services.keys()].flatMap((name) => placedService(cluster, name) ?? []);
+  const unled = services.find(
     ({ quorum }) => quorum?.standing === 'unknown' && quorum.unledSinceMs !== undefined,
   );
   if (unled !== undefined) return `It is not known here whether ${unled.name} has a leader.`;
-  return isSettled(capabilities)
-    ? 'No user impact: the other nodes still work.'
-    : 'The state of the other nodes is not known yet.';
+  const isOpen = ({ verdict, node }: InstanceState): boolean =>
+    verdict === 'unknown' && !isOutOfReach(cluster, node);
+  if (services.some(({ members }) => members.some(isOpen)))
+    return 'The state of the other nodes is not known yet.';
+  const share = ({ members }: PlacedService): number =>
+    members.filter(({ verdict }) => verdict === 'ok').length / members.length;
+  const [least, ...others] = services.filter((one) => share(one) < 1).toSorted((a, b) => share(a) - share(b));
+  if (least === undefined) return 'Whether users notice is not known.';
+  return `${worksOn(least)}${others.length === 0 ? '' : `; ${plural(others.length, 'more service')} on fewer than all`}.`;
 };
 
 /** Of the quorums that hold but lack votes, the one with the fewest votes to spare. */
@@ -67,8 +84,8 @@ export const tightestQuorum = ({ services }: JudgedCluster): QuorumState | undef
 /** For users, while whole nodes are out. */
 export const othersGoOn = (cluster: JudgedCluster): string => {
   const tightest = tightestQuorum(cluster);
-  return isSettled(cluster.capabilities) && tightest !== undefined && tightest.votes === tightest.needed
-    ? 'No user impact yet. One more failure loses the quorum.'
+  return tightest !== undefined && tightest.votes === tightest.needed && hasNoUserImpact(cluster)
+    ? notYet('One more failure loses the quorum.')
     : carryOn(cluster);
 };
 
@@ -78,33 +95,32 @@ const quorumHolds = ({ votes, expected, needed }: QuorumState): string =>
     : `Quorum holds, ${votes} of ${expected}, ${needed} needed.`;
 
 /** What is left of a service: the quorum holds, other instances work, or it still answers. */
-export const inForce = ({ title, quorum, members }: PlacedService): string => {
+export const inForce = (service: PlacedService, cluster: JudgedCluster): string => {
+  const { quorum, members } = service;
   if (quorum?.standing === 'held' && quorum.votes < quorum.expected) return quorumHolds(quorum);
   if (quorum?.standing === 'unknown') return 'The state of the other members is not known yet.';
   if (quorum?.standing === 'forming')
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
-  const works = members.filter(({ verdict }) => verdict === 'ok').length;
-  if (works > 0 && quorum === undefined)
-    return `No user impact: ${title} works on ${works} of ${members.length} nodes.`;
   // Without a leader the votes are there, but nobody decides.
-  const isLed = quorum?.faults.every((fault) => fault.kind !== 'no-leader');
-  return quorum?.standing === 'held' && isLed
-    ? `No user impact: quorum ${quorum.votes} of ${quorum.expected}.`
-    : 'It still answers, but is degraded.';
+  const isLed = quorum?.faults.every((fault) => fault.kind !== 'no-leader') ?? true;
+  if (!isLed || members.every((one) => byItself(one) !== 'ok')) return 'It still answers, but is degraded.';
+  const count = `${worksOn(service)}.`;
+  return left(cluster, quorum ? `quorum ${quorum.votes} of ${quorum.expected}.` : count, count);
 };
 
 /** Says that a group carries on without one of its members. */
-export const membersGoOn = (service: PlacedService | undefined): string => {
-  if (service === undefined) return 'No user impact.';
+export const membersGoOn = (service: PlacedService, cluster: JudgedCluster): string => {
   const { quorum, members } = service;
-  if (quorum === undefined) return inForce(service);
+  if (quorum === undefined) return inForce(service, cluster);
   if (quorum.votes < quorum.expected) return quorumHolds(quorum);
   const healthy = members.filter((one) => isVoter(one) && byItself(one) === 'ok').length;
-  return `No user impact: ${healthy} of ${quorum.expected} members work, ${quorum.needed} needed.`;
+  return left(cluster, `${healthy} of ${quorum.expected} members work, ${quorum.needed} needed.`);
 };
 
-export const stillHealthy = (service: PlacedService | undefined): string =>
-  service === undefined ? 'No user impact.' : `No user impact: ${service.title} is healthy.`;
+export const stillHealthy = (service: PlacedService | undefined, cluster: JudgedCluster): string => {
+  if (!hasNoUserImpact(cluster)) return carryOn(cluster);
+  return service === undefined ? 'No user impact.' : `No user impact: ${service.title} is healthy.`;
+};
 
 /** What the only failing check says, not that it is one of two. */
 export const toldBy = (reason: Reason | undefined): Reason | undefined =>
@@ -121,7 +137,7 @@ export const instancesHeadline = (cause: RootCause, cluster: JudgedCluster): Cau
   const where = placeText(cause, isOne ? first.members.length : cluster.nodes.size);
   const quorum = services.find((one) => one.quorum?.standing === 'held')?.quorum;
   const isShort = quorum !== undefined && quorum.votes < quorum.expected;
-  const users = isOne ? inForce(first) : isShort ? quorumHolds(quorum) : carryOn(cluster);
+  const users = isOne ? inForce(first, cluster) : isShort ? quorumHolds(quorum) : carryOn(cluster);
   const reason = toldBy(commonReason(bad));
   const why = cause.obstacle ?? shortText(reason);
   if (bad.some(({ verdict }) => verdict === 'down'))

@@ -13,7 +13,7 @@ const sample = (value: number, of: Readonly<Record<string, string>>): Sample => 
 const NOTHING: Answers = {
   ...{ nodes: [], silentNodeList: [], lostNodeList: [], staleNodeList: [] },
   ...{ units: [], inactiveUnitList: [], lostUnitList: [], staleUnitList: [] },
-  ...{ probes: [], failedProbeList: [], answeringProbeList: [] },
+  ...{ probes: [], failedProbeList: [], silentProbeList: [], answeringProbeList: [] },
   ...{ states: [], asked: new Set(), isCounted: false },
 };
 

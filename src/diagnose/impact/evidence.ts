@@ -1,0 +1,70 @@
+/** Decides whether "no user impact" may be said. It is a claim, so whatever is not known speaks against it. */
+
+import type { InstanceState, NodeState } from '../../model/cluster.ts';
+import { isOutOfReach, membersOf } from '../../model/lookup.ts';
+import { hardClosure } from '../../model/topology/graph.ts';
+import type { Service, ServiceName } from '../../model/topology.ts';
+import { takesNoWrites } from '../health/host-faults.ts';
+import { byItself } from '../health/split.ts';
+import { type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
+
+const isWell = (instance: InstanceState): boolean => byItself(instance) === 'ok';
+
+/** Something is wrong there, or may be, for which no service stands. */
+const hasOwnTrouble = ({ reason, hostFaults, failedUnits = [] }: NodeState): boolean =>
+  reason?.kind === 'node-unread' || failedUnits.length > 0 || hostFaults.some(takesNoWrites);
+
+/**
+ * The members that are left do all of its work, writes included. Others that run prove nothing by themselves: they may be
+ * standbys, or hold other data.
+ */
+const isTakenOver = (
+  { name, quorum: rule, mitigations }: Service,
+  state: ServiceVerdicts,
+  isForecast: boolean,
+): boolean => {
+  const members = membersOf(state, name);
+  const quorum = state.services.get(name)?.quorum;
+  if (members.some(({ verdict, node }) => verdict === 'unknown' && !isOutOfReach(state, node))) return false;
+  if (quorum !== undefined && quorum.standing !== 'held') return false;
+  const isMajority = quorum !== undefined && rule?.votes === undefined;
+  const hasRoles = members.some(({ raft }) => raft !== undefined);
+  const leaders = members.filter(({ raft }) => raft === 'leader');
+  // A majority elects another leader in a moment. Any other change of the leader is an outage.
+  const willElect = isForecast && isMajority && leaders.length === 0;
+  if (hasRoles && !willElect && !leaders.some(isWell)) return false;
+  return (
+    isMajority || (quorum !== undefined && hasRoles) || mitigations.some(({ when }) => when === 'instances')
+  );
+};
+
+/**
+ * True if there is evidence that users notice nothing of what is wrong. `only`: the state is the forecast of a
+ * stop, and only these services count, and those that need them.
+ */
+export const hasNoUserImpact = (state: ServiceVerdicts, only?: readonly ServiceName[]): boolean => {
+  const { topology, services } = state;
+  // Nobody has said what its users do.
+  if (topology.isFound) return false;
+  if (only === undefined && [...state.nodes.values()].some(hasOwnTrouble)) return false;
+  const impacts = serviceImpactsOf(state);
+  const failing = (name: ServiceName) => membersOf(state, name).filter((one) => !isWell(one));
+  return topology.services.every((service) => {
+    const { name } = service;
+    const impact = impacts.get(name);
+    const below = hardClosure(topology, name).filter((one) => failing(one).length > 0);
+    if (impact === undefined || (only && ![name, ...below].some((one) => only.includes(one)))) return true;
+    if ((impact.kind !== 'works' && impact.kind !== 'at-risk') || impact.risk?.kind === 'split') return false;
+    const out = failing(name);
+    if (out.length === 0 && services.get(name)?.verdict === 'ok') return true;
+    // If it fails where all that it needs is well, a fault below it may have spread.
+    const isBeside = ({ node }: InstanceState): boolean =>
+      below.some((one) => failing(one).some((at) => at.node === node));
+    return (
+      service.impact.length > 0 &&
+      !service.impact.some(({ perNode, severity }) => perNode && severity !== 'works') &&
+      (below.length === 0 || out.every(isBeside)) &&
+      isTakenOver(service, state, only !== undefined)
+    );
+  });
+};
