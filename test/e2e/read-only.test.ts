@@ -49,7 +49,7 @@ const LOOKS: readonly RegExp[] = [
   /^ls \/run\/systemd\/units$/u,
   /^echo(?: plasmatop:[a-z]+)?$/u,
   /^cat \/proc\/(?:uptime|sys\/kernel\/random\/boot_id)$/u,
-  /^grep -s(?: -e [\w/]+)*(?: [\w/]+)?(?: \/proc\/[\w/]+)+$/u,
+  /^grep -s(?: -e [\w/,]+)*(?: [\w/]+)?(?: \/proc\/[\w/]+)+$/u,
   /^timeout -s KILL 2 df -l --output=[a-z,]+$/u,
   /^timeout -s KILL 2 df --output=file,target(?: \/[\w./@-]+)+$/u,
   /^timeout -s KILL 2 df -kPi?$/u,

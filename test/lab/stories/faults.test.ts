@@ -51,8 +51,11 @@ describe.skipIf(inject('whyNoLab') !== '')('a service', () => {
     );
     const at = desk();
     const session = await at.open();
-    // As long as everything works, a full disk is a warning.
-    await session.until(/All 9 services[\s\S]*node02 · \/var\/lib\/plasmavmc is full/, 40_000);
+    // Its checks still pass.
+    await session.until(
+      /PlasmaVMC is degraded[\s\S]*plasmavmc on node02 · \/var\/lib\/plasmavmc is full/,
+      40_000,
+    );
     await lab('fault', 'node02', 'fail', 'plasmavmc');
     await onHost('node02', 'systemctl', 'restart', '--no-block', 'plasmavmc');
     await session.until(/PlasmaVMC is down on node02: \/var\/lib\/plasmavmc is full/, 40_000);

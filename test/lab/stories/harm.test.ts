@@ -90,7 +90,7 @@ END
     );
     const at = desk();
     const session = await at.open(100, 50);
-    await session.until(/node02 · \/var\/tmp is full · \+1 more/, 40_000);
+    await session.until(/node02 · \/var\/tmp is full/, 40_000);
     session.press('2', 'j', 'enter');
     await session.until(/df does not answer for \/mnt/);
     const [told, doctor] = await Promise.all([at.status(), at.run('doctor', '--node', 'node02')]);

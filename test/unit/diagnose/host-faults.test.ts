@@ -13,6 +13,7 @@ import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import type { FileSystem, HostFacts, HostReadings } from '../../../src/model/host.ts';
 import { formatAge } from '../../../src/model/text/durations.ts';
 import {
+  type Answers,
   instanceIn,
   judged,
   looked,
@@ -140,7 +141,7 @@ describe('a disk that was mounted read-only', () => {
 });
 
 describe('a full disk below a program that goes on running', () => {
-  it('is the reason of its wrong answers, and comes before a restart', () => {
+  it('is the reason of its wrong answers, and no restart is proposed', () => {
     const full: FileSystem = { ...root, mounts: ['/var/lib/iam'], freeKib: 0 };
     const running = looked(rounds(worldOf(3), 3), 'node02', [unit('iam')]);
     const host = { ...facts(root, full), atMs: running.nowMs };
@@ -151,10 +152,38 @@ describe('a full disk below a program that goes on running', () => {
     );
     const cluster = judged(world);
     expect(cluster.headline.sentence).toBe('IAM is degraded on node02: /var/lib/iam is full.');
-    expect(nextSteps(cluster).map(({ words }) => words)).toEqual([
-      'free space on /var/lib/iam: iam@node02',
-      'restart iam on node02',
-    ]);
+    expect(nextSteps(cluster).map(({ words }) => words)).toEqual(['free space on /var/lib/iam: node02']);
+  });
+
+  const filled = (mount: string, answers?: Answers, more: Partial<FileSystem> = { freeKib: 0 }) => {
+    const world = rounds(worldOf(3), 3);
+    const fileSystems = [...(mount === '/' ? [] : [root]), { ...root, mounts: [mount], ...more }];
+    const host = { atMs: world.nowMs, fileSystems };
+    return judged(rounds(seen(world, [{ kind: 'host', node: 'node02', host }]), 3, answers));
+  };
+
+  it.each([
+    ['/var/lib/iam', { freeKib: 0 }, 'iam on node02 · /var/lib/iam is full', 1],
+    ['/var/lib/iam', { isReadOnly: true }, 'iam on node02 · /var/lib/iam is read-only', 1],
+    ['/', { freeInodes: 0 }, 'node02 · / has no inodes left', 9],
+    ['/var/lib/ldap', { freeKib: 0 }, 'node02 · /var/lib/ldap is full', 0],
+  ] as const)('is one cause while all checks pass: %s, %j', (mount, more, line, degraded) => {
+    const cluster = filled(mount, undefined, more);
+    expect(cluster).toMatchObject({ verdict: 'degraded', counts: { degraded }, causes: [{ kind: 'disk' }] });
+    expect(cluster.headline.cause?.slice(0, line.length)).toBe(line);
+    expect(cluster.headline.users).not.toMatch(/No user impact/u);
+    expect(nextSteps(cluster).map(({ action }) => action)).toEqual([undefined]);
+  });
+
+  it('explains the wrong answers of what needs the service', () => {
+    const { causes } = filled('/var/lib/flaredb', ({ instance }, atMs) =>
+      instance === 'iam@node02' ? sick(atMs, { status: 'unhealthy' }) : undefined,
+    );
+    expect(causes).toMatchObject([{ where: 'flaredb on node02', explains: ['iam@node02'] }]);
+  });
+
+  it.each(['/sys/firmware/efi/efivars', '/run/user/1000'])('is no matter at %s', (mount) => {
+    expect(filled(mount).verdict).toBe('ok');
   });
 });
 
@@ -172,6 +201,12 @@ describe('the memory of a node', () => {
     };
     expect(memoryFaultsOf(withReading(undefined, now), 0)).toHaveLength(count);
     expect(memoryFaultsOf(withReading(undefined, now), 360_000)).toEqual([]);
+  });
+
+  it('is no fault beside the cache of ZFS, while nothing waits for it', () => {
+    const now = { ...facts(), memoryKib: { total: 134_217_728, available: 2_300_000 } };
+    expect(memoryFaultsOf(withReading(undefined, now), 0)).toEqual([]);
+    expect(memoryFaultsOf(withReading(undefined, { ...now, pressure: { memory: 60 } }), 0)).toHaveLength(1);
   });
 
   it('is no fault where it is not known', () => {

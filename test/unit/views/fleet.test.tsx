@@ -29,6 +29,7 @@ const shownWith = (...failed: readonly string[]): string => {
     staleUnitList: [],
     probes: [],
     failedProbeList: [],
+    silentProbeList: [],
     answeringProbeList: [],
   };
   const fleet = judgeFleet({ topology, labels: { node: 'instance', group: 'rack' }, answers });

@@ -216,7 +216,7 @@ describe('a member with a different group size', () => {
     const world = counting(5, 5, 5, 5, 4);
     const group = placedService(judged(world), 'chainfire');
     expect(group?.quorum?.votes).toBe(5);
-    expect(membersGoOn(group)).toBe('No user impact: 5 of 5 members work, 3 needed.');
+    expect(group && membersGoOn(group, judged(world))).toBe('No user impact: 5 of 5 members work, 3 needed.');
   });
 
   test('is reported with the other sizes when there is no majority', () => {

@@ -111,7 +111,7 @@ describe('the forecast of a stop', () => {
     expect(stops(PLAIN, 'carts')).toBe('No carts would be left. Impact not described.');
     const world = worldIn(PLAIN);
     const one = whatIf(judged(world), { kind: 'instance', service: 'carts', node: 'node01' });
-    expect(one.sentence).toBe('Safe: 1 of 2 carts stay, impact not described.');
+    expect(one.sentence).toBe('Safe as far as is known: 1 of 2 carts stay, impact not described.');
   });
 });
 
@@ -144,7 +144,7 @@ describe('the question before an action', () => {
 
   test('warns of the redundancy that a stop takes away, with and without capabilities', () => {
     const warning = {
-      users: ['No user impact yet. One more failure stops HAProxy: only node02 runs it.'],
+      users: ['One more failure stops HAProxy: only node02 runs it.'],
       typed: 'haproxy',
       risk: { kind: 'stays-down' },
     };
@@ -155,6 +155,6 @@ describe('the question before an action', () => {
   test('does not claim that users notice nothing where the impact is not described', () => {
     expect(asked(PLAIN, 'stop', 'carts').users).toEqual(['impact not described']);
     expect(asked(PLAIN, 'restart', 'carts').users).toEqual(['impact not described']);
-    expect(asked(PLAIN, 'restart', 'haproxy').users).toEqual([]);
+    expect(asked(PLAIN, 'restart', 'haproxy').users).toEqual(['impact not known']);
   });
 });

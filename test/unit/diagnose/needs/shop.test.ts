@@ -91,7 +91,7 @@ describe('a cluster whose services need each other on any node', () => {
       {
         "cause": "nginx, haproxy on node01 · refused · first seen 12 s ago",
         "sentence": "2 services are down on node01: refused.",
-        "users": "No user impact: the other nodes still work.",
+        "users": "nginx works on 2 of 3 nodes; 1 more service on fewer than all.",
         "verdicts": {
           "etcd": "ok",
           "haproxy": "degraded",
