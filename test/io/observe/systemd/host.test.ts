@@ -135,6 +135,17 @@ describe("what a node's own system reports", () => {
     expect(usedUpDisks({ atMs: 7, fileSystems })).toMatchObject([{ kind: 'full' }]);
   });
 
+  it('has no full disk where the root is a read-only image, but has one where it is a writable overlay', () => {
+    const composefs = read(
+      ['composefs               4        0        -        - /'],
+      ['227 619 0:58 / / ro,relatime - overlay composefs ro,lowerdir=/mnt/meta:/'],
+    );
+    expect(composefs.fileSystems).toMatchObject([{ mounts: ['/'], isChosen: true }]);
+    expect(usedUpDisks(composefs)).toEqual([]);
+    const overlay = read(['lab-node01 264212084       84 16777216 16209379 /'], []);
+    expect(usedUpDisks(overlay)).toMatchObject([{ kind: 'full', mount: '/' }]);
+  });
+
   it('has soft reboots where systemd counts them', () => {
     expect(parseHost(`SoftRebootsCount=1\n${ANSWER}`, 7, 7)).toMatchObject({ softReboots: 1 });
   });

@@ -11,6 +11,7 @@ import type { Observation } from '../../../../src/model/observation.ts';
 import { type Block, toHtml, toMarkdown } from '../../../../src/views/report/document.ts';
 import { reportBlocks } from '../../../../src/views/report/report.ts';
 import { named } from '../../../helpers/subjects.ts';
+import { shopWithoutCapabilities } from '../../diagnose/shop.ts';
 import { fail, judged, pass, START, seen, type World, worldOf } from '../../diagnose/world.ts';
 
 const POLL_MS = 2000;
@@ -19,10 +20,14 @@ const [WELL, BROKEN, WELL_AGAIN] = [10, 60, 10];
 const BROKE_MS = START + WELL * POLL_MS;
 
 /** What a console saw that polled at these times; `isGone` says which instances refused connections. */
-const storyOf = (times: readonly number[], isGone: (instance: string, atMs: number) => boolean) => {
+const storyOf = (
+  times: readonly number[],
+  isGone: (instance: string, atMs: number) => boolean,
+  start = worldOf(),
+) => {
   const events: ClusterEvent[] = [];
   const collected = createIncident();
-  let world: World = worldOf();
+  let world: World = start;
   for (const nowMs of times) {
     const observations = world.targets.map((target): Observation => {
       const result = isGone(target.instance, nowMs) ? fail(nowMs, 'refused') : pass(target, nowMs);
@@ -82,6 +87,21 @@ const blocks = (): readonly Block[] =>
   );
 
 describe('an incident report', () => {
+  it.each([
+    ['iam@node02', undefined, 'Nothing that users need was lost'],
+    ['nginx@node02', shopWithoutCapabilities, 'it is not known whether users noticed'],
+    ['haproxy@', shopWithoutCapabilities, '| Nobody reaches the shop | was the case |'],
+  ])('says only on evidence that users lost nothing: %s', (gone, topology, said) => {
+    const isGone = (instance: string, atMs: number) =>
+      instance.startsWith(gone) && atMs > START + 3 * POLL_MS;
+    const story = storyOf(polls(10), isGone, worldOf(3, undefined, topology));
+    expect(
+      toMarkdown(
+        reportBlocks('Report', [{ incident: story.incident, acts: [], evidence: [], screens: [] }], 0),
+      ),
+    ).toContain(said);
+  });
+
   it('has the time of the trouble, from the changes alone', () => {
     const [span, ...others] = troubledTimes(events);
     expect(others).toEqual([]);
