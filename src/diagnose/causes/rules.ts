@@ -3,6 +3,7 @@
 import type { RootCause } from '../../model/cause.ts';
 import { certificate } from './certificate.ts';
 import { cut } from './cut.ts';
+import { disk } from './disk.ts';
 import { failedStep } from './failed-step.ts';
 import { noLeader, split } from './group.ts';
 import { leftBehind } from './left-behind.ts';
@@ -23,6 +24,7 @@ export const RULES: readonly CauseRule[] = [
   thisEnd,
   cut,
   stuckProcess,
+  disk,
   late,
   starting,
   noUnit,
