@@ -18,7 +18,14 @@ checks:
     kind: http
     port: 2379
     path: /health
-    fields: [{ name: health, role: status, equals: 'true', otherwise: takes no changes }]
+    fields:
+      - name: health
+        role: status
+        equals: 'true'
+        otherwise: takes no changes
+        refuses: true
+        # An alarm outlives a restart. Version 3.4 does not say here that it has one.
+        remedy: if etcdctl alarm list says NOSPACE, compact, defrag, alarm disarm
   # Only this list has the members that are down, or on nodes that nobody watches.
   - id: members
     kind: http

@@ -8,8 +8,24 @@ checks:
     port: 8222
     path: /healthz
     fields: [{ name: status, role: status, equals: ok }]
+  - id: clients
+    kind: http
+    port: 8222
+    path: /varz
+    json: true
+    fields:
+      - name: connections
+        role: fault
+        atLeast: max_connections
+        means: refuses new clients, as it has reached max_connections
+        refuses: true
+        remedy: raise max_connections, or find who holds them (/connz)
+      - { name: max_connections, role: info }
+      - { name: $.jetstream.meta.cluster_size, role: cluster-size }
 unanswered:
   health: 'its health is unknown without "http: 8222" in its configuration'
+# JetStream needs a majority. A leader that is left alone goes on to call itself healthy for a while.
+votesIf: { check: clients, path: /jsz, field: disabled, quorum: {} }
 impact:
   - severity: lost
     text: Programs cannot send each other messages

@@ -10,37 +10,64 @@ checks:
     fields:
       - { name: cluster_state, role: status, equals: ok, otherwise: its cluster is incomplete }
       - &loading { name: loading, role: status, equals: '0', otherwise: still loads its data }
-      # After a snapshot that failed, it accepts no writes.
-      - &snapshot
-        name: rdb_last_bgsave_status
-        role: status
-        equals: ok
-        otherwise: takes no changes, as its last snapshot failed
-      - &log
-        name: aof_last_write_status
-        role: status
-        equals: ok
-        otherwise: takes no changes, as it cannot write its log
+      # The answer to PING. A snapshot that failed stops the writes only with some settings.
+      - &disk
+        name: -MISCONF
+        role: fault
+        means: takes no changes, as it cannot save its data
+        refuses: true
+        remedy: let it write its files again (its log says why)
+      # For so many ms it has been above maxmemory, whatever its policy. Version 6 does not tell. The number goes on
+      # rising once the limit is removed.
+      - &memory
+        name: current_eviction_exceeded_time
+        role: fault
+        atLeast: 1000
+        unless: { maxmemory: '0', role: slave }
+        means: takes no changes, as it has reached maxmemory
+        refuses: true
+        remedy: raise maxmemory, or delete keys
+      - &limit { name: maxmemory, role: info }
+      # Only there with min-replicas-to-write. INFO does not say how many that asks for.
+      - &replicas
+        name: min_slaves_good_slaves
+        role: fault
+        equals: '0'
+        unless: { role: slave }
+        means: takes no changes, as it has too few replicas
+        refuses: true
+        remedy: bring back a replica, or lower min-replicas-to-write
+      # Only Valkey tells it. Some systems run Valkey under the name of Redis.
+      - &paused
+        name: paused_actions
+        role: fault
+        equals: write
+        unless: { role: slave }
+        means: takes no changes, as its clients are paused
+        refuses: true
+        remedy: wait, or end the pause (CLIENT UNPAUSE)
       # Only a replica has it.
       - &link { name: master_link_status, role: raft, roles: { down: candidate } }
       - &role { name: role, role: raft, roles: { master: leader, slave: follower } }
-    send: [CLUSTER INFO, INFO persistence, INFO replication]
+    send: [CLUSTER INFO, PING, INFO]
     # Without a cluster, this question would be counted as an error each time.
     matches: 'cluster_state:'
   - id: state
     kind: line
     port: 6379
-    fields: [*loading, *snapshot, *log, *link, *role]
-    send: [INFO persistence, INFO replication]
+    fields: [*loading, *disk, *memory, *limit, *replicas, *paused, *link, *role]
+    send: [PING, INFO]
   - id: state
     kind: line
     port: 6379
-    fields: [*loading, *snapshot, *log, *link, *role]
+    fields: [*loading, *disk, *memory, *limit, *replicas, *paused, *link, *role]
     # For a user that may do nothing else, and so needs no password. The server then accepts any.
-    send: [AUTH plasmatop -, INFO persistence, INFO replication]
+    send: [AUTH plasmatop -, PING, INFO]
+    # The user may ask PING, too.
+    matches: PONG|MISCONF|LOADING|MASTERDOWN
 unanswered:
   state: >-
-    its role, and whether it accepts writes, are unknown without "user plasmatop on nopass +info" in its
+    its role, and whether it accepts writes, are unknown without "user plasmatop on nopass +ping +info" in its
     configuration
 impact:
   - severity: degraded

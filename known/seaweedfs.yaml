@@ -5,6 +5,8 @@ start: 10s
 checks:
   # Not /cluster/status, which answers 200 without a leader, too.
   - { id: leader, kind: http, port: 9333, path: /cluster/healthz }
+  # Without a leader, the first one may hang. This one tells that from a master that hangs itself.
+  - { id: page, kind: http, port: 9333, path: /ui/index.html }
 quorum: {}
 impact:
   - severity: lost

@@ -13,7 +13,23 @@ checks:
     port: 8080
     path: /metrics
     samples: { name: traefik_service_server_up, by: service, equals: '1', any: true, otherwise: no server for }
+  # Without routes it answers 404, as for a host that it does not know. Its ping and its metrics are as always.
+  - id: routes
+    kind: http
+    port: 8080
+    path: /api/rawdata
+    fields:
+      # A router of any protocol that is not one of its own. Our JSONPath library needs the brackets.
+      - name: &own "$.*[?(@.using && @.status == 'enabled') && !search(@.service, '@internal')].status"
+        role: info
+      - name: $.routers.*.status
+        role: fault
+        unless: { *own : enabled }
+        means: has no routes
+        refuses: true
+        remedy: mend its dynamic configuration (its log says why)
 unanswered:
+  routes: whether it has any routes is unknown without its API
   # Its API calls each server "UP" that it does not check.
   services: which of its services have no server is unknown without "--metrics.prometheus" and a healthCheck for each
 impact:

@@ -9,7 +9,16 @@ checks:
     path: /v1/sys/health
     status: [200, 429] # 429 is a healthy standby
     fields:
-      - { name: sealed, role: status, equals: 'false', otherwise: is sealed }
+      - name: sealed
+        role: status
+        equals: 'false'
+        otherwise: is sealed
+        remedy: unseal it (vault operator unseal)
+      - name: initialized
+        role: status
+        equals: 'true'
+        otherwise: is not initialised
+        remedy: join it to its group or initialise it, then unseal it
       - { name: removed_from_cluster, role: raft, roles: { true: removed } }
       # A sealed one calls itself a standby, too.
       - { name: $.sealed, role: raft, roles: { true: inactive } }

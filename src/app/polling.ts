@@ -1,7 +1,7 @@
 /** Creates the tasks that poll the cluster: every check, every node's systemd, and every question to a node. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/types.ts';
-import { type Reading, readAnswer } from '../diagnose/facts/answer.ts';
+import { namedFault, type Reading, readAnswer } from '../diagnose/facts/answer.ts';
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
 import { isUnreachable } from '../diagnose/health/reachability.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -169,6 +169,8 @@ export const pollTasks = ({
         if (signal.aborted) return false;
         observe({ kind: 'probe', check: target.id, result }, isRoutine(result) && !isAwaited());
         if (result.ok || !isUnreachable(result.failure.kind)) comeBack(target.node);
+        // This answer alone can make a whole service count as down, so it must not grow old.
+        if (!result.ok && namedFault(readAnswer(target.spec, result).reason)?.refuses) return true;
         // An instance that is starting is polled without backoff, so that its recovery is seen soon.
         const verdict = cluster().instances.get(target.instance)?.verdict;
         return result.ok || verdict === 'starting' || verdict === 'late';

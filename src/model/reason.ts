@@ -3,6 +3,7 @@
  * that decides by a reason uses its `kind`, never its text. Durations are rounded as they are shown, so that reasons with
  * equal texts are equal values.
  */
+import type { BodyField } from './checks/check-kind.ts';
 import type { DiskFault, HostFault, Lack } from './host.ts';
 import type { NodeName } from './inventory.ts';
 import type { ProbeFailureKind, UnitEnd } from './observation.ts';
@@ -11,7 +12,10 @@ import type { ServiceName, UnitName } from './topology.ts';
 /** What is wrong with the content of a health answer. */
 export type AnswerFlaw =
   /** With `field`, the value says nothing without the name of its field: `false`, `1`. `means`: in plain words. */
-  | { readonly kind: 'status'; readonly value: string; readonly field?: string; readonly means?: string }
+  | ({ readonly kind: 'status'; readonly value: string; readonly field?: string } & Pick<
+      BodyField,
+      'means' | 'refuses' | 'remedy'
+    >)
   /** The service says that it has no connection to the service behind this field. */
   | { readonly kind: 'link'; readonly field: string; readonly value: string }
   | { readonly kind: 'role'; readonly field: string; readonly value: string }

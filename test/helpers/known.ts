@@ -1,9 +1,44 @@
-/** Looks up known software for tests. */
+/** Looks up known software for tests, and reads what it has really answered. */
+import { readFileSync } from 'node:fs';
 import { type KnownSoftware, knownSoftware } from '../../src/config/topology/known.ts';
+import { isHttp } from '../../src/model/checks/kinds.ts';
+import type { ProbeResult } from '../../src/model/observation.ts';
+import type { CheckSpec } from '../../src/model/topology.ts';
+import { readReply } from '../../src/observe/checks/http-answer.ts';
+import { loadTalk, type TalkingCheck } from '../../src/observe/checks/prober.ts';
 
 /** The software of the unit with this name; throws if there is none. */
 export const known = (name: string): KnownSoftware => {
   const software = knownSoftware(`${name}.service`);
   if (software === undefined) throw new Error(`${name} is not known`);
   return software;
+};
+
+/** An answer over HTTP has a status. One that is no text is kept in base64. */
+type Recorded = { readonly request: string } & (
+  | { readonly status: number; readonly body: string }
+  | { readonly body: string }
+  | { readonly base64: string }
+);
+
+export const recordedAs = (name: string): Recorded =>
+  JSON.parse(readFileSync(new URL(`../fixtures/known/${name}.json`, import.meta.url), 'utf8'));
+
+const speaksItsOwn = (check: CheckSpec): check is TalkingCheck & CheckSpec =>
+  ['ldap', 'line', 'mariadb', 'mongodb', 'mqtt', 'mysql', 'postgresql'].includes(check.kind);
+
+/** Reads the answer as the probe of the check does. */
+const readRecorded = async (check: CheckSpec, recorded: Recorded) => {
+  if (speaksItsOwn(check))
+    return (await loadTalk(check)).read(
+      'base64' in recorded ? Buffer.from(recorded.base64, 'base64') : Buffer.from(recorded.body),
+    );
+  if (!isHttp(check) || !('status' in recorded)) throw new Error(`${check.id} does not ask for this`);
+  return readReply(check, { ...recorded, statusText: '', body: Buffer.from(recorded.body) });
+};
+
+export const recordedResult = async (check: CheckSpec, name: string): Promise<ProbeResult> => {
+  const { answer, failure } = await readRecorded(check, recordedAs(name));
+  const common = { atMs: 0, phases: { totalMs: 1 }, answer };
+  return failure === undefined ? { ...common, ok: true } : { ...common, ok: false, failure };
 };

@@ -255,6 +255,8 @@ const checkTables = (topology: Topology, check: CheckSpec): Part[] => [
     fieldsOf(check).map((field) => [
       field.name,
       [
+        ...(field.role === 'fault' ? ['a fault'] : []),
+        ...(field.atLeast === undefined ? [] : [`at least ${field.atLeast}`]),
         ...(field.equals === undefined ? [] : [field.equals]),
         ...(field.oneOf === undefined ? [] : [field.oneOf.join(' or ')]),
         ...(field.service === undefined ? [] : [`to ${titleOf(topology, field.service)}`]),

@@ -1,4 +1,5 @@
 /** `plasmatop replay --anonymise DIR`: copies a recording without what tells whose cluster it was. */
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -10,6 +11,7 @@ import { headerOf, timesIn } from '../../history/recording/decode.ts';
 import { readFileName } from '../../history/recording/format.ts';
 import { Unreadable } from '../../history/recording/parse.ts';
 import { filesIn, linesOf, someLinesOf } from '../../history/recording/spans.ts';
+import { comparedWith } from '../../model/checks/kinds.ts';
 import { plural } from '../../model/text/durations.ts';
 
 export type CopyEnd = {
@@ -66,7 +68,8 @@ const survey = async (paths: readonly string[]) => {
       }
       for (const check of topology.services.flatMap(({ checks }) => checks)) {
         if (!('fields' in check)) continue;
-        for (const { name, role } of check.fields) if (role !== 'info') judged.add(name);
+        for (const field of check.fields.filter(({ role }) => role !== 'info'))
+          for (const name of [field.name, ...comparedWith(field)]) judged.add(name);
       }
       const times = timesIn(lines);
       recorded.push({ fromMs: times[0] ?? 0, toMs: times.at(-1) ?? 0 });

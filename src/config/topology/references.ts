@@ -1,7 +1,7 @@
 /** Checks what a schema cannot express in a topology: unknown references, duplicates, cycles and missing levels. */
 
 import type { BodyField } from '../../model/checks/check-kind.ts';
-import { fieldsOf } from '../../model/checks/kinds.ts';
+import { comparedWith, fieldsOf } from '../../model/checks/kinds.ts';
 import {
   fits,
   hasSeveral,
@@ -183,6 +183,8 @@ const checkFields = (
   checkUniqueKey('field', fields, 'name', at('fields'), report);
   fields.forEach((field, index) => {
     if (field.service !== undefined) known(field.service, at('fields', index, 'service'));
+    for (const other of comparedWith(field).filter((one) => !fields.some(({ name }) => name === one)))
+      report(at('fields', index), `the check has no field ${other}`, 'add it, with "role: info"');
     if (field.role === 'raft') {
       const role = (word: string, ...place: Path): void => {
         if (ROLE_WORDS.includes(word.toLowerCase())) return;

@@ -4,15 +4,28 @@ import { targetPhrase } from '../../model/actions/action-name.ts';
 import { instanceSubject, type RootCause } from '../../model/cause.ts';
 import type { Cluster, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { instancesAmong, isMute } from '../../model/lookup.ts';
+import { namedFault } from '../facts/answer.ts';
 import { withObstacles } from '../next-steps/obstacles.ts';
-import { byHandOn, type Proposal, tryRestart } from '../next-steps/proposal.ts';
+import { byHand, byHandOn, firstOf, type Proposal, tryRestart } from '../next-steps/proposal.ts';
 import { unanimous } from './parts/instances.ts';
 import type { CauseRule } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 
+/** A remedy that the topology names takes the place of the restart. */
+const remedySteps = (
+  cause: RootCause,
+  cluster: Cluster,
+  all: readonly InstanceState[],
+): readonly Proposal[] =>
+  [...Map.groupBy(all, ({ reason }) => namedFault(reason)?.remedy)].flatMap(([remedy, instances]) => {
+    if (remedy === undefined) return withObstacles(cluster, tryRestart(cause, cluster, instances));
+    const nodes = instances.map(({ node }) => node);
+    return byHand({ ...cause, nodes }, cluster, `${remedy}: ${firstOf(instances)}`, instances);
+  });
+
 const restartSteps = (cause: RootCause, cluster: Cluster): readonly Proposal[] => {
   const instances = instancesAmong(cluster, cause.subjects);
-  if (cause.reason?.kind !== 'overrun') return withObstacles(cluster, tryRestart(cause, cluster, instances));
+  if (cause.reason?.kind !== 'overrun') return remedySteps(cause, cluster, instances);
   // Only its log tells whether a job hangs or has much to do.
   return instances
     .map(instanceSubject)

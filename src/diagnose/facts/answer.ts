@@ -55,6 +55,24 @@ const isExpected = (field: BodyField, value: JsonScalar): boolean =>
     ? String(value) === field.equals
     : field.oneOf === undefined || field.oneOf.includes(String(value));
 
+/** The answer shows the fault that this field stands for. */
+export const hasFault = (field: BodyField, json: Readonly<Record<string, JsonScalar>>): boolean => {
+  const { name, atLeast, unless = {} } = field;
+  const value = Object.hasOwn(json, name) ? json[name] : undefined;
+  if (value === undefined || !isExpected(field, value)) return false;
+  if (Object.entries(unless).some(([other, excuse]) => String(json[other]) === excuse)) return false;
+  return (
+    atLeast === undefined || Number(value) >= Number(typeof atLeast === 'string' ? json[atLeast] : atLeast)
+  );
+};
+
+/** What the topology says of a fault. */
+const toldOf = ({ otherwise, means = otherwise, refuses, remedy }: BodyField) => ({
+  ...(means !== undefined && { means }),
+  ...(refuses && { refuses }),
+  ...(remedy !== undefined && { remedy }),
+});
+
 /** Whether the topology accepts a member in this role; without a list, every role but `removed`. */
 const isWantedRole = ({ oneOf }: BodyField, role: RaftRole): boolean =>
   oneOf === undefined ? role !== 'removed' : oneOf.some((word) => raftRole(word) === role);
@@ -93,9 +111,14 @@ const readFields = (
             kind: 'status',
             value: said,
             ...(isNamed && { field: field.name }),
-            ...(field.otherwise !== undefined && { means: field.otherwise }),
+            ...toldOf(field),
           };
         }
+        break;
+      case 'fault':
+        // Not the value itself, which may be another one in each answer.
+        if (hasFault(field, json))
+          statusFlaw = { kind: 'status', value: 'reported', field: field.name, ...toldOf(field) };
         break;
       case 'link':
         if (value === undefined || isExpected(field, value)) break;
@@ -170,6 +193,14 @@ export const readAnswer = (spec: CheckSpec, result: ProbeResult): Reading => {
       detail,
     },
   };
+};
+
+/** The fault that an answer names, also if it is that of the first of several checks. */
+export const namedFault = (
+  reason: Reason | undefined,
+): Extract<AnswerFlaw, { kind: 'status' }> | undefined => {
+  if (reason?.kind === 'checks') return namedFault(reason.first?.because);
+  return reason?.kind === 'answer' ? reason.flaws.find((flaw) => flaw.kind === 'status') : undefined;
 };
 
 /** Equal for the same certificate wherever it is seen; undefined when only its names are known. */

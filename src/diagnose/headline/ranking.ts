@@ -15,9 +15,9 @@ import type { ServiceName, Topology } from '../../model/topology.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
 import { commonReason } from '../causes/parts/instances.ts';
 import { type CauseHeadline, RANK } from '../causes/parts/rule.ts';
-import { type PlacedService, placedService } from '../causes/parts/sentences.ts';
+import { type PlacedService, placedService, toldBy } from '../causes/parts/sentences.ts';
 import { ruleFor } from '../causes/rules.ts';
-import { isRefusing } from '../health/check-verdict.ts';
+import { isRefusing, saysItRefuses } from '../health/check-verdict.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
 import { forUsers } from '../impact/user-impact.ts';
 import { leadersLabel } from '../reasons/group-text.ts';
@@ -46,6 +46,16 @@ const twoLeaders = (title: string, nodes: readonly string[]): CauseHeadline => (
 
 const allDown = (service: PlacedService, [cause, ...others]: readonly RootCause[]): CauseHeadline => {
   const { name, title, members } = service;
+  const refusing = members.filter(saysItRefuses);
+  const told = toldBy(commonReason(refusing));
+  // The others may be well, as the replicas of a primary that takes no changes.
+  if (told !== undefined) {
+    const where = onNodes(
+      refusing.map(({ node }) => node),
+      members.length,
+    );
+    return { rank: RANK.down, sentence: `${title} fails on ${where}: ${reasonText(told)}.` };
+  }
   const down = members.filter(({ verdict }) => verdict === 'down');
   const obstacle = others.length === 0 && cause?.services.includes(name) ? cause.obstacle : undefined;
   const nodes = members.map(({ node }) => node);

@@ -13,7 +13,7 @@ import type { Reason } from '../../model/reason.ts';
 import { shownAgeMs, shownLatencyMs } from '../../model/text/durations.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { failureReason, isAnswer, isSilence, readAnswer } from '../facts/answer.ts';
+import { failureReason, isAnswer, isSilence, namedFault, readAnswer } from '../facts/answer.ts';
 
 /**
  * `passing`: as expected. `answering`: it answers, but wrongly or too slowly. `silent`: no answer, `fall` times in a
@@ -228,11 +228,18 @@ export const isRefusal = (reason: Reason | undefined): boolean =>
   // It refused before, and fails now, but not often enough yet to count as silent.
   (reason?.kind === 'failing' && reason.after === 'refusal');
 
-/** Every check is answered with a refusal: the instance runs, but turns its callers away. */
-export const isRefusing = ({ verdict, checks }: Pick<InstanceState, 'verdict' | 'checks'>): boolean =>
-  verdict === 'degraded' && checks.length > 0 && checks.every(({ reason }) => isRefusal(reason));
+/** It says itself that it takes no clients, or no writes. Without a leader it may only be in an election. */
+export const saysItRefuses = ({ verdict, checks, raft }: Omit<Instance, 'unreachable'>): boolean =>
+  verdict === 'degraded' && raft !== 'candidate' && checks.some(({ reason }) => namedFault(reason)?.refuses);
 
-type Instance = Pick<InstanceState, 'verdict' | 'checks'> & { readonly unreachable: boolean };
+/** It says so, or every check is answered with a refusal: the instance runs, but turns its callers away. */
+export const isRefusing = (instance: Omit<Instance, 'unreachable'>): boolean => {
+  const { verdict, checks } = instance;
+  if (saysItRefuses(instance)) return true;
+  return verdict === 'degraded' && checks.length > 0 && checks.every(({ reason }) => isRefusal(reason));
+};
+
+type Instance = Pick<InstanceState, 'verdict' | 'checks' | 'raft'> & { readonly unreachable: boolean };
 
 /** It does no work: it is down, blocked, unreachable, or refuses every request. */
 export const isOutOfWork = (instance: Instance): boolean =>
@@ -240,3 +247,11 @@ export const isOutOfWork = (instance: Instance): boolean =>
   instance.verdict === 'blocked' ||
   instance.unreachable ||
   isRefusing(instance);
+
+/** None of them does the work of the service. Followers cannot do it for a leader that refuses. */
+export const areAllOutOfWork = (members: readonly Instance[]): boolean => {
+  const isLeaderRefusing = members.some((one) => one.raft === 'leader' && saysItRefuses(one));
+  return members.every(
+    (one) => isOutOfWork(one) || (isLeaderRefusing && one.raft !== undefined && one.raft !== 'leader'),
+  );
+};

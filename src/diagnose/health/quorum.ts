@@ -4,6 +4,7 @@ import type { QuorumFault, QuorumState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Service } from '../../model/topology.ts';
 import { isLed, isVoter, isVoting, votesAmong } from '../../model/votes.ts';
+import { namedFault } from '../facts/answer.ts';
 import type { InstanceReading } from './judge-instance.ts';
 import { BOOT_MS, isBooting } from './power.ts';
 
@@ -254,9 +255,11 @@ const whilePoweringOn = (
   return { standing: coming.length > 0 ? 'forming' : 'unknown', begunAfterMs };
 };
 
-/** Where no answer tells the roles, such a member has a vote. */
+/** Where no answer tells the roles, such a member has a vote. One that only refuses clients keeps it. */
 export const isWorking = ({ verdict, reason }: Pick<Member, 'verdict' | 'reason'>): boolean =>
-  verdict === 'ok' || reason?.kind === 'slow';
+  verdict === 'ok' ||
+  reason?.kind === 'slow' ||
+  (reason?.kind === 'checks' && reason.checks === 1 && namedFault(reason)?.refuses === true);
 
 /** The members with the roles by which they are counted. */
 export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft'>>(

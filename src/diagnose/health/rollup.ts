@@ -3,7 +3,7 @@ import type { Blocker, QuorumState, Verdict } from '../../model/cluster.ts';
 import type { Reason, ReasonOf } from '../../model/reason.ts';
 import { distinctSizes } from '../reasons/group-text.ts';
 import { reasonText, withoutDetail } from '../reasons/text.ts';
-import { isOutOfWork, isRefusing } from './check-verdict.ts';
+import { areAllOutOfWork, isRefusing } from './check-verdict.ts';
 import type { InstanceReading } from './judge-instance.ts';
 import { isBooting } from './power.ts';
 import { concurrentLeadersOf } from './split.ts';
@@ -40,7 +40,7 @@ export type ServiceVerdict = {
 
 type Member = Pick<
   InstanceReading,
-  'node' | 'verdict' | 'reason' | 'checks' | 'unreachable' | 'stale' | 'ageMs' | 'blockedBy'
+  'node' | 'verdict' | 'reason' | 'checks' | 'raft' | 'unreachable' | 'stale' | 'ageMs' | 'blockedBy'
 >;
 
 const only = (members: readonly Member[], verdict: Verdict): readonly Member[] =>
@@ -144,7 +144,7 @@ const addUp = (members: readonly Member[], hasGrace: boolean): ServiceVerdict =>
     if (!members.some(isAwaited)) return { verdict: 'down', reason: { kind: 'unreachable' } };
   }
   const refusing = degraded.filter(isRefusing);
-  if (refusing.length > 0 && members.every(isOutOfWork)) {
+  if (refusing.length > 0 && areAllOutOfWork(members)) {
     return { verdict: 'down', reason: agreedReason([...down, ...refusing], countOf(0, total, 'up')) };
   }
   if (down.length > 0) {
@@ -257,9 +257,9 @@ export const judgeService = (
 
 /** No instance does the service's work any more, or the quorum is lost. */
 export const isFunctionLost = (
-  members: readonly Pick<Member, 'verdict' | 'checks' | 'unreachable'>[],
+  members: readonly Pick<Member, 'verdict' | 'checks' | 'raft' | 'unreachable'>[],
   quorum: QuorumState | undefined,
-): boolean => quorum?.standing === 'lost' || (members.length > 0 && members.every(isOutOfWork));
+): boolean => quorum?.standing === 'lost' || (members.length > 0 && areAllOutOfWork(members));
 
 /**
  * The cluster's verdict, from its placed services. A service that is blocked, as a whole or in part, does not count,

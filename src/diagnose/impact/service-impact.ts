@@ -17,7 +17,7 @@ import { allNodes, listNodes } from '../../model/text/name-lists.ts';
 import { needsOf, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
-import { isRefusing } from '../health/check-verdict.ts';
+import { isRefusing, saysItRefuses } from '../health/check-verdict.ts';
 import { isFunctionLost } from '../health/rollup.ts';
 import { byItself } from '../health/split.ts';
 import { leadersLabel } from '../reasons/group-text.ts';
@@ -112,7 +112,8 @@ const lostText = (topology: Topology, state: ServiceState, members: readonly Mem
     return wordingOrLeast(`down ${everywhere(nodes.length, nodes)}`, 'down');
   if (members.every((member) => member.unreachable))
     return wordingOrLeast(`unreachable ${everywhere(nodes.length, nodes)}`, 'unreachable');
-  return members.every(isRefusing) ? failingText(members) : wording(`0 of ${members.length} work`);
+  const isRefused = members.every(isRefusing) || members.some(saysItRefuses);
+  return isRefused ? failingText(members) : wording(`0 of ${members.length} work`);
 };
 
 /** "dns SERVFAIL" instead of "1 of 2 checks: dns SERVFAIL". */
@@ -123,7 +124,7 @@ const firstText = (reason: Reason | undefined): string =>
 
 /** The reason that all failing instances have in common, or a general text if they differ. */
 const failingText = (members: readonly Member[]): Wording => {
-  const unhealthy = members.filter((member) => !isOut(member));
+  const unhealthy = members.filter((member) => !isOut(member) && member.verdict !== 'ok');
   const where = onOf(
     unhealthy.map((member) => member.node),
     members.length,

@@ -150,6 +150,8 @@ export const byHandOn = (
     instancesAmong(cluster, [subject]),
   );
 
-/** "read its log: etcd@node02 and 1 other". */
-export const readLog = ([first, ...others]: readonly InstanceState[]): string =>
-  `read its log: ${first?.id}${others.length === 0 ? '' : ` and ${plural(others.length, 'other')}`}`;
+/** "etcd@node02 and 1 other". */
+export const firstOf = ([first, ...others]: readonly InstanceState[]): string =>
+  `${first?.id}${others.length === 0 ? '' : ` and ${plural(others.length, 'other')}`}`;
+
+export const readLog = (instances: readonly InstanceState[]): string => `read its log: ${firstOf(instances)}`;

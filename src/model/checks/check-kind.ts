@@ -6,6 +6,7 @@ export type JsonScalar = string | number | boolean | null;
 /**
  * One value of a health answer.
  * - `status`: must equal `equals` or be in `oneOf`, otherwise the instance is degraded.
+ * - `fault`: the instance is degraded if the answer has it; with `equals`, `oneOf` or `atLeast`, only with such a value.
  * - `link`: the connection to another service; must equal `equals` if present.
  * - `raft`: leader, follower or candidate; with `roles`, the word that means each of them.
  * - `cluster-size`: the number of members that this one sees, or a JSONPath that finds each of them.
@@ -14,11 +15,21 @@ export type JsonScalar = string | number | boolean | null;
 export type BodyField = {
   /** A field of a JSON object, a JSONPath that begins with `$`, a metric, or a column of a CSV table: `up{job="db"}`. */
   readonly name: string;
-  readonly role: 'status' | 'link' | 'raft' | 'cluster-size' | 'info';
+  readonly role: 'status' | 'fault' | 'link' | 'raft' | 'cluster-size' | 'info';
   readonly equals?: string;
   readonly oneOf?: readonly string[];
   /** For `status`: what another value means, for people who do not know the program: "its last snapshot failed". */
   readonly otherwise?: string;
+  /** For `fault`: a number, or the name of the field that has it. */
+  readonly atLeast?: string | number;
+  /** For `fault`: it is none while one of these other fields has this value. */
+  readonly unless?: Readonly<Record<string, string>>;
+  /** For `fault`: in plain words, as `otherwise`. */
+  readonly means?: string;
+  /** For `status` and `fault`: the instance then turns its clients away, or their writes, although it answers. */
+  readonly refuses?: boolean;
+  /** For `status` and `fault`: what a person does about it, where a restart does not help. */
+  readonly remedy?: string;
   /** For `raft`: the role that each value means. Other values say nothing, so that a second field may. */
   readonly roles?: Readonly<Record<string, string>>;
   /** For `link`: the service that it connects to. */

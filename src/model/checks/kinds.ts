@@ -63,7 +63,9 @@ const healthyValue = (field: BodyField, { raft, size }: Member): JsonScalar => {
 };
 
 const healthyFields = (fields: readonly BodyField[], member: Member): Values =>
-  Object.fromEntries(fields.map((field) => [field.name, healthyValue(field, member)]));
+  Object.fromEntries(
+    fields.flatMap((field) => (field.role === 'fault' ? [] : [[field.name, healthyValue(field, member)]])),
+  );
 
 /** What else an answer needs; `lead` begins it: " and JSON". Empty if nothing. */
 const bodyText = ({ json, matches, samples, text, fields }: BodyRules, lead = 'with'): string => {
@@ -322,6 +324,12 @@ export const isHttp = (check: AnyCheck): check is Check<'http'> =>
 
 /** The fields that the check expects in the answer. */
 export const fieldsOf = (check: AnyCheck): readonly BodyField[] => ('fields' in check ? check.fields : []);
+
+/** The names of the other fields by which this one is judged. */
+export const comparedWith = ({ atLeast, unless = {} }: BodyField): readonly string[] => [
+  ...(typeof atLeast === 'string' ? [atLeast] : []),
+  ...Object.keys(unless),
+];
 
 /** The values of these fields, if the answer has any. */
 export const valuesOf = (answer: Answer | undefined): Values | undefined =>

@@ -111,6 +111,8 @@ const stateOf = (hello: Readonly<Record<string, Value>>): string => {
  */
 const readHello = (received: Buffer): Readonly<Record<string, Value>> => {
   const hello = documentValues(received);
+  // It answers so for some seconds after SIGTERM, while its clients move to the others.
+  if (hello.codeName === 'ShutdownInProgress') return { state: 'stopping' };
   if (hello.isWritablePrimary === undefined) return hello;
   const state = stateOf(hello);
   const voters = Number(hello.hosts ?? 0) + Number(hello.arbiters ?? 0);

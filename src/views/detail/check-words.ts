@@ -1,5 +1,6 @@
 /** Puts the results of a health check into words. */
 
+import { hasFault } from '../../diagnose/facts/answer.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { BodyField } from '../../model/checks/check-kind.ts';
 import { type Answer, valuesOf } from '../../model/checks/kinds.ts';
@@ -13,6 +14,7 @@ import { clip } from '../text.ts';
 const DAY_MS = 86_400_000;
 export const fieldText = (spec: BodyField, answer: Answer | undefined): readonly string[] => {
   const value = valuesOf(answer)?.[spec.name];
+  if (spec.role === 'fault') return hasFault(spec, valuesOf(answer) ?? {}) ? [`${spec.name} ${value}`] : [];
   const wanted = spec.equals ?? spec.oneOf?.join(' or ');
   if (value === undefined) return wanted === undefined ? [] : [`${spec.name} – (expected ${wanted})`];
   const isRight =

@@ -35,15 +35,17 @@ const givesNoVote = (instance: InstanceState, cluster: JudgedCluster): boolean =
   !isWorking(instance) &&
   (instance.verdict !== 'unknown' || isOutOfReach(cluster, instance.node));
 
+const isUnled = (reason: InstanceState['reason']): boolean =>
+  reason?.kind === 'answer' || (reason?.kind === 'no-answer' && reason.failure === 'timeout');
+
 /**
- * It works, but says that it is not healthy or has no leader, as any member does that hears too few others. One that
- * contradicts its group has another fault.
+ * It works, but says that it is not healthy or has no leader, as any member does that hears too few others. A question
+ * that needs a leader may hang meanwhile. One that contradicts its group has another fault.
  */
 const isAlone = ({ verdict, raft, checks, split }: InstanceState): boolean =>
   verdict === 'degraded' &&
   split === undefined &&
-  (raft === 'candidate' ||
-    checks.every((check) => check.verdict !== 'failing' || check.reason?.kind === 'answer'));
+  (raft === 'candidate' || checks.every((check) => check.verdict !== 'failing' || isUnled(check.reason)));
 
 /** Whether it is at fault is open until the other members of its group have been polled. */
 export const awaitsOthers = (instance: InstanceState, cluster: JudgedCluster): boolean =>

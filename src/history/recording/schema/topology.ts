@@ -30,10 +30,15 @@ const check = {
 const fields = z.array(
   z.object({
     name: say.field,
-    role: z.enum(['status', 'link', 'raft', 'cluster-size', 'info']),
+    role: z.enum(['status', 'fault', 'link', 'raft', 'cluster-size', 'info']),
     equals: say.value.optional(),
     oneOf: z.array(say.value).optional(),
     otherwise: say.value.optional(),
+    atLeast: z.union([say.field, number]).optional(),
+    unless: z.record(say.field, say.value).optional(),
+    means: say.value.optional(),
+    refuses: z.boolean().optional(),
+    remedy: say.value.optional(),
     roles: z.record(say.value, say.value).optional(),
     service: say.service.optional(),
     unit: say.value.optional(),

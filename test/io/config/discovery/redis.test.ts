@@ -31,17 +31,17 @@ const choose = async (...names: readonly string[]) => {
   return { chosen, asked };
 };
 
-const OPEN = 'INFO persistence, INFO replication';
+const OPEN = 'PING, INFO';
 
 it('asks Redis for its role, and with a password as the user that needs none', async () => {
   const open = await choose('redis');
   expect(open.asked).toEqual([`CLUSTER INFO, ${OPEN}`, OPEN]);
   expect(open.chosen).toMatchObject([{ check: { id: 'state', kind: 'line' } }]);
   expect((await choose('valkey-cluster-down', 'redis')).chosen).toMatchObject([
-    { check: { send: ['CLUSTER INFO', 'INFO persistence', 'INFO replication'] } },
+    { check: { send: ['CLUSTER INFO', 'PING', 'INFO'] } },
   ]);
   expect((await choose('redis-password', 'redis-watcher')).chosen).toMatchObject([
-    { check: { id: 'state', send: ['AUTH plasmatop -', 'INFO persistence', 'INFO replication'] } },
+    { check: { id: 'state', send: ['AUTH plasmatop -', 'PING', 'INFO'] } },
   ]);
 });
 
@@ -54,7 +54,7 @@ it('only connects to a Redis that wants a password, and says how it would tell m
     {
       check: { id: 'state' },
       isOff: true,
-      source: expect.stringContaining('user plasmatop on nopass +info'),
+      source: expect.stringContaining('user plasmatop on nopass +ping +info'),
     },
   ]);
 });

@@ -1,5 +1,5 @@
 /** Reads answers that the known software has really given, and loads a topology with each of its descriptions. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -10,19 +10,9 @@ import { knownSoftware, readKnownFolder, shippedSoftware } from '../../../../src
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
-import { isHttp } from '../../../../src/model/checks/kinds.ts';
-import type { CheckSpec } from '../../../../src/model/topology.ts';
-import { readReply } from '../../../../src/observe/checks/http-answer.ts';
-import { loadTalk, type TalkingCheck } from '../../../../src/observe/checks/prober.ts';
+import { recordedAs, recordedResult } from '../../../helpers/known.ts';
 
 const RECORDED = new URL('../../../fixtures/known/', import.meta.url);
-
-/** An answer over HTTP has a status. One that is no text is kept in base64. */
-type Recorded = { readonly request: string } & (
-  | { readonly status: number; readonly body: string }
-  | { readonly body: string }
-  | { readonly base64: string }
-);
 
 /** The program and its check, then what the console says about the answer, and the role of the member. */
 const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, says: string, role?: string]>> =
@@ -73,6 +63,7 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     'mongodb-recovering': ['mongod', 'state', 'says recovering', 'follower'],
     'mongodb-removed': ['mongod', 'state', 'is not a member of its group', 'removed'],
     'mongodb-secondary': ['mongod', 'state', 'ok', 'follower'],
+    'mongodb-stopping': ['mongod', 'state', 'says stopping'],
     mosquitto: ['mosquitto', 'mqtt', 'ok'],
     'mysql-other-login': ['mariadb', 'state', 'ok', 'leader'],
     'mysql-primary': ['mysqld', 'state', 'ok', 'leader'],
@@ -80,6 +71,8 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     nats: ['nats-server', 'health', 'ok'],
     'nats-2.15': ['nats-server', 'health', 'ok'],
     'nats-2.15-no-quorum': ['nats-server', 'health', '503 says unavailable'],
+    'nats-clients': ['nats-server', 'clients', 'ok'],
+    'nats-clients-full': ['nats-server', 'clients', 'refuses new clients, as it has reached max_connections'],
     nginx: ['nginx', 'web', 'ok'],
     'nginx-bad-gateway': ['nginx', 'web', '502 Bad Gateway'],
     'nginx-to-https': ['nginx', 'web', 'ok'],
@@ -110,14 +103,27 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     ],
     prometheus: ['prometheus', 'ready', 'ok'],
     'prometheus-3': ['prometheus', 'ready', 'ok'],
+    'prometheus-configuration': ['prometheus', 'configuration', 'ok'],
+    'prometheus-configuration-old': [
+      'prometheus',
+      'configuration',
+      'runs with its old configuration, as a reload failed',
+    ],
+    'prometheus-samples': ['prometheus', 'samples', 'ok'],
+    'prometheus-samples-none': ['prometheus', 'samples', 'has stored no samples for minutes'],
     'prometheus-starting': ['prometheus', 'ready', '503 Service Unavailable'],
     rabbitmq: ['rabbitmq-server', 'alarms', 'ok'],
     'rabbitmq-4-mnesia': ['rabbitmq-server', 'alarms', 'ok'],
     'rabbitmq-4-no-majority': ['rabbitmq-server', 'alarms', 'ok'],
     'rabbitmq-memory-alarm': ['rabbitmq-server', 'alarms', 'takes no messages, as its memory is used up'],
     redis: ['redis-server', 'state', 'ok', 'leader'],
+    'redis-allkeys-lru': ['redis-server', 'state', 'ok', 'leader'],
+    'redis-limit-lifted': ['redis-server', 'state', 'ok', 'leader'],
+    'redis-no-replicas': ['redis-server', 'state', 'takes no changes, as it has too few replicas', 'leader'],
+    'redis-no-snapshot': ['redis-server', 'state', 'ok', 'leader'],
+    'redis-noeviction': ['redis-server', 'state', 'takes no changes, as it has reached maxmemory', 'leader'],
     'redis-password': ['redis-server', 'state', 'says "-NOAUTH Authentication required. -NOAUTH Authenti…"'],
-    'redis-read-only': ['redis-server', 'state', 'takes no changes, as its last snapshot failed', 'leader'],
+    'redis-read-only': ['redis-server', 'state', 'takes no changes, as it cannot save its data', 'leader'],
     'redis-sentinel': ['redis-sentinel', 'sentinels', 'ok'],
     'redis-watcher': ['redis-server', 'state', 'ok', 'leader'],
     seaweedfs: ['seaweedfs-master', 'leader', 'ok'],
@@ -132,15 +138,18 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     'traefik-other-host': ['traefik', 'web', 'ok'],
     'valkey-cluster': ['valkey-server', 'state', 'ok', 'leader'],
     'valkey-cluster-down': ['valkey-server', 'state', 'its cluster is incomplete', 'leader'],
+    'valkey-paused': ['valkey-server', 'state', 'takes no changes, as its clients are paused', 'leader'],
     'valkey-primary': ['valkey-server', 'state', 'ok', 'leader'],
     'valkey-replica': ['valkey-server', 'state', 'ok', 'follower'],
     'valkey-replica-alone': ['valkey-server', 'state', 'no leader', 'candidate'],
+    'traefik-routes': ['traefik', 'routes', 'ok'],
+    'traefik-routes-none': ['traefik', 'routes', 'has no routes'],
     'traefik-services': ['traefik', 'services', 'ok'],
     'traefik-services-no-server': ['traefik', 'services', 'no server for pages@file'],
     'varnish-no-backend': ['varnish', 'web', '503 Service Unavailable'],
     'vault-active': ['vault', 'health', 'ok', 'leader'],
     'vault-no-active': ['vault', 'health', '474 no leader', 'candidate'],
-    'vault-not-initialised': ['vault', 'health', 'is sealed'],
+    'vault-not-initialised': ['vault', 'health', 'is not initialised'],
     'vault-sealed': ['vault', 'health', 'is sealed'],
     'vault-standby': ['vault', 'health', 'ok', 'follower'],
     'vinyl-cache-no-backend': ['vinyl-cache', 'web', '503 Service Unavailable'],
@@ -153,6 +162,9 @@ const ANSWERS: Readonly<Record<string, readonly [unit: string, check: string, sa
     'zookeeper-line-no-quorum': ['zookeeper', 'state', 'no leader', 'candidate'],
     'zookeeper-no-quorum': ['zookeeper', 'state', 'no leader', 'candidate'],
   };
+
+/** Answers by which discovery learns who votes. The tests of discovery read them. */
+const ASKED_ONCE = ['nats-jetstream', 'nats-no-jetstream'];
 
 /** The path or the lines that the check sends. */
 const requestOf = (check: KnownSoftware['checks'][number]): string => {
@@ -199,37 +211,16 @@ const checkOf = (unit: string, id: string, request: string) => {
   return check;
 };
 
-const speaksItsOwn = (check: CheckSpec): check is TalkingCheck & CheckSpec =>
-  ['ldap', 'line', 'mariadb', 'mongodb', 'mqtt', 'mysql', 'postgresql'].includes(check.kind);
-
-/** Reads the answer as the probe of the check does. */
-const readRecorded = async (check: ReturnType<typeof checkOf>, recorded: Recorded) => {
-  if (speaksItsOwn(check))
-    return (await loadTalk(check)).read(
-      'base64' in recorded ? Buffer.from(recorded.base64, 'base64') : Buffer.from(recorded.body),
-    );
-  if (!isHttp(check) || !('status' in recorded)) throw new Error(`${check.id} does not ask for this`);
-  return readReply(check, { ...recorded, statusText: '', body: Buffer.from(recorded.body) });
-};
-
 describe('a recorded answer', () => {
   it('is expected of each file', () => {
     expect(readdirSync(RECORDED).sort()).toEqual(
-      Object.keys(ANSWERS)
-        .map((name) => `${name}.json`)
-        .sort(),
+      [...Object.keys(ANSWERS), ...ASKED_ONCE].map((name) => `${name}.json`).sort(),
     );
   });
 
   it.each(Object.entries(ANSWERS))('%s is read as %j', async (name, [unit, id, says, role]) => {
-    const recorded: Recorded = JSON.parse(readFileSync(new URL(`${name}.json`, RECORDED), 'utf8'));
-    const check = checkOf(unit, id, recorded.request.replace(/^GET https?:\/\/[^/]+/u, ''));
-    const { answer, failure } = await readRecorded(check, recorded);
-    const common = { atMs: 0, phases: { totalMs: 1 }, answer };
-    const reading = readAnswer(
-      check,
-      failure === undefined ? { ...common, ok: true } : { ...common, ok: false, failure },
-    );
+    const check = checkOf(unit, id, recordedAs(name).request.replace(/^GET https?:\/\/[^/]+/u, ''));
+    const reading = readAnswer(check, await recordedResult(check, name));
     expect(reading.reason === undefined ? 'ok' : reasonText(reading.reason)).toBe(says);
     expect(reading.raft).toBe(role);
   });

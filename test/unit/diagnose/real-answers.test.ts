@@ -1,0 +1,147 @@
+/** From what real programs have answered, through their files in known/, to the headline and the next step. */
+import { expect, it } from 'vitest';
+import { nextSteps } from '../../../src/diagnose/causes/engine/steps.ts';
+import type { ProbeResult } from '../../../src/model/observation.ts';
+import { known, recordedResult } from '../../helpers/known.ts';
+import { topologyOf } from './shop.ts';
+import { fail, judged, rounds, worldOf } from './world.ts';
+
+/** What a member answers, by check: the name of a recorded answer, or a timeout. Other checks pass. */
+type Member = Readonly<Record<string, string>> | 'dead';
+
+/** What a console says that was opened after the fault. */
+const told = async (unit: string, members: readonly Member[]) => {
+  const { title, impact, checks: all, quorum, votesIf } = known(unit);
+  const checks = [...new Map(all.map((check) => [check.id, check])).values()];
+  const service = {
+    name: unit,
+    title,
+    unit: `${unit}.service`,
+    impact,
+    checks,
+    quorum: votesIf?.quorum ?? quorum,
+  };
+  const topology = topologyOf(JSON.stringify({ name: 'x', services: [service] }));
+  const world = worldOf(members.length, undefined, topology);
+  const results = new Map<string, ProbeResult>();
+  for (const { id, node, spec } of world.targets) {
+    const member = members[Number(node.slice(-1)) - 1];
+    const name = member === 'dead' ? 'refused' : member?.[spec.id];
+    if (name === 'refused' || name === 'timeout') results.set(id, fail(0, name));
+    else if (name !== undefined) results.set(id, await recordedResult(spec, name));
+  }
+  const cluster = judged(
+    rounds(world, 20, ({ id }, atMs) => {
+      const result = results.get(id);
+      return result && { ...result, atMs };
+    }),
+  );
+  const { verdict, sentence, users } = cluster.headline;
+  return [`${verdict}: ${sentence}`, users, ...nextSteps(cluster).map(({ words }) => words)];
+};
+
+const full = { health: 'etcd-full-health' };
+const sealed = { health: 'vault-sealed' };
+const active = { health: 'vault-active' };
+const crowded = { clients: 'nats-clients-full' };
+const replica = { state: 'valkey-replica' };
+const ALARM = 'if etcdctl alarm list says NOSPACE, compact, defrag, alarm disarm';
+const UNSEAL = 'unseal it (vault operator unseal)';
+const NO_ETCD = 'Programs that keep their state in etcd stop or become read-only.';
+const TIGHT = 'Quorum holds, 2 of 3: one more failure loses it.';
+const NO_MEMORY = 'takes no changes, as it has reached maxmemory.';
+
+it.each<[string, string, readonly Member[], readonly unknown[]]>([
+  [
+    'etcd',
+    'its database is full',
+    [full, full, full],
+    ['down: etcd fails on all 3 nodes: takes no changes.', NO_ETCD, `${ALARM}: etcd@node01 and 2 others`],
+  ],
+  [
+    'etcd',
+    'a member that is cut off has no vote, and no alarm',
+    [{}, {}, { metrics: 'etcd-no-quorum', health: 'etcd-no-quorum-health' }],
+    [expect.stringMatching(/^degraded: etcd is degraded on node03/u), TIGHT, 'restart etcd on node03'],
+  ],
+  [
+    'vault',
+    'one member is sealed',
+    [active, { health: 'vault-standby' }, sealed],
+    ['degraded: Vault is degraded on node03: is sealed.', TIGHT, `${UNSEAL}: vault@node03`],
+  ],
+  [
+    'vault',
+    'all are sealed',
+    [sealed, sealed, sealed],
+    [
+      'down: Vault has lost its quorum: 0 of 3 votes, 2 needed.',
+      'Programs cannot get their passwords and keys.',
+      `${UNSEAL}: vault@node01 and 2 others`,
+    ],
+  ],
+  [
+    'redis',
+    'the primary is full, and its replica is well',
+    [{ state: 'redis-noeviction' }, replica],
+    [
+      `down: Redis fails on node01: ${NO_MEMORY}`,
+      'Programs lose their sessions, queues and caches.',
+      'raise maxmemory, or delete keys: redis@node01',
+    ],
+  ],
+  [
+    'redis',
+    'one of two primaries is full',
+    [{ state: 'redis-noeviction' }, { state: 'redis' }],
+    [
+      `degraded: Redis is degraded on node01: ${NO_MEMORY}`,
+      expect.stringContaining('1 of 2'),
+      'raise maxmemory, or delete keys: redis@node01',
+    ],
+  ],
+  [
+    'nats',
+    'the last member calls itself healthy',
+    [{ health: 'nats-2.15', clients: 'nats-clients' }, 'dead', 'dead'],
+    [
+      'down: NATS has lost its quorum: 1 of 3 votes, 2 needed.',
+      'Programs cannot send each other messages.',
+      'restart nats on node02',
+      'restart nats on node03',
+    ],
+  ],
+  [
+    'nats',
+    'members that refuse clients keep their votes',
+    [crowded, crowded, {}],
+    [
+      expect.stringMatching(/^degraded: .* on node01 and node02: refuses new clients/u),
+      expect.any(String),
+      expect.stringMatching(/^raise max_connections/u),
+    ],
+  ],
+  [
+    'seaweedfs',
+    'the last master waits for a leader',
+    [{ leader: 'timeout' }, 'dead', 'dead'],
+    [
+      'down: SeaweedFS master has lost its quorum: 0 of 3 votes, 2 needed.',
+      'No file can be written or found.',
+      'restart seaweedfs on node02',
+      'restart seaweedfs on node03',
+    ],
+  ],
+  [
+    'traefik',
+    'its routes were never loaded',
+    [{ routes: 'traefik-routes-none' }],
+    [
+      'down: Traefik fails on node01: has no routes.',
+      'Nobody reaches the services behind Traefik.',
+      'mend its dynamic configuration (its log says why): traefik@node01',
+    ],
+  ],
+])('%s: %s', async (unit, _, members, expected) => {
+  expect(await told(unit, members)).toEqual(expected);
+});
