@@ -65,12 +65,30 @@ const isAccepted = (parse: () => unknown): boolean => {
 };
 
 const isFieldName = (name: string): boolean => !name.startsWith('$') || isAccepted(() => parseJsonPath(name));
+
+/** jsonpath-rfc9535 1.3.0 reads `a && b && c` as `a && (b || c)`. */
+const hasAndChain = (path: string): boolean => {
+  const ands = [0];
+  for (const [token] of path.matchAll(/'[^']*'|"[^"]*"|&&|\|\||[()[\],]/gu)) {
+    if (token === '(' || token === '[') ands.push(0);
+    else if (token === ')' || token === ']') ands.pop();
+    else if (token === '&&') ands.push((ands.pop() ?? 0) + 1);
+    else if (token === '||' || token === ',') ands.splice(-1, 1, 0);
+    if (ands.at(-1) === 2) return true;
+  }
+  return false;
+};
+
 const isPattern = (text: string): boolean => isAccepted(() => new RegExp(text, 'u'));
 
 const fieldSchema = strict({
-  name: lineSchema.refine(isFieldName, {
-    error: withRemedy('is not a JSONPath', 'write it like $.state.role, or the plain name of a field'),
-  }),
+  name: lineSchema
+    .refine(isFieldName, {
+      error: withRemedy('is not a JSONPath', 'write it like $.state.role, or the plain name of a field'),
+    })
+    .refine((name) => !hasAndChain(name), {
+      error: withRemedy('joins three conditions with &&', 'put two of them in brackets: (a && b) && c'),
+    }),
   role: z.enum(['status', 'fault', 'link', 'raft', 'cluster-size', 'info']),
   equals: lineSchema.exactOptional(),
   oneOf: z.array(lineSchema).nonempty().exactOptional(),
