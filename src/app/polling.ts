@@ -171,7 +171,10 @@ export const pollTasks = ({
         if (result.ok || !isUnreachable(result.failure.kind)) comeBack(target.node);
         // An instance that is starting is polled without backoff, so that its recovery is seen soon.
         const verdict = cluster().instances.get(target.instance)?.verdict;
-        return result.ok || verdict === 'starting' || verdict === 'late';
+        // The server would close the old connection, which shows that it works, during a longer pause.
+        return (
+          result.ok || result.failure.kind === 'only-old' || verdict === 'starting' || verdict === 'late'
+        );
       },
     };
   });

@@ -23,6 +23,10 @@ export const failureKindSchema = z.enum([
   'tls-name',
   /** It answers, but not with TLS. */
   'no-tls',
+  /** A new connection fails, while an old one gets answers. */
+  'only-old',
+  /** No connection from this host, while the node itself gets answers. */
+  'only-local',
   'status',
   'body',
   'protocol',
@@ -66,7 +70,7 @@ const text = {
 };
 
 export const answerSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('http'), status: number, ...text }),
+  z.object({ kind: z.literal('http'), status: number, ...text, quote: say.unsaid.optional() }),
   z.object({ kind: z.literal('text'), ...text }),
   z.object({ kind: z.literal('dns'), rcode: say.word, addresses: z.array(say.host) }),
   z.object({ kind: z.literal('tcp'), isListed: z.literal(true).optional() }),

@@ -43,6 +43,8 @@ export type CheckReason =
   /** The endpoint shows a certificate that cannot be trusted. */
   | { readonly kind: 'certificate'; readonly failure: TlsFailure }
   | { readonly kind: 'no-answer'; readonly failure: 'timeout' | 'refused' | 'unreachable' | 'dns' }
+  /** The service works, but not for a new client. */
+  | { readonly kind: 'shut-out'; readonly failure: 'only-old' | 'only-local' }
   /** Something came back that is not a valid answer; for `ssh`, it says why the check did not reach the node. */
   | {
       readonly kind: 'bad-answer';
@@ -55,6 +57,8 @@ export type CheckReason =
       readonly flaws: readonly AnswerFlaw[];
       readonly code?: string;
       readonly detail?: string;
+      /** The part of the body that names the fault. */
+      readonly quote?: string;
     }
   /** The check passes, but its answer lacks this field. */
   | { readonly kind: 'no-field'; readonly field: string }

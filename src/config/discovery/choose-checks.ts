@@ -27,7 +27,16 @@ export type ChosenCheck = {
 };
 
 /** Where programs commonly tell their health, the most telling first. */
-const HEALTH_PATHS = ['/health', '/healthz', '/-/healthy', '/ready'];
+const HEALTH_PATHS = [
+  '/health',
+  '/actuator/health',
+  '/api/health',
+  '/_cluster/health',
+  '/readyz',
+  '/healthz',
+  '/-/healthy',
+  '/ready',
+];
 /** Some programs answer 200 to any path; their health page proves nothing. */
 const NO_PAGE = '/no-such-page-of-plasmatop';
 /** A service with more ports than this is asked about the first ones only. */
@@ -44,7 +53,21 @@ type Ask = (check: WrittenCheck) => Promise<ProbeResult>;
 export const tellsRole = (check: WrittenCheck): boolean =>
   'fields' in check && check.fields?.some(({ role }) => role === 'raft') === true;
 
-const isSpeaking = (result: ProbeResult): boolean => result.answer?.kind === 'http';
+const statusOf = ({ answer }: ProbeResult): number | undefined =>
+  answer?.kind === 'http' ? answer.status : undefined;
+
+const isTimeout = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'timeout';
+
+/** It is the page that was asked for, whether it says that all is well or not. */
+const isPage = (result: ProbeResult): boolean => statusOf(result) === 200;
+
+/** A server with named sites may give an empty page for each path to whoever asks by address, however the sites are. */
+const isBlank = async (check: WrittenCheck, result: ProbeResult, ask: Ask): Promise<boolean> => {
+  const isEmpty = ({ answer }: ProbeResult): boolean =>
+    answer?.kind === 'http' && answer.status === 200 && answer.body === '';
+  if (check.kind !== 'http' && check.kind !== 'https') return false;
+  return check.path === undefined && isEmpty(result) && isEmpty(await ask({ ...check, path: NO_PAGE }));
+};
 
 /** A server error comes from the right place, too: during an incident, the check must not be lost. */
 const isFailing = (result: ProbeResult): boolean =>
@@ -95,6 +118,7 @@ const knownCheck = async (
     for (const variant of withTwin({ ...check, port })) {
       const result = await ask(variant);
       if (!isTelling(variant, result)) continue;
+      if (await isBlank(variant, result, ask)) break;
       if (!isRedirecting(result)) return [variant];
       redirecting ??= variant;
     }
@@ -140,11 +164,11 @@ const healthPage = async (port: number, ask: Ask): Promise<readonly WrittenCheck
   for (const kind of ['http', 'https'] as const) {
     const page = (path: string): WrittenCheck => ({ id: 'health', kind, port, path });
     const none = await ask(page(NO_PAGE));
-    if (none.ok) return [];
-    if (!isSpeaking(none)) continue;
+    if (isPage(none)) return [];
+    if (statusOf(none) === undefined) continue;
     for (const path of HEALTH_PATHS) {
       const result = await ask(page(path));
-      if (result.ok || (isFailing(result) && !isFailing(none)))
+      if (isPage(result) || (isFailing(result) && !isFailing(none)))
         return [{ ...page(path), ...fieldsIn(result) }];
     }
     return [];
@@ -209,6 +233,23 @@ export const targetOf = (
   };
 };
 
+/**
+ * For a program that gives no answer now: the check that tells the roles, because an open port would count as a vote.
+ * Else the last form of its first check, which asks for the least.
+ */
+const usualChecks = ({ known, ports, localPorts }: DraftService, node: NodeName): readonly ChosenCheck[] => {
+  const open = lastingPorts(ports, node);
+  const asking = known?.checks.filter(({ kind }) => kind !== 'tcp') ?? [];
+  const voting = known?.quorum && asking.find((one) => open.includes(one.port) && tellsRole(one));
+  const check = voting ?? asking.findLast(({ id }) => id === asking[0]?.id);
+  const port = open.find((one) => one === check?.port) ?? open.find((one) => one !== MARIADB_PORT);
+  if (check === undefined || port === undefined) return [];
+  const way = localPorts.includes(port) ? { host: LOOPBACK } : {};
+  const source = `its usual check; ${node} gave no answer in time`;
+  const isVoter = voting !== undefined && Boolean(known?.votesIf?.equals);
+  return [{ check: { ...check, port, ...way }, source, isGuess: true, ...(isVoter && { isVoter }) }];
+};
+
 /** MariaDB and MySQL refuse everything from a host that connects often without a login: nothing else is tried there. */
 const asksLogin = ({ checks }: KnownSoftware): boolean =>
   checks.some(({ kind }) => kind === 'mariadb' || kind === 'mysql');
@@ -268,9 +309,20 @@ export const chooseChecks = async (
   const { name, known, ports: all, localPorts, peerPorts } = service;
   if (known?.checks.length === 0) return [];
   const { node } = asked;
-  const probe = (check: WrittenCheck): Promise<ProbeResult> =>
-    prober.probe(targetOf(name, asked, check), signal);
-  if (known !== undefined && asksLogin(known)) return loginChecks(known, service, node, probe);
+  /** The ports that gave no answer in time even to their own node, or after they had accepted the connection. */
+  const silent = new Set<number>();
+  let hasResponded = false;
+  const probe: Ask = async (check) => {
+    const result = await prober.probe(targetOf(name, asked, check), signal);
+    const isThere = result.fromNode !== undefined || result.phases.connectMs !== undefined;
+    if (isThere && isTimeout(result)) silent.add(check.port);
+    hasResponded ||= check.kind !== 'tcp' && !isTimeout(result);
+    return result;
+  };
+  if (known !== undefined && asksLogin(known)) {
+    const checks = await loginChecks(known, service, node, probe);
+    return checks.length === 0 && silent.size > 0 ? usualChecks(service, node) : checks;
+  }
   const open = lastingPorts(all, node).filter((port) => port !== MARIADB_PORT);
   const usual = new Set(known?.checks.map(({ port }) => port));
   // Members of a group often talk to each other on a port of their own, but some on the one that clients use.
@@ -307,11 +359,26 @@ export const chooseChecks = async (
   };
   const chosen = (checks: readonly WrittenCheck[], source: string): readonly ChosenCheck[] =>
     checks.map((check) => ({ check: placed(check), source }));
+  // A filter or a full queue must not leave the service without a check, and so healthy.
+  const dropped = [...silent]
+    .map((port): ChosenCheck => {
+      const check = {
+        id: `port-${port}`,
+        kind: 'tcp',
+        port,
+        ...(localPorts.includes(port) && { host: LOOPBACK }),
+      } as const;
+      return { check, source: `${node} listens there, but takes no connection`, isGuess: true };
+    })
+    .filter(({ check }) => !ways.has(check.port));
 
   const found: WrittenCheck[] = [];
   for (const one of known?.checks ?? []) {
     if (!found.some(({ id }) => id === one.id)) found.push(...(await knownCheck(one, ports, ask)));
   }
+  // The kernel accepts connections for a program that hangs, so its port would pass.
+  const guessed = silent.size > 0 && !hasResponded ? usualChecks(service, node) : [];
+  if (guessed.length > 0) return guessed;
   const password = `${node} asks for a password: services.${name}.headers names a file with it`;
   const off = unansweredChecks(known, found, locked, password);
   const speaksHttp = known?.checks.some(({ kind }) => kind === 'http') ?? true;
@@ -322,19 +389,23 @@ export const chooseChecks = async (
       async (one): Promise<ChosenCheck> =>
         (await isVoter(one.check, known, ask)) ? { ...one, isVoter: true } : one,
     );
-    return [...(await Promise.all(answered)), ...off];
+    return [...(await Promise.all(answered)), ...dropped, ...off];
   }
-  if (ports.length === 0) return [];
+  if (ports.length === 0) return dropped;
   const connected = chosen(
     ports.map((port) => ({ id: ports.length === 1 ? 'port' : `port-${port}`, kind: 'tcp', port })),
     isUntrusted
       ? `${node} listens there; tls.ca lacks the CA of its certificate, so its health could not be asked`
       : `${node} listens there`,
   );
-  return [...(isUntrusted ? connected.map((one) => ({ ...one, isUntrusted })) : connected), ...off];
+  return [
+    ...(isUntrusted ? connected.map((one) => ({ ...one, isUntrusted })) : connected),
+    ...dropped,
+    ...off,
+  ];
 };
 
-/** How many more members are asked if the first one hangs. */
+/** How many more members are asked if the first one hangs, or cannot be reached. */
 const OTHERS_ASKED = 2;
 
 /** The checks from the answers of this member; undefined if it takes connections, but its first answer never comes. */
@@ -351,7 +422,7 @@ const unlessHanging = async (
     if (silence !== undefined) return silence;
     const result = await prober.probe(target, stopped);
     if (target.spec.kind === 'tcp') return result;
-    if (!hasAnswered && !result.ok && result.failure.kind === 'timeout') silence = result;
+    if (!hasAnswered && isTimeout(result)) silence = result;
     hasAnswered ||= result.answer !== undefined;
     return result;
   };
@@ -359,23 +430,10 @@ const unlessHanging = async (
   return silence === undefined ? chosen : undefined;
 };
 
-/** The usual check that tells the roles, if the program listens on its port: an open port would count as a vote. */
-const usualChecks = (
-  { known, ports, localPorts }: DraftService,
-  { node }: AskedNode,
-): readonly ChosenCheck[] => {
-  const check = known?.checks.find((one) => ports.get(node)?.includes(one.port) && tellsRole(one));
-  if (check === undefined || known?.quorum === undefined) return [];
-  const way = localPorts.includes(check.port) ? { host: LOOPBACK } : {};
-  const source = `its usual check; ${node} gave no answer in time`;
-  return [
-    { check: { ...check, ...way }, source, isGuess: true, ...(known.votesIf?.equals && { isVoter: true }) },
-  ];
-};
-
 /**
- * The checks for a service, from the answers of `model` or, if that one hangs, of other `members` with the same ports.
- * Empty when only systemd can tell how it is.
+ * The checks for a service, from the answers of `model` or, if that one hangs or keeps this host out, of other `members`
+ * with the same ports. A port that only its own node reaches is a fault where those of its peers are open; where all are
+ * alike, it is the firewall of the site. Empty when only systemd can tell how it is.
  */
 export const chooseAmong = async (
   service: DraftService,
@@ -384,19 +442,24 @@ export const chooseAmong = async (
   prober: Prober,
   signal: AbortSignal,
 ): Promise<readonly ChosenCheck[]> => {
-  const { known, ports, peerPorts } = service;
-  // Silence is usual where the protocol is not known, also behind a load balancer. Only a group is worth more questions.
-  const isWorthIt = known === undefined ? peerPorts.length > 0 : known.balances !== true;
-  if (!isWorthIt) return chooseChecks(service, model, prober, signal);
-  const first = await unlessHanging(service, model, prober, signal);
-  if (first !== undefined) return first;
+  const { known, ports, localPorts } = service;
   const others = members
     .filter(({ node }) => node !== model.node)
     .filter(({ node }) => isDeepStrictEqual(lastingPorts(ports, node), lastingPorts(ports, model.node)))
     .slice(0, OTHERS_ASKED);
-  const answers = await Promise.all(others.map((member) => unlessHanging(service, member, prober, signal)));
-  const answered = answers.find((chosen) => chosen !== undefined && chosen.length > 0);
-  if (answered !== undefined) return answered;
-  const usual = usualChecks(service, model);
+  // Silence is usual behind a load balancer.
+  const choose = (member: AskedNode) =>
+    (known?.balances ? chooseChecks : unlessHanging)(service, member, prober, signal);
+  /** How many of the checks are guessed, or go over ssh to a port that listens for everybody. */
+  const doubts = (chosen: readonly ChosenCheck[] | undefined): number =>
+    chosen === undefined || chosen.length === 0
+      ? Number.MAX_SAFE_INTEGER
+      : chosen.filter(({ check, isGuess }) => isGuess || (check.host && !localPorts.includes(check.port)))
+          .length;
+  const first = await choose(model);
+  const more = doubts(first) === 0 ? [] : await Promise.all(others.map(choose));
+  const best = more.reduce((one, other) => (doubts(other) < doubts(one) ? other : one), first);
+  if (best !== undefined) return best;
+  const usual = usualChecks(service, model.node).filter(({ check }) => known?.quorum && tellsRole(check));
   return usual.length > 0 ? usual : chooseChecks(service, model, prober, signal);
 };

@@ -212,8 +212,9 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     if (model === undefined || (before !== undefined && ports.isSubsetOf(before))) return;
     chosenFor.set(name, ports);
     const chosen = await chooseAmong(service, model, members, prober, signal);
-    // It may have stopped just now.
-    if (chosen.length > 0 || !checks.has(name)) checks.set(name, chosen);
+    // It may have stopped or begun to hang just now.
+    const isSure = chosen.some(({ isGuess }) => !isGuess);
+    if (isSure || (checks.get(name) ?? []).length === 0) checks.set(name, chosen);
   };
 
   let asking: Promise<unknown> | undefined;

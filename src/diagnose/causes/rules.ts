@@ -7,6 +7,7 @@ import { noLeader, split } from './group.ts';
 import { leftBehind } from './left-behind.ts';
 import { networkPath } from './network-path.ts';
 import type { CauseRule } from './parts/rule.ts';
+import { shutOut } from './shut-out.ts';
 import { late, starting } from './starting.ts';
 import { thisEnd } from './this-end.ts';
 import { slow, unhealthy } from './unhealthy.ts';
@@ -30,6 +31,7 @@ export const RULES: readonly CauseRule[] = [
   failedStep,
   split,
   noLeader,
+  shutOut,
   slow,
   unhealthy,
 ];

@@ -24,6 +24,9 @@ export const isAnswer = (kind: ProbeFailureKind | undefined): boolean => kind ==
 export const isSilence = (kind: ProbeFailureKind): boolean =>
   kind === 'timeout' || kind === 'refused' || kind === 'unreachable' || kind === 'dns';
 
+/** The service answers, but not on a new connection from this host. */
+export const isShutOut = (kind: string | undefined): boolean => kind === 'only-old' || kind === 'only-local';
+
 /** Why a poll brought no answer. `readAnswer` reads wrong answers. */
 export const failureReason = ({ kind, detail }: Failure): Reason => {
   switch (kind) {
@@ -32,6 +35,9 @@ export const failureReason = ({ kind, detail }: Failure): Reason => {
     case 'unreachable':
     case 'dns':
       return { kind: 'no-answer', failure: kind };
+    case 'only-old':
+    case 'only-local':
+      return { kind: 'shut-out', failure: kind };
     case 'tls-expired':
     case 'tls-untrusted':
     case 'tls-name':
@@ -155,8 +161,9 @@ export const readAnswer = (spec: CheckSpec, result: ProbeResult): Reading => {
     values !== undefined
       ? readFields(fieldsOf(spec), values)
       : { flaws: [], missing: undefined, brokenLinks: [] };
+  const quoted = answer?.kind === 'http' && answer.quote !== undefined && { quote: answer.quote };
   if (result.ok) {
-    if (flaws.length > 0) return { ...rest, reason: { kind: 'answer', flaws } };
+    if (flaws.length > 0) return { ...rest, reason: { kind: 'answer', flaws, ...quoted } };
     return missing === undefined ? rest : { ...rest, reason: { kind: 'no-field', field: missing } };
   }
   const code = answer && kindOf(spec).errorCode?.(answer, spec);
@@ -168,6 +175,7 @@ export const readAnswer = (spec: CheckSpec, result: ProbeResult): Reading => {
       flaws: kind === 'status' ? flaws : [],
       code,
       detail,
+      ...quoted,
     },
   };
 };

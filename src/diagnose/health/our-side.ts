@@ -12,6 +12,7 @@ import { dependentsOf, isHard } from '../../model/topology/graph.ts';
 import type { Placement } from '../../model/topology/placements.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
+import { isShutOut } from '../facts/answer.ts';
 import type { NodeContext } from './judge-input.ts';
 import type { InstanceReading } from './judge-instance.ts';
 
@@ -162,7 +163,8 @@ const isContradicted = (input: Input, members: readonly Failing[]): boolean => {
   const dependants = places.filter((place) => hard.has(place.service.name));
   const { sinceMs, hasPassed } = beganAt(members, facts);
   // A service that answered before and now times out hangs: its port was right.
-  if (hasPassed && first.way === 'timeout') return false;
+  // And where new clients are shut out, dependents go on with the connections that they have.
+  if (hasPassed && (first.way === 'timeout' || isShutOut(first.way))) return false;
   const fromMs = hasPassed ? sinceMs + NOTICED_MS : Number.NEGATIVE_INFINITY;
   const isHealthy = (place: Placement): boolean =>
     readings[place.index]?.verdict === 'ok' &&

@@ -38,7 +38,10 @@ const flawCell = (flaw: AnswerFlaw): string => {
 };
 
 /** "503 status degraded, no leader" */
-const answerText = ({ flaws, code = '', detail = '' }: ReasonOf<'answer'>): string => {
+const answerText = ({ flaws, code = '', detail = '', quote }: ReasonOf<'answer'>): string => {
+  // What the topology knows of the answer says more than the program's own words.
+  if (quote !== undefined && flaws.every((flaw) => flaw.kind === 'status' && flaw.means === undefined))
+    return `${code} ${quote}`.trim();
   const phrase = flaws.map(flawText).join(', ');
   const isPlain = flaws.every((flaw) => flaw.kind === 'status' && flaw.means !== undefined);
   if (phrase !== '') return code === '' || isPlain ? phrase : `${code} ${phrase}`;
@@ -81,6 +84,11 @@ export const CHECK_ROWS: CellRows<CheckReason> = {
   'no-answer': {
     text: ({ failure }) => NO_ANSWER[failure],
     cell: ({ failure }) => (failure === 'dns' ? 'no name' : NO_ANSWER[failure]),
+  },
+  'shut-out': {
+    text: ({ failure }) =>
+      failure === 'only-old' ? 'an old connection works, a new one does not' : 'answers only on its own node',
+    cell: 'shut out',
   },
   'bad-answer': {
     text: ({ failure, detail }) => {

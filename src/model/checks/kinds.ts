@@ -24,6 +24,8 @@ export type HttpAnswer = {
   readonly body: string;
   /** The fields of the check by name, and the other top-level scalars of a JSON object. */
   readonly json?: Values;
+  /** The part of the body that names a fault: "db is DOWN". */
+  readonly quote?: string;
 };
 
 export type DnsAnswer = {

@@ -6,6 +6,7 @@ import { sentenceList } from '../../model/text/durations.ts';
 import { sanitiseBlock, sanitiseLine } from '../../model/text/sanitise.ts';
 import { type ProbeFailure, probeFailure } from './failure.ts';
 import { type Sample, sampleOf, samplesOf, shownSamples } from './metrics-text.ts';
+import { readStatusWords } from './status-words.ts';
 
 /**
  * Not imported, because an import evaluates all exports of node:http. One of them, WebSocket, loads Node's own copy of
@@ -105,7 +106,7 @@ export const readsMetrics = (rules: BodyRules): boolean =>
 export const hasOwnPattern = ({ matches, fields }: BodyRules): boolean =>
   matches !== undefined || fields.some(({ name }) => name.startsWith('$') && /\.\.|\?/u.test(name));
 
-/** The status alone decides; the body is only shown. */
+/** The check has no rule for the body. */
 export const isBodyIgnored = (rules: BodyRules): boolean => !isNoMetrics(rules) && !readsMetrics(rules);
 
 /** The values that the fields of the check name, from JSON or from metrics; undefined when the body is neither. */
@@ -223,10 +224,16 @@ export const readReply = (
       : bodyFailure(spec, text, value, values));
   // A wrong status is more useful than any fault of the body.
   const isExpected = spec.status.includes(reply.status);
+  const isPage = !isMetrics && spec.samples === undefined && reply.broken === undefined;
+  const { verdict, quote } = isPage ? readStatusWords(told, value) : {};
+  // The front page of a site is no health page, and an expected error may well say that it is one.
+  const isSick = verdict !== undefined && spec.path !== '/' && reply.status === 200;
+  const ownWords = isSick ? probeFailure('body', verdict) : undefined;
   const failure = isExpected
     ? isBodyIgnored(spec)
-      ? undefined
+      ? ownWords
       : wrongBody()
     : probeFailure('status', statusSummary(spec, reply));
-  return failure === undefined ? { answer } : { answer, failure };
+  const isQuoted = quote !== undefined && (verdict !== undefined || reply.status >= 500);
+  return { answer: isQuoted ? { ...answer, quote } : answer, ...(failure && { failure }) };
 };

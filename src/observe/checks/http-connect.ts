@@ -46,6 +46,8 @@ export type Connection = {
   certificate?: Certificate | undefined;
   /** Monotonic time of the last full handshake: that of this connection, or of the session it resumes. */
   verifiedAtMs: number;
+  /** Monotonic time at which this connection was begun. */
+  begunMs?: number;
   /** Present while and after the host is reached. */
   reaching?: Reaching | undefined;
   socket?: Socket | undefined;
@@ -55,11 +57,8 @@ export type Connection = {
   onData?: (() => void) | undefined;
 };
 
-/**
- * After this time a full handshake is made again. Otherwise an old connection would hide what a new client meets, such
- * as a renewed certificate or a closed port.
- */
-const CONNECTION_MAX_AGE_MS = 600_000;
+/** After this time a full handshake is made again: a resumed session hides a changed certificate. */
+const SESSION_MAX_AGE_MS = 60_000;
 /** The authorities that are installed on this host, and Node's own, most of which are the same. */
 const readKnownCas = (): string[] => [
   ...new Set([...getCACertificates('system'), ...getCACertificates('default')]),
@@ -71,14 +70,13 @@ type Session = Verified & { readonly ticket: Buffer };
 export const usesTls = (spec: CheckSpec): boolean =>
   spec.kind === 'https' || ((spec.kind === 'grpc' || spec.kind === 'tcp') && spec.tls === true);
 
-/** Key for reusing connections: the same check, address and server name. */
-export const keyOf = ({ id, host, port, serverName }: CheckTarget): string =>
-  `${id} ${host} ${port} ${serverName}`;
+/** Key for reusing connections: the same check, way, address and server name. */
+export const keyOf = ({ id, via, host, port, serverName }: CheckTarget): string =>
+  `${id} ${via} ${host} ${port} ${serverName}`;
 
-/** Whether a connection, or a session to resume, is too old to show what a new client would see. */
-export const isOutdated = (verified: Verified, clock: Clock, insecure: boolean): boolean =>
-  clock.monotonic() - verified.verifiedAtMs > CONNECTION_MAX_AGE_MS ||
-  (!insecure && verified.certificate !== undefined && verified.certificate.notAfterMs <= clock.now());
+/** Whether a new client would refuse the certificate of a connection, or of a session to resume. */
+export const hasExpired = ({ certificate }: Verified, clock: Clock, insecure: boolean): boolean =>
+  !insecure && certificate !== undefined && certificate.notAfterMs <= clock.now();
 
 /** Creates a connector for undici that connects to `target` and keeps `connection` up to date. */
 export type Dialler = (target: CheckTarget, connection: Connection) => buildConnector.connector;
@@ -125,7 +123,12 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
     const key = keyOf(target);
     const begunMs = clock.monotonic();
     const known = sessions.get(key);
-    const session = known !== undefined && !isOutdated(known, clock, insecure) ? known : undefined;
+    const session =
+      known !== undefined &&
+      begunMs - known.verifiedAtMs <= SESSION_MAX_AGE_MS &&
+      !hasExpired(known, clock, insecure)
+        ? known
+        : undefined;
     const { spec } = target;
     const isGrpc = spec.kind === 'grpc';
     Object.assign(connection, {
@@ -136,6 +139,7 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
       tlsMs: undefined,
       certificate: undefined,
       verifiedAtMs: begunMs,
+      begunMs,
       socket: undefined,
       error: undefined,
     } satisfies Connection);

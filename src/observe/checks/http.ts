@@ -1,15 +1,16 @@
 /**
- * Probes HTTP, HTTPS and gRPC health checks, with one kept-alive connection per target, one deadline for the whole probe and a
- * limited body size.
+ * Probes HTTP, HTTPS and gRPC health checks, with one deadline for each exchange and a limited body size. Each target
+ * keeps one connection, which a new one replaces after a while and after each wrong answer.
  */
 
+import { gunzipSync } from 'node:zlib';
 import { Client, type Dispatcher } from 'undici';
 import { codeOf } from '../../lib/error-code.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
 import type { Answer, Check } from '../../model/checks/kinds.ts';
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
-import type { Phases, ProbeResult } from '../../model/observation.ts';
+import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import type { OwnSchedule } from '../../model/topology.ts';
 import { withCertificate } from './certificate.ts';
 import {
@@ -27,11 +28,12 @@ import {
   type Connection,
   createDialler,
   type DiallerOptions,
-  isOutdated,
+  hasExpired,
   keyOf,
   usesTls,
 } from './http-connect.ts';
 import { createMask } from './mask.ts';
+import { createPeriods } from './renewal.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 /** Longest body that is read. */
@@ -91,7 +93,8 @@ export type HttpProbe = {
   readonly close: () => Promise<void>;
 };
 
-type Line = { readonly client: Client; readonly connection: Connection };
+/** `tripMs`: how long its last answer took to begin. */
+type Line = { readonly client: Client; readonly connection: Connection; tripMs?: number };
 type Head = Pick<HttpReply, 'status' | 'statusText' | 'location' | 'contentEncoding'>;
 
 const first = (value: string | string[] | undefined): string | undefined =>
@@ -109,6 +112,44 @@ const brokenBody = (error: unknown, bytes: number): ProbeFailure =>
     ? failureOf(error)
     : probeFailure('body', `cut short after ${bytes} ${bytes === 1 ? 'byte' : 'bytes'}`);
 
+/** The body without gzip, which a server may use unless it is told not to. It may grow to `maxBytes`. */
+const unpacked = (reply: HttpReply, maxBytes: number): HttpReply => {
+  if (reply.contentEncoding?.trim().toLowerCase() !== 'gzip' || reply.broken !== undefined) return reply;
+  try {
+    return {
+      ...reply,
+      contentEncoding: undefined,
+      body: gunzipSync(reply.body, { maxOutputLength: maxBytes }),
+    };
+  } catch (error) {
+    const isLarge = codeOf(error) === 'ERR_BUFFER_TOO_LARGE';
+    return { ...reply, broken: isLarge ? tooLarge(maxBytes) : probeFailure('body', 'broken gzip') };
+  }
+};
+
+const tooLarge = (maxBytes: number): ProbeFailure =>
+  probeFailure('too-large', `body larger than ${maxBytes / 1024} KiB`);
+
+const REDIRECTS = new Set([301, 302, 303, 307, 308]);
+const REDIRECTS_MAX = 3;
+
+/**
+ * The path to which the page has moved, on the same origin and under its own name. Any other page, such as one for a
+ * login, would answer 200 however the service is.
+ */
+const movedTo = (target: CheckTarget, spec: ExchangeSpec, from: string, head: Head): string | undefined => {
+  const { status, location } = head;
+  if (spec.kind === 'grpc' || !REDIRECTS.has(status) || spec.status.includes(status)) return undefined;
+  const here = URL.parse(`${originOf(target)}${from}`);
+  const there = here && location !== undefined ? URL.parse(location, here.href) : null;
+  if (!there || there.origin !== here?.origin) return undefined;
+  const name = here.pathname.split('/').findLast((part) => part !== '') ?? '';
+  return there.pathname.includes(name) ? `${there.pathname}${there.search}` : undefined;
+};
+
+/** How a new connection fails at a firewall, or at a server that has no room for it. */
+const SHUT_OUT: ReadonlySet<ProbeFailureKind> = new Set(['timeout', 'refused', 'protocol']);
+
 const STALE_CODES = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
 const isStale = (error: unknown): boolean => STALE_CODES.has(codeOf(error));
 
@@ -119,6 +160,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
   /** Holds connections between probes only, so that two probes of one target never share one. */
   const idle = new Map<string, Line>();
   const open = new Set<Line>();
+  const periodOf = createPeriods();
 
   const openLine = (target: CheckTarget): Line => {
     const connection: Connection = { dials: 0, stage: 'connect', verifiedAtMs: 0 };
@@ -144,14 +186,13 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
     await line.client.destroy();
   };
 
-  const take = (target: CheckTarget): Line => {
+  const take = (target: CheckTarget): Line | undefined => {
     const key = keyOf(target);
     const line = idle.get(key);
-    if (line === undefined) return openLine(target);
     idle.delete(key);
-    if (!isOutdated(line.connection, clock, tls.insecure)) return line;
+    if (line === undefined || !hasExpired(line.connection, clock, tls.insecure)) return line;
     void drop(line);
-    return openLine(target);
+    return undefined;
   };
 
   const giveBack = (target: CheckTarget, line: Line): void => {
@@ -161,13 +202,20 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
     else idle.set(key, line);
   };
 
-  const probe = (target: CheckTarget, spec: ExchangeSpec, signal: AbortSignal): Promise<ProbeResult> =>
+  /** One request and its answer. `extraMs` is added to the timeout. */
+  const exchange = (
+    target: CheckTarget,
+    spec: ExchangeSpec,
+    signal: AbortSignal,
+    taken: Line,
+    extraMs = 0,
+  ): Promise<ProbeResult> =>
     new Promise((resolve) => {
       const atMs = clock.now();
       const watch = startStopwatch(clock);
       const { headers: own = {} } = credentials?.get(target.service) ?? {};
       const mask = createMask(own);
-      let line = take(target);
+      let line = taken;
       const dialsBefore = line.connection.dials;
       let retried = false;
       let ended = false;
@@ -184,6 +232,8 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
       const { request, maxBytes, read } = exchangeOf(spec);
       const chunks: Uint8Array[] = [];
       let bytes = 0;
+      let { path } = request;
+      let redirects = 0;
 
       const dialled = (): boolean => retried || line.connection.dials > dialsBefore;
       const stage = (): Stage => {
@@ -204,7 +254,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
         };
       };
 
-      /** Ends the probe. `broken` means that the reply is incomplete; then the connection is not reused. */
+      /** Ends the exchange. `broken` means that the reply is incomplete. Only a pass keeps the connection. */
       const end = (broken?: ProbeFailure): void => {
         if (ended) return;
         ended = true;
@@ -217,14 +267,15 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
           ...(certificate !== undefined && { certificate }),
           ...(tls.insecure && usesTls(spec) && { insecure: true }),
         };
-        if (broken === undefined) giveBack(target, line);
-        else void drop(line);
-
-        const reply = head && { ...head, fields, ...(broken && { broken }) };
-        const mayBeSlow = bytes > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
+        const reply = head && unpacked({ ...head, fields, body: Buffer.concat(chunks), broken }, maxBytes);
+        const mayBeSlow =
+          (reply?.body.length ?? 0) > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
         const reading =
-          reply && readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.concat(chunks)) }), mayBeSlow);
+          reply && readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.from(reply.body)) }), mayBeSlow);
         const failure = reading === undefined ? broken : reading.failure;
+        line.tripMs = common.phases.firstByteMs;
+        if ((broken ?? failure) === undefined) giveBack(target, line);
+        else void drop(line);
         if (failure !== undefined) {
           resolve({
             ...common,
@@ -268,11 +319,16 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
           const free = maxBytes - bytes;
           chunks.push(chunk.length <= free ? chunk : chunk.subarray(0, free));
           bytes += Math.min(chunk.length, free);
-          if (chunk.length > free) end(probeFailure('too-large', `body larger than ${maxBytes / 1024} KiB`));
+          if (chunk.length > free) end(tooLarge(maxBytes));
         },
         onResponseEnd: (_controller, trailers) => {
           keepFields(trailers);
-          end();
+          const moved =
+            head && !ended && redirects < REDIRECTS_MAX ? movedTo(target, spec, path, head) : undefined;
+          if (moved === undefined) return end();
+          redirects += 1;
+          [path, head, headMs, bytes, chunks.length] = [moved, undefined, undefined, 0, 0];
+          ask();
         },
         onResponseError: (_controller, reported) => {
           const error = line.connection.error ?? reported;
@@ -289,15 +345,38 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
       };
       const ask = (): void => {
         const headers = { 'user-agent': 'plasmatop', ...request.headers, ...own };
-        line.client.dispatch({ ...request, headers }, handler);
+        line.client.dispatch({ ...request, path, headers }, handler);
       };
 
       const { timeoutMs = options.timeoutMs } = spec;
-      const endDeadline = startDeadline(timeoutMs, signal, (why) =>
+      const endDeadline = startDeadline(timeoutMs + extraMs, signal, (why) =>
         end(overdueFailure(why, stage(), timeoutMs, line.connection.reaching?.refusal())),
       );
       ask();
     });
+
+  const probe: HttpProbe['probe'] = async (target, spec, signal) => {
+    const periodMs = periodOf(target);
+    const old = take(target);
+    const { socket, begunMs = 0 } = old?.connection ?? {};
+    if (old === undefined || socket?.destroyed !== false || clock.monotonic() - begunMs < periodMs)
+      return exchange(target, spec, signal, old ?? openLine(target));
+    // The old connection stays open meanwhile: its end would make room at a server that has none. On a slow link, the
+    // handshakes of TCP and TLS take two more round trips.
+    const fresh = await exchange(target, spec, signal, openLine(target), 2 * (old.tripMs ?? 0));
+    if (fresh.ok || fresh.answer !== undefined || !SHUT_OUT.has(fresh.failure.kind) || signal.aborted) {
+      void drop(old);
+      return fresh;
+    }
+    // It stays as old as it is, so each further probe begins with a new connection, too.
+    const again = await exchange(target, spec, signal, old);
+    if (again.phases.connectMs !== undefined) return again;
+    if (!again.ok) return fresh;
+    return {
+      ...fresh,
+      failure: probeFailure('only-old', `${fresh.failure.detail}; an old connection works`),
+    };
+  };
 
   return {
     probe,

@@ -4,7 +4,7 @@
  */
 import { isUnreachable } from '../../diagnose/health/reachability.ts';
 import type { CheckId, CheckTarget } from '../../model/inventory.ts';
-import type { ProbeResult } from '../../model/observation.ts';
+import type { ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import type { Way } from './reach.ts';
 
 /**
@@ -30,18 +30,33 @@ const isAccepted = (result: ProbeResult): boolean =>
   result.phases.connectMs !== undefined ||
   !(isRefused(result) || isUnreachable(result.failure.kind));
 
-const withRemark = (result: ProbeResult, remark: string): ProbeResult => {
+const withRemark = (result: ProbeResult, remark: string, kind?: ProbeFailureKind): ProbeResult => {
   if (result.ok) return result;
-  const { kind, detail } = result.failure;
-  return { ...result, failure: { kind, detail: `${detail}; ${remark}` } };
+  const { failure } = result;
+  return { ...result, failure: { kind: kind ?? failure.kind, detail: `${failure.detail}; ${remark}` } };
+};
+
+/** Something on the way, or the address on which the service listens, keeps clients out. */
+const onlyLocal = (direct: ProbeResult, { node }: CheckTarget): ProbeResult =>
+  withRemark(
+    direct,
+    `it answers on ${node} itself`,
+    direct.ok || direct.failure.kind === 'dns' ? undefined : 'only-local',
+  );
+
+/** How the last attempt of a check from this host ended. `isSilentThere`: it has failed on the node, too, since then. */
+type Attempt = {
+  readonly target: CheckTarget;
+  readonly way: Way;
+  readonly isAccepted: boolean;
+  isSilentThere?: boolean;
 };
 
 /** Returns a function that makes one check, with `probe` for each attempt. */
 export const createWays = ({ link, known }: WaysOptions) => {
   /** Where on its node each port was found last. */
   const accepted = new Map<string, string>();
-  /** How the last attempt of each check from this host ended. */
-  const attempts = new Map<CheckId, { readonly way: Way; readonly isAccepted: boolean }>();
+  const attempts = new Map<CheckId, Attempt>();
 
   /**
    * Whether a port behind a jump host accepted a connection from this host when it was last tried, however long ago:
@@ -49,6 +64,21 @@ export const createWays = ({ link, known }: WaysOptions) => {
    */
   const isNetworkOpen = async (): Promise<boolean> => {
     for (const last of attempts.values()) if (last.isAccepted && (await last.way.isIndirect())) return true;
+    return false;
+  };
+
+  /**
+   * Whether this port is the odd one: another port of its node accepts connections from this host, or, if the node has
+   * no other, the same service does on a node that ssh reaches in the same way. Where a firewall lets only ssh through,
+   * neither holds.
+   */
+  const isOdd = async ({ node, port, service }: CheckTarget, way: Way): Promise<boolean> => {
+    const all = [...attempts.values()];
+    const beside = all.filter(({ target }) => target.node === node && target.port !== port);
+    if (beside.length > 0) return beside.some((one) => one.isAccepted);
+    for (const peer of all.filter((one) => one.isAccepted && one.target.service === service))
+      if (peer.target.node !== node && (await peer.way.isIndirect()) === (await way.isIndirect()))
+        return true;
     return false;
   };
 
@@ -71,6 +101,18 @@ export const createWays = ({ link, known }: WaysOptions) => {
   };
 
   /**
+   * A port that drops connections from this host is asked from its node, only to tell a firewall from a service that
+   * hangs. After a failure there it is not asked again, because sshd may log each.
+   */
+  const explained = async (direct: ProbeResult, attempt: Attempt, probe: Probe): Promise<ProbeResult> => {
+    const { target, way, isSilentThere } = attempt;
+    const isDropped = !direct.ok && direct.failure.kind === 'timeout';
+    if (!isDropped || isSilentThere || !(await isOdd(target, way))) return direct;
+    attempt.isSilentThere = !(await overSsh(target, probe)).ok;
+    return attempt.isSilentThere ? direct : onlyLocal(direct, target);
+  };
+
+  /**
    * Where ssh leads through a jump host, this host is no client like others: ports that are closed to it may be open to
    * them. So a check that fails from here is made from the node, too. If it gets through there, the network is taken for
    * closed, from the beginning or since a VPN ended. But as long as other ports behind a jump host accept connections
@@ -82,7 +124,7 @@ export const createWays = ({ link, known }: WaysOptions) => {
     probe: Probe,
     signal: AbortSignal,
   ): Promise<ProbeResult> => {
-    const { host: address, id, node } = target;
+    const { host: address, id } = target;
     /** Asked again after each wait: another check of the node may have found it out meanwhile. */
     const via = (): 'direct' | 'ssh' | undefined => {
       const found = known.get(way);
@@ -92,17 +134,22 @@ export const createWays = ({ link, known }: WaysOptions) => {
     const direct = await probe(target);
     if (signal.aborted) return direct;
     const before = attempts.get(id);
-    attempts.set(id, { way, isAccepted: isAccepted(direct) });
+    const attempt: Attempt = { target, way, isAccepted: isAccepted(direct) };
+    attempts.set(id, attempt);
     if (isAccepted(direct)) {
       known.set(way, { address, via: 'direct' });
       return direct;
     }
-    if (way.state().state === 'failed' || !(await way.isIndirect())) return direct;
+    if (way.state().state === 'failed') return direct;
     // A single failure may be a lost packet or a restart.
-    if (via() === 'direct' && before?.isAccepted !== false) return direct;
+    const isFirst = before?.isAccepted !== false;
+    attempt.isSilentThere = before?.isSilentThere;
+    if (!(await way.isIndirect())) return isFirst ? direct : explained(direct, attempt, probe);
+    if (via() === 'direct' && isFirst) return direct;
     const carried = await overSsh(target, probe);
-    if (via() === 'direct' && (await isNetworkOpen()))
-      return carried.ok ? withRemark(direct, `it answers on ${node} itself`) : direct;
+    const isNameKnown = direct.ok || direct.failure.kind !== 'dns';
+    if (via() === 'direct' ? await isNetworkOpen() : isNameKnown && (await isOdd(target, way)))
+      return carried.ok ? onlyLocal(direct, target) : direct;
     if (isAccepted(carried) && via() === undefined) known.set(way, { address, via: 'ssh' });
     if (isAccepted(carried) || via() === 'ssh') return carried;
     // Such as an sshd that forbids it.

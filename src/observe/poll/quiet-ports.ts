@@ -1,6 +1,7 @@
 /**
  * Spares the ports of plain TCP checks. Many programs log an error for each connection that ends without a word. Once a
- * port has accepted one, the node's own list of listening sockets stands in for the next ones.
+ * port has accepted one, the node's own list of listening sockets stands in for the next few. The node does
+ * not see a firewall, so a real connection is still made as often as the other checks make a new one.
  */
 import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -8,6 +9,7 @@ import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { Prober } from '../checks/prober.ts';
+import { createPeriods } from '../checks/renewal.ts';
 import type { Link } from '../ssh/types.ts';
 import { waitAtMost } from '../ssh/wait.ts';
 import { linesOf } from '../systemd/show.ts';
@@ -44,10 +46,8 @@ const askListeners = async (
   return ran.ok ? (parseListeners(ran.stdout) ?? 'untold') : 'unanswered';
 };
 
-/** The node does not see a firewall, so a real connection is still made this often. */
-export const CONNECT_EVERY_MS = 300_000;
-/** The same where ssh takes another way than the check: its answers do not show that the check's way is open. */
-const OTHER_WAY_EVERY_MS = 30_000;
+/** A node that does not tell its ports is asked again after this time. */
+const UNTOLD_MS = 300_000;
 
 /** With an interval of its own, the operator has said how often to connect. Another host is not in the node's list. */
 const canBeSpared = ({ spec }: CheckTarget): boolean =>
@@ -74,6 +74,7 @@ type Accepted = {
 /** Returns a `probe` that connects only where the node's word is not enough. A failure is always that of a connection. */
 export const sparingPorts = ({ probe, link, intervalMs, clock }: QuietOptions): Prober['probe'] => {
   const accepted = new Map<CheckId, Accepted>();
+  const periodOf = createPeriods();
   /** The newest question to each node, which serves all its checks until `untilMs`. */
   const asked = new Map<NodeName, { untilMs: number; readonly answer: Promise<Listeners | undefined> }>();
 
@@ -84,21 +85,12 @@ export const sparingPorts = ({ probe, link, intervalMs, clock }: QuietOptions): 
     const known = asked.get(node);
     if (known !== undefined && nowMs < known.untilMs) return known.answer;
     const answer = askListeners(way, signal).then((found) => {
-      question.untilMs = nowMs + (found === 'untold' ? CONNECT_EVERY_MS : intervalMs / 2);
+      question.untilMs = nowMs + (found === 'untold' ? UNTOLD_MS : intervalMs / 2);
       return typeof found === 'string' ? undefined : found;
     });
     const question = { untilMs: Number.POSITIVE_INFINITY, answer };
     asked.set(node, question);
     return answer;
-  };
-
-  const isRecent = async ({ node, host }: CheckTarget, { result, atMs }: Accepted): Promise<boolean> => {
-    const ageMs = clock.monotonic() - atMs;
-    if (ageMs < OTHER_WAY_EVERY_MS) return true;
-    if (ageMs >= CONNECT_EVERY_MS) return false;
-    return (
-      result.fromNode !== undefined || (await link(node)?.directHost())?.toLowerCase() === host.toLowerCase()
-    );
   };
 
   return async (target, signal) => {
@@ -107,7 +99,7 @@ export const sparingPorts = ({ probe, link, intervalMs, clock }: QuietOptions): 
     const atMs = clock.now();
     const locals = Promise.resolve(listenersOf(target.node, signal)).then((all) => all?.get(target.port));
     const last = accepted.get(target.id);
-    if (last !== undefined && (await isRecent(target, last))) {
+    if (last !== undefined && clock.monotonic() - last.atMs < periodOf(target)) {
       // A slow answer may come from a slow network, which only a connection can measure.
       const told = await waitAtMost(Promise.all([locals, last.locals]), slowMs, signal);
       const [now, then] = told.kind === 'value' ? told.value : [];

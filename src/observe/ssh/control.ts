@@ -13,7 +13,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Destination, SshEndpoint } from './argv.ts';
 import { askAll } from './ask.ts';
 import { NO_MASTER } from './connection.ts';
-import { directHost, isIndirect, isOldClient } from './effective.ts';
+import { isIndirect, isOldClient } from './effective.ts';
 import { createJumps } from './jumps.ts';
 import { createLink, type ManagedLink } from './link.ts';
 import type { Login, LoginDeps, Person } from './login.ts';
@@ -163,7 +163,6 @@ export const createLinks = ({
       node: name,
       endpoint,
       isIndirect: (signal) => isIndirect(to, clock, signal),
-      directHost: (signal) => directHost(to, clock, signal),
       maxChannels: ssh.maxChannels,
       limit: (start, isThere) => void cold.add(start, { priority: isThere ? 1 : 0 }),
       clock,

@@ -89,18 +89,6 @@ export const isIndirect = async (
   return effective.ok && (effective.ssh.jump !== undefined || effective.ssh.proxied);
 };
 
-/** The name or address to which ssh connects; undefined if it goes through another host, or when that is not known. */
-export const directHost = async (
-  destination: Destination,
-  clock: Clock,
-  signal: AbortSignal,
-): Promise<string | undefined> => {
-  const effective = await effectiveSsh(destination, clock, signal);
-  if (!effective.ok) return undefined;
-  const { jump, proxied, hostName } = effective.ssh;
-  return jump === undefined && !proxied ? hostName : undefined;
-};
-
 /** Runs `ssh -G`; never rejects. */
 export const effectiveSsh = async (
   destination: Destination,

@@ -36,7 +36,6 @@ export type LinkDeps = LoginDeps & {
   readonly node: NodeName;
   readonly maxChannels: number;
   readonly isIndirect: (signal: AbortSignal) => Promise<boolean>;
-  readonly directHost: (signal: AbortSignal) => Promise<string | undefined>;
 };
 
 /** How a command ended, without what it printed. */
@@ -55,7 +54,6 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   let lastResponseMs = 0;
   let silences = 0;
   let indirect: Promise<boolean> | undefined;
-  let host: Promise<string | undefined> | undefined;
   const login = createLogin({
     ...deps,
     onState: (state) => {
@@ -64,7 +62,6 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       if (state.state === 'up') {
         // Its configuration may have changed since the last connection.
         indirect = undefined;
-        host = undefined;
         silences = 0;
       }
       deps.onState(state);
@@ -270,10 +267,6 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     isIndirect: () => {
       indirect ??= deps.isIndirect(closing.signal);
       return indirect;
-    },
-    directHost: () => {
-      host ??= deps.directHost(closing.signal);
-      return host;
     },
     shell,
     open,

@@ -79,8 +79,6 @@ export type Link = {
   readonly state: () => LinkState;
   /** Whether ssh reaches the node through a jump host or a ProxyCommand. */
   readonly isIndirect: () => Promise<boolean>;
-  /** The name or address to which ssh connects from this host; undefined if it is indirect, or not known. */
-  readonly directHost: () => Promise<string | undefined>;
   /** Runs one command; each word is quoted and arrives unchanged. */
   readonly run: (command: readonly string[], options: RunOptions) => Promise<RunResult>;
   /** Runs a shell line that is already quoted. */

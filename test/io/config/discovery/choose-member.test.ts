@@ -33,6 +33,7 @@ const choose = async (software: KnownSoftware, ...members: readonly (Pages | typ
       if (pages !== HANGS) response.writeHead(url in pages ? 200 : 404).end(pages[url]);
     };
     const server = createServer(answer);
+    if (pages === HANGS) server.on('clientError', () => {});
     await new Promise<void>((resolve) => server.listen(port, asked[index]?.host, resolve));
     ({ port } = server.address() as AddressInfo);
     onTestFinished(() => {
@@ -84,6 +85,15 @@ it('does not take open ports for health if all members hang', async () => {
   const { chosen } = await choose(etcd, HANGS, HANGS, HANGS);
   expect(chosen).toMatchObject([{ check: { id: 'metrics', kind: 'http' }, isGuess: true }]);
 });
+
+it.each(['nginx', 'redis', 'postgresql', 'mariadb', 'haproxy'])(
+  'keeps the usual check of a %s that hangs',
+  async (name) => {
+    const software = known(name);
+    const { chosen } = await choose(software, HANGS);
+    expect(chosen).toMatchObject([{ check: { kind: software.checks[0]?.kind }, isGuess: true }]);
+  },
+);
 
 it('counts the members that etcd lists, also one that never started, but no learner', async () => {
   const { chosen, probe, model } = await choose(etcd, ETCD);

@@ -32,7 +32,6 @@ it('finds what a load balancer checks also if it has checked nothing before the 
     ({
       state: () => ({ state: 'up' }),
       isIndirect: async () => false,
-      directHost: async () => undefined,
       forward: async () => ({ ok: false, failure: { kind: 'refused', detail: 'refused', remedy: '' } }),
       runLine: async (question: string) => ({ ok: true, truncated: false, stdout: answer(node, question) }),
     }) as unknown as Link;

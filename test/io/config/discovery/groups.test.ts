@@ -45,7 +45,6 @@ const linkOf = (unit: string, port: number): Link => {
   return {
     state: () => ({ state: 'up' }),
     isIndirect: async () => false,
-    directHost: async () => undefined,
     runLine: async (question: string) => ({ ok: true, truncated: false, stdout: answer(question) }),
   } as unknown as Link;
 };

@@ -109,7 +109,7 @@ describe('a healthy endpoint', () => {
     );
   });
 
-  it('is not asked for compression, and its redirects are not followed', async () => {
+  it('is not asked for compression, and its redirects to other hosts are not followed', async () => {
     const asked: string[] = [];
     const { port } = await servers.https(good, (request, response) => {
       asked.push(`${request.method} ${request.url} ${request.headers['accept-encoding'] ?? 'no encoding'}`);
@@ -192,7 +192,7 @@ describe('connections', () => {
     expect(requests).toBe(1);
   });
 
-  it('are renewed after ten minutes, with a full handshake', async () => {
+  it('are renewed after ten seconds, and after a minute with a full handshake', async () => {
     let aheadMs = 0;
     const clock: Clock = {
       now: () => systemClock.now() + aheadMs,
@@ -207,13 +207,13 @@ describe('connections', () => {
     const to = target(server.port, jsonSpec());
     const prober = proberWith({ clock });
     await look(to, prober);
-    aheadMs = 599_000;
+    aheadMs = 1000;
     await look(to, prober);
     expect(server.accepted()).toBe(1);
-    aheadMs = 601_000;
-    expect(failureOf(await look(to, prober))).toBe('none');
-    expect(server.accepted()).toBe(2);
-    expect(resumed).toEqual([false, false, false]);
+    for (aheadMs of [10_001, 60_001]) expect(failureOf(await look(to, prober))).toBe('none');
+    expect(server.accepted()).toBe(3);
+    expect(resumed).toEqual([false, false, true, false]);
+    await until(() => server.open() === 1);
   });
 
   it('are not used after the certificate has expired', async () => {
@@ -305,10 +305,12 @@ describe('an unhealthy answer', () => {
     expect(result.answer).toMatchObject({ body: '{\ufffd\ufffd}' });
   });
 
-  it('is not unpacked if it is compressed', async () => {
+  it('is unpacked only up to 64 KiB, and only from gzip', async () => {
     const bomb = gzipSync(Buffer.alloc(30_000_000));
     const result = await answers(200, bomb, { 'content-encoding': 'gzip' });
-    expect(failureOf(result)).toBe('body: compressed with gzip, which was not asked for');
+    expect(failureOf(result)).toBe('too-large: body larger than 64 KiB');
+    expect(failureOf(await answers(200, 'x', { 'content-encoding': 'gzip' }))).toBe('body: broken gzip');
+    expect(failureOf(await answers(200, 'x', { 'content-encoding': 'br' }))).toMatch(/compressed with br/u);
     expect(result.answer).toMatchObject({ body: '' });
   });
 

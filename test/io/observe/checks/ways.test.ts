@@ -6,7 +6,7 @@ import { connect as connectTo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { chooseChecks } from '../../../../src/config/discovery/choose-checks.ts';
+import { chooseAmong, chooseChecks } from '../../../../src/config/discovery/choose-checks.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
@@ -203,7 +203,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node behind a jump host', (
       const askOther = () => ask(other, { host, node, id: `svc@${node}#other` });
       const fault = {
         failure: {
-          kind: 'refused',
+          kind: 'only-local',
           detail: expect.stringMatching(/ECONNREFUSED.*; it answers on node01 itself/u) as unknown,
         },
       };
@@ -277,6 +277,40 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that ssh reaches witho
     appendFileSync(configFile, 'Host node01\n  ProxyJump jump\n');
     await links.preflight({ interactive: false, write: () => {} });
     expect(await link?.isIndirect()).toBe(true);
+  });
+
+  it('has a port that answers only on the node, if the same port of a peer is open', async () => {
+    const ask = await reachNode([]);
+    const port = await open();
+    await silence('127.0.0.2', port);
+    const filtered = () => ask(port, { host: '127.0.0.2', timeoutMs: 1000 });
+    expect([await filtered(), await filtered()]).toMatchObject(
+      Array(2).fill({ failure: { kind: 'timeout' } }),
+    );
+    await ask(port, { node: 'node02', id: 'svc@node02#port' });
+    expect(await filtered()).toMatchObject({ failure: { kind: 'only-local' } });
+  });
+
+  it('gets no check over ssh for a port that only it keeps closed to this host', async () => {
+    const prober = (await probersOf([]))();
+    const port = await serve((path) => (path === '/health' ? 200 : 404));
+    const [some] = draftOf(shop()).services;
+    if (some === undefined) throw new Error('the shop has no services');
+    const ports = new Map(['node01', 'node02'].map((node) => [node, [port]]));
+    const service = { ...some, known: undefined, ports, localPorts: [], peerPorts: [] };
+    const closed = { node: 'node01', host: '127.0.0.2' };
+    const hostsWith = async (host: string) =>
+      (
+        await chooseAmong(
+          service,
+          closed,
+          [closed, { node: 'node02', host }],
+          prober,
+          new AbortController().signal,
+        )
+      ).map(({ check }) => check.host);
+    expect(await hostsWith('127.0.0.1')).toEqual([undefined]);
+    expect(await hostsWith('127.0.0.3')).toEqual(['127.0.0.1']);
   });
 
   it('is checked from here: what drops the checks is in the way of others, too', async () => {

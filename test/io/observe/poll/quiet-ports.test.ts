@@ -3,7 +3,8 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { targetOf } from '../../../../src/config/discovery/choose-checks.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
-import { CONNECT_EVERY_MS, sparingPorts } from '../../../../src/observe/poll/quiet-ports.ts';
+import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
+import { sparingPorts } from '../../../../src/observe/poll/quiet-ports.ts';
 import { linksTo } from '../../../helpers/open-links.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { answer, type SshServerOptions, startSshServer } from '../../../helpers/ssh-server.ts';
@@ -41,7 +42,7 @@ const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
   } as const;
   const usual = targetOf('slurmd', { node: 'node01', host: '127.0.0.1' }, check);
   const target = { ...usual, spec: { ...usual.spec, intervalMs } };
-  const poll = (afterMs = 2000) => {
+  const poll = (afterMs = 1200) => {
     nowMs += afterMs;
     return probe(target, new AbortController().signal);
   };
@@ -50,22 +51,11 @@ const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
 };
 
 describe.skipIf(toolOrSkip('ss') !== undefined)('a plain TCP check', () => {
-  it('connects once while the node says that the port listens, and again after five minutes', async () => {
+  it('connects once while the node says that the port listens, and again after a while', async () => {
     const { poll, connects } = await watch();
     expect(await poll()).toMatchObject({ answer: { isListed: true } });
     expect(connects()).toBe(1);
-    await poll(60_000);
-    expect(connects()).toBe(1);
-    await poll(CONNECT_EVERY_MS);
-    expect(connects()).toBe(2);
-  });
-
-  it('connects again after half a minute where ssh uses another address', async () => {
-    const { poll, connects } = await watch({
-      config: ['HostName localhost', 'HostKeyAlias other', 'StrictHostKeyChecking no'],
-    });
-    expect(connects()).toBe(1);
-    await poll(30_000);
+    await poll(RENEW_MS);
     expect(connects()).toBe(2);
   });
 

@@ -79,7 +79,6 @@ const linkThat = (result: RunResult): { link: Link; sent: string[] } => {
     open: refuse,
     forward: refuse,
     isIndirect: async () => false,
-    directHost: async () => undefined,
   };
   return { link, sent };
 };

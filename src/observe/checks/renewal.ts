@@ -1,0 +1,19 @@
+/** Says how often a check makes a new connection. Only that meets what a new client meets: a firewall, or a limit. */
+import type { CheckId, CheckTarget } from '../../model/inventory.ts';
+
+/** With the polls that confirm it, a fault shows within 20 s. */
+export const RENEW_MS = 10_000;
+/** The mean time between two new connections of all checks. One over ssh starts a process. */
+const SPACING_MS = { direct: 50, ssh: 200 };
+/** Its multiples are spread evenly between whole numbers, however many there are. */
+const GOLDEN_RATIO = 0.618_034;
+
+/** Returns the period of a check, ms. Many checks get longer ones, each its own, so that they do not come at once. */
+export const createPeriods = (): ((target: CheckTarget) => number) => {
+  const shares = new Map<CheckId, number>();
+  return ({ id, via = 'direct' }) => {
+    const share = shares.get(id) ?? 0.5 + ((shares.size * GOLDEN_RATIO) % 1);
+    shares.set(id, share);
+    return Math.max(RENEW_MS, shares.size * SPACING_MS[via] * share);
+  };
+};

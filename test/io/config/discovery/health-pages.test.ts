@@ -1,0 +1,110 @@
+/** Finds and reads the health pages of programs that nobody has described. They answer as the real ones do. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { gzipSync } from 'node:zlib';
+import { expect, it, onTestFinished } from 'vitest';
+import { chooseChecks, targetOf } from '../../../../src/config/discovery/choose-checks.ts';
+import { draftOf } from '../../../../src/config/discovery/draft.ts';
+import type { KnownSoftware } from '../../../../src/config/topology/known.ts';
+import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
+import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { createProber } from '../../../../src/observe/checks/prober.ts';
+import { known } from '../../../helpers/known.ts';
+import { shop } from '../../../unit/config/discovery/shop.ts';
+
+/** With a status of 3xx, the text is the location. */
+type Page = readonly [status: number, body: string | object];
+
+const at = { node: 'node01', host: '127.0.0.1' };
+const { signal } = new AbortController();
+
+const program = async (pageAt: (path: string) => Page, software?: KnownSoftware) => {
+  const server = createServer(({ url = '' }, response) => {
+    const [status, body] = pageAt(url);
+    const text = typeof body === 'string' ? body : JSON.stringify(body);
+    if (status >= 300 && status < 400) response.writeHead(status, { location: text }).end();
+    else response.writeHead(status, { 'content-encoding': 'gzip' }).end(gzipSync(text));
+  }).listen(0, at.host);
+  await once(server, 'listening');
+  const prober = createProber({
+    tls: { insecure: false },
+    timeoutMs: 30_000,
+    clock: systemClock,
+    random: Math.random,
+  });
+  onTestFinished(async () => {
+    await prober.close();
+    server.closeAllConnections();
+    server.close();
+  });
+  const [some] = draftOf(shop()).services;
+  if (some === undefined) throw new Error('the shop has no services');
+  const ports = new Map([[at.node, [(server.address() as AddressInfo).port]]]);
+  const service = { ...some, known: software, ports, localPorts: [], peerPorts: [] };
+  /** Chooses the check. `says` gives its reason at the time of the call. */
+  return async () => {
+    const [chosen] = await chooseChecks(service, at, prober, signal);
+    if (chosen === undefined) throw new Error('no check was chosen');
+    const target = targetOf('svc', at, chosen.check);
+    const says = async () => reasonText(readAnswer(target.spec, await prober.probe(target, signal)).reason);
+    return { kind: chosen.check.kind, says };
+  };
+};
+
+const db = { status: 'DOWN', details: { error: 'Connection to db1:5432 refused' } };
+
+it.each<[string, Page, Page, string]>([
+  [
+    '/actuator/health',
+    [200, { status: 'UP' }],
+    [503, { status: 'DOWN', components: { db, diskSpace: { status: 'UP' } } }],
+    '503 db is DOWN: Connection to db1:5432 refused',
+  ],
+  [
+    '/api/health',
+    [200, { database: 'ok', level: 'warn' }],
+    [503, { database: 'failing' }],
+    '503 database: failing',
+  ],
+  [
+    '/readyz',
+    [200, 'ok'],
+    [500, '[+]ping ok\n[-]etcd failed: reason withheld\nreadyz check failed\n'],
+    '500 [-]etcd failed: reason withheld',
+  ],
+  ['/_cluster/health', [200, { status: 'yellow' }], [200, { status: 'red' }], 'says red'],
+  ['/health', [200, { status: 'UP', cache: 'down' }], [200, { status: 'DOWN' }], 'says DOWN'],
+  ['/health', [200, 'Healthy'], [200, 'Degraded'], 'says Degraded'],
+  ['/health', [200, { status: 'pass' }], [200, { status: 'warn' }], 'says warn'],
+  [
+    '/healthz',
+    [200, { ok: true }],
+    [200, { ok: false, checks: [{ name: 'queue', healthy: false }] }],
+    'queue is not healthy',
+  ],
+  ['/health/', [200, 'working'], [500, 'working'], '500 Internal Server Error'],
+])('reads %s with %j, and with %j also if that is its first answer', async (page, well, sick, words) => {
+  let now = well;
+  const choose = await program((path) => {
+    if (path === page) return now;
+    if (`${path}/` === page) return [301, page];
+    return path === '/login' ? [200, 'Who are you?'] : [302, '/login'];
+  });
+  const before = await choose();
+  now = sick;
+  const during = await choose();
+  expect([await before.says(), await during.says()]).toEqual([words, words]);
+  now = well;
+  expect([await before.says(), await during.says()]).toEqual(['', '']);
+});
+
+it.each<[string, (path: string) => Page, KnownSoftware?]>([
+  ['has the same page at each path', () => [200, { status: 'error' }]],
+  ['redirects in a circle', (path) => [302, path]],
+  ['is a Caddy without a site at its address', () => [200, ''], known('caddy')],
+])('has only the port of a program that %s', async (_, pageAt, software = undefined) => {
+  const choose = await program(pageAt, software);
+  expect((await choose()).kind).toBe('tcp');
+});

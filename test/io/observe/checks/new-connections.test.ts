@@ -1,0 +1,43 @@
+/** Tests servers that go on with their old connections, but take no new ones. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { type AddressInfo, createServer as createListener, type Socket } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { createProber } from '../../../../src/observe/checks/prober.ts';
+import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
+import { jsonSpec, target } from '../../../unit/observe/checks/target.ts';
+
+it.each(['closes', 'ignores', 'refuses'])('fails for as long as a server %s new connections', async (how) => {
+  const server = createServer({ keepAliveTimeout: 0 }, (_, response) => response.end('{}'));
+  const sockets: Socket[] = [];
+  let isFull = false;
+  const listener = createListener((socket) => {
+    sockets.push(socket.on('error', () => {}));
+    if (!isFull) server.emit('connection', socket);
+    else if (how === 'closes') socket.destroy();
+  });
+  await once(listener.listen(0, '127.0.0.1'), 'listening');
+  const { port } = listener.address() as AddressInfo;
+  let aheadMs = 0;
+  const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + aheadMs };
+  const prober = createProber({ tls: { insecure: false }, timeoutMs: 1000, clock, random: Math.random });
+  onTestFinished(async () => {
+    await prober.close();
+    for (const socket of sockets) socket.destroy();
+    listener.close();
+  });
+  const poll = async (): Promise<string> => {
+    const result = await prober.probe(target(port, jsonSpec({ kind: 'http' })), new AbortController().signal);
+    return result.ok ? 'ok' : result.failure.kind;
+  };
+  expect(await poll()).toBe('ok');
+  isFull = true;
+  if (how === 'refuses') listener.close();
+  expect(await poll()).toBe('ok');
+  aheadMs = RENEW_MS;
+  expect([await poll(), await poll()]).toEqual(['only-old', 'only-old']);
+  isFull = false;
+  if (how === 'refuses') await once(listener.listen(port, '127.0.0.1'), 'listening');
+  expect(await poll()).toBe('ok');
+});
