@@ -181,13 +181,13 @@ export const ANSWERS: Attacks = {
   },
   'x-bomb': {
     start: onRequest((response) => response.writeHead(200, { 'content-encoding': 'gzip' }).end(bomb)),
-    says: /◐ degraded +compressed with gzip/,
+    says: /✖ down +answer too large/,
   },
   'x-gzip': {
     start: onRequest((response) =>
       response.writeHead(200, { 'content-encoding': 'gzip' }).end('\u001f\u008b\u0008 no gzip'),
     ),
-    says: /◐ degraded +compressed with gzip/,
+    says: /◐ degraded +broken gzip/,
   },
   'x-prototype': {
     start: body(

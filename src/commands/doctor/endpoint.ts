@@ -15,6 +15,9 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
     case 'timeout':
     case 'unreachable':
       return 'check address, route and firewall between here and the node; if only ssh gets through: "via: ssh"';
+    case 'only-old':
+    case 'only-local':
+      return `the service works, but not for new clients: check the firewall of ${node} for port ${target.port}`;
     case 'dns':
       return `correct "address:" of ${node}, or add the name to DNS or /etc/hosts`;
     case 'ssh':

@@ -28,6 +28,7 @@ const FAILURES: readonly ProbeFailureKind[] = [
   'body',
   'protocol',
   'too-large',
+  'only-old',
 ];
 
 const wired = (services: readonly Service[]): fc.Arbitrary<Service[]> =>

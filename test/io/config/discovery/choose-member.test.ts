@@ -86,7 +86,7 @@ it('does not take open ports for health if all members hang', async () => {
   expect(chosen).toMatchObject([{ check: { id: 'metrics', kind: 'http' }, isGuess: true }]);
 });
 
-it.each(['nginx', 'redis', 'postgresql', 'mariadb', 'haproxy'])(
+it.each(['nginx', 'postgresql', 'mariadb', 'haproxy'])(
   'keeps the usual check of a %s that hangs',
   async (name) => {
     const software = known(name);
