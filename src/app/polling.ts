@@ -173,7 +173,10 @@ export const pollTasks = ({
         if (!result.ok && namedFault(readAnswer(target.spec, result).reason)?.refuses) return true;
         // An instance that is starting is polled without backoff, so that its recovery is seen soon.
         const verdict = cluster().instances.get(target.instance)?.verdict;
-        return result.ok || verdict === 'starting' || verdict === 'late';
+        // The server would close the old connection, which shows that it works, during a longer pause.
+        return (
+          result.ok || result.failure.kind === 'only-old' || verdict === 'starting' || verdict === 'late'
+        );
       },
     };
   });
