@@ -19,6 +19,7 @@ const headline = z.strictObject({
     .describe('what is wrong on the host that this runs on and touches all that is said of the nodes'),
   sentence: z.string(),
   users: z.string().optional().describe('what it means for users'),
+  depth: z.string().optional().describe('how many healthy services are known only by a port or by systemd'),
   cause: z.string().optional(),
   remedy: z.string().optional().describe('what to do, where a node cannot be read'),
 });

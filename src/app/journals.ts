@@ -15,6 +15,7 @@ import { sentenceList } from '../model/text/durations.ts';
 import { watchedUnits } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import type { Topology } from '../model/topology.ts';
+import { asWatched, realNames } from '../model/unit.ts';
 import type { Link } from '../observe/ssh/types.ts';
 import { askSudoActs } from '../observe/systemd/journal-query.ts';
 import { askChanges, type ChangesAsk } from '../observe/systemd/unit-changes.ts';
@@ -37,8 +38,12 @@ export const askJournal = async (
   link: Link,
   { topology, node, snapshot, ...ask }: JournalQuestion,
 ): Promise<readonly JournalEvent[] | undefined> => {
-  const records = await askChanges(link, { ...ask, units: watchedUnits(topology, node, snapshot) });
-  return records && unitEvents(records, { node, services: topology.services, clock: snapshot });
+  const records = await askChanges(link, {
+    ...ask,
+    units: realNames(snapshot, watchedUnits(topology, node, snapshot)),
+  });
+  const named = records?.map((record) => asWatched(snapshot, record));
+  return named && unitEvents(named, { node, services: topology.services, clock: snapshot });
 };
 
 const WITHIN_MS = 24 * 3_600_000;

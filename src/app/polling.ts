@@ -1,4 +1,5 @@
 /** Creates the tasks that poll the cluster: every check, every node's systemd, and every question to a node. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Config } from '../config/types.ts';
 import { type Reading, readAnswer } from '../diagnose/facts/answer.ts';
@@ -14,6 +15,7 @@ import { expectedTargets, serviceByUnit } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
 import { isPattern } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
+import { unitIn } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
 import type { NodeAsker } from '../observe/poll/ask-node.ts';
 import type { PollTask } from '../observe/poll/poller.ts';
@@ -206,6 +208,8 @@ export const pollTasks = ({
       askAt(node, 'new-units');
       if (before !== undefined) onNewUnits(node);
     }
+    if (now.units.some(({ unit, id }) => id !== undefined && id !== unitIn(before, unit)?.id))
+      onNewUnits(node);
     if (before === undefined) {
       checkFailing(node);
       return;

@@ -11,6 +11,7 @@ import { sentenceList } from '../model/text/durations.ts';
 import { serviceByName, stepByName, watchedUnits } from '../model/topology/graph.ts';
 import { unitNames, unitSet } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
+import { realNames } from '../model/unit.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import type { JournalAsk } from '../observe/systemd/journal.ts';
 import { readJournal } from '../observe/systemd/journal.ts';
@@ -157,7 +158,10 @@ const logs = async (context: Context): Promise<number> => {
   const links = connect(config, context, names, (node, state) => sessions?.onLink(node, state));
   try {
     const snapshots = await takeSnapshots(links, wanted, context);
-    const parts = flags.invocation ? withRuns(wanted, snapshots, context) : wanted;
+    const parts = (flags.invocation ? withRuns(wanted, snapshots, context) : wanted).map((part) => ({
+      ...part,
+      units: realNames(snapshots.get(part.node), part.units),
+    }));
     if (context.stopped.aborted) return exitCode.unknown;
     const format = flags.json
       ? rowJson

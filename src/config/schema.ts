@@ -407,7 +407,7 @@ export const configSchema = strict({
         ),
       }),
     ),
-    'Units whose failure is no warning. Any other failed unit on a node keeps the headline from being green. The units of watched services always count. One * may stand for a part of the name.',
+    'Units whose failure is no warning. Any other failed unit on a node keeps the headline from being green. The units that a topology file names always count; the search for services leaves these out. One * may stand for a part of the name.',
     { examples: [['fwupd-refresh.service', 'session-*.scope']] },
   ),
   readOnly: setting(z.boolean(), 'true: refuse every action on the cluster.', false),

@@ -379,6 +379,8 @@ export type Headline = {
   /** The services that the sentence is about; empty if it is about nodes. Undefined if nothing has failed. */
   readonly about?: readonly ServiceName[];
   readonly users?: string;
+  /** On what "healthy" rests, unless every service answers a health check. */
+  readonly depth?: string;
   /** Other wordings of these two, the best first. A view takes the first that fits; all others take the whole texts. */
   readonly shorter?: Readonly<Partial<Record<'sentence' | 'users', readonly string[]>>>;
   readonly cause?: string;

@@ -186,6 +186,8 @@ export type CrashSeries = say.Shape<typeof crashSeriesSchema>;
 const unitSchema = z.object({
   ...unitEndSchema.shape,
   unit: say.unit,
+  /** Its real name, if `unit` is an alias. The journal knows no other. */
+  id: say.unit.optional(),
   /**
    * `unreadable`: `systemctl show` cannot print the unit, so that nothing is known about it. `no-manager`: it belongs to an
    * account whose own systemd does not run. `unloaded`: an instance of a template that was stopped and is not enabled, or

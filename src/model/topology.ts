@@ -114,6 +114,12 @@ export type Service = UnitDependencies & {
     readonly votes?: number;
   };
   readonly checks: readonly CheckSpec[];
+  /** What is not known of it, each with the step by which an operator changes that. */
+  readonly unanswered?: readonly string[];
+  /** It belongs to the operating system. */
+  readonly system?: boolean;
+  /** It need not run: only its failure is a fault. */
+  readonly job?: boolean;
   readonly impact: readonly ImpactRow[];
   readonly mitigations: readonly Mitigation[];
   /** The documented unit file, if there is one: shown as it is, never parsed. */
@@ -160,6 +166,9 @@ export type FlowHop = {
   readonly returns?: string;
   readonly port?: number;
 };
+
+/** The level of the operating system's units, unless they name another one. */
+export const SYSTEM_LEVEL = 0;
 
 export type Level = { readonly number: number; readonly title: string; readonly description: string };
 

@@ -330,6 +330,21 @@ export const isSystemDegraded = ({ systemState }: System): boolean => systemStat
 
 export const isSystemStopping = ({ systemState }: System): boolean => systemState === 'stopping';
 
+/** The names that the journal has for these units. */
+export const realNames = (
+  snapshot: Pick<NodeUnits, 'units'> | undefined,
+  names: readonly UnitName[],
+): readonly UnitName[] => names.map((name) => unitIn(snapshot, name)?.id ?? name);
+
+/** Gives what the journal has told of a unit the name under which that unit is watched. */
+export const asWatched = <T extends { readonly unit?: UnitName }>(
+  snapshot: Pick<NodeUnits, 'units'> | undefined,
+  told: T,
+): T => {
+  const alias = snapshot?.units.find(({ id }) => id !== undefined && id === told.unit);
+  return alias === undefined ? told : { ...told, unit: alias.unit };
+};
+
 export const unitIn = (
   snapshot: Pick<NodeUnits, 'units'> | undefined,
   name: UnitName,

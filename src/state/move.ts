@@ -1,5 +1,6 @@
 /** Moves the cursor, scrolls pages, and folds or unfolds rows. */
 
+import { mainServices } from '../model/topology/graph.ts';
 import { holderRow } from './boot.ts';
 import { firstOfLogs, scrollLogs } from './logs/reduce.ts';
 import { type Outcome, replaceTop, withUi } from './outcome.ts';
@@ -111,7 +112,7 @@ export const moveColumn = (state: AppState, by: number): AppState => {
   const group = selectedGroup(state);
   if (group !== undefined) return withFolded(state, group.id, by > 0);
   const frame = topFrame(state.ui);
-  const columns = [undefined, ...state.topology.services.map((service) => service.name)];
+  const columns = [undefined, ...mainServices(state.topology).map((service) => service.name)];
   const at = Math.min(Math.max(columns.indexOf(frame.column) + by, 0), columns.length - 1);
   return withUi(state, { stack: replaceTop(state.ui, { ...frame, column: columns[at] }) });
 };

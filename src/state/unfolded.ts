@@ -1,6 +1,7 @@
 /** Decides which levels and services of the tree are unfolded. */
 import type { Verdict } from '../model/cluster.ts';
-import type { ServiceName } from '../model/topology.ts';
+import { isFolded } from '../model/topology/graph.ts';
+import { type ServiceName, SYSTEM_LEVEL } from '../model/topology.ts';
 import { type AppState, type ResourceId, shown } from './state.ts';
 
 const BROKEN: readonly Verdict[] = ['down', 'late', 'degraded'];
@@ -19,13 +20,22 @@ export const withFold = (
   return next;
 };
 
-/** The levels that the operator has folded. A small terminal has no rows for levels, so none is folded there. */
-export const foldedLevelsOf = ({ topology, ui }: AppState): ReadonlySet<number> =>
-  new Set(
-    topology.levels.flatMap(({ number }) =>
-      !ui.compact && ui.unfolded.has(shutId(`level:${number}`)) ? [number] : [],
+/** The operating system is one row, until a unit of it breaks or the operator opens it. */
+const isSystemShut = (state: AppState): boolean => {
+  const units = state.topology.services.filter(isFolded);
+  if (units.length === 0 || state.ui.unfolded.has(`level:${SYSTEM_LEVEL}`)) return false;
+  const broken = brokenServices(state);
+  return !units.some(({ name }) => broken.has(name));
+};
+
+/** The levels that are folded. A small terminal has no rows for levels, so the operator folds none there. */
+export const foldedLevelsOf = (state: AppState): ReadonlySet<number> =>
+  new Set([
+    ...state.topology.levels.flatMap(({ number }) =>
+      !state.ui.compact && state.ui.unfolded.has(shutId(`level:${number}`)) ? [number] : [],
     ),
-  );
+    ...(isSystemShut(state) ? [SYSTEM_LEVEL] : []),
+  ]);
 
 /** On a large screen, half of the services have space for this many instances each. */
 const instancesWithSpace = ({ topology, ui }: AppState): number => {

@@ -9,7 +9,7 @@ import type { ClusterNode } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatElapsed, sentenceList } from '../../model/text/durations.ts';
-import { requiredBy, stepByName } from '../../model/topology/graph.ts';
+import { requiredBy, serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import {
@@ -179,7 +179,7 @@ export const trackRerun = async (options: RunnerOptions, tracked: Tracking): Pro
   const behind = node === undefined ? '' : aftermathText(topology, node, plan.unit, before, status.snapshot);
   switch (status.kind) {
     case 'done': {
-      if (plan.target.kind === 'step' || isRecurring(status.unit))
+      if (plan.target.kind === 'step' || isRecurring(status.unit) || isInactive(status.unit))
         return {
           outcome: 'succeeded',
           words: `${doneText(status.unit, tookMs(status.unit, oursMs))}${behind}`,
@@ -195,6 +195,11 @@ export const trackRerun = async (options: RunnerOptions, tracked: Tracking): Pro
       };
     }
     case 'refused':
+      // systemd forgets a job that no other unit refers to as soon as it has succeeded.
+      if (serviceByUnit(topology, plan.unit)?.job && isInactive(status.unit) && !status.unit.stateChangeMs)
+        return plan.commands.flat().includes('--no-block')
+          ? { outcome: 'unknown', words: 'it has not failed again, and systemd has forgotten its run' }
+          : { outcome: 'succeeded', words: 'done, and systemd has forgotten its run' };
       return { outcome: 'failed', words: `${noRunText(status.unit, plan)}${behind}` };
     default:
       return status satisfies never;

@@ -9,6 +9,7 @@ import { pendingText, unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { formatElapsed, sentenceList } from '../../model/text/durations.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
 import {
   hasFailed,
   isDownForGood,
@@ -16,6 +17,7 @@ import {
   isInactive,
   isMissing,
   isOnCall,
+  isRecurring,
   isRunning,
 } from '../../model/unit.ts';
 import { commandMs, type RunnerOptions, watchMs } from '../run/runner-options.ts';
@@ -158,7 +160,9 @@ const trackStart = (options: RunnerOptions, tracked: Tracking): Promise<End> => 
   if (target.kind === 'node' || units.length > 1)
     return trackGroup(options, tracked, verb === 'start' ? started : restartedGroup(plan));
   if (starts.length > 0) return trackGroup(options, tracked, started);
-  if (target.kind === 'step') return trackRerun(options, tracked);
+  const unit = factsIn(tracked.before, plan.unit);
+  const ends = unit !== undefined && (isRecurring(unit) || serviceByUnit(options.topology, plan.unit)?.job);
+  if (target.kind === 'step' || ends) return trackRerun(options, tracked);
   return trackHealth(options, tracked, sinceMs(tracked), returned.monotonicMs);
 };
 

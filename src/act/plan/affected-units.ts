@@ -13,6 +13,7 @@ import { instanceAt, isMute } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import {
   closure,
+  mainServices,
   ownerOfUnit,
   requiredBy,
   serviceByName,
@@ -20,7 +21,7 @@ import {
   stepByName,
   watchedUnits,
 } from '../../model/topology/graph.ts';
-import { isPattern, isUserUnit, unitNames, unitsThere } from '../../model/topology/service-units.ts';
+import { hasUnit, isPattern, isUserUnit, unitNames, unitsThere } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import {
   hasJob,
@@ -85,7 +86,8 @@ const namedOnNode = (verb: Verb, here: readonly UnitName[], topology: Topology, 
     (unit) =>
       // The account's own systemd takes commands of its own.
       !isUserUnit(unit) &&
-      (onNode === 'units' || serviceByUnit(topology, unit) !== undefined) &&
+      // Who stops all services of a node does not mean its sshd.
+      (onNode === 'units' || mainServices(topology).some((service) => hasUnit(service, unit))) &&
       isOffered(verb, factsOf(unit)),
   );
   const leftDown = units.flatMap((unit) => {

@@ -131,7 +131,7 @@ export const eligibility = ({ verb, target }: ActionRequest, unit: UnitFacts): t
   if (fits !== undefined) return FITS[fits].may(unit, what, isStep);
   if (verb === 'rerun') return mayRerun(unit, what, isStep);
   if (verb === 'cancel') return mayCancel(unit, what);
-  return isRecurring(unit) ? workInstead(what) : true;
+  return isRecurring(unit) && !hasFailed(unit) ? workInstead(what) : true;
 };
 
 /** The same for a whole node. `units`: those that the verb would stop, start or reset there. */

@@ -4,7 +4,7 @@ import type { DraftService } from '../../config/discovery/draft.ts';
 import type { Found } from '../../config/discovery/write-files.ts';
 import type { Config } from '../../config/types.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { dependenciesOf } from '../../model/topology/graph.ts';
+import { dependenciesOf, isMinor } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import { fits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
@@ -76,7 +76,7 @@ export const differences = (
     return services.length === 0 ? [added(found)] : services.flatMap((service) => changesOf(service, found));
   });
   const missing = topology.services.filter(
-    (service) => !draft.services.some((found) => isOf(service, found)),
+    (service) => !isMinor(service) && !draft.services.some((found) => isOf(service, found)),
   );
   return [...changes, ...missing.map(({ name, unit }) => `gone: ${name} (${unit}) runs on no node`)];
 };

@@ -68,6 +68,7 @@ async function* findServices(
       nodes: () => nodesOf(cluster.config()),
       link,
       prober: { probe, close },
+      ignored: () => cluster.config().ignoredUnits,
       settings: () => cluster.config().tls,
       signal: stopped,
       ...options,

@@ -134,7 +134,7 @@ export const statusJson = (cluster: Cluster): string => {
     cluster: inventory.cluster,
     atMs: cluster.atMs,
     verdict: headline.verdict,
-    headline: pick(headline, 'verdict', 'here', 'sentence', 'users', 'cause', 'remedy'),
+    headline: pick(headline, 'verdict', 'here', 'sentence', 'users', 'depth', 'cause', 'remedy'),
     counts: cluster.counts,
     insecure: cluster.insecure,
     capabilities: cluster.capabilities.map(capabilityJson),

@@ -18,6 +18,7 @@ import { wayOf } from '../../model/lookup.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
+import { isFolded } from '../../model/topology/graph.ts';
 import { exitCode } from '../command.ts';
 
 /** A cause may explain thousands of symptoms. Comparing a few is enough to show their kind. */
@@ -122,14 +123,19 @@ export const statusText = (cluster: Cluster): string => {
     `${inventory.cluster}: ${headline.sentence}`,
   ];
   if (headline.users) head.push(`  users  ${headline.users}`);
+  if (headline.depth) head.push(`  proof  ${headline.depth}`);
   if (headline.cause) head.push(`  ${cluster.verdict === 'ok' ? 'note ' : 'cause'}  ${headline.cause}`);
   if (headline.remedy) head.push(`  next   ${headline.remedy}`);
   const nodes = inventory.nodes.length <= 12 ? inventory.nodes : [];
   const rows = [['SERVICE', 'STATE', 'REASON', ...nodes.map(({ name }) => name)]];
+  const folded = new Set(topology.services.filter(isFolded).map(({ name }) => name));
   for (const service of cluster.services.values()) {
+    if (service.verdict === 'ok' && folded.has(service.name)) continue;
+    folded.delete(service.name);
     const cells = nodes.map((node) => cluster.instances.get(`${service.name}@${node.name}`)?.verdict ?? '-');
     rows.push([service.name, service.verdict, reasonText(service.reason) || '-', ...cells]);
   }
+  if (folded.size > 0) rows.push(['(system)', 'ok', plural(folded.size, 'unit')]);
   const failing = [...cluster.instances.values()]
     .filter(({ verdict }) => verdict !== 'ok' && verdict !== 'blocked' && verdict !== 'unknown')
     .map(({ id, verdict, reason }) => [`  ${id}`, verdict, reasonText(reason)]);

@@ -7,7 +7,8 @@ import { formatProblems } from '../../model/problem.ts';
 import type { Topology } from '../../model/topology.ts';
 import type { NodeEntry } from '../schema.ts';
 import { loadTopology } from '../topology/load.ts';
-import { isCandidate, type NodeFindings } from './draft.ts';
+import type { NodeFindings } from './draft.ts';
+import { isCandidate, isNotable } from './intent.ts';
 import { type Found, gapsIn, modelNode, nodeEntries, topologyText } from './write-files.ts';
 
 export type Discovered = { readonly topology: Topology; readonly nodes: readonly NodeEntry[] };
@@ -68,7 +69,8 @@ export const oddNodes = (
 ): OddNodes => {
   const odd = new Map<NodeName, string>();
   for (const { node, units } of nodes)
-    if (units.filter(isCandidate).length > SERVICES_MAX) odd.set(node, `it has more than ${SERVICES_MAX}`);
+    if (units.filter((unit) => isCandidate(unit) || isNotable(unit)).length > SERVICES_MAX)
+      odd.set(node, `it has more than ${SERVICES_MAX}`);
   const attempt = (some: readonly NodeFindings[]) => tryRead(() => describe(conclude(some)));
   const rest = (): readonly NodeFindings[] => nodes.filter(({ node }) => !odd.has(node));
   if (attempt(rest()).ok) return odd;

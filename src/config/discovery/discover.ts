@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { SHORT_BYTES, tryRead } from '../../lib/try-read.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
+import { unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isLoaded } from '../../model/unit.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
@@ -36,6 +37,8 @@ export type DiscoverOptions = {
   readonly nodes: () => readonly Place[];
   readonly link: (node: NodeName) => Link | undefined;
   readonly prober: Prober;
+  /** Units, and patterns for them, that are left out. */
+  readonly ignored?: () => readonly UnitName[];
   /** What the answers to the prober depend on. When it changes, the health of all services is asked for again. */
   readonly settings?: () => unknown;
   readonly signal: AbortSignal;
@@ -75,7 +78,8 @@ const wait = (ms: number, signal: AbortSignal): Promise<void> =>
   sleep(ms, undefined, { signal }).catch(() => undefined);
 
 /** What makes a different topology; the number of connections does not. */
-const shapeOf = ({ draft: { services }, checks, silent }: Found) => [
+const shapeOf = ({ draft: { services, minor }, checks, silent }: Found) => [
+  minor.map(({ name, nodes }) => [name, nodes]),
   silent,
   [...checks],
   services.map(({ name, unit, ports, needs, isApart }) => [
@@ -114,7 +118,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
       answerOf(link(name), unitsQuestion, parseUnits, signal),
       answerOf(link(name), userUnitsQuestion, parseUserUnits, signal),
     ]);
-    return units && [...units, ...ofAccount];
+    const ignored = unitSet(options.ignored?.() ?? []);
+    return units && [...units, ...ofAccount].filter(({ unit }) => !ignored.has(unit));
   };
   const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {
     const units = await unitsOf(name);

@@ -1,11 +1,12 @@
 /** Concludes from the answers of all nodes which services a cluster has, and who needs whom. Pure. */
 
 import type { NodeName } from '../../model/inventory.ts';
-import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
-import { hasFailed, isEnabled, isInactive, isLoaded, isRunning } from '../../model/unit.ts';
+import { systemdName } from '../../model/topology/service-units.ts';
+import { isInactive, isRunning } from '../../model/unit.ts';
 import type { KnownSoftware } from '../topology/known.ts';
 import { knownSoftware } from '../topology/known.ts';
 import { type Groups, type GroupUnits, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
+import { isCandidate, isDaemon, isNotable, isOwn, isSystemDaemon, isWritten } from './intent.ts';
 import type { FoundSockets, FoundUnit, HostPort, Listener } from './node-answers.ts';
 
 export type NodeFindings = {
@@ -45,53 +46,21 @@ export type DraftService = {
   readonly isApart: boolean;
 };
 
+/** A unit that is watched beside the services: a daemon of the operating system, or anything else that has failed. */
+export type MinorUnit = {
+  readonly name: string;
+  readonly unit: FoundUnit;
+  readonly nodes: readonly NodeName[];
+  readonly isSystem: boolean;
+  readonly isJob: boolean;
+};
+
 export type Draft = {
   readonly services: readonly DraftService[];
+  readonly minor: readonly MinorUnit[];
   /** What could not be found out, and why. */
   readonly gaps: readonly string[];
 };
-
-/** Services of the operating system that listen or have unit files like those of an application. */
-const OF_SYSTEM = new RegExp(
-  `^(?:${[
-    'systemd-.*|init|user@.*|user-runtime-dir@.*|getty.*|serial-getty.*|console-.*|emergency|rescue|initrd-.*',
-    'dbus.*|polkit|ssh|sshd(?:@.*)?|cron|crond|anacron|atd|rsyslog|syslog.*|auditd|nscd|sssd.*|accounts-daemon',
-    'NetworkManager.*|networking|network-.*|ifup@.*|dhc.*|wpa_supplicant.*|resolvconf|nftables|iptables|firewalld|ufw',
-    'chrony|chronyd|ntp|ntpd|ntpsec|avahi-daemon|cups.*|bluetooth|ModemManager|rpcbind|rpc-.*|nfs-.*|snapd.*',
-    'cloud-.*|google-.*|amazon-.*|waagent|qemu-guest-agent|vmtoolsd|open-vm-tools|smartd|smartmontools|mdadm.*|lvm2-.*',
-    'multipathd|iscsi.*|irqbalance|tuned|thermald|acpid|udisks2|upower|fwupd.*|packagekit|unattended-upgrades|apt-.*',
-    'dpkg-.*|man-db|logrotate|fstrim|e2scrub.*|kmod.*|modprobe@.*|keyboard-.*|plymouth.*|rc-local|nix-daemon|reload-.*',
-  ].join('|')})\\.service$`,
-  'u',
-);
-
-const OF_ADMINISTRATOR = /^\/(?:etc|usr\/local\/lib)\/systemd\/system\//u;
-const OF_PODMAN = '/etc/containers/systemd/';
-
-/** A unit file, or a description of a container, that the host's administrator wrote, not one of a package. */
-const isOwn = ({ file, source, unit }: FoundUnit): boolean =>
-  OF_ADMINISTRATOR.test(file) || source.startsWith(OF_PODMAN) || isUserUnit(unit);
-
-/** It runs, or it should: during an incident, what is down belongs to the cluster, too. */
-const runsHere = ({ active, unitFile, hasRun, isDone, triggers }: FoundUnit): boolean =>
-  !isInactive({ active }) || triggers.length > 0 || (!isDone && (isEnabled({ unitFile }) || hasRun));
-
-/** systemd starts one for each connection to a socket with `Accept=yes`. */
-const isOfConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
-
-/** What runs once has no health to watch, unless it does so again and again, or has failed and others may wait for it. */
-const isWatchable = ({ type, triggers, remains, active }: FoundUnit): boolean =>
-  type !== 'oneshot' || triggers.length > 0 || (remains && hasFailed({ active }));
-
-export const isCandidate = (unit: FoundUnit): boolean =>
-  unit.unit.endsWith('.service') &&
-  isLoaded(unit) &&
-  !unit.isTransient &&
-  !unit.isSkipped &&
-  !isOfConnection(unit) &&
-  isWatchable(unit) &&
-  !OF_SYSTEM.test(unit.unit) &&
-  runsHere(unit);
 
 const listenersOf = (unit: string, sockets: FoundSockets | undefined): readonly Listener[] =>
   (sockets?.listeners ?? []).filter((one) => one.unit === unit && one.protocol === 'tcp');
@@ -353,8 +322,27 @@ const localPortsOf = (listeners: readonly Listener[]): readonly number[] => {
 /** The names of services by their ids. */
 export type Names = ReadonlyMap<string, string>;
 
+const minorUnits = (found: readonly NodeFindings[], services: Names): readonly MinorUnit[] => {
+  const all = found.flatMap(({ node, units }) =>
+    units.filter((unit) => isNotable(unit) && !services.has(unit.unit)).map((unit) => ({ node, unit })),
+  );
+  const byUnit = Map.groupBy(all, ({ unit }) => unit.unit);
+  const names = namesOf([...services.keys(), ...byUnit.keys()], services, () => undefined);
+  return [...byUnit]
+    .flatMap(([id, places]) =>
+      places.slice(0, 1).map(({ unit }) => ({
+        name: names.get(id) ?? id,
+        unit,
+        nodes: places.map(({ node }) => node),
+        isSystem: !isWritten(unit),
+        isJob: !places.some((place) => isSystemDaemon(place.unit)),
+      })),
+    )
+    .toSorted((a, b) => a.name.localeCompare(b.name));
+};
+
 /**
- * The services of the nodes: what listens for others, known software, and what the administrators installed themselves.
+ * The services of the nodes: what is enabled, what listens for others, known software, and what the administrators installed themselves.
  * Later answers add to it, above all to who needs whom. `given`: the names that services keep.
  */
 export const draftOf = (
@@ -371,7 +359,8 @@ export const draftOf = (
   const units = new Map<string, FoundUnit>();
   for (const { units: all } of found) {
     for (const unit of all.filter(isCandidate)) {
-      const isWanted = listening.has(unit.unit) || isOwn(unit) || softwareOf(unit) !== undefined;
+      const isWanted =
+        isDaemon(unit) || listening.has(unit.unit) || isOwn(unit) || softwareOf(unit) !== undefined;
       // The description and the start time are taken from a node on which it runs.
       if (isWanted && (!units.has(unit.unit) || isInactive(units.get(unit.unit)))) units.set(unit.unit, unit);
     }
@@ -412,5 +401,9 @@ export const draftOf = (
       isApart: isApart(id, found, ties),
     };
   });
-  return { services: services.toSorted((a, b) => a.name.localeCompare(b.name)), gaps: gapsOf(found) };
+  return {
+    services: services.toSorted((a, b) => a.name.localeCompare(b.name)),
+    minor: minorUnits(found, names),
+    gaps: gapsOf(found),
+  };
 };

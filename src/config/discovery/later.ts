@@ -4,8 +4,9 @@
  */
 
 import { isUserUnit } from '../../model/topology/service-units.ts';
-import { isRunning } from '../../model/unit.ts';
-import { isCandidate, type NodeFindings, placesOf } from './draft.ts';
+import { hasFailed, isRunning } from '../../model/unit.ts';
+import { type NodeFindings, placesOf } from './draft.ts';
+import { isCandidate, isNotable } from './intent.ts';
 import {
   type Ends,
   type FoundSockets,
@@ -30,6 +31,10 @@ const withListeners = (
   return [...before.filter(({ unit }) => !changed.has(unit)), ...now.filter(({ unit }) => changed.has(unit))];
 };
 
+/** A job that has failed keeps its row when it runs again. */
+const isSettled = (unit: FoundUnit | undefined): boolean =>
+  isRunning(unit) || (unit?.type === 'oneshot' && hasFailed(unit));
+
 /** `lasting`: the units and ports that were there for a while. Many others, such as nightly jobs, run for moments. */
 export const withLater = (
   before: NodeFindings,
@@ -40,8 +45,8 @@ export const withLater = (
   for (const unit of unitsNow) {
     const isLasting = isUserUnit(unit.unit) || lasting.has(runningUnit(unit));
     // Logins and commands of `systemd-run` get a new unit each, and are no services.
-    const isWanted = units.has(unit.unit) || isCandidate(unit);
-    if (isLasting && isWanted && !isRunning(units.get(unit.unit))) units.set(unit.unit, unit);
+    const isWanted = units.has(unit.unit) || isCandidate(unit) || isNotable(unit);
+    if (isLasting && isWanted && !isSettled(units.get(unit.unit))) units.set(unit.unit, unit);
   }
   const found = { ...before, units: [...units.values()] };
   const { sockets } = before;

@@ -26,6 +26,10 @@ export type FoundUnit = {
   readonly isDone: boolean;
   /** The path of its unit file. */
   readonly file: string;
+  /** The files of systemd's own units are in `/etc`, too, as on NixOS. */
+  readonly areAllInEtc?: true;
+  /** A call on the bus starts it, and no target does. It may end when it is idle. */
+  readonly isOnDemand?: true;
   /** What a generator made that file from: the description of a container, a script of `/etc/init.d`. */
   readonly source: string;
   /** The name of the program that it starts: `etcd`. */
@@ -63,7 +67,7 @@ const PROPERTIES = [
   ...['Requires', 'BindsTo', 'Wants', 'TriggeredBy', 'ConditionResult', 'ConditionTimestampMonotonic'],
   ...['InactiveExitTimestampMonotonic', 'ActiveEnterTimestampMonotonic', 'ExecMainCode', 'ExecMainStatus'],
   ...['ExecMainStartTimestampMonotonic', 'ExecMainExitTimestampMonotonic', 'SourcePath', 'RemainAfterExit'],
-  ...['ExecStart', 'User'],
+  ...['ExecStart', 'User', 'WantedBy', 'ActiveExitTimestampMonotonic'],
 ];
 
 /**
@@ -174,7 +178,12 @@ const isDone = (properties: Properties): boolean => {
     (key) => Number(properties.get(key)),
   );
   const ranUs = (endedUs ?? 0) - (beganUs ?? 0);
+  // A unit that is stopped ceases to be active before its process ends, and many servers then exit with 0.
+  const leftUs = Number(properties.get('ActiveExitTimestampMonotonic'));
+  const wasStopped = leftUs > (beganUs ?? 0) && leftUs < (endedUs ?? 0);
   return (
+    !wasStopped &&
+    properties.get('RemainAfterExit') !== 'yes' &&
     properties.get('ActiveState') === 'inactive' &&
     properties.get('ExecMainCode') === EXITED &&
     properties.get('ExecMainStatus') === '0' &&
@@ -220,6 +229,7 @@ const unitOf = (properties: Properties, owners: Owners): FoundUnit | undefined =
     remains: get('RemainAfterExit') === 'yes',
     isDone: isDone(properties),
     file: get('FragmentPath'),
+    ...(get('Type') === 'dbus' && get('WantedBy') === '' && { isOnDemand: true }),
     source: get('SourcePath'),
     program: /^\{ path=\S*\/([^\s/;]+) ;/u.exec(get('ExecStart'))?.[1] ?? '',
     dataFolder: folderOf(get('User'), owners),
@@ -245,7 +255,9 @@ export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
   }
   const units = blocks.flatMap((block) => unitOf(parseProperties(block), owners) ?? []);
   // Every systemd has units: without any, it did not answer.
-  return units.length === 0 ? undefined : units;
+  if (units.length === 0) return undefined;
+  const journal = units.find(({ unit }) => unit === 'systemd-journald.service');
+  return journal?.file.startsWith('/etc/') ? units.map((unit) => ({ ...unit, areAllInEtc: true })) : units;
 };
 
 /** Where an account keeps its unit files, and where systemd puts those that it makes of descriptions of containers. */

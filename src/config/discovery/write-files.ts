@@ -8,8 +8,8 @@ import { isRunning } from '../../model/unit.ts';
 import type { NodeEntry } from '../schema.ts';
 import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
 import { inlineYaml } from '../topology/source.ts';
-import { type ChosenCheck, tellsRole } from './choose-checks.ts';
-import type { Draft, DraftService, NodeFindings } from './draft.ts';
+import { type ChosenCheck, lastingPorts, tellsRole } from './choose-checks.ts';
+import type { Draft, DraftService, MinorUnit, NodeFindings } from './draft.ts';
 
 export type Found = {
   readonly draft: Draft;
@@ -68,8 +68,9 @@ type Ties = { readonly requires: readonly string[]; readonly wants: readonly str
 const NO_TIES: Ties = { requires: [], wants: [] };
 
 /** Requires= and Wants= between the services, but not what closes a circle: systemd accepts that, a topology does not. */
-const systemdTies = ({ services }: Draft): ReadonlyMap<string, Ties> => {
-  const kept = new Map<string, Ties>(services.map(({ unit }) => [unit.unit, NO_TIES]));
+const systemdTies = ({ services, minor }: Draft): ReadonlyMap<string, Ties> => {
+  const all = [...services, ...minor.filter(({ isJob }) => !isJob)];
+  const kept = new Map<string, Ties>(all.map(({ unit }) => [unit.unit, NO_TIES]));
   const below = (unit: string): readonly string[] => Object.values(kept.get(unit) ?? {}).flat();
   const leadsTo = (from: string, to: string, seen = new Set<string>()): boolean => {
     if (from === to) return true;
@@ -128,6 +129,22 @@ const titleOf = ({ known, unit, group }: DraftService, { services }: Draft): str
   return knownSoftware(unit.unit) === known ? known.title : undefined;
 };
 
+/** The TCP ports that it keeps from one start to the next. */
+const portsOf = (service: DraftService) =>
+  lastingPorts(service.ports, modelNode(service) ?? '').map((port) => ({
+    port,
+    name: service.peerPorts.includes(port) ? 'peers' : 'open',
+  }));
+
+const minorLine = ({ name, unit, isSystem, isJob }: MinorUnit): string =>
+  `  - ${inlineYaml({
+    name,
+    unit: systemdName(unit.unit),
+    ...(isUserUnit(unit.unit) && { scope: 'user' }),
+    ...(isSystem && { system: true }),
+    ...(isJob && { job: true }),
+  })}`;
+
 const serviceLines = (
   service: DraftService,
   { requires, wants }: Ties,
@@ -161,6 +178,10 @@ const serviceLines = (
       seen.map(([other]) => other),
       `connections seen: ${seen.map(([other, count]) => `${other} ${count}`).join(', ')}`,
     ),
+    ...line('ports', portsOf(service)),
+    ...line('unanswered', [
+      ...new Set(chosen.flatMap(({ isOff, isUntrusted, source }) => (isOff || isUntrusted ? [source] : []))),
+    ]),
     ...quorumLines(service, chosen),
     ...(chosen.length === 0
       ? ['# No port could be asked: systemd alone tells how it is.']
@@ -194,7 +215,7 @@ export const topologyText = (found: Found, name: string): string => {
   const services = draft.services.flatMap((service) =>
     serviceLines(service, ties.get(service.unit.unit) ?? NO_TIES, found),
   );
-  return `${[...head, ...services].join('\n')}\n`;
+  return `${[...head, ...services, ...draft.minor.map(minorLine)].join('\n')}\n`;
 };
 
 /**
@@ -279,7 +300,7 @@ export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly N
     const others = here.flatMap((service) => [...(portsInstead(service, node, checks) ?? [])]);
     return {
       ...named(node, address),
-      services: here.map(({ name }) => name),
+      services: [...here, ...draft.minor.filter((one) => one.nodes.includes(node))].map(({ name }) => name),
       ...(others.length === 0 ? {} : { ports: new Map(others) }),
     };
   });

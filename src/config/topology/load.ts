@@ -4,9 +4,15 @@
  */
 import type { Problem } from '../../model/problem.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { isDispensable } from '../../model/topology/graph.ts';
+import { isDispensable, isFolded } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
-import type { Level, Service, ServiceName, Topology } from '../../model/topology.ts';
+import {
+  type Level,
+  type Service,
+  type ServiceName,
+  SYSTEM_LEVEL,
+  type Topology,
+} from '../../model/topology.ts';
 import { knownSoftware } from './known.ts';
 import { checkReferences } from './references.ts';
 import { topologySchema, type WrittenService, type WrittenTopology } from './schema.ts';
@@ -21,7 +27,7 @@ const levelsOf = (services: readonly WrittenService[]): ReadonlyMap<ServiceName,
   const levels = new Map<ServiceName, number>();
   const entered = new Set<WrittenService>();
   const levelOf = (service: WrittenService): number => {
-    const known = service.level ?? levels.get(service.name);
+    const known = service.level ?? (service.system ? SYSTEM_LEVEL : levels.get(service.name));
     if (known !== undefined) return known;
     entered.add(service);
     const below = services.filter((other) => dependsOn(service, other));
@@ -48,6 +54,8 @@ const needsText = (number: number, services: readonly Service[]): string => {
   return names.length === 0 ? 'needs other services' : `needs ${sentenceList(listed)}`;
 };
 
+const SYSTEM: Level = { number: SYSTEM_LEVEL, title: 'Operating system', description: 'its own units' };
+
 const levelNamed = (number: number, services: readonly Service[]): Level => ({
   number,
   title: number === 1 ? 'Base' : `On top of level ${number - 1}`,
@@ -70,8 +78,8 @@ const complete = (written: WrittenTopology): Topology => {
   }));
   const isDescribed = (number: number): boolean => written.levels.some((level) => level.number === number);
   const added = new Set(
-    written.services.flatMap(({ name, level }) =>
-      level === undefined || written.levels.length === 0 ? (levels.get(name) ?? []) : [],
+    written.services.flatMap(({ name, level, system }) =>
+      (level === undefined ? !system : written.levels.length === 0) ? (levels.get(name) ?? []) : [],
     ),
   );
   return {
@@ -79,9 +87,13 @@ const complete = (written: WrittenTopology): Topology => {
     title: written.title ?? written.name,
     services,
     levels: [
-      ...written.levels,
-      ...[...added].filter((number) => !isDescribed(number)).map((number) => levelNamed(number, services)),
-    ].toSorted((a, b) => a.number - b.number),
+      ...[
+        ...written.levels,
+        ...[...added].filter((number) => !isDescribed(number)).map((number) => levelNamed(number, services)),
+      ].toSorted((a, b) => a.number - b.number),
+      // It matters least, so it comes last.
+      ...(services.some(isFolded) && !isDescribed(SYSTEM_LEVEL) && !added.has(SYSTEM_LEVEL) ? [SYSTEM] : []),
+    ],
   };
 };
 

@@ -4,8 +4,8 @@ import type { RootCause } from '../../model/cause.ts';
 import type { Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { serviceTitle } from '../../model/topology/graph.ts';
-import type { ServiceName, Topology } from '../../model/topology.ts';
+import { mainServices, serviceTitle } from '../../model/topology/graph.ts';
+import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isMissing } from '../../model/unit.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
 import { toldBy } from '../causes/parts/sentences.ts';
@@ -18,7 +18,7 @@ import { causeList, causeSummary } from './cause-line.ts';
 import { failedUnits, unreadNodes } from './nodes.ts';
 import { slowNote, sshNote } from './our-side.ts';
 import type { HeadlineCandidate } from './ranking.ts';
-import { rankHeadlines, worded } from './ranking.ts';
+import { isAside, rankHeadlines, worded } from './ranking.ts';
 import { bringUp } from './starting-up.ts';
 
 const instancesOf = (cluster: JudgedCluster): readonly InstanceState[] => [...cluster.instances.values()];
@@ -95,9 +95,22 @@ const certificateSoonest = (instances: readonly InstanceState[]): string | undef
     : `${soonest.service} on ${soonest.node} · ${reasonText(soonest.reason)}`;
 };
 
+/** How deep the knowledge goes; undefined if all of them answer a health check. */
+const depthOf = (services: readonly Service[]): string | undefined => {
+  const asked = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
+  const unasked = services.filter(({ checks }) => checks.length === 0).length;
+  const ports = services.length - asked - unasked;
+  if (asked === services.length) return undefined;
+  return `${[
+    `${asked || 'None'} ${asked > 1 ? 'answer' : 'answers'} a health check`,
+    ...(ports > 0 ? [`${ports} only a port`] : []),
+    ...(unasked > 0 ? [`${unasked} only systemd`] : []),
+  ].join(', ')}.`;
+};
+
 const healthy = (cluster: JudgedCluster): Headline => {
   const { topology } = cluster;
-  const placed = topology.services.filter(
+  const placed = mainServices(topology).filter(
     (service) => (cluster.services.get(service.name)?.instances.length ?? 0) > 0,
   );
   const [first] = placed;
@@ -106,7 +119,7 @@ const healthy = (cluster: JudgedCluster): Headline => {
   if (topology.isAsking)
     return (
       failed ?? {
-        verdict: 'ok',
+        verdict: 'unknown',
         sentence: `${plural(placed.length, 'service')} on ${where}: all units run. Asking their ports …`,
       }
     );
@@ -115,8 +128,10 @@ const healthy = (cluster: JudgedCluster): Headline => {
   const cause = note === undefined ? {} : { cause: note };
   if (failed !== undefined)
     return { ...failed, users: 'The watched services work. Whether users notice is not known.', ...cause };
+  const depth = depthOf(placed);
   return {
     verdict: 'ok',
+    ...(depth !== undefined && { depth }),
     sentence:
       placed.length === 1 && first !== undefined
         ? `${first.title} on ${where} is healthy.`
@@ -178,7 +193,8 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
   const [top] = ranked;
   if (top !== undefined) {
     const impact = top.withoutData === true ? [] : usersTexts(topology, cluster, top.causes);
-    const users = impact.length > 0 || top.users === undefined ? impact : [top.users];
+    const told = isAside(top, topology) ? 'Whether users notice is not known.' : top.users;
+    const users = impact.length > 0 || told === undefined ? impact : [told];
     const faults = faultsOf(ranked, found);
     const recovering = recoveringLine(topology, top);
     const ofCauses = [...new Set(top.causes.flatMap(({ services }) => services))];

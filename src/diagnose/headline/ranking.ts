@@ -10,7 +10,7 @@ import type {
 } from '../../model/cluster.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
-import { needsOf } from '../../model/topology/graph.ts';
+import { isMinor, needsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
 import { commonReason } from '../causes/parts/instances.ts';
@@ -119,6 +119,15 @@ const countCost = ({ causes }: HeadlineCandidate, cluster: JudgedCluster): reado
 const urgency = ({ rank }: HeadlineCandidate): number =>
   rank <= RANK.doubtful ? rank : rank === RANK.twoLeaders ? RANK.quorumLost : RANK.twoLeaders;
 
+/** Only jobs and units of the operating system have failed, and no service suffers from it. */
+export const isAside = ({ causes }: HeadlineCandidate, topology: Topology): boolean =>
+  causes.length > 0 &&
+  causes.every(
+    ({ subjects, explains }) =>
+      explains.length === 0 &&
+      subjects.every((one) => one.kind === 'instance' && isMinor(serviceByName(topology, one.service))),
+  );
+
 /** The most urgent first, then the highest cost for users, then the worst rank, then what the fewest others need. */
 const worstFirst = (
   all: readonly HeadlineCandidate[],
@@ -133,7 +142,16 @@ const worstFirst = (
       : Math.max(0, ...causes.map(({ services: [name = ''] }) => levels.get(name) ?? 0));
   const keyed = all.map((candidate) => {
     const cost = countCost(candidate, cluster).map((count) => -count);
-    return { candidate, key: [urgency(candidate), ...cost, candidate.rank, -height(candidate)] };
+    return {
+      candidate,
+      key: [
+        Number(isAside(candidate, topology)),
+        urgency(candidate),
+        ...cost,
+        candidate.rank,
+        -height(candidate),
+      ],
+    };
   });
   return keyed
     .toSorted((a, b) => a.key.map((part, at) => part - (b.key[at] ?? 0)).find((by) => by !== 0) ?? 0)

@@ -89,7 +89,7 @@ const unchecked = (input: InstanceInput, unit: UnitFacts | undefined): Words => 
   if (isUnreadable(unit)) return plain('unknown', { kind: 'unit-note', how: 'unreadable' });
   return (
     fromUnit(input, unit) ??
-    (isUp(unit) || isOnCall(unit) || isRecurring(unit)
+    (isUp(unit) || isOnCall(unit) || isRecurring(unit) || input.service.job
       ? plain('ok')
       : plain('unknown', { kind: 'active-state', state: unit.active }))
   );
@@ -186,11 +186,16 @@ const latencyOf = (facts: readonly CheckFacts[]): number | undefined => {
   return slowestMs;
 };
 
-const okLabel = ({ checks }: Service, unit: UnitFacts | undefined, latencyMs: number | undefined): string => {
+const okLabel = (
+  { checks, job }: Service,
+  unit: UnitFacts | undefined,
+  latencyMs: number | undefined,
+): string => {
   if (latencyMs !== undefined) return formatLatency(latencyMs);
   if (checks.length > 0) return '';
   if (unit === undefined || isUp(unit)) return 'active';
   if (!isInactive(unit)) return 'running';
+  if (job && !isOnCall(unit)) return 'idle';
   // Its timer may not have elapsed since the boot.
   return isRecurring(unit) && unit.inactiveEnterMs ? 'done' : 'on call';
 };

@@ -2,6 +2,7 @@
 
 import type { ClusterFacts, JudgeOptions, ServiceState } from '../../model/cluster.ts';
 import { type DependencyOrder, dependencyOrderOf } from '../../model/topology/dependency-order.ts';
+import { isMinor } from '../../model/topology/graph.ts';
 import { type Placements, placementsIn } from '../../model/topology/placements.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
@@ -115,7 +116,9 @@ const judgeOne = (
   });
 
   const lacks = lackOf(dependencyOrder, (name) => judgedSoFar.get(name)?.state);
-  const { verdict, reason, blockedBy, partlyBlockedBy } = judgeService(members, quorum, hasGrace);
+  const { verdict: sum, reason, blockedBy, partlyBlockedBy } = judgeService(members, quorum, hasGrace);
+  // The cluster is not down for want of cron.
+  const verdict = sum === 'down' && isMinor(service) ? 'degraded' : sum;
   const recovers = recoveryOf(service, { lacks, blockedBy }, { previous, nowMs }, (name) =>
     isServing(judgedSoFar.get(name)?.state),
   );

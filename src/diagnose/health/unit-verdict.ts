@@ -231,6 +231,7 @@ export const judgeUnit = (
   snapshot: NodeUnits,
   nowMs: number,
 ): UnitVerdict | undefined => {
+  if (service.job && isIdle(unit)) return undefined;
   const fault = loadFault(unit);
   if (fault !== undefined) return { ...down({ kind: 'unusable', load: fault.kind }), explainable: false };
   if (isCrashing(unit)) return down(failureOf(unit, snapshot, nowMs));

@@ -8,7 +8,7 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, UnitFacts, UnmetConditions } from '../../model/observation.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { requirementsOf, stepByName, watchedUnits } from '../../model/topology/graph.ts';
+import { requirementsOf, serviceByUnit, stepByName, watchedUnits } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
@@ -65,7 +65,9 @@ export const deadUnits = (
 ): DeadUnits => {
   const topology = topologyOn(whole, node);
   // The boot target starts none of the account's own systemd.
-  const order = watchedUnits(topology, node, snapshot).filter((unit) => !isUserUnit(unit));
+  const order = watchedUnits(topology, node, snapshot).filter(
+    (unit) => !isUserUnit(unit) && serviceByUnit(topology, unit)?.job !== true,
+  );
   const known = order.flatMap((name) => unitIn(snapshot, name) ?? []);
   const satisfied = new Set(known.filter(isStartDone).map(({ unit }) => unit));
   const units = known.filter(({ unit }) => !satisfied.has(unit) || stepByName(topology, unit) === undefined);

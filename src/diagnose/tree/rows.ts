@@ -13,8 +13,8 @@ import type {
 import type { NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
 import type { Dependency } from '../../model/topology/graph.ts';
-import { type DependencyNode, dependencyForest } from '../../model/topology/graph.ts';
-import type { Service, Topology } from '../../model/topology.ts';
+import { type DependencyNode, dependencyForest, isFolded } from '../../model/topology/graph.ts';
+import { type Service, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type Filter, filterOf } from './filter.ts';
 
@@ -283,10 +283,14 @@ const nodeRows = ({ cluster, filter, keptNode }: TreeInput): TreeRow[] => {
 /** All rows of the home view, top to bottom. Row ids are unique and do not depend on verdicts. */
 export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   const { candidates, hidden } = select(input);
+  const isShut = input.filter === '' && input.foldedLevels?.has(SYSTEM_LEVEL) === true;
+  const drawn = candidates.filter(
+    ({ service, state }) => !(isShut && isFolded(service) && state.verdict === 'ok'),
+  );
   const services =
     input.mode === 'levels'
       ? levelRows(input, candidates)
-      : dependencyRows(input.cluster.topology, input.unfolded, candidates);
+      : dependencyRows(input.cluster.topology, input.unfolded, drawn);
   const rows = services.length === 0 ? [] : [...services, ...nodeRows(input)];
   if (hidden === 0) return rows;
   const text = rows.length === 0 ? `all ${hidden} ok` : `${hidden} more ok`;

@@ -6,6 +6,7 @@ import type { CheckTarget, ClusterNode, Inventory } from '../inventory.ts';
 import { checkId, instanceId } from '../inventory.ts';
 import type { NodeUnits } from '../observation.ts';
 import type { CheckSpec, ImpactRow, Service, ServiceName, Step, Topology, UnitName } from '../topology.ts';
+import { SYSTEM_LEVEL } from '../topology.ts';
 import { fits, hasUnit, unitNames, unitsThere } from './service-units.ts';
 
 /**
@@ -33,6 +34,17 @@ export const needsOf = (
   };
   return { vital: needs.filter((name) => !isHelpful(name)), helpful: needs.filter(isHelpful) };
 };
+
+/** A unit of the operating system, or a job: it is watched, but it is none of the cluster's services. */
+export const isMinor = (service: Pick<Service, 'system' | 'job'> | undefined): boolean =>
+  service?.system === true || service?.job === true;
+
+/** It shares one row with the rest of the operating system, as long as all is well there. */
+export const isFolded = ({ system, level }: Service): boolean => system === true && level === SYSTEM_LEVEL;
+
+/** The services of the cluster itself. */
+export const mainServices = ({ services }: Pick<Topology, 'services'>): readonly Service[] =>
+  services.filter((service) => !isMinor(service));
 
 /** The service fails without the other one. */
 export const isHard = ({ by }: Pick<Dependency, 'by'>): boolean => by !== 'wants';
@@ -243,7 +255,11 @@ export const dataFolder = ({ name, dataDir }: Pick<Service, 'name' | 'dataDir'>)
   dataDir ?? `/var/lib/${name}`;
 
 export const dataFolders = (topology: Topology, node: ClusterNode): readonly string[] => [
-  ...new Set(topology.services.filter(({ name }) => node.services.includes(name)).map(dataFolder)),
+  ...new Set(
+    mainServices(topology)
+      .filter(({ name }) => node.services.includes(name))
+      .map(dataFolder),
+  ),
 ];
 
 /**

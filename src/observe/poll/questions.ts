@@ -5,7 +5,7 @@ import type { ClusterNode } from '../../model/inventory.ts';
 import type { NodeUnits, Observation } from '../../model/observation.ts';
 import { dataFolders, serviceByUnit, watchedUnits } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { isFailing, isStartDone, skippedBy } from '../../model/unit.ts';
+import { asWatched, isFailing, isStartDone, realNames, skippedBy } from '../../model/unit.ts';
 import type { Link } from '../ssh/types.ts';
 import { createHostQuestion } from '../systemd/ask-host.ts';
 import { askConditions } from '../systemd/conditions.ts';
@@ -125,7 +125,9 @@ const log: Question = {
     ({ node, link, sudo }) =>
     async (snapshot, signal) => {
       const units = (snapshot?.units ?? []).filter(isFailing).map(({ unit }) => unit);
-      const lines = units.length === 0 ? [] : await readLastLines(link, units, sudo, signal);
+      const read =
+        units.length === 0 ? [] : await readLastLines(link, realNames(snapshot, units), sudo, signal);
+      const lines = read.map((line) => asWatched(snapshot, line));
       return lines.length === 0 ? undefined : { kind: 'log', node: node.name, lines, dropped: 0 };
     },
 };

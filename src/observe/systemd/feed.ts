@@ -59,8 +59,6 @@ export type FeedOptions = {
 export type Feed = {
   /** Must be called for each new state of the node's connection; opens the command when the connection is up. */
   readonly onLink: (link: LinkState) => void;
-  /** Runs the command anew if it is open. */
-  readonly reopen: () => void;
   /** Closes the feed for good; nothing is reported any more. */
   readonly close: () => void;
 };
@@ -180,11 +178,6 @@ export const createFeed = (options: FeedOptions): Feed => {
       // A new connection is a new login, and the account may have got more rights meanwhile.
       way = 0;
       tries = 0;
-      void open();
-    },
-    reopen: () => {
-      if (closed || end === undefined) return;
-      end();
       void open();
     },
     close: () => {

@@ -2,10 +2,11 @@
 import { wallReading } from '../../diagnose/logs/align-clocks.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { LogLine, Observation } from '../../model/observation.ts';
+import type { LogLine, NodeUnits, Observation } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isUserUnit, systemdName, unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
+import { asWatched, realNames } from '../../model/unit.ts';
 import type { Use } from '../ssh/room.ts';
 import type { Link, OpenEnd } from '../ssh/types.ts';
 import { createFeed, type Feed, type FeedSession, type FeedTrouble, troubleOf } from './feed.ts';
@@ -124,6 +125,8 @@ export type JournalOptions = {
   readonly units: readonly UnitName[];
   /** `sudo -n` may be tried where the user may not read the journal. */
   readonly sudo: boolean;
+  /** Those of the units that are named by an alias. */
+  readonly aliases?: Pick<NodeUnits, 'units'>;
   /** Lines that earlier feeds have reported; they are not reported again. */
   readonly seen?: SeenLines;
   readonly clock: Clock;
@@ -217,7 +220,8 @@ export const followJournal = ({
 
 /** Follows one node's journal and reports `log` observations, and `job-end` where systemd logs the end of a job. */
 export const journalFeed = (options: JournalOptions): Feed => {
-  const { node, link, units, clock, observe } = options;
+  const { node, link, aliases, clock, observe } = options;
+  const units = realNames(aliases, options.units);
   const intake = createJournalIntake(unitSet(units), undefined, options.seen);
   const report = (): void => {
     const { entries, dropped } = intake.drain();
@@ -226,7 +230,7 @@ export const journalFeed = (options: JournalOptions): Feed => {
     observe({
       kind: 'log',
       node,
-      lines: entries.map(({ line }) => line),
+      lines: entries.map(({ line }) => asWatched(aliases, line)),
       dropped,
       wall,
     });
@@ -235,7 +239,7 @@ export const journalFeed = (options: JournalOptions): Feed => {
       if (job === undefined) continue;
       // Lines from before this session have only the node's own time, which may be ahead of ours.
       const atMs = Math.min(nowMs, line.atMs);
-      observe({ kind: 'job-end', node, end: { atMs, unit: line.unit, ...job } });
+      observe({ kind: 'job-end', node, end: asWatched(aliases, { atMs, unit: line.unit, ...job }) });
     }
   };
   const ask: JournalAsk = { units, follow: true, boot: 0, lines: BACKLOG };

@@ -34,7 +34,7 @@ export type NodeFeedsOptions = {
 export type NodeFeeds = {
   /** Must be called for each new state of a node's connection. */
   readonly onLink: (node: NodeName, link: LinkState) => void;
-  /** Must be called when a node has new units: journalctl looks for those that fit a pattern only when it starts. */
+  /** Must be called when a node has new units or aliases: journalctl looks for those that fit a pattern only when it starts. */
   readonly onNewUnits: (node: NodeName) => void;
   /** Opens all feeds whose connection is up; before this call none is open. */
   readonly start: () => void;
@@ -55,6 +55,27 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
   const add = (link: Link, feed: Feed): void => {
     feeds.set(link.node, [...(feeds.get(link.node) ?? []), feed]);
     feed.onLink(link.state());
+  };
+  const addJournal = ({ link, units }: (typeof nodes)[number]): void => {
+    const { node } = link;
+    const aliases = {
+      units: units.flatMap((unit) => options.known(node, unit) ?? []).filter(({ id }) => id),
+    };
+    const before = journals.get(node);
+    before?.close();
+    feeds.set(node, feeds.get(node)?.filter((feed) => feed !== before) ?? []);
+    const journal = journalFeed({
+      node,
+      link,
+      units,
+      aliases,
+      sudo,
+      seen: options.seen(node),
+      clock,
+      observe,
+    });
+    journals.set(node, journal);
+    add(link, journal);
   };
   /** The D-Bus code is imported on demand, so that it does not delay the first frame. */
   const addBuses = async (): Promise<void> => {
@@ -78,7 +99,8 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
   };
   return {
     onLink: report,
-    onNewUnits: (node) => journals.get(node)?.reopen(),
+    onNewUnits: (node) =>
+      nodes.filter(({ link }) => link.node === node && journals.has(node) && !closed).forEach(addJournal),
     start: () => {
       if (!options.follow) {
         const state: FeedState = {
@@ -92,12 +114,7 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
         }
         return;
       }
-      for (const { link, units } of nodes) {
-        const { node } = link;
-        const journal = journalFeed({ node, link, units, sudo, seen: options.seen(node), clock, observe });
-        journals.set(node, journal);
-        add(link, journal);
-      }
+      nodes.forEach(addJournal);
       void addBuses();
     },
     close: () => {

@@ -118,13 +118,20 @@ export type ParsedSnapshot =
     }
   | { readonly ok: false; readonly detail: string };
 
+/** The real name goes into commands, so it must look like one. */
+const askedAs = (facts: UnitFacts, unit: UnitName): UnitFacts => ({
+  ...facts,
+  unit,
+  ...(facts.unit !== unit && /^\w[\w:.@\\-]*$/u.test(facts.unit) && { id: facts.unit }),
+});
+
 /**
  * An alias is answered with the name of the unit behind it. If every unit was answered, the order tells which is which.
  * No more is kept than was asked for.
  */
 const named = (facts: readonly UnitFacts[], units: readonly UnitName[]): UnitFacts[] =>
   facts.length === units.length
-    ? facts.map((fact, index) => ({ ...fact, unit: units[index] ?? fact.unit }))
+    ? facts.map((fact, index) => askedAs(fact, units[index] ?? fact.unit))
     : facts.filter(({ unit }) => facts.length < units.length || units.includes(unit)).slice(0, units.length);
 
 const splitAt = (lines: readonly string[], mark: string): readonly (readonly string[])[] => {
@@ -265,7 +272,7 @@ const withMissing = async (
   if (!singly.ok) return singly;
   const found = missing.map((unit): UnitFacts => {
     const [facts] = parseShow(singly.answers.get(unit) ?? '');
-    return facts === undefined ? unreadable(unit) : { ...facts, unit };
+    return facts === undefined ? unreadable(unit) : askedAs(facts, unit);
   });
   // A single unit may be at fault, but not all of them.
   const isRefused = snapshot.units.length === 0 && found.every(isUnreadable);

@@ -30,7 +30,7 @@ export const propertyText = (name: string, value: unknown): string | undefined =
 const SOURCE: {
   readonly [Fact in Exclude<
     keyof UnitFacts,
-    'unit' | 'account' | 'memory' | 'failedCommand' | 'crashes' | 'failedRun'
+    'unit' | 'id' | 'account' | 'memory' | 'failedCommand' | 'crashes' | 'failedRun'
   >]-?: Property;
 } = {
   load: 'LoadState',
@@ -82,7 +82,7 @@ export const withProperties = (known: UnitFacts, changed: Properties): UnitFacts
     const value = known[fact as keyof UnitFacts];
     return value === undefined ? [] : [[fact, value] as const];
   });
-  return { ...fresh, ...Object.fromEntries(fromKnown), unit: known.unit };
+  return { ...fresh, ...Object.fromEntries(fromKnown), unit: known.unit, ...(known.id && { id: known.id }) };
 };
 
 /** How many job ends are kept per unit between two drains; the newest stay. */

@@ -8,6 +8,7 @@ import { serviceByName, serviceByUnit, stepByName, watchedUnits } from '../../mo
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import { unitNames, unitsThere } from '../../model/topology/service-units.ts';
 import type { Step, UnitName } from '../../model/topology.ts';
+import { realNames } from '../../model/unit.ts';
 import { jobRowId, selectedRow, selectedSubject } from '../rows.ts';
 import { type AppState, shown, topFrame } from '../state.ts';
 import { targetOf } from '../subjects.ts';
@@ -23,8 +24,8 @@ export const runsOf = (
   node: NodeName,
   units: readonly UnitName[],
 ): string[] =>
-  (facts.units.get(node)?.units ?? []).flatMap(({ unit, invocation }) =>
-    units.includes(unit) && invocation !== undefined && RUN_ID.test(invocation) ? [invocation] : [],
+  (facts.units.get(node)?.units ?? []).flatMap(({ unit, id = unit, invocation }) =>
+    units.includes(id) && invocation !== undefined && RUN_ID.test(invocation) ? [invocation] : [],
   );
 
 const isHealthy = (state: AppState, node: NodeName, units: readonly UnitName[]): boolean =>
@@ -43,10 +44,10 @@ const subject = (
 ): LogSubject => {
   const parts: readonly LogPart[] = nodes
     .filter(({ ssh }) => ssh !== undefined)
-    .map((node) => ({
-      node: node.name,
-      units: unitsThere(unitsOf(node), shown(state).facts.units.get(node.name)),
-    }))
+    .map((node) => {
+      const snapshot = shown(state).facts.units.get(node.name);
+      return { node: node.name, units: realNames(snapshot, unitsThere(unitsOf(node), snapshot)) };
+    })
     .filter(({ units }) => units.length > 0);
   const isTooMany = parts.length > NODES_MAX;
   const sorted = isTooMany

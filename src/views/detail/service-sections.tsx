@@ -128,6 +128,15 @@ export const AboutSection = ({ service }: Props) => {
       <Field label="source">
         {isFound && 'found on the nodes, partly guessed; plasmatop discover writes a file to correct'}
       </Field>
+      <Field label="health">
+        {service.checks.every(({ kind }) => kind === 'tcp') &&
+          `no health check: only ${service.checks.length > 0 ? 'an open port' : 'systemd'} tells how it is`}
+      </Field>
+      {service.unanswered?.map((text) => (
+        <Field key={text} label="not known">
+          {text}
+        </Field>
+      ))}
       <Field label="critical">{critical.value ? (critical.why ?? 'yes') : 'no'}</Field>
       <Field label="unit">{[...unitNames(service), ...(type ? [`type ${type}`] : [])].join(', ')}</Field>
       <ItemsField

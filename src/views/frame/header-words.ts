@@ -25,7 +25,7 @@ export const hereInBrief = (state: AppState): string | undefined => {
 
 /** The sentence and the effect on users, each in its fullest wording that fits a line; else in the shortest, cut. */
 export const fittedHeadline = (headline: Headline, columns: number): Headline => {
-  const { sentence, users, shorter = {} } = headline;
+  const { sentence, depth, users = depth, shorter = {} } = headline;
   const choose = (whole: string, others: readonly string[] = []): string =>
     clip(firstFitting([whole, ...others], columns), columns);
   return {

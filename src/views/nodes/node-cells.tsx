@@ -6,6 +6,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { InstanceState, NodeState, Verdict } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
+import { mainServices } from '../../model/topology/graph.ts';
 import { shown, topFrame } from '../../state/state.ts';
 import { hostNow } from '../host-measures.ts';
 import { Cell, Label } from '../parts/text.tsx';
@@ -92,7 +93,7 @@ export const NodeCells = ({ node, columns, isSelected }: Props) => {
           {link}
         </Cell>
       )}
-      {state.topology.services.map((service) => (
+      {mainServices(state.topology).map((service) => (
         <ServiceCell
           key={service.name}
           instance={cluster.instances.get(instanceId(service.name, name))}

@@ -1,4 +1,5 @@
 import type { Viewport } from '../../hooks/screen/layout.ts';
+import { mainServices } from '../../model/topology/graph.ts';
 import type { AppState } from '../../state/state.ts';
 import { clip, width } from '../text.ts';
 
@@ -26,7 +27,7 @@ export const nodeColumns = (state: AppState, viewport: Viewport): Columns => {
   const name = Math.min(viewport.compact ? 10 : NAME_MAX, longest);
   const fixed = viewport.compact ? { name, state: 2, link: 0 } : { name, state: 11, link: 10 };
   const left = viewport.columns - 1 - name - 1 - fixed.state - fixed.link;
-  const { services } = state.topology;
+  const services = mainServices(state.topology);
   const count = Math.max(1, services.length);
   const besideHost = Math.floor((left - HOST_COLUMNS) / count);
   const host = !viewport.compact && besideHost >= CELL_BESIDE_HOST ? HOST_COLUMNS : 0;

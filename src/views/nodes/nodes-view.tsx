@@ -7,6 +7,7 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { nodesByTag } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
+import { mainServices } from '../../model/topology/graph.ts';
 import type { NodeGroup } from '../../state/node-groups.ts';
 import { nodeRowId, nodeRowsOf, selectedGroup, selectedSubject, type TagRow } from '../../state/rows.ts';
 import { topFrame } from '../../state/state.ts';
@@ -49,7 +50,7 @@ const NodeMap = () => {
 const PAGE_FROM_ROWS = 5;
 
 const Heading = ({ columns }: { readonly columns: Columns }) => {
-  const services = useSelector(({ topology }) => topology.services);
+  const services = mainServices(useSelector(({ topology }) => topology));
   const selected = useSelector(({ ui }) => topFrame(ui).column);
   const titles = shortTitles(
     services.map(({ title }) => title),

@@ -47,7 +47,7 @@ const sayEvents = (events: readonly ClusterEvent[]): readonly string[] => {
 
 /** The summary sentence, the effect on users, and the cause. */
 export const sayHeadline = ({ cluster }: AppState): readonly string[] => {
-  const { here, sentence, users, cause, remedy } = cluster.headline;
+  const { here, sentence, depth, users = depth, cause, remedy } = cluster.headline;
   return [
     ...(here === undefined ? [] : [here]),
     sentence,

@@ -5,6 +5,7 @@ import type { InstanceState, JudgedCluster } from '../../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../../model/inventory.ts';
 import { instanceAt, isOutOfReach, membersOf } from '../../../model/lookup.ts';
 import { listNames, listNodes } from '../../../model/text/name-lists.ts';
+import { isMinor, serviceByName } from '../../../model/topology/graph.ts';
 import { recoversAfter } from '../../health/blocked.ts';
 import { taggedNodes } from '../../reasons/cause-text.ts';
 import { draftInstances, steadyReason, unanimous } from '../parts/instances.ts';
@@ -34,14 +35,20 @@ const faultKey = (one: FaultyInstance): string =>
   `${kindKey(one)} ${JSON.stringify(one.fault.reason ?? steadyReason(one.instance) ?? '').replaceAll(/\d+/gu, '#')}`;
 
 /** Groups a service that fails alike on several nodes; what is left is grouped by node, if it fails alike there. */
-const groupInstances = (all: readonly FaultyInstance[]): readonly RuledDraft[] => {
+const groupInstances = (
+  all: readonly FaultyInstance[],
+  { topology }: JudgedCluster,
+): readonly RuledDraft[] => {
   const byService = Map.groupBy(
     all,
     (one) => `${one.instance.service} ${one.instance.verdict === 'degraded' ? faultKey(one) : kindKey(one)}`,
   );
   const groups = [...byService.values()];
   const alone = groups.flatMap((group) => (group.length === 1 ? group : []));
-  const byNode = Map.groupBy(alone, (one) => `${one.instance.node} ${one.instance.verdict} ${faultKey(one)}`);
+  const byNode = Map.groupBy(alone, (one) => {
+    const { node, verdict, service } = one.instance;
+    return `${node} ${verdict} ${isMinor(serviceByName(topology, service))} ${faultKey(one)}`;
+  });
   const byFirst = new Map(
     [...groups.filter((group) => group.length > 1), ...byNode.values()].map((group) => [group[0], group]),
   );
@@ -89,7 +96,10 @@ export const draftCauses = (
   return [
     ...own,
     ...rest.flatMap((root) => draftGroup(root, cluster)),
-    ...groupInstances(rest.flatMap(({ key }) => faulty.get(key) ?? [])),
+    ...groupInstances(
+      rest.flatMap(({ key }) => faulty.get(key) ?? []),
+      cluster,
+    ),
   ];
 };
 

@@ -90,6 +90,9 @@ const serviceSchema = z.object({
     .object({ check: say.name('check').optional(), documented: text.optional(), votes: number.optional() })
     .optional(),
   checks: z.array(checkSchema),
+  unanswered: z.array(text).optional(),
+  system: z.boolean().optional(),
+  job: z.boolean().optional(),
   impact: z.array(
     z.object({ severity, text, capabilities: z.array(capability), perNode: z.boolean().optional() }),
   ),

@@ -1,0 +1,76 @@
+/** Tells from a unit what it is meant to be: a service, a part of the operating system, or a job. Pure. */
+
+import { isUserUnit } from '../../model/topology/service-units.ts';
+import { hasBrokenFile, hasFailed, isEnabled, isInactive, isLoaded, isRunning } from '../../model/unit.ts';
+import type { FoundUnit } from './node-answers.ts';
+
+/** Nothing but its name tells a unit of the operating system from that of another package. */
+const OF_SYSTEM = new RegExp(
+  `^(?:${[
+    'systemd-.*|init|user@.*|user-runtime-dir@.*|getty.*|serial-getty.*|console-.*|emergency|rescue|initrd-.*',
+    'dbus.*|polkit|ssh|sshd(?:@.*)?|cron|crond|anacron|atd|rsyslog|syslog.*|auditd|nscd|sssd-.*|accounts-daemon',
+    'NetworkManager.*|networking|network-.*|ifup@.*|dhc.*|wpa_supplicant.*|resolvconf|nftables|iptables|firewalld|ufw',
+    'avahi-daemon|cups.*|bluetooth|ModemManager|rpcbind|rpc-.*|nfs-(?!ganesha\\.).*|snapd.*|networkd-dispatcher',
+    'cloud-.*|google-.*|amazon-.*|waagent|qemu-guest-agent|vmtoolsd|open-vm-tools|smartd|smartmontools|mdadm.*|lvm2-.*',
+    'multipathd|iscsi.*|irqbalance|tuned|thermald|acpid|udisks2|upower|fwupd.*|packagekit|unattended-upgrades|apt-.*',
+    'dpkg-.*|man-db|logrotate|fstrim|e2scrub.*|kmod.*|modprobe@.*|keyboard-.*|plymouth.*|rc-local|nix-daemon|reload-.*',
+  ].join('|')})\\.service$`,
+  'u',
+);
+
+const OF_ADMINISTRATOR = /^\/(?:etc|usr\/local\/lib)\/systemd\/system\//u;
+const OF_PODMAN = '/etc/containers/systemd/';
+
+/** A unit file, or a description of a container, that is where administrators put theirs. */
+export const isOwn = ({ file, source, unit }: FoundUnit): boolean =>
+  OF_ADMINISTRATOR.test(file) || source.startsWith(OF_PODMAN) || isUserUnit(unit);
+
+/** The administrator wrote it. On NixOS, its place does not tell that. */
+export const isWritten = (unit: FoundUnit): boolean => isOwn(unit) && unit.areAllInEtc !== true;
+
+const isOfSystem = (unit: FoundUnit): boolean => OF_SYSTEM.test(unit.unit) && !isWritten(unit);
+
+/** The boot starts it, and it is meant to keep running. Units for the scripts in `/etc/init.d` are `generated`. */
+export const isDaemon = ({ type, unitFile, isOnDemand }: FoundUnit): boolean =>
+  type !== 'oneshot' && !isOnDemand && (isEnabled({ unitFile }) || unitFile === 'generated');
+
+/** It runs, or it should: during an incident, what is down belongs to the cluster, too. */
+const runsHere = ({ active, unitFile, hasRun, isDone, triggers }: FoundUnit): boolean =>
+  !isInactive({ active }) || triggers.length > 0 || (!isDone && (isEnabled({ unitFile }) || hasRun));
+
+/** systemd starts one for each connection to a socket with `Accept=yes`. */
+const isOfConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
+
+/** It has a unit file, and its conditions say that it has work here. */
+const isInstalled = (unit: FoundUnit): boolean =>
+  unit.unit.endsWith('.service') &&
+  (isLoaded(unit) || hasBrokenFile(unit)) &&
+  !unit.isTransient &&
+  !unit.isSkipped &&
+  !isOfConnection(unit);
+
+/** What runs once has no health to watch, unless it does so again and again, or stands for what it has started. */
+const isWatchable = (unit: FoundUnit): boolean =>
+  unit.type !== 'oneshot' || unit.triggers.length > 0 || (unit.remains && isWritten(unit));
+
+/** It may be a service of the cluster. */
+export const isCandidate = (unit: FoundUnit): boolean =>
+  isInstalled(unit) && isWatchable(unit) && !isOfSystem(unit) && runsHere(unit);
+
+/**
+ * A daemon of the operating system. One that has never run may have given way to another one, as a login prompt does to
+ * a desktop. Those that systemd itself needs are not enabled, but wait behind a socket.
+ */
+export const isSystemDaemon = (unit: FoundUnit): boolean =>
+  isInstalled(unit) &&
+  isOfSystem(unit) &&
+  !unit.unit.includes('getty') &&
+  (isDaemon(unit)
+    ? !isInactive(unit) || (unit.hasRun && !unit.isDone)
+    : isRunning(unit) &&
+      unit.unitFile === 'static' &&
+      unit.triggers.some((trigger) => trigger.endsWith('.socket')));
+
+/** It is worth a row even if it is no service. */
+export const isNotable = (unit: FoundUnit): boolean =>
+  isSystemDaemon(unit) || (isInstalled(unit) && hasFailed(unit));
