@@ -4,6 +4,7 @@ import { deadUnits } from '../../diagnose/health/units-to-start.ts';
 import { hearsLog, lastMessages, type Runs } from '../../diagnose/logs/runs.ts';
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
+import { isHandedOver } from '../../model/actions/verbs.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
@@ -197,7 +198,7 @@ export const trackRerun = async (options: RunnerOptions, tracked: Tracking): Pro
     case 'refused':
       // systemd forgets a job that no other unit refers to as soon as it has succeeded.
       if (serviceByUnit(topology, plan.unit)?.job && isInactive(status.unit) && !status.unit.stateChangeMs)
-        return plan.commands.flat().includes('--no-block')
+        return isHandedOver(plan.verb)
           ? { outcome: 'unknown', words: 'it has not failed again, and systemd has forgotten its run' }
           : { outcome: 'succeeded', words: 'done, and systemd has forgotten its run' };
       return { outcome: 'failed', words: `${noRunText(status.unit, plan)}${behind}` };

@@ -78,7 +78,7 @@ const wait = (ms: number, signal: AbortSignal): Promise<void> =>
   sleep(ms, undefined, { signal }).catch(() => undefined);
 
 /** What makes a different topology; the number of connections does not. */
-const shapeOf = ({ draft: { services, minor }, checks, silent }: Found) => [
+const shapeOf = ({ draft: { services, minor = [] }, checks, silent }: Found) => [
   minor.map(({ name, nodes }) => [name, nodes]),
   silent,
   [...checks],

@@ -57,7 +57,7 @@ export type MinorUnit = {
 
 export type Draft = {
   readonly services: readonly DraftService[];
-  readonly minor: readonly MinorUnit[];
+  readonly minor?: readonly MinorUnit[];
   /** What could not be found out, and why. */
   readonly gaps: readonly string[];
 };

@@ -68,7 +68,7 @@ type Ties = { readonly requires: readonly string[]; readonly wants: readonly str
 const NO_TIES: Ties = { requires: [], wants: [] };
 
 /** Requires= and Wants= between the services, but not what closes a circle: systemd accepts that, a topology does not. */
-const systemdTies = ({ services, minor }: Draft): ReadonlyMap<string, Ties> => {
+const systemdTies = ({ services, minor = [] }: Draft): ReadonlyMap<string, Ties> => {
   const all = [...services, ...minor.filter(({ isJob }) => !isJob)];
   const kept = new Map<string, Ties>(all.map(({ unit }) => [unit.unit, NO_TIES]));
   const below = (unit: string): readonly string[] => Object.values(kept.get(unit) ?? {}).flat();
@@ -215,7 +215,7 @@ export const topologyText = (found: Found, name: string): string => {
   const services = draft.services.flatMap((service) =>
     serviceLines(service, ties.get(service.unit.unit) ?? NO_TIES, found),
   );
-  return `${[...head, ...services, ...draft.minor.map(minorLine)].join('\n')}\n`;
+  return `${[...head, ...services, ...(draft.minor ?? []).map(minorLine)].join('\n')}\n`;
 };
 
 /**
@@ -300,7 +300,9 @@ export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly N
     const others = here.flatMap((service) => [...(portsInstead(service, node, checks) ?? [])]);
     return {
       ...named(node, address),
-      services: [...here, ...draft.minor.filter((one) => one.nodes.includes(node))].map(({ name }) => name),
+      services: [...here, ...(draft.minor ?? []).filter((one) => one.nodes.includes(node))].map(
+        ({ name }) => name,
+      ),
       ...(others.length === 0 ? {} : { ports: new Map(others) }),
     };
   });
