@@ -119,6 +119,12 @@ export const isChosenAtBoot = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boole
 export const hasMaskedFile = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
   unitFile?.startsWith('masked') === true;
 
+/** It cannot be enabled: other units pull it in. */
+export const isStatic = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'static';
+
+/** systemd made its file from something else, such as a script in `/etc/init.d`. */
+export const isGenerated = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'generated';
+
 /** The boot does not start it. */
 export const isDisabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'disabled';
 

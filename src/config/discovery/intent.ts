@@ -1,7 +1,16 @@
 /** Tells from a unit what it is meant to be: a service, a part of the operating system, or a job. Pure. */
 
 import { isUserUnit } from '../../model/topology/service-units.ts';
-import { hasBrokenFile, hasFailed, isEnabled, isInactive, isLoaded, isRunning } from '../../model/unit.ts';
+import {
+  hasBrokenFile,
+  hasFailed,
+  isEnabled,
+  isGenerated,
+  isInactive,
+  isLoaded,
+  isRunning,
+  isStatic,
+} from '../../model/unit.ts';
 import type { FoundUnit } from './node-answers.ts';
 
 /** Nothing but its name tells a unit of the operating system from that of another package. */
@@ -30,9 +39,9 @@ export const isWritten = (unit: FoundUnit): boolean => isOwn(unit) && unit.areAl
 
 const isOfSystem = (unit: FoundUnit): boolean => OF_SYSTEM.test(unit.unit) && !isWritten(unit);
 
-/** The boot starts it, and it is meant to keep running. Units for the scripts in `/etc/init.d` are `generated`. */
+/** The boot starts it, and it is meant to keep running. */
 export const isDaemon = ({ type, unitFile, isOnDemand }: FoundUnit): boolean =>
-  type !== 'oneshot' && !isOnDemand && (isEnabled({ unitFile }) || unitFile === 'generated');
+  type !== 'oneshot' && !isOnDemand && (isEnabled({ unitFile }) || isGenerated({ unitFile }));
 
 /** It runs, or it should: during an incident, what is down belongs to the cluster, too. */
 const runsHere = ({ active, unitFile, hasRun, isDone, triggers }: FoundUnit): boolean =>
@@ -67,9 +76,7 @@ export const isSystemDaemon = (unit: FoundUnit): boolean =>
   !unit.unit.includes('getty') &&
   (isDaemon(unit)
     ? !isInactive(unit) || (unit.hasRun && !unit.isDone)
-    : isRunning(unit) &&
-      unit.unitFile === 'static' &&
-      unit.triggers.some((trigger) => trigger.endsWith('.socket')));
+    : isRunning(unit) && isStatic(unit) && unit.triggers.some((trigger) => trigger.endsWith('.socket')));
 
 /** It is worth a row even if it is no service. */
 export const isNotable = (unit: FoundUnit): boolean =>

@@ -180,7 +180,9 @@ const serviceLines = (
     ),
     ...line('ports', portsOf(service)),
     ...line('unanswered', [
-      ...new Set(chosen.flatMap(({ isOff, isUntrusted, source }) => (isOff || isUntrusted ? [source] : []))),
+      ...new Set(
+        chosen.flatMap(({ isOff, isUntrusted, source }) => (isOff || isUntrusted ? source || [] : [])),
+      ),
     ]),
     ...quorumLines(service, chosen),
     ...(chosen.length === 0

@@ -11,6 +11,7 @@ import { createLinks } from '../../../../src/observe/ssh/control.ts';
 import type { OpenEnd } from '../../../../src/observe/ssh/types.ts';
 import type { Feed } from '../../../../src/observe/systemd/feed.ts';
 import {
+  type JournalOptions,
   journalCommand,
   journalFeed,
   readJournal,
@@ -39,6 +40,7 @@ const follow = async (
   configFile: string,
   units: readonly string[],
   sudo = false,
+  aliases?: JournalOptions['aliases'],
 ): Promise<Heard> => {
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-run-'));
   const heard: Heard = { lines: [], ends: [], states: [], seen: { dropped: 0 } };
@@ -53,7 +55,7 @@ const follow = async (
   const link = links.link(target);
   if (link === undefined) throw new Error('no link');
   feed = journalFeed({
-    ...{ node: target, link, units, sudo, clock: systemClock },
+    ...{ node: target, link, units, sudo, aliases, clock: systemClock },
     observe: (observation: Observation) => {
       if (observation.kind === 'feed') heard.states.push(observation.state);
       if (observation.kind === 'job-end') heard.ends.push(observation.end);
@@ -166,6 +168,15 @@ describe('a journal over ssh', () => {
     expect(texts(heard)[3]).toBe('line 4');
     expect(heard.states.map(({ state }) => state)).toEqual(['opening', 'live', 'failed', 'live']);
     expect(heard.seen.dropped).toBe(0);
+  });
+
+  it('is asked by the real name of a unit, and its lines keep the alias', async () => {
+    const server = await serve((command, channel) => {
+      if (command.includes('--unit=a.service')) channel.write(line(1));
+    });
+    const facts = { unit: 'alias.service', id: 'a.service', load: '', active: '', sub: '', result: '' };
+    const heard = await follow('node01', server.configFile, ['alias.service'], false, { units: [facts] });
+    await waitFor(() => expect(heard.lines).toMatchObject([{ unit: 'alias.service', text: 'line 1' }]));
   });
 
   it('reports missing rights, although journalctl itself goes on', async () => {

@@ -104,7 +104,9 @@ describe('parseSnapshot', () => {
 
   it('uses the name of the topology for a unit that the node knows by another name', () => {
     const parsed = parseSnapshot(answerOf(said('show-notify-running.out')), ['alias.service'], 7);
-    expect(parsed.ok && parsed.snapshot.units).toMatchObject([{ unit: 'alias.service', mainPid: 29 }]);
+    expect(parsed.ok && parsed.snapshot.units).toMatchObject([
+      { unit: 'alias.service', id: expect.stringMatching(/^(?!alias)/u) as unknown, mainPid: 29 },
+    ]);
   });
 
   it('ignores an uptime that is behind the times of systemd', () => {

@@ -122,9 +122,9 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
     await onHost('node02', 'sh', '-c', `printf '${unit}' >${file}; systemctl start slurmctld`);
     const at = bareDesk();
     const session = await at.open();
-    await session.until(/slurmctld has failed on node02/, 60_000);
+    await session.until(/slurmctld is down on node02: failed/, 60_000);
     expect(session.output()).not.toMatch(/are healthy/);
-    expect((await statusSays(at, /slurmctld has failed on node02/)).verdict).toBe('degraded');
+    expect((await statusSays(at, /slurmctld is down on node02: failed/)).verdict).toBe('degraded');
     await lab('cut', 'node03');
     await statusSays(at, /node03 is unreachable/);
   });

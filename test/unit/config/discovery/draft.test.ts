@@ -26,7 +26,7 @@ describe('the services of a cluster that nobody described', () => {
     expect(nodeEntries(found())[2]).toEqual({
       name: 'node03',
       address: '10.77.0.13',
-      services: ['dnsmasq', 'etcd', 'patroni', 'prometheus-node-exporter', 'redis-server'],
+      services: ['dnsmasq', 'etcd', 'patroni', 'prometheus-node-exporter', 'redis-server', 'ssh'],
     });
   });
 
@@ -124,7 +124,7 @@ describe('the services of a cluster that nobody described', () => {
         checks,
       })[1]?.services;
     const old = (text: string): string => text.replaceAll(/ ?cgroup:\S+/gu, '');
-    expect(servicesWith(old)).toEqual(['etcd', 'haproxy', 'patroni', 'prometheus-node-exporter']);
+    expect(servicesWith(old)).toEqual(['etcd', 'haproxy', 'patroni', 'prometheus-node-exporter', 'ssh']);
     const down = (text: string): string =>
       old(text)
         .split('\n\n')

@@ -96,12 +96,24 @@ describe('a unit that has ended', () => {
     ).toEqual(['failed', 'killed', 'later']);
   });
 
-  it('is one if it was to run once and to stay active, and has failed', () => {
+  it('is one if it was to run once and to stay active', () => {
     const once = { Type: 'oneshot', RemainAfterExit: 'yes' };
     const failed = { ...once, ActiveState: 'failed' };
     expect(
       namesOn(host(1, { migrate: failed, script: { ...failed, RemainAfterExit: 'no' }, setup: once })),
-    ).toEqual(['migrate']);
+    ).toEqual(['migrate', 'setup']);
+  });
+
+  it('is one if somebody stopped it soon after its start, or if it stands for containers', () => {
+    const stopped = { ...ended, ActiveExitTimestampMonotonic: 5.9e6 };
+    const stack = { ...ended, Type: 'oneshot', RemainAfterExit: 'yes' };
+    expect(namesOn(host(1, { stack, stopped }))).toEqual(['stack', 'stopped']);
+  });
+
+  it('is none if only calls on the bus start it', () => {
+    const idle = { ...ended, ExecMainExitTimestampMonotonic: 9e9, Type: 'dbus', FragmentPath: '/lib/x' };
+    const units = { idle: { ...idle, WantedBy: '' }, stopped: { ...idle, WantedBy: 'multi-user.target' } };
+    expect(namesOn(host(1, units))).toEqual(['stopped']);
   });
 
   it('is the job of a timer all the same', () => {
@@ -179,19 +191,22 @@ describe('a node that does not tell who listens', () => {
 describe('services that nobody reaches over the network', () => {
   const packaged = (name: string): Properties => ({ FragmentPath: `/lib/systemd/system/${name}.service` });
 
-  it('are found if the administrator described them, also as a container of Podman', () => {
+  it('are found if they are enabled, or if the administrator described them', () => {
     const generated = { FragmentPath: '/run/systemd/generator/web.service', UnitFileState: 'generated' };
     expect(
       namesOn(
         host(1, {
-          agent: packaged('agent'),
+          agent: { ...packaged('agent'), UnitFileState: 'disabled' },
+          'cloud-sql-proxy': {},
+          'grafana-server': { ...packaged('grafana-server'), ActiveState: 'failed' },
+          'network-api': {},
           local: { FragmentPath: '/usr/local/lib/systemd/system/local.service' },
           other: { ...generated, SourcePath: '/etc/init.d/other' },
           'php8.2-fpm': packaged('php8.2-fpm'),
           web: { ...generated, SourcePath: '/etc/containers/systemd/web.container' },
         }),
       ),
-    ).toEqual(['local', 'php8.2-fpm', 'web']);
+    ).toEqual(['cloud-sql-proxy', 'grafana-server', 'local', 'network-api', 'other', 'php8.2-fpm', 'web']);
   });
 
   it('are missing if they are containers of Docker, and the draft says so', () => {
@@ -230,7 +245,8 @@ it('lets the monitors of Ceph vote, whose units have the names of their nodes', 
     return host(number, { [unit]: {} }, listens(unit, 3300, 6789), [], [open]);
   });
   const { topology } = describeCluster({ draft: draftOf(nodes), nodes, checks: new Map(), silent: [] });
-  expect(topology.services).toMatchObject([{ unit: 'ceph-mon@*.service', quorum: {} }]);
+  const ports = [{ port: 3300, name: 'peers' }, { port: 6789 }];
+  expect(topology.services).toMatchObject([{ unit: 'ceph-mon@*.service', quorum: {}, ports }]);
 });
 
 it('says that health is not known where this host does not know the CA', () => {
