@@ -122,6 +122,12 @@ export const isChosenAtBoot = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boole
 export const hasMaskedFile = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
   unitFile?.startsWith('masked') === true;
 
+/** It cannot be enabled: other units pull it in. */
+export const isStatic = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'static';
+
+/** systemd made its file from something else, such as a script in `/etc/init.d`. */
+export const isGenerated = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'generated';
+
 /** The boot does not start it. */
 export const isDisabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'disabled';
 
@@ -332,6 +338,21 @@ export const isSystemUp = ({ systemState }: System): boolean =>
 export const isSystemDegraded = ({ systemState }: System): boolean => systemState === 'degraded';
 
 export const isSystemStopping = ({ systemState }: System): boolean => systemState === 'stopping';
+
+/** The names that the journal has for these units. */
+export const realNames = (
+  snapshot: Pick<NodeUnits, 'units'> | undefined,
+  names: readonly UnitName[],
+): readonly UnitName[] => names.map((name) => unitIn(snapshot, name)?.id ?? name);
+
+/** Gives what the journal has told of a unit the name under which that unit is watched. */
+export const asWatched = <T extends { readonly unit?: UnitName }>(
+  snapshot: Pick<NodeUnits, 'units'> | undefined,
+  told: T,
+): T => {
+  const alias = snapshot?.units.find(({ id }) => id !== undefined && id === told.unit);
+  return alias === undefined ? told : { ...told, unit: alias.unit };
+};
 
 export const unitIn = (
   snapshot: Pick<NodeUnits, 'units'> | undefined,

@@ -231,6 +231,7 @@ export const judgeUnit = (
   snapshot: NodeUnits,
   nowMs: number,
 ): UnitVerdict | undefined => {
+  if (service.job && isIdle(unit)) return undefined;
   if (unit.isFrozen) return { ...down({ kind: 'process', fault: 'frozen' }), explainable: false };
   // A unit that runs does not need its file.
   const fault = isUp(unit) ? undefined : loadFault(unit);
