@@ -64,7 +64,7 @@ export const asksRights = ({ ssh, readOnly }: Pick<Config, 'ssh' | 'readOnly'>):
 
 /**
  * Tracks whether enough polls since the start had the same result. Until then, a check with a long interval is polled
- * at the normal one, so that its state is known soon.
+ * at the normal one, so that its state is known soon. A command is also after each change of its result.
  */
 const firstPolls = ({ spec }: CheckTarget, poll: Config['poll']) => {
   const { fall, rise } = scheduleOf(spec, poll);
@@ -76,7 +76,7 @@ const firstPolls = ({ spec }: CheckTarget, poll: Config['poll']) => {
     count: (ok: boolean): boolean => {
       inRow = { ok, polls: inRow.ok === ok ? inRow.polls + 1 : 1 };
       const needed = ok ? rise : fall;
-      areOver ||= inRow.polls >= needed;
+      areOver = inRow.polls >= needed || (areOver && spec.kind !== 'command');
       return inRow.polls > needed;
     },
   };
@@ -147,11 +147,24 @@ export const pollTasks = ({
     intervalMs: poll.intervalMs,
     clock,
   });
+  const commands = targets.filter(({ spec }) => spec.kind === 'command');
+  /**
+   * Commands run seldom. When a check begins or ceases to fail, those that may show the cause run at once: the others of
+   * its node, and those of the services elsewhere that it needs.
+   */
+  const runCommandsFor = ({ id, node, service }: CheckTarget): void => {
+    const here = commands.filter((one) => one.node === node);
+    const { needs = [] } = topology.services.find(({ name }) => name === service) ?? {};
+    const away = needs.filter((name) => !here.some((one) => one.service === name));
+    const due = [...here, ...commands.filter((one) => away.includes(one.service))];
+    if (due.length > 0) nudge(due.flatMap((one) => (one.id === id ? [] : one.id)));
+  };
   const probeTasks = targets.map((target): PollTask => {
     const { intervalMs, fall } = scheduleOf(target.spec, poll);
     const first = firstPolls(target, poll);
     const { slowMs = DEFAULT_SLOW_MS } = target.spec;
     let reading: Reading | undefined;
+    let wasOk: boolean | undefined;
     /** Whether the check passes as before, with the same answer: then the screen does not change. */
     const isRoutine = (result: ProbeResult): boolean => {
       const isKnown = first.count(result.ok);
@@ -169,6 +182,10 @@ export const pollTasks = ({
         if (signal.aborted) return false;
         observe({ kind: 'probe', check: target.id, result }, isRoutine(result) && !isAwaited());
         if (result.ok || !isUnreachable(result.failure.kind)) comeBack(target.node);
+        if (result.ok || result.failure.kind !== 'unasked') {
+          if (wasOk === !result.ok) runCommandsFor(target);
+          wasOk = result.ok;
+        }
         // An instance that is starting is polled without backoff, so that its recovery is seen soon.
         const verdict = cluster().instances.get(target.instance)?.verdict;
         return result.ok || verdict === 'starting' || verdict === 'late';

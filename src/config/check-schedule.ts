@@ -101,26 +101,27 @@ const reportOnce = (report: Report): Report => {
   };
 };
 
-/** Returns the topology with these settings. Reports services and checks that it does not have. */
+/** Returns the topology with these settings. `reportUnknown` gets the services and checks that it does not have. */
 export const withThresholds = (
   topology: Topology,
   { services: written = {}, poll = {} }: Pick<ConfigFile, 'services' | 'poll'>,
   read: Config['poll'],
   report: Report,
+  reportUnknown = report,
 ): Topology => {
   const names = topology.services.map(({ name }) => name);
   const entries = Object.entries(written);
   if (entries.length === 0) return topology;
   for (const [name] of entries) {
     if (!names.includes(name))
-      report(['services', name], `there is no service ${name}`, suggestName(name, names));
+      reportUnknown(['services', name], `there is no service ${name}`, suggestName(name, names));
   }
   const withOwn = (service: Service, own: Written): Service => {
     const path = ['services', service.name];
     const ids = service.checks.map(({ id }) => id);
     for (const id of Object.keys(own.checks ?? {})) {
       if (!ids.includes(id))
-        report([...path, 'checks', id], `${service.name} has no check ${id}`, suggestName(id, ids));
+        reportUnknown([...path, 'checks', id], `${service.name} has no check ${id}`, suggestName(id, ids));
     }
     const common: ScheduleLevel = { path, written: own };
     checkInterval(common, report);

@@ -11,6 +11,7 @@ import { readKeys } from './keys.ts';
 import {
   candidateFiles,
   defaultAuditFile,
+  knownFolders,
   logsDirectory,
   recordingDirectory,
   requestedFile,
@@ -20,6 +21,7 @@ import { SSH_CONFIG_MAX_KIB } from './read-text.ts';
 import { NO_OTHERS, namedFiles, readSafeText, type SafeText } from './safe-file.ts';
 import { type ConfigFile, configSchema, type NodeEntry } from './schema.ts';
 import { builtinTopology } from './topology/builtin.ts';
+import { learnSoftware } from './topology/known.ts';
 import { loadTopology } from './topology/load.ts';
 import { type Parsed, type ProblemAt, parseYaml, type Report, sortProblems } from './topology/source.ts';
 import { programDigest, type Trust, trustNeeded, trustState } from './trust.ts';
@@ -53,6 +55,8 @@ type Refused = { readonly ok: false; readonly problems: readonly Problem[] };
 export type LoadedConfig = { readonly ok: true; readonly config: Config } | Refused;
 
 const BUILTIN = 'plasmacloud';
+/** The topology is what is found on the nodes, although the file has settings for services. */
+const FOUND = 'found';
 
 /** Returns the configuration, or everything that is wrong with it. */
 export const loadConfig = (options: LoadOptions): Assembled => {
@@ -63,6 +67,8 @@ export const loadConfig = (options: LoadOptions): Assembled => {
   const parsed =
     file === undefined ? undefined : parseYaml({ ...file, file: file.path, schema: configSchema });
   if (parsed?.ok === false) return parsed;
+  const mistakes = learnSoftware(knownFolders(options));
+  if (mistakes.length > 0) return { ok: false, problems: mistakes };
 
   // What was found gives way to what has been written since then.
   const known =
@@ -89,7 +95,7 @@ type Assembled = { readonly ok: true; readonly config: Config; readonly trust: T
 
 /** The file names nodes, but says nothing of what runs there. */
 const isBare = ({ topologyFile }: LoadOptions, { topology, nodes, services }: ConfigFile): boolean =>
-  (topologyFile ?? topology ?? services) === undefined &&
+  ((topologyFile ?? topology) === FOUND || (topologyFile ?? topology ?? services) === undefined) &&
   nodes?.every((node) => (node.services ?? node.ports) === undefined) === true;
 
 const withFound = (written: readonly NodeEntry[], found?: readonly NodeEntry[]): readonly NodeEntry[] =>
@@ -156,7 +162,8 @@ const chooseTopology = (
   const flag = options.topologyFile;
   const written = parsed?.value.topology;
   const chosen = flag ?? written ?? BUILTIN;
-  if (chosen === BUILTIN) return { ok: true, topology: options.discovered?.topology ?? builtinTopology() };
+  if (chosen === BUILTIN || chosen === FOUND)
+    return { ok: true, topology: options.discovered?.topology ?? builtinTopology() };
 
   const problems: Problem[] = [];
   const isWritten = flag === undefined && file !== undefined && parsed !== undefined;
@@ -201,9 +208,11 @@ const assemble = (
   const files = namedFiles(locate, source?.owners ?? NO_OTHERS, report);
 
   const poll = readPoll(written.poll ?? {}, report);
-  const topology = withThresholds(documented, written, poll, report);
+  const isFound = (options.topologyFile ?? written.topology) === FOUND;
+  // A service or a check may be found later.
+  const topology = withThresholds(documented, written, poll, report, isFound ? () => {} : report);
   const cluster = written.cluster ?? topology.name;
-  const isTopologyNamed = (options.topologyFile ?? written.topology) !== undefined;
+  const isTopologyNamed = !isFound && (options.topologyFile ?? written.topology) !== undefined;
   const serverName = written.tls.serverName;
   const common = { topology, serverName, via: written.via };
   const all = buildInventory({
@@ -238,6 +247,12 @@ const assemble = (
       'describe them as one service, or list the nodes under "nodes:"',
     );
   }
+  if (isFound && written.nodes !== undefined && !isBare(options, written))
+    report(
+      ['topology'],
+      `with "${FOUND}", no node may name its services or ports`,
+      'remove them, or name a topology file',
+    );
   const pem = readPemFiles(written.tls, ['tls'], files);
   const credentials = readCredentials(written.services ?? {}, files);
   const { ui, notify, audit, banner } = written;
@@ -277,6 +292,7 @@ const assemble = (
     ...(isUndescribed && { isUndescribed }),
     ignoredUnits: written.ignoreUnits ?? [],
     inventory,
+    ...(written.nodes && { writtenNodes: written.nodes }),
     ...(isFleet ? { isFleet } : {}),
     ...(prometheus === undefined ? {} : { prometheus }),
     poll,
@@ -310,7 +326,8 @@ const assemble = (
     config,
     trust: trustNeeded(
       { value: written, written: parsed?.written },
-      options.topologyFile === undefined ? topology : undefined,
+      // What was found has only checks of known software.
+      options.topologyFile === undefined && !topology.isFound ? topology : undefined,
       texts,
     ),
   };

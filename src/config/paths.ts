@@ -1,5 +1,5 @@
 /** Determines where the configuration is searched for and where the audit and other state are stored. Reads no file. */
-import { isAbsolute, join, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 
 export type Surroundings = {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -31,6 +31,12 @@ export const candidateFiles = ({ env, cwd, home }: Surroundings): string[] => [
   join(xdg(env.XDG_CONFIG_HOME, join(home, '.config')), 'plasmatop', CONFIG_FILE),
   join('/etc/plasmatop', CONFIG_FILE),
 ];
+
+/** Where the operator describes software. The current folder is not among them: it may be a cloned repository. */
+export const knownFolders = (surroundings: Surroundings): string[] =>
+  candidateFiles(surroundings)
+    .slice(1)
+    .map((file) => join(dirname(file), 'known'));
 
 const stateDirectory = ({ env, home }: Surroundings): string =>
   join(xdg(env.XDG_STATE_HOME, join(home, '.local', 'state')), 'plasmatop');

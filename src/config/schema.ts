@@ -163,7 +163,7 @@ export const configSchema = strict({
   }),
   topology: key(
     fileSchema,
-    'The services of the cluster and their dependencies. plasmacloud is built in; any other value is the path of a topology file. Default: what is found on the nodes, or plasmacloud if this file names services or ports.',
+    'The services of the cluster and their dependencies. plasmacloud is built in. found: what is found on the nodes, with the settings under services. Any other value is the path of a topology file. Default: what is found on the nodes, or plasmacloud if this file names services or ports.',
     { examples: ['plasmacloud'] },
   ),
   nodes: key(

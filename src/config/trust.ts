@@ -5,11 +5,13 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Topology } from '../model/topology.ts';
+import { remoteCommand } from '../model/text/shell-quote.ts';
+import type { CheckSpec, Topology } from '../model/topology.ts';
 import { type Surroundings, trustDirectory } from './paths.ts';
 import { NO_OTHERS, readSafeText } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
 import { shippedSoftware } from './topology/known.ts';
+import type { WrittenCheck } from './topology/schema.ts';
 
 /** A setting that needs trust. `at`: its place in the configuration. `does`: "runs page-me on this host". */
 export type Power = { readonly at: readonly string[]; readonly does: string };
@@ -38,6 +40,14 @@ const ownLines = ({ services }: Topology): readonly string[] => {
   const isKnown = (line: string): boolean =>
     line === 'PING' || shippedSoftware().some(({ checks }) => sent(checks).includes(line));
   return [...new Set(services.flatMap(({ checks }) => sent(checks)))].filter((line) => !isKnown(line));
+};
+
+/** The same for commands. Their arguments count, too. */
+const ownCommands = ({ services }: Topology): readonly string[] => {
+  const run = (checks: readonly (CheckSpec | WrittenCheck)[]): readonly string[] =>
+    checks.flatMap((check) => (check.kind === 'command' ? remoteCommand(check.run) : []));
+  const all = [...new Set(services.flatMap(({ checks }) => run(checks)))];
+  return all.filter((line) => !shippedSoftware().some(({ commands = [] }) => run(commands).includes(line)));
 };
 
 /** `value` has the defaults filled in, and `written` has not. */
@@ -69,6 +79,9 @@ const powersOf = ({ value, written }: Settings, topology: Topology | undefined):
     ]),
     ...(topology === undefined ? [] : ownLines(topology)).flatMap((line) =>
       power(['topology'], line, 'sends % to a service'),
+    ),
+    ...(topology === undefined ? [] : ownCommands(topology)).flatMap((line) =>
+      power(['topology'], line, 'runs % on the nodes'),
     ),
   ];
 };

@@ -6,7 +6,7 @@ import type { Inventory } from '../model/inventory.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import type { Credentials, ProbeTls } from '../observe/checks/http-connect.ts';
 import type { PrometheusConfig } from '../observe/prometheus/questions.ts';
-import type { ConfigFile } from './schema.ts';
+import type { ConfigFile, NodeEntry } from './schema.ts';
 
 /** A block of the file, where schema.ts describes each key. `Own` takes the place of the keys in `Replaced`. */
 type Block<Name extends keyof ConfigFile, Replaced extends string = never, Own = unknown> = Readonly<
@@ -36,6 +36,8 @@ export type Config = {
   /** Units and patterns whose failure is no warning. */
   readonly ignoredUnits: readonly string[];
   readonly inventory: Inventory;
+  /** As the file has them, without the settings that hold for all. */
+  readonly writtenNodes?: readonly NodeEntry[];
   /** Only Prometheus knows the nodes. */
   readonly isFleet?: true;
   readonly prometheus?: PrometheusConfig;

@@ -28,6 +28,12 @@ export const failureKindSchema = z.enum([
   'protocol',
   'too-large',
   'unread',
+  /** A command has not ended in time. Unlike a timeout, this shows that its node answers. */
+  'hung',
+  /** The node lacks the program of a command, or does not allow it. */
+  'not-run',
+  /** ssh has not brought a command to the node. */
+  'unasked',
 ]);
 /** Every way in which a probe can fail. `unread`: the console itself has failed at the answer. */
 export type ProbeFailureKind = say.Shape<typeof failureKindSchema>;

@@ -46,7 +46,7 @@ export type CheckReason =
   /** Something came back that is not a valid answer; for `ssh`, it says why the check did not reach the node. */
   | {
       readonly kind: 'bad-answer';
-      readonly failure: 'protocol' | 'too-large' | 'no-tls' | 'ssh' | 'unread';
+      readonly failure: 'protocol' | 'too-large' | 'no-tls' | 'ssh' | 'unread' | 'not-run' | 'unasked';
       readonly detail: string;
     }
   /** A valid answer with the wrong content. `code`: an HTTP status other than the expected one, or a DNS rcode. */

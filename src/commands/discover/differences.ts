@@ -3,6 +3,7 @@
 import type { DraftService } from '../../config/discovery/draft.ts';
 import type { Found } from '../../config/discovery/write-files.ts';
 import type { Config } from '../../config/types.ts';
+import { kindOf } from '../../model/checks/kinds.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { dependenciesOf } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
@@ -12,7 +13,7 @@ import type { Service } from '../../model/topology.ts';
 const portsOf = ({ checks, ports }: Service): readonly number[] => [
   ...new Set(
     [...checks, ...ports]
-      .filter((one) => ('protocol' in one ? one.protocol === 'tcp' : one.kind !== 'dns'))
+      .filter((one) => ('protocol' in one ? one.protocol === 'tcp' : kindOf(one).protocol === 'tcp'))
       .map(({ port }) => port),
   ),
 ];

@@ -102,7 +102,7 @@ const discover = async (context: Context): Promise<number> => {
   deliver(
     {
       [TOPOLOGY_FILE]: topologyText(found, cluster),
-      [CONFIG_FILE]: `${configurationText(found, TOPOLOGY_FILE)}${settingsText(others)}`,
+      [CONFIG_FILE]: `${configurationText(found, TOPOLOGY_FILE, config.writtenNodes)}${settingsText(others)}`,
     },
     context,
   );

@@ -27,11 +27,15 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
       return `the certificate must name ${serverName}, or set tls.serverName (or serverName of the node) to the name in it`;
     case 'status':
     case 'body':
+    case 'hung':
       return `the service is not healthy: plasmatop logs ${service}@${node}`;
     case 'protocol':
     case 'too-large':
     case 'no-tls':
       return `something else may listen on port ${target.port}: correct "ports:" of ${node}`;
+    case 'not-run':
+    case 'unasked':
+      return `the login to ${node} must work, and its account be able to run this command there`;
     case 'unread':
       return 'simplify the pattern or JSONPath of this check; if it has none, this is a fault of plasmatop';
     default:
@@ -52,7 +56,7 @@ export const endpointFinding = (
   warnMs: number,
 ): Finding => {
   const { service, spec } = target;
-  const where = `${spec.id}, port ${target.port}`;
+  const where = spec.kind === 'command' ? `${spec.id}, a command` : `${spec.id}, port ${target.port}`;
   const ms = result.phases.totalMs;
   if (!result.ok) {
     const { kind, detail } = result.failure;

@@ -188,12 +188,18 @@ export const WAYS: readonly Way[] = [USUAL, ...FROM_NODE];
 
 export type AskedNode = Pick<ClusterNode, 'via'> & { readonly node: NodeName; readonly host: string };
 
+/** A file names no port for a command. */
+export const asWritten = (check: WrittenCheck): object => {
+  const { port: _, ...portless } = check;
+  return check.kind === 'command' ? portless : check;
+};
+
 export const targetOf = (
   service: ServiceName,
   { node, host, via }: AskedNode,
   check: WrittenCheck,
 ): CheckTarget => {
-  const spec = checkSchema.parse(check);
+  const spec = checkSchema.parse(asWritten(check));
   const id = `${service}@${node}#${spec.kind}${isHttp(spec) ? spec.path : ''}` as const;
   const at = spec.host?.replace('{address}', host);
   const way = at === undefined ? { host, via } : { host: at, via: 'ssh' as const };

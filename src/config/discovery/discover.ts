@@ -8,8 +8,10 @@ import type { UnitName } from '../../model/topology.ts';
 import { isLoaded } from '../../model/unit.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import type { Link } from '../../observe/ssh/types.ts';
+import { knownSoftware } from '../topology/known.ts';
 import type { AskedNode, ChosenCheck } from './choose-checks.ts';
 import { chooseAmong } from './choose-checks.ts';
+import { chooseCommands } from './choose-commands.ts';
 import { oddNodes } from './describe.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
 import { askGroup, groupsIn, type Said, withTold } from './groups.ts';
@@ -114,7 +116,9 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
       answerOf(link(name), unitsQuestion, parseUnits, signal),
       answerOf(link(name), userUnitsQuestion, parseUserUnits, signal),
     ]);
-    return units && [...units, ...ofAccount];
+    return (
+      units && [...units, ...ofAccount].filter(({ unit, program }) => !knownSoftware(unit, program)?.ignore)
+    );
   };
   const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {
     const units = await unitsOf(name);
@@ -211,7 +215,9 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     const before = chosenFor.get(name);
     if (model === undefined || (before !== undefined && ports.isSubsetOf(before))) return;
     chosenFor.set(name, ports);
-    const chosen = await chooseAmong(service, model, members, prober, signal);
+    const asked = service.known?.hasNoChecks ? { ...service, known: undefined } : service;
+    const ofPorts = await chooseAmong(asked, model, members, prober, signal);
+    const chosen = [...ofPorts, ...(await chooseCommands(service, model, ofPorts, prober, signal))];
     // It may have stopped just now.
     if (chosen.length > 0 || !checks.has(name)) checks.set(name, chosen);
   };
@@ -272,7 +278,9 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
   const askRefusedAgain = (): void => {
     looks += 1;
     for (const [name, chosen] of checks) {
-      const isRefused = chosen.length > 0 && chosen.every(({ isOff }) => isOff);
+      const isRefused =
+        chosen.some(({ isOff }) => isOff) &&
+        chosen.every(({ isOff, check }) => isOff || check.kind === 'command');
       if (!(isRefused && looks % REFUSED_LOOKS === 0) && !chosen.some(({ isGuess }) => isGuess)) continue;
       chosenFor.delete(name);
       hasNews = true;

@@ -8,7 +8,7 @@ import { isRunning } from '../../model/unit.ts';
 import type { NodeEntry } from '../schema.ts';
 import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
 import { inlineYaml } from '../topology/source.ts';
-import { type ChosenCheck, tellsRole } from './choose-checks.ts';
+import { asWritten, type ChosenCheck, tellsRole } from './choose-checks.ts';
 import type { Draft, DraftService, NodeFindings } from './draft.ts';
 
 export type Found = {
@@ -120,9 +120,9 @@ const quorumLines = (
 
 /** `Redis cart` for `redis-server@cart.service` where several services are a Redis; else its name if it has one. */
 const titleOf = ({ known, unit, group }: DraftService, { services }: Draft): string | undefined => {
-  if (known !== undefined && group !== undefined) return `${known.title} ${group}`;
-  if (known === undefined || services.filter((other) => other.known === known).length === 1)
-    return known?.title;
+  if (known?.title === undefined) return undefined;
+  if (group !== undefined) return `${known.title} ${group}`;
+  if (services.filter((other) => other.known === known).length === 1) return known.title;
   const instance = /^[^@]*@(.+)\.service$/u.exec(unit.unit)?.[1];
   if (instance !== undefined) return `${known.title} ${instance}`;
   return knownSoftware(unit.unit) === known ? known.title : undefined;
@@ -168,7 +168,8 @@ const serviceLines = (
           // As a comment, too, if nothing but comments follows: a key without a value is an error.
           chosen.every(({ isOff }) => isOff) ? '# checks:' : 'checks:',
           ...chosen.map(
-            ({ check, source, isOff }) => `  ${isOff ? '# ' : ''}- ${inlineYaml(check)} # ${source}`,
+            ({ check, source, isOff }) =>
+              `  ${isOff ? '# ' : ''}- ${inlineYaml(asWritten(check))} # ${source}`,
           ),
         ]),
     ...(impact.length === 0
@@ -234,7 +235,8 @@ const isLost = (
   units.some((here) => here.unit === service.unit.unit && isRunning(here)) &&
   (sockets.listeners === undefined
     ? (checks.get(service.name) ?? []).some(
-        ({ check, isOff }) => !isOff && check.kind !== 'dns' && !sockets.open.has(check.port),
+        ({ check, isOff }) =>
+          !isOff && check.kind !== 'dns' && check.kind !== 'command' && !sockets.open.has(check.port),
       )
     : portsInstead(service, node, checks) === undefined);
 
@@ -286,12 +288,20 @@ export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly N
   return [...answered, ...silent.map(({ name, address }) => ({ ...named(name, address), services: [] }))];
 };
 
-/** The text of the configuration that goes with the topology file `topology`. */
-export const configurationText = (found: Found, topology: string): string => {
-  const rows = nodeEntries(found).map(
-    ({ ports, ...entry }) =>
-      `  - ${inlineYaml({ ...entry, ...(ports === undefined ? {} : { ports: Object.fromEntries(ports) }) })}`,
-  );
+/** The text of the configuration that goes with the topology file `topology`. The nodes keep their `written` settings. */
+export const configurationText = (
+  found: Found,
+  topology: string,
+  written: readonly NodeEntry[] = [],
+): string => {
+  const rows = nodeEntries(found).map(({ ports, ...entry }) => {
+    const {
+      services: _services,
+      ports: _ports,
+      ...own
+    } = written.find(({ name }) => name === entry.name) ?? {};
+    return `  - ${inlineYaml({ ...own, ...entry, ...(ports && { ports: Object.fromEntries(ports) }) })}`;
+  });
   return [
     `# The ${plural(found.nodes.length, 'node')} on which the services of ${topology} were found.`,
     ...lostServices(found).map(

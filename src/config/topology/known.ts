@@ -1,23 +1,35 @@
 /**
  * Reads what is known of software that many clusters run: how its health is asked, whether it votes, and what its loss
- * means. Each program has a file in `known/`.
+ * means. Each program has a file in `known/`, or in a folder of the operator.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { formatProblems, type Problem } from '../../model/problem.ts';
+import { NO_OTHERS, readSafeText } from '../safe-file.ts';
 import { durationSchema, lineSchema, portSchema, shortNameSchema } from './fields.ts';
-import { checkSchema, impactSchema, quorumSchema, SETTINGS } from './schema.ts';
+import { checkSchema, impactSchema, quorumSchema, SETTINGS, type WrittenCheck } from './schema.ts';
 import { parseYaml, strict, withRemedy } from './source.ts';
 
 /** Without the name of a check, because a node may not answer that one: then the healthy members count. */
 const quorum = strict({ votes: quorumSchema.shape.votes });
 
 const knownSchema = strict({
-  title: lineSchema,
-  purpose: lineSchema,
+  title: lineSchema.exactOptional(),
+  purpose: lineSchema.exactOptional(),
   /** Names of its units without instance and type: `patroni` also stands for `patroni@15-main.service`. */
-  units: z.array(lineSchema).nonempty(),
+  units: z
+    .array(
+      lineSchema.refine((name) => !/@|\.service$/u.test(name), {
+        error: withRemedy(
+          'is more than the name of a unit',
+          'leave out .service, and the instance with its @',
+        ),
+      }),
+    )
+    .nonempty(),
+  /** Its units are left out of what is found. */
+  ignore: z.boolean().exactOptional(),
   /** The names of its server programs, by which it is known in units that somebody has named otherwise. */
   programs: z.array(lineSchema).exactOptional(),
   start: durationSchema.exactOptional(),
@@ -29,9 +41,10 @@ const knownSchema = strict({
    * `port` is the program's default. On a node, each check that is answered as expected is used, on whatever port the
    * program listens; otherwise its ports are only connected to. Of several with the same id, the first that is answered
    * is used. Without a check, nothing is asked: the program has no port, a new one after each start, or takes a check
-   * for an attack.
+   * for an attack. A command is used if the node can run it, unless a port answers a check with the same id. Without this
+   * key, the ports are asked as those of unknown software.
    */
-  checks: z.array(checkSchema).readonly(),
+  checks: z.array(checkSchema).readonly().exactOptional(),
   /** How an operator makes the program answer a check that it does not answer by default, by the id of the check. */
   unanswered: z.record(z.string(), lineSchema).exactOptional(),
   quorum: quorum.exactOptional(),
@@ -59,23 +72,54 @@ const knownSchema = strict({
       withRemedy('does not say how to ask for the group', 'write check and field, or port, path and member'),
     )
     .exactOptional(),
-  /** What users notice when it works nowhere. */
-  impact: z.array(strict({ severity: impactSchema.shape.severity, text: lineSchema })).exactOptional(),
+  /** What users notice when it works nowhere, or with `perNode` when it fails on one node. */
+  impact: z
+    .array(
+      strict({
+        severity: impactSchema.shape.severity,
+        text: lineSchema,
+        perNode: impactSchema.shape.perNode,
+      }),
+    )
+    .exactOptional(),
   /** What users notice when it runs without the services that it needs: "PostgreSQL is read-only". */
   cutOff: lineSchema.exactOptional(),
 });
 
+type KnownFile = Readonly<z.input<typeof knownSchema>>;
+
 /** As its file has it, without defaults: `discover` copies parts of it to the topology that it writes. */
-export type KnownSoftware = Readonly<z.input<typeof knownSchema>>;
+export type KnownSoftware = KnownFile & {
+  /** Those that ask a port. */
+  readonly checks: readonly WrittenCheck[];
+  readonly commands?: readonly WrittenCheck[];
+  /** Its file does not say how to check it. */
+  readonly hasNoChecks?: true;
+};
+
+/** The software of a file. What it does not say is taken from `base`, whose checks stay unless it has their ids or none. */
+const softwareOf = (file: KnownFile, base?: KnownSoftware): KnownSoftware => {
+  const { checks: own } = file;
+  const inherited = own?.length === 0 ? [] : [...(base?.checks ?? []), ...(base?.commands ?? [])];
+  const all = [...inherited.filter(({ id }) => !own?.some((one) => one.id === id)), ...(own ?? [])];
+  const { command: commands = [], port: checks = [] } = Object.groupBy(all, ({ kind }) =>
+    kind === 'command' ? kind : 'port',
+  );
+  return { ...base, ...file, checks, commands, ...((own ?? base) === undefined && { hasNoChecks: true }) };
+};
+
+const filesIn = (folder: string): readonly string[] =>
+  readdirSync(folder)
+    .filter((name) => /\.ya?ml$/u.test(name))
+    .toSorted()
+    .map((name) => join(folder, name));
 
 /** The software of each `*.yaml` in the folder. Throws the mistakes of all files, each with its line and a remedy. */
 export const readKnownFolder = (folder: string): readonly KnownSoftware[] => {
   const problems: Problem[] = [];
-  const names = readdirSync(folder).filter((name) => name.endsWith('.yaml'));
-  const all = names.toSorted().flatMap((name) => {
-    const file = join(folder, name);
+  const all = filesIn(folder).flatMap((file) => {
     const parsed = parseYaml({ file, text: readFileSync(file, 'utf8'), schema: knownSchema });
-    if (parsed.ok) return parsed.written as KnownSoftware;
+    if (parsed.ok) return softwareOf(parsed.written as KnownFile);
     problems.push(...parsed.problems);
     return [];
   });
@@ -97,13 +141,51 @@ export const shippedSoftware = (): readonly KnownSoftware[] => {
   return shipped;
 };
 
+let own: readonly KnownSoftware[] = [];
+
+/**
+ * Reads the operator's files in these folders, and returns their mistakes. Without a mistake, they come before
+ * the shipped ones from now on. A file may name commands, so no other account may be able to change it. Never throws.
+ */
+export const learnSoftware = (folders: readonly string[]): readonly Problem[] => {
+  const problems: Problem[] = [];
+  const refuse = (file: string, message: string, remedy: string): never[] => {
+    problems.push({ file, path: '', message, remedy });
+    return [];
+  };
+  const files = folders.flatMap((folder) => {
+    try {
+      return existsSync(folder) ? filesIn(folder) : [];
+    } catch {
+      return refuse(folder, 'cannot be listed', 'make it a folder that you may read');
+    }
+  });
+  const all = files.flatMap((file) => {
+    const read = readSafeText(file, NO_OTHERS);
+    if ('reason' in read)
+      return refuse(file, `cannot be read: ${read.reason}`, 'make it readable, or remove it');
+    if ('fault' in read)
+      return refuse(file, `${read.fault}: not used`, read.remedy ?? 'if you trust it, make it your own');
+    const parsed = parseYaml({ file, text: read.text, schema: knownSchema });
+    if (!parsed.ok) {
+      problems.push(...parsed.problems);
+      return [];
+    }
+    const written = parsed.written as KnownFile;
+    const base = shippedSoftware().find(({ units }) => units.some((unit) => written.units.includes(unit)));
+    return softwareOf(written, base);
+  });
+  if (problems.length === 0) own = all;
+  return problems;
+};
+
 /** `redis-server@cart.service` → `redis-server`. */
 const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.[a-z]+$/u, '');
 
 /** The software that runs as this unit: by the name of the unit, else by the program that it runs. */
 export const knownSoftware = (unit: string, program = ''): KnownSoftware | undefined => {
   const name = baseName(unit);
-  const all = shippedSoftware();
+  const all = own.length === 0 ? shippedSoftware() : [...own, ...shippedSoftware()];
   return (
     all.find(({ units }) => units.includes(name)) ?? all.find(({ programs }) => programs?.includes(program))
   );

@@ -3,7 +3,14 @@
 import parseJsonPath from 'jsonpath-rfc9535/parser';
 import * as z from 'zod';
 import type { SettingSchemas } from '../../model/checks/check-kind.ts';
-import { CHECK_KINDS, kindOf, type WrittenSettings } from '../../model/checks/kinds.ts';
+import {
+  CHECK_KINDS,
+  COMMAND_INTERVAL_MS,
+  COMMAND_TIMEOUT_MS,
+  kindOf,
+  NO_PORT,
+  type WrittenSettings,
+} from '../../model/checks/kinds.ts';
 import { userUnit } from '../../model/topology/service-units.ts';
 import {
   type CheckSpec,
@@ -93,6 +100,11 @@ export const SETTINGS: SettingSchemas = {
   regularExpression: lineSchema.refine(isPattern, {
     error: withRemedy('is not a regular expression', 'write it like ^ready$, and \\ before ( ) [ ] . * + ?'),
   }),
+  words: z
+    .array(lineSchema, withRemedy('is not a list of words', 'write it like [scontrol, ping]'))
+    .refine(([program = '-']) => /^[^-\s]\S*$/u.test(program), {
+      error: withRemedy('does not begin with a program', 'write each word by itself, like [scontrol, ping]'),
+    }),
   name: (_of, pattern, mistake) => z.string().regex(pattern, withRemedy(...mistake)),
   flag: z.boolean(),
   integer: z.number().int(),
@@ -114,22 +126,40 @@ const everyCheck = {
   slow: durationSchema.exactOptional(),
 };
 
-/** A check as a file has it. */
+const { port: _port, host: _host, ...portless } = everyCheck;
+const everyCommand = {
+  ...portless,
+  interval: durationSchema.exactOptional(),
+  timeout: durationSchema.exactOptional(),
+};
+
+/** A check as a file has it, except that a command has no `port` there. */
 export type WrittenCheck = z.input<z.ZodObject<typeof everyCheck>> & WrittenSettings;
 
 const kindSchemas = CHECK_KINDS.map(({ names, settings }) =>
-  strict({ kind: z.enum(names), ...everyCheck, ...settings(SETTINGS) }),
+  strict({
+    kind: z.enum(names),
+    ...(names[0] === 'command' ? everyCommand : everyCheck),
+    ...settings(SETTINGS),
+  }),
 );
 type KindSchema = (typeof kindSchemas)[number];
 
 // The compiler loses which settings belong to which name when it goes through the list of kinds.
 const anyKind = z.discriminatedUnion('kind', kindSchemas as [KindSchema, ...KindSchema[]]) as z.ZodType<
-  CheckSpec & { readonly slow?: number },
+  CheckSpec & { readonly slow?: number; readonly interval?: number; readonly timeout?: number },
   WrittenCheck
 >;
 
-export const checkSchema = anyKind.transform(({ slow, ...written }, context) => {
+const NEVER_SLOW_MS = 60_000;
+
+export const checkSchema = anyKind.transform(({ slow, interval, timeout, ...written }, context) => {
   const check: CheckSpec = slow === undefined ? written : { ...written, slowMs: slow };
+  if (check.kind === 'command') {
+    const [intervalMs, timeoutMs] = [interval ?? COMMAND_INTERVAL_MS, timeout ?? COMMAND_TIMEOUT_MS];
+    // Its time includes the wait for a session of ssh, so it is not judged unless the file asks for that.
+    return { slowMs: NEVER_SLOW_MS, ...check, port: NO_PORT, intervalMs, timeoutMs };
+  }
   const mistake = kindOf(check).mistake?.(check);
   if (mistake !== undefined) context.addIssue({ code: 'custom', message: withRemedy(...mistake) });
   return check;

@@ -22,7 +22,7 @@ export const isAnswer = (kind: ProbeFailureKind | undefined): boolean => kind ==
 
 /** No service answered. The remaining kinds have a cause of their own: a certificate or a broken server. */
 export const isSilence = (kind: ProbeFailureKind): boolean =>
-  kind === 'timeout' || kind === 'refused' || kind === 'unreachable' || kind === 'dns';
+  kind === 'timeout' || kind === 'refused' || kind === 'unreachable' || kind === 'dns' || kind === 'hung';
 
 /** Why a poll brought no answer. `readAnswer` reads wrong answers. */
 export const failureReason = ({ kind, detail }: Failure): Reason => {
@@ -32,6 +32,8 @@ export const failureReason = ({ kind, detail }: Failure): Reason => {
     case 'unreachable':
     case 'dns':
       return { kind: 'no-answer', failure: kind };
+    case 'hung':
+      return { kind: 'no-answer', failure: 'timeout' };
     case 'tls-expired':
     case 'tls-untrusted':
     case 'tls-name':
@@ -41,6 +43,8 @@ export const failureReason = ({ kind, detail }: Failure): Reason => {
     case 'no-tls':
     case 'ssh':
     case 'unread':
+    case 'not-run':
+    case 'unasked':
       return { kind: 'bad-answer', failure: kind, detail };
     case 'status':
     case 'body':

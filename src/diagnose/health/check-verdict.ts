@@ -8,7 +8,7 @@ import type {
   JudgeOptions,
   RaftRole,
 } from '../../model/cluster.ts';
-import type { Phases, ProbeResult } from '../../model/observation.ts';
+import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { shownAgeMs, shownLatencyMs } from '../../model/text/durations.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
@@ -187,6 +187,10 @@ const judgeSeen = (facts: CheckFacts, last: ProbeResult, pace: CheckSchedule): C
     : judgePassing(facts, last, pace);
 };
 
+/** The failure is not that of the service. After a single one of ssh, the last pass still counts. */
+const saysNothing = (kind: ProbeFailureKind, facts: CheckFacts, pace: CheckSchedule): boolean =>
+  kind === 'unread' || kind === 'not-run' || (kind === 'unasked' && trendOf(facts, pace) !== 'passing');
+
 const judge = (facts: CheckFacts | undefined, common: Scheduled, nowMs: number): CheckJudgement => {
   const last = facts?.last;
   if (facts === undefined || last === undefined) {
@@ -198,7 +202,7 @@ const judge = (facts: CheckFacts | undefined, common: Scheduled, nowMs: number):
     const reason = { kind: 'stale', ageMs: shownAgeMs(ageMs) } as const;
     return { ...PLAIN, status: 'stale', verdict: 'unknown', reason };
   }
-  if (!last.ok && last.failure.kind === 'unread')
+  if (!last.ok && saysNothing(last.failure.kind, facts, pace))
     return { ...PLAIN, status: 'pending', verdict: 'unknown', reason: failureReason(last.failure) };
   return judgeSeen(facts, last, pace);
 };
@@ -217,8 +221,8 @@ export const judgeCheck = (
   return { ...rest, state: { id, name, verdict, reason } };
 };
 
-/** A server error (HTTP 5xx), or a DNS or gRPC server that fails or refuses. A body that merely says "degraded" is neither. */
-const REFUSALS = /^(?:5\d\d|SERVFAIL|REFUSED|NOT_SERVING)$/u;
+/** A server error (HTTP 5xx), a command that fails, or a DNS or gRPC server that fails or refuses. A body that merely says "degraded" is neither. */
+const REFUSALS = /^(?:5\d\d|SERVFAIL|REFUSED|NOT_SERVING|exit \d+)$/u;
 
 export const isRefusal = (reason: Reason | undefined): boolean =>
   (reason?.kind === 'answer' &&

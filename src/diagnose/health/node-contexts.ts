@@ -38,8 +38,11 @@ export const contextJudge = (
   { topology, inventory, facts, options, nowMs, previous, isSupposed }: JudgeInput,
   { byNode }: Placements,
 ): ((node: ClusterNode, at: number) => NodeContext) => {
+  // A command tells no more about the way to its node than the state of ssh does.
   const checksAt = (at: number): readonly CheckFacts[] =>
-    (byNode[at] ?? []).flatMap(({ checks }) => checks.flatMap((id) => facts.checks.get(id) ?? []));
+    (byNode[at] ?? [])
+      .flatMap(({ checks }) => checks.flatMap((id) => facts.checks.get(id) ?? []))
+      .filter(({ target }) => target.spec.kind !== 'command');
   const responses = new Map<number, Responses>();
   const responsesAt = (at: number): Responses => {
     const snapshot = facts.units.get(inventory.nodes[at]?.name ?? '');

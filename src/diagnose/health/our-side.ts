@@ -213,7 +213,7 @@ export const endFaultsOf = (input: Input): ReadonlyMap<number, EndFault> => {
   for (const members of Map.groupBy(failing, ({ place }) => place.service).values()) {
     const [first] = members;
     const isAlike = first?.way !== undefined && members.every(({ way }) => way === first.way);
-    if (!isAlike || first.way === 'slow' || found.has(first.place.index)) continue;
+    if (!isAlike || first.way === 'slow' || first.way === 'hung' || found.has(first.place.index)) continue;
     const fault =
       ofTls(first) ?? (first.way === 'tls-expired' || first.way === 'too-large' ? undefined : 'port');
     if (fault !== undefined && isContradicted(input, members)) mark(members, () => fault);

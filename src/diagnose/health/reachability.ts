@@ -8,7 +8,7 @@ import { scheduleOf } from '../../model/topology/check-schedule.ts';
 const SSH_PROOF_MS = 15_000;
 
 /** No request has left this host, or the one that goes over ssh. */
-const isUnsent = (kind: ProbeFailureKind): boolean => kind === 'dns' || kind === 'ssh';
+const isUnsent = (kind: ProbeFailureKind): boolean => kind === 'dns' || kind === 'ssh' || kind === 'unasked';
 
 /** Nothing came back, not even a refusal. */
 export const isUnreachable = (kind: ProbeFailureKind): boolean =>

@@ -69,6 +69,8 @@ const BAD_ANSWER_CELL: Readonly<Record<ReasonOf<'bad-answer'>['failure'], string
   'too-large': 'too large',
   ssh: 'no ssh',
   unread: 'not read',
+  'not-run': 'not run',
+  unasked: 'no ssh',
 };
 
 export const CHECK_ROWS: CellRows<CheckReason> = {

@@ -57,6 +57,7 @@ export type BodyRules = {
 /** What every health check has, whatever its kind. */
 export type CheckBase = {
   readonly id: string;
+  /** `NO_PORT` for a command. */
   readonly port: number;
   /** Where the service listens, as its node sees it; the check then goes over ssh. `{address}`: the node's address. */
   readonly host?: string;
@@ -80,6 +81,8 @@ export type SettingSchemas = {
   readonly hostName: TextSchema;
   readonly ipv4: TextSchema;
   readonly regularExpression: TextSchema;
+  /** A program and its arguments. */
+  readonly words: z.ZodType<readonly string[], readonly string[]>;
   /** A name that must fit `pattern`. `of`: what it is the name of, such as "service". */
   readonly name: (of: string, pattern: RegExp, mistake: Mistake) => TextSchema;
   readonly flag: z.ZodBoolean;
@@ -99,7 +102,8 @@ export type Member = { readonly raft: string; readonly size: number };
 
 /** What the program says about the checks of one kind, and about their answers. */
 export type CheckWords<Check, Answer> = {
-  readonly protocol: 'tcp' | 'udp';
+  /** Absent if it asks no port. */
+  readonly protocol?: 'tcp' | 'udp';
   /** The request, in a form that an operator could run. */
   readonly request: (check: Check, host: string, port: number) => string;
   /** The request and the expected answer, in words. */

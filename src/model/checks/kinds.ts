@@ -3,6 +3,7 @@
  * recordings follow from these entries.
  */
 import type * as z from 'zod';
+import { remoteCommand } from '../text/shell-quote.ts';
 import type {
   BodyField,
   BodyRules,
@@ -287,7 +288,52 @@ const postgresql = checkKind({
   answerText: wholeText,
 });
 
-export const CHECK_KINDS = [http, dns, tcp, grpc, line, mongodb, mysql, ldap, mqtt, postgresql] as const;
+/** Stands for the port of a command. */
+export const NO_PORT = 0;
+/** With one interval and two timeouts, a command that hangs counts as failing within 20 s. */
+export const COMMAND_INTERVAL_MS = 10_000;
+export const COMMAND_TIMEOUT_MS = 3000;
+
+/** Runs a program on the node, over ssh and without sudo, and checks its exit code and its output. */
+const command = checkKind({
+  names: ['command'],
+  settings: ({ words, oneOrMore, integer, regularExpression }: SettingSchemas) => ({
+    run: words,
+    /** The exit codes of a healthy service. */
+    exit: oneOrMore(integer.min(0).max(124), [
+      'is not an exit code',
+      'write it like 0, or several as [0, 1]; those above 124 belong to the shell',
+    ]).default([0]),
+    /** One line of the output must match it. */
+    matches: regularExpression.exactOptional(),
+    /** No line may match it. */
+    fails: regularExpression.exactOptional(),
+  }),
+  request: ({ run }) => remoteCommand(run),
+  expectation: ({ run, exit, matches, fails }) =>
+    [
+      `${remoteCommand(run)} on NODE ends with ${exit.join(' or ')}`,
+      ...(matches === undefined ? [] : [`a line matches /${matches}/`]),
+      ...(fails === undefined ? [] : [`no line matches /${fails}/`]),
+    ].join(', and '),
+  healthyAnswer: (): TextAnswer => ({ kind: 'text', body: '' }),
+  answerText: (answer, isBrief) => valuesText(answer, isBrief) || 'no output',
+  errorCode: ({ json }) => (json?.exit === undefined ? undefined : `exit ${json.exit}`),
+});
+
+export const CHECK_KINDS = [
+  http,
+  dns,
+  tcp,
+  grpc,
+  line,
+  mongodb,
+  mysql,
+  ldap,
+  mqtt,
+  postgresql,
+  command,
+] as const;
 
 type AnyKind = (typeof CHECK_KINDS)[number];
 type Entry<Name, Shape> = { readonly names: readonly Name[]; readonly settings: (schemas: never) => Shape };

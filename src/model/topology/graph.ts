@@ -216,7 +216,7 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
 
 const targetOf = (node: ClusterNode, service: Service, spec: CheckSpec): CheckTarget => {
   const instance = instanceId(service.name, node.name);
-  const via = spec.host === undefined ? node.via : 'ssh';
+  const via = spec.host === undefined && spec.kind !== 'command' ? node.via : 'ssh';
   return {
     id: checkId(instance, spec.id),
     instance,

@@ -3,6 +3,7 @@
  * start-up.
  */
 
+import PQueue from 'p-queue';
 import { readAnswer } from '../../diagnose/facts/answer.ts';
 import { unreadResult } from '../../diagnose/facts/readable.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -11,6 +12,7 @@ import type { Check } from '../../model/checks/kinds.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import type { Link } from '../ssh/types.ts';
 import { failureOf } from './failure.ts';
 import type { HttpProbe } from './http.ts';
 import type { Credentials, ProbeTls } from './http-connect.ts';
@@ -29,7 +31,7 @@ export type ProberOptions = {
   /** In [0, 1). */
   readonly random: () => number;
   /** The ssh connection of a node; undefined without ssh. */
-  readonly link?: (node: NodeName) => Way | undefined;
+  readonly link?: (node: NodeName) => (Way & Pick<Link, 'runLine'>) | undefined;
   /** Given when it is to outlive this prober. */
   readonly knownWays?: KnownWays;
 };
@@ -78,6 +80,9 @@ const NO_SSH: Way = {
   }),
 };
 
+/** Commands that hang must leave one of the four channels to a node for its systemd. */
+const COMMANDS_AT_ONCE = 3;
+
 /** Opens and loads nothing yet. */
 export const createProber = (options: ProberOptions): Prober => {
   const { clock } = options;
@@ -95,6 +100,8 @@ export const createProber = (options: ProberOptions): Prober => {
     return tls;
   };
 
+  const commands = new Map<NodeName, PQueue>();
+
   const dispatch = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
     const { spec } = target;
     const { timeoutMs = options.timeoutMs } = spec;
@@ -110,6 +117,12 @@ export const createProber = (options: ProberOptions): Prober => {
           { ...options, timeoutMs, way: wayTo(target) },
           signal,
         );
+      case 'command': {
+        const { probeCommand } = await import('./command.ts');
+        const queue = commands.get(target.node) ?? new PQueue({ concurrency: COMMANDS_AT_ONCE });
+        commands.set(target.node, queue);
+        return queue.add(() => probeCommand(spec, options.link?.(target.node), clock, signal));
+      }
       case 'tcp':
         if (spec.tls) return (await loadTls())(target, timeoutMs, signal);
         return (await import('./tcp.ts')).probeTcp(target, { timeoutMs, clock, way: wayTo(target) }, signal);
@@ -144,7 +157,10 @@ export const createProber = (options: ProberOptions): Prober => {
   });
 
   return {
-    probe: (target, signal) => byWay(target, (to) => attempt(to, signal), signal),
+    probe: (target, signal) =>
+      target.spec.kind === 'command'
+        ? attempt(target, signal)
+        : byWay(target, (to) => attempt(to, signal), signal),
     close: async () => {
       await (await http)?.close();
     },

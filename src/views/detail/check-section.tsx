@@ -133,7 +133,11 @@ const Check = ({ check, isOnly }: { readonly check: CheckState; readonly isOnly:
         <Cell tone="strong" marginRight={1}>
           {target.spec.id}
         </Cell>
-        <Label>{last?.fromNode === undefined ? request : `${request} on ${target.node}`}</Label>
+        <Label>
+          {last?.fromNode === undefined && target.spec.kind !== 'command'
+            ? request
+            : `${request} on ${target.node}`}
+        </Label>
       </Row>
       {last === undefined ? (
         <Field label="" tone="faint">

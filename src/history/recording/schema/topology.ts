@@ -47,6 +47,7 @@ const SETTINGS: SettingSchemas = {
   hostName: say.host,
   ipv4: say.host,
   regularExpression: text,
+  words: z.array(text),
   name: (of) => say.name(of),
   flag: z.boolean(),
   integer: number,

@@ -1,0 +1,12 @@
+title: chrony
+purpose: keeps the clock right
+units: [chrony, chronyd]
+programs: [chronyd]
+start: 2s
+checks:
+  # It passes before the first synchronisation, too. A wrong clock shows when the nodes are compared.
+  - { id: tracking, kind: command, run: [chronyc, -n, tracking], interval: 1m }
+unanswered:
+  tracking: it does not answer chronyc; "cmdport 0" in its configuration turns that off
+impact:
+  - { severity: degraded, text: Clocks drift apart }

@@ -1,0 +1,10 @@
+title: MUNGE
+purpose: vouches for the users of Slurm
+units: [munge]
+programs: [munged]
+start: 2s
+checks:
+  # The credential is valid, so it must not be shown or recorded.
+  - { id: sign, kind: command, run: [munge, --no-input, --output=/dev/null] }
+impact:
+  - { severity: lost, text: No job starts and no command of Slurm works there, perNode: true }

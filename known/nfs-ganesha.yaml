@@ -1,0 +1,13 @@
+title: NFS-Ganesha
+purpose: serves files over NFS
+units: [nfs-ganesha]
+programs: [ganesha.nfsd]
+start: 5s
+checks:
+  # The empty call of NFS, to port 2049 (8.1) and without rpcbind.
+  - { id: call, kind: command, run: [rpcinfo, -a, 127.0.0.1.8.1, -T, tcp, '100003'] }
+  - { id: port, kind: tcp, port: 2049 }
+unanswered:
+  call: it does not answer on 127.0.0.1, so only its port is checked
+impact:
+  - { severity: lost, text: Programs hang on the shared files }

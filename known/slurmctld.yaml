@@ -1,0 +1,11 @@
+title: Slurm controller
+purpose: takes jobs and gives them nodes
+units: [slurmctld]
+programs: [slurmctld]
+start: 5s
+# Slurm's daemons log an error for each connection without a message, so no port is asked.
+checks:
+  # Unlike a ping, this needs the locks of the scheduler. Single nodes are left to slurmd.yaml: the fault is theirs.
+  - { id: nodes, kind: command, run: [sinfo, --all, --noheader, --format=%T], matches: '^(?!down)[^*]+$' }
+impact:
+  - { severity: lost, text: Nobody can submit or start a job }

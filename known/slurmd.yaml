@@ -1,0 +1,17 @@
+title: Slurm node
+purpose: runs jobs
+units: [slurmd]
+programs: [slurmd]
+start: 5s
+checks:
+  - { id: daemon, kind: command, run: [scontrol, show, slurmd], matches: Slurmd PID }
+  # It fails if this node is cut off or has another key. The controller answers it without a lock.
+  - { id: controller, kind: command, run: [scontrol, ping], matches: is UP }
+  # A star means that the node does not respond. To drain it is the administrator's choice. This question takes locks.
+  - id: state
+    kind: command
+    run: [sh, -c, 'sinfo --all --noheader --nodes="$(hostname -s)" --format="%T: %E"']
+    fails: '^(?:down|inval|[a-z_]+\*)'
+    interval: 1m
+impact:
+  - { severity: lost, text: No job runs there, perNode: true }

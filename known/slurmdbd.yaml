@@ -1,0 +1,10 @@
+title: Slurm accounting
+purpose: keeps the accounts and the history of jobs
+units: [slurmdbd]
+programs: [slurmdbd]
+start: 5s
+checks:
+  # A small query that reaches the database.
+  - { id: query, kind: command, run: [sacctmgr, --noheader, --parsable2, show, cluster, format=cluster] }
+impact:
+  - { severity: lost, text: Nobody can look up past jobs or change accounts }

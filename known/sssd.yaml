@@ -1,0 +1,10 @@
+title: SSSD
+purpose: looks up the accounts of a directory
+units: [sssd]
+programs: [sssd]
+start: 2s
+checks:
+  # It answers for root by itself, with "not found". So this shows only that it does not hang, and asks no directory.
+  - { id: lookup, kind: command, run: [getent, --service=sss, passwd, root], exit: [0, 2] }
+impact:
+  - { severity: lost, text: Accounts of the directory are unknown there, perNode: true }

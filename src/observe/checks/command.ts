@@ -1,0 +1,93 @@
+/** Runs the command of a check on its node, as the account that logs in, and compares what comes back with the check. */
+import type { Clock } from '../../lib/clock.ts';
+import { type Check, COMMAND_TIMEOUT_MS, type TextAnswer } from '../../model/checks/kinds.ts';
+import type { ProbeResult } from '../../model/observation.ts';
+import { sanitiseBlock } from '../../model/text/sanitise.ts';
+import { remoteSequence } from '../../model/text/shell-quote.ts';
+import type { OwnSchedule } from '../../model/topology.ts';
+import type { Link, RunResult } from '../ssh/types.ts';
+import { type ProbeFailure, probeFailure, readOrFail } from './failure.ts';
+import { BODY_KEPT_CHARS } from './http-answer.ts';
+import { startStopwatch } from './timing.ts';
+
+type Spec = Check<'command'> & OwnSchedule;
+type Outcome =
+  | { readonly answer: TextAnswer; readonly failure?: undefined }
+  | { readonly answer?: TextAnswer; readonly failure: ProbeFailure };
+
+/** Shows that the node has run the line, and not a forced command instead. */
+const BEGIN = 'plasmatop:begin';
+const MAX_BYTES = 64 * 1024;
+/** The time for a free session and for the way, beyond that of the command. */
+const SSH_MS = 5000;
+/** Of the shell and of `timeout`: the program is missing or may not run. */
+const NOT_RUN = [125, 126, 127];
+/** 255 if the shell has made way for `timeout`, which is killed with the command. */
+const KILLED = [137, 255];
+
+const linesIn = (text: string): readonly string[] => text.split(/\r?\n/u).filter((one) => one.trim() !== '');
+
+/** Compares the exit code and the output of a command that has ended by itself. */
+export const readCommand = (spec: Spec, exit: number, stdout: string, stderr: string): Outcome => {
+  const [out, errors] = [linesIn(stdout), linesIn(stderr)];
+  const lines = [...out, ...errors];
+  const lineWith = (source: string): string | undefined => {
+    const pattern = new RegExp(source, 'u');
+    return lines.find((one) => pattern.test(one));
+  };
+  const bad = spec.fails === undefined ? undefined : lineWith(spec.fails);
+  const answer: TextAnswer = { kind: 'text', body: sanitiseBlock(lines.join('\n'), BODY_KEPT_CHARS) };
+  if (!spec.exit.includes(exit)) {
+    // Programs end their errors with the conclusion.
+    const said = bad ?? errors.at(-1) ?? out[0] ?? `${spec.run[0]} ends with exit code ${exit}`;
+    return { answer: { ...answer, json: { exit } }, failure: probeFailure('status', said) };
+  }
+  if (bad !== undefined) return { answer, failure: probeFailure('body', `says "${bad.trim()}"`) };
+  if (spec.matches === undefined || lineWith(spec.matches) !== undefined) return { answer };
+  return { answer, failure: probeFailure('body', lines[0] ? `says "${lines[0].trim()}"` : 'says nothing') };
+};
+
+const outcomeOf = (spec: Spec, ran: RunResult, timeoutMs: number): Outcome => {
+  const hung = { failure: probeFailure('hung', `${spec.run[0]} did not end within ${timeoutMs / 1000} s`) };
+  const isLate = ran.durationMs >= timeoutMs;
+  if (!ran.ok)
+    // Not even KILL ends a process that waits for a disk.
+    return isLate && ran.printed?.includes(BEGIN)
+      ? hung
+      : { failure: probeFailure('unasked', `not asked: ${ran.failure.detail}`) };
+  const { exitCode, stdout, stderr } = ran;
+  const at = stdout.indexOf(BEGIN);
+  if (at === -1 || NOT_RUN.includes(exitCode)) {
+    const why = linesIn(stderr).at(-1) ?? 'the node allows no such command';
+    return { failure: probeFailure('not-run', `not run: ${why}`) };
+  }
+  if (isLate && KILLED.includes(exitCode)) return hung;
+  const hasPattern = (spec.matches ?? spec.fails) !== undefined;
+  return readOrFail(() => readCommand(spec, exitCode, stdout.slice(at + BEGIN.length), stderr), hasPattern);
+};
+
+/** Never rejects. `link`: undefined if ssh is off for the node. */
+export const probeCommand = async (
+  spec: Spec,
+  link: Pick<Link, 'runLine'> | undefined,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<ProbeResult> => {
+  const { timeoutMs = COMMAND_TIMEOUT_MS } = spec;
+  const atMs = clock.now();
+  const watch = startStopwatch(clock);
+  // Some programs do not end on TERM while they wait for their server.
+  const line = remoteSequence([
+    ['echo', BEGIN],
+    ['timeout', '-s', 'KILL', String(timeoutMs / 1000), ...spec.run],
+  ]);
+  const ran = await link?.runLine(line, { timeoutMs: timeoutMs + SSH_MS, signal, maxBytes: MAX_BYTES });
+  const outcome: Outcome =
+    ran === undefined
+      ? { failure: probeFailure('not-run', 'not run: ssh is off for the node') }
+      : outcomeOf(spec, ran, timeoutMs);
+  const common = { atMs, phases: watch.total() };
+  return outcome.failure === undefined
+    ? { ...common, ok: true, answer: outcome.answer }
+    : { ...common, ...outcome, ok: false };
+};
