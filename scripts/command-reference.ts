@@ -53,6 +53,10 @@ export const FILES: readonly Row[] = [
   ['$XDG_CONFIG_HOME/plasmatop/plasmatop.yaml', 'the same, second; $XDG_CONFIG_HOME is ~/.config by default'],
   ['/etc/plasmatop/plasmatop.yaml', 'the same, third'],
   [
+    '$XDG_CONFIG_HOME/plasmatop/known/',
+    'your own descriptions of software; /etc/plasmatop/known/ comes second',
+  ],
+  [
     '$XDG_STATE_HOME/plasmatop/audit.jsonl',
     'the audit: actions sent from this host; $XDG_STATE_HOME is ~/.local/state by default',
   ],

@@ -5,6 +5,7 @@ import { type Reading, readAnswer } from '../diagnose/facts/answer.ts';
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
 import { isUnreachable } from '../diagnose/health/reachability.ts';
 import type { Clock } from '../lib/clock.ts';
+import { COMMAND_INTERVAL_MS } from '../model/checks/kinds.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { NodeUnits, Observation, ProbeResult, UnitFacts } from '../model/observation.ts';
@@ -176,7 +177,13 @@ export const pollTasks = ({
       id: target.id,
       intervalMs,
       patience: fall,
-      paceMs: () => (first.areOver() ? intervalMs : Math.min(intervalMs, poll.intervalMs)),
+      paceMs: () => {
+        if (!first.areOver()) return Math.min(intervalMs, poll.intervalMs);
+        // The end of a fault must be seen soon, however seldom the command runs otherwise.
+        return target.spec.kind === 'command' && wasOk === false
+          ? Math.min(intervalMs, COMMAND_INTERVAL_MS)
+          : intervalMs;
+      },
       run: async (signal) => {
         const result = await probe(target, signal);
         if (signal.aborted) return false;

@@ -13,7 +13,7 @@ const FORBIDDEN = /permission denied|not authori[sz]ed/iu;
  * another check only stands in for it.
  */
 export const chooseCommands = (
-  { name, known }: DraftService,
+  { name, known }: Pick<DraftService, 'name' | 'known'>,
   asked: AskedNode,
   others: readonly ChosenCheck[],
   prober: Prober,
@@ -28,7 +28,11 @@ export const chooseCommands = (
         const { kind, detail = '' } = result.ok ? {} : result.failure;
         const advice = known?.unanswered?.[check.id];
         if (kind === 'not-run' || (kind === 'status' && (advice !== undefined || FORBIDDEN.test(detail))))
-          return { check, source: (kind === 'status' && advice) || `on ${asked.node}: ${detail}`, isOff: true };
+          return {
+            check,
+            source: (kind === 'status' && advice) || `on ${asked.node}: ${detail}`,
+            isOff: true,
+          };
         return { check, source: `${asked.node} can run it` };
       }),
   );

@@ -35,6 +35,13 @@ import { isUnreachable } from './reachability.ts';
 import { awaitingFirstPoll, comingUp, provenStart } from './startup-grace.ts';
 import { contradiction, judgeUnit, stopping, type UnitVerdict } from './unit-verdict.ts';
 
+const unitDown = ({ state }: CheckReading): CheckReading => ({
+  status: 'silent',
+  explainable: true,
+  brokenLinks: [],
+  state: { ...state, verdict: 'failing', reason: { kind: 'unit-down' } },
+});
+
 /**
  * Turns a check's reading into silence when its last pass is older than its unit's stop, or when its newest poll
  * failed: systemd confirms the failure, so no further polls are needed. A pass after the stop stays valid.
@@ -43,8 +50,13 @@ const withoutStalePass = (input: InstanceInput, reading: CheckReading): CheckRea
   const { status, readAtMs, state } = reading;
   // The snapshot may be of any age: time alone does not make an outdated pass valid again.
   const unit = unitIn(input.snapshot, input.service.unit);
-  if (unit === undefined || !isOutOfService(unit) || (status !== 'passing' && status !== 'pending'))
-    return reading;
+  if (unit === undefined || !isOutOfService(unit)) return reading;
+  // A command ends in some way without the service, too. That is no answer of the service.
+  if (input.checks.get(state.id)?.target.spec.kind === 'command')
+    return isOnCall(unit) || freshPoll(input.snapshot, input.nowMs) === undefined
+      ? reading
+      : unitDown(reading);
+  if (status !== 'passing' && status !== 'pending') return reading;
   const pushedMs = input.snapshot?.pushedMs?.get(unit.unit) ?? Number.NEGATIVE_INFINITY;
   const onNodeMs = readAtMs === undefined ? undefined : nodeTimeAt(input.clock, readAtMs);
   const isOld =
@@ -53,13 +65,7 @@ const withoutStalePass = (input: InstanceInput, reading: CheckReading): CheckRea
   const last = input.checks.get(state.id)?.last;
   // A snapshot much older than a single failure does not confirm it.
   const isSilent = last?.ok === false && freshPoll(input.snapshot, last.atMs) !== undefined;
-  if (!isOld && !isSilent) return reading;
-  return {
-    status: 'silent',
-    explainable: true,
-    brokenLinks: [],
-    state: { ...state, verdict: 'failing', reason: { kind: 'unit-down' } },
-  };
+  return isOld || isSilent ? unitDown(reading) : reading;
 };
 
 /** An instance judged without its dependencies. What blocks it, and since when it has its verdict, is added later. */

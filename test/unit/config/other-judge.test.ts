@@ -36,9 +36,11 @@ const topologies = blocks
   .map(({ name, value }): Block => ({ name, value: { name: 'part', ...(value as object) } }));
 
 describe('the YAML of this project', () => {
-  it('is a configuration, a topology or a scrape configuration wherever a document shows it', () => {
+  it('is a configuration, a topology, known software or a scrape configuration wherever a document shows it', () => {
     const others = blocks.filter((block) => !configs.includes(block) && !has(block, 'services'));
-    expect(others.filter((block) => block.value !== null && !has(block, 'scrape_configs'))).toEqual([]);
+    expect(
+      others.filter((block) => block.value !== null && !has(block, 'scrape_configs') && !has(block, 'units')),
+    ).toEqual([]);
     expect(configs.length).toBeGreaterThan(1);
     expect(topologies.length).toBeGreaterThan(0);
   });

@@ -146,6 +146,7 @@ describe('a configuration that is only found in the current folder', () => {
     write('here/headers', 'A: b');
     write('here/cert.pem', client.cert);
     write('here/key.pem', client.key);
+    write('here/runs.yaml', topology('kind: command, run: [scontrol, shutdown]').replace('port: 1, ', ''));
     write('here/own.yaml', topology('kind: line, send: SET a b'));
     write('here/known.yaml', topology('kind: line, send: INFO sentinel'));
   });
@@ -162,6 +163,7 @@ describe('a configuration that is only found in the current folder', () => {
     ['services: { iam: { headers: headers } }', 'services.iam.headers: sends the headers'],
     ['prometheus: { url: "http://a", headers: headers }', 'prometheus.headers: sends the headers'],
     ['topology: own.yaml', 'topology: sends "SET a b" to a service'],
+    ['topology: runs.yaml', 'topology: runs "scontrol shutdown" on the nodes'],
   ])('needs trust for %s', (setting, message) => {
     const file = configure(setting);
     for (const more of [{}, { readOnly: true }, { nodes: 'b' }, { found: file }]) {

@@ -8,6 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Answer, streamDecode, streamEncode } from 'dns-packet';
 import { afterEach, describe, expect, it } from 'vitest';
+import { chooseCommands } from '../../../../src/config/discovery/choose-commands.ts';
+import type { KnownSoftware } from '../../../../src/config/topology/known.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { CheckSpec } from '../../../../src/model/topology.ts';
@@ -211,5 +213,45 @@ describe('a check over ssh of a node without ssh', () => {
     expect(result).toMatchObject({
       failure: { kind: 'ssh', detail: expect.stringContaining('ssh, which is off') as unknown },
     });
+  });
+});
+
+describe('a command as a check', () => {
+  const run = (prober: Prober, words: readonly string[], timeoutMs = 8000) =>
+    prober.probe(over(0, { kind: 'command', id: 'ask', port: 0, run: words, exit: [0], timeoutMs }), never);
+
+  it('gets its words unchanged, waits for a session, and is killed if it hangs', async () => {
+    const { prober } = connect(await serve('MaxSessions 2'));
+    const words = ['a; b', '$(c)', '*', "'"];
+    const results = await Promise.all(words.map((word) => run(prober, ['echo', word])));
+    expect(results).toMatchObject(words.map((body) => ({ ok: true, answer: { body } })));
+    expect(await run(prober, ['sh', '-c', 'echo no leader >&2; exit 3'])).toMatchObject({
+      failure: { kind: 'status', detail: 'no leader' },
+    });
+    expect(await run(prober, ['sh', '-c', 'trap "" TERM; sleep 61.25 | cat'], 300)).toMatchObject({
+      failure: { kind: 'hung' },
+    });
+    expect(execFileSync('ps', ['-eo', 'args='], { encoding: 'utf8' })).not.toMatch(/^sleep 61\.25/mu);
+  });
+
+  it('is chosen unless the node lacks it, also if it fails', async () => {
+    const { prober } = connect(await serve());
+    const commands = ['true', 'false', 'no-such-program'].map(
+      (id) => ({ id, kind: 'command', port: 0, run: [id] }) as const,
+    );
+    const known: KnownSoftware = { units: ['mine'], checks: [], commands };
+    const chosen = await chooseCommands(
+      { name: 'mine', known },
+      { node: 'node01', host: 'node01' },
+      [],
+      prober,
+      never,
+    );
+    expect(chosen.map(({ isOff }) => isOff)).toEqual([undefined, undefined, true]);
+  });
+
+  it('does not pass where a forced command runs instead', async () => {
+    const { prober } = connect(await serve('ForceCommand true'));
+    expect(await run(prober, ['true'])).toMatchObject({ failure: { kind: 'not-run' } });
   });
 });

@@ -113,18 +113,18 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
   });
 
   it('is not green when it is opened after a unit of a package has failed, or a node has died', async () => {
-    const file = '/lib/systemd/system/slurmctld.service';
+    const file = '/lib/systemd/system/batchd.service';
     onTestFinished(async () => {
       await lab('heal', 'node03');
       await onHost('node02', 'sh', '-c', `rm -f ${file}; systemctl reset-failed; systemctl daemon-reload`);
     });
     const unit = '[Service]\\nExecStart=/bin/false\\n';
-    await onHost('node02', 'sh', '-c', `printf '${unit}' >${file}; systemctl start slurmctld`);
+    await onHost('node02', 'sh', '-c', `printf '${unit}' >${file}; systemctl start batchd`);
     const at = bareDesk();
     const session = await at.open();
-    await session.until(/slurmctld has failed on node02/, 60_000);
+    await session.until(/batchd has failed on node02/, 60_000);
     expect(session.output()).not.toMatch(/are healthy/);
-    expect((await statusSays(at, /slurmctld has failed on node02/)).verdict).toBe('degraded');
+    expect((await statusSays(at, /batchd has failed on node02/)).verdict).toBe('degraded');
     await lab('cut', 'node03');
     await statusSays(at, /node03 is unreachable/);
   });

@@ -239,7 +239,7 @@ describe('known software', () => {
   it.each(shippedSoftware().map((known) => [known.title, known] as const))(
     '%s makes a valid topology, with and without its checks',
     (_, known) => {
-      for (const checks of [oneOfEach(known), ...known.checks.map((check) => [check])])
+      for (const checks of [oneOfEach(known), known.commands ?? [], ...known.checks.map((check) => [check])])
         expect(topologyWith({ ...known, checks })).toMatchObject({ ok: true });
       expect(topologyWith({ ...known, checks: [] })).toMatchObject({ ok: true });
     },
@@ -252,15 +252,18 @@ describe('known software', () => {
   });
 
   it('names only checks that it has', () => {
-    for (const { checks, unanswered = {}, votesIf, group } of shippedSoftware()) {
+    for (const { checks, commands = [], unanswered = {}, votesIf, group } of shippedSoftware()) {
       const ofGroup = group !== undefined && 'check' in group ? group.check : [];
       const named = Object.keys(unanswered).concat(votesIf?.check ?? [], ofGroup);
-      expect(checks.map(({ id }) => id)).toEqual(expect.arrayContaining(named));
+      expect([...checks, ...commands].map(({ id }) => id)).toEqual(expect.arrayContaining(named));
     }
   });
 
   it('has no pattern on which an answer could freeze the console', () => {
-    const patterns = shippedSoftware().flatMap(({ checks, group }) => [
+    const patterns = shippedSoftware().flatMap(({ checks, commands = [], group }) => [
+      ...commands.flatMap((check) =>
+        check.kind === 'command' ? [check.matches ?? '', check.fails ?? ''] : [],
+      ),
       ...checks.flatMap((check) => ('matches' in check ? (check.matches ?? []) : [])),
       ...(group !== undefined && 'member' in group ? [group.member] : []),
     ]);

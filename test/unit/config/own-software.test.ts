@@ -1,0 +1,104 @@
+/** What an operator can add to what is found: known software in their own folder, and settings for found services. */
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { describe as describeCluster } from '../../../src/config/discovery/describe.ts';
+import { draftOf } from '../../../src/config/discovery/draft.ts';
+import { configurationText, type Found } from '../../../src/config/discovery/write-files.ts';
+import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
+import { knownSoftware, learnSoftware } from '../../../src/config/topology/known.ts';
+import { formatProblems } from '../../../src/model/problem.ts';
+import { shop } from './discovery/shop.ts';
+
+let top = '';
+beforeEach(() => {
+  top = mkdtempSync(join(tmpdir(), 'plasmatop-own-'));
+  return () => {
+    learnSoftware([]);
+    rmSync(top, { recursive: true });
+  };
+});
+
+const write = (name: string, text: string): string => {
+  const file = join(top, name);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text, { mode: 0o600 });
+  return file;
+};
+const teach = (text: string): string => write('.config/plasmatop/known/mine.yaml', text);
+const load = (more: Partial<LoadOptions> = { nodes: 'a' }) => {
+  const loaded = loadConfig({ env: {}, cwd: top, home: top, ...more });
+  if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
+  return loaded.config;
+};
+
+describe('known software of the operator', () => {
+  it('adds to the shipped file, and replaces a check with the same id', () => {
+    teach(
+      'units: [slurmd]\nchecks: [{ id: state, kind: command, run: [mine] }, { id: p, kind: tcp, port: 1 }]',
+    );
+    load();
+    expect(knownSoftware('slurmd.service')).toMatchObject({
+      title: 'Slurm node',
+      checks: [{ id: 'p' }],
+      commands: [{ id: 'daemon' }, { id: 'controller' }, { id: 'state', run: ['mine'] }],
+    });
+  });
+
+  it('is refused with the line of each mistake, or if others can change it', () => {
+    const file = teach('units: [mine.service]\nchecks: [{ id: a, kind: command, run: [mine --check] }]');
+    expect(load).toThrow(/mine\.yaml:1:.*leave out \.service.*mine\.yaml:2:.*write each word by itself/su);
+    chmodSync(file, 0o666);
+    expect(load).toThrow('everybody may write to it');
+  });
+
+  it('may be as short as the documentation says', () => {
+    const text = readFileSync(new URL('../../../docs/topology.md', import.meta.url), 'utf8');
+    teach(text.slice(text.indexOf('units: [mailer]')).split('```')[0] ?? '');
+    load();
+    expect(knownSoftware('mailer.service')?.commands).toHaveLength(1);
+  });
+
+  it('is not read from the current folder', () => {
+    write('plasmatop.yaml', 'nodes: [a]');
+    write('known/mine.yaml', 'units: [mine]');
+    load();
+    expect(knownSoftware('mine.service')).toBeUndefined();
+  });
+});
+
+describe('a configuration for found services', () => {
+  const found = (): Found => {
+    const check = { id: 'ask', kind: 'command', port: 0, run: ['true'] } as const;
+    return {
+      draft: draftOf(shop()),
+      nodes: shop(),
+      checks: new Map([['etcd', [{ check, source: '' }]]]),
+      silent: [],
+    };
+  };
+
+  it('applies its settings to those that are found, and needs no trust for their commands', () => {
+    write(
+      'plasmatop.yaml',
+      'topology: found\nnodes: [node01]\nservices: { etcd: { fall: 5 }, later: { fall: 3 } }',
+    );
+    expect(load({}).isUndescribed).toBe(true);
+    const { services } = load({ discovered: describeCluster(found()) }).topology;
+    expect(services.find(({ name }) => name === 'etcd')?.checks).toMatchObject([
+      { fall: 5, intervalMs: 10_000 },
+    ]);
+  });
+
+  it('keeps the settings of each node when it is written anew', () => {
+    write('plasmatop.yaml', 'nodes: [{ name: node01, ssh: ops@gate, tags: [r1], services: [iam] }]');
+    const [first] = parse(configurationText(found(), 'topology.yaml', load({}).writtenNodes)).nodes;
+    expect(first).toMatchObject({
+      ssh: 'ops@gate',
+      tags: ['r1'],
+      services: expect.arrayContaining(['etcd']),
+    });
+  });
+});

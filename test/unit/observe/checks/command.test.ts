@@ -1,0 +1,59 @@
+/** The shipped commands, with what Slurm 22.05 and its neighbours have printed, and what their results mean. */
+import { describe, expect, it } from 'vitest';
+import { knownSoftware } from '../../../../src/config/topology/known.ts';
+import { checkSchema } from '../../../../src/config/topology/schema.ts';
+import { keepVerdicts } from '../../../../src/diagnose/facts/fold-facts.ts';
+import { judgeCheck } from '../../../../src/diagnose/health/check-verdict.ts';
+import type { CheckFacts } from '../../../../src/model/cluster.ts';
+import type { ProbeResult } from '../../../../src/model/observation.ts';
+import { readCommand } from '../../../../src/observe/checks/command.ts';
+import { failed } from '../../../helpers/sample-cluster.ts';
+import { target } from './target.ts';
+
+const specOf = (unit: string, id: string) => {
+  const spec = checkSchema.parse(knownSoftware(`${unit}.service`)?.commands?.find((one) => one.id === id));
+  if (spec.kind !== 'command') throw new Error(`${id} is no command`);
+  return spec;
+};
+
+const NO_DATABASE = 'sacctmgr: error: Sending PersistInit msg: Unable to connect to database';
+const DOWN = 'Slurmctld(primary) at node01 is DOWN';
+
+describe('a command', () => {
+  it.each([
+    ['slurmd', 'controller', 0, 'Slurmctld(primary) at node01 is UP\n', '', undefined],
+    ['slurmd', 'controller', 1, `${DOWN}\n`, '', DOWN],
+    ['slurmd', 'state', 0, 'drained: test\n', '', undefined],
+    ['slurmd', 'state', 0, 'down: broken\n', '', 'says "down: broken"'],
+    ['slurmd', 'state', 0, 'idle*: none\n', '', 'says "idle*: none"'],
+    ['slurmctld', 'nodes', 0, 'down*\nidle\n', '', undefined],
+    ['slurmctld', 'nodes', 0, 'down*\n', '', 'says "down*"'],
+    ['slurmdbd', 'query', 1, '', `sacctmgr: error: slurm_persist_conn_open: …\n${NO_DATABASE}`, NO_DATABASE],
+    ['sssd', 'lookup', 2, '', '', undefined],
+  ])('of %s, %s, with exit code %i and %j', (unit, id, exit, stdout, stderr, detail) => {
+    expect(readCommand(specOf(unit, id), exit, stdout, stderr).failure?.detail).toBe(detail);
+  });
+
+  it.each([
+    [['hung', 'hung'], 'failing'],
+    [['unasked'], 'ok'],
+    [['unasked', 'unasked'], 'unknown'],
+    [['not-run'], 'unknown'],
+  ] as const)('that passes, and then is %j, is %s', (kinds, verdict) => {
+    const passed: ProbeResult = {
+      ok: true,
+      atMs: 0,
+      phases: { totalMs: 2000 },
+      answer: { kind: 'text', body: '' },
+    };
+    const empty: CheckFacts = {
+      target: target(0, specOf('munge', 'sign')),
+      failuresInRow: 0,
+      passesInRow: 0,
+      history: [],
+    };
+    const facts = [passed, passed, ...kinds.map((kind) => failed(1, kind, ''))].reduce(keepVerdicts, empty);
+    const common = { intervalMs: 2000, timeoutMs: 1500, fall: 2, rise: 1 };
+    expect(judgeCheck(empty.target.id, 'sign', facts, common, 2).state.verdict).toBe(verdict);
+  });
+});
