@@ -12,6 +12,6 @@ checks:
     kind: command
     run: [sh, -c, 'sinfo --all --noheader --nodes="$(hostname -s)" --format="%T: %E"']
     fails: '^(?:down|inval|[a-z_]+\*)'
-    interval: 1m
+    interval: 30s
 impact:
   - { severity: lost, text: No job runs there, perNode: true }

@@ -1,13 +1,16 @@
-/** The shipped commands, with what Slurm 22.05 and its neighbours have printed, and what their results mean. */
+/** The shipped commands, with output in the form of Slurm 22.05 and its neighbours, and what their results mean. */
 import { describe, expect, it } from 'vitest';
 import { knownSoftware } from '../../../../src/config/topology/known.ts';
+import { loadTopology } from '../../../../src/config/topology/load.ts';
 import { checkSchema } from '../../../../src/config/topology/schema.ts';
 import { keepVerdicts } from '../../../../src/diagnose/facts/fold-facts.ts';
 import { judgeCheck } from '../../../../src/diagnose/health/check-verdict.ts';
 import type { CheckFacts } from '../../../../src/model/cluster.ts';
-import type { ProbeResult } from '../../../../src/model/observation.ts';
+import type { ProbeResult, UnitFacts } from '../../../../src/model/observation.ts';
 import { readCommand } from '../../../../src/observe/checks/command.ts';
 import { failed } from '../../../helpers/sample-cluster.ts';
+import { stopped } from '../../../helpers/worker-pool.ts';
+import { type Answers, instanceIn, looked, rounds, unit, worldOf } from '../../diagnose/world.ts';
 import { target } from './target.ts';
 
 const specOf = (unit: string, id: string) => {
@@ -55,5 +58,28 @@ describe('a command', () => {
     const facts = [passed, passed, ...kinds.map((kind) => failed(1, kind, ''))].reduce(keepVerdicts, empty);
     const common = { intervalMs: 2000, timeoutMs: 1500, fall: 2, rise: 1 };
     expect(judgeCheck(empty.target.id, 'sign', facts, common, 2).state.verdict).toBe(verdict);
+  });
+});
+
+describe('a service with a command', () => {
+  const loaded = loadTopology({
+    text: 'name: t\nservices: [{ name: munge, unit: munge.service, checks: [{ id: a, kind: command, run: [munge] }] }]',
+  });
+  const judgedWith = (facts: Partial<UnitFacts>, answers?: Answers) => {
+    if (!loaded.ok) throw new Error('the topology is wrong');
+    const world = looked(worldOf(1, undefined, loaded.topology), 'node01', [unit('munge', facts)]);
+    return instanceIn(rounds(world, 2, answers), 'munge@node01');
+  };
+
+  it('is down while its unit is, however the command ends', () => {
+    expect(judgedWith(stopped).verdict).toBe('down');
+    expect(judgedWith(stopped, (_, atMs) => failed(atMs, 'status', 'no socket')).verdict).toBe('down');
+  });
+
+  it('is down by itself if the command hangs: its node has answered', () => {
+    expect(judgedWith({}, (_, atMs) => failed(atMs, 'hung', ''))).toMatchObject({
+      verdict: 'down',
+      reason: { kind: 'no-answer', failure: 'timeout' },
+    });
   });
 });
