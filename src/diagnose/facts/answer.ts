@@ -22,7 +22,7 @@ export const isAnswer = (kind: ProbeFailureKind | undefined): boolean => kind ==
 
 /** No service answered. The remaining kinds have a cause of their own: a certificate or a broken server. */
 export const isSilence = (kind: ProbeFailureKind): boolean =>
-  kind === 'timeout' || kind === 'refused' || kind === 'unreachable' || kind === 'dns';
+  kind === 'timeout' || kind === 'refused' || kind === 'unreachable' || kind === 'dns' || kind === 'hung';
 
 /** The service answers, but not on a new connection from this host. */
 export const isShutOut = (kind: string | undefined): boolean => kind === 'only-old' || kind === 'only-local';
@@ -38,6 +38,8 @@ export const failureReason = ({ kind, detail }: Failure): Reason => {
     case 'only-old':
     case 'only-local':
       return { kind: 'shut-out', failure: kind };
+    case 'hung':
+      return { kind: 'no-answer', failure: 'timeout' };
     case 'tls-expired':
     case 'tls-untrusted':
     case 'tls-name':
@@ -47,6 +49,8 @@ export const failureReason = ({ kind, detail }: Failure): Reason => {
     case 'no-tls':
     case 'ssh':
     case 'unread':
+    case 'not-run':
+    case 'unasked':
       return { kind: 'bad-answer', failure: kind, detail };
     case 'status':
     case 'body':
