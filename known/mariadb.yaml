@@ -18,8 +18,6 @@ checks:
       - { name: role, role: raft, roles: { primary: leader, replica: follower, cut off: candidate } }
   # While it has too many connections, it does not say whether it belongs to a Galera cluster.
   - { id: state, kind: mariadb, port: 3306 }
-  # Without that user. A refused login shows that the server works, and is a line in its log: so only once a minute.
-  - { id: state, kind: command, run: [mariadb-admin, --user=plasmatop, --password=, ping], interval: 1m }
 unanswered:
   state: its state is unknown without "create user plasmatop", which needs no password and no rights
 # Only members of a Galera cluster have no role. Those that leave in order are no longer counted, so that the last

@@ -9,7 +9,6 @@ import type { UnitName } from '../../model/topology.ts';
 import { isLoaded } from '../../model/unit.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import type { Link } from '../../observe/ssh/types.ts';
-import { knownSoftware } from '../topology/known.ts';
 import type { AskedNode, ChosenCheck } from './choose-checks.ts';
 import { chooseAmong } from './choose-checks.ts';
 import { chooseCommands } from './choose-commands.ts';
@@ -121,8 +120,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
       answerOf(link(name), userUnitsQuestion, parseUserUnits, signal),
     ]);
     const ignored = unitSet(options.ignored?.() ?? []);
-    const isWanted = ({ unit, program }: FoundUnit): boolean => !ignored.has(unit) && !knownSoftware(unit, program)?.ignore;
-    return units && [...units, ...ofAccount].filter(isWanted);
+    return units && [...units, ...ofAccount].filter(({ unit }) => !ignored.has(unit));
   };
   const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {
     const units = await unitsOf(name);

@@ -28,8 +28,6 @@ const knownSchema = strict({
       }),
     )
     .nonempty(),
-  /** Its units are left out of what is found. */
-  ignore: z.boolean().exactOptional(),
   /** The names of its server programs, by which it is known in units that somebody has named otherwise. */
   programs: z.array(lineSchema).exactOptional(),
   start: durationSchema.exactOptional(),

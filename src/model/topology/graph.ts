@@ -69,7 +69,7 @@ export const serviceByUnit = (topology: Topology, unit: UnitName): Service | und
 /** The TCP ports that the topology names for a service, or asks. */
 export const portsOf = ({ ports, checks }: Service): readonly number[] => [
   ...ports.flatMap(({ port, protocol }) => (protocol === 'tcp' ? port : [])),
-  ...checks.flatMap((check) => ('port' in check ? check.port : [])),
+  ...checks.flatMap(({ port }) => port || []),
 ];
 
 /** The first-boot step with this unit or this short name. */
