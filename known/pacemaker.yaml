@@ -2,6 +2,7 @@ title: Pacemaker
 purpose: keeps each of its services on a node that works
 units: [pacemaker]
 start: 5s
+needs: [{ unit: corosync, sameNode: true }]
 # It tells its state only to root and to the group haclient.
 checks: []
 impact:

@@ -3,6 +3,8 @@ purpose: runs PostgreSQL and chooses its primary
 units: [patroni]
 programs: [patroni]
 start: 10s
+# It keeps its lock in one of these.
+needs: [{ unit: etcd, guess: true }, { unit: consul, guess: true }, { unit: zookeeper, guess: true }]
 checks:
   - id: role
     kind: http

@@ -3,6 +3,7 @@ purpose: shares a few connections to PostgreSQL among many programs
 units: [pgbouncer]
 programs: [pgbouncer]
 start: 1s
+needs: [{ unit: postgresql, guess: true }, { unit: patroni, guess: true }]
 checks:
   # A question before the login would write three lines to its log.
   - { id: clients, kind: tcp, port: 6432 }

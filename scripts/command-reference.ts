@@ -57,6 +57,7 @@ export const FILES: readonly Row[] = [
     'the audit: actions sent from this host; $XDG_STATE_HOME is ~/.local/state by default',
   ],
   ['$XDG_STATE_HOME/plasmatop/recordings/', 'what consoles and plasmatop record have seen'],
+  ['$XDG_STATE_HOME/plasmatop/clusters/', 'what was found on nodes without a topology; it may be deleted'],
   ['$XDG_STATE_HOME/plasmatop/logs/', 'saved log lines'],
   ['$XDG_STATE_HOME/plasmatop/trusted/', 'what plasmatop trust has allowed; delete a file to take it back'],
   ['$XDG_STATE_HOME/plasmatop/hint-shown', 'marks that this user has seen the first hint'],

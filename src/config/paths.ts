@@ -47,6 +47,10 @@ export const hintMarker = (surroundings: Surroundings): string =>
 export const trustDirectory = (surroundings: Surroundings): string =>
   join(stateDirectory(surroundings), 'trusted');
 
+/** `$XDG_STATE_HOME/plasmatop/clusters`: one file for each set of nodes whose services were found. */
+export const memoryDirectory = (surroundings: Surroundings): string =>
+  join(stateDirectory(surroundings), 'clusters');
+
 /** `$XDG_STATE_HOME/plasmatop/recordings/CLUSTER`. */
 export const recordingDirectory = (cluster: string, surroundings: Surroundings): string =>
   // No file name may hold a slash, or be "..".

@@ -80,6 +80,10 @@ export type Service = UnitDependencies & {
    * nor starts them together.
    */
   readonly needs: readonly ServiceName[];
+  /** Services that it probably needs. They may explain why it fails, and promise no loss. Absent if there are none. */
+  readonly mayNeed?: readonly ServiceName[];
+  /** Those of `needs` and `mayNeed` of which it uses the instance on its own node, where there is one. */
+  readonly sameNode?: readonly ServiceName[];
   /** The proper name: FlareDB, PlasmaVMC. */
   readonly title: string;
   /** The longer documented name, if there is one: "Identity and Access Management". */

@@ -165,6 +165,18 @@ export const endOf = ({ result, exitCode, exitHow, type, memory, failedCommand }
   ...(result === 'oom-kill' && memory !== undefined ? { memory: shownMemory(memory) } : {}),
 });
 
+/** A signal has ended its last run, not the program itself. */
+export const wasKilled = (unit: UnitFacts): boolean => {
+  const { result = '', exitHow = 1 } = (isCrashing(unit) ? unit.crashes?.end : undefined) ?? endOf(unit);
+  return isFailing(unit) && (['signal', 'core-dump', 'oom-kill'].includes(result) || exitHow > 1);
+};
+
+/** A program that gives up within this time has failed to start, even if systemd called it active. */
+const START_MS = 30_000;
+
+export const hasFailedToStart = (unit: UnitFacts): boolean =>
+  isFailing(unit) && (unit.activeExitMs ?? 0) - (unit.inactiveExitMs ?? 0) < START_MS;
+
 /** systemd dropped this job, because a unit that it requires did not start. */
 export const lackedDependency = (end: JobEnd | undefined): boolean => end?.result === 'dependency';
 

@@ -4,7 +4,7 @@ import { Readable, Writable } from 'node:stream';
 import { runArgs } from '../../src/commands/run-words.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import type { ProgramEnd } from './demo-cluster.ts';
-import { repository } from './driver.ts';
+import { repository, usedStateHome } from './driver.ts';
 
 const LONGEST_MS = 120_000;
 
@@ -30,7 +30,7 @@ const sink = (): { readonly stream: NodeJS.WriteStream; readonly text: () => str
 export const runInside = async (words: readonly string[]): Promise<ProgramEnd> => {
   const [out, err] = [sink(), sink()];
   const surroundings = {
-    ...{ env: process.env, cwd: repository, home: homedir() },
+    ...{ env: { ...process.env, XDG_STATE_HOME: usedStateHome() }, cwd: repository, home: homedir() },
     ...{ stdout: out.stream, stderr: err.stream },
   };
   const exitCode = await runArgs(words, {

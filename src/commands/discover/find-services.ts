@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
 import { type Discovered, describe, NOTHING_YET } from '../../config/discovery/describe.ts';
 import { type DiscoverOptions, discover, hasUnits } from '../../config/discovery/discover.ts';
+import { remember } from '../../config/discovery/memory-file.ts';
 import type { Found } from '../../config/discovery/write-files.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { builtinTopology } from '../../config/topology/builtin.ts';
@@ -77,6 +78,16 @@ async function* findServices(
   }
 }
 
+/** The same, with what earlier runs saw and this one cannot. */
+async function* findAndRemember(
+  cluster: Cluster,
+  options: Pick<DiscoverOptions, 'rounds' | 'watchMs'>,
+  context: CommandContext,
+): AsyncGenerator<Found> {
+  for await (const found of findServices(cluster, options, context))
+    yield remember(found, context, context.clock.now());
+}
+
 /** What is known after all rounds; undefined when no node could be asked. */
 export const findAll = async (config: Config, context: CommandContext): Promise<Found | undefined> => {
   const links = openLinks(config, context);
@@ -120,7 +131,7 @@ export const findOnce = async (
 ): Promise<Discovered | undefined> => {
   const cluster = { config: () => config, links };
   let last: Found | undefined;
-  for await (const found of findServices(cluster, { rounds: ROUNDS.command }, context)) {
+  for await (const found of findAndRemember(cluster, { rounds: ROUNDS.command }, context)) {
     if (isBuiltin(found, last !== undefined)) return undefined;
     last = found;
   }
@@ -151,7 +162,7 @@ export const showAsFound = (
   const search = async (app: App, stopped: AbortSignal): Promise<boolean> => {
     const options = { rounds: ROUNDS.console, watchMs: WATCH_MS };
     let count = 0;
-    for await (const found of findServices(app, options, { ...context, stopped })) {
+    for await (const found of findAndRemember(app, options, { ...context, stopped })) {
       if (stopped.aborted) return true;
       count += 1;
       if (isBuiltin(found, count > 1)) {

@@ -30,7 +30,7 @@ export const NOTHING_YET: Discovered = {
   nodes: [],
 };
 
-const isAsking = ({ draft, checks }: Found): boolean =>
+export const isAsking = ({ draft, checks }: Found): boolean =>
   draft.services.some((service) => modelNode(service) !== undefined && !checks.has(service.name));
 
 /** Throws if what was found makes no valid topology: that is a mistake of this program. */

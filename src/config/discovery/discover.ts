@@ -78,11 +78,13 @@ const wait = (ms: number, signal: AbortSignal): Promise<void> =>
 const shapeOf = ({ draft: { services }, checks, silent }: Found) => [
   silent,
   [...checks],
-  services.map(({ name, unit, ports, needs, isApart }) => [
+  services.map(({ name, unit, ports, needs, needsHere, mayCall, isApart }) => [
     name,
     unit.active,
     [...ports],
     [...needs.keys()].toSorted(),
+    needsHere?.toSorted(),
+    mayCall,
     isApart,
   ]),
 ];

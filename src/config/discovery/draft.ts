@@ -39,6 +39,10 @@ export type DraftService = {
   readonly localPorts: readonly number[];
   /** How many connections were seen to each service that it needs. */
   readonly needs: ReadonlyMap<string, number>;
+  /** Those of `needs` that it reaches only over the loopback address. */
+  readonly needsHere?: readonly string[];
+  /** The services to which closed connections led that were probably its own. */
+  readonly mayCall?: readonly string[];
   /** The ports on which its members are connected to each other. */
   readonly peerPorts: readonly number[];
   /** It runs on several nodes, but its members are not connected to each other: each works for itself. */
@@ -193,6 +197,10 @@ type Ties = {
   readonly peerPorts: Map<string, Set<number>>;
   /** `node01 etcd.service`: on that node, the service in the value is connected to this unit. */
   readonly callers: Map<string, Set<string>>;
+  /** `app.service db.service`: the first reaches the second by another address than the loopback one. */
+  readonly remote: Set<string>;
+  /** The same for a guess from closed connections. */
+  readonly guessed: Set<string>;
 };
 
 const countTie = ({ needs }: Ties, from: string, to: string, by = 1): void => {
@@ -202,9 +210,21 @@ const countTie = ({ needs }: Ties, from: string, to: string, by = 1): void => {
 
 const softwareOf = ({ unit, program }: FoundUnit): KnownSoftware | undefined => knownSoftware(unit, program);
 
-/** The load balancers on each node: their health checks are too short to be seen. */
-const balancersOn = ({ units }: NodeFindings): readonly string[] =>
-  units.filter((unit) => isCandidate(unit) && softwareOf(unit)?.balances).map(({ unit }) => unit);
+type Callers = { readonly units: readonly string[]; readonly isGuess: boolean };
+
+/**
+ * Who on a node may make connections that are too short to be seen: its load balancers, or else the servers of which
+ * nothing is known, and those that observe others.
+ */
+const shortCallersOn = ({ units, sockets }: NodeFindings): Callers => {
+  const those = (isMeant: (unit: FoundUnit) => boolean | undefined): readonly string[] =>
+    units.filter((unit) => isCandidate(unit) && isMeant(unit)).map(({ unit }) => unit);
+  const balancers = those((unit) => softwareOf(unit)?.balances);
+  if (balancers.length > 0) return { units: balancers, isGuess: false };
+  const mayCall = (unit: FoundUnit): boolean =>
+    listenersOf(unit.unit, sockets).length > 0 && (softwareOf(unit) ?? { observes: true }).observes === true;
+  return { units: those(mayCall), isGuess: true };
+};
 
 const tieOpen = (ties: Ties, { node, sockets }: NodeFindings, places: Places): void => {
   for (const { unit, local, peer } of sockets?.connections ?? []) {
@@ -215,6 +235,7 @@ const tieOpen = (ties: Ties, { node, sockets }: NodeFindings, places: Places): v
     const { listener } = called;
     if (listener.unit !== unit) {
       countTie(ties, unit, listener.unit);
+      if (!isLoopback(peer.host)) ties.remote.add(`${unit} ${listener.unit}`);
       const key = `${node} ${listener.unit}`;
       ties.callers.set(key, (ties.callers.get(key) ?? new Set()).add(unit));
     } else if (called.node !== node)
@@ -233,7 +254,7 @@ const isElecting = ({ units }: NodeFindings, id: string): boolean =>
   });
 
 /**
- * Nobody knows who had opened a closed connection. It counts as a health check of the only load balancer on that node,
+ * Nobody knows who had opened a closed connection. It counts for the only one on that node that makes short ones,
  * unless it may be of another service there, which has such connections open, or of a member of the same group.
  * Connections within a node tell nothing: scripts make them, too, and consoles that check the services over ssh.
  */
@@ -241,36 +262,45 @@ const tieClosed = (
   ties: Ties,
   { node, sockets }: NodeFindings,
   places: Places,
-  balancers: ReadonlyMap<NodeName, readonly string[]>,
+  callers: ReadonlyMap<NodeName, Callers>,
   found: ReadonlyMap<NodeName, NodeFindings>,
 ): void => {
-  const counted = new Map<string, { readonly from: string; readonly to: string; readonly times: number }>();
+  const counted = new Map<string, number>();
   for (const { local, peer } of sockets?.closed ?? []) {
     const accepting = places.reached(node, local);
     const called = accepting ?? places.reached(node, peer);
     const from = accepting === undefined ? node : places.nodeAt(node, peer.host);
     if (called === undefined || from === undefined || from === called.node) continue;
     const { unit, port } = called.listener;
-    const [only, ...others] = balancers.get(from) ?? [];
+    const { units = [], isGuess } = callers.get(from) ?? {};
+    const [only, ...others] = units;
     if (only === undefined || others.length > 0 || only === unit) continue;
     const isOfOthers = [...(ties.callers.get(`${from} ${unit}`) ?? [])].some((caller) => caller !== only);
     if (isOfOthers || ties.peerPorts.get(unit)?.has(port)) continue;
     const caller = found.get(from);
     if (caller !== undefined && isElecting(caller, unit)) continue;
     const key = `${from} ${called.node} ${unit}`;
-    counted.set(key, { from: only, to: unit, times: (counted.get(key)?.times ?? 0) + 1 });
+    const times = (counted.get(key) ?? 0) + 1;
+    counted.set(key, times);
+    if (times < CHECKS_SEEN) continue;
+    (isGuess ? ties.guessed : ties.remote).add(`${only} ${unit}`);
+    if (!isGuess) countTie(ties, only, unit, times === CHECKS_SEEN ? times : 1);
   }
-  for (const { from, to, times } of counted.values())
-    if (times >= CHECKS_SEEN) countTie(ties, from, to, times);
 };
 
 const tiesOf = (found: readonly NodeFindings[]): Ties => {
   const places = placesOf(found);
-  const ties: Ties = { needs: new Map(), peerPorts: new Map(), callers: new Map() };
+  const ties: Ties = {
+    needs: new Map(),
+    peerPorts: new Map(),
+    callers: new Map(),
+    remote: new Set(),
+    guessed: new Set(),
+  };
   for (const findings of found) tieOpen(ties, findings, places);
-  const balancers = new Map(found.map((findings) => [findings.node, balancersOn(findings)]));
+  const callers = new Map(found.map((findings) => [findings.node, shortCallersOn(findings)]));
   const byNode = new Map(found.map((findings) => [findings.node, findings]));
-  for (const findings of found) tieClosed(ties, findings, places, balancers, byNode);
+  for (const findings of found) tieClosed(ties, findings, places, callers, byNode);
   return ties;
 };
 
@@ -393,6 +423,8 @@ export const draftOf = (
       const isNone = name === undefined || known?.observes || withoutGroup(other) === withoutGroup(id);
       return isNone || sightings(other, id) >= seen ? [] : [[name, seen]];
     });
+    const named = (others: Iterable<string>, isMeant: (tie: string) => boolean): readonly string[] =>
+      [...others].flatMap((other) => (isMeant(`${id} ${other}`) ? (names.get(other) ?? []) : []));
     const group = labelOf(id);
     const all = groups.get(id);
     const areAlone = all !== undefined && !hasGroups(all);
@@ -408,6 +440,8 @@ export const draftOf = (
       ports: new Map(ports),
       localPorts: localPortsOf(found.flatMap(({ sockets }) => listenersOf(id, sockets))),
       needs: new Map(needs),
+      needsHere: named(ties.needs.get(id)?.keys() ?? [], (tie) => !ties.remote.has(tie)),
+      mayCall: named(ties.guessed.size > 0 ? names.keys() : [], (tie) => ties.guessed.has(tie)),
       peerPorts: [...(ties.peerPorts.get(id) ?? [])].toSorted((a, b) => a - b),
       isApart: isApart(id, found, ties),
     };

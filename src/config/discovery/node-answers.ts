@@ -39,6 +39,7 @@ export type FoundUnit = {
   readonly isSkipped: boolean;
   readonly requires: readonly string[];
   readonly wants: readonly string[];
+  readonly after: readonly string[];
   /** How long its last start took, ms; undefined for units that are active at once. */
   readonly startMs?: number;
 };
@@ -63,7 +64,7 @@ const PROPERTIES = [
   ...['Requires', 'BindsTo', 'Wants', 'TriggeredBy', 'ConditionResult', 'ConditionTimestampMonotonic'],
   ...['InactiveExitTimestampMonotonic', 'ActiveEnterTimestampMonotonic', 'ExecMainCode', 'ExecMainStatus'],
   ...['ExecMainStartTimestampMonotonic', 'ExecMainExitTimestampMonotonic', 'SourcePath', 'RemainAfterExit'],
-  ...['ExecStart', 'User'],
+  ...['ExecStart', 'User', 'After'],
 ];
 
 /**
@@ -227,9 +228,19 @@ const unitOf = (properties: Properties, owners: Owners): FoundUnit | undefined =
     isSkipped: get('ConditionResult') === 'no' && Number(properties.get('ConditionTimestampMonotonic')) > 0,
     requires: [...namesIn(properties.get('Requires')), ...namesIn(properties.get('BindsTo'))],
     wants: namesIn(properties.get('Wants')),
+    after: namesIn(properties.get('After')),
     triggers: namesIn(properties.get('TriggeredBy')),
     startMs: beganUs && tookMs > 0 ? Math.round(tookMs) : undefined,
   };
+};
+
+/** A unit of which no node tells anything now. */
+export const untoldUnit = (unit: string, description: string): FoundUnit | undefined => {
+  const found = unitOf(
+    new Map(Object.entries({ Id: 'untold.service', Description: description })),
+    new Map(),
+  );
+  return found && { ...found, unit };
 };
 
 /** The units of one node; undefined when the answer was cut off. */
@@ -260,6 +271,7 @@ export const parseUserUnits = (text: string): readonly FoundUnit[] =>
       unit: userUnit(found.unit),
       requires: found.requires.map(userUnit),
       wants: found.wants.map(userUnit),
+      after: found.after.map(userUnit),
     }));
 
 /** `[::1]:53`, `127.0.0.53%lo:53` or `*:80`. An IPv4 address that is written as IPv6 is one all the same. */

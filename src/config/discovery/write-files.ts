@@ -10,6 +10,7 @@ import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
 import { inlineYaml } from '../topology/source.ts';
 import { type ChosenCheck, tellsRole } from './choose-checks.ts';
 import type { Draft, DraftService, NodeFindings } from './draft.ts';
+import { type FoundNeed, needsIn } from './needs.ts';
 
 export type Found = {
   readonly draft: Draft;
@@ -131,13 +132,12 @@ const titleOf = ({ known, unit, group }: DraftService, { services }: Draft): str
 const serviceLines = (
   service: DraftService,
   { requires, wants }: Ties,
+  needs: readonly FoundNeed[],
   { draft, checks }: Found,
 ): readonly string[] => {
-  const { name, unit, known, needs } = service;
+  const { name, unit, known } = service;
   const chosen = checks.get(name) ?? [];
   const impact = losses(service, draft);
-  const unitOf = (other: string) => draft.services.find((one) => one.name === other)?.unit.unit ?? '';
-  const seen = [...needs].filter(([other]) => !requires.includes(unitOf(other)));
   const rows = [
     ...line('name', name),
     ...line('title', titleOf(service, draft)),
@@ -158,8 +158,8 @@ const serviceLines = (
     ...line('wants', wants.map(systemdName), 'systemd starts both together'),
     ...line(
       'needs',
-      seen.map(([other]) => other),
-      `connections seen: ${seen.map(([other, count]) => `${other} ${count}`).join(', ')}`,
+      needs.map(({ need }) => (need.guess || need.sameNode ? need : need.service)),
+      needs.map(({ need, source }) => `${need.service}: ${source}`).join('; '),
     ),
     ...quorumLines(service, chosen),
     ...(chosen.length === 0
@@ -191,8 +191,10 @@ export const topologyText = (found: Found, name: string): string => {
     'services:',
   ];
   const ties = systemdTies(draft);
+  const tiesOf = ({ unit }: DraftService): Ties => ties.get(unit.unit) ?? NO_TIES;
+  const needs = needsIn(draft, (service) => tiesOf(service).requires);
   const services = draft.services.flatMap((service) =>
-    serviceLines(service, ties.get(service.unit.unit) ?? NO_TIES, found),
+    serviceLines(service, tiesOf(service), needs.get(service.name) ?? [], found),
   );
   return `${[...head, ...services].join('\n')}\n`;
 };
@@ -267,11 +269,12 @@ export const gapsIn = (found: Found): readonly string[] => {
   ];
 };
 
-/** The nodes with their services, none for those that have not answered, and the ports that differ from the documented ones. */
+/** The nodes with their services, and the ports that differ from the documented ones. A silent node has only those that are remembered. */
 export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly NodeEntry[] => {
   const named = (name: NodeName, address: string): NodeEntry =>
     address === name ? { name } : { name, address };
-  const answered = nodes.map((findings): NodeEntry => {
+  const untold = silent.map(({ name, address }): NodeFindings => ({ node: name, address, units: [] }));
+  return [...nodes, ...untold].map((findings): NodeEntry => {
     const { node, address } = findings;
     const here = draft.services.filter(
       (service) => service.ports.has(node) && !isLost(service, findings, checks),
@@ -283,7 +286,6 @@ export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly N
       ...(others.length === 0 ? {} : { ports: new Map(others) }),
     };
   });
-  return [...answered, ...silent.map(({ name, address }) => ({ ...named(name, address), services: [] }))];
 };
 
 /** The text of the configuration that goes with the topology file `topology`. */

@@ -6,8 +6,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { formatProblems, type Problem } from '../../model/problem.ts';
-import { durationSchema, lineSchema, portSchema, shortNameSchema } from './fields.ts';
-import { checkSchema, impactSchema, quorumSchema, SETTINGS } from './schema.ts';
+import { durationSchema, lineSchema, orWord, portSchema, shortNameSchema } from './fields.ts';
+import { checkSchema, impactSchema, needKeys, quorumSchema, SETTINGS } from './schema.ts';
 import { parseYaml, strict, withRemedy } from './source.ts';
 
 /** Without the name of a check, because a node may not answer that one: then the healthy members count. */
@@ -21,6 +21,8 @@ const knownSchema = strict({
   /** The names of its server programs, by which it is known in units that somebody has named otherwise. */
   programs: z.array(lineSchema).exactOptional(),
   start: durationSchema.exactOptional(),
+  /** What it needs if the cluster has it, by a name from the `units` of that software. */
+  needs: z.array(orWord('unit', strict({ unit: lineSchema, ...needKeys }))).exactOptional(),
   /** It connects to other services only to observe them: it needs none of them. */
   observes: z.boolean().exactOptional(),
   /** It passes requests on, and checks its servers with connections that are open for moments only. */
@@ -65,8 +67,15 @@ const knownSchema = strict({
   cutOff: lineSchema.exactOptional(),
 });
 
+/** As a file has it. The compiler does not know the short form of a block. */
+export type KnownNeed =
+  | string
+  | { readonly unit: string; readonly sameNode?: boolean; readonly guess?: boolean };
+
 /** As its file has it, without defaults: `discover` copies parts of it to the topology that it writes. */
-export type KnownSoftware = Readonly<z.input<typeof knownSchema>>;
+export type KnownSoftware = Readonly<
+  Omit<z.input<typeof knownSchema>, 'needs'> & { needs?: readonly KnownNeed[] }
+>;
 
 /** The software of each `*.yaml` in the folder. Throws the mistakes of all files, each with its line and a remedy. */
 export const readKnownFolder = (folder: string): readonly KnownSoftware[] => {
@@ -98,7 +107,7 @@ export const shippedSoftware = (): readonly KnownSoftware[] => {
 };
 
 /** `redis-server@cart.service` → `redis-server`. */
-const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.[a-z]+$/u, '');
+export const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.[a-z]+$/u, '');
 
 /** The software that runs as this unit: by the name of the unit, else by the program that it runs. */
 export const knownSoftware = (unit: string, program = ''): KnownSoftware | undefined => {

@@ -14,6 +14,7 @@ import { parseYaml, sortProblems } from './source.ts';
 
 const dependsOn = (service: WrittenService, other: WrittenService): boolean =>
   service.needs.includes(other.name) ||
+  service.mayNeed?.includes(other.name) ||
   [...service.requires, ...service.wants].some((unit) => hasUnit(other, unit) && !hasUnit(service, unit));
 
 /** The level of each service: as written, or one above the highest level that it depends on, also by Wants=. */

@@ -120,8 +120,10 @@ const checkServices = (topology: Topology, report: Report): void => {
       );
     }
     service.needs.forEach((name, place) => {
-      known(name, at('needs', place));
+      // Guesses stand between them in the file.
+      known(name, service.mayNeed === undefined ? at('needs', place) : at('needs'));
     });
+    for (const name of service.mayNeed ?? []) known(name, at('needs'));
     if (service.startAfter !== undefined) known(service.startAfter, at('startAfter'));
     if (service.backend !== undefined) known(service.backend.service, at('backend', 'service'));
     for (const [key, rows] of [

@@ -176,6 +176,23 @@ const ofAccount = ({ unit, after, requires, wants }: Units) => ({
   wants: wants.map(userUnit),
 });
 
+/** Where a need is met, and how sure it is. */
+export const needKeys = { sameNode: z.boolean().exactOptional(), guess: z.boolean().exactOptional() };
+
+const needSchema = orWord('service', strict({ service: shortNameSchema, ...needKeys }));
+export type Need = Readonly<z.output<typeof needSchema>>;
+
+const ofNeeds = (all: readonly Need[]): Pick<Service, 'needs' | 'mayNeed' | 'sameNode'> => {
+  const names = (isMeant: (need: Need) => boolean | undefined) =>
+    all.filter(isMeant).map(({ service }) => service);
+  const [mayNeed, sameNode] = [names((need) => need.guess), names((need) => need.sameNode)];
+  return {
+    needs: names((need) => !need.guess),
+    ...(mayNeed.length > 0 && { mayNeed }),
+    ...(sameNode.length > 0 && { sameNode }),
+  };
+};
+
 const serviceSchema = strict({
   name: shortNameSchema,
   title: lineSchema.exactOptional(),
@@ -187,7 +204,7 @@ const serviceSchema = strict({
   scope: z.enum(['system', 'user']).default('system'),
   type: unitTypeSchema.exactOptional(),
   ...dependencies,
-  needs: z.array(shortNameSchema).default([]),
+  needs: z.array(needSchema).default([]),
   ports: z
     .array(strict({ port: portSchema, name: lineSchema, protocol: z.enum(['tcp', 'udp']).default('tcp') }))
     .default([]),
@@ -209,6 +226,7 @@ const serviceSchema = strict({
     ...service,
     title: service.title ?? service.name,
     ...ofUnits(service.unit),
+    ...ofNeeds(service.needs),
     ...(scope === 'user' ? ofAccount(service) : {}),
     ...(data === undefined ? {} : { dataDir: data }),
     startMs: start,

@@ -15,6 +15,7 @@ import { usersTexts } from '../impact/user-impact.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText, shortText } from '../reasons/text.ts';
 import { causeList, causeSummary } from './cause-line.ts';
+import { likelyRoot } from './likely-root.ts';
 import { failedUnits, unreadNodes } from './nodes.ts';
 import { slowNote, sshNote } from './our-side.ts';
 import type { HeadlineCandidate } from './ranking.ts';
@@ -179,14 +180,17 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
   if (top !== undefined) {
     const impact = top.withoutData === true ? [] : usersTexts(topology, cluster, top.causes);
     const users = impact.length > 0 || top.users === undefined ? impact : [top.users];
-    const faults = faultsOf(ranked, found);
+    const all = faultsOf(ranked, found);
+    const root = top.causes.length > 0 ? likelyRoot(all, cluster) : undefined;
+    const faults = root === undefined ? all : [...new Set([root, ...all])];
+    const first = root === undefined || top.causes.includes(root) ? top.causes : [root];
     const recovering = recoveringLine(topology, top);
     const ofCauses = [...new Set(top.causes.flatMap(({ services }) => services))];
     return {
       verdict: cluster.verdict,
       ...worded(recovering ?? [top.sentence].flat(), users),
       about: recovering === undefined && top.service !== undefined ? [top.service] : ofCauses,
-      ...(top.causes.length > 0 && { cause: causeSummary(top.causes, faults, cluster.atMs) }),
+      ...(top.causes.length > 0 && { cause: causeSummary(first, faults, cluster.atMs) }),
       ...(faults.length > 0 && { causes: causeList(faults, cluster.atMs) }),
     };
   }

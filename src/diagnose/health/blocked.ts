@@ -1,8 +1,9 @@
 /** Separates symptoms from root causes: a failing instance becomes blocked when a failing dependency explains it. */
-import type { Blocker, ServiceState } from '../../model/cluster.ts';
+import type { Blocker, InstanceState, ServiceState } from '../../model/cluster.ts';
+import type { Reason } from '../../model/reason.ts';
 import type { DependencyOrder } from '../../model/topology/dependency-order.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
-import { isFailing, isIdle } from '../../model/unit.ts';
+import { hasFailedToStart, isFailing, isIdle, isStopping, wasKilled } from '../../model/unit.ts';
 import type { JudgeInput } from './judge-input.ts';
 import type { InstanceReading } from './judge-instance.ts';
 
@@ -12,6 +13,24 @@ export type VerdictsSoFar = {
   /** The instance of that service on the same node. */
   readonly neighbour: (name: ServiceName) => InstanceReading | undefined;
 };
+
+const OWN_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
+  'failed',
+  'unusable',
+  'stopped',
+  'stopping',
+  'skipped',
+  'left-behind',
+  'units',
+  'host',
+]);
+
+/**
+ * Its unit, its process or its disk shows the fault, and not only a check: a check also fails for want of something else.
+ * Such an instance comes first among the causes, and explains those that use it on its node.
+ */
+export const showsOwnFault = ({ reason }: Pick<InstanceState, 'reason'>): boolean =>
+  OWN_FAULTS.has(reason?.kind);
 
 /** While both are starting, the verdict `starting` is enough. */
 const isInTheWay = ({ verdict }: InstanceReading, { waiting }: InstanceReading): boolean =>
@@ -61,20 +80,49 @@ const blockerIn = (
   return servesNobody(service, reading) ? { service: dependency } : undefined;
 };
 
-/** The farthest service that serves nobody now, of those that this one needs on any node. */
+/**
+ * The farthest service that serves nobody now, of those that this one needs on any node. A guess counts only while this
+ * one has a fault, too.
+ */
 export const lackOf = (
-  { needs }: DependencyOrder,
+  { needs, guesses }: DependencyOrder,
+  verdict: ServiceState['verdict'],
   serviceOf: VerdictsSoFar['service'],
 ): ServiceName | undefined => {
-  const found = needs.flatMap((name) => serviceOf(name) ?? []);
+  const hasFault = verdict === 'down' || verdict === 'degraded' || verdict === 'blocked';
+  const found = (hasFault ? [...needs, ...guesses] : needs).flatMap((name) => serviceOf(name) ?? []);
   const cutOff = found.find(({ lacks }) => lacks !== undefined);
   const gone = found.find((service) => service.instances.length > 0 && !isServing(service));
   return cutOff?.lacks ?? gone?.name;
 };
 
+/** The services that it needs and that may explain what has happened to its unit; guesses last. */
+const suspects = (
+  { verdict, unit }: InstanceReading,
+  { needs, guesses }: DependencyOrder,
+): readonly ServiceName[] => {
+  const all = [...needs, ...guesses];
+  if (unit === undefined) return all;
+  // systemd neither stops nor kills a unit for want of what it needs: somebody else did.
+  if (wasKilled(unit) || (verdict === 'down' && isIdle(unit))) return [];
+  return isStopping(unit) || (isFailing(unit) && !hasFailedToStart(unit)) ? needs : all;
+};
+
+/** The instance on the same node, if this one uses it and it does not work. */
+const blockerHere = (
+  reading: InstanceReading,
+  name: ServiceName,
+  judged: VerdictsSoFar,
+): Blocker | undefined => {
+  const neighbour = judged.neighbour(name);
+  if (neighbour === undefined) return undefined;
+  const isBroken = neighbour.verdict === 'degraded' && showsOwnFault(neighbour);
+  return isBroken ? { service: name, node: reading.node } : blockerIn(reading, name, judged);
+};
+
 /**
- * The nearest failing dependency that explains this instance: first what it requires, then what it needs anywhere, then
- * what its own answer reports as disconnected. Wants= alone explains nothing. Undefined: the instance is healthy, or is a cause itself.
+ * The nearest failing dependency that explains this instance: first what it requires, then what it needs on its node,
+ * then anywhere, then what its own answer reports as disconnected. Wants= alone explains nothing. Undefined: the instance is healthy, or is a cause itself.
  */
 export const blockerOf = (
   reading: InstanceReading,
@@ -82,14 +130,18 @@ export const blockerOf = (
   judged: VerdictsSoFar,
 ): Blocker | undefined => {
   if (!reading.explainable) return undefined;
+  if (dependencyOrder.isFound && reading.unit !== undefined && wasKilled(reading.unit)) return undefined;
   for (const dependency of dependencyOrder.requires) {
     if (dependencyOrder.onlyHere.has(dependency) && judged.neighbour(dependency) === undefined) continue;
     const blocker = blockerIn(reading, dependency, judged);
     if (blocker !== undefined) return blocker;
   }
-  // systemd stops no unit for want of what it needs elsewhere: somebody else did.
-  const isStopped = reading.verdict === 'down' && reading.unit !== undefined && isIdle(reading.unit);
-  for (const needed of isStopped ? [] : dependencyOrder.needs) {
+  const suspected = suspects(reading, dependencyOrder);
+  for (const needed of suspected.filter((name) => dependencyOrder.service.sameNode?.includes(name))) {
+    const blocker = blockerHere(reading, needed, judged);
+    if (blocker !== undefined) return blocker;
+  }
+  for (const needed of suspected) {
     const service = judged.service(needed);
     if (service !== undefined && service.instances.length > 0 && servesNobody(service, reading))
       return { service: needed };

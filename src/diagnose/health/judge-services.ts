@@ -114,8 +114,8 @@ const judgeOne = (
     });
   });
 
-  const lacks = lackOf(dependencyOrder, (name) => judgedSoFar.get(name)?.state);
   const { verdict, reason, blockedBy, partlyBlockedBy } = judgeService(members, quorum, hasGrace);
+  const lacks = lackOf(dependencyOrder, verdict, (name) => judgedSoFar.get(name)?.state);
   const recovers = recoveryOf(service, { lacks, blockedBy }, { previous, nowMs }, (name) =>
     isServing(judgedSoFar.get(name)?.state),
   );

@@ -15,6 +15,10 @@ export type DependencyOrder = {
   readonly needs: readonly ServiceName[];
   /** The same, but it works without them, only worse. */
   readonly helpful: readonly ServiceName[];
+  /** Services that it probably cannot work without. */
+  readonly guesses: readonly ServiceName[];
+  /** No file describes the cluster. */
+  readonly isFound: boolean;
 };
 
 /** The services whose connection state this service reports in its health answers. */
@@ -39,12 +43,18 @@ export const dependencyOrderOf = (topology: Topology, entries: readonly Service[
     const hard = dependenciesOf(topology, name).filter(isHard);
     for (const other of [...hard.map((dependency) => dependency.service), ...linkedServices(service)])
       visit(other);
+    service.mayNeed?.forEach(visit);
     const named = (kind: Dependency['by']) =>
       hard.flatMap((dependency) => (dependency.by === kind ? dependency.service : []));
     const { vital, helpful } = needsOf(topology, { needs: named('needs') });
     const requires = named('requires');
     const onlyHere = new Set(requires.filter((other) => alike.has(other)));
-    ordered.set(name, { service, requires, onlyHere, needs: vital, helpful });
+    const guessed = needsOf(topology, { needs: service.mayNeed ?? [] });
+    ordered.set(name, {
+      ...{ service, requires, onlyHere, needs: vital, guesses: guessed.vital },
+      helpful: [...helpful, ...guessed.helpful],
+      isFound: topology.isFound === true,
+    });
   };
   for (const service of entries) visit(service.name);
   return [...ordered.values()];

@@ -9,10 +9,13 @@ import type { CheckSpec, ImpactRow, Service, ServiceName, Step, Topology, UnitNa
 import { fits, hasUnit, unitNames, unitsThere } from './service-units.ts';
 
 /**
- * A direct dependency between services: on the same node by Requires= or Wants=, or `needs` on any node. After= alone
- * only orders.
+ * A direct dependency between services: on the same node by Requires= or Wants=, or `needs` on any node. `may need`
+ * is a guess. After= alone only orders.
  */
-export type Dependency = { readonly service: ServiceName; readonly by: 'requires' | 'needs' | 'wants' };
+export type Dependency = {
+  readonly service: ServiceName;
+  readonly by: 'requires' | 'needs' | 'wants' | 'may need';
+};
 
 /**
  * Those that need it work without it, only worse, as without a cache: the topology names what its loss degrades, and
@@ -35,7 +38,7 @@ export const needsOf = (
 };
 
 /** The service fails without the other one. */
-export const isHard = ({ by }: Pick<Dependency, 'by'>): boolean => by !== 'wants';
+export const isHard = ({ by }: Pick<Dependency, 'by'>): boolean => by === 'requires' || by === 'needs';
 
 /** A service in the tree of dependencies, drawn once, under its strongest dependency. */
 export type DependencyNode = {
@@ -130,6 +133,7 @@ export const dependenciesOf = (topology: Topology, name: ServiceName): Dependenc
   add(named(service.requires), 'requires');
   add(service.needs, 'needs');
   add(named(service.wants), 'wants');
+  add(service.mayNeed ?? [], 'may need');
   return [...found.values()];
 };
 

@@ -10,7 +10,13 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { InstanceState, QuorumFault, ServiceState } from '../../model/cluster.ts';
 import { formatLatency, plural, sentenceList } from '../../model/text/durations.ts';
-import { type Dependency, dependenciesOf, dependentsOf, serviceByName } from '../../model/topology/graph.ts';
+import {
+  type Dependency,
+  dependenciesOf,
+  dependentsOf,
+  isHard,
+  serviceByName,
+} from '../../model/topology/graph.ts';
 import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import { whatIfOf } from '../../state/what-if.ts';
@@ -31,7 +37,7 @@ const Neighbour = ({ service, by }: Pick<Dependency, 'service' | 'by'>) => {
     <Row gap={1}>
       <Glyph verdict={verdict} />
       <Cell minWidth={13}>{service}</Cell>
-      <Cell tone={by === 'wants' ? 'faint' : 'plain'} marginRight={1}>
+      <Cell tone={isHard({ by }) ? 'plain' : 'faint'} marginRight={1}>
         {by}
       </Cell>
       {isWide && verdict !== 'ok' && <Label tone={verdict}>{reasonText(reason) || verdict}</Label>}

@@ -13,6 +13,7 @@ import type {
   Verdict,
 } from '../../model/cluster.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
+import { isHard } from '../../model/topology/graph.ts';
 import { width } from '../text.ts';
 import { isDead, shortWord } from '../verdict-words.ts';
 
@@ -98,7 +99,7 @@ export const nodeGroups = (instances: readonly InstanceState[], cluster: Cluster
 export const branchText = (row: TreeRow, isMarked: boolean, { symbols }: Theme): string => {
   const { tee, end, down, hard, soft } = symbols.branch;
   const edge = row.kind === 'service' ? row.edge : undefined;
-  const tie = edge === undefined ? symbols.rule : edge === 'wants' ? soft : hard;
+  const tie = edge === undefined ? symbols.rule : isHard({ by: edge }) ? hard : soft;
   const guides = { tee: `${tee}${tie}`, corner: `${end}${tie}`, line: `${down} `, blank: '  ' };
   const isOnBranch = row.prefix.at(-1) === 'tee' || row.prefix.at(-1) === 'corner';
   const fold = row.foldable ? symbols[row.folded ? 'folded' : 'unfolded'] : isOnBranch ? tie : ' ';

@@ -71,6 +71,8 @@ const serviceSchema = z.object({
   ...dependencies,
   name: say.service,
   needs: z.array(say.service),
+  mayNeed: z.array(say.service).optional(),
+  sameNode: z.array(say.service).optional(),
   title: text,
   longName: text.optional(),
   level: number,

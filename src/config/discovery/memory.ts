@@ -1,0 +1,157 @@
+/**
+ * Fills in from earlier runs what cannot be seen now: an outage closes the connections that tell who needs whom, and the
+ * ports that tell how to check a service. What a node says now always counts. Pure.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { systemdName } from '../../model/topology/service-units.ts';
+import { isRunning } from '../../model/unit.ts';
+import { portSchema, shortNameSchema } from '../topology/fields.ts';
+import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
+import { isUnitPattern } from '../topology/names.ts';
+import { checkSchema, type WrittenCheck } from '../topology/schema.ts';
+import type { ChosenCheck } from './choose-checks.ts';
+import type { DraftService } from './draft.ts';
+import { untoldUnit } from './node-answers.ts';
+import type { Found } from './write-files.ts';
+
+/** `seenMs`: when a node told it last. */
+const serviceSchema = z.object({
+  id: z.string(),
+  name: shortNameSchema,
+  unit: z.string().refine((unit) => isUnitPattern(systemdName(unit))),
+  program: z.string(),
+  description: z.string(),
+  /** Its members do not vote together. */
+  isApart: z.boolean(),
+  areAlone: z.literal(true).optional(),
+  nodes: z.array(z.object({ node: z.string(), ports: z.array(portSchema).readonly(), seenMs: z.number() })),
+  needs: z.array(z.object({ id: z.string(), isHere: z.boolean(), seenMs: z.number() })),
+  checks: z.array(
+    z.object({
+      check: z.custom<WrittenCheck>((check) => checkSchema.safeParse(check).success),
+      isVoter: z.literal(true).optional(),
+    }),
+  ),
+});
+
+export const memorySchema = z.object({ version: z.literal(1), services: z.array(serviceSchema) });
+export type Memory = z.infer<typeof memorySchema>;
+type Remembered = Memory['services'][number];
+
+/** What has not been seen for so long is forgotten: clusters change. */
+const KEPT_MS = 30 * 24 * 3_600_000;
+
+const recent = (memory: Memory | undefined, nowMs: number): ReadonlyMap<string, Remembered> => {
+  const isRecent = ({ seenMs }: { readonly seenMs: number }): boolean => nowMs - seenMs < KEPT_MS;
+  const all = (memory?.services ?? []).map((one) => ({
+    ...one,
+    nodes: one.nodes.filter(isRecent),
+    needs: one.needs.filter(isRecent),
+  }));
+  return new Map(all.flatMap((one) => (one.nodes.length > 0 ? [[one.id, one]] : [])));
+};
+
+/** It only connects or asks for a page, or known software has the same check. So no command comes from the memory. */
+const isHarmless = (check: WrittenCheck, known: KnownSoftware | undefined): boolean => {
+  const anywhere = (one: WrittenCheck) => ({ ...one, port: 0, host: '' });
+  return (
+    ['tcp', 'http', 'https'].includes(check.kind) ||
+    known?.checks.some((one) => isDeepStrictEqual(anywhere(one), anywhere(check))) === true
+  );
+};
+
+/** The services that only silent nodes have, as yet without their nodes. */
+const hidden = ({ draft, silent }: Found, before: Iterable<Remembered>): readonly DraftService[] =>
+  [...before].flatMap(({ id, name, unit, program, description, nodes }) => {
+    const untold = untoldUnit(unit, description);
+    const isFound = draft.services.some((one) => one.name === name || one.unit.unit === unit);
+    if (untold === undefined || isFound || !nodes.some(({ node }) => silent.some((one) => one.name === node)))
+      return [];
+    const nothing = { ports: new Map(), localPorts: [], needs: new Map(), peerPorts: [], isApart: false };
+    return { id, name, unit: { ...untold, program }, known: knownSoftware(unit, program), ...nothing };
+  });
+
+const runsOn = ({ nodes }: Found, { unit, ports }: DraftService, node: string): boolean =>
+  (ports.get(node)?.length ?? 0) > 0 ||
+  nodes.some(
+    (one) => one.node === node && one.units.some((here) => here.unit === unit.unit && isRunning(here)),
+  );
+
+const withPorts = (found: Found, service: DraftService, { nodes }: Remembered): DraftService['ports'] => {
+  const unseen = nodes.filter(({ node }) =>
+    service.ports.has(node) ? !runsOn(found, service, node) : found.silent.some(({ name }) => name === node),
+  );
+  // The checks are those of the first node, so what is seen now comes first.
+  const now = [...service.ports].filter(([name]) => !unseen.some(({ node }) => node === name));
+  return new Map([...now, ...unseen.map(({ node, ports }) => [node, ports] as const)]);
+};
+
+const withChecks = (now: readonly ChosenCheck[], { known }: DraftService, { checks }: Remembered) => [
+  ...now,
+  ...checks
+    .filter(({ check }) => isHarmless(check, known) && !now.some((one) => one.check.id === check.id))
+    .map((one) => ({ ...one, source: 'it answered earlier' })),
+];
+
+/** What was found, with what `memory` adds to it, and the memory for the next time. */
+export const withMemory = (
+  found: Found,
+  memory: Memory | undefined,
+  nowMs: number,
+): { readonly found: Found; readonly memory: Memory } => {
+  const before = recent(memory, nowMs);
+  const all = [...found.draft.services, ...hidden(found, before.values())];
+  const names = new Map(all.map(({ id, name }) => [id, name]));
+  const checks = new Map(found.checks);
+  const both = all.map((service): readonly [DraftService, Remembered] => {
+    const { id, name, unit, known, needs, needsHere = [] } = service;
+    const old = before.get(id);
+    const ports = old === undefined ? service.ports : withPorts(found, service, old);
+    const running = [...service.ports.keys()].filter((node) => runsOn(found, service, node)).length;
+    // It takes two members to see whether they belong together.
+    const { isApart, areAlone } = old !== undefined && running < 2 ? old : service;
+    if (old !== undefined && running === 0)
+      checks.set(name, withChecks(checks.get(name) ?? [], service, old));
+    const seen = all.filter((other) => needs.has(other.name));
+    const unseen = (old?.needs ?? []).filter((one) => !seen.some((other) => other.id === one.id));
+    // One that calls this service now is not needed by it any more.
+    const added = unseen.filter((one) => all.some((other) => other.id === one.id && !other.needs.has(name)));
+    const nameOf = (one: { readonly id: string }): string => names.get(one.id) ?? '';
+    const seenMs = (node: string): number =>
+      (service.ports.has(node) ? undefined : old?.nodes.find((one) => one.node === node)?.seenMs) ?? nowMs;
+    return [
+      {
+        ...service,
+        ...{ ports, isApart, areAlone },
+        needs: new Map([...needs, ...added.map((one) => [nameOf(one), 0] as const)]),
+        needsHere: [...needsHere, ...added.filter(({ isHere }) => isHere).map(nameOf)],
+      },
+      {
+        ...{
+          id,
+          name,
+          unit: unit.unit,
+          program: unit.program,
+          description: unit.description,
+          isApart,
+          areAlone,
+        },
+        nodes: [...ports].map(([node, own]) => ({ node, ports: own, seenMs: seenMs(node) })),
+        needs: [
+          ...seen.map((one) => ({ id: one.id, isHere: needsHere.includes(one.name), seenMs: nowMs })),
+          ...added,
+        ],
+        checks: (checks.get(name) ?? [])
+          .filter(({ check, isOff }) => !isOff && isHarmless(check, known))
+          .map(({ check, isVoter }) => ({ check, isVoter })),
+      },
+    ];
+  });
+  const services = both.map(([service]) => service).toSorted((a, b) => a.name.localeCompare(b.name));
+  return {
+    found: { ...found, checks, draft: { ...found.draft, services } },
+    memory: { version: 1, services: both.map(([, remembered]) => remembered) },
+  };
+};
