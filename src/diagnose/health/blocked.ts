@@ -89,7 +89,7 @@ export const lackOf = (
   verdict: ServiceState['verdict'],
   serviceOf: VerdictsSoFar['service'],
 ): ServiceName | undefined => {
-  const hasFault = verdict === 'down' || verdict === 'degraded' || verdict === 'blocked';
+  const hasFault = verdict !== 'ok' && verdict !== 'unknown';
   const found = (hasFault ? [...needs, ...guesses] : needs).flatMap((name) => serviceOf(name) ?? []);
   const cutOff = found.find(({ lacks }) => lacks !== undefined);
   const gone = found.find((service) => service.instances.length > 0 && !isServing(service));

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { expectedTargets, hardClosure } from '../../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
-import { topologyOf } from '../shop.ts';
+import { etcdLost, firstOf, noPrimary, noServer, shop, topologyOf } from '../shop.ts';
 import {
   type Answers,
   activeFor,
@@ -115,7 +115,11 @@ describe('the causes, in the order in which they are shown', () => {
       { 'slurmd@node02': 'silent', 'web@node01': 'complains' },
       ['slurmd on node02', 'web on node01'],
     ],
-    ['two complain', complaining('slurmd@node02', 'slurmd@node03', 'web@node01'), ['web on node01', 'slurmd on node02, node03']],
+    [
+      'two complain',
+      complaining('slurmd@node02', 'slurmd@node03', 'web@node01'),
+      ['web on node01', 'slurmd on node02, node03'],
+    ],
   ])('%s', (_, faults, places) => {
     const { causes, cause } = during(faults).headline;
     expect(causes?.map(({ where }) => where)).toEqual(places);
@@ -137,6 +141,21 @@ it.each([
 ] as const)('%s does not explain %s', (_, __, needed, id, end) => {
   expect(during({ [needed]: STOPPED, [id]: end }).instances.get(id)?.verdict).toBe('down');
 });
+
+it.each([3, 12])(
+  'a guess explains a group that has no leader, %i polls after the console opened',
+  (polls) => {
+    const services = shop.services.map((one) =>
+      one.name === 'patroni' ? { ...one, needs: [], mayNeed: ['etcd'] } : one,
+    );
+    const world = rounds(
+      worldOf(3, undefined, { ...shop, services }),
+      polls,
+      firstOf(etcdLost, noPrimary, noServer),
+    );
+    expect(judged(world).causes.map(({ where }) => where)).toEqual(['etcd on node02, node03']);
+  },
+);
 
 it('a guess promises no loss', () => {
   expect(hardClosure(slurm, 'slurmd')).toEqual(['slurmctld']);
