@@ -116,7 +116,8 @@ const blockerHere = (
 ): Blocker | undefined => {
   const neighbour = judged.neighbour(name);
   if (neighbour === undefined) return undefined;
-  const isBroken = neighbour.verdict === 'degraded' && showsOwnFault(neighbour);
+  const failsAll = neighbour.explainable && neighbour.checks.every(({ verdict }) => verdict !== 'ok');
+  const isBroken = neighbour.verdict === 'degraded' && (failsAll || showsOwnFault(neighbour));
   return isBroken ? { service: name, node: reading.node } : blockerIn(reading, name, judged);
 };
 

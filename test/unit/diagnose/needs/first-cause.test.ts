@@ -26,7 +26,7 @@ const slurm: Topology = {
   ...topologyOf(`
 name: hpc
 services:
-  - { name: mariadb, unit: mariadb.service }
+  - { name: mariadb, unit: mariadb.service, ${check(3306)} }
   - { name: munge, unit: munge.service }
   - { name: slurmctld, unit: slurmctld.service, needs: [${MUNGE}], ${check(6817)} }
   - { name: slurmd, unit: slurmd.service, needs: [slurmctld, ${MUNGE}], ${check(6818)} }
@@ -104,6 +104,7 @@ describe('the causes, in the order in which they are shown', () => {
       { 'munge@node03': STOPPED, 'slurmd@node02': 'complains' },
       ['munge on node03', 'slurmd on node02'],
     ],
+    ['MariaDB fails all checks', complaining('mariadb@node01', 'slurmdbd@node01'), ['mariadb on node01']],
     ['MariaDB stops', { 'mariadb@node01': STOPPED, 'slurmdbd@node01': 'complains' }, ['mariadb on node01']],
     [
       'a start fails without it',
