@@ -3,6 +3,7 @@ purpose: runs jobs
 units: [slurmd]
 programs: [slurmd]
 start: 5s
+needs: [{ unit: munge, sameNode: true }, slurmctld]
 checks:
   - { id: daemon, kind: command, run: [scontrol, show, slurmd], matches: Slurmd PID }
   # It fails if this node is cut off or has another key. The controller answers it without a lock.

@@ -3,6 +3,7 @@ purpose: keeps the accounts and the history of jobs
 units: [slurmdbd]
 programs: [slurmdbd]
 start: 5s
+needs: [{ unit: munge, sameNode: true }, { unit: mariadb, guess: true }, { unit: mysql, guess: true }]
 checks:
   # A small query that reaches the database.
   - { id: query, kind: command, run: [sacctmgr, --noheader, --parsable2, show, cluster, format=cluster] }

@@ -83,11 +83,13 @@ const shapeOf = ({ draft: { services, minor = [] }, checks, silent }: Found) => 
   minor.map(({ name, nodes }) => [name, nodes]),
   silent,
   [...checks],
-  services.map(({ name, unit, ports, needs, isApart }) => [
+  services.map(({ name, unit, ports, needs, needsHere, mayCall, isApart }) => [
     name,
     unit.active,
     [...ports],
     [...needs.keys()].toSorted(),
+    needsHere?.toSorted(),
+    mayCall,
     isApart,
   ]),
 ];

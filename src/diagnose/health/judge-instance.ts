@@ -145,7 +145,8 @@ const judgeTogether = (
   const answers = bad.length > silent.length;
   if (answers || (silent.length > 0 && passing.length > 0)) {
     const reason = joinChecks(bad, readings.length);
-    const explainable = answers && bad.every((reading) => reading.explainable);
+    // A question may hang for want of another service, but no port closes because of that.
+    const explainable = (answers || !bad.some(isRefused)) && bad.every((reading) => reading.explainable);
     return { verdict: 'degraded', reason, explainable, waiting: false };
   }
   const unknown = readings.find((reading) => reading.status === 'unseen' || reading.status === 'stale');

@@ -115,10 +115,10 @@ const judgeOne = (
     });
   });
 
-  const lacks = lackOf(dependencyOrder, (name) => judgedSoFar.get(name)?.state);
   const { verdict: sum, reason, blockedBy, partlyBlockedBy } = judgeService(members, quorum, hasGrace);
   // The cluster is not down for want of cron.
   const verdict = sum === 'down' && isMinor(service) ? 'degraded' : sum;
+  const lacks = lackOf(dependencyOrder, verdict, (name) => judgedSoFar.get(name)?.state);
   const recovers = recoveryOf(service, { lacks, blockedBy }, { previous, nowMs }, (name) =>
     isServing(judgedSoFar.get(name)?.state),
   );

@@ -10,10 +10,13 @@ import { SYSTEM_LEVEL } from '../topology.ts';
 import { fits, hasUnit, unitNames, unitsThere } from './service-units.ts';
 
 /**
- * A direct dependency between services: on the same node by Requires= or Wants=, or `needs` on any node. After= alone
- * only orders.
+ * A direct dependency between services: on the same node by Requires= or Wants=, or `needs` on any node. `may need`
+ * is a guess. After= alone only orders.
  */
-export type Dependency = { readonly service: ServiceName; readonly by: 'requires' | 'needs' | 'wants' };
+export type Dependency = {
+  readonly service: ServiceName;
+  readonly by: 'requires' | 'needs' | 'wants' | 'may need';
+};
 
 /**
  * Those that need it work without it, only worse, as without a cache: the topology names what its loss degrades, and
@@ -47,7 +50,7 @@ export const mainServices = ({ services }: Pick<Topology, 'services'>): readonly
   services.filter((service) => !isMinor(service));
 
 /** The service fails without the other one. */
-export const isHard = ({ by }: Pick<Dependency, 'by'>): boolean => by !== 'wants';
+export const isHard = ({ by }: Pick<Dependency, 'by'>): boolean => by === 'requires' || by === 'needs';
 
 /** A service in the tree of dependencies, drawn once, under its strongest dependency. */
 export type DependencyNode = {
@@ -148,6 +151,7 @@ export const dependenciesOf = (topology: Topology, name: ServiceName): Dependenc
   add(named(service.requires), 'requires');
   add(service.needs, 'needs');
   add(named(service.wants), 'wants');
+  add(service.mayNeed ?? [], 'may need');
   return [...found.values()];
 };
 

@@ -128,7 +128,7 @@ it('polls failing checks at once when systemd answers for the first time', async
     nudge: (ids) => nudged.push([...ids]),
   }).find(({ id }) => id === 'node02#units');
   for (let polls = 0; polls < 2; polls += 1) await task?.run(new AbortController().signal);
-  expect(nudged).toEqual([['iam@node02#health']]);
+  expect(nudged).toEqual([['node02#vitals'], ['iam@node02#health']]);
 });
 
 const darkOn =
