@@ -351,6 +351,10 @@ const nodeState = z.strictObject({
           kind: z.literal('clock'),
           ms: z.number().describe('how far its clock is ahead; negative if it is behind'),
         }),
+        z.strictObject({
+          kind: z.literal('slow-link'),
+          ms: z.number().describe('the least time of a round trip'),
+        }),
         z.strictObject({ kind: z.literal('memory') }).describe('hardly any memory is left'),
         z.strictObject({
           kind: z.literal('shutdown'),

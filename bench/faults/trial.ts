@@ -32,6 +32,7 @@ const SETTLE_MS = 180_000;
 const WARM_MS = 20_000;
 /** How long after the fault a late console opens. */
 const LATE_MS = 10_000;
+const USE_MS = 10_000;
 const WATCH_MS = 35_000;
 /** A trial with fixed faults waits for states instead, and at most so long. */
 const PATIENCE_MS = 90_000;
@@ -65,6 +66,8 @@ const openLab = ({ cluster, lab, signal }: Setting) => {
     env,
     run,
     ask: (...words: readonly string[]) => run(words, { reject: false }),
+    // What hangs for longer has failed, and its children would keep pipes open.
+    use: () => execa(labScript, ['use'], { env, reject: false, timeout: USE_MS, stdio: 'ignore' }),
     down: () => execa(labScript, ['down'], { env }),
     breakUnit: (phase: 'prepare' | 'break', node: string, kind: string, unit: string) =>
       run(['exec', node, 'bash', '-s', phase, kind, unit], {
@@ -82,7 +85,7 @@ const settle = async (lab: Lab, signal: AbortSignal): Promise<void> => {
   for (let served = 0; served < 3; await pass(1000, undefined, { signal })) {
     if (performance.now() > untilMs)
       throw new Error(`the cluster does not settle:\n${(await lab.ask('status')).stdout}`);
-    served = (await lab.ask('settled')).failed || (await lab.ask('use')).failed ? 0 : served + 1;
+    served = (await lab.ask('settled')).failed || (await lab.use()).failed ? 0 : served + 1;
   }
 };
 
@@ -195,7 +198,7 @@ export const runTrial = async (setting: Setting, plan: Plan): Promise<Trial> => 
   const use = async (): Promise<void> => {
     while (!isOver) {
       const fromMs = performance.now();
-      const { failed } = await lab.ask('use');
+      const { failed } = await lab.use();
       attempts.push({ fromMs, toMs: performance.now(), hasWorked: !failed });
       await pass(Math.max(0, fromMs + 1000 - performance.now()));
     }

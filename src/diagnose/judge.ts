@@ -132,7 +132,11 @@ const withCauses = (
  */
 const clusterWith = ({ reachable, power, steps, reason, hostFaults }: NodeState): Verdict => {
   if (reason?.kind === 'node-unread') return 'unknown';
-  if (steps.some(isStepCause) || hostFaults.some(takesNoWrites)) return 'degraded';
+  if (
+    steps.some(isStepCause) ||
+    hostFaults.some((fault) => takesNoWrites(fault) || fault.kind === 'slow-link')
+  )
+    return 'degraded';
   if (reachable) return 'ok';
   return power === 'booting' ? 'starting' : 'degraded';
 };

@@ -105,4 +105,7 @@ export type HangFault = { readonly kind: 'hanging'; readonly path?: string };
 
 export type ShutdownFault = { readonly kind: 'shutdown' } & NonNullable<HostFacts['shutdown']>;
 
-export type HostFault = DiskFault | ClockFault | MemoryFault | HangFault | ShutdownFault;
+/** A round trip to the node takes `ms`, and much less to the others. */
+export type SlowLinkFault = { readonly kind: 'slow-link'; readonly ms: number };
+
+export type HostFault = SlowLinkFault | DiskFault | ClockFault | MemoryFault | HangFault | ShutdownFault;

@@ -4,7 +4,7 @@
  * equal texts are equal values.
  */
 import type { BodyField } from './checks/check-kind.ts';
-import type { DiskFault, HostFault, Lack } from './host.ts';
+import type { DiskFault, HostFault, Lack, SlowLinkFault } from './host.ts';
 import type { NodeName } from './inventory.ts';
 import type { ProbeFailureKind, UnitEnd } from './observation.ts';
 import type { ServiceName, UnitName } from './topology.ts';
@@ -279,6 +279,7 @@ export type CauseReason =
       readonly ports: readonly number[];
       readonly because: Reason | undefined;
     }
+  | SlowLinkFault
   | { readonly kind: 'cut-off'; readonly from: readonly NodeName[] }
   | { readonly kind: 'each-leads' }
   | { readonly kind: 'step-holds'; readonly because: Reason; readonly steps: number }

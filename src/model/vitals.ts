@@ -22,5 +22,7 @@ export const vitalsSchema = z.object({
   addresses: z.array(say.host),
   /** Where its programs want to connect, and get neither an answer nor a refusal. */
   unanswered: z.array(endpointSchema),
+  /** Of its ssh connections, as TCP measures it, in whole half seconds. Absent if it is below the first. */
+  roundTripMs: z.number().optional(),
 });
 export type Vitals = say.Shape<typeof vitalsSchema>;

@@ -99,6 +99,11 @@ export const doubtAbout = (
   const sure = remaining.length - unwell.length;
   if (unwell.length > 0 && sure < needed) return `${named(unwell)} may not vote while unhealthy`;
   const all = membersOf(cluster, service.name);
+  // A member goes on calling itself a follower for a while after it was cut off.
+  const apart = all.flatMap(({ node, reason }) =>
+    reason?.kind === 'unheard' && reason.from.some((from) => members.includes(from)) ? [node] : [],
+  );
+  if (apart.length > 0) return `${named(apart)} cannot be reached by all members`;
   if (!needsMajority || all.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
   if (all.filter(({ raft }) => raft === 'follower').length === members.length)
     return 'its leader is not watched, so its size is not known';

@@ -1,13 +1,14 @@
-/** The cause where nodes do not reach each other, although this host reaches them: a firewall, or a cut in the network. */
+/** Causes in the network that the nodes themselves tell: they do not reach each other, or a link is slow. */
 
 import { instanceSubject, nodeSubject } from '../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong } from '../../model/lookup.ts';
+import type { Reason } from '../../model/reason.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isUp } from '../../model/unit.ts';
-import { byHand } from '../next-steps/proposal.ts';
-import { commonReason } from './parts/instances.ts';
+import { showsOwnFault } from '../health/blocked.ts';
+import { byHand, tryRestart } from '../next-steps/proposal.ts';
 import { type CauseDraft, type CauseRule, oncePerCluster, RANK, ruleRoot } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 import { earliestSince, pollBefore } from './parts/timing.ts';
@@ -50,9 +51,19 @@ const cutsIn = oncePerCluster(({ instances }) =>
 
 const cutRoot = ({ node }: Cut) => ruleRoot('cut', node);
 
-/** It runs, and only its checks complain: they may do so for want of the other side. */
-const onlyComplains = ({ unit, checks, reason }: InstanceState): boolean =>
-  isUp(unit) && reason?.kind !== 'process' && checks.some(({ verdict }) => verdict !== 'ok');
+const isComplaint = (reason: Reason | undefined): boolean =>
+  reason?.kind === 'answer' || (reason?.kind === 'no-answer' && reason.failure === 'timeout');
+
+/** It runs, and its checks complain or hang: they may do so for want of the other side. */
+const onlyComplains = (instance: InstanceState): boolean =>
+  isUp(instance.unit) &&
+  !showsOwnFault(instance) &&
+  instance.checks.some(({ reason }) => isComplaint(reason));
+
+const waitsOn = ({ node, flows, isOfService }: Cut, here: NodeName): boolean =>
+  flows.some(({ from }) => from === here) || (!isOfService && node === here);
+
+const distinct = (nodes: readonly NodeName[]): readonly NodeName[] => [...new Set(nodes)].toSorted();
 
 const draftCut = (cut: Cut, cluster: JudgedCluster): CauseDraft => {
   const { node, flows, isOfService } = cut;
@@ -67,9 +78,9 @@ const draftCut = (cut: Cut, cluster: JudgedCluster): CauseDraft => {
       instances: silent,
       nodes: new Map(silent.map((one) => [one.node, changed])),
       what: silent[0]?.service ?? '',
-      reason: commonReason(silent),
+      reason: { kind: 'unheard', from: distinct(flows.map(({ from }) => from)), port: flows[0]?.port ?? 0 },
     };
-  const from = [...new Set(flows.flatMap(endsOf))].filter((end) => end !== node).toSorted();
+  const from = distinct(flows.flatMap(endsOf)).filter((end) => end !== node);
   const nodes = new Map([[node, changed]]);
   return {
     ...common,
@@ -90,9 +101,7 @@ export const cut: CauseRule = {
       return found && cutRoot(found);
     },
     unexplained: (instance, cluster) => {
-      const found = cutsIn(cluster).find(({ flows }) =>
-        flows.some((flow) => endsOf(flow).includes(instance.node)),
-      );
+      const found = cutsIn(cluster).find((one) => waitsOn(one, instance.node));
       return found && onlyComplains(instance) ? cutRoot(found) : undefined;
     },
   },
@@ -111,11 +120,48 @@ export const cut: CauseRule = {
   steps: (cause, cluster) => {
     const from =
       cause.reason?.kind === 'cut-off' || cause.reason?.kind === 'unheard' ? cause.reason.from : [];
-    const words = `check firewall and routes between ${listNodes(cause.nodes)} and ${listNodes(from)}`;
-    const brings = [
-      ...cause.explains.flatMap((id) => cluster.instances.get(id) ?? []),
-      ...instancesAmong(cluster, cause.subjects),
+    const ends = from.some((node) => cause.nodes.includes(node))
+      ? `among ${listNodes(distinct([...cause.nodes, ...from]))}`
+      : `between ${listNodes(cause.nodes)} and ${listNodes(from)}`;
+    const subjects = instancesAmong(cluster, cause.subjects);
+    const explained = cause.explains.flatMap((id) => cluster.instances.get(id) ?? []);
+    return [
+      byHand(cause, cluster, `check firewall and routes ${ends}`, [...explained, ...subjects]),
+      // A server that hangs with a full queue looks the same, to this host as well.
+      ...tryRestart(
+        cause,
+        cluster,
+        subjects.filter(({ verdict }) => verdict === 'down'),
+      ),
     ];
-    return [byHand(cause, cluster, words, brings)];
   },
+};
+
+/** Only for nodes on which no check notices it. Others have the causes of their checks. */
+export const slowLink: CauseRule = {
+  kind: 'slow-link',
+
+  find: (cluster) =>
+    [...cluster.nodes.values()].flatMap(({ name, hostFaults, sinceMs, reason: own }) => {
+      const reason = hostFaults.find((fault) => fault.kind === 'slow-link');
+      if (
+        reason === undefined ||
+        own?.kind !== 'node' ||
+        own.instances !== undefined ||
+        own.overdue !== undefined
+      )
+        return [];
+      const nodes = new Map([[name, pollBefore(sinceMs, cluster.options)]]);
+      return { subjects: [nodeSubject(name)], instances: [], nodes, what: '', reason, sinceMs, roots: [] };
+    }),
+
+  headline: ({ nodes }) => ({
+    rank: RANK.degraded,
+    sentence: `The link to ${listNodes(nodes)} is slow.`,
+    users: 'What waits for that node may run out of time.',
+  }),
+
+  steps: (cause, cluster) => [
+    byHand(cause, cluster, `measure the link to ${listNodes(cause.nodes)}: ping, mtr`, []),
+  ],
 };

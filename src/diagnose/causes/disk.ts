@@ -22,7 +22,9 @@ const diskRoot = (node: string, { mount }: DiskFault): Root => ruleRoot('disk', 
 
 /** Undefined unless the instance runs on such a disk. */
 const rootBelow = ({ verdict, reason, unit, node }: InstanceState): Root | undefined =>
-  reason?.kind === 'host' && (verdict === 'degraded' || (unit !== undefined && isUp(unit)))
+  reason?.kind === 'host' &&
+  takesNoWrites(reason.fault) &&
+  (verdict === 'degraded' || (unit !== undefined && isUp(unit)))
     ? diskRoot(node, reason.fault)
     : undefined;
 

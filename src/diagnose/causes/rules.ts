@@ -2,7 +2,7 @@
 
 import type { RootCause } from '../../model/cause.ts';
 import { certificate } from './certificate.ts';
-import { cut } from './cut.ts';
+import { cut, slowLink } from './cut.ts';
 import { disk } from './disk.ts';
 import { failedStep } from './failed-step.ts';
 import { noLeader, split } from './group.ts';
@@ -24,6 +24,7 @@ export const RULES: readonly CauseRule[] = [
   networkPath,
   thisEnd,
   cut,
+  slowLink,
   stuckProcess,
   disk,
   late,

@@ -229,7 +229,8 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
         set('links', node, retried(next.links.get(node), observation.link));
         // Nobody would tell when these connections work again.
         const vitals = observation.link.state === 'up' ? undefined : next.vitals.get(node);
-        if (vitals?.unanswered.length) set('vitals', node, { ...vitals, unanswered: [] });
+        if (vitals?.unanswered.length || vitals?.roundTripMs)
+          set('vitals', node, { processes: vitals.processes, addresses: vitals.addresses, unanswered: [] });
         break;
       }
       case 'conditions': {

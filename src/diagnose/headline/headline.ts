@@ -112,11 +112,12 @@ const depthOf = (services: readonly Service[]): string | undefined => {
   const unasked = services.filter(({ checks }) => checks.length === 0).length;
   const ports = services.length - asked - unasked;
   if (asked === services.length) return undefined;
-  return `${[
-    `${asked || 'None'} ${asked > 1 ? 'answer' : 'answers'} a health check`,
+  const parts = [
     ...(ports > 0 ? [`${ports} only a port`] : []),
     ...(unasked > 0 ? [`${unasked} only systemd`] : []),
-  ].join(', ')}.`;
+  ];
+  if (asked === 0) return `There is no health check: ${parts.join(', ')}.`;
+  return `${asked} ${asked > 1 ? 'answer' : 'answers'} a health check, ${parts.join(', ')}.`;
 };
 
 const healthy = (cluster: JudgedCluster): Headline => {
@@ -140,12 +141,18 @@ const healthy = (cluster: JudgedCluster): Headline => {
   const cause = note === undefined ? {} : { cause: note };
   if (failed !== undefined)
     return { ...failed, users: 'The watched services work. Whether users notice is not known.', ...cause };
+  if (first === undefined)
+    return {
+      verdict: 'unknown',
+      sentence: `No service runs on ${where}, beside the operating system.`,
+      ...cause,
+    };
   const depth = depthOf(placed);
   return {
     verdict: 'ok',
     ...(depth !== undefined && { depth }),
     sentence:
-      placed.length === 1 && first !== undefined
+      placed.length === 1
         ? `${first.title} on ${where} is healthy.`
         : `All ${placed.length} services on ${where} are healthy.`,
     ...cause,

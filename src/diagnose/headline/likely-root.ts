@@ -3,7 +3,7 @@
 import type { RootCause } from '../../model/cause.ts';
 import type { JudgedCluster } from '../../model/cluster.ts';
 import { instancesAmong } from '../../model/lookup.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { isMinor, serviceByName } from '../../model/topology/graph.ts';
 import { isRecurring } from '../../model/unit.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { showsOwnFault } from '../health/blocked.ts';
@@ -20,6 +20,11 @@ const evidenceOf = (cause: RootCause, cluster: JudgedCluster): number => {
 /** A service that was seen to work for so long beside a fault does not fail because of it. */
 const UNRELATED_MS = 300_000;
 
+/** A unit of the operating system, or a disk without a service, harms only its own node. */
+const isLocal = (cause: RootCause, { topology }: JudgedCluster): boolean =>
+  (cause.services.length > 0 || cause.reason?.kind === 'host') &&
+  cause.services.every((name) => isMinor(serviceByName(topology, name)));
+
 const mayExplain = (cause: RootCause, effect: RootCause, cluster: JudgedCluster): boolean =>
   (cause.verdict === 'down' || cause.verdict === 'degraded') &&
   effect.sinceMs - Math.max(cause.sinceMs, cluster.facts.startedAtMs) < UNRELATED_MS &&
@@ -27,7 +32,8 @@ const mayExplain = (cause: RootCause, effect: RootCause, cluster: JudgedCluster)
   !instancesAmong(cluster, cause.subjects).some(
     ({ service, unit }) =>
       serviceByName(cluster.topology, service)?.job || (unit !== undefined && isRecurring(unit)),
-  );
+  ) &&
+  (!isLocal(cause, cluster) || cause.nodes.some((node) => effect.nodes.includes(node)));
 
 /** The cause that is more likely the root than the first of `causes`, or else that one. */
 export const likelyRoot = (causes: readonly RootCause[], cluster: JudgedCluster): RootCause | undefined => {

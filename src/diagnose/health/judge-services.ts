@@ -2,7 +2,7 @@
 
 import type { ClusterFacts, JudgeOptions, ServiceState } from '../../model/cluster.ts';
 import { type DependencyOrder, dependencyOrderOf } from '../../model/topology/dependency-order.ts';
-import { isMinor } from '../../model/topology/graph.ts';
+import { dependentsOf, isHard, isMinor } from '../../model/topology/graph.ts';
 import { type Placements, placementsIn } from '../../model/topology/placements.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
@@ -86,7 +86,7 @@ const explained = (
 
 /** Judges one service. `judgedSoFar` contains all services that it depends on. */
 const judgeOne = (
-  { facts, options, nowMs, previous }: JudgeInput,
+  { topology, facts, options, nowMs, previous }: JudgeInput,
   dependencyOrder: DependencyOrder,
   places: Placements,
   readings: readonly InstanceReading[],
@@ -117,7 +117,10 @@ const judgeOne = (
 
   const { verdict: sum, reason, blockedBy, partlyBlockedBy } = judgeService(members, quorum, hasGrace);
   // The cluster is not down for want of cron.
-  const verdict = sum === 'down' && isMinor(service) ? 'degraded' : sum;
+  const verdict =
+    sum === 'down' && isMinor(service) && !dependentsOf(topology, service.name).some(isHard)
+      ? 'degraded'
+      : sum;
   const lacks = lackOf(dependencyOrder, verdict, (name) => judgedSoFar.get(name)?.state);
   const recovers = recoveryOf(service, { lacks, blockedBy }, { previous, nowMs }, (name) =>
     isServing(judgedSoFar.get(name)?.state),

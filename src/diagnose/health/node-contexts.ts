@@ -24,7 +24,7 @@ import {
   type Responses,
   responsesOf,
 } from './reachability.ts';
-import { unheardByNode, unheardServices } from './vitals.ts';
+import { slowLinks, unheardByNode, unheardServices } from './vitals.ts';
 
 export const NO_CONTEXT: NodeContext = {
   reachable: true,
@@ -62,6 +62,7 @@ export const contextJudge = (
   };
   const clockMs = commonClockMs(facts.hosts.values(), nowMs);
   const unheard = unheardByNode(facts.vitals);
+  const slow = slowLinks(facts.vitals);
   function* others(at: number): Generator<Responses> {
     for (const other of byNode.keys()) if (other !== at) yield responsesAt(other);
   }
@@ -107,6 +108,7 @@ export const contextJudge = (
       power,
       isUndecided: isOpen,
       hostFaults: [
+        ...[slow.get(name) ?? []].flat(),
         ...memoryFaultsOf(host, nowMs),
         ...diskFaultsOf(host, services, nowMs),
         ...hangFaultsOf(host, nowMs),

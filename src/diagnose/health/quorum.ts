@@ -23,14 +23,21 @@ export type Member = Pick<
   | 'upMs'
   | 'unit'
   | 'yields'
->;
+> &
+  Partial<Pick<InstanceReading, 'checks'>>;
 
 /** The votes that a group of `expected` members needs: a majority. */
 export const votesNeeded = (expected: number): number => Math.floor(expected / 2) + 1;
 
-/** Never polled, or not for a while: it may be voting. A member on an unreachable node does not count. */
+/**
+ * Never polled, or not for a while, or closed to this host: it may be voting. A member on an unreachable node does not
+ * count.
+ */
 const mayVote = (member: Member): boolean =>
-  !isVoting(member) && member.verdict === 'unknown' && !member.unreachable;
+  !isVoting(member) &&
+  (member.verdict === 'unknown' ||
+    member.checks?.some(({ reason }) => reason?.kind === 'shut-out') === true) &&
+  !member.unreachable;
 
 /** On its way up, and without a leader: its node boots, it starts, or it is still electing within its start time. */
 const isComing = (member: Member, service: Service, watchedMs: number): boolean =>
@@ -255,14 +262,24 @@ const whilePoweringOn = (
   return { standing: coming.length > 0 ? 'forming' : 'unknown', begunAfterMs };
 };
 
+/** These make a member degraded although its checks pass. */
+const BESIDE_CHECKS: readonly (string | undefined)[] = ['unheard', 'host', 'process'];
+
 /** Where no answer tells the roles, such a member has a vote. One that only refuses clients keeps it. */
-export const isWorking = ({ verdict, reason }: Pick<Member, 'verdict' | 'reason'>): boolean =>
+export const isWorking = ({
+  verdict,
+  reason,
+  checks,
+}: Pick<Member, 'verdict' | 'reason' | 'checks'>): boolean =>
   verdict === 'ok' ||
+  (verdict === 'degraded' &&
+    BESIDE_CHECKS.includes(reason?.kind) &&
+    checks?.every((check) => check.verdict === 'ok') === true) ||
   reason?.kind === 'slow' ||
   (reason?.kind === 'checks' && reason.checks === 1 && namedFault(reason)?.refuses === true);
 
 /** The members with the roles by which they are counted. */
-export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft'>>(
+export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft' | 'checks'>>(
   service: Service,
   members: readonly T[],
 ): readonly T[] =>

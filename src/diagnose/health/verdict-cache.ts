@@ -26,8 +26,10 @@ const checksThatDiffer = (before: ClusterFacts, facts: ClusterFacts, found: Set<
   for (const other of others) found.add(other.target.node);
 };
 
-const hasUnanswered = ({ vitals }: ClusterFacts): boolean =>
-  [...vitals.values()].some(({ unanswered }) => unanswered.length > 0);
+const tellsOfNetwork = ({ vitals }: ClusterFacts): boolean =>
+  [...vitals.values()].some(
+    ({ unanswered, roundTripMs }) => unanswered.length > 0 || roundTripMs !== undefined,
+  );
 
 /** Every node whose checks, snapshot, clock readings, link or answers changed. The result may contain unchanged nodes, too. */
 export const nodesWithNewFacts = (
@@ -37,7 +39,7 @@ export const nodesWithNewFacts = (
 ): ReadonlySet<NodeName> => {
   const found = new Set<NodeName>();
   // What one node says of its connections is about the others.
-  const isOfOthers = before.vitals !== facts.vitals && (hasUnanswered(before) || hasUnanswered(facts));
+  const isOfOthers = before.vitals !== facts.vitals && (tellsOfNetwork(before) || tellsOfNetwork(facts));
   if (before.startedAtMs !== facts.startedAtMs || isOfOthers) return new Set(nodes.map(({ name }) => name));
   if (before.checks !== facts.checks) checksThatDiffer(before, facts, found);
   const compare = <T>(old: ReadonlyMap<NodeName, T>, now: ReadonlyMap<NodeName, T>): void => {

@@ -1,6 +1,7 @@
 /** Judges an instance by what the kernels say: its own of its process, and those of other nodes of their connections to it. */
 
 import type { ClusterFacts } from '../../model/cluster.ts';
+import type { SlowLinkFault } from '../../model/host.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { portsOf } from '../../model/topology/graph.ts';
@@ -37,7 +38,15 @@ export const unheardServices = (
     return own.length === 0 ? [] : [{ service: service.name, from, port }];
   });
 
-/** A process that cannot work is down, whatever a connection that is already open says. Undefined for other units. */
+/** The nodes whose link is slow, with its round trip, ms. If most are slow, that is the way to this host. */
+export const slowLinks = (vitals: ClusterFacts['vitals']): ReadonlyMap<NodeName, SlowLinkFault> => {
+  const slow = [...vitals].flatMap(([node, { roundTripMs: ms }]) =>
+    ms === undefined ? [] : [[node, { kind: 'slow-link', ms }] as const],
+  );
+  return new Map(2 * slow.length < vitals.size ? slow : []);
+};
+
+/** A process that cannot work is down, although the kernel accepts connections for it. Undefined for other units. */
 export const judgeProcess = ({ processes }: NodeContext, unit: UnitFacts): Words | undefined => {
   const found = processes.find((one) => one.unit === unit.unit && one.invocation === unit.invocation);
   if (found === undefined || !isUp(unit)) return undefined;
@@ -53,8 +62,12 @@ export const withVitals = (
 ): Words => {
   if (unit === undefined || !isUp(unit) || !nodeContext.reachable) return words;
   const stuck = judgeProcess(nodeContext, unit);
-  const unheard = nodeContext.unheard.find((one) => one.service === service.name);
   const { verdict } = words;
+  // Without file descriptors, it still serves those who are connected, and may still lead its group.
+  const hasAnswers = verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp');
+  if (stuck?.reason?.kind === 'process' && stuck.reason.fault === 'no-files' && hasAnswers)
+    return { ...stuck, verdict: 'degraded' };
+  const unheard = nodeContext.unheard.find((one) => one.service === service.name);
   if (stuck !== undefined || unheard === undefined || !['ok', 'degraded', 'down'].includes(verdict))
     return stuck ?? words;
   return plain(verdict === 'ok' ? 'degraded' : verdict, {

@@ -1,6 +1,6 @@
 /** Says what is wrong with a node's own system. */
 import type { HostFault, Lack } from '../../model/host.ts';
-import { formatAge } from '../../model/text/durations.ts';
+import { formatAge, formatLatency } from '../../model/text/durations.ts';
 
 /** Of a node that does not tell of itself. */
 export const SILENT = {
@@ -26,6 +26,7 @@ export const lackText = (lacks: Lack): string =>
 /** "/var/lib/flaredb is full", "its clock is 12 s ahead" */
 export const hostFaultText = (fault: HostFault): string => {
   if (fault.kind === 'clock') return `its clock is ${clockText(fault.ms)}`;
+  if (fault.kind === 'slow-link') return `slow link, a round trip takes ${formatLatency(fault.ms)} or more`;
   if (fault.kind === 'memory') return 'its memory is used up';
   if (fault.kind === 'hanging') return `df does not answer${fault.path ? ` for ${fault.path}` : ''}`;
   if (fault.kind === 'shutdown') {

@@ -76,6 +76,7 @@ export const CAUSE_ROWS: ReasonRows<CauseReason> = {
     text: ({ fault, hosts, ports, because }, say) =>
       END_FAULTS[fault].text({ hosts, ports, said: say.text(because) }),
   },
+  'slow-link': { text: hostFaultText },
   'cut-off': { text: ({ from }) => `no connections between it and ${listNodes(from)}` },
   'each-leads': { text: 'each claims to be the leader' },
   'step-holds': {

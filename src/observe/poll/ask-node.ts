@@ -119,13 +119,15 @@ export const nodeAskers = (
   }: { readonly topology: Topology; readonly inventory: Inventory; readonly ssh: Pick<AskedNode, 'sudo'> },
   linkTo: Links['link'] | undefined,
   options: AskerOptions & Pick<AskedNode, 'clock'>,
-): readonly NodeAsker[] =>
-  inventory.nodes.flatMap((node) => {
+): readonly NodeAsker[] => {
+  const addresses = new Set(inventory.nodes.map(({ address }) => address));
+  return inventory.nodes.flatMap((node) => {
     const link = linkTo?.(node.name);
     return link
-      ? [createNodeAsker({ node, link, topology, sudo: ssh.sudo, clock: options.clock }, options)]
+      ? [createNodeAsker({ node, link, topology, sudo: ssh.sudo, clock: options.clock, addresses }, options)]
       : [];
   });
+};
 
 /** Asks every question once, after a `look`. */
 export const askOnce = async ({ questions }: NodeAsker, signal: AbortSignal): Promise<Observation[]> => {

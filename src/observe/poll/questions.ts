@@ -22,6 +22,8 @@ export type AskedNode = {
   /** Commands may be run with `sudo -n`. */
   readonly sudo: boolean;
   readonly clock: Clock;
+  /** The IP addresses of all nodes, as far as they have told them. */
+  readonly addresses?: Set<string>;
 };
 
 /** What an open console sees happen on a node. `new-units`: a pattern fits a unit that the node did not have before. */
@@ -109,8 +111,8 @@ const vitals: Question = {
   // Nothing tells when a process is stopped by a signal, and a program waits for a connection only for seconds.
   everyMs: 4000,
   isDue: (_, before) => before === undefined,
-  begin: ({ node, link, topology, clock }) => {
-    const ask = createVitalsQuestion(link, new Set(topology.services.flatMap(portsOf)));
+  begin: ({ node, link, topology, clock, addresses = new Set() }) => {
+    const ask = createVitalsQuestion(link, new Set(topology.services.flatMap(portsOf)), addresses);
     return async (snapshot, signal) => {
       const answer = snapshot && (await ask(snapshot.units, clock.monotonic(), signal));
       return answer && { kind: 'vitals', node: node.name, answer };

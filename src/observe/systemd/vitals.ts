@@ -15,6 +15,7 @@ const END = 'plasmatop:end';
 /** Each takes three paths in the command. */
 const PROCESSES_ASKED = 200;
 const ADDRESSES_KEPT = 64;
+const ADDRESSES_KNOWN = 100_000;
 const ENDPOINTS_TRIED = 8;
 /** An endpoint that no program has wanted for so long is not tried any more: it may have been given up. */
 const WANTED_MS = 120_000;
@@ -32,6 +33,7 @@ export const vitalsCommand = (pids: readonly number[]): string => {
         ]),
     ['ip', '-o', 'addr', 'show', 'scope', 'global'],
     ['ss', '-H', '-n', '-o', '-t', 'state', 'syn-sent'],
+    ['ss', '-H', '-n', '-i', '-t', 'state', 'established', 'sport', ':22'],
     ['echo', END],
   ]);
 };
@@ -67,6 +69,20 @@ const processFaults = (
 /** A connection whose first packet had to be sent again has had no answer for a second. */
 const RETRIED = /^\d+ +\d+ +\S+ +\[?(?:::ffff:)?([\da-f.:]+)\]?:(\d{1,5}) +timer:\(on,[^,]*,[1-9]/u;
 
+const ROUND_TRIP_STEP_MS = 500;
+
+/** That of the fastest ssh connection that is in use: another operator may be far away. */
+const roundTripIn = (lines: readonly string[]): Pick<Vitals, 'roundTripMs'> => {
+  const all = lines.flatMap((line) => {
+    const [rtt, idle = '0'] = [/ rtt:(\d{1,7})/u, / lastack:(\d+)/u].map(
+      (pattern) => pattern.exec(line)?.[1],
+    );
+    return rtt !== undefined && Number(idle) < TIMEOUT_MS ? [Number(rtt)] : [];
+  });
+  const steps = all.length === 0 ? 0 : Math.floor(all.reduce((a, b) => Math.min(a, b)) / ROUND_TRIP_STEP_MS);
+  return steps === 0 ? {} : { roundTripMs: steps * ROUND_TRIP_STEP_MS };
+};
+
 const pathOf = ({ host, port }: Endpoint): string => `${host}/${port}`;
 
 type AskVitals = (
@@ -76,11 +92,17 @@ type AskVitals = (
 ) => Promise<Vitals | undefined>;
 
 /**
- * `ports`: those of the watched services. A connection to one of them that waits is only a suspicion, as packets do get
- * lost: the node then tries that endpoint itself, each time until it answers. Without bash it cannot, and reports none.
+ * `ports`: those of the watched services. `ours`: the addresses of all nodes, to which each answer adds its own. A
+ * connection to such an endpoint that waits is only a suspicion, as packets do get lost: the node then tries the
+ * endpoint itself, each time until it answers. Where it may not, a connection counts that waits in two answers in a row.
  * The question resolves with undefined if the node could not be asked. `nowMs` is monotonic.
  */
-export const createVitalsQuestion = (link: Link, ports: ReadonlySet<number>): AskVitals => {
+export const createVitalsQuestion = (
+  link: Link,
+  ports: ReadonlySet<number>,
+  ours: Set<string>,
+): AskVitals => {
+  let waiting: readonly string[] = [];
   const suspects = new Map<string, Endpoint & { readonly wantedMs: number }>();
   let oldest = { runs: '', pids: new Map<string, number>() };
 
@@ -102,16 +124,18 @@ export const createVitalsQuestion = (link: Link, ports: ReadonlySet<number>): As
 
   const unanswered = async (lines: readonly string[], nowMs: number, signal: AbortSignal) => {
     for (const [path, { wantedMs }] of suspects) if (nowMs - wantedMs > WANTED_MS) suspects.delete(path);
-    for (const [host, port] of pairsIn(lines, RETRIED)) {
-      const suspect = { host, port: Number(port), wantedMs: nowMs };
-      const hasRoom = suspects.size < ENDPOINTS_TRIED || suspects.has(pathOf(suspect));
-      if (isIP(host) !== 0 && ports.has(suspect.port) && hasRoom) suspects.set(pathOf(suspect), suspect);
-    }
+    const before = waiting;
+    const seen = pairsIn(lines, RETRIED)
+      .map(([host, port]) => ({ host, port: Number(port), wantedMs: nowMs }))
+      .filter(({ host, port }) => isIP(host) !== 0 && ours.has(host) && ports.has(port));
+    waiting = seen.map(pathOf);
+    for (const one of seen)
+      if (suspects.size < ENDPOINTS_TRIED || suspects.has(pathOf(one))) suspects.set(pathOf(one), one);
     if (suspects.size === 0) return [];
     const command = ['bash', '-c', CONNECT_SCRIPT, 'bash', ...suspects.keys()];
     const ran = await link.run(command, { timeoutMs: TIMEOUT_MS, signal });
     if (!ran.ok) return undefined;
-    const silent = linesOf(ran.stdout);
+    const silent = ran.exitCode === 0 ? linesOf(ran.stdout) : waiting.filter((path) => before.includes(path));
     for (const path of suspects.keys()) if (!silent.includes(path)) suspects.delete(path);
     return [...suspects.values()].map(({ host, port }) => ({ host, port }));
   };
@@ -124,13 +148,17 @@ export const createVitalsQuestion = (link: Link, ports: ReadonlySet<number>): As
       isRepeated: true,
     });
     const lines = ran.ok ? linesOf(ran.stdout) : [];
+    const addresses = pairsIn(lines, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
+      .slice(0, ADDRESSES_KEPT)
+      .map(([address]) => address);
+    for (const address of addresses) if (ours.size < ADDRESSES_KNOWN) ours.add(address);
     const silent = lines.includes(END) ? await unanswered(lines, nowMs, signal) : undefined;
-    const addresses = pairsIn(lines, /^\d+: \S+ +inet6? ([\da-f.:]+)/u).map(([address]) => address);
     return (
       silent && {
         processes: processFaults(lines, mains),
-        addresses: addresses.slice(0, ADDRESSES_KEPT),
+        addresses,
         unanswered: silent,
+        ...roundTripIn(lines),
       }
     );
   };

@@ -124,6 +124,7 @@ describe('the forced command', () => {
     'systemctl show x > y',
     'systemctl show x\nid',
     'cat /etc/passwd',
+    'grep -s -e State: -e open.files -- /proc/1/status /etc/passwd',
     'id',
     '',
     ' ; id',

@@ -23,7 +23,7 @@ const watchServer = async () => {
   const port = Number(String(await once(child.stdout, 'data')));
   const sshd = await startSshd();
   onTestFinished(sshd.close);
-  const ask = createVitalsQuestion(linksTo(sshd.configFile).link, new Set([port]));
+  const ask = createVitalsQuestion(linksTo(sshd.configFile).link, new Set([port]), new Set(['127.0.0.1']));
   const units = [unit('api', { mainPid: child.pid, invocation: 'a1' })];
   return { child, port, vitals: () => ask(units, 0, new AbortController().signal) };
 };

@@ -1,9 +1,10 @@
 /** Causes that only the nodes' kernels tell: every check from here passes. */
 import { expect, test } from 'vitest';
+import { doubtAbout } from '../../../../src/act/plan/vote-forecast.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import type { Vitals } from '../../../../src/model/vitals.ts';
-import { noServer, shop } from '../shop.ts';
-import { type Answers, judged, looked, rounds, seen, unit, type World, worldOf } from '../world.ts';
+import { noServer, shop, topologyOf } from '../shop.ts';
+import { type Answers, fail, judged, looked, rounds, seen, unit, type World, worldOf } from '../world.ts';
 
 const NODES = ['node01', 'node02', 'node03'];
 const addressOf = (node: string): string => `10.0.0.${node.at(-1)}`;
@@ -86,4 +87,49 @@ test('what a node has said of its connections ends with its login', () => {
   const cut = waiting(running(), 'node01 node02:6379');
   const after = seen({ ...cut, previous: judged(cut) }, [{ kind: 'link', node: 'node01', link }]);
   expect(causes(after)).toEqual([]);
+});
+
+test('a closed port of a node that waits is a cause of its own', () => {
+  const refused: Answers = (target, atMs) =>
+    target.instance === 'nginx@node01' ? fail(atMs, 'refused') : undefined;
+  expect(causes(waiting(running(refused), 'node01 node02:6379'))).toHaveLength(2);
+});
+
+test('members without a role keep their votes while only a client cannot reach them', () => {
+  const topology = topologyOf(
+    '{ name: c, services: [{ name: mon, unit: mon.service, quorum: {}, checks: [{ id: up, kind: http, port: 80 }] }] }',
+  );
+  const world = NODES.reduce(
+    (one, node) => looked(one, node, [unit('mon')]),
+    rounds(worldOf(3, undefined, topology), 3),
+  );
+  const cluster = judged(waiting(world, 'node01 node02:80', 'node01 node03:80'));
+  const { quorum } = cluster.services.get('mon') ?? {};
+  expect(quorum).toMatchObject({ standing: 'held', votes: 3 });
+  // But an action cannot rely on them.
+  const [service] = topology.services;
+  expect(service && quorum && doubtAbout(cluster, service, quorum, [])).toBe(
+    'node02 and node03 cannot be reached by all members',
+  );
+});
+
+test('a leader without file descriptors leads as long as it answers', () => {
+  const processes = [
+    { unit: 'patroni@15-shop.service', invocation: 'a1', fault: 'no-files', limit: 8 },
+  ] as const;
+  expect(judged(told(running(), { node01: { processes } })).instances.get('patroni@node01')).toMatchObject({
+    verdict: 'degraded',
+    raft: 'leader',
+  });
+});
+
+test('a slow link is a cause, unless most nodes have one', () => {
+  const slow = { roundTripMs: 1000 };
+  const one = told(running(), { node02: slow });
+  expect(causes(one)).toEqual(['node02: slow link, a round trip takes 1.0 s or more']);
+  expect(judged(one).headline).toMatchObject({
+    verdict: 'degraded',
+    sentence: 'The link to node02 is slow.',
+  });
+  expect(judged(told({ ...one, previous: judged(one) }, { node02: slow, node03: slow })).verdict).toBe('ok');
 });
