@@ -2,6 +2,7 @@
  * Reads the schedule of the checks (interval, timeout, `fall`, `rise`) from `poll`, and applies the `services` block,
  * which changes the address, schedule and thresholds of a service or of one of its checks.
  */
+import { COMMAND_LIMITS } from '../model/checks/kinds.ts';
 import type { CheckSpec, OwnSchedule, Service, Topology } from '../model/topology.ts';
 import type { ConfigFile } from './schema.ts';
 import { suggestName } from './topology/names.ts';
@@ -132,11 +133,17 @@ export const withThresholds = (
       checkInterval(level, report);
       const slowMs = special?.slow ?? own.slow;
       const host = special?.host ?? own.host;
+      const schedule = ownSchedule([level, common], { written: poll, read }, once);
+      const { minIntervalMs, maxTimeoutMs } = COMMAND_LIMITS;
+      const { intervalMs = minIntervalMs, timeoutMs = maxTimeoutMs } =
+        check.kind === 'command' ? schedule : {};
       return {
         ...check,
         ...(slowMs === undefined ? {} : { slowMs }),
         ...(host === undefined ? {} : { host }),
-        ...ownSchedule([level, common], { written: poll, read }, once),
+        ...schedule,
+        ...(intervalMs < minIntervalMs && { intervalMs: minIntervalMs }),
+        ...(timeoutMs > maxTimeoutMs && { timeoutMs: maxTimeoutMs }),
       };
     });
     return { ...service, checks };

@@ -11,7 +11,7 @@ import { type Surroundings, trustDirectory } from './paths.ts';
 import { NO_OTHERS, readSafeText } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
 import { shippedSoftware } from './topology/known.ts';
-import type { WrittenCheck } from './topology/schema.ts';
+import { checkSchema } from './topology/schema.ts';
 
 /** A setting that needs trust. `at`: its place in the configuration. `does`: "runs page-me on this host". */
 export type Power = { readonly at: readonly string[]; readonly does: string };
@@ -42,12 +42,27 @@ const ownLines = ({ services }: Topology): readonly string[] => {
   return [...new Set(services.flatMap(({ checks }) => sent(checks)))].filter((line) => !isKnown(line));
 };
 
-/** The same for commands. Their arguments count, too. */
+/** The same for commands. Their arguments count, too, and so does the load: how often and how long they run. */
 const ownCommands = ({ services }: Topology): readonly string[] => {
-  const run = (checks: readonly (CheckSpec | WrittenCheck)[]): readonly string[] =>
-    checks.flatMap((check) => (check.kind === 'command' ? remoteCommand(check.run) : []));
-  const all = [...new Set(services.flatMap(({ checks }) => run(checks)))];
-  return all.filter((line) => !shippedSoftware().some(({ commands = [] }) => run(commands).includes(line)));
+  const runs = (checks: readonly CheckSpec[]) =>
+    checks.flatMap((check) => {
+      const { intervalMs = 0, timeoutMs = 0 } = check;
+      return check.kind === 'command' ? { line: remoteCommand(check.run), intervalMs, timeoutMs } : [];
+    });
+  const all = services.map(({ checks }) => runs(checks));
+  if (all.flat().length === 0) return [];
+  const written = shippedSoftware().flatMap(({ commands = [] }) => commands);
+  const shipped = runs(written.map((command) => checkSchema.parse(command)));
+  const own = all.flatMap((here) =>
+    here.filter(
+      ({ line, intervalMs, timeoutMs }, index) =>
+        here.findIndex((one) => one.line === line) < index ||
+        !shipped.some(
+          (one) => one.line === line && one.intervalMs <= intervalMs && one.timeoutMs >= timeoutMs,
+        ),
+    ),
+  );
+  return [...new Set(own.map(({ line }) => line))];
 };
 
 /** `value` has the defaults filled in, and `written` has not. */

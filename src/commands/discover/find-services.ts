@@ -32,6 +32,14 @@ const ROUNDS = { console: 20, command: 2, files: 15 } as const;
 const nodesOf = ({ inventory }: Config) =>
   inventory.nodes.map(({ name, address, via }) => ({ name, address, via }));
 
+const routeOf = ({ inventory, ssh }: Config) => [
+  ssh.configFile,
+  inventory.nodes.map((node) => node.ssh).toSorted(),
+];
+
+/** What the answers to the prober depend on. */
+const settingsOf = ({ tls, credentials }: Config) => ({ tls, credentials });
+
 /** Both may change while a console is open. */
 type Cluster = {
   readonly config: () => Config;
@@ -48,9 +56,9 @@ async function* findServices(
   const { knownWays } = cluster;
   const link = (node: NodeName) => cluster.links?.link(node);
   const open = () => {
-    const { tls, poll } = cluster.config();
-    const { timeoutMs } = poll;
-    return { tls, prober: createProber({ tls, timeoutMs, clock, random, link, knownWays }) };
+    const settings = settingsOf(cluster.config());
+    const { timeoutMs } = cluster.config().poll;
+    return { settings, prober: createProber({ ...settings, timeoutMs, clock, random, link, knownWays }) };
   };
   let latest = open();
   const probers = [latest.prober];
@@ -58,7 +66,7 @@ async function* findServices(
     await Promise.all(probers.map((one) => one.close()));
   };
   const probe: Prober['probe'] = (target, signal) => {
-    if (!isDeepStrictEqual(latest.tls, cluster.config().tls)) {
+    if (!isDeepStrictEqual(latest.settings, settingsOf(cluster.config()))) {
       latest = open();
       probers.push(latest.prober);
     }
@@ -70,7 +78,7 @@ async function* findServices(
       link,
       prober: { probe, close },
       ignored: () => cluster.config().ignoredUnits,
-      settings: () => cluster.config().tls,
+      settings: () => settingsOf(cluster.config()),
       signal: stopped,
       ...options,
     });
@@ -86,7 +94,7 @@ async function* findAndRemember(
   context: CommandContext,
 ): AsyncGenerator<Found> {
   for await (const found of findServices(cluster, options, context))
-    yield remember(found, context, context.clock.now());
+    yield remember(found, context, context.clock.now(), routeOf(cluster.config()));
 }
 
 /** What is known after all rounds; undefined when no node could be asked. */

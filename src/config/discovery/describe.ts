@@ -36,7 +36,8 @@ export const isAsking = ({ draft, checks }: Found): boolean =>
 
 /** Throws if what was found makes no valid topology: that is a mistake of this program. */
 export const describe = (found: Found): Discovered => {
-  if (found.draft.services.length === 0) return { ...NOTHING_YET, nodes: nodeEntries(found) };
+  if (found.draft.services.length === 0)
+    return { ...NOTHING_YET, nodes: nodeEntries({ ...found, draft: { ...found.draft, minor: [] } }) };
   const loaded = loadTopology({ text: topologyText(found, UNNAMED) });
   if (!loaded.ok)
     throw new Error(`the services that were found cannot be described:\n${formatProblems(loaded.problems)}`);

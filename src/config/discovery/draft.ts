@@ -402,7 +402,10 @@ export const draftOf = (
     const { unit: id } = unit;
     const known = softwareOf(unit);
     const ports = found.flatMap(({ node, units: here, sockets }): [NodeName, readonly number[]][] => {
-      if (!here.some((other) => other.unit === id && isCandidate(other))) return [];
+      // A daemon that runs on its peers has not done its work when it ends.
+      const isMember = (one: FoundUnit): boolean =>
+        isCandidate(isRunning(unit) && isDaemon(one) ? { ...one, isDone: false } : one);
+      if (!here.some((other) => other.unit === id && isMember(other))) return [];
       const own = listenersOf(id, sockets);
       return [[node, [...new Set(own.map(({ port }) => port))].toSorted((a, b) => a - b)]];
     });

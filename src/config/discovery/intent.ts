@@ -11,14 +11,15 @@ import {
   isRunning,
   isStatic,
 } from '../../model/unit.ts';
+import { knownSoftware } from '../topology/known.ts';
 import type { FoundUnit } from './node-answers.ts';
 
 /** Nothing but its name tells a unit of the operating system from that of another package. */
 const OF_SYSTEM = new RegExp(
   `^(?:${[
     'systemd-.*|init|user@.*|user-runtime-dir@.*|getty.*|serial-getty.*|console-.*|emergency|rescue|initrd-.*',
-    'dbus.*|polkit|ssh|sshd(?:@.*)?|cron|crond|anacron|atd|rsyslog|syslog.*|auditd|nscd|sssd-.*|accounts-daemon',
-    'NetworkManager.*|networking|network-.*|ifup@.*|dhc.*|wpa_supplicant.*|resolvconf|nftables|iptables|firewalld|ufw',
+    'dbus.*|polkit|ssh|sshd(?:@.*)?|cron|crond|anacron|atd|rsyslog|syslog|auditd|nscd|sssd-.*|accounts-daemon',
+    'NetworkManager.*|networking|network-.*|ifup@.*|dhclient.*|dhcpcd.*|wpa_supplicant.*|resolvconf|nftables|iptables|firewalld|ufw',
     'avahi-daemon|cups.*|bluetooth|ModemManager|rpcbind|rpc-.*|nfs-(?!ganesha\\.).*|snapd.*|networkd-dispatcher',
     'cloud-.*|google-.*|amazon-.*|waagent|qemu-guest-agent|vmtoolsd|open-vm-tools|smartd|smartmontools|mdadm.*|lvm2-.*',
     'multipathd|iscsi.*|irqbalance|tuned|thermald|acpid|udisks2|upower|fwupd.*|packagekit|unattended-upgrades|apt-.*',
@@ -37,15 +38,30 @@ export const isOwn = ({ file, source, unit }: FoundUnit): boolean =>
 /** The administrator wrote it. On NixOS, its place does not tell that. */
 export const isWritten = (unit: FoundUnit): boolean => isOwn(unit) && unit.areAllInEtc !== true;
 
-const isOfSystem = (unit: FoundUnit): boolean => OF_SYSTEM.test(unit.unit) && !isWritten(unit);
+const isKnown = ({ unit, program }: FoundUnit): boolean => knownSoftware(unit, program) !== undefined;
+
+const isOfSystem = (unit: FoundUnit): boolean =>
+  OF_SYSTEM.test(unit.unit) && !isWritten(unit) && !isKnown(unit);
 
 /** The boot starts it, and it is meant to keep running. */
 export const isDaemon = ({ type, unitFile, isOnDemand }: FoundUnit): boolean =>
   type !== 'oneshot' && !isOnDemand && (isEnabled({ unitFile }) || isGenerated({ unitFile }));
 
+/** It is a server by its kind, so it has no work that is ever done. */
+const isServer = (unit: FoundUnit): boolean =>
+  isEnabled(unit)
+    ? /^(?:notify|forking)/u.test(unit.type ?? '')
+    : unit.source.startsWith('/etc/init.d/') && isKnown(unit);
+
+/** The boot starts it. A server does not boot into the desktop that a package has brought along. */
+const startsAtBoot = (unit: FoundUnit): boolean =>
+  isEnabled(unit) && (unit.isUnwanted !== true || isWritten(unit) || isKnown(unit));
+
 /** It runs, or it should: during an incident, what is down belongs to the cluster, too. */
-const runsHere = ({ active, unitFile, hasRun, isDone, triggers }: FoundUnit): boolean =>
-  !isInactive({ active }) || triggers.length > 0 || (!isDone && (isEnabled({ unitFile }) || hasRun));
+const runsHere = (unit: FoundUnit): boolean =>
+  !isInactive(unit) ||
+  unit.triggers.length > 0 ||
+  ((!unit.isDone || isServer(unit)) && (startsAtBoot(unit) || unit.hasRun));
 
 /** systemd starts one for each connection to a socket with `Accept=yes`. */
 const isOfConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
@@ -60,7 +76,9 @@ const isInstalled = (unit: FoundUnit): boolean =>
 
 /** What runs once has no health to watch, unless it does so again and again, or stands for what it has started. */
 const isWatchable = (unit: FoundUnit): boolean =>
-  unit.type !== 'oneshot' || unit.triggers.length > 0 || (unit.remains && isWritten(unit));
+  unit.type !== 'oneshot' ||
+  unit.triggers.length > 0 ||
+  (unit.remains && (isWritten(unit) || knownSoftware(unit.unit)?.isNew === true));
 
 /** It may be a service of the cluster. */
 export const isCandidate = (unit: FoundUnit): boolean =>

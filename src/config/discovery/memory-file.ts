@@ -13,12 +13,14 @@ import type { Found } from './write-files.ts';
 const MAX_KIB = 16 * 1024;
 
 /** The same for the same nodes, in any order, and whichever of them answer. */
-const fileOf = ({ nodes, silent }: Found, surroundings: Surroundings): string => {
+const fileOf = ({ nodes, silent }: Found, surroundings: Surroundings, route: unknown): string => {
   const all = [
     ...nodes.map(({ node, address }) => [node, address]),
     ...silent.map(({ name, address }) => [name, address]),
   ];
-  const key = createHash('sha256').update(JSON.stringify(all.toSorted())).digest('hex');
+  const key = createHash('sha256')
+    .update(JSON.stringify([all.toSorted(), route]))
+    .digest('hex');
   return join(memoryDirectory(surroundings), `${key.slice(0, 32)}.json`);
 };
 
@@ -38,9 +40,12 @@ const save = (file: string, memory: Memory): void => {
   }
 };
 
-/** Adds what is remembered of these nodes to what was found, and saves both once the ports have been asked. */
-export const remember = (now: Found, surroundings: Surroundings, nowMs: number): Found => {
-  const file = fileOf(now, surroundings);
+/**
+ * Adds what is remembered of these nodes to what was found, and saves both once the ports have been asked. `route`: how
+ * ssh reaches them. Two clusters may have the same names and addresses.
+ */
+export const remember = (now: Found, surroundings: Surroundings, nowMs: number, route?: unknown): Found => {
+  const file = fileOf(now, surroundings, route);
   const read = readSafeText(file, NO_OTHERS, MAX_KIB);
   const recalled = tryRead(() => {
     const both = withMemory(

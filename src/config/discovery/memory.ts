@@ -13,6 +13,7 @@ import { isUnitPattern } from '../topology/names.ts';
 import { checkSchema, type WrittenCheck } from '../topology/schema.ts';
 import type { ChosenCheck } from './choose-checks.ts';
 import type { DraftService } from './draft.ts';
+import { isDaemon } from './intent.ts';
 import { untoldUnit } from './node-answers.ts';
 import type { Found } from './write-files.ts';
 
@@ -62,12 +63,21 @@ const isHarmless = (check: WrittenCheck, known: KnownSoftware | undefined): bool
   );
 };
 
-/** The services that only silent nodes have, as yet without their nodes. */
-const hidden = ({ draft, silent }: Found, before: Iterable<Remembered>): readonly DraftService[] =>
+/** The node does not answer, or the unit is still enabled there, but looks as if it had no work. */
+const isHiddenOn = ({ nodes, silent }: Found, unit: string, node: string): boolean =>
+  silent.some(({ name }) => name === node) ||
+  nodes.some(
+    (one) =>
+      one.node === node &&
+      one.units.some((here) => here.unit === unit && isDaemon(here) && (here.isSkipped || here.isDone)),
+  );
+
+/** The services that are hidden on all their nodes, as yet without those. */
+const hidden = (found: Found, before: Iterable<Remembered>): readonly DraftService[] =>
   [...before].flatMap(({ id, name, unit, program, description, nodes }) => {
     const untold = untoldUnit(unit, description);
-    const isFound = draft.services.some((one) => one.name === name || one.unit.unit === unit);
-    if (untold === undefined || isFound || !nodes.some(({ node }) => silent.some((one) => one.name === node)))
+    const isFound = found.draft.services.some((one) => one.name === name || one.unit.unit === unit);
+    if (untold === undefined || isFound || !nodes.some(({ node }) => isHiddenOn(found, unit, node)))
       return [];
     const nothing = { ports: new Map(), localPorts: [], needs: new Map(), peerPorts: [], isApart: false };
     return { id, name, unit: { ...untold, program }, known: knownSoftware(unit, program), ...nothing };
@@ -79,16 +89,31 @@ const runsOn = ({ nodes }: Found, { unit, ports }: DraftService, node: string): 
     (one) => one.node === node && one.units.some((here) => here.unit === unit.unit && isRunning(here)),
   );
 
+/** No member listens, although each node can tell that. A unit may be active all the same. */
+const isDeaf = ({ nodes }: Found, { ports }: DraftService): boolean =>
+  [...ports].every(
+    ([node, own]) => own.length === 0 && nodes.some((one) => one.node === node && one.sockets?.listeners),
+  );
+
 const withPorts = (found: Found, service: DraftService, { nodes }: Remembered): DraftService['ports'] => {
   const unseen = nodes.filter(({ node }) =>
-    service.ports.has(node) ? !runsOn(found, service, node) : found.silent.some(({ name }) => name === node),
+    service.ports.has(node)
+      ? !runsOn(found, service, node) || isDeaf(found, service)
+      : isHiddenOn(found, service.unit.unit, node),
   );
   // The checks are those of the first node, so what is seen now comes first.
   const now = [...service.ports].filter(([name]) => !unseen.some(({ node }) => node === name));
   return new Map([...now, ...unseen.map(({ node, ports }) => [node, ports] as const)]);
 };
 
-const withChecks = (now: readonly ChosenCheck[], { known }: DraftService, { checks }: Remembered) => [
+/** The kernel accepts connections for a program that hangs, so only its port was found instead of this page. */
+const isLostPage = ({ kind, port }: WrittenCheck, now: readonly ChosenCheck[]): boolean => {
+  const here = now.filter(({ check }) => check.port === port);
+  const isPortOnly = here.length > 0 && here.every((one) => one.check.kind === 'tcp' && !one.isUntrusted);
+  return isPortOnly && (kind === 'http' || kind === 'https');
+};
+
+const withChecks = (now: readonly ChosenCheck[], { known }: DraftService, checks: Remembered['checks']) => [
   ...now,
   ...checks
     .filter(({ check }) => isHarmless(check, known) && !now.some((one) => one.check.id === check.id))
@@ -112,8 +137,11 @@ export const withMemory = (
     const running = [...service.ports.keys()].filter((node) => runsOn(found, service, node)).length;
     // It takes two members to see whether they belong together.
     const { isApart, areAlone } = old !== undefined && running < 2 ? old : service;
-    if (old !== undefined && running === 0)
-      checks.set(name, withChecks(checks.get(name) ?? [], service, old));
+    const chosen = checks.get(name) ?? [];
+    const isDown = running === 0 || isDeaf(found, service);
+    const kept = old?.checks.filter(({ check }) => isDown || isLostPage(check, chosen)) ?? [];
+    if (kept.length > 0 || (old !== undefined && running === 0))
+      checks.set(name, withChecks(chosen, service, kept));
     const seen = all.filter((other) => needs.has(other.name));
     const unseen = (old?.needs ?? []).filter((one) => !seen.some((other) => other.id === one.id));
     // One that calls this service now is not needed by it any more.

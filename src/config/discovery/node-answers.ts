@@ -30,6 +30,8 @@ export type FoundUnit = {
   readonly areAllInEtc?: true;
   /** A call on the bus starts it, and no target does. It may end when it is idle. */
   readonly isOnDemand?: true;
+  /** Nothing wants it, or only the desktop does. */
+  readonly isUnwanted?: true;
   /** What a generator made that file from: the description of a container, a script of `/etc/init.d`. */
   readonly source: string;
   /** The name of the program that it starts: `etcd`. */
@@ -82,6 +84,8 @@ export const unitsQuestion = remoteSequence([
     ...['timeout', '-s', 'KILL', '2', 'find', '-L', '/var/lib', '-mindepth', '1', '-maxdepth', '1'],
     ...['-type', 'd', '-printf', '%u %p\\n'],
   ],
+  // Some programs change to their account by themselves.
+  ['ps', '-e', '-o', 'user:32,unit:256'],
   ['echo', UNITS],
   ['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service'],
   ['echo', END],
@@ -211,7 +215,21 @@ const folderOf = (user: string, owners: Owners): string | undefined => {
   return first !== undefined && others.every((other) => other.startsWith(first)) ? first : undefined;
 };
 
-const unitOf = (properties: Properties, owners: Owners): FoundUnit | undefined => {
+/** The account of each unit whose processes all have the same one, unless that is root. */
+const accountsIn = (lines: readonly string[]): ReadonlyMap<string, string> => {
+  const accounts = new Map<string, string>();
+  for (const line of lines) {
+    const [user = '', unit = ''] = line.trim().split(/\s+/u);
+    accounts.set(unit, user !== 'root' && (accounts.get(unit) ?? user) === user ? user : '');
+  }
+  return accounts;
+};
+
+const unitOf = (
+  properties: Properties,
+  owners: Owners,
+  accounts?: ReadonlyMap<string, string>,
+): FoundUnit | undefined => {
   const get = (key: string): string => sanitiseLine(properties.get(key) ?? '', WORD_CHARS);
   const unit = get('Id');
   if (!isUnitName(unit)) return undefined;
@@ -231,9 +249,10 @@ const unitOf = (properties: Properties, owners: Owners): FoundUnit | undefined =
     isDone: isDone(properties),
     file: get('FragmentPath'),
     ...(get('Type') === 'dbus' && get('WantedBy') === '' && { isOnDemand: true }),
+    ...(['', 'graphical.target'].includes(properties.get('WantedBy') ?? 'untold') && { isUnwanted: true }),
     source: get('SourcePath'),
     program: /^\{ path=\S*\/([^\s/;]+) ;/u.exec(get('ExecStart'))?.[1] ?? '',
-    dataFolder: folderOf(get('User'), owners),
+    dataFolder: folderOf(get('User') || (accounts?.get(unit) ?? ''), owners),
     isTransient: get('Transient') === 'yes',
     isSkipped: get('ConditionResult') === 'no' && Number(properties.get('ConditionTimestampMonotonic')) > 0,
     requires: [...namesIn(properties.get('Requires')), ...namesIn(properties.get('BindsTo'))],
@@ -258,13 +277,14 @@ export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
   const all = linesOf(text);
   const lines = partOf(all, UNITS, END);
   if (lines === undefined) return undefined;
-  const owners = ownersIn(partOf(all, OWNERS, UNITS) ?? []);
+  const owned = partOf(all, OWNERS, UNITS) ?? [];
+  const [owners, accounts] = [ownersIn(owned), accountsIn(owned)];
   const blocks: string[][] = [[]];
   for (const line of lines) {
     if (line === '') blocks.push([]);
     else blocks.at(-1)?.push(line);
   }
-  const units = blocks.flatMap((block) => unitOf(parseProperties(block), owners) ?? []);
+  const units = blocks.flatMap((block) => unitOf(parseProperties(block), owners, accounts) ?? []);
   // Every systemd has units: without any, it did not answer.
   if (units.length === 0) return undefined;
   const journal = units.find(({ unit }) => unit === 'systemd-journald.service');

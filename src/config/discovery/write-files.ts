@@ -112,7 +112,7 @@ const quorumLines = (
     return [
       '# Its members are not connected to each other, so each works for itself. If they vote: quorum: {}',
     ];
-  if (known !== undefined) return line('quorum', quorum);
+  if (quorum !== undefined || (known !== undefined && !known.isNew)) return line('quorum', quorum);
   // A program that tells its role is usually a member of a group that votes.
   const votes = chosen.some(({ check }) => tellsRole(check)) ? {} : undefined;
   return votes === undefined && peerPorts.length > 0

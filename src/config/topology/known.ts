@@ -8,6 +8,7 @@ import * as z from 'zod';
 import { formatProblems, type Problem } from '../../model/problem.ts';
 import { NO_OTHERS, readSafeText } from '../safe-file.ts';
 import { durationSchema, lineSchema, orWord, portSchema, shortNameSchema } from './fields.ts';
+import { checkKnownChecks } from './references.ts';
 import { checkSchema, impactSchema, needKeys, quorumSchema, SETTINGS, type WrittenCheck } from './schema.ts';
 import { parseYaml, strict, withRemedy } from './source.ts';
 
@@ -95,8 +96,10 @@ export type KnownSoftware = KnownFile & {
   /** Those that ask a port. */
   readonly checks: readonly WrittenCheck[];
   readonly commands?: readonly WrittenCheck[];
-  /** Its file does not say how to check it. */
+  /** Its file does not say how to check its ports. */
   readonly hasNoChecks?: true;
+  /** Only a file of the operator describes it. What that does not say is found as for unknown software. */
+  readonly isNew?: true;
 };
 
 /** The software of a file. What it does not say is taken from `base`, whose checks stay unless it has their ids or none. */
@@ -144,6 +147,19 @@ export const shippedSoftware = (): readonly KnownSoftware[] => {
 };
 
 let own: readonly KnownSoftware[] = [];
+/** For software that `isNew`: what its file makes of the shipped software whose program the unit turns out to run. */
+const onTopOf = new WeakMap<KnownSoftware, ReadonlyMap<KnownSoftware, KnownSoftware>>();
+
+const ownSoftware = (file: KnownFile): KnownSoftware => {
+  const base = shippedSoftware().find(({ units }) => units.some((unit) => file.units.includes(unit)));
+  if (base !== undefined) return softwareOf(file, base);
+  const alone = softwareOf(file);
+  const asksPorts = alone.checks.length === 0 && file.checks?.length !== 0;
+  const software: KnownSoftware = { ...alone, isNew: true, ...(asksPorts && { hasNoChecks: true }) };
+  const over = (one: KnownSoftware) => softwareOf({ ...file, units: [...one.units, ...file.units] }, one);
+  onTopOf.set(software, new Map(shippedSoftware().map((one) => [one, over(one)])));
+  return software;
+};
 
 /**
  * Reads the operator's files in these folders, and returns their mistakes. Without a mistake, they come before
@@ -173,9 +189,10 @@ export const learnSoftware = (folders: readonly string[]): readonly Problem[] =>
       problems.push(...parsed.problems);
       return [];
     }
-    const written = parsed.written as KnownFile;
-    const base = shippedSoftware().find(({ units }) => units.some((unit) => written.units.includes(unit)));
-    return softwareOf(written, base);
+    checkKnownChecks(parsed.value.checks ?? [], (path, message, remedy) => {
+      problems.push(parsed.problemAt(path, message, remedy));
+    });
+    return ownSoftware(parsed.written as KnownFile);
   });
   if (problems.length === 0) own = all;
   return problems;
@@ -188,7 +205,8 @@ export const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.
 export const knownSoftware = (unit: string, program = ''): KnownSoftware | undefined => {
   const name = baseName(unit);
   const all = own.length === 0 ? shippedSoftware() : [...own, ...shippedSoftware()];
-  return (
-    all.find(({ units }) => units.includes(name)) ?? all.find(({ programs }) => programs?.includes(program))
-  );
+  const runs = ({ programs }: KnownSoftware) => programs?.includes(program);
+  const found = all.find(({ units }) => units.includes(name)) ?? all.find(runs);
+  const base = found?.isNew && shippedSoftware().find(runs);
+  return base ? onTopOf.get(found)?.get(base) : found;
 };

@@ -175,6 +175,17 @@ const checkChecks = (
   }
 };
 
+/** The same for a file of known software. There, checks of ports with the same id stand in for each other. */
+export const checkKnownChecks = (checks: readonly CheckSpec[], report: Report): void => {
+  const ids = checks.map(({ kind, id }, index) => (kind === 'command' ? id : index));
+  checkUnique('command', ids, (index) => ['checks', index, 'id'], report);
+  const refuse = (name: string, path: Path): void =>
+    report(path, `a cluster may have no service ${name}`, 'use "role: status" without "service"');
+  checks.forEach((check, index) => {
+    checkFields(check, (...rest) => ['checks', index, ...rest], refuse, report);
+  });
+};
+
 const checkFields = (
   check: CheckSpec,
   at: (...rest: Path) => Path,

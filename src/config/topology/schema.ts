@@ -6,6 +6,7 @@ import type { SettingSchemas } from '../../model/checks/check-kind.ts';
 import {
   CHECK_KINDS,
   COMMAND_INTERVAL_MS,
+  COMMAND_LIMITS,
   COMMAND_TIMEOUT_MS,
   kindOf,
   NO_PORT,
@@ -180,6 +181,11 @@ export const checkSchema = anyKind.transform(({ slow, interval, timeout, ...writ
   const check: CheckSpec = slow === undefined ? written : { ...written, slowMs: slow };
   if (check.kind === 'command') {
     const [intervalMs, timeoutMs] = [interval ?? COMMAND_INTERVAL_MS, timeout ?? COMMAND_TIMEOUT_MS];
+    const refuse = (message: string, remedy: string): void =>
+      context.addIssue({ code: 'custom', message: withRemedy(message, remedy) });
+    if (intervalMs < COMMAND_LIMITS.minIntervalMs)
+      refuse('runs too often', 'write an interval of at least 1s');
+    if (timeoutMs > COMMAND_LIMITS.maxTimeoutMs) refuse('may run too long', 'write a timeout of at most 1m');
     // Its time includes the wait for a session of ssh, so it is not judged unless the file asks for that.
     return { slowMs: NEVER_SLOW_MS, ...check, port: NO_PORT, intervalMs, timeoutMs };
   }

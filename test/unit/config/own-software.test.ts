@@ -61,6 +61,21 @@ describe('known software of the operator', () => {
     expect(knownSoftware('mailer.service')?.commands).toHaveLength(1);
   });
 
+  it('is refused if its checks would make no topology', () => {
+    const command = '{ id: a, kind: command, run: [a] }';
+    teach(
+      `units: [mine]\nchecks:\n- ${command}\n- ${command}\n- { id: b, kind: http, port: 1, fields: [{ name: s, role: status }] }`,
+    );
+    expect(load).toThrow(/mine\.yaml:4:.*twice.*mine\.yaml:5:.*needs "equals"/su);
+  });
+
+  it('takes nothing away from what is found without it', () => {
+    teach('units: [mine]\nchecks: [{ id: a, kind: command, run: [a] }]');
+    load();
+    expect(knownSoftware('mine.service')?.hasNoChecks).toBe(true);
+    expect(knownSoftware('mine.service', 'etcd')).toMatchObject({ quorum: {}, commands: [{ id: 'a' }] });
+  });
+
   it('is not read from the current folder', () => {
     write('plasmatop.yaml', 'nodes: [a]');
     write('known/mine.yaml', 'units: [mine]');
@@ -101,4 +116,20 @@ describe('a configuration for found services', () => {
       services: expect.arrayContaining(['etcd']),
     });
   });
+});
+
+it('takes a shipped command without trust only with the load that it is shipped with', () => {
+  const ping = (id: string, more = '') => `{ id: ${id}, kind: command, run: [scontrol, ping], ${more} }`;
+  const loading =
+    (...checks: readonly string[]) =>
+    () => {
+      write('plasmatop.yaml', 'topology: t.yaml\nnodes: [a]');
+      write('t.yaml', `name: t\nservices: [{ name: s, unit: s.service, checks: [${checks.join()}] }]`);
+      load({});
+    };
+  expect(loading(ping('a'))).not.toThrow();
+  expect(loading(ping('a'), ping('b'))).toThrow('trust');
+  expect(loading(ping('a', 'interval: 1s'))).toThrow('trust');
+  expect(loading(ping('a', 'timeout: 9s'))).toThrow('trust');
+  expect(loading(ping('a', 'interval: 1ms, timeout: 24h'))).toThrow(/at least 1s.*at most 1m/su);
 });

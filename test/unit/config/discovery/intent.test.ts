@@ -110,3 +110,42 @@ describe('the operating system and jobs', () => {
     expect(units.toSorted()).toEqual(SERVICES.split(' ').map((name) => `${name}.service`));
   });
 });
+
+describe('single units', () => {
+  const daemon = (name: string, more = '') =>
+    `Id=${name}.service\nLoadState=loaded\nUnitFileState=enabled\n${more.replaceAll(' ', '\n')}`;
+  const RUNS = 'ActiveState=active';
+  const ENDED =
+    'ActiveState=inactive ExecMainCode=1 ExecMainStatus=0 ExecMainStartTimestampMonotonic=1 ExecMainExitTimestampMonotonic=2';
+  const cluster = (...texts: readonly string[]) => {
+    const nodes = texts.map((text, index) => ({
+      node: `n${index}`,
+      address: `n${index}`,
+      units: parseUnits(`plasmatop:units\n${text}\nplasmatop:end\n`) ?? [],
+    }));
+    const found = { draft: draftOf(nodes), nodes, checks: new Map(), silent: [] };
+    return describeCluster(found).nodes.map(({ services }) => services);
+  };
+
+  it.each([
+    ['app', `${ENDED} Type=simple`, []],
+    ['app', `${ENDED} Type=notify`, ['app']],
+    ['gdm', 'ActiveState=inactive WantedBy=graphical.target', []],
+    ['app', 'ActiveState=inactive WantedBy=multi-user.target', ['app']],
+    ['dhcpd', RUNS, ['dhcpd']],
+    ['cron', RUNS, []],
+  ])('%s with %s gives the services %j', (name, more, services) => {
+    expect(cluster(daemon(name, more))).toEqual([services]);
+  });
+
+  it('are down where they have ended, if they run on a peer', () => {
+    expect(cluster(daemon('app', ENDED), daemon('app', RUNS))).toEqual([['app'], ['app']]);
+  });
+
+  it('have the data folder of the account to which all their processes have changed', () => {
+    const processes = 'openldap   slapd.service\nroot  cron.service\nmysql  cron.service\n';
+    const units = parseUnits(answer.replace('plasmatop:units', `${processes}$&`));
+    const folder = (name: string) => units?.find((one) => one.unit === `${name}.service`)?.dataFolder;
+    expect([folder('slapd'), folder('cron')]).toEqual(['/var/lib/ldap', undefined]);
+  });
+});

@@ -48,9 +48,9 @@ const stopped = (unit: string) => (text: string) =>
 const seenOnce = () => {
   const home = mkdtempSync(join(tmpdir(), 'pt-memory-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
-  const run = (now: Found, atMs = 0) => {
+  const run = (now: Found, atMs = 0, route?: string) => {
     const { topology, nodes } = describe(
-      remember(now, { env: { XDG_STATE_HOME: home }, cwd: home, home }, atMs),
+      remember(now, { env: { XDG_STATE_HOME: home }, cwd: home, home }, atMs, route),
     );
     return { nodes, service: (name: string) => topology.services.find((one) => one.name === name) };
   };
@@ -100,4 +100,30 @@ it.each(['{"version":1,"serv', '{"version":0}'])('ignores and replaces the file 
   writeFileSync(file, text);
   expect(run(found()).service('patroni')?.needs).toEqual(['etcd']);
   expect(JSON.parse(readFileSync(file, 'utf8')).version).toBe(1);
+});
+
+it('keeps the checks of a unit that is active, but listens nowhere', () => {
+  const { run } = seenOnce();
+  const deaf = () => run(found((text) => without('etcd.service', text))).service('etcd');
+  for (const etcd of [deaf(), deaf()]) expect(etcd?.checks).toMatchObject([{ port: 2379 }]);
+});
+
+it('keeps a health page when only its port answers', () => {
+  const { run } = seenOnce();
+  const page = { check: { id: 'health', kind: 'http', port: 2379, path: '/health' }, source: '' } as const;
+  run({ ...found(), checks: new Map(found().checks).set('etcd', [page]) });
+  expect(run(found()).service('etcd')?.checks).toMatchObject([{ kind: 'tcp' }, { kind: 'http' }]);
+});
+
+it('keeps an enabled service whose condition is no longer met', () => {
+  const nodes = found(stopped('etcd.service')).nodes.map((one) => ({
+    ...one,
+    units: one.units.map((unit) => ({ ...unit, isSkipped: unit.isSkipped || unit.unit === 'etcd.service' })),
+  }));
+  expect(seenOnce().run({ ...found(), nodes, draft: draftOf(nodes) }).nodes[0]?.services).toContain('etcd');
+});
+
+it('keeps clusters apart that ssh reaches in different ways', () => {
+  const { run } = seenOnce();
+  expect(run(found(stopped('etcd.service')), 0, 'other').service('etcd')?.checks).toEqual([]);
 });
