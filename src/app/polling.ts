@@ -6,7 +6,7 @@ import { namedFault, type Reading, readAnswer } from '../diagnose/facts/answer.t
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
 import { isUnreachable } from '../diagnose/health/reachability.ts';
 import type { Clock } from '../lib/clock.ts';
-import { COMMAND_INTERVAL_MS } from '../model/checks/kinds.ts';
+import { COMMAND_INTERVAL_MS, HUNG_PAUSE_MS } from '../model/checks/kinds.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { NodeUnits, Observation, ProbeResult, UnitFacts } from '../model/observation.ts';
@@ -50,7 +50,7 @@ export type PollTasks = {
   readonly checkMoved: (node: NodeName, units: ReadonlySet<UnitName>) => void;
   /** Polls the failing checks of one node now, because what they waited for may have happened. */
   readonly checkFailing: (node: NodeName) => void;
-  /** Polls all checks and the systemd of one node now. */
+  /** Polls all checks and the systemd of one node now, except for commands that have just run. */
   readonly nudgeNode: (node: NodeName) => void;
   /** Takes a snapshot of one node now. */
   readonly look: (node: NodeName) => void;
@@ -83,6 +83,18 @@ const firstPolls = ({ spec }: CheckTarget, poll: Config['poll']) => {
       return inRow.polls > needed;
     },
   };
+};
+
+/** An action asks for polls every second. A command rests for this long between them. */
+const COMMAND_REST_MS = 2000;
+
+/** The interval of a command whose result is confirmed. `hangs`: how often it has hung in a row. */
+const commandPaceMs = (intervalMs: number, last: ProbeResult | undefined, hangs: number): number => {
+  if (last === undefined || last.ok || last.failure.kind === 'not-run') return intervalMs;
+  // The end of a fault must be seen soon, however seldom the command runs otherwise.
+  if (last.failure.kind !== 'hung') return Math.min(intervalMs, COMMAND_INTERVAL_MS);
+  // Each run may leave a process that cannot be killed.
+  return Math.max(intervalMs, last.phases.totalMs + Math.min(COMMAND_REST_MS * 2 ** hangs, HUNG_PAUSE_MS));
 };
 
 /** Nothing has changed but the time and the use of memory, which can wait for the next tick of the clock. */
@@ -162,12 +174,16 @@ export const pollTasks = ({
     const due = [...here, ...commands.filter((one) => away.includes(one.service))];
     if (due.length > 0) nudge(due.flatMap((one) => (one.id === id ? [] : one.id)));
   };
+  const restsUntilMs = new Map<string, number>();
   const probeTasks = targets.map((target): PollTask => {
     const { intervalMs, fall } = scheduleOf(target.spec, poll);
     const first = firstPolls(target, poll);
     const { slowMs = DEFAULT_SLOW_MS } = target.spec;
     let reading: Reading | undefined;
     let wasOk: boolean | undefined;
+    const isCommand = target.spec.kind === 'command';
+    let last: ProbeResult | undefined;
+    let hangs = 0;
     /** Whether the check passes as before, with the same answer: then the screen does not change. */
     const isRoutine = (result: ProbeResult): boolean => {
       const isKnown = first.count(result.ok);
@@ -181,13 +197,16 @@ export const pollTasks = ({
       patience: fall,
       paceMs: () => {
         if (!first.areOver()) return Math.min(intervalMs, poll.intervalMs);
-        // The end of a fault must be seen soon, however seldom the command runs otherwise.
-        return target.spec.kind === 'command' && wasOk === false
-          ? Math.min(intervalMs, COMMAND_INTERVAL_MS)
-          : intervalMs;
+        return isCommand ? commandPaceMs(intervalMs, last, hangs) : intervalMs;
       },
       run: async (signal) => {
+        if (isCommand) restsUntilMs.set(target.id, Number.POSITIVE_INFINITY);
         const result = await probe(target, signal);
+        if (isCommand) {
+          restsUntilMs.set(target.id, clock.monotonic() + COMMAND_REST_MS);
+          last = result;
+          hangs = !result.ok && result.failure.kind === 'hung' ? hangs + 1 : 0;
+        }
         if (signal.aborted) return false;
         observe({ kind: 'probe', check: target.id, result }, isRoutine(result) && !isAwaited());
         if (result.ok || !isUnreachable(result.failure.kind)) comeBack(target.node);
@@ -304,8 +323,12 @@ export const pollTasks = ({
       return everyMs === undefined ? [] : [{ id: taskId(node.name, name), intervalMs: everyMs, run }];
     });
 
+  const isRested = ({ id }: CheckTarget): boolean => (restsUntilMs.get(id) ?? 0) <= clock.monotonic();
   const nudgeNode = (node: NodeName): void =>
-    nudge([...targets.filter((target) => target.node === node).map(({ id }) => id), taskId(node, 'units')]);
+    nudge([
+      ...targets.filter((target) => target.node === node && isRested(target)).map(({ id }) => id),
+      taskId(node, 'units'),
+    ]);
 
   return {
     all: [...probeTasks, ...nodes.map(snapshotTask), ...nodes.flatMap(questionTasks)],

@@ -63,6 +63,7 @@ export const riskSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('quorum') }),
   z.object({ kind: z.literal('capability'), titles: z.array(say.name('text')) }),
   z.object({ kind: z.literal('unknown-votes') }),
+  z.object({ kind: z.literal('system') }),
   z.object({ kind: z.literal('last-instance'), titles: z.array(say.service) }),
   z.object({ kind: z.literal('stays-down') }),
 ]);
@@ -72,6 +73,7 @@ export const riskSchema = z.discriminatedUnion('kind', [
  * - `quorum`: the action breaks a quorum.
  * - `unknown-votes`: it may break one, because the votes or the size of the group are not known.
  * - `capability`: users lose something that works now.
+ * - `system`: it interrupts a running unit of the operating system, such as ssh or the network.
  * - `last-instance`: no instance of these services is seen to work then.
  * - `stays-down`: nothing is lost yet, but less is left than now, and nothing comes back by itself.
  */

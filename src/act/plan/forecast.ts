@@ -17,7 +17,7 @@ import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { isSameService, topologyAt } from '../../model/topology/same-unit.ts';
 import { hasSeveral, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
-import { freshPoll, isActivating, isStopping } from '../../model/unit.ts';
+import { freshPoll, isActivating, isOutOfService, isStopping, unitIn } from '../../model/unit.ts';
 import { isVoter } from '../../model/votes.ts';
 import { bothRisks } from './risk.ts';
 import { countedMembers, doubtAbout, holdsVote, remainingMembers } from './vote-forecast.ts';
@@ -180,12 +180,20 @@ const lastInstances = (
     return spec.leavesDown || impact.length === 0 || isHidden;
   });
 
+/** A unit of the operating system that is not known to be down. */
+const isLiveSystemUnit = ({ cluster, node }: Scope, unit: UnitName): boolean => {
+  const facts = unitIn(cluster.facts.units.get(node), unit);
+  const { system = false } = serviceByUnit(topologyAt(cluster, node), unit) ?? {};
+  return system && (facts === undefined || !isOutOfService(facts));
+};
+
 /** Why the action needs a typed confirmation; undefined when Enter is enough. */
 const riskOf = (
   scope: Scope,
   spec: VerbSpec,
   quorum: readonly QuorumForecast[],
   found: Consequences,
+  units: readonly UnitName[],
 ): Risk | undefined => {
   const { capabilities, effects } = found;
   const { services } = scope.cluster;
@@ -204,6 +212,7 @@ const riskOf = (
     ...new Set(effects.filter(isTaken).flatMap(({ because }) => because)),
   ];
   if (titles.length > 0) return { kind: 'capability', titles };
+  if (units.some((unit) => isLiveSystemUnit(scope, unit))) return { kind: 'system' };
   const last = lastInstances(scope, spec, found);
   if (last.length > 0) return { kind: 'last-instance', titles: last };
   if (!spec.leavesDown) return undefined;
@@ -229,7 +238,7 @@ export const meanwhile = (scope: Scope, spec: VerbSpec, units: readonly UnitName
   return {
     quorum,
     users: usersOf(spec, found),
-    risk: riskOf(scope, spec, quorum, found),
+    risk: riskOf(scope, spec, quorum, found, units),
   };
 };
 

@@ -31,6 +31,10 @@ const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskWo
     would: `make ${titlesText(titles.map(inSentence))} fail`,
     sentence: `This makes ${titlesText(titles.map(inSentence))} fail.`,
   }),
+  system: () => ({
+    would: 'interrupt a part of the operating system',
+    sentence: 'This is a system unit: the node may be cut off.',
+  }),
   'last-instance': (titles) => ({
     would: `stop the last working instance of ${titlesText(titles)}`,
     sentence: `This stops the last instance of ${titlesText(titles)}.`,

@@ -48,8 +48,8 @@ const countsText = (counts: ReadonlyMap<string, number>): string =>
 /** The files, oldest first, and what their first lines say of the nodes and the checks. */
 const survey = async (paths: readonly string[]) => {
   const nodes = new Set<string>();
-  // Raft terms are shown beside a missing leader, whatever the topology says.
-  const judged = new Set<string>(['term']);
+  // Raft terms are shown beside a missing leader, whatever the topology says. `exit` is a command's exit code.
+  const judged = new Set<string>(['term', 'exit']);
   const called = new Map<string, NamesOptions['called'][number]>();
   const good: string[] = [];
   const recorded: NamesOptions['recorded'][number][] = [];

@@ -1,5 +1,6 @@
 /** Judges one check: counts its results, reads its newest answer, and compares its age with its interval. */
 
+import { HUNG_PAUSE_MS } from '../../model/checks/kinds.ts';
 import type {
   CheckFacts,
   CheckSchedule,
@@ -40,10 +41,12 @@ const INTERVALS_TO_STALE = 3;
 /** The latency limit of a check that sets none: half of the default timeout. */
 export const DEFAULT_SLOW_MS = 750;
 
+const failingStaleMs = ({ failure, phases }: ProbeResult & { readonly ok: false }): number =>
+  failure.kind === 'hung' ? INTERVALS_TO_STALE * (phases.totalMs + HUNG_PAUSE_MS) : FAILING_STALE_MS;
+
 /** How old a check's last result may be before it is stale, ms. `lag` is that of this process. */
 export const staleAfterMs = (last: ProbeResult, intervalMs: number, lag: JudgeOptions['lag']): number =>
-  (last.ok ? INTERVALS_TO_STALE * intervalMs : Math.max(INTERVALS_TO_STALE * intervalMs, FAILING_STALE_MS)) +
-  (lag?.slackMs ?? 0);
+  Math.max(INTERVALS_TO_STALE * intervalMs, last.ok ? 0 : failingStaleMs(last)) + (lag?.slackMs ?? 0);
 
 type Trend = 'pending' | 'passing' | 'wrong' | 'silent';
 

@@ -297,6 +297,8 @@ export const NO_PORT = 0;
 /** With one interval and two timeouts, a command that hangs counts as failing within 20 s. */
 export const COMMAND_INTERVAL_MS = 10_000;
 export const COMMAND_TIMEOUT_MS = 3000;
+/** The longest pause after a command that hangs again and again, unless its interval is longer. */
+export const HUNG_PAUSE_MS = 60_000;
 
 /** Runs a program on the node, over ssh and without sudo, and checks its exit code and its output. */
 const command = checkKind({

@@ -94,7 +94,12 @@ export type HttpProbe = {
 };
 
 /** `tripMs`: how long its last answer took to begin. */
-type Line = { readonly client: Client; readonly connection: Connection; tripMs?: number };
+type Line = {
+  readonly server: string;
+  readonly client: Client;
+  readonly connection: Connection;
+  tripMs?: number;
+};
 type Head = Pick<HttpReply, 'status' | 'statusText' | 'location' | 'contentEncoding'>;
 
 const first = (value: string | string[] | undefined): string | undefined =>
@@ -143,12 +148,21 @@ const movedTo = (target: CheckTarget, spec: ExchangeSpec, from: string, head: He
   const here = URL.parse(`${originOf(target)}${from}`);
   const there = here && location !== undefined ? URL.parse(location, here.href) : null;
   if (!there || there.origin !== here?.origin) return undefined;
-  const name = here.pathname.split('/').findLast((part) => part !== '') ?? '';
-  return there.pathname.includes(name) ? `${there.pathname}${there.search}` : undefined;
+  const name = here.pathname.split('/').findLast((part) => part !== '');
+  return name !== undefined && there.pathname.includes(name) ? `${there.pathname}${there.search}` : undefined;
 };
 
 /** How a new connection fails at a firewall, or at a server that has no room for it. */
 const SHUT_OUT: ReadonlySet<ProbeFailureKind> = new Set(['timeout', 'refused', 'protocol']);
+
+const serverOf = ({ node, port }: CheckTarget): string => `${node}:${port}`;
+
+/** A new connection was accepted, and then nothing came. */
+const isIgnored = (result: ProbeResult): boolean =>
+  !result.ok &&
+  result.failure.kind === 'timeout' &&
+  result.phases.connectMs !== undefined &&
+  result.phases.firstByteMs === undefined;
 
 const STALE_CODES = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
 const isStale = (error: unknown): boolean => STALE_CODES.has(codeOf(error));
@@ -160,6 +174,8 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
   /** Holds connections between probes only, so that two probes of one target never share one. */
   const idle = new Map<string, Line>();
   const open = new Set<Line>();
+  /** Servers that serve one connection at a time: a kept one would shut their clients out. */
+  const serial = new Set<string>();
   const periodOf = createPeriods();
 
   const openLine = (target: CheckTarget): Line => {
@@ -173,7 +189,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
       headersTimeout: 0,
       bodyTimeout: 0,
     });
-    const line: Line = { client, connection };
+    const line: Line = { server: serverOf(target), client, connection };
     open.add(line);
     return line;
   };
@@ -198,7 +214,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
   const giveBack = (target: CheckTarget, line: Line): void => {
     if (!open.has(line)) return;
     const key = keyOf(target);
-    if (idle.has(key)) void drop(line);
+    if (idle.has(key) || serial.has(line.server)) void drop(line);
     else idle.set(key, line);
   };
 
@@ -355,7 +371,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
       ask();
     });
 
-  const probe: HttpProbe['probe'] = async (target, spec, signal) => {
+  const probeRenewing: HttpProbe['probe'] = async (target, spec, signal) => {
     const periodMs = periodOf(target);
     const old = take(target);
     const { socket, begunMs = 0 } = old?.connection ?? {};
@@ -371,11 +387,33 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
     // It stays as old as it is, so each further probe begins with a new connection, too.
     const again = await exchange(target, spec, signal, old);
     if (again.phases.connectMs !== undefined) return again;
-    if (!again.ok) return fresh;
+    if (!again.ok || isIgnored(fresh)) return fresh;
     return {
       ...fresh,
       failure: probeFailure('only-old', `${fresh.failure.detail}; an old connection works`),
     };
+  };
+
+  /** Closes the idle connections to a server; false if there are none. */
+  const leave = (server: string): boolean => {
+    const held = [...idle].filter(([, line]) => line.server === server);
+    for (const [key, line] of held) {
+      idle.delete(key);
+      void drop(line);
+    }
+    return held.length > 0;
+  };
+
+  const probe: HttpProbe['probe'] = async (target, spec, signal) => {
+    const result = await probeRenewing(target, spec, signal);
+    const server = serverOf(target);
+    // The server may be waiting on a connection of ours, also on that of another check.
+    if (signal.aborted || !isIgnored(result) || !leave(server)) return result;
+    const alone = await exchange(target, spec, signal, openLine(target));
+    if (!alone.ok && alone.answer === undefined) return result;
+    serial.add(server);
+    leave(server);
+    return alone;
   };
 
   return {

@@ -31,7 +31,7 @@ export type ProberOptions = {
   /** In [0, 1). */
   readonly random: () => number;
   /** The ssh connection of a node; undefined without ssh. */
-  readonly link?: (node: NodeName) => (Way & Pick<Link, 'runLine'>) | undefined;
+  readonly link?: (node: NodeName) => (Way & Pick<Link, 'runLine' | 'spareChannels'>) | undefined;
   /** Given when it is to outlive this prober. */
   readonly knownWays?: KnownWays;
 };
@@ -80,9 +80,6 @@ const NO_SSH: Way = {
   }),
 };
 
-/** Commands that hang must leave one of the four channels to a node for its systemd. */
-const COMMANDS_AT_ONCE = 3;
-
 /** Opens and loads nothing yet. */
 export const createProber = (options: ProberOptions): Prober => {
   const { clock } = options;
@@ -119,9 +116,11 @@ export const createProber = (options: ProberOptions): Prober => {
         );
       case 'command': {
         const { probeCommand } = await import('./command.ts');
-        const queue = commands.get(target.node) ?? new PQueue({ concurrency: COMMANDS_AT_ONCE });
+        const queue = commands.get(target.node) ?? new PQueue();
+        const link = options.link?.(target.node);
+        queue.concurrency = link?.spareChannels() ?? 1;
         commands.set(target.node, queue);
-        return queue.add(() => probeCommand(spec, options.link?.(target.node), clock, signal));
+        return queue.add(() => probeCommand(spec, link, clock, signal));
       }
       case 'tcp':
         if (spec.tls) return (await loadTls())(target, timeoutMs, signal);

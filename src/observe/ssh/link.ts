@@ -53,6 +53,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   const withoutNoise = createNoiseFilter();
   let lastResponseMs = 0;
   let silences = 0;
+  let hasFewSessions = false;
   let indirect: Promise<boolean> | undefined;
   const login = createLogin({
     ...deps,
@@ -63,6 +64,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
         // Its configuration may have changed since the last connection.
         indirect = undefined;
         silences = 0;
+        hasFewSessions = false;
       }
       deps.onState(state);
     },
@@ -171,6 +173,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       if (!isRefused) room?.ended();
       const isOver = closing.signal.aborted || options.signal?.aborted === true;
       if (!isRefused || isOver) return ran;
+      hasFewSessions = true;
       room?.refused();
       await room?.free();
       if (remainingMs() < LEAST_MS) return ran;
@@ -273,6 +276,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     forward,
     run: (command, options) => runLine(remoteCommand(command), options),
     runLine,
+    spareChannels: () => (hasFewSessions ? 1 : Math.max(1, deps.maxChannels - 1)),
     close: async () => {
       closing.abort();
       await Promise.all([login.close(), channels.onIdle()]);

@@ -83,6 +83,8 @@ export type Link = {
   readonly run: (command: readonly string[], options: RunOptions) => Promise<RunResult>;
   /** Runs a shell line that is already quoted. */
   readonly runLine: (line: string, options: RunOptions) => Promise<RunResult>;
+  /** How many commands that may hang can run at once, so that a session is left for snapshots and actions. */
+  readonly spareChannels: () => number;
   /**
    * Starts one command over the current connection and leaves it running. It does not wait for a connection and does
    * not count towards `maxChannels`, but uses one of the sessions that the node's sshd allows: when they do not suffice,

@@ -11,11 +11,11 @@ import type { PollTask } from '../../../src/observe/poll/poller.ts';
 import type { AskedNode } from '../../../src/observe/poll/questions.ts';
 import { type Answers, fail, judged, pass, rounds, START, silentOn, worldOf } from '../diagnose/world.ts';
 
-const tasksOf = (
+const pollingOf = (
   yaml: readonly string[],
   looks: readonly boolean[] = [],
   others: Partial<PollTaskOptions> = {},
-): readonly PollTask[] => {
+) => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-paces-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   writeFileSync(join(directory, 'plasmatop.yaml'), ['nodes: [node01, node02, node03]', ...yaml].join('\n'));
@@ -39,8 +39,49 @@ const tasksOf = (
     onNewUnits: () => {},
     onResponse: () => {},
     ...others,
-  }).all;
+  });
 };
+const tasksOf = (...given: Parameters<typeof pollingOf>): readonly PollTask[] => pollingOf(...given).all;
+
+const withCommand = (interval: string): readonly string[] => {
+  const directory = mkdtempSync(join(tmpdir(), 'pt-paces-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const check = `{ id: own, kind: command, run: [id], interval: ${interval} }`;
+  const file = join(directory, 'topology.yaml');
+  writeFileSync(file, `name: t\nservices: [{ name: iam, unit: iam.service, checks: [${check}] }]`);
+  return [`topology: ${file}`];
+};
+
+it.each([
+  ['1h', 'hung', [2, 3600, 3600]],
+  ['1h', 'not-run', [2, 3600, 3600]],
+  ['1h', 'status', [2, 10, 10]],
+  ['10s', 'hung', [2, 11, 19, 35, 63, 63]],
+] as const)('paces a command with the interval %s that ends as %s', async (interval, kind, seconds) => {
+  const probe = async () => ({ ...fail(START, kind), phases: { totalMs: 3000 } });
+  const task = tasksOf(withCommand(interval), [], { prober: { probe, close: async () => {} } }).find(
+    ({ id }) => id === 'iam@node01#own',
+  );
+  for (const pace of seconds) {
+    await task?.run(new AbortController().signal);
+    expect(task?.paceMs?.()).toBe(pace * 1000);
+  }
+});
+
+it('lets a command rest during an action, unless its unit moves', async () => {
+  let nowMs = 0;
+  const nudged: boolean[] = [];
+  const { all, nudgeNode, checkMoved } = pollingOf(withCommand('1h'), [true], {
+    clock: { ...systemClock, monotonic: () => nowMs },
+    nudge: (ids) => nudged.push(ids.includes('iam@node01#own')),
+  });
+  await all.find(({ id }) => id === 'iam@node01#own')?.run(new AbortController().signal);
+  nudgeNode('node01');
+  checkMoved('node01', new Set(['iam.service']));
+  nowMs = 2000;
+  nudgeNode('node01');
+  expect(nudged).toEqual([false, true, true]);
+});
 
 it('uses the interval of the check, else of its service, else the general one', () => {
   const all = tasksOf([

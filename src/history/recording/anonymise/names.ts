@@ -1,6 +1,7 @@
 /** Finds replacements for names, the same one for the same name, so that a copy is judged as the original was. Pure. */
 
 import { isIP } from 'node:net';
+import { constants } from 'node:os';
 import { gistOf } from '../../../diagnose/logs/known-errors.ts';
 import { partsOf } from '../../../model/resource-ref.ts';
 import type { Told } from '../../../model/schema.ts';
@@ -76,6 +77,7 @@ const NUMBER = /^(?:true|false|[\d.+-]*)$/u;
 const UNIT =
   /^(?<base>[^@]*)(?<instance>@.*)?(?<type>\.(?:service|target|socket|mount|automount|timer|path|slice|scope|swap|device))$/u;
 const CONDITION = /^(?<kind>(?:Condition|Assert)[A-Za-z]+=)(?<flags>[|!]*)(?<value>.*)/su;
+const ERROR_CODES = new Set([...Object.keys(constants.errno), 'ENOTFOUND', 'EHOSTDOWN']);
 const DATE = /^[A-Z][a-z]{2} \d{4}-\d\d-\d\d \d\d:\d\d:\d\d/u;
 
 export const createNames = (options: NamesOptions): Names => {
@@ -164,7 +166,9 @@ export const createNames = (options: NamesOptions): Names => {
   /** Two that differ still do: what fails in the same way is counted together. */
   const detail = (text: string): string => {
     if (text === '') return '';
-    const [code] = /\bE[A-Z]{4,}\b|^\d{3}\b/u.exec(text) ?? [];
+    const code =
+      /^[1-5]\d\d(?![\w.])/u.exec(text)?.[0] ??
+      text.match(/\bE[A-Z]{4,}\b/gu)?.find((one) => ERROR_CODES.has(one));
     return `${code === undefined ? '' : `${code} `}${always(text, 'text')}`;
   };
 

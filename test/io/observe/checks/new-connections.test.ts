@@ -36,8 +36,47 @@ it.each(['closes', 'ignores', 'refuses'])('fails for as long as a server %s new 
   if (how === 'refuses') listener.close();
   expect(await poll()).toBe('ok');
   aheadMs = RENEW_MS;
-  expect([await poll(), await poll()]).toEqual(['only-old', 'only-old']);
+  expect([await poll(), await poll()]).toEqual(Array(2).fill(how === 'ignores' ? 'timeout' : 'only-old'));
   isFull = false;
   if (how === 'refuses') await once(listener.listen(port, '127.0.0.1'), 'listening');
   expect(await poll()).toBe('ok');
 });
+
+it.each(['its own', 'another'])(
+  'leaves a server that is occupied by the connection of %s check',
+  async (whose) => {
+    const server = createServer({ keepAliveTimeout: 0 }, (request, response) =>
+      response.writeHead(request.url === '/' ? 302 : 200, { location: '/login' }).end('{}'),
+    );
+    let turn: Promise<unknown> = Promise.resolve();
+    const listener = createListener((socket) => {
+      const closed = new Promise((resolve) => socket.on('error', () => {}).on('close', resolve));
+      turn = turn.then(() => {
+        if (!socket.destroyed) server.emit('connection', socket);
+        return closed;
+      });
+    });
+    await once(listener.listen(0, '127.0.0.1'), 'listening');
+    const { port } = listener.address() as AddressInfo;
+    let aheadMs = 0;
+    const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + aheadMs };
+    const prober = createProber({ tls: { insecure: false }, timeoutMs: 1000, clock, random: Math.random });
+    onTestFinished(async () => {
+      await prober.close();
+      listener.close();
+    });
+    const { signal } = new AbortController();
+    const one = target(port, jsonSpec({ kind: 'http' }));
+    expect((await prober.probe(one, signal)).ok).toBe(true);
+    if (whose === 'its own') aheadMs = RENEW_MS;
+    const next = whose === 'its own' ? one : { ...one, id: `${one.id}2` as const };
+    expect((await prober.probe(next, signal)).ok).toBe(true);
+    // No connection is kept.
+    await turn;
+    // The page for a login says nothing about the service.
+    expect(await prober.probe(target(port, jsonSpec({ kind: 'http', path: '/' })), signal)).toMatchObject({
+      ok: false,
+      answer: { status: 302 },
+    });
+  },
+);

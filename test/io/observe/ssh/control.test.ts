@@ -138,6 +138,7 @@ describe('one connection for many commands', () => {
     const release: (() => void)[] = [];
     server.handle((_command, channel) => void release.push(() => answer(channel, 0)));
     const { link } = bench(server.configFile, { maxChannels: 2 });
+    expect(link.spareChannels()).toBe(1);
     const first = [link.run(['a'], { timeoutMs: 20_000 }), link.run(['b'], { timeoutMs: 20_000 })];
     await waitFor(() => expect(release).toHaveLength(2));
     const third = await link.run(['c'], { timeoutMs: 100 });
@@ -346,6 +347,7 @@ describe('a connection by the real ssh client', () => {
       return opened.command;
     });
     await waitFor(() => expect(server.commands()).toEqual(expect.arrayContaining(['sleep 61', 'sleep 62'])));
+    expect(link.spareChannels()).toBeGreaterThan(1);
     // A snapshot while an action is running: both need a session.
     const action = link.run(['sh', '-c', 'read -r _ </dev/null; sleep 2'], { timeoutMs: 20_000 });
     const few = {
@@ -359,6 +361,7 @@ describe('a connection by the real ssh client', () => {
     expect(await link.open(['sleep', '61'], 'bus')).toMatchObject({ ok: false, failure: few.failure });
     expect(fewSessions()).toBe(2);
     expect(server.connections()).toBe(1);
+    expect(link.spareChannels()).toBe(1);
   });
 
   it.each([1, 2])('runs commands at the same time where sshd allows %i sessions', async (maxSessions) => {

@@ -14,6 +14,7 @@ name: x
 services:
   - { name: own, unit: own.service }
   - { name: cache, unit: cache.service, impact: [{ severity: degraded, text: Pages are slow }] }
+  - { name: ssh, unit: ssh.service, system: true }
   - { name: base, unit: base.service }
   - { name: web, unit: web.service, requires: [base.service], impact: [{ severity: lost, text: No pages }] }
 `);
@@ -41,6 +42,13 @@ const plan = (verb: Verb, service: string, world: World): Plan =>
 
 const failed = { active: 'failed', sub: 'failed', result: 'exit-code' };
 const starting = { active: 'activating', sub: 'start' };
+
+it('needs the name to interrupt a system unit that runs, but not to repair one', () => {
+  for (const verb of ['stop', 'restart'] as const)
+    expect(plan(verb, 'ssh', cluster({}, {}))).toMatchObject({ typed: 'ssh', risk: { kind: 'system' } });
+  for (const verb of ['start', 'restart', 'rerun'] as const)
+    expect(plan(verb, 'ssh', cluster({ ssh: failed }, {}))).not.toHaveProperty('typed');
+});
 
 describe('the last working instance', () => {
   it.each(['stop', 'restart'] as const)('needs its name for a %s, although no impact is written', (verb) => {

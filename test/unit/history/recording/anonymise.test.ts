@@ -117,6 +117,16 @@ test('a service, its title and its unit keep belonging together', () => {
   expect(replace('postgresql@shop.service', { means: 'unit' })).toBe('postgresql@instance-a.service');
 });
 
+test('a detail keeps an error code or a status, and nothing that only looks like one', () => {
+  const { replace } = namesFor([]);
+  const details = ['ENGINEERING.CORP: ECONNRESET', '172.16.0.1 is ENGINEERING', '503 Busy'];
+  expect(details.map((text) => replace(text, { means: 'detail' }))).toEqual([
+    'ECONNRESET text-a',
+    'text-b',
+    '503 text-c',
+  ]);
+});
+
 test('the dates of certificates are as far away as the screen says, but their minutes and seconds are gone', () => {
   const [HOUR, DAY] = [3_600_000, 24 * 3_600_000];
   const recorded = [{ fromMs: START, toMs: START + HOUR }];

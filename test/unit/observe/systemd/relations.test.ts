@@ -79,6 +79,7 @@ const linkThat = (result: RunResult): { link: Link; sent: string[] } => {
     open: refuse,
     forward: refuse,
     isIndirect: async () => false,
+    spareChannels: refuse,
   };
   return { link, sent };
 };
