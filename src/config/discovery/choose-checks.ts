@@ -24,6 +24,8 @@ export type ChosenCheck = {
   readonly isVoter?: true;
   /** No member has answered in time, so it is the program's usual check and may not fit. */
   readonly isGuess?: true;
+  /** Its port listens for everybody, and answers neither this host nor other nodes. */
+  readonly isClosed?: true;
 };
 
 /** Where programs commonly tell their health, the most telling first. */
@@ -44,7 +46,7 @@ const PORTS_ASKED = 4;
 /** A load balancer has a port for each service behind it, and its own page may be on any. */
 const BALANCER_PORTS_ASKED = 12;
 /** MariaDB refuses hosts that connect often without a login, also a load balancer that only passes connections on. */
-const MARIADB_PORT = 3306;
+export const MARIADB_PORT = 3306;
 
 const LOOPBACK = '127.0.0.1';
 

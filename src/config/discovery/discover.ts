@@ -12,6 +12,7 @@ import type { Link } from '../../observe/ssh/types.ts';
 import type { AskedNode, ChosenCheck } from './choose-checks.ts';
 import { chooseAmong } from './choose-checks.ts';
 import { chooseCommands } from './choose-commands.ts';
+import { markClosed, withOddOneOut } from './closed-ports.ts';
 import { oddNodes } from './describe.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
 import { askGroup, groupsIn, type Said, withTold } from './groups.ts';
@@ -220,7 +221,10 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     if (model === undefined || (before !== undefined && ports.isSubsetOf(before))) return;
     chosenFor.set(name, ports);
     const asked = service.known?.hasNoChecks ? { ...service, known: undefined } : service;
-    const ofPorts = await chooseAmong(asked, model, members, prober, signal);
+    const answering = await chooseAmong(asked, model, members, prober, signal);
+    const ofPorts = await markClosed(service, model.node, answering, present(), (target) =>
+      prober.probe(target, signal),
+    );
     const chosen = [...ofPorts, ...(await chooseCommands(service, model, ofPorts, prober, signal))];
     // It may have stopped or begun to hang just now.
     const isSure = chosen.some(({ isGuess }) => !isGuess);
@@ -323,7 +327,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     // The members of one service may turn out to belong to several groups, which have no checks yet.
     const found = known();
     await Promise.all(found.draft.services.map(choose));
-    const now = { ...found, checks: new Map(checks) };
+    const now = { ...found, checks: withOddOneOut(found.draft.services, checks) };
     if (!isDeepStrictEqual(shapeOf(last), shapeOf(now))) {
       last = now;
       yield now;

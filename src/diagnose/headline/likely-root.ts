@@ -20,20 +20,18 @@ const evidenceOf = (cause: RootCause, cluster: JudgedCluster): number => {
 /** A service that was seen to work for so long beside a fault does not fail because of it. */
 const UNRELATED_MS = 300_000;
 
-/** A unit of the operating system, or a disk without a service, harms only its own node. */
-const isLocal = (cause: RootCause, { topology }: JudgedCluster): boolean =>
-  (cause.services.length > 0 || cause.reason?.kind === 'host') &&
-  cause.services.every((name) => isMinor(serviceByName(topology, name)));
-
 const mayExplain = (cause: RootCause, effect: RootCause, cluster: JudgedCluster): boolean =>
   (cause.verdict === 'down' || cause.verdict === 'degraded') &&
   effect.sinceMs - Math.max(cause.sinceMs, cluster.facts.startedAtMs) < UNRELATED_MS &&
-  // No server waits for a job.
+  // No server waits for the job of a timer. One that needs a unit of the operating system says so.
   !instancesAmong(cluster, cause.subjects).some(
     ({ service, unit }) =>
-      serviceByName(cluster.topology, service)?.job || (unit !== undefined && isRecurring(unit)),
+      isMinor(serviceByName(cluster.topology, service)) || (unit !== undefined && isRecurring(unit)),
   ) &&
-  (!isLocal(cause, cluster) || cause.nodes.some((node) => effect.nodes.includes(node)));
+  // A disk that no service keeps its data on harms only its own node.
+  (cause.reason?.kind !== 'host' ||
+    cause.services.length > 0 ||
+    cause.nodes.some((node) => effect.nodes.includes(node)));
 
 /** The cause that is more likely the root than the first of `causes`, or else that one. */
 export const likelyRoot = (causes: readonly RootCause[], cluster: JudgedCluster): RootCause | undefined => {

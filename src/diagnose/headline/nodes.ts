@@ -23,7 +23,7 @@ export const unreadNodes = ({ nodes }: JudgedCluster): Headline | undefined => {
   return {
     verdict: 'unknown',
     ...worded([`${what}: ${sshWords(told.failure)}.`, `${what}.`]),
-    cause: `${told.name} · ${told.failure.detail}`,
+    cause: `ssh to ${told.name} · ${told.failure.detail}`,
     remedy: told.failure.remedy,
   };
 };

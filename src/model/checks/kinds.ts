@@ -299,6 +299,8 @@ export const COMMAND_INTERVAL_MS = 10_000;
 export const COMMAND_TIMEOUT_MS = 3000;
 /** Each run is a process on a node. */
 export const COMMAND_LIMITS = { minIntervalMs: 1000, maxTimeoutMs: 60_000 } as const;
+/** The longest pause after a command that hangs again and again, unless its interval is longer. */
+export const HUNG_PAUSE_MS = 60_000;
 
 /** Runs a program on the node, over ssh and without sudo, and checks its exit code and its output. */
 const command = checkKind({
