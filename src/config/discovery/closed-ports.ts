@@ -63,7 +63,7 @@ export const withOddOneOut = (services: readonly DraftService[], checks: Checks)
   });
   const [odd, ...others] = asked.filter(({ isOverSsh }) => isOverSsh);
   if (odd === undefined || others.length > 0 || asked.length === 1) return new Map(checks);
-  const direct = (checks.get(odd.name) ?? []).map((one) => {
+  const direct = (checks.get(odd.name) ?? []).map((one): ChosenCheck => {
     const { host: _, ...check } = one.check;
     return one.isClosed
       ? { ...one, check, source: 'only its own node reaches it; if that is meant, add host: 127.0.0.1' }
