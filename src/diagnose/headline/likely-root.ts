@@ -22,6 +22,9 @@ const UNRELATED_MS = 300_000;
 
 const mayExplain = (cause: RootCause, effect: RootCause, cluster: JudgedCluster): boolean =>
   (cause.verdict === 'down' || cause.verdict === 'degraded') &&
+  // What a step or a dispute in a group explains is known.
+  !ruleFor(cause).coversGroup &&
+  cause.subjects.every(({ kind }) => kind !== 'step') &&
   effect.sinceMs - Math.max(cause.sinceMs, cluster.facts.startedAtMs) < UNRELATED_MS &&
   // No server waits for the job of a timer. One that needs a unit of the operating system says so.
   !instancesAmong(cluster, cause.subjects).some(

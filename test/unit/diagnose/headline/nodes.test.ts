@@ -32,7 +32,7 @@ describe('before any service is known', () => {
       verdict: 'unknown',
       sentence: 'No node can be read over ssh: login refused.',
       shorter: { sentence: ['No node can be read over ssh.'], users: [] },
-      cause: 'node01 · what ssh said',
+      cause: 'ssh to node01 · what ssh said',
       remedy: 'what to do',
     });
   });
