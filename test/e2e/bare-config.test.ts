@@ -92,7 +92,7 @@ it('the search for services ends when every login is refused', async () => {
   expect(waited).toMatchObject({ exitCode: 1, stderr });
 });
 
-it('discover keeps a configuration that it replaces, and names the settings that the new one lacks', async () => {
+it('discover keeps a configuration that it replaces, and the ssh settings of its nodes', async () => {
   const directory = join(node.directory, 'again');
   const replaced = join(directory, 'plasmatop.yaml');
   mkdirSync(directory);
@@ -100,9 +100,9 @@ it('discover keeps a configuration that it replaces, and names the settings that
   const { stdout } = await runInside(['discover', '--force', '--out', directory, '--config', replaced]);
   const lines = stdout.trimEnd().split('\n');
   expect(lines.slice(-2)).toEqual([
-    `kept ${replaced}.old: take over what the new file lacks (ssh of nodes)`,
+    `kept ${replaced}.old`,
     `next: correct what is wrong, then plasmatop --config ${replaced}`,
   ]);
   expect(readFileSync(`${replaced}.old`, 'utf8')).toBe(readFileSync(file, 'utf8'));
-  expect(readFileSync(replaced, 'utf8')).toContain('services: [web]');
+  expect(readFileSync(replaced, 'utf8')).toMatch(/ssh: .*services: \[web\]|services: \[web\].*ssh: /);
 });

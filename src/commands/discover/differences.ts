@@ -3,20 +3,11 @@
 import type { DraftService } from '../../config/discovery/draft.ts';
 import type { Found } from '../../config/discovery/write-files.ts';
 import type { Config } from '../../config/types.ts';
-import { kindOf } from '../../model/checks/kinds.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { dependenciesOf, isMinor } from '../../model/topology/graph.ts';
+import { dependenciesOf, isMinor, portsOf, stepByName } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import { fits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
-
-const portsOf = ({ checks, ports }: Service): readonly number[] => [
-  ...new Set(
-    [...checks, ...ports]
-      .filter((one) => ('protocol' in one ? one.protocol === 'tcp' : kindOf(one).protocol === 'tcp'))
-      .map(({ port }) => port),
-  ),
-];
 
 /** New services, services on other nodes, ports that nobody listens on any more, and connections that nobody described. */
 export const differences = (
@@ -73,6 +64,7 @@ export const differences = (
     ];
   };
   const changes = draft.services.flatMap((found): readonly string[] => {
+    if (stepByName(topology, found.unit.unit) !== undefined) return [];
     const services = describedBy(found);
     return services.length === 0 ? [added(found)] : services.flatMap((service) => changesOf(service, found));
   });

@@ -35,8 +35,9 @@ const OF_PODMAN = '/etc/containers/systemd/';
 export const isOwn = ({ file, source, unit }: FoundUnit): boolean =>
   OF_ADMINISTRATOR.test(file) || source.startsWith(OF_PODMAN) || isUserUnit(unit);
 
-/** The administrator wrote it. On NixOS, its place does not tell that. */
-export const isWritten = (unit: FoundUnit): boolean => isOwn(unit) && unit.areAllInEtc !== true;
+/** The administrator wrote it. Its place does not tell that on NixOS, nor for a copy of one of systemd's. */
+export const isWritten = (unit: FoundUnit): boolean =>
+  isOwn(unit) && unit.areAllInEtc !== true && !unit.unit.startsWith('systemd-');
 
 const isKnown = ({ unit, program }: FoundUnit): boolean => knownSoftware(unit, program) !== undefined;
 

@@ -2,6 +2,7 @@
  * Looks up dependencies between services, and lists the checks and units that an inventory calls for. Pure; computes no
  * verdicts.
  */
+import { kindOf } from '../checks/kinds.ts';
 import type { CheckTarget, ClusterNode, Inventory } from '../inventory.ts';
 import { checkId, instanceId } from '../inventory.ts';
 import type { NodeUnits } from '../observation.ts';
@@ -71,8 +72,10 @@ export const serviceByUnit = (topology: Topology, unit: UnitName): Service | und
 
 /** The TCP ports that the topology names for a service, or asks. */
 export const portsOf = ({ ports, checks }: Service): readonly number[] => [
-  ...ports.flatMap(({ port, protocol }) => (protocol === 'tcp' ? port : [])),
-  ...checks.flatMap(({ port }) => port || []),
+  ...new Set([
+    ...checks.flatMap((check) => (kindOf(check).protocol === 'tcp' && check.port) || []),
+    ...ports.flatMap(({ port, protocol }) => (protocol === 'tcp' ? port : [])),
+  ]),
 ];
 
 /** The first-boot step with this unit or this short name. */
