@@ -15,6 +15,7 @@ import type {
 import { share } from '../../model/share.ts';
 import { isAnswer, readAnswer } from './answer.ts';
 import { withChangedFiles } from './changed-files.ts';
+import { unlessHeldTwice } from './holders.ts';
 import { withReading } from './host-samples.ts';
 import { clockSetBack } from './node-clock.ts';
 import { continueFrom, NOTHING_PUSHED, withPushed, withUnit } from './pushed-events.ts';
@@ -205,7 +206,7 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
       const known = next.checks.get(check);
       if (known === undefined) continue;
       if (result.atMs < (known.last?.atMs ?? -Infinity)) return afterSetBack(result.atMs, index);
-      set('checks', check, keepVerdicts(known, result));
+      set('checks', check, keepVerdicts(known, unlessHeldTwice(known, result, next.checks)));
       continue;
     }
     const { node } = observation;
