@@ -24,18 +24,18 @@ const disks = [
   {
     mount: elsewhere,
     fault: 'has no inodes left',
-    make: `mv ${folder} ${folder}.before; mkdir -p ${elsewhere}; mount -t tmpfs -o nr_inodes=2 tmpfs ${elsewhere}
-      touch ${elsewhere}/small; ln -s ${elsewhere} ${folder}`,
+    make: `mv ${folder} ${folder}.before; mkdir -p ${elsewhere}; mount -t tmpfs -o nr_inodes=3 tmpfs ${elsewhere}
+      touch ${elsewhere}/small1 ${elsewhere}/small2; ln -s ${elsewhere} ${folder}`,
     remedy: `delete small files on ${elsewhere}`,
-    mend: `rm ${elsewhere}/small`,
+    mend: `rm ${elsewhere}/small?`,
   },
   {
     mount: folder,
     fault: 'has no inodes left',
     // The folder itself takes one.
-    make: `mount -t tmpfs -o nr_inodes=2 tmpfs ${folder}; touch ${folder}/small`,
+    make: `mount -t tmpfs -o nr_inodes=3 tmpfs ${folder}; touch ${folder}/small1 ${folder}/small2`,
     remedy: `delete small files on ${folder}`,
-    mend: `rm ${folder}/small`,
+    mend: `rm ${folder}/small?`,
   },
   {
     mount: folder,
