@@ -34,7 +34,11 @@ describe.skipIf(inject('whyNoLab') !== '')('the quorum', () => {
     await lab('fault', 'node01', 'stale', 'chainfire');
     await lab('apart', 'node01');
     await session.until(/Chainfire has two leaders: node01 and node02/, 60_000);
-    await session.until(/NEXT +1 find the network fault between node01 and node02/, 30_000);
+    // The nodes may have told of the cut by now.
+    await session.until(
+      /NEXT +1 (?:find the network fault|check firewall and routes) between node01 and node02/,
+      30_000,
+    );
     const before = await shown('node02', 'chainfire', 'InvocationID');
     await selectInstance(session, 'chainfire', 'node02');
     const dialog = plain(await asked(session, 'r', 'Restart chainfire on node02'));
