@@ -270,6 +270,10 @@ const sshFailure = z.strictObject({
   detail: z.string(),
   remedy: z.string(),
   atJump: z.literal(true).optional().describe('it is the jump host that fails, not the node'),
+  isHostUp: z
+    .literal(true)
+    .optional()
+    .describe('ssh gets no answer, but the node refuses a connection to another port'),
   isGoingDown: z
     .literal(true)
     .optional()

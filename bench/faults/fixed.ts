@@ -15,7 +15,7 @@ const trial = (
 
 export const FIXED = [
   trial('plasmacloud', 'before', 'new-connections', 'node01 node02 node03', 'iam'),
-  trial('shop', 'before', 'descriptors', 'node01 node02', 'haproxy'),
+  trial('hpc', 'after', 'descriptors', 'node03', 'ssh'),
   trial('shop', 'after', 'port', 'node01 node02', 'haproxy'),
   trial('hpc', 'before', 'stop', 'node01', 'munge'),
   trial('hpc', 'after', 'kill', 'node01', 'slapd'),

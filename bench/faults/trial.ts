@@ -25,7 +25,7 @@ const OF_UNITS = [
 /** Commands of the lab. */
 const OF_NODES = ['apart', 'slow', 'yank'];
 /** After these a unit may run again by itself. */
-const MAY_PASS = ['kill', 'configuration', 'program'];
+const MAY_PASS = ['kill', 'stop', 'configuration', 'program'];
 
 const SETTLE_MS = 180_000;
 /** How long a console that is open first has to find the services. */

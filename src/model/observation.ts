@@ -332,6 +332,8 @@ const sshFailureSchema = z.object({
   remedy: say.unsaid,
   /** The jump host (ProxyJump, ProxyCommand) cannot be reached, and not the node itself. */
   atJump: z.literal(true).optional(),
+  /** ssh gets no answer, but the node refuses a connection to another port. */
+  isHostUp: z.literal(true).optional(),
   /** The node refuses logins, because it shuts down within minutes. */
   isGoingDown: z.literal(true).optional(),
 });

@@ -17,7 +17,7 @@ import { reasonText, shortText } from '../reasons/text.ts';
 import { restartWarning } from '../reasons/units.ts';
 import { causeList, causeSummary } from './cause-line.ts';
 import { likelyRoot } from './likely-root.ts';
-import { failedUnits, unreadNodes } from './nodes.ts';
+import { failedUnits, unreadNodes, withoutSshd } from './nodes.ts';
 import { slowNote, sshNote } from './our-side.ts';
 import type { HeadlineCandidate } from './ranking.ts';
 import { isAside, rankHeadlines, worded } from './ranking.ts';
@@ -141,6 +141,8 @@ const healthy = (cluster: JudgedCluster): Headline => {
   const cause = note === undefined ? {} : { cause: note };
   if (failed !== undefined)
     return { ...failed, users: 'The watched services work. Whether users notice is not known.', ...cause };
+  const blind = withoutSshd(cluster);
+  if (blind !== undefined) return { ...blind, cause: sshNote(cluster) };
   if (first === undefined)
     return {
       verdict: 'unknown',

@@ -28,6 +28,21 @@ export const unreadNodes = ({ nodes }: JudgedCluster): Headline | undefined => {
   };
 };
 
+/** The sshd of these nodes has stopped or hangs, while that of others works. Undefined if there is none. */
+export const withoutSshd = ({ nodes }: JudgedCluster): Headline | undefined => {
+  const all = [...nodes.values()];
+  const names = all.flatMap(({ name, link }) => {
+    const { kind, atJump } = sshFailureOf(link) ?? {};
+    return !atJump && (kind === 'refused' || kind === 'timeout') ? [name] : [];
+  });
+  if (names.length === 0 || !all.some(({ link }) => link.state === 'up')) return undefined;
+  return {
+    verdict: 'degraded',
+    sentence: `The services answer, but ssh does not on ${onNodes(names, nodes.size)}.`,
+    users: 'Units and disks cannot be seen there, and no action can run.',
+  };
+};
+
 /** A warning of failed units that no failing service stands for. Undefined if there is none. */
 export const failedUnits = ({ nodes }: JudgedCluster): Headline | undefined => {
   const all = [...nodes.values()];

@@ -17,7 +17,8 @@ export const isUnreachable = (kind: ProbeFailureKind): boolean =>
 /** ssh gets no response from the node. That is all that can be known of a node without checks. */
 export const isSshSilent = (link: LinkState | undefined): boolean => {
   const failure = sshFailureOf(link);
-  return failure?.atJump !== true && (failure?.kind === 'timeout' || failure?.kind === 'unreachable');
+  if (failure === undefined || failure.atJump || failure.isHostUp) return false;
+  return failure.kind === 'timeout' || failure.kind === 'unreachable';
 };
 
 const isUnreachableFor = (

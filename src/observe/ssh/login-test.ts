@@ -2,6 +2,8 @@
  * Tests one separate login to find out how ssh authenticates: the key, the host key and where that is known from.
  * Changes nothing.
  */
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -179,6 +181,38 @@ export const testLogin = async (
   }
 };
 
+/** The discard service, which nobody runs: a host that is up refuses it, unless its firewall drops the packet. */
+const CLOSED_PORT = 9;
+const REFUSAL_MS = 1000;
+
+/** Tells an sshd that hangs or is filtered from a dead host. A tunnel or a jump host would answer in its place. */
+const withSignOfLife = async (
+  failure: SshFailure,
+  endpoint: SshEndpoint,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<SshFailure> => {
+  const effective = await effectiveSsh(endpoint, clock, signal);
+  if (!effective.ok || effective.ssh.proxied || effective.ssh.jump !== undefined) return failure;
+  const socket = connect({ host: effective.ssh.hostName, port: CLOSED_PORT, autoSelectFamily: false }).on(
+    'error',
+    () => {},
+  );
+  const { code, address = '' }: { code?: string; address?: string } = await once(socket, 'connect', {
+    signal: AbortSignal.any([signal, AbortSignal.timeout(REFUSAL_MS)]),
+  }).then(
+    () => ({}),
+    (error) => error,
+  );
+  socket.destroy();
+  if (code !== 'ECONNREFUSED' || /^(?:127\.|::1$)/u.test(address)) return failure;
+  return {
+    ...failure,
+    isHostUp: true,
+    remedy: 'the node itself answers: look at its sshd, and at the firewall for that port',
+  };
+};
+
 /**
  * Finds out more about a failed login where ssh's own message does not name the reason; never rejects. `wasUp`: the
  * attempt before this one has led to a connection.
@@ -191,6 +225,7 @@ export const explainLogin = async (
   wasUp: boolean,
 ): Promise<SshFailure> => {
   if (failure.kind === 'auth') return withExpiredCertificate(failure, endpoint, clock, signal);
+  if (failure.kind === 'timeout' && !failure.atJump) return withSignOfLife(failure, endpoint, clock, signal);
   if (failure.kind !== 'closed') return failure;
   // Only the debug messages tell how far the login came, and which words are not part of the banner.
   const test = async (): Promise<SshFailure> => {

@@ -275,6 +275,15 @@ describe('missing ssh', () => {
       judged(seen(rounds(worldOf(3), 3), links)).headline.cause;
     expect(noted()).toBeUndefined();
     expect(noted(fails('node02', 'auth'))).toBe('ssh to node02 fails · login refused');
+    const up = { kind: 'link', node: 'node01', link: { state: 'up', sinceMs: 0 } } as const;
+    const beside = (kind: SshFailure['kind']) =>
+      judged(seen(rounds(worldOf(3), 3), [up, fails('node02', kind)])).headline;
+    // A login that is refused is a matter of this account. An sshd that does not answer is a fault of the node.
+    expect(beside('auth').verdict).toBe('ok');
+    expect(beside('refused')).toMatchObject({
+      verdict: 'degraded',
+      cause: 'ssh to node02 fails · connection refused',
+    });
     const mixed = [fails('node01', 'auth'), fails('node02', 'dns'), fails('node03', 'dns')];
     expect(noted(...mixed)).toBe('ssh to node02 and node03 fails · its name does not resolve');
   });

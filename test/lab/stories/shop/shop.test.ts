@@ -126,7 +126,8 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
     expect(session.output()).not.toMatch(/are healthy/);
     expect((await statusSays(at, /batchd is down on node02: failed/)).verdict).toBe('degraded');
     await lab('cut', 'node03');
-    await statusSays(at, /node03 is unreachable/);
+    // The cluster is remembered, so it is known what ran there.
+    await statusSays(at, /Redis is down on node03: node unreachable/);
   });
 
   it('gets a service that is installed while the console is open, and keeps it when it stops', async () => {
