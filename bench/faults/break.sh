@@ -60,7 +60,14 @@ case $phase:$kind in
   break:stop) systemctl stop --no-block -- "$unit" ;;
   break:configuration) sed -i '1i {{ this is a mistake' "$(configuration)" && restart ;;
   break:program) file=$(program) && mv "$file" "$file.gone" && restart ;;
-  break:descriptors) for pid in $(pids); do prlimit --pid "$pid" --nofile=3: || true; done ;;
+  break:descriptors)
+    # As its own account: root may lack the capability to limit the processes of others. Some end meanwhile.
+    for pid in $(pids); do
+      setpriv --reuid "$(stat -c %u "/proc/$pid")" --regid "$(stat -c %g "/proc/$pid")" --clear-groups \
+        prlimit --pid "$pid" --nofile=3: && limited=$pid
+    done
+    need "${limited:-}"
+    ;;
   break:full-folder) cat /dev/zero >"$(cat /run/full-folder)/filler" 2>/dev/null || true ;;
   # The filter is set from outside: the hosts have no program for it.
   break:port) ports tu ;;
