@@ -1,5 +1,6 @@
 # break.sh PHASE KIND UNIT: runs as root on a host of the lab, and knows no program by its name.
 # The phase `prepare` comes before the console opens. It exits with 2 if the unit cannot have this kind of fault.
+# The phase `lasts` comes at the end. It exits with 2 if the fault has passed by itself.
 set -eu
 phase=$1 kind=$2 unit=$3
 show() { systemctl show -P "$1" -- "$unit"; }
@@ -72,5 +73,8 @@ case $phase:$kind in
   # The filter is set from outside: the hosts have no program for it.
   break:port) ports tu ;;
   break:new-connections) ports t ;;
+  # Some programs crash without descriptors, and systemd starts them again.
+  lasts:descriptors) [ "$(show ActiveState)" != active ] || need "$(for pid in $(pids); do grep 'open files  *3 ' "/proc/$pid/limits"; done)" ;;
+  lasts:*) [ "$(show ActiveState)" != active ] || exit 2 ;;
   *) exit 64 ;;
 esac

@@ -25,7 +25,7 @@ const OF_UNITS = [
 /** Commands of the lab. */
 const OF_NODES = ['apart', 'slow', 'yank'];
 /** After these a unit may run again by itself. */
-const MAY_PASS = ['kill', 'stop', 'configuration', 'program'];
+const MAY_PASS = ['kill', 'stop', 'descriptors', 'configuration', 'program'];
 
 const SETTLE_MS = 180_000;
 /** How long a console that is open first has to find the services. */
@@ -69,7 +69,7 @@ const openLab = ({ cluster, lab, signal }: Setting) => {
     // What hangs for longer has failed, and its children would keep pipes open.
     use: () => execa(labScript, ['use'], { env, reject: false, timeout: USE_MS, stdio: 'ignore' }),
     down: () => execa(labScript, ['down'], { env }),
-    breakUnit: (phase: 'prepare' | 'break', node: string, kind: string, unit: string) =>
+    breakUnit: (phase: 'prepare' | 'break' | 'lasts', node: string, kind: string, unit: string) =>
       run(['exec', node, 'bash', '-s', phase, kind, unit], {
         inputFile: join(import.meta.dirname, 'break.sh'),
         reject: false,
@@ -152,8 +152,8 @@ const inflict = async (lab: Lab, { kind, nodes, unit }: Fault): Promise<void> =>
 
 const isLasting = async (lab: Lab, { kind, nodes, unit = '' }: Fault): Promise<boolean> => {
   if (!MAY_PASS.includes(kind)) return true;
-  const asked = await Promise.all(nodes.map((node) => lab.ask('exec', node, 'systemctl', 'is-active', unit)));
-  return asked.some(({ failed }) => failed);
+  const asked = await Promise.all(nodes.map((node) => lab.breakUnit('lasts', node, kind, unit)));
+  return asked.some(({ exitCode }) => exitCode !== 2);
 };
 
 /** The operator knows only the names of the nodes. The jump host trusts the cluster's authority. */
