@@ -1,6 +1,6 @@
 /** Causes in the network that the nodes themselves tell: they do not reach each other, or a link is slow. */
 
-import { instanceSubject, nodeSubject } from '../../model/cause.ts';
+import { instanceSubject, nodeSubject, subjectNode } from '../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong } from '../../model/lookup.ts';
@@ -137,20 +137,15 @@ export const cut: CauseRule = {
   },
 };
 
-/** Only for nodes on which no check notices it. Others have the causes of their checks. */
+/** Only for nodes to which no failing check leads. Others have the causes of their checks. */
 export const slowLink: CauseRule = {
   kind: 'slow-link',
 
-  find: (cluster) =>
-    [...cluster.nodes.values()].flatMap(({ name, hostFaults, sinceMs, reason: own }) => {
+  find: (cluster, { roots }) =>
+    [...cluster.nodes.values()].flatMap(({ name, hostFaults, sinceMs, overdue }) => {
       const reason = hostFaults.find((fault) => fault.kind === 'slow-link');
-      if (
-        reason === undefined ||
-        own?.kind !== 'node' ||
-        own.instances !== undefined ||
-        own.overdue !== undefined
-      )
-        return [];
+      if (reason === undefined || overdue !== undefined) return [];
+      if (roots.some(({ subject }) => subject !== undefined && subjectNode(subject) === name)) return [];
       const nodes = new Map([[name, pollBefore(sinceMs, cluster.options)]]);
       return { subjects: [nodeSubject(name)], instances: [], nodes, what: '', reason, sinceMs, roots: [] };
     }),
