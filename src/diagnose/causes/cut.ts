@@ -9,7 +9,7 @@ import { listNodes } from '../../model/text/name-lists.ts';
 import { isUp } from '../../model/unit.ts';
 import { showsOwnFault } from '../health/blocked.ts';
 import { byHand, tryRestart } from '../next-steps/proposal.ts';
-import { type CauseDraft, type CauseRule, oncePerCluster, RANK, ruleRoot } from './parts/rule.ts';
+import { type CauseDraft, type CauseRule, oncePerCluster, RANK, type Root, ruleRoot } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 import { earliestSince, pollBefore } from './parts/timing.ts';
 
@@ -137,7 +137,7 @@ export const cut: CauseRule = {
   },
 };
 
-/** Only for nodes to which no failing check leads. Others have the causes of their checks. */
+/** Where only the checks of that node fail, their causes say enough. */
 export const slowLink: CauseRule = {
   kind: 'slow-link',
 
@@ -145,7 +145,8 @@ export const slowLink: CauseRule = {
     [...cluster.nodes.values()].flatMap(({ name, hostFaults, sinceMs, overdue }) => {
       const reason = hostFaults.find((fault) => fault.kind === 'slow-link');
       if (reason === undefined || overdue !== undefined) return [];
-      if (roots.some(({ subject }) => subject !== undefined && subjectNode(subject) === name)) return [];
+      const isHere = ({ subject }: Root): boolean => subject !== undefined && subjectNode(subject) === name;
+      if (roots.length > 0 && roots.every(isHere)) return [];
       const nodes = new Map([[name, pollBefore(sinceMs, cluster.options)]]);
       return { subjects: [nodeSubject(name)], instances: [], nodes, what: '', reason, sinceMs, roots: [] };
     }),

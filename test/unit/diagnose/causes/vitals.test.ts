@@ -123,6 +123,11 @@ test('a leader without file descriptors leads as long as it answers', () => {
   });
 });
 
+test('a slow link comes before the complaints of other nodes', () => {
+  const { headline } = judged(told(running(noServer), { node02: { roundTripMs: 1000 } }));
+  expect(headline.cause).toMatch(/^node02 · slow link/u);
+});
+
 test('a slow link is a cause, unless most nodes have one', () => {
   const slow = { roundTripMs: 1000 };
   const one = told(running(), { node02: slow });
