@@ -162,7 +162,7 @@ describe('a host that boots', () => {
   test('is reported as booting, whatever its last snapshot said', () => {
     const { reported, world } = play(gone(['node02']), 20_000, refuses('node02'));
     expect(reported).toEqual([
-      'All 9 services on 3 nodes are healthy.',
+      'The services answer, but ssh does not on node02.',
       'node02 may be booting: no data from systemd yet.',
     ]);
     expect(judged(world).instances.get('iam@node02')?.reason).toEqual({
