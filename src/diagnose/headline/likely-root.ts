@@ -24,7 +24,7 @@ const mayExplain = (cause: RootCause, effect: RootCause, cluster: JudgedCluster)
   (cause.verdict === 'down' || cause.verdict === 'degraded') &&
   // What a step or a dispute in a group explains is known.
   !ruleFor(cause).coversGroup &&
-  cause.subjects.every(({ kind }) => kind !== 'step') &&
+  cause.subjects.every((subject) => !('step' in subject)) &&
   effect.sinceMs - Math.max(cause.sinceMs, cluster.facts.startedAtMs) < UNRELATED_MS &&
   // No server waits for the job of a timer. One that needs a unit of the operating system says so.
   !instancesAmong(cluster, cause.subjects).some(

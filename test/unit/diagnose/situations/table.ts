@@ -479,14 +479,14 @@ const NODES: readonly Situation[] = [
     capabilities: { ...CHAINFIRE_LOST, pods: 'degraded' },
   },
   {
-    name: 'ssh is refused while every endpoint is well: nothing has failed',
+    name: 'ssh is refused while every endpoint is well: no service has failed',
     happens: ({ noSsh, wait }) => {
       noSsh('node02');
       wait(60);
     },
     causes: [],
     echoes: [],
-    sentence: 'All 9 services on 3 nodes are healthy.',
+    sentence: 'The services answer, but ssh does not on node02.',
     capabilities: {},
   },
 ];
