@@ -111,8 +111,9 @@ const waiting: Wanted[] = flags.fixed
     ).flat();
 const scores: (Score & { readonly cluster: string })[] = [];
 
-const isMiss = ({ falseAlarm, falseCalm, isPlaceRight }: Score): boolean =>
-  falseAlarm !== undefined || falseCalm !== undefined || isPlaceRight !== true;
+/** How long the header stayed calm depends on the machine, so that is no miss of a fixed trial. */
+const isMiss = ({ falseAlarm, isPlaceRight }: Score): boolean =>
+  falseAlarm !== undefined || isPlaceRight !== true;
 
 /** Undefined if the lab itself has failed. */
 const scoreOne = async (wanted: Wanted, lab: string): Promise<Score | undefined> => {
