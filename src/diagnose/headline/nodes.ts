@@ -3,6 +3,7 @@
 import type { Headline, JudgedCluster } from '../../model/cluster.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import { listNames, onNodes } from '../../model/text/name-lists.ts';
+import { lagText } from '../facts/own-lag.ts';
 import { sshWords } from './our-side.ts';
 import { worded } from './ranking.ts';
 
@@ -29,11 +30,13 @@ export const unreadNodes = ({ nodes }: JudgedCluster): Headline | undefined => {
 };
 
 /** The sshd of these nodes has stopped or hangs, while that of others works. Undefined if there is none. */
-export const withoutSshd = ({ nodes }: JudgedCluster): Headline | undefined => {
+export const withoutSshd = ({ nodes, options }: JudgedCluster): Headline | undefined => {
+  // A busy console runs out of time by itself.
+  const isBusy = lagText(options.lag, nodes.size) !== undefined;
   const all = [...nodes.values()];
   const names = all.flatMap(({ name, link }) => {
-    const { kind, atJump } = sshFailureOf(link) ?? {};
-    return !atJump && (kind === 'refused' || kind === 'timeout') ? [name] : [];
+    const { kind, atJump, isHostUp } = sshFailureOf(link) ?? {};
+    return !atJump && (kind === 'refused' || isHostUp || (kind === 'timeout' && !isBusy)) ? [name] : [];
   });
   if (names.length === 0 || !all.some(({ link }) => link.state === 'up')) return undefined;
   return {
