@@ -29,19 +29,19 @@ const hostOfCheck = async (toPeers: ProbeFailureKind, other: ChosenCheck) => {
   );
   const checks = new Map([
     ['haproxy', marked],
-    ['etcd', [other]],
+    ['patroni', [other]],
   ]);
   return withOddOneOut(services, checks).get('haproxy')?.[0]?.check.host;
 };
 
 test('the only service that nobody else reaches is asked from here', async () => {
-  expect(await hostOfCheck('timeout', port(2379))).toBeUndefined();
+  expect(await hostOfCheck('timeout', port(8008))).toBeUndefined();
 });
 
 test('where more services are closed to this host, that is the firewall of the site', async () => {
-  expect(await hostOfCheck('timeout', port(2379, '127.0.0.1'))).toBe('127.0.0.1');
+  expect(await hostOfCheck('timeout', port(8008, '127.0.0.1'))).toBe('127.0.0.1');
 });
 
 test('nodes that cannot be asked prove nothing', async () => {
-  expect(await hostOfCheck('ssh', port(2379))).toBe('127.0.0.1');
+  expect(await hostOfCheck('ssh', port(8008))).toBe('127.0.0.1');
 });
