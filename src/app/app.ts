@@ -59,6 +59,8 @@ export type App = {
   readonly links: Links | undefined;
   /** Which way the checks of each node go, where the configuration does not say it. */
   readonly knownWays: KnownWays;
+  /** The feed of a node's signals, while they come. */
+  readonly calm: ClusterSession['calm'];
   /** Plans an action from the present state. */
   readonly plan: (request: ActionRequest) => Plan;
   /** Undefined when ssh is off. */
@@ -280,6 +282,7 @@ export const createApp = (options: AppOptions): App => {
       return links;
     },
     knownWays,
+    calm: (node) => session.calm(node),
     plan: (request) => session.plan(request),
     get runner() {
       return session.runner;

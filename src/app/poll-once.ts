@@ -30,13 +30,15 @@ const SSH_MS = 5000;
 const SSH_AT_ONCE = 8;
 const SSH_MAX_MS = 60_000;
 
-type OnceOptions = {
+export type OnceOptions = {
   readonly clock: Clock;
   /** In [0, 1). */
   readonly random: () => number;
   readonly stopped: AbortSignal;
   /** Called with a sentence for each answer that could not be judged. */
   readonly onFault: (fault: string) => void;
+  /** Called as soon as a check fails, or a cause is known. */
+  readonly onTrouble?: () => void;
 };
 
 type ProbeObservation = Extract<Observation, { readonly kind: 'probe' }>;
@@ -106,12 +108,20 @@ export const pollOnce = async (
         // If all began at once, the handshakes of a big cluster would delay each other beyond the timeout.
         await sleep(index * FIRST_CONTACT_SPACING_MS, stopped);
         const fall = target.spec.fall ?? config.poll.fall;
-        return untilSure(target, { attempt, fall, signal: stopped });
+        return untilSure(target, { attempt, fall, signal: stopped, onFailure: context.onTrouble });
       }),
     );
     const silent = probing.then((seen) => silentNodes(targets, seen));
     const timeoutMs = Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE));
     const asking = Promise.all(askers.map((asker) => askNode(asker, silent, timeoutMs, stopped)));
+    // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
+    const quorate = new Set(topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])));
+    const again = probing.then(async (seen) => {
+      // A check that does not answer is itself to blame only if its node, or another one, has answered since.
+      const passed = onePassedEach(targets, seen);
+      await sleep(AGAIN_MS, stopped);
+      return Promise.all(targets.filter((one) => quorate.has(one.service) || passed.has(one)).map(probe));
+    });
     const [answers, probes] = await Promise.all([asking, probing]);
     const judged = (before: ClusterFacts, all: readonly Observation[], previous?: Cluster): Cluster => {
       const attempt = (some: readonly Observation[]): Cluster =>
@@ -131,19 +141,11 @@ export const pollOnce = async (
     };
     const work = await readWork(config, clock.now(), context.onFault);
     latest = judged(emptyFacts(targets, inventory.nodes, startedAtMs), [...answers, ...probes, work].flat());
+    if (latest.causes.length > 0) context.onTrouble?.();
     const { units } = latest.facts;
     const answering = askers.filter(({ node }) => units.has(node.name));
     const memories = Promise.all(answering.map((asker) => askMemory(asker, stopped)));
-
-    // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
-    const quorate = new Set(topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])));
-    // A check that does not answer is itself to blame only if its node, or another one, has answered since.
-    const passed = onePassedEach(targets, probes);
-    await sleep(AGAIN_MS, stopped);
-    const again = await Promise.all(
-      targets.filter((target) => quorate.has(target.service) || passed.has(target)).map(probe),
-    );
-    const second = judged(latest.facts, [...(await memories).flat(), ...again], latest);
+    const second = judged(latest.facts, [...(await memories).flat(), ...(await again)], latest);
     latest = second;
     const witnesses = witnessesOf(second.causes, second);
     const asked = answering.filter(
@@ -179,10 +181,12 @@ const untilSure = async (
     attempt,
     fall,
     signal,
+    onFailure,
   }: {
     readonly attempt: (target: CheckTarget) => Promise<ProbeObservation>;
     readonly fall: number;
     readonly signal: AbortSignal;
+    readonly onFailure: (() => void) | undefined;
   },
 ): Promise<Observation[]> => {
   const seen: Observation[] = [];
@@ -194,6 +198,7 @@ const untilSure = async (
     const { result } = observation;
     const hasFailed = failureOf(target, result) !== undefined;
     if (!hasFailed && result.phases.totalMs <= slowLimitMs({ target })) break;
+    if (hasFailed) onFailure?.();
     failed = hasFailed ? failed + 1 : 0;
     slow = !hasFailed && tookTooLong({ target }, result.phases) ? slow + 1 : 0;
   }

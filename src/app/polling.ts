@@ -318,6 +318,13 @@ export const pollTasks = ({
     if (outdatedUnits(now) !== outdatedUnits(before)) askAt(node, 'reload');
   };
 
+  /** The nodes whose next snapshot is taken even if their systemd is calm. */
+  const requested = new Set<NodeName>();
+  const look = (node: NodeName): void => {
+    requested.add(node);
+    nudge([taskId(node, 'units')]);
+  };
+
   /** It reports a snapshot or, as the state of the node's link, why there is none. */
   const snapshotTask = (asker: NodeAsker): PollTask => {
     const { link } = asker;
@@ -331,7 +338,8 @@ export const pollTasks = ({
       id: taskId(node, 'units'),
       intervalMs: poll.intervalMs,
       run: async (signal) => {
-        const seen = await asker.look({ signal, isRepeated: true });
+        const confirmed = requested.delete(node) || isAwaited() ? undefined : await asker.confirm(signal);
+        const seen = confirmed ?? (await asker.look({ signal }));
         if (signal.aborted) return false;
         const isLate = !seen.ok && seen.failure.kind === 'timeout';
         const isFirstLate = isLate && !wasLate;
@@ -383,18 +391,17 @@ export const pollTasks = ({
     });
 
   const isRested = ({ id }: CheckTarget): boolean => (restsUntilMs.get(id) ?? 0) <= clock.monotonic();
-  const nudgeNode = (node: NodeName): void =>
-    nudge([
-      ...targets.filter((target) => target.node === node && isRested(target)).map(({ id }) => id),
-      taskId(node, 'units'),
-    ]);
+  const nudgeNode = (node: NodeName): void => {
+    nudge(targets.filter((target) => target.node === node && isRested(target)).map(({ id }) => id));
+    look(node);
+  };
 
   return {
     all: [...probeTasks, ...nodes.map(snapshotTask), ...nodes.flatMap(questionTasks)],
     checkMoved,
     checkFailing,
     nudgeNode,
-    look: (node) => nudge([taskId(node, 'units')]),
+    look,
     askAt,
     askAboutFaults,
   };

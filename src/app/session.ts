@@ -32,7 +32,7 @@ import { createPoller } from '../observe/poll/poller.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
 import type { SeenLines } from '../observe/systemd/journal-intake.ts';
-import { createNodeFeeds } from '../observe/systemd/node-feeds.ts';
+import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.ts';
 import type { Effect } from '../state/events.ts';
 import { isWanted } from '../state/reading.ts';
 import type { AppStore } from '../state/store.ts';
@@ -82,6 +82,7 @@ export type ClusterSession = {
   /** Runs the store's effects that concern the cluster. */
   readonly runEffect: (effect: Effect) => void;
   readonly start: () => void;
+  readonly calm: NodeFeeds['calm'];
   /** The poller's delay. */
   readonly behindMs: () => number;
   readonly watchUnresolved: () => void;
@@ -128,6 +129,7 @@ export const createSession = ({
   const nodes = nodeAskers(config, link, {
     clock,
     cluster,
+    calm: (node) => feeds.calm(node),
     also: ['log-samples', ...(asksRights(config) ? ['rights'] : [])],
   });
   const tasks = pollTasks({
@@ -142,7 +144,7 @@ export const createSession = ({
     onResponse: (node) => links?.noteResponse(node),
     onNewUnits: (node) => feeds.onNewUnits(node),
   });
-  const feeds = createNodeFeeds({
+  const feeds: NodeFeeds = createNodeFeeds({
     nodes,
     follow: ssh.follow,
     sudo: ssh.sudo,
@@ -167,6 +169,8 @@ export const createSession = ({
   const askStarts = createAskStarts({ link, inbox, sudo: ssh.sudo, facts });
   const askMakeup = createAskMakeup({ link, inbox, nodes });
   const askObstacles: AskNodes = async (plans) => {
+    // A unit file may have been edited a moment ago.
+    for (const { target } of plans) tasks.look(target.node);
     await Promise.all([askConditions(plans), askStarts(plans), askMakeup(plans)]);
   };
   const audit = lazyAudit(config, clock, (text) => store.dispatch({ kind: 'notice', text, tone: 'bad' }));
@@ -362,6 +366,7 @@ export const createSession = ({
     },
     refreshOthers: async () => others?.refresh(),
     askObstacles,
+    calm: feeds.calm,
     behindMs: poller.behindMs,
     watchUnresolved: () => {
       unresolved ??= watchUnresolved({

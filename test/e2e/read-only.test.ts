@@ -21,12 +21,12 @@ import {
 import { loadConfig } from '../../src/config/load.ts';
 import { builtinTopology } from '../../src/config/topology/builtin.ts';
 import type { Config } from '../../src/config/types.ts';
-import { loopBodies } from '../../src/demo/shell/words.ts';
 import { type Demo, startDemo } from '../../src/demo/start.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import type { ActionTarget } from '../../src/model/action.ts';
 import { isVerb, VERBS } from '../../src/model/actions/verbs.ts';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';
+import { SHARED_SHELL } from '../../src/observe/ssh/shared-shell.ts';
 import { CHANGES_COMMAND } from '../../src/observe/systemd/changes.ts';
 import { conditionsCommand } from '../../src/observe/systemd/conditions.ts';
 import { UNIT_LIST_COMMAND } from '../../src/observe/systemd/unit-list.ts';
@@ -123,17 +123,15 @@ const isLook = (line: string): boolean =>
   line === UNIT_LIST_COMMAND ||
   isDiscovery(line) ||
   isConditionsRead(line) ||
-  // A loop that repeats the same commands in one ssh session.
-  (loopBodies(line) ?? [line])
-    .join(';')
-    .split(';')
-    .every((part) => {
-      const words = part
-        .trim()
-        .replace(/^sudo -n (?=journalctl )/u, '')
-        .replace(/'([\w.,:@=+ -]*)'/gu, '$1');
-      return LOOKS.some((look) => look.test(words));
-    });
+  // The demo reports each line that this shell reads.
+  line === SHARED_SHELL ||
+  line.split(';').every((part) => {
+    const words = part
+      .trim()
+      .replace(/^sudo -n (?=journalctl )/u, '')
+      .replace(/'([\w.,:@=+ -]*)'/gu, '$1');
+    return LOOKS.some((look) => look.test(words));
+  });
 
 type Watched = {
   readonly demo: Demo;

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
-import { type Discovered, describe, NOTHING_YET } from '../../config/discovery/describe.ts';
+import { type Discovered, describe, isAsking, NOTHING_YET } from '../../config/discovery/describe.ts';
 import { type DiscoverOptions, discover, hasUnits } from '../../config/discovery/discover.ts';
 import { remember } from '../../config/discovery/memory-file.ts';
 import type { Found } from '../../config/discovery/write-files.ts';
@@ -15,6 +15,7 @@ import { plural } from '../../model/text/durations.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
 import type { KnownWays } from '../../observe/checks/ways.ts';
 import type { Links } from '../../observe/ssh/control.ts';
+import { isCalmSince } from '../../observe/systemd/calm.ts';
 import type { CommandContext } from '../command.ts';
 import { type Follow, followFiles, type LoadWith } from '../console/watch-files.ts';
 import { openLinks } from '../live.ts';
@@ -29,10 +30,10 @@ const WATCH_MS = 10_000;
  */
 const ROUNDS = { console: 20, command: 2, files: 15 } as const;
 
-const nodesOf = ({ inventory }: Config) =>
+export const nodesOf = ({ inventory }: Config) =>
   inventory.nodes.map(({ name, address, via }) => ({ name, address, via }));
 
-const routeOf = ({ inventory, ssh }: Config) => [
+export const routeOf = ({ inventory, ssh }: Config) => [
   ssh.configFile,
   inventory.nodes.map((node) => node.ssh).toSorted(),
 ];
@@ -50,7 +51,7 @@ type Cluster = {
 /** Yields what was found so far. Ends without anything when no node can be asked. */
 async function* findServices(
   cluster: Cluster,
-  options: Pick<DiscoverOptions, 'rounds' | 'watchMs'>,
+  options: Pick<DiscoverOptions, 'rounds' | 'watchMs' | 'isCalmFor'>,
   { clock, random, stopped }: Pick<CommandContext, 'clock' | 'random' | 'stopped'>,
 ): AsyncGenerator<Found> {
   const { knownWays } = cluster;
@@ -87,15 +88,9 @@ async function* findServices(
   }
 }
 
-/** The same, with what earlier runs saw and this one cannot. */
-async function* findAndRemember(
-  cluster: Cluster,
-  options: Pick<DiscoverOptions, 'rounds' | 'watchMs'>,
-  context: CommandContext,
-): AsyncGenerator<Found> {
-  for await (const found of findServices(cluster, options, context))
-    yield remember(found, context, context.clock.now(), routeOf(cluster.config()));
-}
+/** With what earlier runs saw and this one cannot. */
+const withRemembered = (found: Found, config: Config, context: CommandContext): Found =>
+  remember(found, context, context.clock.now(), routeOf(config));
 
 /** What is known after all rounds; undefined when no node could be asked. */
 export const findAll = async (config: Config, context: CommandContext): Promise<Found | undefined> => {
@@ -132,19 +127,38 @@ export const isBuiltin = (found: Found, isComplete = true): boolean =>
 export const pause = (signal: AbortSignal): Promise<void> =>
   sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
 
+/** What was found in the end, or at the first whole answer if that `isEnough`; undefined when no node could be asked. */
+export const search = async (
+  config: Config,
+  links: Links | undefined,
+  context: CommandContext,
+  isEnough?: (found: Found) => Promise<boolean>,
+): Promise<Found | 'builtin' | undefined> => {
+  let last: Found | undefined;
+  let asks = isEnough;
+  for await (const found of findServices(
+    { config: () => config, links },
+    { rounds: ROUNDS.command },
+    context,
+  )) {
+    if (isBuiltin(found, last !== undefined)) return 'builtin';
+    last = found;
+    if (found.silent.length > 0 || found.draft.services.length === 0 || isAsking(found)) continue;
+    if (await asks?.(withRemembered(found, config, context))) return found;
+    asks = undefined;
+  }
+  return last && withRemembered(last, config, context);
+};
+
 /** What a single command needs to know of the nodes; undefined when the built-in topology describes them. */
 export const findOnce = async (
   config: Config,
   links: Links | undefined,
   context: CommandContext,
 ): Promise<Discovered | undefined> => {
-  const cluster = { config: () => config, links };
-  let last: Found | undefined;
-  for await (const found of findAndRemember(cluster, { rounds: ROUNDS.command }, context)) {
-    if (isBuiltin(found, last !== undefined)) return undefined;
-    last = found;
-  }
-  return last === undefined ? NOTHING_YET : describe(last);
+  const found = await search(config, links, context);
+  if (found === 'builtin') return undefined;
+  return found === undefined ? NOTHING_YET : describe(found);
 };
 
 /**
@@ -168,10 +182,12 @@ export const showAsFound = (
     }
   };
   /** Returns false when no node could be asked. */
-  const search = async (app: App, stopped: AbortSignal): Promise<boolean> => {
-    const options = { rounds: ROUNDS.console, watchMs: WATCH_MS };
+  const watch = async (app: App, stopped: AbortSignal): Promise<boolean> => {
+    const isCalmFor = (node: NodeName, ms: number) =>
+      isCalmSince(app.calm(node), context.clock.monotonic() - ms);
+    const options = { rounds: ROUNDS.console, watchMs: WATCH_MS, isCalmFor };
     let count = 0;
-    for await (const found of findAndRemember(app, options, { ...context, stopped })) {
+    for await (const found of findServices(app, options, { ...context, stopped })) {
       if (stopped.aborted) return true;
       count += 1;
       if (isBuiltin(found, count > 1)) {
@@ -180,12 +196,12 @@ export const showAsFound = (
         return true;
       }
       // A single node says too little of a cluster.
-      if (count > 1) show(app, found);
+      if (count > 1) show(app, withRemembered(found, app.config(), context));
     }
     return count > 0;
   };
   const searchUntilFound = async (app: App, stopped: AbortSignal): Promise<void> => {
-    while (!stopped.aborted && !(await search(app, stopped))) await pause(stopped);
+    while (!stopped.aborted && !(await watch(app, stopped))) await pause(stopped);
   };
   return {
     first: () => {

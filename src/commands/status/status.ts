@@ -1,11 +1,12 @@
 /** `plasmatop status [--json]`: polls everything once, and reports the state as text and as exit code. */
 
-import { pollOnce } from '../../app/poll-once.ts';
+import { type OnceOptions, pollOnce } from '../../app/poll-once.ts';
+import type { Config } from '../../config/types.ts';
 import { localZone } from '../../lib/clock.ts';
 import { defineCommand } from '../command.ts';
 import { json, nodes, nodeWords } from '../command-line/flags.ts';
 import { openLinks } from '../live.ts';
-import { readConfig, withFoundServices } from '../load-config.ts';
+import { readConfig } from '../load-config.ts';
 import { statusJson } from './json.ts';
 import { statusText, verdictExit } from './output.ts';
 
@@ -32,11 +33,14 @@ export const command = defineCommand({
     // The search and the poll share one login.
     const links = openLinks(written, context);
     try {
-      const config = await withFoundServices(written, links, context);
-      const cluster = await pollOnce(config, links, {
-        ...context,
-        onFault: (fault) => context.stderr.write(`plasmatop: ${fault}\n`),
-      });
+      const onFault = (fault: string) => context.stderr.write(`plasmatop: ${fault}\n`);
+      const poll = (config: Config, options?: Partial<OnceOptions>) =>
+        pollOnce(config, links, { ...context, onFault, ...options });
+      // The rest of the program loads while ssh logs in.
+      void links?.preflight({ interactive: false, write: () => {}, signal: context.stopped });
+      const cluster = written.isUndescribed
+        ? await (await import('./undescribed.ts')).pollUndescribed(written, links, context, poll)
+        : await poll(written);
       context.stdout.write(
         context.flags.json ? statusJson(cluster) : statusText(cluster, localZone(cluster.atMs)),
       );

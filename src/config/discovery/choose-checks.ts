@@ -58,6 +58,8 @@ export const tellsRole = (check: WrittenCheck): boolean =>
 const statusOf = ({ answer }: ProbeResult): number | undefined =>
   answer?.kind === 'http' ? answer.status : undefined;
 
+const isOfWeb = ({ kind }: WrittenCheck): boolean => ['http', 'https', 'grpc'].includes(kind);
+
 const isTimeout = (result: ProbeResult): boolean => !result.ok && result.failure.kind === 'timeout';
 
 /** It is the page that was asked for, whether it says that all is well or not. */
@@ -382,7 +384,10 @@ export const chooseChecks = async (
 
   const found: WrittenCheck[] = [];
   for (const one of known?.checks ?? []) {
-    if (!found.some(({ id }) => id === one.id)) found.push(...(await knownCheck(one, ports, ask)));
+    // A web server waits for the rest of a request that is in another protocol, and so would the search.
+    const isWeb = (port: number): boolean => found.some((page) => page.port === port && isOfWeb(page));
+    const fitting = one.kind === 'tcp' || isOfWeb(one) ? ports : ports.filter((port) => !isWeb(port));
+    if (!found.some(({ id }) => id === one.id)) found.push(...(await knownCheck(one, fitting, ask)));
   }
   // The kernel accepts connections for a program that hangs, so its port would pass.
   const guessed = silent.size > 0 && !hasResponded ? usualChecks(service, node) : [];

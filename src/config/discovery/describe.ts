@@ -6,7 +6,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { formatProblems } from '../../model/problem.ts';
 import type { Topology } from '../../model/topology.ts';
 import type { NodeEntry } from '../schema.ts';
-import { loadTopology } from '../topology/load.ts';
+import { type LoadedTopology, loadTopology } from '../topology/load.ts';
 import type { NodeFindings } from './draft.ts';
 import { isCandidate, isNotable } from './intent.ts';
 import { type Found, gapsIn, modelNode, nodeEntries, topologyText } from './write-files.ts';
@@ -34,11 +34,23 @@ export const NOTHING_YET: Discovered = {
 export const isAsking = ({ draft, checks }: Found): boolean =>
   draft.services.some((service) => modelNode(service) !== undefined && !checks.has(service.name));
 
+/** Most rounds of a search lead to the text of the round before. */
+const TEXTS_KEPT = 4;
+const loadedTexts = new Map<string, LoadedTopology>();
+
+const loadText = (text: string): LoadedTopology => {
+  const loaded = loadedTexts.get(text) ?? loadTopology({ text });
+  loadedTexts.delete(text);
+  loadedTexts.set(text, loaded);
+  for (const [old] of loadedTexts) if (loadedTexts.size > TEXTS_KEPT) loadedTexts.delete(old);
+  return loaded;
+};
+
 /** Throws if what was found makes no valid topology: that is a mistake of this program. */
 export const describe = (found: Found): Discovered => {
   if (found.draft.services.length === 0)
     return { ...NOTHING_YET, nodes: nodeEntries({ ...found, draft: { ...found.draft, minor: [] } }) };
-  const loaded = loadTopology({ text: topologyText(found, UNNAMED) });
+  const loaded = loadText(topologyText(found, UNNAMED));
   if (!loaded.ok)
     throw new Error(`the services that were found cannot be described:\n${formatProblems(loaded.problems)}`);
   const [missing] = gapsIn(found);
@@ -57,31 +69,39 @@ export const describe = (found: Found): Discovered => {
 /** Each service is compared with all others. */
 const SERVICES_MAX = 1000;
 
-/** Why nodes were left out, by their names. */
-type OddNodes = ReadonlyMap<NodeName, string>;
-
 /**
- * The nodes at which `conclude` throws, or comes to what cannot be described: without them, the others can still be
- * described. Throws if no single node is at fault.
+ * What `conclude` makes of the nodes. Those at which it throws, or comes to what cannot be described, are left out and
+ * named among the gaps. Throws if no single node is at fault.
  */
-export const oddNodes = (
+export const withoutOddNodes = (
   nodes: readonly NodeFindings[],
   conclude: (nodes: readonly NodeFindings[]) => Found,
-): OddNodes => {
+): Found => {
   const odd = new Map<NodeName, string>();
   for (const { node, units } of nodes)
     if (units.filter((unit) => isCandidate(unit) || isNotable(unit)).length > SERVICES_MAX)
       odd.set(node, `it has more than ${SERVICES_MAX}`);
-  const attempt = (some: readonly NodeFindings[]) => tryRead(() => describe(conclude(some)));
+  const attempt = (some: readonly NodeFindings[]) =>
+    tryRead(() => {
+      const found = conclude(some);
+      describe(found);
+      return found;
+    });
   const rest = (): readonly NodeFindings[] => nodes.filter(({ node }) => !odd.has(node));
-  if (attempt(rest()).ok) return odd;
+  const withGaps = ({ draft, ...found }: Found): Found => {
+    const gaps = [...odd].map(([node, why]) => `the services of ${node}: ${why}`);
+    return { ...found, draft: { ...draft, gaps: [...gaps, ...draft.gaps] } };
+  };
+  const all = attempt(rest());
+  if (all.ok) return withGaps(all.value);
   for (const one of rest()) {
     const alone = attempt([one]);
     if (!alone.ok) odd.set(one.node, unreadText(alone.why));
   }
   const together = attempt(rest());
-  if (together.ok) return odd;
+  if (together.ok) return withGaps(together.value);
   const culprit = rest().findLast((one) => attempt(rest().filter((other) => other !== one)).ok);
   if (culprit === undefined) throw new Error(together.why);
-  return odd.set(culprit.node, unreadText(together.why));
+  odd.set(culprit.node, unreadText(together.why));
+  return withGaps(conclude(rest()));
 };

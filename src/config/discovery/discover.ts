@@ -13,7 +13,7 @@ import type { AskedNode, ChosenCheck } from './choose-checks.ts';
 import { chooseAmong } from './choose-checks.ts';
 import { chooseCommands } from './choose-commands.ts';
 import { markClosed, withOddOneOut } from './closed-ports.ts';
-import { oddNodes } from './describe.ts';
+import { withoutOddNodes } from './describe.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
 import { askGroup, groupsIn, type Said, withTold } from './groups.ts';
 import { countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
@@ -48,6 +48,8 @@ export type DiscoverOptions = {
   readonly rounds: number;
   /** How often to look for anything new afterwards, ms; without it, the search ends. */
   readonly watchMs?: number;
+  /** Whether the node's systemd has signalled nothing for so many ms. Such a node is asked for news less often. */
+  readonly isCalmFor?: (node: NodeName, ms: number) => boolean;
 };
 
 /** Connecting included; some hosts have hundreds of units. */
@@ -58,19 +60,29 @@ const READ_MS = 2000;
 const ADDRESSES_ASKED = 64;
 const BETWEEN_ROUNDS_MS = 500;
 /** How long the others are waited for once a node has answered. */
-const OTHERS_MS = 2000;
+export const OTHERS_MS = 2000;
 /** So many rounds later, the closed connections are listed again: soon after a boot there are few. */
 const CLOSED_ROUNDS = 5;
 /** So many looks later, servers that refused the console are asked again: each refusal may be a line in their log. */
 const REFUSED_LOOKS = 30;
 
-const answerOf = async <T>(
+/** A program may open a port without a signal of systemd. So even a calm node is asked at one of so many looks. */
+const CALM_LOOKS = 6;
+
+/** Undefined if the node gave no whole answer. `isShared`: false for a question that takes its time. */
+export const answerOf = async <T>(
   link: Link | undefined,
   question: string,
   parse: (text: string) => T | undefined,
   signal: AbortSignal,
+  isShared = true,
 ): Promise<T | undefined> => {
-  const ended = await link?.runLine(question, { timeoutMs: ANSWER_MS, signal, maxBytes: ANSWER_BYTES });
+  const ended = await link?.runLine(question, {
+    timeoutMs: ANSWER_MS,
+    signal,
+    maxBytes: ANSWER_BYTES,
+    isShared,
+  });
   if (ended?.ok !== true || ended.truncated) return undefined;
   const read = tryRead(() => parse(ended.stdout), ended.stdout.length > SHORT_BYTES, READ_MS);
   return read.ok ? read.value : undefined;
@@ -103,7 +115,7 @@ const firstOf = (asking: readonly Promise<NodeFindings | undefined>[]): Promise<
 
 /**
  * Yields what is known so far, each time that it makes a different topology; the first time, when only one node has
- * answered. Nodes that do not answer are asked again. Ends at once when none can be asked.
+ * answered, and without services. Nodes that do not answer are asked again. Ends at once when none can be asked.
  */
 export async function* discover(options: DiscoverOptions): AsyncGenerator<Found> {
   const { link, prober, signal, rounds, watchMs } = options;
@@ -118,17 +130,24 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
   /** Members that gave no answer. They are asked again when there is news. */
   const mute = new Set<string>();
   const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
-    const [units, ofAccount = []] = await Promise.all([
-      answerOf(link(name), unitsQuestion, parseUnits, signal),
+    // The longer question last, so that it keeps no other waiting.
+    const [ofAccount = [], units] = await Promise.all([
       answerOf(link(name), userUnitsQuestion, parseUserUnits, signal),
+      answerOf(link(name), unitsQuestion, parseUnits, signal),
     ]);
     const ignored = unitSet(options.ignored?.() ?? []);
     return units && [...units, ...ofAccount].filter(({ unit }) => !ignored.has(unit));
   };
+  const socketsOf = (node: NodeName) => answerOf(link(node), socketsQuestion, parseSockets, signal);
   const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {
+    let sockets: NodeFindings['sockets'];
+    // If they come later than the units, or never, they are asked for again.
+    void socketsOf(name).then((answer) => {
+      sockets = answer;
+    });
     const units = await unitsOf(name);
     if (units === undefined) return undefined;
-    const findings = { node: name, address, units };
+    const findings = { node: name, address, units, ...(sockets && { sockets }) };
     answered.set(name, findings);
     return findings;
   };
@@ -139,22 +158,19 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
       const findings = answered.get(name);
       return findings === undefined ? [] : [{ ...findings, address }];
     });
+  const silentBeside = (nodes: readonly NodeFindings[]): readonly Place[] =>
+    options.nodes().filter(({ name }) => !nodes.some(({ node }) => node === name));
   const conclude = (nodes: readonly NodeFindings[]): Found => ({
     draft: withTold(draftOf(nodes, names, groupsIn(memberships)), memberships),
     checks: new Map(checks),
     nodes,
-    silent: options.nodes().filter(({ name }) => !nodes.some(({ node }) => node === name)),
+    silent: silentBeside(nodes),
   });
-  const known = (): Found => {
-    const odd = oddNodes(present(), conclude);
-    const { draft, ...rest } = conclude(present().filter(({ node }) => !odd.has(node)));
-    const gaps = [...odd].map(([node, why]) => `the services of ${node}: ${why}`);
-    return { ...rest, draft: { ...draft, gaps: [...gaps, ...draft.gaps] } };
-  };
+  const known = (): Found => withoutOddNodes(present(), conclude);
   const look = async (findings: NodeFindings, round = 0): Promise<void> => {
     const { node, sockets } = findings;
     if (sockets === undefined) {
-      const first = await answerOf(link(node), socketsQuestion, parseSockets, signal);
+      const first = await socketsOf(node);
       answered.set(node, { ...findings, sockets: first, hidesSockets: first === undefined });
       return;
     }
@@ -162,7 +178,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     if (sockets.listeners === undefined) return;
     const isNew = (one: Parameters<typeof isCounted>[1]): boolean => !isCounted(counted, one);
     if (round % CLOSED_ROUNDS === CLOSED_ROUNDS - 1) {
-      const now = await answerOf(link(node), socketsQuestion, parseSockets, signal);
+      const now = await socketsOf(node);
       if (now === undefined) return;
       const closed = joined(sockets.closed, now.closed.filter(isNew));
       // The listeners stay as they were: a service that has stopped since then belongs to the cluster, too.
@@ -171,7 +187,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
       return;
     }
     const addresses = present().flatMap((one) => one.sockets?.addresses.slice(0, ADDRESSES_ASKED) ?? []);
-    const more = await answerOf(link(node), connectionsQuestion(addresses), parseConnections, signal);
+    const more = await answerOf(link(node), connectionsQuestion(addresses), parseConnections, signal, false);
     if (more === undefined) return;
     answered.set(node, {
       ...findings,
@@ -260,10 +276,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     const seen = now.intersection(before?.seen ?? new Set());
     running.set(node, { now, seen });
     if (lasting.isSubsetOf(seen)) return;
-    const [units, sockets] = await Promise.all([
-      unitsOf(node),
-      answerOf(link(node), socketsQuestion, parseSockets, signal),
-    ]);
+    const [sockets, units] = await Promise.all([socketsOf(node), unitsOf(node)]);
     if (units === undefined) return;
     running.set(node, { now, seen: lasting });
     answered.set(node, withLater(findings, { units, sockets }, lasting));
@@ -295,35 +308,43 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
       hasNews = true;
     }
   };
-  const waitForNews = async (everyMs: number): Promise<void> => {
+  const isAsBefore = (node: NodeName, ms: number): boolean => {
+    const { now, seen } = running.get(node) ?? {};
+    return seen !== undefined && now?.isSubsetOf(seen) === true && options.isCalmFor?.(node, ms) === true;
+  };
+  /** `drafted`: the nodes that the last round has taken into account. */
+  const waitForNews = async (everyMs: number, drafted: ReadonlySet<NodeName>): Promise<void> => {
     while (!hasNews && !signal.aborted) {
       await wait(everyMs, signal);
       forgetOldAnswers();
       askRefusedAgain();
       askMissingAgain();
       const looking = present().map(async (one) => {
-        if (one.sockets !== undefined || one.hidesSockets) return await lookAgain(one);
-        await look(one);
-        hasNews = true;
+        if (!drafted.has(one.node)) {
+          if (one.sockets === undefined && !one.hidesSockets) await look(one);
+          hasNews = true;
+        } else if (looks % CALM_LOOKS === 0 || !isAsBefore(one.node, 2 * everyMs)) await lookAgain(one);
       });
       await Promise.all(looking);
     }
   };
 
   if ((await firstOf(askMissing())) === undefined) return;
-  yield known();
+  yield { ...conclude([]), nodes: present(), silent: silentBeside(present()) };
   // A dead node must not hold up the others.
   await Promise.race([asking, wait(OTHERS_MS, signal)]);
-  await Promise.all(present().map((one) => look(one)));
+  await Promise.all(present().map((one) => one.sockets ?? look(one)));
   let last = known();
   // Their units tell most; asking the ports takes a few seconds more.
   yield last;
   let end = rounds;
   for (let round = 1; !signal.aborted; round += 1) {
     if (round % CLOSED_ROUNDS === 0) askUnplacedAgain();
-    const before = known().draft.services;
-    await Promise.all(before.map(choose));
-    await Promise.all(before.map(place));
+    const drafted = new Set(
+      present().flatMap(({ node, sockets, hidesSockets }) => (sockets || hidesSockets ? [node] : [])),
+    );
+    const { services } = (round === 1 ? last : known()).draft;
+    await Promise.all(services.map((service) => choose(service).then(() => place(service))));
     // The members of one service may turn out to belong to several groups, which have no checks yet.
     const found = known();
     await Promise.all(found.draft.services.map(choose));
@@ -336,7 +357,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     }
     hasNews = false;
     if (round < end) {
-      await wait(BETWEEN_ROUNDS_MS, signal);
+      if (round > 1) await wait(BETWEEN_ROUNDS_MS, signal);
       askMissingAgain();
       await Promise.all(present().map((one) => look(one, round)));
       if (watchMs !== undefined && round % CLOSED_ROUNDS === 0) await Promise.all(present().map(lookAgain));
@@ -346,7 +367,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     names = new Map(now.draft.services.map(({ id, name }) => [id, name]));
     for (const findings of withinCluster([...answered.values()])) answered.set(findings.node, findings);
     counted = countedWays(answered.values());
-    await waitForNews(watchMs);
+    await waitForNews(watchMs, drafted);
   }
 }
 

@@ -7,7 +7,7 @@ import { tryRead } from '../../lib/try-read.ts';
 import { memoryDirectory, type Surroundings } from '../paths.ts';
 import { NO_OTHERS, readSafeText } from '../safe-file.ts';
 import { describe, isAsking } from './describe.ts';
-import { type Memory, memorySchema, withMemory } from './memory.ts';
+import { memorySchema, withMemory } from './memory.ts';
 import type { Found } from './write-files.ts';
 
 const MAX_KIB = 16 * 1024;
@@ -25,7 +25,7 @@ const fileOf = ({ nodes, silent }: Found, surroundings: Surroundings, route: unk
 };
 
 /** Another console may read the file at the same moment. */
-const save = (file: string, memory: Memory): void => {
+export const save = (file: string, memory: object): void => {
   const fresh = `${file}.${randomUUID()}`;
   try {
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });

@@ -103,17 +103,19 @@ export const userUnitsQuestion = remoteCommand([
   ].join('; '),
 ]);
 
+const listing = (...which: readonly string[]): string =>
+  remoteSequence([
+    ['echo', UNITS],
+    ['systemctl', 'list-units', ...which, '--plain', '--full', '--no-legend', '--no-pager'],
+    ['echo', OPEN],
+    ['ss', '-H', '-n', '-l', '-t'],
+    ['echo', END],
+  ]);
+
 /** A short question, asked often: the long ones follow only when something new runs or listens. */
-export const runningQuestion = remoteSequence([
-  ['echo', UNITS],
-  [
-    ...['systemctl', 'list-units', '--type=service', '--state=active,failed'],
-    ...['--plain', '--full', '--no-legend', '--no-pager'],
-  ],
-  ['echo', OPEN],
-  ['ss', '-H', '-n', '-l', '-t'],
-  ['echo', END],
-]);
+export const runningQuestion = listing('--type=service', '--state=active,failed');
+/** The same with the services that do not run. */
+export const loadedQuestion = listing('--all', '--type=service');
 
 const SOCKETS = ['ss', '-H', '-n', '--cgroup'];
 
@@ -342,7 +344,7 @@ export const runningUnit = ({ unit, active }: Pick<FoundUnit, 'unit' | 'active'>
   `${unit} ${active}`;
 export const openPort = (port: number): string => `port ${port}`;
 
-/** The answer to `runningQuestion`, as one word or two for each unit and port; undefined when it was cut off. */
+/** The answer to `runningQuestion` or `loadedQuestion`, as one word or two for each unit and port; undefined when it was cut off. */
 export const parseRunning = (text: string): ReadonlySet<string> | undefined => {
   const lines = linesOf(text);
   const [units, open] = [partOf(lines, UNITS, OPEN), partOf(lines, OPEN, END)];

@@ -201,10 +201,14 @@ export const learnSoftware = (folders: readonly string[]): readonly Problem[] =>
 /** `redis-server@cart.service` → `redis-server`. */
 export const baseName = (unit: string): string => unit.replace(/(?:@.{0,255})?\.[a-z]+$/u, '');
 
+/** The operator's first. */
+export const allSoftware = (): readonly KnownSoftware[] =>
+  own.length === 0 ? shippedSoftware() : [...own, ...shippedSoftware()];
+
 /** The software that runs as this unit: by the name of the unit, else by the program that it runs. */
 export const knownSoftware = (unit: string, program = ''): KnownSoftware | undefined => {
   const name = baseName(unit);
-  const all = own.length === 0 ? shippedSoftware() : [...own, ...shippedSoftware()];
+  const all = allSoftware();
   const runs = ({ programs }: KnownSoftware) => programs?.includes(program);
   const found = all.find(({ units }) => units.includes(name)) ?? all.find(runs);
   const base = found?.isNew && shippedSoftware().find(runs);

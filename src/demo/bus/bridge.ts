@@ -190,6 +190,10 @@ export class Bridge {
       case `${MANAGER}.Subscribe`:
         this.#subscribe(message);
         return;
+      case `${BUS}.Peer.Ping`:
+        this.check();
+        if (!this.#ended && this.#options.shell() !== undefined) this.#reply(message, SYSTEMD_NAME);
+        return;
       default:
         this.#send({
           type: MESSAGE_TYPE.error,

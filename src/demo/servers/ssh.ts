@@ -2,10 +2,10 @@
 import type { Socket } from 'node:net';
 import type { AuthContext, Connection, ParsedKey, ServerChannel, Session, Server as SshServer } from 'ssh2';
 import type { NodeName } from '../../model/inventory.ts';
+import { OVER, SHARED_SHELL } from '../../observe/ssh/shared-shell.ts';
 import { Bridge, isBridge } from '../bus/bridge.ts';
 import type { Shell } from '../shell/reply.ts';
 import { ScriptRun } from '../shell/session.ts';
-import { loopBodies } from '../shell/words.ts';
 import { Gate, type GateMode } from './port.ts';
 import type { Runner } from './runner.ts';
 import { Terminal } from './terminal.ts';
@@ -136,9 +136,8 @@ export class SshNode {
       this.#bridge(channel, user);
       return;
     }
-    const bodies = loopBodies(command);
-    if (bodies !== undefined) {
-      this.#repeat(channel, bodies, user);
+    if (command === SHARED_SHELL) {
+      this.#share(channel, user);
       return;
     }
     const run = new ScriptRun(command, () => this.#shell(user));
@@ -157,17 +156,22 @@ export class SshNode {
     });
   }
 
-  /** Runs one of `bodies` for each number that comes in, until there are no more. */
-  #repeat(channel: ServerChannel, bodies: readonly string[], user: string): void {
+  /** Runs each line that comes in, until there are no more. */
+  #share(channel: ServerChannel, user: string): void {
+    const { runner, node, onCommand } = this.#options;
     const due: string[] = [];
+    let rest = '';
     let hasEnded = false;
     let stop: (() => void) | undefined;
     const next = (): void => {
-      const number = due.shift();
-      if (number !== undefined) {
-        const body = bodies[Number(number)] ?? '';
-        this.#options.runner.sync();
-        stop = this.#follow(channel, new ScriptRun(body, () => this.#shell(user)), false, next);
+      const line = due.shift();
+      if (line !== undefined) {
+        onCommand?.(node, line);
+        runner.sync();
+        stop = this.#follow(channel, new ScriptRun(line, () => this.#shell(user)), false, (code) => {
+          channel.write(`\n${OVER} ${code}\n`);
+          next();
+        });
       } else {
         stop = undefined;
         if (hasEnded) channel.exit(0);
@@ -175,7 +179,8 @@ export class SshNode {
       }
     };
     channel.on('data', (data: Buffer) => {
-      due.push(...data.toString('latin1').split('\n').slice(0, -1));
+      due.push(...`${rest}${data}`.split('\n'));
+      rest = due.pop() ?? '';
       if (stop === undefined) next();
     });
     channel.on('end', () => {

@@ -1,19 +1,26 @@
 /** Asks one node for snapshots of its units, and the listed questions. The console and the commands share it. */
 
 import type { Cluster } from '../../model/cluster.ts';
-import { type Inventory, instanceId } from '../../model/inventory.ts';
+import { type Inventory, instanceId, type NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { ranOutOfMemory } from '../../model/unit.ts';
 import type { Links } from '../ssh/control.ts';
+import { waitAtMost } from '../ssh/wait.ts';
+import { type Calm, isCalmSince } from '../systemd/calm.ts';
 import { instancesIn } from '../systemd/instances.ts';
 import { type SnapshotResult, takeSnapshot } from '../systemd/systemd.ts';
 import { triggerNames } from '../systemd/triggers.ts';
 import { createCommandQuestion, createMemoryQuestion } from '../systemd/unit-details.ts';
 import { createUsageMeter } from '../systemd/usage.ts';
 import { type AskedNode, isAboutFault, QUESTIONS, type Question } from './questions.ts';
+
+/** No signal tells of the use of CPU and memory. So a snapshot is taken this often, however calm the node is. */
+const CALM_MS = 30_000;
+/** A ping that takes longer may never be answered. */
+const PING_MS = 500;
 
 type AskerOptions = {
   /** The names of the questions that may call sudo and are wanted. All other questions are always asked. */
@@ -30,8 +37,6 @@ type NodeQuestion = Omit<Question, 'begin'> & {
 type LookOptions = {
   readonly signal: AbortSignal;
   readonly timeoutMs?: number;
-  /** The same snapshot is taken every few seconds. */
-  readonly isRepeated?: boolean;
 };
 
 export type NodeAsker = AskedNode & {
@@ -39,6 +44,11 @@ export type NodeAsker = AskedNode & {
   readonly units: readonly UnitName[];
   /** Takes a snapshot, which names the limit of a killed unit and the command of a failed one. It waits for the login. */
   readonly look: (options: LookOptions) => Promise<SnapshotResult>;
+  /**
+   * The last snapshot as of now, if systemd has signalled nothing since and answers a ping. Undefined when it takes a
+   * `look`.
+   */
+  readonly confirm: (signal: AbortSignal) => Promise<SnapshotResult | undefined>;
   /**
    * Asks for the memory of the units that are judged not to do their work. Later snapshots have it. Resolves with the
    * last snapshot and this added; with undefined if all units are well.
@@ -54,6 +64,14 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
   const commands = createCommandQuestion(link);
   const metered = createUsageMeter();
   let last: NodeUnits | undefined;
+  let lookedMs = Number.NEGATIVE_INFINITY;
+  /** No signal tells of an edited unit file either, but the question about the host does. */
+  const changedFiles = (): string => `${cluster?.()?.facts.hosts.get(node.name)?.now.changedUnits ?? ''}`;
+  let filesThen = '';
+  // The units of the account have a bus of their own.
+  const calm = units.some(isUserUnit) ? undefined : asked.calm;
+  const stillHolds = (): boolean =>
+    isCalmSince(calm?.(), lookedMs) && clock.monotonic() - lookedMs < CALM_MS && changedFiles() === filesThen;
 
   /** Units with a fault of their own. One that waits for others is as well as it can be. */
   const unwellUnits = (): readonly UnitName[] =>
@@ -78,6 +96,9 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
     units,
     look: async (options) => {
       const known = last?.units ?? [];
+      const askedMs = clock.monotonic();
+      lookedMs = Number.NEGATIVE_INFINITY;
+      filesThen = changedFiles();
       const seen = await takeSnapshot(link, units, {
         ...options,
         clock,
@@ -87,12 +108,21 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
       if (!seen.ok) return seen;
       const snapshot = metered(seen.snapshot);
       last = snapshot;
+      lookedMs = askedMs;
       const { signal } = options;
       await Promise.all([
         memory.ask(last.units.filter(ranOutOfMemory), signal),
         commands.ask(last.units, signal),
       ]);
       return { ok: true, snapshot: completed(snapshot) };
+    },
+    confirm: async (signal) => {
+      const [atMs, sinceMs] = [clock.now(), clock.monotonic() - lookedMs];
+      const asking = stillHolds() ? calm?.()?.confirm() : undefined;
+      const pong = asking && (await waitAtMost(asking, PING_MS, signal));
+      if (pong?.kind !== 'value' || !pong.value || !stillHolds() || last === undefined) return undefined;
+      const monotonicMs = last.monotonicMs && Math.round(last.monotonicMs + sinceMs);
+      return { ok: true, snapshot: completed({ ...last, atMs, monotonicMs }) };
     },
     askMemory: async (signal) => {
       const names = unwellUnits();
@@ -121,14 +151,16 @@ export const nodeAskers = (
     ssh,
   }: { readonly topology: Topology; readonly inventory: Inventory; readonly ssh: Pick<AskedNode, 'sudo'> },
   linkTo: Links['link'] | undefined,
-  options: AskerOptions & Pick<AskedNode, 'clock' | 'isOnce'>,
+  options: AskerOptions &
+    Pick<AskedNode, 'clock' | 'isOnce'> & { readonly calm?: (node: NodeName) => Calm | undefined },
 ): readonly NodeAsker[] => {
   const { clock, isOnce } = options;
   const addresses = new Set(inventory.nodes.map(({ address }) => address));
   return inventory.nodes.flatMap((node) => {
     const link = linkTo?.(node.name);
+    const calm = () => options.calm?.(node.name);
     return link
-      ? [createNodeAsker({ node, link, topology, sudo: ssh.sudo, clock, isOnce, addresses }, options)]
+      ? [createNodeAsker({ node, link, topology, sudo: ssh.sudo, clock, isOnce, addresses, calm }, options)]
       : [];
   });
 };

@@ -12,6 +12,7 @@ import { asWatched, isFailing, isLooping, isStartDone, realNames, skippedBy } fr
 import { sparing } from '../ssh/spare.ts';
 import type { Link } from '../ssh/types.ts';
 import { createHostQuestion } from '../systemd/ask-host.ts';
+import type { Calm } from '../systemd/calm.ts';
 import { createChangesQuestion } from '../systemd/changes.ts';
 import { askConditions } from '../systemd/conditions.ts';
 import { createInquiry } from '../systemd/inquiry.ts';
@@ -36,6 +37,8 @@ export type AskedNode = {
   readonly addresses?: Set<string>;
   /** The newest judgement, if there is one. */
   readonly cluster?: () => Cluster | undefined;
+  /** The feed of its signals, while they come. */
+  readonly calm?: () => Calm | undefined;
 };
 
 /**
@@ -117,8 +120,8 @@ const host: Question = {
   // It changes when the first unit fails, and when the last one is mended. The host's answer says which.
   isDue: (now, before) => now.systemState !== before?.systemState,
   isRoutine: true,
-  begin: ({ node, link, topology, clock }) => {
-    const ask = createHostQuestion();
+  begin: ({ node, link, topology, clock, calm }) => {
+    const ask = createHostQuestion(calm);
     return async (_, signal) => {
       const host = await ask(link, dataFolders(topology, node), clock, signal);
       return host && { kind: 'host', node: node.name, host };
@@ -131,10 +134,13 @@ const vitals: Question = {
   // Nothing tells when a process is stopped by a signal, and a program waits for a connection only for seconds.
   everyMs: 4000,
   isDue: (_, before) => before === undefined,
-  begin: ({ node, link, topology, clock, addresses = new Set() }) => {
+  begin: ({ node, link, topology, clock, addresses = new Set(), cluster }) => {
     const ask = createVitalsQuestion(link, new Set(topology.services.flatMap(portsOf)), addresses);
     return async (snapshot, signal) => {
-      const answer = snapshot && (await ask(snapshot.units, clock.monotonic(), signal));
+      const isSought = [...(cluster?.()?.facts.vitals.values() ?? [])].some(
+        (one) => one.unanswered.length > 0,
+      );
+      const answer = snapshot && (await ask(snapshot.units, clock.monotonic(), signal, isSought));
       return answer && { kind: 'vitals', node: node.name, answer };
     };
   },

@@ -42,7 +42,7 @@ const askListeners = async (
   link: Link,
   signal: AbortSignal,
 ): Promise<Listeners | 'unanswered' | 'untold'> => {
-  const ran = await link.runLine(LISTENERS_COMMAND, { timeoutMs: TIMEOUT_MS, signal, isRepeated: true });
+  const ran = await link.runLine(LISTENERS_COMMAND, { timeoutMs: TIMEOUT_MS, signal, isShared: true });
   return ran.ok ? (parseListeners(ran.stdout) ?? 'untold') : 'unanswered';
 };
 

@@ -7,9 +7,9 @@ import { type SshEndpoint, sshArgv } from './argv.ts';
 import { classifyCommand, noClient } from './classify.ts';
 import { type Destination, type Forwarded, forwardFailure, startForward } from './forward.ts';
 import type { Master } from './master.ts';
-import { createRepeater, type Repeater } from './repeat.ts';
 import { createRoom, FEW_SESSIONS, type Room, type Use } from './room.ts';
 import { type OpenProcess, openProcess } from './run.ts';
+import { createSharedShell, type SharedShell } from './shared-shell.ts';
 import type { Link, OpenEnd, ShellWay } from './types.ts';
 import { waitAtMost } from './wait.ts';
 
@@ -27,7 +27,7 @@ export const NO_MASTER: SshFailure = {
 
 export type Connection = Master & {
   readonly endpoint: SshEndpoint;
-  readonly repeater: Repeater;
+  readonly sharedShell: SharedShell;
   readonly room: Room;
   readonly open: Link['open'];
   readonly shell: () => ShellWay;
@@ -80,7 +80,7 @@ export const createConnection = ({
     ...master,
     endpoint,
     room,
-    repeater: createRepeater((line) => startLine(line, 'repeated')),
+    sharedShell: createSharedShell((line) => startLine(line, 'shared')),
     open: async (command, use = 'view') => {
       if (room.isClosedTo(use)) return { ok: false, failure: FEW_SESSIONS };
       const { stdin, stdout, stderr, close, ...opened } = await startLine(remoteCommand(command), use);

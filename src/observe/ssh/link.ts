@@ -86,7 +86,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     });
     const over = login.connection();
     if (over === undefined) return failed(NO_MASTER, false);
-    const { endpoint, repeater, room } = over;
+    const { endpoint, sharedShell, room } = over;
     const processOptions = {
       maxBytes: options.maxBytes ?? DEFAULT_MAX_BYTES,
       clock,
@@ -94,13 +94,13 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       signal: options.signal ? AbortSignal.any([options.signal, closing.signal]) : closing.signal,
     };
     // An open session does not notice that the connection's socket is gone: only a new command does.
-    const canRepeat =
-      options.isRepeated &&
+    const canShare =
+      options.isShared &&
       deps.maxChannels > 1 &&
-      !room.isClosedTo('repeated') &&
+      !room.isClosedTo('shared') &&
       existsSync(endpoint.controlPath);
     const ran =
-      (canRepeat && (await repeater.run(line, { timeoutMs, ...processOptions }))) ||
+      (canShare && (await sharedShell.run(line, { timeoutMs, ...processOptions }))) ||
       (await runProcess('ssh', sshArgv(endpoint, { kind: 'command', line }), {
         timeoutMs: Math.max(1, timeoutMs - (clock.monotonic() - startedAt)),
         endsWhenFull: options.endsWhenFull,

@@ -19,7 +19,7 @@ const OPEN_FAILURES = /^channel \d+: open failed: (.*)\r?\n/gmu;
 const APPROVAL_AFTER_MS = 1500;
 /** As long as sshd waits by default. The next attempt may bring another link. */
 const APPROVAL_MS = 120_000;
-const FIRST_POLL_MS = 15;
+const FIRST_POLL_MS = 10;
 const SLOWEST_POLL_MS = 100;
 
 export type Master = {
@@ -165,7 +165,7 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
   try {
     // The signal may have been aborted while execa was loading, before there was a process to kill.
     if (signal.aborted) cancel();
-    for (let pauseMs = FIRST_POLL_MS; master.alive(); pauseMs = Math.min(SLOWEST_POLL_MS, pauseMs * 1.5)) {
+    for (let pauseMs = FIRST_POLL_MS; master.alive(); pauseMs = Math.min(SLOWEST_POLL_MS, pauseMs * 1.03)) {
       if (!signal.aborted && (await exists(controlPath)) && master.alive()) {
         master.loggedIn();
         return { ok: true, master };

@@ -6,9 +6,9 @@ import { waitAtMost } from './wait.ts';
 
 /**
  * What a session is kept open for, in the order in which they give way: the journal and the signals of the node, the
- * repeated snapshot, and what the operator has opened, such as the log view.
+ * shell for questions, and what the operator has opened, such as the log view.
  */
-const USES = ['journal', 'bus', 'repeated', 'view'] as const;
+const USES = ['journal', 'bus', 'shared', 'view'] as const;
 export type Use = (typeof USES)[number];
 
 /** sshd frees a session only when its command has ended. Until then a further refusal does not close another one. */

@@ -38,8 +38,8 @@ export type RunOptions = {
   readonly endsWhenFull?: boolean;
   /** Written to the command's stdin, which is empty by default. For secrets: it appears in no argument. */
   readonly input?: string;
-  /** The same line is run every few seconds: where the node allows it, one session is reused for it. */
-  readonly isRepeated?: boolean;
+  /** The line only reads, and ends soon. Where the node allows it, all such lines share one session. */
+  readonly isShared?: boolean;
 };
 
 /** How a command started with `open` ended. */

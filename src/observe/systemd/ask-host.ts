@@ -5,6 +5,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { HostFacts } from '../../model/host.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { Link } from '../ssh/types.ts';
+import { type Calm, isCalmSince } from './calm.ts';
 import { type Hanging, hangingAfter, planDisks, QUESTION_S, unanswered } from './disk-questions.ts';
 import { hostCommand, lateQuestions, MARK, mountsToAsk, parseHost, within } from './host.ts';
 import { linesOf } from './show.ts';
@@ -32,7 +33,7 @@ const NOTHING: Look = { processes: [], mounts: [] };
 
 /** Undefined if the node could not be asked. */
 const look = async (link: Link, signal: AbortSignal): Promise<Look | undefined> => {
-  const ran = await link.runLine(LOOK_COMMAND, { timeoutMs: TIMEOUT_MS, signal, isRepeated: true });
+  const ran = await link.runLine(LOOK_COMMAND, { timeoutMs: TIMEOUT_MS, signal, isShared: true });
   if (!ran.ok) return undefined;
   const lines = linesOf(ran.stdout);
   const at = lines.indexOf(MARK.mounts);
@@ -62,8 +63,13 @@ type AskHost = (
   signal: AbortSignal,
 ) => Promise<HostFacts | undefined>;
 
-/** Remembers how the `df` of the node wants to be asked, and what hangs. Undefined if the node could not be asked. */
-export const createHostQuestion = (): AskHost => {
+/**
+ * Remembers how the `df` of the node wants to be asked, what hangs, and what its systemd has said. Undefined if the node
+ * could not be asked.
+ */
+export const createHostQuestion = (calm?: () => Calm | undefined): AskHost => {
+  let ofSystemd: Pick<HostFacts, 'failedUnits' | 'softReboots'> = {};
+  let systemdAskedMs = Number.NEGATIVE_INFINITY;
   let isBusybox = false;
   let hanging: Hanging = new Map();
   let seen = NOTHING;
@@ -78,11 +84,16 @@ export const createHostQuestion = (): AskHost => {
     const plan = planDisks({ ...seen, folders, isBusybox, hanging, nowMs: clock.monotonic() });
     const atMs = clock.now();
     const timeoutMs = TIMEOUT_MS + plan.ask.length * QUESTION_MS;
-    const ran = await link.runLine(hostCommand(plan.ask), { timeoutMs, signal, isRepeated: true });
+    const askedMs = clock.monotonic();
+    const isKnown = isCalmSince(calm?.(), systemdAskedMs);
+    const ran = await link.runLine(hostCommand(plan.ask, !isKnown), { timeoutMs, signal, isShared: true });
     if (!ran.ok) return undefined;
     const late = lateQuestions(ran.stdout, plan.ask);
     hanging = hangingAfter(hanging, plan, late, clock.monotonic());
-    const host = parseHost(ran.stdout, atMs, clock.now());
+    const host = { ...parseHost(ran.stdout, atMs, clock.now()), ...(isKnown && ofSystemd) };
+    const { failedUnits, softReboots } = host;
+    ofSystemd = { ...(failedUnits && { failedUnits }), ...(softReboots !== undefined && { softReboots }) };
+    if (!isKnown && failedUnits !== undefined) systemdAskedMs = askedMs;
     const silent = [...plan.held, ...late];
     const isOtherDf =
       host.fileSystems.length === 0 && !isSilent(host) && !silent.some(({ part }) => part === 'disks');

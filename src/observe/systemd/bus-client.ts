@@ -90,6 +90,8 @@ export type BusEvents = {
   readonly onLive: () => void;
   /** A signal from systemd. */
   readonly onSignal: (message: Message) => void;
+  /** A ping is answered. `isBySystemd`: the signals that systemd has sent before have all come. */
+  readonly onPong?: (isBySystemd: boolean) => void;
 };
 
 type Call = {
@@ -127,6 +129,11 @@ export class BusClient {
       bytes = rest;
     }
     for (const frame of this.#frames.feed(bytes)) this.#take(decodeMessage(frame));
+  }
+
+  /** Asks systemd for a sign of life, which starts no process on the node. Only once the client is live. */
+  ping(): void {
+    this.#call({ path: SYSTEMD_PATH, interface: `${BUS}.Peer`, destination: SYSTEMD, member: 'Ping' });
   }
 
   #greet(): void {
@@ -168,6 +175,10 @@ export class BusClient {
     if (member === undefined) return;
     this.#calls.delete(serial);
     const { errorName } = message;
+    if (member === 'Ping') {
+      this.#events.onPong?.(message.type === MESSAGE_TYPE.reply && message.sender === this.#systemd);
+      return;
+    }
     if (message.type === MESSAGE_TYPE.error && errorName !== SUBSCRIBED) {
       const says = `${member}: ${errorName ?? 'refused'}`;
       // Other errors are temporary: systemd was not on the bus yet, or was just leaving it.

@@ -57,6 +57,11 @@ type Commands = readonly (readonly string[])[];
 export const within = (...command: readonly string[]): readonly string[] =>
   killedAfter(QUESTION_S, ...command);
 
+const FAILED_UNITS: Commands = [
+  ['echo', MARK.units],
+  ['systemctl', 'list-units', '--failed', '--plain', '--no-legend', '--no-pager', '--full'],
+];
+
 const NOW = ['date', '+%s.%N'] as const;
 
 /** The time before and after each question shows which of them hang: a filter on the node allows no exit codes. */
@@ -71,8 +76,11 @@ const diskCommands = (questions: readonly DiskQuestion[]): Commands => [
   NOW,
 ];
 
-/** Each part may be missing on a node. Read by `grep`, so that files with hundreds of lines give only those that count. */
-export const hostCommand = (questions: readonly DiskQuestion[]): string =>
+/**
+ * Each part may be missing on a node. Read by `grep`, so that files with hundreds of lines give only those that count.
+ * `asksSystemd`: also for the failed units and the soft reboots, which costs more than all the rest.
+ */
+export const hostCommand = (questions: readonly DiskQuestion[], asksSystemd = true): string =>
   remoteSequence([
     ['echo', MARK.begin],
     // First, so that the time of the answer says the most.
@@ -83,7 +91,7 @@ export const hostCommand = (questions: readonly DiskQuestion[]): string =>
       ...['/proc/pressure/cpu', '/proc/pressure/memory', '/proc/pressure/io', '/proc/vmstat'],
       SHUTDOWN,
     ],
-    ['systemctl', 'show', '-p', 'SoftRebootsCount'],
+    ...(asksSystemd ? [['systemctl', 'show', '-p', 'SoftRebootsCount']] : []),
     ...diskCommands(questions),
     ['echo', MARK.mounts],
     // Not the mounts of containers, of which there may be hundreds. What is read-only may be full by design.
@@ -93,8 +101,7 @@ export const hostCommand = (questions: readonly DiskQuestion[]): string =>
       ...[...REMOTE_TYPES, '/dev/', 'ro,'].flatMap((word) => ['-e', word]),
       '/proc/self/mountinfo',
     ],
-    ['echo', MARK.units],
-    ['systemctl', 'list-units', '--failed', '--plain', '--no-legend', '--no-pager', '--full'],
+    ...(asksSystemd ? FAILED_UNITS : []),
     ['echo', MARK.files],
     CHANGED_FILES,
     ['echo', MARK.end],

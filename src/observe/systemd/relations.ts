@@ -77,7 +77,7 @@ export const askRelations = async (
   const known = new Map([...named, ...units.map((unit) => [unit, unit] as const)]);
   // Without units, `show` would print the properties of the manager.
   if (units.length === 0) return [];
-  const options = { timeoutMs: TIMEOUT_MS, signal };
+  const options = { timeoutMs: TIMEOUT_MS, signal, isShared: true };
   const ran = await link.runLine(remoteSequence([['echo', BEGIN], relationsCommand(units)]), options);
   if (!ran.ok || ran.truncated) return undefined;
   if (ran.exitCode === 0) return parseRelations(ran.stdout, known);

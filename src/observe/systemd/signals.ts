@@ -1,6 +1,7 @@
 /** Receives systemd's signals from a node's system bus, over ssh through `systemd-stdio-bridge`. Needs no rights. */
 import { unreadText } from '../../diagnose/facts/readable.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { afterServed } from '../../lib/served.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Observation, UnitFacts } from '../../model/observation.ts';
@@ -8,6 +9,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { BusClient, BusRefusal } from './bus-client.ts';
+import type { Calm } from './calm.ts';
 import { DbusError } from './dbus/message.ts';
 import { createFeed, type Feed, type FeedSession, type FeedTrouble } from './feed.ts';
 import { isReloaded, UnitSignals } from './unit-signals.ts';
@@ -20,6 +22,9 @@ const PACE_MS = 100;
 const BYTES_PER_PACE = 128 * 1024;
 /** Timeout from the start of the bridge until the subscription is confirmed. */
 const HANDSHAKE_MS = 10_000;
+/** A bridge that has died may keep its pipes open. It is pinged this often, and has so long to send anything. */
+const PING_MS = 4000;
+const PONG_MS = 8000;
 /** Changes come in bursts; one snapshot covers all of them. */
 const SNAPSHOT_AFTER_MS = 400;
 
@@ -39,6 +44,8 @@ export type BusOptions = {
   readonly takeSnapshot: () => void;
   /** systemd has reloaded its unit files. */
   readonly onReloaded: () => void;
+  /** Called with what tells that nothing happens, while the feed is live, and with undefined when it has ended. */
+  readonly onCalm?: (calm: Calm | undefined) => void;
 };
 
 const troubleOf = (error: unknown): FeedTrouble => {
@@ -65,7 +72,27 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
   let drainedMs = Number.NEGATIVE_INFINITY;
   let bytesRead = 0;
   let isLive = false;
+  let signalledMs = Number.POSITIVE_INFINITY;
+  let pingTimer: NodeJS.Timeout | undefined;
+  let pong: PromiseWithResolvers<boolean> | undefined;
+  let endPatience: (() => void) | undefined;
 
+  const giveUp = (): void =>
+    fail({ kind: 'ended', detail: 'the system bus does not answer', remedy: POLLED });
+  /** Behind a flood of signals the answer may be late, so any data counts. */
+  const awaitData = (): void => {
+    endPatience?.();
+    endPatience = pong && afterServed(PONG_MS, giveUp);
+  };
+  const ping = (): Promise<boolean> => {
+    pingTimer?.refresh();
+    // The answer to an earlier ping may have left the node long ago.
+    if (pong !== undefined) return Promise.resolve(false);
+    pong = Promise.withResolvers();
+    awaitData();
+    client.ping();
+    return pong.promise;
+  };
   const drain = (): void => {
     drainTimer = undefined;
     drainedMs = clock.monotonic();
@@ -94,11 +121,19 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
     write: (bytes) => command.stdin.write(bytes),
     onLive: () => {
       isLive = true;
+      signalledMs = clock.monotonic();
+      pingTimer ??= setInterval(ping, PING_MS);
+      options.onCalm?.({ sinceMs: () => signalledMs, confirm: ping });
       live();
       // Changes between the last snapshot and the subscription were not signalled.
       options.takeSnapshot();
     },
+    onPong: (isBySystemd) => {
+      pong?.resolve(isBySystemd);
+      pong = undefined;
+    },
     onSignal: (message) => {
+      signalledMs = clock.monotonic();
       if (isReloaded(message)) options.onReloaded();
       if (!signals.take(message)) return;
       drainTimer ??= setTimeout(drain, Math.max(COLLECT_MS, drainedMs + PACE_MS - clock.monotonic()));
@@ -112,22 +147,23 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
       fail(troubleOf(error));
       return;
     }
+    awaitData();
     bytesRead += chunk.length;
     paceTimer ??= setTimeout(breathe, PACE_MS);
     if (bytesRead >= BYTES_PER_PACE) command.stdout.pause();
   };
-  const giveUp = (): void => {
-    if (!isLive) fail({ kind: 'ended', detail: 'the system bus does not answer', remedy: POLLED });
-  };
   // Data that arrived while this process slept is read before the timeout counts.
-  handshake = setTimeout(() => setImmediate(giveUp), HANDSHAKE_MS);
+  handshake = setTimeout(() => setImmediate(() => isLive || giveUp()), HANDSHAKE_MS);
   command.stdout.on('data', onData);
 
   return () => {
     command.stdout.off('data', onData);
     // Drains further output, so that the process can end.
     command.stdout.resume();
-    for (const timer of [handshake, drainTimer, pollTimer, paceTimer]) clearTimeout(timer);
+    for (const timer of [handshake, drainTimer, pollTimer, paceTimer, pingTimer]) clearTimeout(timer);
+    endPatience?.();
+    pong?.resolve(false);
+    options.onCalm?.(undefined);
   };
 };
 

@@ -192,8 +192,6 @@ export type SnapshotOptions = {
   /** Default SNAPSHOT_TIMEOUT_MS. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
-  /** The same snapshot is taken every few seconds: ssh then keeps a session open for it where the node allows that. */
-  readonly isRepeated?: boolean;
   /** The timers, sockets and paths that the last snapshot named. Others are asked for with a second command. */
   readonly triggers?: readonly UnitName[];
   /** The units that the last snapshot had found by patterns. Others are asked for with a second command. */
@@ -242,7 +240,7 @@ const unreadable = (unit: UnitName): UnitFacts => ({
   result: '',
 });
 
-type Asking = Pick<RunOptions, 'timeoutMs' | 'signal'>;
+type Asking = Pick<RunOptions, 'timeoutMs' | 'signal' | 'isShared'>;
 
 /** Asks for the units that were listed for the first time, with one command: there may be hundreds. */
 const withNewInstances = async (
@@ -314,21 +312,14 @@ const withNewTriggers = async (link: Link, snapshot: NodeUnits, options: Asking)
 const takeSystemSnapshot = async (
   link: Link,
   units: readonly UnitName[],
-  {
-    clock,
-    timeoutMs = SNAPSHOT_TIMEOUT_MS,
-    signal,
-    isRepeated = false,
-    triggers,
-    instances = [],
-  }: SnapshotOptions,
+  { clock, timeoutMs = SNAPSHOT_TIMEOUT_MS, signal, triggers, instances = [] }: SnapshotOptions,
 ): Promise<SnapshotResult> => {
   const atMs = clock.now();
   const patterns = units.filter(isPattern);
   const names = [...new Set([...units.filter((unit) => !isPattern(unit)), ...instances])];
   const ran = await link.runLine(snapshotCommand(names, triggers, patterns), {
     timeoutMs,
-    isRepeated,
+    isShared: true,
     signal,
   });
   if (!ran.ok) return { ok: false, failure: saidInstead(ran.printed ?? '') ?? ran.failure };
@@ -336,7 +327,7 @@ const takeSystemSnapshot = async (
   if (!read.ok) return unread(read.why);
   const parsed = read.value;
   if (parsed.ok) {
-    const options = { timeoutMs, signal };
+    const options = { timeoutMs, signal, isShared: true };
     const listed = parseInstances(parsed.listed, patterns);
     const more = await withNewInstances(link, parsed.snapshot, listed, options);
     if (!more.ok) return more;
@@ -372,11 +363,11 @@ export const takeSnapshot = async (
   units: readonly UnitName[],
   options: SnapshotOptions,
 ): Promise<SnapshotResult> => {
-  const { timeoutMs = SNAPSHOT_TIMEOUT_MS, signal, isRepeated } = options;
+  const { timeoutMs = SNAPSHOT_TIMEOUT_MS, signal } = options;
   const system = units.filter((unit) => !isUserUnit(unit));
   const taken = await takeSystemSnapshot(link, system, options).catch(unread);
   if (!taken.ok || system.length === units.length) return taken;
   // Afterwards, so that both use the same session.
-  const ofAccount = await askUserUnits(link, units.filter(isUserUnit), { timeoutMs, signal, isRepeated });
+  const ofAccount = await askUserUnits(link, units.filter(isUserUnit), { timeoutMs, signal, isShared: true });
   return { ok: true, snapshot: { ...taken.snapshot, units: [...taken.snapshot.units, ...ofAccount] } };
 };

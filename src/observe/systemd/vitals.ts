@@ -21,27 +21,39 @@ const ADDRESSES_KNOWN = 100_000;
 const ENDPOINTS_TRIED = 8;
 /** An endpoint that no program has wanted for so long is not tried any more: it may have been given up. */
 const WANTED_MS = 120_000;
+/** The sockets are listed at least this often. */
+const SOCKETS_MS = 60_000;
 
-/** From Linux 6.2 on, the size of `/proc/PID/fd` is the number of open files, and every account may read it. */
-export const processCommands = (pids: readonly number[]): readonly (readonly string[])[] => {
-  const files = (...names: readonly string[]) =>
-    pids.flatMap((pid) => names.map((name) => `/proc/${pid}/${name}`));
-  return pids.length === 0
-    ? []
-    : [
-        ['grep', '-s', '-e', 'State:', '-e', 'open.files', '--', ...files('status', 'limits')],
-        ['stat', '-c', '%n:%s', '--', ...files('fd')],
-      ];
+const filesOf = (pids: readonly number[], ...names: readonly string[]): readonly string[] =>
+  pids.flatMap((pid) => names.map((name) => `/proc/${pid}/${name}`));
+
+/**
+ * From Linux 6.2 on, the size of `/proc/PID/fd` is the number of open files, and every account may read it. The counters
+ * of TCP come with the same `grep`.
+ */
+export const processCommands = (pids: readonly number[]): readonly (readonly string[])[] => [
+  [
+    ...['grep', '-s', '-e', 'State:', '-e', 'open.files', '-e', 'TcpExt:', '--', '/proc/net/netstat'],
+    ...filesOf(pids, 'status', 'limits'),
+  ],
+  ...(pids.length === 0 ? [] : [['stat', '-c', '%n:%s', '--', ...filesOf(pids, 'fd')]]),
+];
+
+const SOCKET_COMMANDS = [
+  ['ip', '-o', 'addr', 'show', 'scope', 'global'],
+  ['ss', '-H', '-n', '-o', '-t', 'state', 'syn-sent'],
+  ['ss', '-H', '-n', '-i', '-t', 'state', 'established', 'sport', ':22'],
+];
+
+/** `listsSockets`: that takes the node four times as long as the rest. */
+export const vitalsCommand = (pids: readonly number[], listsSockets = true): string =>
+  remoteSequence([...processCommands(pids), ...(listsSockets ? SOCKET_COMMANDS : []), ['echo', END]]);
+
+/** How often the kernel has had to send the first packet of a connection again; undefined if it does not tell. */
+const retriesIn = (lines: readonly string[]): string | undefined => {
+  const [names, counts] = lines.filter((line) => line.includes('TcpExt: ')).map((line) => line.split(' '));
+  return counts?.[names?.indexOf('TCPSynRetrans') ?? -1];
 };
-
-export const vitalsCommand = (pids: readonly number[]): string =>
-  remoteSequence([
-    ...processCommands(pids),
-    ['ip', '-o', 'addr', 'show', 'scope', 'global'],
-    ['ss', '-H', '-n', '-o', '-t', 'state', 'syn-sent'],
-    ['ss', '-H', '-n', '-i', '-t', 'state', 'established', 'sport', ':22'],
-    ['echo', END],
-  ]);
 
 /** For units of which systemd knows no main process, such as the scripts of `/etc/init.d`. */
 export const PROCESSES_COMMAND = ['ps', '-e', '--sort=start_time', '-o', 'pid,unit:256'] as const;
@@ -99,10 +111,10 @@ const processFaults = (
   mains: ReadonlyMap<number, UnitFacts>,
 ): readonly ProcessFault[] => {
   const states = new Map(pairsIn(lines, /^\/proc\/(\d+)\/status:State:\s+(\w)/u));
-  const filesOf = openFilesIn(lines);
+  const openFiles = openFilesIn(lines);
   return [...mains].flatMap(([pid, { unit, invocation }]): ProcessFault[] => {
     if (states.get(`${pid}`) === 'T') return [{ unit, invocation, fault: 'suspended' }];
-    const files = filesOf(pid);
+    const files = openFiles(pid);
     return files && files.used >= files.limit
       ? [{ unit, invocation, fault: 'no-files', limit: files.limit }]
       : [];
@@ -132,12 +144,15 @@ type AskVitals = (
   units: readonly UnitFacts[],
   nowMs: number,
   signal: AbortSignal,
+  /** Another node gets no answer from some address, which may have moved here. */
+  isSought?: boolean,
 ) => Promise<Vitals | undefined>;
 
 /**
  * `ports`: those of the watched services. `ours`: the addresses of all nodes, to which each answer adds its own. A
  * connection to such an endpoint that waits is only a suspicion, as packets do get lost: the node then tries the
  * endpoint itself, each time until it answers. Where it may not, a connection counts that waits in two answers in a row.
+ * The sockets are listed only when there is a reason: the kernel has counted a retry, or the answer was slow.
  * The question resolves with undefined if the node could not be asked. `nowMs` is monotonic.
  */
 export const createVitalsQuestion = (
@@ -148,6 +163,8 @@ export const createVitalsQuestion = (
   let waiting: readonly string[] = [];
   const suspects = new Map<string, Endpoint & { readonly wantedMs: number }>();
   const silentHosts = new Map<string, boolean>();
+  /** The last list of the sockets, if it showed nothing wrong. */
+  let listed: (Pick<Vitals, 'addresses'> & { readonly atMs: number; readonly retries: string }) | undefined;
   let oldest = { runs: '', pids: new Map<string, number>() };
 
   const mainProcesses = async (units: readonly UnitFacts[], signal: AbortSignal) => {
@@ -194,26 +211,33 @@ export const createVitalsQuestion = (
     }));
   };
 
-  return async (units, nowMs, signal) => {
+  return async (units, nowMs, signal, isSought = false) => {
     const mains = await mainProcesses(units, signal);
-    const ran = await link.runLine(vitalsCommand([...mains.keys()]), {
-      timeoutMs: TIMEOUT_MS,
-      signal,
-      isRepeated: true,
-    });
+    const ask = (listsSockets: boolean) =>
+      link.runLine(vitalsCommand([...mains.keys()], listsSockets), {
+        timeoutMs: TIMEOUT_MS,
+        signal,
+        isShared: true,
+      });
+    if (listed !== undefined && !isSought && nowMs - listed.atMs < SOCKETS_MS) {
+      const short = await ask(false);
+      const lines = short.ok ? linesOf(short.stdout) : [];
+      if (!lines.includes(END)) return undefined;
+      if (short.durationMs < ROUND_TRIP_STEP_MS && retriesIn(lines) === listed.retries)
+        return { processes: processFaults(lines, mains), addresses: listed.addresses, unanswered: [] };
+    }
+    listed = undefined;
+    const ran = await ask(true);
     const lines = ran.ok ? linesOf(ran.stdout) : [];
     const addresses = pairsIn(lines, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
       .slice(0, ADDRESSES_KEPT)
       .map(([address]) => address);
     for (const address of addresses) if (ours.size < ADDRESSES_KNOWN) ours.add(address);
     const silent = lines.includes(END) ? await unanswered(lines, nowMs, signal) : undefined;
-    return (
-      silent && {
-        processes: processFaults(lines, mains),
-        addresses,
-        unanswered: silent,
-        ...roundTripIn(lines),
-      }
-    );
+    if (silent === undefined) return undefined;
+    const [retries, slow] = [retriesIn(lines), roundTripIn(lines)];
+    if (retries !== undefined && waiting.length + silent.length === 0 && slow.roundTripMs === undefined)
+      listed = { atMs: nowMs, retries, addresses };
+    return { processes: processFaults(lines, mains), addresses, unanswered: silent, ...slow };
   };
 };

@@ -369,7 +369,7 @@ describe('a connection by the real ssh client', () => {
     const { link } = bench(server.configFile);
     const results = await Promise.all(
       Array.from({ length: 6 }, (_, index) =>
-        link.run(['echo', String(index % 3)], { timeoutMs: 20_000, isRepeated: index % 3 === 0 }),
+        link.run(['echo', String(index % 3)], { timeoutMs: 20_000, isShared: index % 3 === 0 }),
       ),
     );
     expect(results.map((result) => result.ok && result.stdout)).toEqual([

@@ -61,18 +61,18 @@ describe('a forced command that answers with a sentence', () => {
 
   it('is quoted, too, if it then waits for longer than the question does', async () => {
     const { link } = await open({ exec: (_, channel) => channel.write(`${sentence}\n\n`) });
-    const snapshot = () => takeSnapshot(link, [], { clock: systemClock, timeoutMs: 1500, isRepeated: true });
+    const snapshot = () => takeSnapshot(link, [], { clock: systemClock, timeoutMs: 1500 });
     await expect.poll(snapshot).toMatchObject({ failure });
   });
 });
 
 it.each([false, true])(
   'a login script without a line end is part of no answer; repeated: %s',
-  async (isRepeated) => {
+  async (isShared) => {
     const { link } = await open({
       exec: (command, channel) => realShell(`printf 'Welcome\\n\\033]0;title\\007'; ${command}`, channel),
     });
-    const marked = await link.runLine('echo plasmatop:begin', { ...ANSWER, isRepeated });
+    const marked = await link.runLine('echo plasmatop:begin', { ...ANSWER, isShared });
     expect(marked).toMatchObject({ stdout: 'Welcome\nplasmatop:begin\n' });
     expect(await link.run(['echo', 'Id=a'], ANSWER)).toMatchObject({ stdout: 'Welcome\nId=a\n' });
   },

@@ -28,7 +28,7 @@ const connect = async (exec: Exec = realShell) => {
   const link = links.link('node01');
   if (link === undefined) throw new Error('no link');
   const run = (line: string, options: { readonly timeoutMs?: number; readonly maxBytes?: number } = {}) =>
-    link.runLine(line, { timeoutMs: 20_000, isRepeated: true, ...options });
+    link.runLine(line, { timeoutMs: 20_000, isShared: true, ...options });
   return { server, directory, run };
 };
 

@@ -1,46 +1,35 @@
-/**
- * Runs the same few lines on a node repeatedly within one session, because a new ssh process each time costs more than
- * the command itself.
- */
+/** Runs the questions to a node in one shell that stays open: a new ssh process costs more than most questions. */
 
 import { afterServed } from '../../lib/served.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import type { OpenProcess } from './run.ts';
 import { createCollector, type ProcessOptions, type ProcessResult, STDERR_KEPT_CHARS } from './run.ts';
+import { waitAtMost } from './wait.ts';
 
-/** Marks the end of each answer, on a line of its own. */
-const OVER = 'plasmatop:over';
-const ENDS_WITH_OVER = new RegExp(`\\n${OVER}\\n$`, 'u');
-const TAIL_CHARS = OVER.length + 2;
+/** Marks the end of each answer, on a line of its own with the exit code. */
+export const OVER = 'plasmatop:over';
+const ENDS_WITH_OVER = new RegExp(`\\n${OVER} (\\d{1,3})\\n$`, 'u');
+const TAIL_CHARS = OVER.length + 6;
 
-/** How many lines a session knows: more come up when what they ask about has changed. */
-const LINES_KEPT = 6;
+/** A line waits so long for those before it. Then it gets an ssh process of its own. */
+const TURN_MS = 300;
 
-/** A shell loop that runs the line whose number it reads. */
-const repeatedLines = (lines: readonly string[]): string => {
-  const cases = lines.map((line, index) => `${index}) ${line};; `).join('');
-  return remoteCommand([
-    'sh',
-    '-c',
-    `while read -r line; do case $line in ${cases}esac </dev/null; echo; echo ${OVER}; done`,
-  ]);
-};
+/** Runs each line that it reads. */
+export const SHARED_SHELL = remoteCommand([
+  ...['sh', '-c'],
+  `while read -r line; do (eval "$line") </dev/null; code=$?; echo; echo ${OVER} $code; done`,
+]);
 
 type Session = {
-  readonly lines: readonly string[];
   /**
    * Resolves to undefined when the session ended before a complete answer. The session is closed after any result other
    * than an answer.
    */
   readonly ask: (line: string, options: ProcessOptions) => Promise<ProcessResult | undefined>;
-  readonly close: () => void;
 };
 
-const createSession = (
-  lines: readonly string[],
-  { stdin, stdout, stderr, ended, close }: OpenProcess,
-): Session => {
+const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Session => {
   /**
    * Ends the wait for the current answer. There is one listener on `ended` for all answers, because a session may last
    * for months.
@@ -64,7 +53,9 @@ const createSession = (
       const take = (chunk: Buffer): void => {
         out.take(chunk);
         tail = (tail + chunk.subarray(-TAIL_CHARS).toString('latin1')).slice(-TAIL_CHARS);
-        if (ENDS_WITH_OVER.test(tail)) settle?.('exited');
+        const answered = settle;
+        // What was printed on stderr just before may be read in the same turn of the event loop.
+        if (ENDS_WITH_OVER.test(tail)) setImmediate(() => settle === answered && settle?.('exited'));
       };
       const cancel = (): void => settle?.('cancelled');
       const endDeadline = afterServed(timeoutMs, () => settle?.('timeout'));
@@ -79,7 +70,7 @@ const createSession = (
         if (end !== 'exited') close();
         resolve(
           end && {
-            exitCode: 0,
+            exitCode: Number(ENDS_WITH_OVER.exec(tail)?.[1] ?? 0),
             stdout: out.text().replace(ENDS_WITH_OVER, ''),
             stderr: sanitiseBlock(err.text(), STDERR_KEPT_CHARS),
             truncated: out.full(),
@@ -97,41 +88,42 @@ const createSession = (
       signal?.addEventListener('abort', cancel, { once: true });
       stderr.on('data', err.take);
       stdout.on('data', take).resume();
-      stdin.write(`${lines.indexOf(line)}\n`);
+      stdin.write(`${line}\n`);
     });
-  return { lines, ask, close };
+  return { ask };
 };
 
-export type Repeater = {
-  /** Resolves to undefined when the line cannot be run in this way. A new line takes a new session for all of them. */
+export type SharedShell = {
+  /** Resolves to undefined when the line cannot be run in this way. */
   readonly run: (line: string, options: ProcessOptions) => Promise<ProcessResult | undefined>;
 };
 
 /** `start` runs a shell line on the node and leaves it running. */
-export const createRepeater = (start: (line: string) => Promise<OpenProcess>): Repeater => {
+export const createSharedShell = (start: (line: string) => Promise<OpenProcess>): SharedShell => {
   let session: Session | undefined;
-  /** The newest first. */
-  let lines: readonly string[] = [];
-  let isBusy = false;
-  /** The node does not allow the loop, for example because of a forced command. */
+  let busy: Promise<void> | undefined;
+  /** The node does not allow the shell, for example because of a forced command. */
   let isRefused = false;
   return {
     run: async (line, options) => {
-      if (isBusy || isRefused) return undefined;
-      isBusy = true;
+      const untilMs = options.clock.served() + TURN_MS;
+      while (busy !== undefined) {
+        const waited = await waitAtMost(busy, untilMs - options.clock.served(), options.signal);
+        if (waited.kind !== 'value') return undefined;
+      }
+      if (isRefused || line.includes('\n')) return undefined;
+      const turn = Promise.withResolvers<void>();
+      busy = turn.promise;
       try {
-        const isFirst = !session?.lines.includes(line);
-        if (isFirst) session?.close();
-        if (session === undefined || isFirst) {
-          lines = [line, ...lines.filter((other) => other !== line)].slice(0, LINES_KEPT);
-          session = createSession(lines, await start(repeatedLines(lines)));
-        }
+        const isFirst = session === undefined;
+        session ??= createSession(await start(SHARED_SHELL));
         const ran = await session.ask(line, options);
         if (ran?.end !== 'exited') session = undefined;
         isRefused = ran === undefined && isFirst;
         return ran;
       } finally {
-        isBusy = false;
+        busy = undefined;
+        turn.resolve();
       }
     },
   };

@@ -1,0 +1,125 @@
+/**
+ * Spares `status` the search on a cluster that was found healthy a short while ago, and has the same units and ports
+ * now. What is recalled can only say "healthy" again: at any fault, the nodes are searched.
+ */
+
+import { createHash } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { tryRead } from '../../lib/try-read.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import type { CheckSpec } from '../../model/topology.ts';
+import type { Link } from '../../observe/ssh/types.ts';
+import { waitAtMost } from '../../observe/ssh/wait.ts';
+import { memoryDirectory, type Surroundings } from '../paths.ts';
+import { NO_OTHERS, readSafeText } from '../safe-file.ts';
+import { portSchema } from '../topology/fields.ts';
+import { allSoftware } from '../topology/known.ts';
+import { loadTopology } from '../topology/load.ts';
+import { checkSchema } from '../topology/schema.ts';
+import { type Discovered, UNNAMED } from './describe.ts';
+import { answerOf, OTHERS_MS } from './discover.ts';
+import { save } from './memory-file.ts';
+import { loadedQuestion, parseRunning } from './node-answers.ts';
+import { type Found, gapsIn, nodeEntries, topologyText } from './write-files.ts';
+
+/** A program may get a better health page without a new unit or port. */
+const KEPT_MS = 3_600_000;
+
+const recalledSchema = z.object({
+  foundMs: z.number(),
+  /** Of the services and ports of all nodes. */
+  hash: z.string(),
+  topology: z.string(),
+  nodes: z.array(
+    z.object({
+      name: z.string(),
+      services: z.array(z.string()),
+      ports: z.array(z.tuple([portSchema, portSchema])),
+    }),
+  ),
+});
+
+const hashOf = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex');
+
+/** As in the memory of a cluster: it only connects or asks for a page, or known software has the same check of a port. */
+const isHarmless = (spec: CheckSpec): boolean => {
+  const anywhere = (one: CheckSpec) => ({ ...one, port: 0, host: '' });
+  const isSame = (known: unknown) => isDeepStrictEqual(anywhere(checkSchema.parse(known)), anywhere(spec));
+  return (
+    ['tcp', 'http', 'https'].includes(spec.kind) ||
+    allSoftware().some(({ checks }) => checks.some((one) => one.kind === spec.kind && isSame(one)))
+  );
+};
+
+export type Recall = {
+  /** Undefined if nothing is kept, or the nodes have changed since. */
+  readonly discovered: Discovered | undefined;
+  /** To be called with what a search has found on a healthy cluster. */
+  readonly keep: (found: Found) => Promise<void>;
+  readonly forget: () => void;
+};
+
+type RecallOptions = {
+  readonly nodes: readonly NodeName[];
+  readonly link: (node: NodeName) => Link | undefined;
+  /** All else that a search depends on, as JSON. */
+  readonly settings: unknown;
+  readonly surroundings: Surroundings;
+  readonly nowMs: number;
+  readonly signal: AbortSignal;
+};
+
+/** Asks each node one short question, and waits for the answers only if something is kept. Never rejects. */
+export const recall = async (options: RecallOptions): Promise<Recall> => {
+  const { nodes, link, settings, surroundings, nowMs, signal } = options;
+  const name = hashOf([nodes, settings, allSoftware()]).slice(0, 32);
+  const file = join(memoryDirectory(surroundings), `${name}.healthy.json`);
+  const answers = nodes.map((node) => answerOf(link(node), loadedQuestion, parseRunning, signal));
+  const hash = Promise.all(answers).then((all) =>
+    all.includes(undefined) ? undefined : hashOf(all.map((one) => [...(one ?? [])].toSorted())),
+  );
+  const read = readSafeText(file, NO_OTHERS);
+  const kept = tryRead(() => {
+    if (!('text' in read)) return undefined;
+    const { foundMs, topology: text, ...rest } = recalledSchema.parse(JSON.parse(read.text));
+    const loaded = foundMs <= nowMs && nowMs - foundMs < KEPT_MS ? loadTopology({ text }) : undefined;
+    const isSafe = loaded?.ok && loaded.topology.services.every(({ checks }) => checks.every(isHarmless));
+    return isSafe ? { ...rest, topology: loaded.topology } : undefined;
+  });
+  const recalled = async (): Promise<Discovered | undefined> => {
+    if (!kept.ok || kept.value === undefined) return undefined;
+    await Promise.race(answers);
+    // A dead node must not hold up the search.
+    const now = await waitAtMost(hash, OTHERS_MS, signal);
+    if (now.kind !== 'value' || now.value !== kept.value.hash) return undefined;
+    return {
+      topology: { ...kept.value.topology, isFound: true },
+      nodes: kept.value.nodes.map(({ ports, ...node }) => ({
+        ...node,
+        ...(ports.length > 0 && { ports: new Map(ports) }),
+      })),
+    };
+  };
+  return {
+    discovered: await recalled(),
+    keep: async (found) => {
+      // The operator may follow the advice that goes with these at any moment.
+      const isSettled = [...found.checks.values()].flat().every(({ isOff, isGuess }) => !isOff && !isGuess);
+      if (!isSettled || gapsIn(found).length > 0 || 'fault' in read || (await hash) === undefined) return;
+      save(file, {
+        foundMs: nowMs,
+        hash: await hash,
+        topology: topologyText(found, UNNAMED),
+        nodes: nodeEntries(found).map(({ name, services, ports = [] }) => ({
+          name,
+          services,
+          ports: [...ports],
+        })),
+      });
+    },
+    forget: () => void tryRead(() => rmSync(file, { force: true })),
+  };
+};
