@@ -190,9 +190,12 @@ export class Bridge {
       case `${MANAGER}.Subscribe`:
         this.#subscribe(message);
         return;
-      case `${BUS}.Peer.Ping`:
+      case `${MANAGER}.GetUnit`:
         this.check();
-        if (!this.#ended && this.#options.shell() !== undefined) this.#reply(message, SYSTEMD_NAME);
+        if (!this.#ended && this.#options.shell() !== undefined)
+          this.#reply(message, SYSTEMD_NAME, 'o', [
+            `${MANAGER_PATH}/unit/${busLabel(String(message.body()[0]))}`,
+          ]);
         return;
       default:
         this.#send({

@@ -34,6 +34,9 @@ export type HttpReply = {
   readonly broken?: ProbeFailure;
 };
 
+/** With more lines than these, little is gained. */
+const LINES_NARROWED = 100;
+
 const lenient = new TextDecoder('utf-8');
 const strict = new TextDecoder('utf-8', { fatal: true });
 
@@ -105,6 +108,24 @@ export const readsMetrics = (rules: BodyRules): boolean =>
 /** A pattern or a JSONPath of the topology can be slow even on a short answer. */
 export const hasOwnPattern = ({ matches, fields }: BodyRules): boolean =>
   matches !== undefined || fields.some(({ name }) => name.startsWith('$') && /\.\.|\?/u.test(name));
+
+/**
+ * Of metrics, only the lines that the check may read, found without a pattern: programs report thousands of others every
+ * few seconds. Any other body stays as it is, and so do metrics without such a line.
+ */
+export const narrowed = (rules: BodyRules, body: Buffer): Buffer => {
+  const isMetrics = ['# HELP ', '# TYPE '].includes(body.toString('latin1', 0, 7));
+  if (!isMetrics || isNoMetrics(rules)) return body;
+  const selectors = [...rules.fields, ...(rules.samples ? [rules.samples] : [])];
+  const lines = new Map<number, Buffer>();
+  for (const start of new Set(selectors.map(({ name }) => `\n${name.split('{', 1)[0]}`)))
+    for (let at = body.indexOf(start); at !== -1; at = body.indexOf(start, at + 1)) {
+      if (lines.size === LINES_NARROWED) return body;
+      const end = body.indexOf('\n', at + 1);
+      lines.set(at, body.subarray(at, end === -1 ? undefined : end));
+    }
+  return lines.size === 0 ? body : Buffer.concat([...lines.values()]).subarray(1);
+};
 
 /** The check has no rule for the body. */
 export const isBodyIgnored = (rules: BodyRules): boolean => !isNoMetrics(rules) && !readsMetrics(rules);

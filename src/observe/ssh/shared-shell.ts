@@ -18,7 +18,7 @@ const TURN_MS = 300;
 /** Runs each line that it reads. */
 export const SHARED_SHELL = remoteCommand([
   ...['sh', '-c'],
-  `while read -r line; do (eval "$line") </dev/null; code=$?; echo; echo ${OVER} $code; done`,
+  `while read -r line; do eval "$line" </dev/null; code=$?; echo; echo ${OVER} $code; done`,
 ]);
 
 type Session = {

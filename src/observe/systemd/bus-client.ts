@@ -74,6 +74,8 @@ const RULES = [
   `type='signal',sender='${BUS}',path='${BUS_PATH}',interface='${BUS}',member='NameOwnerChanged',arg0='${SYSTEMD}'`,
 ];
 
+const PING = 'GetUnit';
+
 /** Subscriptions survive a re-execution of systemd, so this error counts as success. */
 const SUBSCRIBED = `${SYSTEMD}.AlreadySubscribed`;
 const DENIED: ReadonlySet<string | undefined> = new Set([
@@ -133,7 +135,8 @@ export class BusClient {
 
   /** Asks systemd for a sign of life, which starts no process on the node. Only once the client is live. */
   ping(): void {
-    this.#call({ path: SYSTEMD_PATH, interface: `${BUS}.Peer`, destination: SYSTEMD, member: 'Ping' });
+    // Not D-Bus's own Ping: the bridge answers that itself, whatever systemd does.
+    this.#call({ path: SYSTEMD_PATH, interface: MANAGER, destination: SYSTEMD, member: PING }, 'init.scope');
   }
 
   #greet(): void {
@@ -175,7 +178,7 @@ export class BusClient {
     if (member === undefined) return;
     this.#calls.delete(serial);
     const { errorName } = message;
-    if (member === 'Ping') {
+    if (member === PING) {
       this.#events.onPong?.(message.type === MESSAGE_TYPE.reply && message.sender === this.#systemd);
       return;
     }
