@@ -45,6 +45,8 @@ export type PollTaskOptions = {
   readonly clock: Clock;
   /** `isRoutine`: the result is the same as the previous one. */
   readonly observe: (observation: Observation, isRoutine?: boolean) => void;
+  /** For what must be shown at once. */
+  readonly push?: (observation: Observation) => void;
   /** Whether an action waits for the next poll, whatever its result. */
   readonly isAwaited: () => boolean;
   /** The newest judgement. */
@@ -143,6 +145,7 @@ export const pollTasks = ({
   prober,
   clock,
   observe,
+  push = observe,
   isAwaited,
   cluster,
   nudge,
@@ -355,7 +358,8 @@ export const pollTasks = ({
           return false;
         }
         const { snapshot } = seen;
-        observe({ kind: 'units', node, snapshot }, isAsBefore(snapshot, before) && !isAwaited());
+        if (before === undefined) push({ kind: 'units', node, snapshot });
+        else observe({ kind: 'units', node, snapshot }, isAsBefore(snapshot, before) && !isAwaited());
         followUp(asker, snapshot, before);
         before = snapshot;
         if (withoutData) observe({ kind: 'link', node, link: link.state() });

@@ -50,6 +50,8 @@ import { saveLogs } from './save-logs.ts';
 const LAST_RECORDS_MS = 1000;
 /** A stop must be known as planned work before its fault is told, which takes five seconds. */
 const WORK_POLL_MS = 1000;
+/** Until services are found there is little to poll, and that would only delay the search. */
+const SEARCH_MS = 1500;
 
 export type SessionOptions = {
   readonly config: Config;
@@ -138,6 +140,7 @@ export const createSession = ({
     prober,
     clock,
     observe,
+    push: inbox.push,
     isAwaited: () => (runner?.running().length ?? 0) > 0,
     cluster,
     nudge: (ids) => poller.nudge(ids),
@@ -157,6 +160,7 @@ export const createSession = ({
     takeSnapshot: tasks.look,
     onReloaded: (node) => tasks.askAt(node, 'reload'),
   });
+  let starting: NodeJS.Timeout | undefined;
   let stopAsking = (): void => {};
   const poller = createPoller({
     tasks: tasks.all,
@@ -357,7 +361,9 @@ export const createSession = ({
     },
     runEffect,
     start: () => {
-      poller.start();
+      if (config.isUndescribed && topology.services.length === 0)
+        starting = setTimeout(poller.start, SEARCH_MS);
+      else poller.start();
       stopAsking = subscribe(tasks.askAboutFaults);
       feeds.start();
       const onChange = () => void observeWork();
@@ -406,6 +412,7 @@ export const createSession = ({
           )
         : undefined;
       stopAsking();
+      clearTimeout(starting);
       await poller.stop();
       const shellsEnded = waitAtMost(shells.settled(), LAST_RECORDS_MS);
       const [unfinished] = await Promise.all([unseen, prober.close(), also?.(), shellsEnded]);

@@ -3,6 +3,7 @@
 import { mkdir, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import type { ChildEnd } from '../../act/run/shell.ts';
 import type { AskPassword } from '../../act/run/sudo-password.ts';
 import { type App, createApp } from '../../app/app.ts';
@@ -75,8 +76,11 @@ export const runConsole = async (
         timeoutMs: PREFLIGHT_MS,
         signal: stopped,
       });
+      follow?.prepare?.(app);
       // Ink loads while ssh waits for the nodes.
       await Promise.all([loggedIn, loadScreen()]);
+      // The first questions leave before the first frame takes this thread.
+      await setImmediate();
     }
     if (stopped.aborted) return exitCode.ok;
     if (config.ui.screenReader || canPlaceCursor(env.TERM)) {

@@ -11,8 +11,11 @@ const WATCH_MS = 500;
 /** Reads the configuration, with what was found where it says nothing. */
 export type LoadWith = (found?: string, discovered?: LoadOptions['discovered']) => LoadedConfig;
 
-/** Keeps the configuration of a running app up to date, until the returned function is called. */
-export type Follow = (app: App) => () => void;
+/**
+ * Keeps the configuration of a running app up to date, until the returned function is called. `prepare` may be called
+ * before the app runs, and changes nothing in it.
+ */
+export type Follow = ((app: App) => () => void) & { readonly prepare?: (app: App) => void };
 
 /**
  * Reloads the configuration when its files change, and at once when the operator asks for it, until the returned

@@ -18,9 +18,10 @@ import type { Links } from '../../observe/ssh/control.ts';
 import { isCalmSince } from '../../observe/systemd/calm.ts';
 import type { CommandContext } from '../command.ts';
 import { type Follow, followFiles, type LoadWith } from '../console/watch-files.ts';
-import { openLinks } from '../live.ts';
+import { openLinks, untilState } from '../live.ts';
 
 const RETRY_MS = 5000;
+const SNAPSHOTS_MS = 500;
 /** How often an open console looks for new services. What was there twice is taken over. */
 const WATCH_MS = 10_000;
 
@@ -181,27 +182,60 @@ export const showAsFound = (
       app.store.dispatch({ kind: 'notice', text, tone: 'bad' });
     }
   };
-  /** Returns false when no node could be asked. */
-  const watch = async (app: App, stopped: AbortSignal): Promise<boolean> => {
+  const end = new AbortController();
+  const stopped = end.signal;
+  /** The questions to the nodes leave at once. */
+  const begin = (app: App) => {
     const isCalmFor = (node: NodeName, ms: number) =>
       isCalmSince(app.calm(node), context.clock.monotonic() - ms);
-    const options = { rounds: ROUNDS.console, watchMs: WATCH_MS, isCalmFor };
-    let count = 0;
-    for await (const found of findServices(app, options, { ...context, stopped })) {
-      if (stopped.aborted) return true;
-      count += 1;
-      if (isBuiltin(found, count > 1)) {
-        discovered = undefined;
-        app.reload(reload(), 'these nodes run PlasmaCloud');
-        return true;
-      }
-      // A single node says too little of a cluster.
-      if (count > 1) show(app, withRemembered(found, app.config(), context));
-    }
-    return count > 0;
+    const rest = findServices(
+      app,
+      { rounds: ROUNDS.console, watchMs: WATCH_MS, isCalmFor },
+      { ...context, stopped },
+    );
+    return { first: rest.next(), rest };
   };
-  const searchUntilFound = async (app: App, stopped: AbortSignal): Promise<void> => {
-    while (!stopped.aborted && !(await watch(app, stopped))) await pause(stopped);
+  let begun: ReturnType<typeof begin> | undefined;
+  /** Returns false when no node could be asked. */
+  const watch = async (app: App, { first, rest } = begin(app)): Promise<boolean> => {
+    const isKnown = (found: Found, isComplete: boolean): boolean => {
+      if (stopped.aborted || !isBuiltin(found, isComplete)) return stopped.aborted;
+      discovered = undefined;
+      app.reload(reload(), 'these nodes run PlasmaCloud');
+      return true;
+    };
+    const { done, value } = await first;
+    if (done) return false;
+    // A single node says too little of any other cluster.
+    if (isKnown(value, false)) await rest.return(undefined);
+    for await (const found of rest) {
+      if (isKnown(found, true)) break;
+      show(app, withRemembered(found, app.config(), context));
+      // What systemd says of these services comes first. To ask the ports takes much of this thread.
+      await untilState(
+        app.store,
+        ({ facts }) => found.nodes.every(({ node }) => facts.units.has(node)),
+        SNAPSHOTS_MS,
+        stopped,
+      );
+    }
+    return true;
+  };
+  const searchUntilFound = async (app: App): Promise<void> => {
+    // The operator may have typed a password since that search began.
+    if (begun !== undefined && (await watch(app, begun))) return;
+    while (!stopped.aborted && !(await watch(app))) await pause(stopped);
+  };
+  const follow = (app: App) => {
+    void searchUntilFound(app);
+    const unfollow = followFiles(app, reload);
+    return () => {
+      end.abort();
+      unfollow();
+    };
+  };
+  const prepare = (app: App): void => {
+    begun = begin(app);
   };
   return {
     first: () => {
@@ -210,14 +244,6 @@ export const showAsFound = (
       if (!first.ok) throw new Error(formatProblems(first.problems));
       return first.config;
     },
-    follow: (app) => {
-      const end = new AbortController();
-      void searchUntilFound(app, end.signal);
-      const unfollow = followFiles(app, reload);
-      return () => {
-        end.abort();
-        unfollow();
-      };
-    },
+    follow: Object.assign(follow, { prepare }),
   };
 };

@@ -130,24 +130,18 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
   /** Members that gave no answer. They are asked again when there is news. */
   const mute = new Set<string>();
   const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
-    // The longer question last, so that it keeps no other waiting.
-    const [ofAccount = [], units] = await Promise.all([
-      answerOf(link(name), userUnitsQuestion, parseUserUnits, signal),
+    const [units, ofAccount = []] = await Promise.all([
       answerOf(link(name), unitsQuestion, parseUnits, signal),
+      answerOf(link(name), userUnitsQuestion, parseUserUnits, signal),
     ]);
     const ignored = unitSet(options.ignored?.() ?? []);
     return units && [...units, ...ofAccount].filter(({ unit }) => !ignored.has(unit));
   };
   const socketsOf = (node: NodeName) => answerOf(link(node), socketsQuestion, parseSockets, signal);
   const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {
-    let sockets: NodeFindings['sockets'];
-    // If they come later than the units, or never, they are asked for again.
-    void socketsOf(name).then((answer) => {
-      sockets = answer;
-    });
-    const units = await unitsOf(name);
+    const [units, sockets] = await Promise.all([unitsOf(name), socketsOf(name)]);
     if (units === undefined) return undefined;
-    const findings = { node: name, address, units, ...(sockets && { sockets }) };
+    const findings = { node: name, address, units, sockets, hidesSockets: sockets === undefined };
     answered.set(name, findings);
     return findings;
   };
@@ -167,7 +161,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     silent: silentBeside(nodes),
   });
   const known = (): Found => withoutOddNodes(present(), conclude);
-  const look = async (findings: NodeFindings, round = 0): Promise<void> => {
+  const look = async (findings: NodeFindings, round: number): Promise<void> => {
     const { node, sockets } = findings;
     if (sockets === undefined) {
       const first = await socketsOf(node);
@@ -276,7 +270,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     const seen = now.intersection(before?.seen ?? new Set());
     running.set(node, { now, seen });
     if (lasting.isSubsetOf(seen)) return;
-    const [sockets, units] = await Promise.all([socketsOf(node), unitsOf(node)]);
+    const [units, sockets] = await Promise.all([unitsOf(node), socketsOf(node)]);
     if (units === undefined) return;
     running.set(node, { now, seen: lasting });
     answered.set(node, withLater(findings, { units, sockets }, lasting));
@@ -320,10 +314,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
       askRefusedAgain();
       askMissingAgain();
       const looking = present().map(async (one) => {
-        if (!drafted.has(one.node)) {
-          if (one.sockets === undefined && !one.hidesSockets) await look(one);
-          hasNews = true;
-        } else if (looks % CALM_LOOKS === 0 || !isAsBefore(one.node, 2 * everyMs)) await lookAgain(one);
+        if (!drafted.has(one.node)) hasNews = true;
+        else if (looks % CALM_LOOKS === 0 || !isAsBefore(one.node, 2 * everyMs)) await lookAgain(one);
       });
       await Promise.all(looking);
     }
@@ -333,17 +325,15 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
   yield { ...conclude([]), nodes: present(), silent: silentBeside(present()) };
   // A dead node must not hold up the others.
   await Promise.race([asking, wait(OTHERS_MS, signal)]);
-  await Promise.all(present().map((one) => one.sockets ?? look(one)));
   let last = known();
   // Their units tell most; asking the ports takes a few seconds more.
   yield last;
   let end = rounds;
   for (let round = 1; !signal.aborted; round += 1) {
     if (round % CLOSED_ROUNDS === 0) askUnplacedAgain();
-    const drafted = new Set(
-      present().flatMap(({ node, sockets, hidesSockets }) => (sockets || hidesSockets ? [node] : [])),
-    );
-    const { services } = (round === 1 ? last : known()).draft;
+    const drafted = new Set(answered.keys());
+    // Nothing has been asked since `last`, unless a node has answered late.
+    const { services } = (round === 1 && last.nodes.length === drafted.size ? last : known()).draft;
     await Promise.all(services.map((service) => choose(service).then(() => place(service))));
     // The members of one service may turn out to belong to several groups, which have no checks yet.
     const found = known();

@@ -91,30 +91,38 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
     return { ...snapshot, units: snapshot.units.map(complete) };
   };
 
+  const take: NodeAsker['look'] = async (options) => {
+    const known = last?.units ?? [];
+    const askedMs = clock.monotonic();
+    lookedMs = Number.NEGATIVE_INFINITY;
+    filesThen = changedFiles();
+    const seen = await takeSnapshot(link, units, {
+      ...options,
+      clock,
+      triggers: triggerNames(known.filter(({ unit }) => !isUserUnit(unit))),
+      instances: instancesIn(known, units),
+    });
+    if (!seen.ok) return seen;
+    const snapshot = metered(seen.snapshot);
+    last = snapshot;
+    lookedMs = askedMs;
+    const { signal } = options;
+    await Promise.all([
+      memory.ask(last.units.filter(ranOutOfMemory), signal),
+      commands.ask(last.units, signal),
+    ]);
+    return { ok: true, snapshot: completed(snapshot) };
+  };
+  /** The first snapshot tells most, so no other question comes between its parts. */
+  let firstLook: Promise<unknown> | undefined;
+
   return {
     ...asked,
     units,
-    look: async (options) => {
-      const known = last?.units ?? [];
-      const askedMs = clock.monotonic();
-      lookedMs = Number.NEGATIVE_INFINITY;
-      filesThen = changedFiles();
-      const seen = await takeSnapshot(link, units, {
-        ...options,
-        clock,
-        triggers: triggerNames(known.filter(({ unit }) => !isUserUnit(unit))),
-        instances: instancesIn(known, units),
-      });
-      if (!seen.ok) return seen;
-      const snapshot = metered(seen.snapshot);
-      last = snapshot;
-      lookedMs = askedMs;
-      const { signal } = options;
-      await Promise.all([
-        memory.ask(last.units.filter(ranOutOfMemory), signal),
-        commands.ask(last.units, signal),
-      ]);
-      return { ok: true, snapshot: completed(snapshot) };
+    look: (options) => {
+      const seen = take(options);
+      firstLook ??= seen.catch(() => {});
+      return seen;
     },
     confirm: async (signal) => {
       const [atMs, sinceMs] = [clock.now(), clock.monotonic() - lookedMs];
@@ -136,7 +144,10 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
         const ask = begin({ ...asked, cluster });
         return {
           ...question,
-          ask: async (signal) => (link.state().state === 'up' ? ask(last, signal) : undefined),
+          ask: async (signal) => {
+            if (link.state().state === 'up') await firstLook;
+            return link.state().state === 'up' ? ask(last, signal) : undefined;
+          },
         };
       },
     ),
