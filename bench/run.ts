@@ -1,56 +1,117 @@
-/**
- * `npm run bench`: prints all figures as Markdown. Compare ratios within one run: single times of a shared machine mean
- * little.
- */
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { cpus, tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { builtinTopology } from '../src/config/topology/builtin.ts';
-import { startDemo } from '../src/demo/start.ts';
-import { systemClock } from '../src/lib/clock.ts';
-import { HOSTILE_NODES, QUIET_NODES, startHostileNodes } from '../test/e2e/hostile-nodes.ts';
-import { measureFrames } from './frames.ts';
-import { measureJudging } from './judge.ts';
-import { measureKeys } from './keys.ts';
-import { measurePush } from './push.ts';
-import { measureStartUp } from './start-up.ts';
-import { table } from './statistics.ts';
+/** `npm run bench`: prints the figures of bench/README.md, beside those of a baseline that runs on the same machine. */
+import { availableParallelism } from 'node:os';
+import { parseArgs } from 'node:util';
+import { repository } from '../test/e2e/driver.ts';
+import { checkoutOf, commandOf, type Setting } from './builds.ts';
+import { growth, measureMemory, measureThousand } from './many.ts';
+import { measureScreen } from './screen.ts';
+import { measureCost, measureQuorum, measureStatus } from './shop.ts';
+import { type Figure, tableLine } from './statistics.ts';
 
-const demo = await startDemo({
-  nodes: 3,
-  scenario: 'steady',
-  speed: 1,
-  clock: systemClock,
-  random: Math.random,
-  topology: builtinTopology(),
-});
-const directory = await mkdtemp(join(tmpdir(), 'plasmatop-bench-'));
-try {
-  // Without ssh, the first frame waits only for the program itself.
-  const withoutSsh = join(directory, 'plasmatop.yaml');
-  const config = await readFile(demo.configFile, 'utf8');
-  await writeFile(withoutSsh, config.replace(/^ssh:.*$/mu, 'ssh: { enabled: false }'));
+/** The target is the most that our value may be, or its ratio to the baseline's. */
+type Goal = readonly [what: string, unit: string, target?: { value: number } | { ratio: number }];
 
-  process.stdout.write(`Node ${process.versions.node}, ${process.platform}, ${cpus().length} cores\n\n`);
-  process.stdout.write(`${table('Start-up, 120×40', await measureStartUp(withoutSsh))}\n`);
-  process.stdout.write(
-    `${table('Start-up with the ssh preflight of 3 nodes', await measureStartUp(demo.configFile))}\n`,
-  );
-  process.stdout.write(`${table('Key to frame', await measureKeys(demo.configFile))}\n`);
-  for (const [what, nodes] of [
-    ['one node at rest', QUIET_NODES],
-    [`${Object.keys(HOSTILE_NODES).length} nodes that attack`, HOSTILE_NODES],
-  ] as const) {
-    const cluster = await startHostileNodes(nodes);
-    const rows = await measureKeys(cluster.configFile, what, /is healthy/u);
-    await cluster.stop();
-    process.stdout.write(`${table('Key to frame', rows)}\n`);
+/** Each part returns one figure for each of its goals. */
+const PARTS: Record<string, readonly [(setting: Setting) => Promise<readonly Figure[]>, ...Goal[]]> = {
+  status: [
+    measureStatus,
+    ['`status` on the shop, the first time, × by hand', '×', { value: 6 }],
+    ['the same, remembered', '×', { value: 3.5 }],
+  ],
+  quorum: [
+    measureQuorum,
+    ['console opened during a lost quorum, until the cause, × by hand', '×', { value: 4 }],
+    ['the same, remembered', '×', { value: 4 }],
+  ],
+  cost: [
+    measureCost,
+    ['CPU a minute that a watched node pays, beyond its own', ' s', { ratio: 0.35 }],
+    ['CPU a minute of the console and its ssh processes, 3 real nodes', ' s', { ratio: 0.5 }],
+  ],
+  thousand: [
+    measureThousand,
+    ['1000 nodes, until every one has a verdict', ' s', { ratio: 0.35 }],
+    ['1000 nodes afterwards, CPU × undici alone', '×', { value: 1.4 }],
+  ],
+  memory: [measureMemory, ['memory, 50 nodes', ' MB', { ratio: 0.8 }]],
+  screen: [
+    measureScreen,
+    ['a change on a node until it is drawn, p50', ' ms', { value: 150 }],
+    ['the same, p95', ' ms', { value: 150 }],
+    ['key to frame, p50', ' ms', { value: 20 }],
+    ['the same, p95', ' ms'],
+  ],
+};
+const WORDS = [...Object.keys(PARTS), 'growth'];
+const USAGE = `usage: npm run bench -- [--against REV|FOLDER] [--quick] [${WORDS.join('|')}]…`;
+
+const refuse = (why: string): never => {
+  console.error(`bench: ${why}\n${USAGE}`);
+  process.exit(64);
+};
+
+const readWords = () => {
+  try {
+    return parseArgs({
+      allowPositionals: true,
+      options: { against: { type: 'string', default: 'edde1f42' }, quick: { type: 'boolean' } },
+    });
+  } catch (error) {
+    return refuse((error as Error).message);
   }
-  process.stdout.write(`${table('A change on a node', await measurePush(demo))}\n`);
-} finally {
-  await demo.stop();
-  await rm(directory, { recursive: true, force: true });
+};
+
+const lineOf = ([what, unit, target]: Goal, { values: [ours, theirs], note }: Figure): string => {
+  const shown = (value: number): string => `${value.toFixed(value < 3 ? 2 : value < 30 ? 1 : 0)}${unit}`;
+  const cells = [note ? `${what} (${note})` : what, shown(ours), shown(theirs), (ours / theirs).toFixed(2)];
+  if (target === undefined) return tableLine([...cells, '', '']);
+  const [limit, isMet] =
+    'ratio' in target
+      ? [`ratio ≤ ${target.ratio}`, ours <= target.ratio * theirs]
+      : [`≤ ${target.value}${unit}`, ours <= target.value];
+  return tableLine([...cells, limit, isMet ? 'met' : '**missed**']);
+};
+
+/** A part that fails says why, and the others go on. */
+const whyNot = (error: Error): string => {
+  console.error(`bench: ${error.message}`);
+  process.exitCode = 1;
+  return `not measured: ${error.message.split('\n')[0]}`;
+};
+
+const { values: flags, positionals } = readWords();
+for (const word of positionals) if (!WORDS.includes(word)) refuse(`no part is called "${word}"`);
+const isWanted = (word: string): boolean => positionals.length === 0 || positionals.includes(word);
+// Labs and servers are ended at the exit.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130));
+
+const ours = await commandOf(repository);
+const windowMs = (seconds: number): number => seconds * (flags.quick ? 250 : 1000);
+const rounds = (count: number): number => (flags.quick ? Math.ceil(count / 4) : count);
+const parts = Object.entries(PARTS).filter(([word]) => isWanted(word));
+
+console.log(
+  `Node ${process.versions.node}, ${availableParallelism()} cores${flags.quick ? ', --quick' : ''}`,
+);
+if (parts.length > 0) {
+  const theirs = await checkoutOf(flags.against)
+    .then(commandOf)
+    .catch(({ message }: Error) => refuse(message));
+  console.log(`\n${tableLine(['measure', 'ours', `\`${flags.against}\``, 'ratio', 'target', ''], true)}`);
+  for (const [, [measure, ...goals]] of parts) {
+    const figures = await measure({ builds: [ours, theirs], windowMs, rounds }).catch(whyNot);
+    for (const [at, goal] of goals.entries()) {
+      const figure = typeof figures === 'string' ? undefined : figures[at];
+      console.log(figure ? lineOf(goal, figure) : tableLine([goal[0], '', '', '', '', String(figures)]));
+    }
+  }
 }
-process.stdout.write(`${table('A frame', await measureFrames())}\n`);
-process.stdout.write(`${table('Judging 1000 nodes with 9 services each', measureJudging())}\n`);
-process.exit(0);
+if (isWanted('growth')) {
+  console.log('\nThe console and its ssh processes, on the demo:\n');
+  try {
+    for await (const line of growth(ours, windowMs)) console.log(line);
+  } catch (error) {
+    console.log(`\nFurther sizes were ${whyNot(error as Error)}`);
+  }
+}
+process.exit();

@@ -10,13 +10,18 @@ export const median = (samples: readonly number[]): number => percentile(samples
 
 export type Row = { readonly what: string; readonly value: string };
 
+/** Our value and the baseline's, and what else is needed to read them. */
+export type Figure = { readonly values: readonly [number, number]; readonly note?: string };
+
+export const tableLine = (cells: readonly string[], isHead = false): string =>
+  `| ${cells.join(' | ')} |${isHead ? `\n|${'---|'.repeat(cells.length)}` : ''}`;
+
 /** A Markdown table of two columns. */
 export const table = (title: string, rows: readonly Row[]): string =>
   [
     `### ${title}`,
     '',
-    '| what | value |',
-    '|---|---|',
-    ...rows.map(({ what, value }) => `| ${what} | ${value} |`),
+    tableLine(['what', 'value'], true),
+    ...rows.map(({ what, value }) => tableLine([what, value])),
     '',
   ].join('\n');

@@ -4,7 +4,9 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { createSocket } from 'node:dgram';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { mkdtemp, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,6 +35,8 @@ const bodyOf = (spec: CheckSpec, isFirst: boolean): string => {
   return answer.kind === 'http' ? answer.body : '';
 };
 
+let requests = 0;
+
 const serveHttps = (port: number, specs: readonly CheckSpec[], cert: string, key: string): Promise<void> => {
   const bodies = new Map(
     specs.flatMap((spec) =>
@@ -40,6 +44,7 @@ const serveHttps = (port: number, specs: readonly CheckSpec[], cert: string, key
     ),
   );
   const server = createServer({ cert, key, keepAliveTimeout: 600_000 }, (request, response) => {
+    requests += 1;
     const body = bodies.get(request.url ?? '');
     response.end(request.socket.localAddress === addressOf(0) ? body?.first : body?.other);
   });
@@ -73,6 +78,7 @@ const serve = async (cert: string, key: string): Promise<void> => {
       await Promise.all(all);
     }
   }
+  process.on('message', () => process.send?.(requests));
   process.send?.('ready');
 };
 
@@ -85,6 +91,8 @@ export type ThousandNodes = {
   /** The authority that signed their certificates, and the name in them. */
   readonly ca: string;
   readonly serverName: string;
+  /** How many HTTPS requests they have answered so far. */
+  readonly answered: () => Promise<number>;
   readonly stop: () => Promise<void>;
 };
 
@@ -94,7 +102,8 @@ export const startThousandNodes = async (): Promise<ThousandNodes> => {
   const pki = await createPki(Date.now());
   const ca = join(directory, 'ca.pem');
   await writeFile(ca, pki.ca);
-  const ports = [...portsOf(builtinTopology())].map(([from, to]) => `${from}: ${to}`).join(', ');
+  const topology = builtinTopology();
+  const ports = [...portsOf(topology)].map(([from, to]) => `${from}: ${to}`).join(', ');
   const rest = [`tls: { ca: ${JSON.stringify(ca)}, serverName: ${NAME} }`, 'ssh: { enabled: false }'];
   const audit = `audit: { file: ${JSON.stringify(join(directory, 'audit.jsonl'))} }`;
   const configOf = async (count: number): Promise<string> => {
@@ -109,23 +118,27 @@ export const startThousandNodes = async (): Promise<ThousandNodes> => {
   };
   const urlsOf = (count: number): readonly string[] =>
     Array.from({ length: count }, (_, index) =>
-      builtinTopology().services.flatMap(({ checks }) =>
+      topology.services.flatMap(({ checks }) =>
         checks.flatMap((spec) =>
           'path' in spec
-            ? [`https://${addressOf(index)}:${portsOf(builtinTopology()).get(spec.port)}${spec.path}`]
+            ? [`https://${addressOf(index)}:${portsOf(topology).get(spec.port)}${spec.path}`]
             : [],
         ),
       ),
     ).flat();
   const child: ChildProcess = fork(fileURLToPath(import.meta.url));
   child.send(await pki.issue(NAME, 'valid'));
-  await new Promise((resolve) => child.once('message', resolve));
+  await once(child, 'message', { signal: AbortSignal.timeout(60_000) });
   return {
     ...{ configOf, urlsOf, ca, serverName: NAME },
     configFile: await configOf(NODES),
+    answered: async () => {
+      child.send('count');
+      return (await once(child, 'message'))[0];
+    },
     stop: async () => {
       child.kill();
-      await rm(directory, { recursive: true, force: true });
+      rmSync(directory, { recursive: true, force: true });
     },
   };
 };

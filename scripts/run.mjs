@@ -17,7 +17,7 @@ const targets = {
     '--config',
     join(root, 'test', 'release', 'vitest.config.ts'),
   ],
-  bench: [join(root, 'scripts', 'bench.mjs')],
+  bench: [join(root, 'bench', 'run.ts')],
   faults: [join(root, 'bench', 'faults', 'run.ts')],
   pictures: [join(root, 'scripts', 'pictures.ts')],
   fix: [join(root, 'node_modules', '.bin', 'biome'), 'check', '--write', '.'],

@@ -1,0 +1,87 @@
+/** Finds the two builds that are compared, and runs their consoles. */
+import { existsSync, mkdirSync, mkdtempSync, renameSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { execa } from 'execa';
+import { type LaunchOptions, launch, type ProcessSession, repository } from '../test/e2e/driver.ts';
+
+export type Command = readonly [string, ...string[]];
+
+/** Ours, and the baseline's. */
+export type Pair<T> = readonly [T, T];
+
+/** What every part gets. `--quick` shortens its windows and its rounds. */
+export type Setting = {
+  readonly builds: Pair<Command>;
+  readonly windowMs: (seconds: number) => number;
+  readonly rounds: (count: number) => number;
+};
+
+export const inTurn = async <T, R>(
+  [ours, theirs]: Pair<T>,
+  run: (one: T) => Promise<R>,
+): Promise<Pair<R>> => [await run(ours), await run(theirs)];
+
+export const both = <T, R>([ours, theirs]: Pair<T>, read: (one: T) => R): Pair<R> => [
+  read(ours),
+  read(theirs),
+];
+
+/** The program of a built checkout, with the flags that its own `npm start` gives to Node. */
+export const commandOf = async (folder: string): Promise<Command> => {
+  if (!existsSync(join(folder, 'dist', 'cli.js'))) throw new Error(`${folder} is not built: npm run build`);
+  const { nodeFlags = [] } = await import(pathToFileURL(join(folder, 'scripts', 'setup.mjs')).href);
+  return [process.execPath, ...nodeFlags, join(folder, 'bin', 'plasmatop.js')];
+};
+
+/** A folder is taken as it is. A revision is exported and built, once. */
+export const checkoutOf = async (against: string): Promise<string> => {
+  // npm runs scripts in the project's folder, wherever it was called.
+  const given = resolve(process.env.INIT_CWD ?? '', against);
+  if (existsSync(join(given, 'bin', 'plasmatop.js'))) return given;
+  const git = execa({ cwd: repository });
+  const { stdout: commit, failed } = await git({ reject: false })`git rev-parse --verify ${against}^{commit}`;
+  if (failed) throw new Error(`${against} is neither a checkout nor a revision of this clone`);
+  const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'plasmatop-bench');
+  const folder = join(cache, commit);
+  if (!existsSync(folder)) {
+    mkdirSync(cache, { recursive: true });
+    const half = mkdtempSync(`${folder}-`);
+    await git({ buffer: false })`git archive ${commit}`.pipe`tar -x -C ${half}`;
+    renameSync(half, folder);
+  }
+  await execa(process.execPath, [join(folder, 'scripts', 'setup.mjs')], { stdio: ['ignore', 2, 2] });
+  return folder;
+};
+
+/** Opens a console for as long as `use` takes. `sinceMs` is the time since its start. */
+export const withConsole = async <T>(
+  command: Command,
+  options: Omit<LaunchOptions, 'args'>,
+  use: (session: ProcessSession, sinceMs: () => number) => Promise<T>,
+): Promise<T> => {
+  const begunMs = performance.now();
+  const session = launch({ ...options, args: [], command });
+  try {
+    return await use(session, () => performance.now() - begunMs);
+  } finally {
+    session.kill('SIGTERM');
+    await session.exited;
+    session.dispose();
+  }
+};
+
+/** Runs `use`, and then `end`, also if the bench is interrupted. Then only what `end` does at once is done. */
+export const ending = async <T>(end: () => unknown, use: () => Promise<T>): Promise<T> => {
+  process.once('exit', end);
+  try {
+    return await use();
+  } finally {
+    process.off('exit', end);
+    await end();
+  }
+};
+
+export const healthyOn = (nodes: number): RegExp =>
+  new RegExp(`All \\d+ services on ${nodes} nodes are healthy`, 'u');

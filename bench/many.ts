@@ -1,0 +1,113 @@
+/** The parts with many nodes, which another process serves. */
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startDemoCluster } from '../test/e2e/demo-cluster.ts';
+import { both, type Command, ending, healthyOn, inTurn, type Setting, withConsole } from './builds.ts';
+import { type Figure, tableLine } from './statistics.ts';
+import { startThousandNodes } from './thousand-nodes.ts';
+import type { Order } from './undici-alone.ts';
+import { cpuOfTree, memoryOf, perMinute, sum, treeOf } from './usage.ts';
+
+const VERDICTS_MS = 240_000;
+
+export const measureThousand = async ({ builds, windowMs }: Setting): Promise<readonly Figure[]> => {
+  const { configFile, urlsOf, ca, serverName, answered, stop } = await startThousandNodes();
+  const steady = async (pid: number, warmUpMs: number) => {
+    await sleep(warmUpMs);
+    const over = (count: () => number | Promise<number>) => perMinute(count, windowMs(16));
+    const [cpu, rate] = await Promise.all([over(() => cpuOfTree(pid)), over(answered)]);
+    return { cpu, rate };
+  };
+  return ending(stop, async () => {
+    const consoles = await inTurn(builds, (build) =>
+      withConsole([...build, '--config', configFile], {}, async (session, sinceMs) => {
+        const verdictMs = await session.until(healthyOn(1000), VERDICTS_MS).then(sinceMs);
+        return { verdictMs, ...(await steady(session.pid, windowMs(8))) };
+      }),
+    );
+    const alone = fork(new URL('undici-alone.ts', import.meta.url));
+    const multiples = await ending(
+      () => alone.kill(),
+      async () => {
+        alone.send({ urls: urlsOf(1000), ca, serverName } satisfies Order);
+        await once(alone, 'message', { signal: AbortSignal.timeout(VERDICTS_MS) });
+        // A console that cannot keep up checks less often, so each is compared at its own rate.
+        return inTurn(consoles, async ({ cpu, rate }) => {
+          alone.send(rate);
+          const least = await steady(alone.pid ?? 0, windowMs(4));
+          return cpu / rate / (least.cpu / least.rate);
+        });
+      },
+    );
+    const loads = both(
+      consoles,
+      ({ cpu, rate }) => `${(cpu / 60).toFixed(2)} of a core for ${(rate / 60).toFixed(0)}`,
+    );
+    return [
+      { values: both(consoles, ({ verdictMs }) => verdictMs / 1000) },
+      { values: multiples, note: `${loads.join(' and ')} requests a second` },
+    ];
+  });
+};
+
+export const measureMemory = async ({ builds, windowMs }: Setting): Promise<readonly Figure[]> => {
+  const { configOf, stop } = await startThousandNodes();
+  const configFile = await configOf(50);
+  const memory = (build: Command): Promise<number> =>
+    withConsole([...build, '--config', configFile], {}, async (session) => {
+      await sleep(windowMs(35));
+      await session.until(healthyOn(50));
+      return memoryOf(session.pid, 'Rss');
+    });
+  return ending(stop, async () => [{ values: await Promise.all([memory(builds[0]), memory(builds[1])]) }]);
+};
+
+const SIZES = [3, 12, 50, 200];
+const DIGITS = [2, 1, 1];
+
+const sizeOf = async (build: Command, nodes: number, windowMs: Setting['windowMs']) => {
+  const { configFile, stop } = await startDemoCluster('--nodes', String(nodes));
+  return ending(stop, () =>
+    withConsole([...build, '--config', configFile], {}, async (session, sinceMs) => {
+      const verdictMs = await session.until(healthyOn(nodes), VERDICTS_MS).then(sinceMs);
+      await sleep(windowMs(10));
+      // A console that has given up on nodes, or checks them less often, only seems cheap.
+      let trouble = '';
+      const isTroubled = (text: string) => !healthyOn(nodes).test(text) || /too (slow|busy)/u.test(text);
+      const watching = session.until(isTroubled, windowMs(24)).then(
+        () => {
+          trouble = session.screen().slice(1, 4).join(' ').replace(/\s+/gu, ' ').trim();
+        },
+        () => {},
+      );
+      const [cpu] = await Promise.all([perMinute(() => cpuOfTree(session.pid), windowMs(24)), watching]);
+      const tree = treeOf(session.pid);
+      const costs = [cpu, sum(tree.map((pid) => memoryOf(pid, 'Pss'))), tree.length];
+      return {
+        nodes,
+        costs,
+        healthy: `${(verdictMs / 1000).toFixed(1)} s${trouble && `, then "${trouble}"`}`,
+      };
+    }),
+  );
+};
+
+/** The lines of a table of what the console and its ssh processes use. */
+export async function* growth(build: Command, windowMs: Setting['windowMs']): AsyncGenerator<string> {
+  const titles = ['CPU, s a minute', 'memory (PSS), MB', 'processes'].flatMap((one) => [
+    one,
+    'per further node',
+  ]);
+  yield tableLine(['nodes', ...titles, 'all healthy after'], true);
+  let before: Awaited<ReturnType<typeof sizeOf>> | undefined;
+  for (const nodes of SIZES) {
+    const now = await sizeOf(build, nodes, windowMs);
+    const cells = now.costs.flatMap((cost, at) => [
+      cost.toFixed(at === 0 ? 1 : 0),
+      before ? ((cost - (before.costs[at] ?? 0)) / (nodes - before.nodes)).toFixed(DIGITS[at]) : '',
+    ]);
+    yield tableLine([String(nodes), ...cells, now.healthy]);
+    before = now;
+  }
+}
