@@ -46,7 +46,7 @@ export const measureThousand = async ({ builds, windowMs }: Setting): Promise<re
     );
     return [
       { values: both(consoles, ({ verdictMs }) => verdictMs / 1000) },
-      { values: multiples, note: `${loads.join(' and ')} requests a second` },
+      { values: multiples, note: `${loads.join(' and ')} of 4500 requests a second` },
     ];
   });
 };
@@ -84,11 +84,7 @@ const sizeOf = async (build: Command, nodes: number, windowMs: Setting['windowMs
       const [cpu] = await Promise.all([perMinute(() => cpuOfTree(session.pid), windowMs(24)), watching]);
       const tree = treeOf(session.pid);
       const costs = [cpu, sum(tree.map((pid) => memoryOf(pid, 'Pss'))), tree.length];
-      return {
-        nodes,
-        costs,
-        healthy: `${(verdictMs / 1000).toFixed(1)} s${trouble && `, then "${trouble}"`}`,
-      };
+      return { nodes, costs, verdictMs, trouble };
     }),
   );
 };
@@ -107,7 +103,9 @@ export async function* growth(build: Command, windowMs: Setting['windowMs']): As
       cost.toFixed(at === 0 ? 1 : 0),
       before ? ((cost - (before.costs[at] ?? 0)) / (nodes - before.nodes)).toFixed(DIGITS[at]) : '',
     ]);
-    yield tableLine([String(nodes), ...cells, now.healthy]);
+    if (now.trouble || before?.trouble) cells[1] = 'not comparable';
+    const after = `${(now.verdictMs / 1000).toFixed(1)} s${now.trouble && `, then "${now.trouble}"`}`;
+    yield tableLine([String(nodes), ...cells, after]);
     before = now;
   }
 }
