@@ -15,7 +15,7 @@ export const measureThousand = async ({ builds, windowMs }: Setting): Promise<re
   const { configFile, urlsOf, ca, serverName, answered, stop } = await startThousandNodes();
   const steady = async (pid: number, warmUpMs: number) => {
     await sleep(warmUpMs);
-    const over = (count: () => number | Promise<number>) => perMinute(count, windowMs(16));
+    const over = (count: () => number | Promise<number>) => perMinute(count, windowMs(10));
     const [cpu, rate] = await Promise.all([over(() => cpuOfTree(pid)), over(answered)]);
     return { cpu, rate };
   };
@@ -35,7 +35,7 @@ export const measureThousand = async ({ builds, windowMs }: Setting): Promise<re
         // A console that cannot keep up checks less often, so each is compared at its own rate.
         return inTurn(consoles, async ({ cpu, rate }) => {
           alone.send(rate);
-          const least = await steady(alone.pid ?? 0, windowMs(4));
+          const least = await steady(alone.pid ?? 0, windowMs(3));
           return cpu / rate / (least.cpu / least.rate);
         });
       },
@@ -71,17 +71,17 @@ const sizeOf = async (build: Command, nodes: number, windowMs: Setting['windowMs
   return ending(stop, () =>
     withConsole([...build, '--config', configFile], {}, async (session, sinceMs) => {
       const verdictMs = await session.until(healthyOn(nodes), VERDICTS_MS).then(sinceMs);
-      await sleep(windowMs(10));
+      await sleep(windowMs(6));
       // A console that has given up on nodes, or checks them less often, only seems cheap.
       let trouble = '';
       const isTroubled = (text: string) => !healthyOn(nodes).test(text) || /too (slow|busy)/u.test(text);
-      const watching = session.until(isTroubled, windowMs(24)).then(
+      const watching = session.until(isTroubled, windowMs(20)).then(
         () => {
           trouble = session.screen().slice(1, 4).join(' ').replace(/\s+/gu, ' ').trim();
         },
         () => {},
       );
-      const [cpu] = await Promise.all([perMinute(() => cpuOfTree(session.pid), windowMs(24)), watching]);
+      const [cpu] = await Promise.all([perMinute(() => cpuOfTree(session.pid), windowMs(20)), watching]);
       const tree = treeOf(session.pid);
       const costs = [cpu, sum(tree.map((pid) => memoryOf(pid, 'Pss'))), tree.length];
       return { nodes, costs, verdictMs, trouble };
