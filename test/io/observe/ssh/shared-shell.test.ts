@@ -1,4 +1,4 @@
-/** Runs a repeated command with the system's ssh and a real shell: all of its runs share one session. */
+/** Runs questions with the system's ssh and a real shell: all of them share one session. */
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,10 +29,10 @@ const connect = async (exec: Exec = realShell) => {
   if (link === undefined) throw new Error('no link');
   const run = (line: string, options: { readonly timeoutMs?: number; readonly maxBytes?: number } = {}) =>
     link.runLine(line, { timeoutMs: 20_000, isShared: true, ...options });
-  return { server, directory, run };
+  return { server, links, directory, run };
 };
 
-it('a repeated command has one session for all of its runs, and a separate answer for each', async () => {
+it('a shared line has one session for all of its runs, and a separate answer for each', async () => {
   const { server, directory, run } = await connect();
   for (const text of ['one\n', 'two\n', 'no line feed', '']) {
     writeFileSync(join(directory, 'text'), text);
@@ -43,13 +43,13 @@ it('a repeated command has one session for all of its runs, and a separate answe
   expect(server.commands()).toHaveLength(1);
 });
 
-it('a repeated command has an empty stdin', async () => {
+it('a shared line has an empty stdin', async () => {
   const { run } = await connect();
   expect(await run('cat; echo end')).toMatchObject({ ok: true, stdout: 'end\n' });
   expect(await run('cat; echo end')).toMatchObject({ ok: true, stdout: 'end\n' });
 });
 
-it('a repeated command gets a new session after a timeout', async () => {
+it('a shared line gets a new session after a timeout', async () => {
   const { server, directory, run } = await connect();
   const line = `[ -e ${directory}/hangs ] && sleep 5; echo answered`;
   expect(await run(line)).toMatchObject({ ok: true, stdout: 'answered\n' });
@@ -63,7 +63,7 @@ it('a repeated command gets a new session after a timeout', async () => {
   expect(server.commands()).toHaveLength(2);
 });
 
-it('a repeated command keeps only maxBytes of an answer, but reads it to its end', async () => {
+it('a shared line keeps only maxBytes of an answer, but reads it to its end', async () => {
   const { server, run } = await connect();
   const line = 'head -c 300000 /dev/zero | tr "\\\\0" x; echo';
   for (let time = 0; time < 2; time += 1) {
@@ -74,7 +74,7 @@ it('a repeated command keeps only maxBytes of an answer, but reads it to its end
   expect(server.commands()).toHaveLength(1);
 });
 
-it('a repeated command runs in single sessions if the node refuses the shared one, tried once', async () => {
+it('a shared line runs in single sessions if the node refuses the shared one, tried once', async () => {
   const { server, run } = await connect((command, channel) => {
     if (command.startsWith('sh ')) answer(channel, 126, '', 'only looking is allowed here\n');
     else realShell(command, channel);
@@ -84,18 +84,31 @@ it('a repeated command runs in single sessions if the node refuses the shared on
   expect(server.commands().map((command) => command.split(' ')[0])).toEqual(['sh', 'echo', 'echo', 'echo']);
 });
 
-it('repeated commands share one session, also after a new one has come up', async () => {
+it('different lines share one session, and each has its exit code', async () => {
   const { server, run } = await connect();
-  for (const text of ['1', '2', '1', '2', '1']) {
-    expect(await run(`echo ${text}`)).toMatchObject({ stdout: `${text}\n` });
-  }
-  expect(server.commands()).toHaveLength(2);
+  await run('true');
+  const line = (code: number) => `printf '%s' 'a\\b  ${code}'; sh -c 'exit ${code}'`;
+  expect(await run(line(0))).toMatchObject({ exitCode: 0, stdout: 'a\\b  0' });
+  expect(await run(line(127))).toMatchObject({ exitCode: 127, stdout: 'a\\b  127' });
+  expect(server.commands()).toHaveLength(1);
+  expect(await Promise.all([run(line(1)), run(line(2))])).toMatchObject([{ exitCode: 1 }, { exitCode: 2 }]);
 });
 
-it('repeated commands leave no process on the node when their session is replaced', async () => {
+it('a line that hangs holds up no other', async () => {
   const { directory, run } = await connect();
-  const first = `echo $$ > ${directory}/first; echo 1`;
-  expect(await run(first)).toMatchObject({ stdout: '1\n' });
-  const pid = (await run(`cat ${directory}/first`)) as { readonly stdout: string };
-  await expect.poll(() => existsSync(`/proc/${pid.stdout.trim()}`)).toBe(false);
+  const waiting = run(`until [ -e ${directory}/go ]; do sleep 0.05; done; echo first`);
+  expect(await run(`touch ${directory}/go`)).toMatchObject({ exitCode: 0 });
+  expect(await waiting).toMatchObject({ stdout: 'first\n' });
+});
+
+it('a word with a line feed stays one word', async () => {
+  const { run } = await connect();
+  expect(await run("printf %s 'a\necho b'")).toMatchObject({ stdout: 'a\necho b' });
+});
+
+it('the shell ends with the connection', async () => {
+  const { links, run } = await connect();
+  const { stdout: pid } = (await run('echo $$')) as { readonly stdout: string };
+  await links.close();
+  await expect.poll(() => existsSync(`/proc/${pid.trim()}`)).toBe(false);
 });

@@ -8,6 +8,7 @@ import { type Clock, systemClock } from '../../../../src/lib/clock.ts';
 import type { FeedState, Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import type { UnitName } from '../../../../src/model/topology.ts';
 import { createLinks } from '../../../../src/observe/ssh/control.ts';
+import type { Calm } from '../../../../src/observe/systemd/calm.ts';
 import { encodeMessage, MESSAGE_TYPE } from '../../../../src/observe/systemd/dbus/message.ts';
 import { busFeed } from '../../../../src/observe/systemd/signals.ts';
 import { answer, type Exec, startSshServer } from '../../../helpers/ssh-server.ts';
@@ -28,6 +29,7 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
   const units = new Map(UNITS.map((unit) => [unit, facts(unit)]));
   const moved: string[] = [];
   let looks = 0;
+  let calm: Calm | undefined;
   const links = createLinks({
     nodes: [{ name: node, target: node }],
     ssh: { configFile, options: [], connectTimeoutMs: 3000, maxChannels: 1 },
@@ -50,6 +52,9 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
       looks += 1;
     },
     onReloaded: () => {},
+    onCalm: (now) => {
+      calm = now;
+    },
   });
   onTestFinished(async () => {
     feed.close();
@@ -65,7 +70,7 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
       if (last?.state !== state) throw new Error(`the feed is ${JSON.stringify(last)}`);
       return last;
     }, 60_000);
-  return { feed, observed, units, moved, reaches, looks: () => looks };
+  return { feed, observed, units, moved, reaches, looks: () => looks, calm: () => calm };
 };
 
 describe('the bus feed of a demo node', () => {
@@ -180,6 +185,14 @@ describe('the bus feed of a hostile node', () => {
         state: expect.objectContaining({ detail: 'the system bus does not answer' }),
       }),
     );
+  });
+
+  it('that falls silent confirms no calm, and fails', async () => {
+    const { reaches, calm } = await from((_command, channel) => channel.write(greeting()));
+    await reaches('live');
+    expect(await calm()?.confirm()).toBe(false);
+    expect(await reaches('failed')).toMatchObject({ detail: 'the system bus does not answer' });
+    expect(calm()).toBeUndefined();
   });
 
   it('that sends endless signals gives few observations a second, the newest state among them', async () => {

@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { createVitalsQuestion } from '../../../../src/observe/systemd/vitals.ts';
 import { linksTo } from '../../../helpers/open-links.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
@@ -23,9 +23,12 @@ const watchServer = async () => {
   const port = Number(String(await once(child.stdout, 'data')));
   const sshd = await startSshd();
   onTestFinished(sshd.close);
-  const ask = createVitalsQuestion(linksTo(sshd.configFile).link, new Set([port]), new Set(['127.0.0.1']));
+  const { link } = linksTo(sshd.configFile);
+  const lines = vi.spyOn(link, 'runLine');
+  const ask = createVitalsQuestion(link, new Set([port]), new Set(['127.0.0.1']));
   const units = [unit('api', { mainPid: child.pid, invocation: 'a1' })];
-  return { child, port, vitals: () => ask(units, 0, new AbortController().signal) };
+  const listsSockets = () => lines.mock.lastCall?.[0].includes('syn-sent');
+  return { child, port, listsSockets, vitals: () => ask(units, 0, new AbortController().signal) };
 };
 
 const canRun = ['sshd', 'ss', 'prlimit'].every((name) => toolOrSkip(name) === undefined);
@@ -33,8 +36,10 @@ const canRun = ['sshd', 'ss', 'prlimit'].every((name) => toolOrSkip(name) === un
 it.runIf(canRun)(
   'finds a suspended process, and the connections that wait for it, until it goes on',
   async () => {
-    const { child, port, vitals } = await watchServer();
+    const { child, port, vitals, listsSockets } = await watchServer();
     await expect.poll(vitals).toMatchObject({ processes: [], unanswered: [] });
+    // From here on, only the kernel's count of retries leads to the sockets.
+    await expect.poll(() => vitals().then(listsSockets)).toBe(false);
 
     child.kill('SIGSTOP');
     // Once its queue is full, the kernel drops first packets as a firewall does.

@@ -1,6 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { BODY_KEPT_CHARS, readReply, scalarFields } from '../../../../src/observe/checks/http-answer.ts';
+import {
+  BODY_KEPT_CHARS,
+  narrowed,
+  readReply,
+  scalarFields,
+} from '../../../../src/observe/checks/http-answer.ts';
 import { sampleOf } from '../../../../src/observe/checks/metrics-text.ts';
 import { jsonSpec, textSpec } from './target.ts';
 
@@ -14,6 +19,25 @@ it.each([
 ])('passes over a line of %s that no program writes so long', (_, body) => {
   expect(sampleOf(body('a'.repeat(1000)), 'up')).toBe('0');
   expect(sampleOf(body('a'.repeat(20_000)), 'up')).toBe('1');
+});
+
+describe('narrowed', () => {
+  const spec = jsonSpec({ json: false, fields: [{ name: 'up{job="b"}', role: 'info' }] });
+  const narrow = (body: string, rules = spec): string => narrowed(rules, Buffer.from(body)).toString();
+  const METRICS = '# HELP up Whether it is up\nup{job="a"} 0\nother{of="up"} 3\nup{job="b"} 1\nuptime 9';
+
+  it('keeps the lines that a check may read, and so its answer', () => {
+    expect(narrow(METRICS)).toBe('up{job="a"} 0\nup{job="b"} 1\nuptime 9');
+    expect(readReply(spec, reply(narrow(METRICS)))).toEqual(readReply(spec, reply(METRICS)));
+  });
+
+  it.each([
+    ['metrics without such a line', '# HELP down\ndown 1', spec],
+    ['a table', '# name,up,\nup,1,\n', spec],
+    ['metrics where a text is expected', METRICS, textSpec()],
+  ])('leaves %s alone', (_, body, rules) => {
+    expect(narrow(body, rules)).toBe(body);
+  });
 });
 
 describe('scalarFields', () => {
