@@ -122,6 +122,8 @@ export const pollOnce = async (
       await sleep(AGAIN_MS, stopped);
       return Promise.all(targets.filter((one) => quorate.has(one.service) || passed.has(one)).map(probe));
     });
+    // Its error is thrown where it is awaited.
+    again.catch(() => {});
     const [answers, probes] = await Promise.all([asking, probing]);
     const judged = (before: ClusterFacts, all: readonly Observation[], previous?: Cluster): Cluster => {
       const attempt = (some: readonly Observation[]): Cluster =>

@@ -144,7 +144,8 @@ export const search = async (
   )) {
     if (isBuiltin(found, last !== undefined)) return 'builtin';
     last = found;
-    if (found.silent.length > 0 || found.draft.services.length === 0 || isAsking(found)) continue;
+    const isUnread = found.silent.length > 0 || found.nodes.some(({ hidesSockets }) => hidesSockets);
+    if (isUnread || found.draft.services.length === 0 || isAsking(found)) continue;
     if (await asks?.(withRemembered(found, config, context))) return found;
     asks = undefined;
   }
@@ -193,23 +194,22 @@ export const showAsFound = (
       { rounds: ROUNDS.console, watchMs: WATCH_MS, isCalmFor },
       { ...context, stopped },
     );
-    return { first: rest.next(), rest };
+    const first = rest.next();
+    // Nobody may be waiting yet.
+    first.catch(() => {});
+    return { first, rest };
   };
   let begun: ReturnType<typeof begin> | undefined;
   /** Returns false when no node could be asked. */
   const watch = async (app: App, { first, rest } = begin(app)): Promise<boolean> => {
-    const isKnown = (found: Found, isComplete: boolean): boolean => {
-      if (stopped.aborted || !isBuiltin(found, isComplete)) return stopped.aborted;
-      discovered = undefined;
-      app.reload(reload(), 'these nodes run PlasmaCloud');
-      return true;
-    };
     const { done, value } = await first;
     if (done) return false;
     // A single node says too little of any other cluster.
-    if (isKnown(value, false)) await rest.return(undefined);
+    let isPlasmaCloud = isBuiltin(value, false);
+    if (isPlasmaCloud) await rest.return(undefined);
     for await (const found of rest) {
-      if (isKnown(found, true)) break;
+      isPlasmaCloud = isBuiltin(found);
+      if (isPlasmaCloud || stopped.aborted) break;
       show(app, withRemembered(found, app.config(), context));
       // What systemd says of these services comes first. To ask the ports takes much of this thread.
       await untilState(
@@ -218,6 +218,10 @@ export const showAsFound = (
         SNAPSHOTS_MS,
         stopped,
       );
+    }
+    if (isPlasmaCloud && !stopped.aborted) {
+      discovered = undefined;
+      app.reload(reload(), 'these nodes run PlasmaCloud');
     }
     return true;
   };

@@ -323,6 +323,8 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
 
   if ((await firstOf(askMissing())) === undefined) return;
   yield { ...conclude([]), nodes: present(), silent: silentBeside(present()) };
+  // The operator may have typed a password meanwhile.
+  askMissingAgain();
   // A dead node must not hold up the others.
   await Promise.race([asking, wait(OTHERS_MS, signal)]);
   let last = known();

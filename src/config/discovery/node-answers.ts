@@ -57,6 +57,7 @@ export type Connection = Ends & { readonly unit: string };
 export type Ends = { readonly local: HostPort; readonly peer: HostPort };
 
 const OWNERS = 'plasmatop:owners';
+const LINKS = 'plasmatop:links';
 const UNITS = 'plasmatop:units';
 const ADDRESSES = 'plasmatop:addresses';
 const OPEN = 'plasmatop:open';
@@ -103,19 +104,29 @@ export const userUnitsQuestion = remoteCommand([
   ].join('; '),
 ]);
 
-const listing = (...which: readonly string[]): string =>
-  remoteSequence([
-    ['echo', UNITS],
-    ['systemctl', 'list-units', ...which, '--plain', '--full', '--no-legend', '--no-pager'],
-    ['echo', OPEN],
-    ['ss', '-H', '-n', '-l', '-t'],
-    ['echo', END],
-  ]);
+const listing = (...which: readonly string[]) => [
+  ['echo', UNITS],
+  ['systemctl', 'list-units', ...which, '--plain', '--full', '--no-legend', '--no-pager'],
+  ['echo', OPEN],
+  ['ss', '-H', '-n', '-l', '-t'],
+  ['echo', END],
+];
 
 /** A short question, asked often: the long ones follow only when something new runs or listens. */
-export const runningQuestion = listing('--type=service', '--state=active,failed');
-/** The same with the services that do not run. */
-export const loadedQuestion = listing('--all', '--type=service');
+export const runningQuestion = remoteSequence(listing('--type=service', '--state=active,failed'));
+
+/**
+ * Its answer changes when a service is installed, enabled or started anew, or opens a port. systemd keeps a link for
+ * each run and for each enabled unit. Each login starts the account's own systemd anew.
+ */
+export const fingerprintQuestion = remoteSequence([
+  ['echo', LINKS],
+  [
+    ...['find', '/run/systemd/units', '/etc/systemd/system', '.config/systemd/user', '-maxdepth', '2'],
+    ...['-type', 'l', '-name', '*.service', '-not', '-name', '*:user*@*', '-printf', '%p %l\\n'],
+  ],
+  ...listing('--all', '--type=service'),
+]);
 
 const SOCKETS = ['ss', '-H', '-n', '--cgroup'];
 
@@ -344,7 +355,7 @@ export const runningUnit = ({ unit, active }: Pick<FoundUnit, 'unit' | 'active'>
   `${unit} ${active}`;
 export const openPort = (port: number): string => `port ${port}`;
 
-/** The answer to `runningQuestion` or `loadedQuestion`, as one word or two for each unit and port; undefined when it was cut off. */
+/** The answer to `runningQuestion`, as one word or two for each unit and port; undefined when it was cut off. */
 export const parseRunning = (text: string): ReadonlySet<string> | undefined => {
   const lines = linesOf(text);
   const [units, open] = [partOf(lines, UNITS, OPEN), partOf(lines, OPEN, END)];
@@ -354,6 +365,12 @@ export const parseRunning = (text: string): ReadonlySet<string> | undefined => {
     return isUnitName(unit) ? [runningUnit({ unit, active })] : [];
   });
   return new Set([...running, ...portsIn(open).map(openPort)]);
+};
+
+/** The answer to `fingerprintQuestion`, in a fixed order; undefined when it was cut off. */
+export const parseFingerprint = (text: string): readonly string[] | undefined => {
+  const [links, running] = [partOf(linesOf(text), LINKS, UNITS), parseRunning(text)];
+  return links && running && [...links, ...running].toSorted();
 };
 
 const ADDRESS = /^\d+:\s+\S+\s+inet6?\s+([0-9a-fA-F.:]+)/u;

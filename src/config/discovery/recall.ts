@@ -19,10 +19,11 @@ import { portSchema } from '../topology/fields.ts';
 import { allSoftware } from '../topology/known.ts';
 import { loadTopology } from '../topology/load.ts';
 import { checkSchema } from '../topology/schema.ts';
+import type { ChosenCheck } from './choose-checks.ts';
 import { type Discovered, UNNAMED } from './describe.ts';
 import { answerOf, OTHERS_MS } from './discover.ts';
 import { save } from './memory-file.ts';
-import { loadedQuestion, parseRunning } from './node-answers.ts';
+import { fingerprintQuestion, parseFingerprint } from './node-answers.ts';
 import { type Found, gapsIn, nodeEntries, topologyText } from './write-files.ts';
 
 /** A program may get a better health page without a new unit or port. */
@@ -54,6 +55,14 @@ const isHarmless = (spec: CheckSpec): boolean => {
   );
 };
 
+/**
+ * A later search would hardly choose others. That does not hold for a check that is off until the operator follows an
+ * advice, or for a bare port, whose program may still be warming up. No command is recalled.
+ */
+const areSettled = (chosen: readonly ChosenCheck[]): boolean =>
+  chosen.every(({ check, isOff, isGuess }) => !isOff && !isGuess && check.kind !== 'command') &&
+  (chosen.length === 0 || chosen.some(({ check }) => check.kind !== 'tcp'));
+
 export type Recall = {
   /** Undefined if nothing is kept, or the nodes have changed since. */
   readonly discovered: Discovered | undefined;
@@ -77,10 +86,8 @@ export const recall = async (options: RecallOptions): Promise<Recall> => {
   const { nodes, link, settings, surroundings, nowMs, signal } = options;
   const name = hashOf([nodes, settings, allSoftware()]).slice(0, 32);
   const file = join(memoryDirectory(surroundings), `${name}.healthy.json`);
-  const answers = nodes.map((node) => answerOf(link(node), loadedQuestion, parseRunning, signal));
-  const hash = Promise.all(answers).then((all) =>
-    all.includes(undefined) ? undefined : hashOf(all.map((one) => [...(one ?? [])].toSorted())),
-  );
+  const answers = nodes.map((node) => answerOf(link(node), fingerprintQuestion, parseFingerprint, signal));
+  const hash = Promise.all(answers).then((all) => (all.includes(undefined) ? undefined : hashOf(all)));
   const read = readSafeText(file, NO_OTHERS);
   const kept = tryRead(() => {
     if (!('text' in read)) return undefined;
@@ -91,8 +98,8 @@ export const recall = async (options: RecallOptions): Promise<Recall> => {
   });
   const recalled = async (): Promise<Discovered | undefined> => {
     if (!kept.ok || kept.value === undefined) return undefined;
-    await Promise.race(answers);
     // A dead node must not hold up the search.
+    if ((await waitAtMost(Promise.race(answers), OTHERS_MS, signal)).kind !== 'value') return undefined;
     const now = await waitAtMost(hash, OTHERS_MS, signal);
     if (now.kind !== 'value' || now.value !== kept.value.hash) return undefined;
     return {
@@ -106,8 +113,7 @@ export const recall = async (options: RecallOptions): Promise<Recall> => {
   return {
     discovered: await recalled(),
     keep: async (found) => {
-      // The operator may follow the advice that goes with these at any moment.
-      const isSettled = [...found.checks.values()].flat().every(({ isOff, isGuess }) => !isOff && !isGuess);
+      const isSettled = [...found.checks.values()].every(areSettled);
       if (!isSettled || gapsIn(found).length > 0 || 'fault' in read || (await hash) === undefined) return;
       save(file, {
         foundMs: nowMs,

@@ -190,29 +190,20 @@ export class Bridge {
       case `${MANAGER}.Subscribe`:
         this.#subscribe(message);
         return;
-      case `${MANAGER}.GetUnit`:
-        this.check();
-        if (!this.#ended && this.#options.shell() !== undefined)
-          this.#reply(message, SYSTEMD_NAME, 'o', [
-            `${MANAGER_PATH}/unit/${busLabel(String(message.body()[0]))}`,
-          ]);
-        return;
       default:
-        this.#send({
-          type: MESSAGE_TYPE.error,
-          sender: BUS,
-          destination: OWN_NAME,
-          replySerial: message.serial,
-          errorName: `${BUS}.Error.UnknownMethod`,
-          signature: 's',
-          body: [`The demo does not know ${method}`],
-        });
+        this.#refuse(message, BUS, `${BUS}.Error.UnknownMethod`, `The demo does not know ${method}`);
     }
   }
 
   #subscribe(message: Message): void {
     const shell = this.#options.shell();
     if (shell === undefined) return;
+    if (this.#isSubscribed) {
+      this.check();
+      if (!this.#ended)
+        this.#refuse(message, SYSTEMD_NAME, `${SYSTEMD}.AlreadySubscribed`, 'Client is already subscribed.');
+      return;
+    }
     this.#isSubscribed = true;
     this.#seenChanges = shell.manager.changes;
     this.#seenReloads = shell.manager.reloads;
@@ -229,6 +220,11 @@ export class Bridge {
       replySerial: message.serial,
       ...(signature !== undefined && body !== undefined && { signature, body }),
     });
+  }
+
+  #refuse({ serial }: Message, sender: string, errorName: string, text: string): void {
+    const answer = { sender, destination: OWN_NAME, replySerial: serial, signature: 's', body: [text] };
+    this.#send({ type: MESSAGE_TYPE.error, errorName, ...answer });
   }
 
   #signal(signal: Omit<Signal, 'sender'>, signature: string, body: readonly unknown[]): void {

@@ -20,7 +20,7 @@ import { type AskedNode, isAboutFault, QUESTIONS, type Question } from './questi
 /** No signal tells of the use of CPU and memory. So a snapshot is taken this often, however calm the node is. */
 const CALM_MS = 30_000;
 /** A ping that takes longer may never be answered. */
-const PING_MS = 500;
+const PONG_WAIT_MS = 500;
 
 type AskerOptions = {
   /** The names of the questions that may call sudo and are wanted. All other questions are always asked. */
@@ -127,7 +127,7 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
     confirm: async (signal) => {
       const [atMs, sinceMs] = [clock.now(), clock.monotonic() - lookedMs];
       const asking = stillHolds() ? calm?.()?.confirm() : undefined;
-      const pong = asking && (await waitAtMost(asking, PING_MS, signal));
+      const pong = asking && (await waitAtMost(asking, PONG_WAIT_MS, signal));
       if (pong?.kind !== 'value' || !pong.value || !stillHolds() || last === undefined) return undefined;
       const monotonicMs = last.monotonicMs && Math.round(last.monotonicMs + sinceMs);
       return { ok: true, snapshot: completed({ ...last, atMs, monotonicMs }) };
@@ -146,7 +146,9 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
           ...question,
           ask: async (signal) => {
             if (link.state().state === 'up') await firstLook;
-            return link.state().state === 'up' ? ask(last, signal) : undefined;
+            const answer = link.state().state === 'up' ? await ask(last, signal) : undefined;
+            if (answer === undefined && question.isSignOfLife) lookedMs = Number.NEGATIVE_INFINITY;
+            return answer;
           },
         };
       },

@@ -66,6 +66,8 @@ export type Question = {
   readonly againWhile?: (cluster: Cluster, node: ClusterNode) => boolean;
   /** The answer is different every time, and can wait for the next tick of the clock. */
   readonly isRoutine?: true;
+  /** Without its answer, a ping does not prove that the node can still run a command. */
+  readonly isSignOfLife?: true;
   /** It may call sudo, which logs every call. So it is left out unless the caller names it. */
   readonly usesSudo?: true;
   /** Called once for each node, so that the question can remember what it has learnt there. */
@@ -133,6 +135,7 @@ const vitals: Question = {
   name: 'vitals',
   // Nothing tells when a process is stopped by a signal, and a program waits for a connection only for seconds.
   everyMs: 4000,
+  isSignOfLife: true,
   isDue: (_, before) => before === undefined,
   begin: ({ node, link, topology, clock, addresses = new Set(), cluster }) => {
     const ask = createVitalsQuestion(link, new Set(topology.services.flatMap(portsOf)), addresses);

@@ -104,6 +104,7 @@ export const createSharedShell = (start: (line: string) => Promise<OpenProcess>)
   let busy: Promise<void> | undefined;
   /** The node does not allow the shell, for example because of a forced command. */
   let isRefused = false;
+  let hasAnswered = false;
   return {
     run: async (line, options) => {
       const untilMs = options.clock.served() + TURN_MS;
@@ -115,11 +116,11 @@ export const createSharedShell = (start: (line: string) => Promise<OpenProcess>)
       const turn = Promise.withResolvers<void>();
       busy = turn.promise;
       try {
-        const isFirst = session === undefined;
         session ??= createSession(await start(SHARED_SHELL));
         const ran = await session.ask(line, options);
         if (ran?.end !== 'exited') session = undefined;
-        isRefused = ran === undefined && isFirst;
+        hasAnswered ||= ran?.end === 'exited';
+        isRefused = ran === undefined && !hasAnswered;
         return ran;
       } finally {
         busy = undefined;

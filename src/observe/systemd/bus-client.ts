@@ -74,8 +74,6 @@ const RULES = [
   `type='signal',sender='${BUS}',path='${BUS_PATH}',interface='${BUS}',member='NameOwnerChanged',arg0='${SYSTEMD}'`,
 ];
 
-const PING = 'GetUnit';
-
 /** Subscriptions survive a re-execution of systemd, so this error counts as success. */
 const SUBSCRIBED = `${SYSTEMD}.AlreadySubscribed`;
 const DENIED: ReadonlySet<string | undefined> = new Set([
@@ -92,8 +90,8 @@ export type BusEvents = {
   readonly onLive: () => void;
   /** A signal from systemd. */
   readonly onSignal: (message: Message) => void;
-  /** A ping is answered. `isBySystemd`: the signals that systemd has sent before have all come. */
-  readonly onPong?: (isBySystemd: boolean) => void;
+  /** A ping is answered. `isSubscribed`: systemd sends its signals here, and those from before have all come. */
+  readonly onPong?: (isSubscribed: boolean) => void;
 };
 
 type Call = {
@@ -133,10 +131,13 @@ export class BusClient {
     for (const frame of this.#frames.feed(bytes)) this.#take(decodeMessage(frame));
   }
 
-  /** Asks systemd for a sign of life, which starts no process on the node. Only once the client is live. */
+  /**
+   * Subscribes again: systemd then says whether it still knows this subscriber. D-Bus's own Ping would prove less, and
+   * the bridge answers it itself. Only once the client is live.
+   */
   ping(): void {
-    // Not D-Bus's own Ping: the bridge answers that itself, whatever systemd does.
-    this.#call({ path: SYSTEMD_PATH, interface: MANAGER, destination: SYSTEMD, member: PING }, 'init.scope');
+    this.#subscribe();
+    this.#calls.set(this.#serial, 'ping');
   }
 
   #greet(): void {
@@ -178,9 +179,10 @@ export class BusClient {
     if (member === undefined) return;
     this.#calls.delete(serial);
     const { errorName } = message;
-    if (member === PING) {
-      this.#events.onPong?.(message.type === MESSAGE_TYPE.reply && message.sender === this.#systemd);
-      return;
+    if (member === 'ping') {
+      this.#events.onPong?.(errorName === SUBSCRIBED && message.sender === (this.#systemd ?? null));
+      // Otherwise the subscription was lost, and begins anew.
+      if (message.type !== MESSAGE_TYPE.reply) return;
     }
     if (message.type === MESSAGE_TYPE.error && errorName !== SUBSCRIBED) {
       const says = `${member}: ${errorName ?? 'refused'}`;
@@ -188,7 +190,7 @@ export class BusClient {
       throw DENIED.has(errorName) ? new BusRefusal(says) : new DbusError(says);
     }
     if (message.type !== MESSAGE_TYPE.reply && message.type !== MESSAGE_TYPE.error) return;
-    if (member !== 'Subscribe') return;
+    if (member !== 'Subscribe' && member !== 'ping') return;
     this.#systemd = message.sender;
     this.#events.onLive();
   }

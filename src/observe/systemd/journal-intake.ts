@@ -25,13 +25,13 @@ const FACTS: IntakeLimits = { linesPerUnit: 50, cursorsKept: 256 };
 /** Remembers the newest lines that were returned, by their cursors. */
 export type SeenLines = {
   /** Whether this line was returned before; remembers it. */
-  readonly isShared: (cursor: string) => boolean;
+  readonly isRepeated: (cursor: string) => boolean;
 };
 
 export const createSeenLines = (kept: number = FACTS.cursorsKept): SeenLines => {
   const cursors = new Set<string>();
   return {
-    isShared: (cursor) => {
+    isRepeated: (cursor) => {
       if (cursor === '') return false;
       const isKnown = cursors.delete(cursor);
       cursors.add(cursor);
@@ -94,7 +94,7 @@ export const createJournalIntake = (
       if (!parsed.ok) dropped += 1;
       const entry = parsed.ok ? parsed.value : undefined;
       if (entry === undefined) continue;
-      if (seen.isShared(entry.cursor)) {
+      if (seen.isRepeated(entry.cursor)) {
         repeated += 1;
         continue;
       }

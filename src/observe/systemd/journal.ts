@@ -284,8 +284,10 @@ export const readJournal = async (options: ReadOptions): Promise<ReadTrouble | u
 
 const readOnce = async (
   words: readonly string[],
-  { link, ask, intake, report, signal }: ReadOptions,
+  options: ReadOptions,
+  isFirst = true,
 ): Promise<FeedTrouble | undefined> => {
+  const { link, ask, intake, report, signal } = options;
   if (signal.aborted) return undefined;
   const opened = await link.open(words);
   if (!opened.ok) return troubleOf({ kind: 'failed', failure: opened.failure }, 'journalctl', MISSING);
@@ -305,6 +307,8 @@ const readOnce = async (
   const [end] = await Promise.all([command.ended, drained]);
   signal.removeEventListener('abort', command.close);
   if (signal.aborted) return undefined;
+  // sshd had no session left, and another one has given way since.
+  if (isFirst && end.kind === 'failed' && end.failure.kind === 'busy') return readOnce(words, options, false);
   report();
   const refusal = refusalAtEnd(end);
   if (refusal !== undefined) return refusal;

@@ -128,8 +128,8 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
       // Changes between the last snapshot and the subscription were not signalled.
       options.takeSnapshot();
     },
-    onPong: (isBySystemd) => {
-      pong?.resolve(isBySystemd);
+    onPong: (isSubscribed) => {
+      pong?.resolve(isSubscribed);
       pong = undefined;
     },
     onSignal: (message) => {

@@ -17,12 +17,16 @@ const found = (more: Partial<ChosenCheck> = {}): Found => {
   const draft = draftOf(nodes);
   const checks = draft.services.map(({ name, ports }): [string, ChosenCheck[]] => {
     const [port] = [...ports.values()].flat();
-    return [name, port ? [{ check: { id: 'port', kind: 'tcp', port }, source: 'it listens', ...more }] : []];
+    return [name, port ? [{ check: { id: 'port', kind: 'http', port }, source: 'it listens', ...more }] : []];
   });
   return { draft, nodes, checks: new Map(checks), silent: [] };
 };
 
-const USUAL = { units: 'etcd.service loaded active running', open: 'LISTEN 0 9 *:2379 *:*' };
+const USUAL = {
+  links: '/run/systemd/units/invocation:etcd.service 1',
+  units: 'etcd.service loaded active running',
+  open: 'LISTEN 0 9 *:2379 *:*',
+};
 
 const cluster = async () => {
   const node = { ...USUAL };
@@ -30,7 +34,11 @@ const cluster = async () => {
     exec: (command, channel) =>
       command.startsWith('sh ')
         ? answer(channel, 126, '')
-        : answer(channel, 0, `plasmatop:units\n${node.units}\nplasmatop:open\n${node.open}\nplasmatop:end\n`),
+        : answer(
+            channel,
+            0,
+            `plasmatop:links\n${node.links}\nplasmatop:units\n${node.units}\nplasmatop:open\n${node.open}\nplasmatop:end\n`,
+          ),
   });
   const home = mkdtempSync(join(tmpdir(), 'pt-recall-'));
   onTestFinished(async () => {
@@ -67,6 +75,7 @@ it('gives nothing once anything has changed', async () => {
   for (const change of [
     { units: 'etcd.service loaded inactive dead' },
     { units: `${USUAL.units}\nnew.service loaded inactive dead` },
+    { links: '/run/systemd/units/invocation:etcd.service 2' },
     { open: 'LISTEN 0 9 *:2479 *:*' },
   ]) {
     Object.assign(node, USUAL, change);
@@ -84,7 +93,7 @@ it('gives nothing once anything has changed', async () => {
 
   const kept = readFileSync(file(), 'utf8');
   for (const text of [
-    kept.replace(/kind: tcp, port: \d+/u, 'kind: command, run: [uptime]'),
+    kept.replace(/kind: http, port: \d+/u, 'kind: command, run: [uptime]'),
     kept.slice(0, 99),
   ]) {
     writeFileSync(file(), text);
@@ -92,8 +101,11 @@ it('gives nothing once anything has changed', async () => {
   }
 });
 
-it.each([{ isOff: true }, { isGuess: true }] as const)('keeps nothing with a check that %o', async (more) => {
-  const { run } = await cluster();
-  await (await run()).keep(found(more));
-  expect((await run()).discovered).toBeUndefined();
-});
+it.each([{ isOff: true }, { isGuess: true }, { check: { id: 'port', kind: 'tcp', port: 1 } }] as const)(
+  'keeps nothing with a check that %o',
+  async (more) => {
+    const { run } = await cluster();
+    await (await run()).keep(found(more));
+    expect((await run()).discovered).toBeUndefined();
+  },
+);

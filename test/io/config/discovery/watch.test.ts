@@ -208,7 +208,7 @@ it('asks a node that does not answer once at a time', async () => {
   let [asked, now, most] = [0, 0, 0];
   const dead = {
     runLine: async (question: string) => {
-      if (question.includes('--user')) return { ok: false };
+      if (!question.includes('plasmatop:owners')) return { ok: false };
       [asked, now] = [asked + 1, now + 1];
       most = Math.max(most, now);
       if (asked > 1) await giveUp.promise;

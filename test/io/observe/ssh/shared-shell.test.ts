@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createLinks } from '../../../../src/observe/ssh/control.ts';
+import { readLastLines } from '../../../../src/observe/systemd/journal.ts';
 import { answer, type Exec, realShell, startSshServer } from '../../../helpers/ssh-server.ts';
 
 const cleanups: (() => unknown)[] = [];
@@ -12,8 +13,8 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
-const connect = async (exec: Exec = realShell) => {
-  const server = await startSshServer({ exec });
+const connect = async (exec: Exec = realShell, maxSessions?: number) => {
+  const server = await startSshServer({ exec, maxSessions });
   cleanups.push(() => server.close());
   const directory = mkdtempSync(join(tmpdir(), 'pt-run-'));
   cleanups.push(() => rmSync(directory, { recursive: true, force: true }));
@@ -29,7 +30,7 @@ const connect = async (exec: Exec = realShell) => {
   if (link === undefined) throw new Error('no link');
   const run = (line: string, options: { readonly timeoutMs?: number; readonly maxBytes?: number } = {}) =>
     link.runLine(line, { timeoutMs: 20_000, isShared: true, ...options });
-  return { server, links, directory, run };
+  return { server, links, link, directory, run };
 };
 
 it('a shared line has one session for all of its runs, and a separate answer for each', async () => {
@@ -111,4 +112,16 @@ it('the shell ends with the connection', async () => {
   const { stdout: pid } = (await run('echo $$')) as { readonly stdout: string };
   await links.close();
   await expect.poll(() => existsSync(`/proc/${pid.trim()}`)).toBe(false);
+});
+
+it('the shell gives way to a read of the journal where sshd allows one session', async () => {
+  const { server, link, run } = await connect(
+    (command, channel) =>
+      command.includes('journalctl') ? answer(channel, 0, '') : realShell(command, channel),
+    1,
+  );
+  await run('true');
+  await readLastLines(link, ['etcd.service'], false, new AbortController().signal);
+  expect(server.commands().at(-1)).toContain('journalctl');
+  expect(await run('echo 1')).toMatchObject({ stdout: '1\n' });
 });

@@ -17,12 +17,14 @@ const LOGIN = Buffer.from('DATA\r\nOK 6d62d92bfbe3575456725c376b0484b4\r\n');
 const connect = () => {
   const written: Buffer[] = [];
   const signals: string[] = [];
+  const pongs: boolean[] = [];
   let lives = 0;
   const client = new BusClient({
     write: (bytes) => written.push(bytes),
     onLive: () => {
       lives += 1;
     },
+    onPong: (isSubscribed) => pongs.push(isSubscribed),
     onSignal: ({ path, member }) => signals.push(`${path} ${member}`),
   });
   /** The calls that were made since the login. */
@@ -33,7 +35,7 @@ const connect = () => {
       .map(decodeMessage)
       .map((call) => ({ serial: call.serial, member: call.member, body: call.body() }));
   };
-  return { client, written, signals, calls, lives: () => lives };
+  return { client, written, signals, pongs, calls, lives: () => lives };
 };
 
 let serial = 0;
@@ -141,6 +143,19 @@ describe('a client of the system bus', () => {
     client.feed(jobNew(':1.90'));
     expect(signals).toHaveLength(1);
     expect(lives()).toBe(2);
+  });
+
+  it.each([
+    ['systemd knows the subscription', ':1.0', 'org.freedesktop.systemd1.AlreadySubscribed', true, 1],
+    ['another says so', ':1.5', 'org.freedesktop.systemd1.AlreadySubscribed', false, 1],
+    ['systemd is not on the bus', 'org.freedesktop.DBus', 'org.freedesktop.DBus.Error.NoReply', false, 1],
+    ['systemd had lost the subscription', ':1.0', undefined, false, 2],
+  ])('reads the answer to a ping if %s', (_, sender, errorName, isSubscribed, lives) => {
+    const bus = live();
+    bus.client.ping();
+    const type = errorName === undefined ? MESSAGE_TYPE.reply : MESSAGE_TYPE.error;
+    bus.client.feed(from(sender, { type, replySerial: bus.calls().at(-1)?.serial ?? 0, errorName }));
+    expect([bus.pongs, bus.lives()]).toEqual([[isSubscribed], lives]);
   });
 
   it('subscribes once, however often the owner of the name changes before the answer', () => {
