@@ -176,9 +176,9 @@ export const expiredPassword = (stderr: string): SshFailure | undefined =>
  */
 export const classifyCommand = (stderr: string, masterAlive: boolean): SshFailure | undefined => {
   const lines = linesOf(stderr);
-  if (lines.some((line) => /Session open refused by peer|session request failed/u.test(line))) {
-    return classifyConnection(stderr);
-  }
+  const refusal = lines.find((line) => /Session open refused by peer|session request failed/u.test(line));
+  // The client then tries a connection of its own, whose end would look like the failure of a jump host.
+  if (refusal !== undefined) return classifyConnection(refusal);
   const unmastered = lines.find(
     (line) =>
       line === NO_MASTER_WORDS || /^(?:kex_exchange_identification|mux_client|Control socket)/u.test(line),

@@ -115,11 +115,11 @@ it('the shell ends with the connection', async () => {
 });
 
 it('the shell gives way to a read of the journal where sshd allows one session', async () => {
-  const { server, link, run } = await connect(
-    (command, channel) =>
-      command.includes('journalctl') ? answer(channel, 0, '') : realShell(command, channel),
-    1,
-  );
+  const { server, link, run } = await connect((command, channel) => {
+    // The server frees a session only when its input has been read.
+    if (command.includes('journalctl')) answer(channel.resume(), 0);
+    else realShell(command, channel);
+  }, 1);
   await run('true');
   await readLastLines(link, ['etcd.service'], false, new AbortController().signal);
   expect(server.commands().at(-1)).toContain('journalctl');

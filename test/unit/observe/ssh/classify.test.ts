@@ -116,3 +116,18 @@ describe('classifyCommand', () => {
     expect(classifyCommand(said('mux-maxsessions.err'), true)).toMatchObject({ kind: 'busy' });
   });
 });
+
+it('a refused session is no failure of a jump host', () => {
+  const failure = classifyCommand(
+    [
+      'mux_client_request_session: session request failed: Session open refused by peer',
+      'kex_exchange_identification: Connection closed by remote host',
+    ].join('\n'),
+    true,
+  );
+  expect(failure).toEqual({
+    kind: 'busy',
+    detail: expect.any(String),
+    remedy: expect.stringContaining('MaxSessions'),
+  });
+});
