@@ -35,6 +35,9 @@ const QUESTION_REST_MS = 15_000;
 /** The view of events asks all nodes, so many at once. */
 const EVENTS_AT_ONCE = 8;
 
+/** With more checks than this, their first good results wait for the next tick: to judge all ten times a second delays the rest. */
+const MANY_CHECKS = 1000;
+
 /** A question about a fault that is yet to be asked, at `dueMs` or later. */
 type Pending = { readonly occasion: Occasion; readonly dueMs: number; readonly retries: number };
 
@@ -199,12 +202,16 @@ export const pollTasks = ({
     const isCommand = target.spec.kind === 'command';
     let last: ProbeResult | undefined;
     let hangs = 0;
+    let isUntroubled = true;
     /** Whether the check passes as before, with the same answer: then the screen does not change. */
     const isRoutine = (result: ProbeResult): boolean => {
       const isKnown = first.count(result.ok);
       const before = reading;
       reading = result.ok ? share(before, readAnswer(target.spec, result)) : undefined;
-      return isKnown && reading !== undefined && reading === before && result.phases.totalMs <= slowMs;
+      isUntroubled &&= result.ok && reading?.reason === undefined;
+      if (reading === undefined || result.phases.totalMs > slowMs) return false;
+      if (isKnown) return reading === before;
+      return isUntroubled && targets.length > MANY_CHECKS && (before ?? reading) === reading;
     };
     return {
       id: target.id,

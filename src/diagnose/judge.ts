@@ -153,8 +153,10 @@ export const judge = (input: JudgeInput): Cluster => {
   const places = placesOf(topology, inventory);
   const cache = cacheFor(input, places);
   const contexts = cache.contexts(contextJudge(input, places));
-  const readings = cache.readings(contexts, ({ id, service, node }, nodeContext) =>
+  const readings = cache.readings(contexts, ({ id, checks, service, node }, nodeContext) =>
     judgeUnits({
+      id,
+      checkIds: checks,
       service,
       node,
       nodeContext,

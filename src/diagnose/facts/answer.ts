@@ -106,7 +106,6 @@ const readFields = (
   let clusterSize: number | undefined;
   let statusFlaw: AnswerFlaw | undefined;
   let isInactive = false;
-  const hasSeveral = fields.filter(({ role }) => role === 'status').length > 1;
 
   for (const field of fields) {
     const value = Object.hasOwn(json, field.name) ? json[field.name] : undefined;
@@ -116,7 +115,7 @@ const readFields = (
         if (value === undefined) missing = field.name;
         else if (!isExpected(field, value)) {
           const said = String(value);
-          const isNamed = hasSeveral || !isWord(said);
+          const isNamed = fields.filter(({ role }) => role === 'status').length > 1 || !isWord(said);
           statusFlaw = {
             kind: 'status',
             value: said,
@@ -177,6 +176,8 @@ const readFields = (
   };
 };
 
+const NO_FIELDS = readFields([], {});
+
 /**
  * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
  * says why.
@@ -184,15 +185,13 @@ const readFields = (
 export const readAnswer = (spec: CheckSpec, result: ProbeResult): Reading => {
   const { answer } = result;
   const values = valuesOf(answer);
-  const { flaws, missing, ...rest } =
-    values !== undefined
-      ? readFields(fieldsOf(spec), values)
-      : { flaws: [], missing: undefined, brokenLinks: [] };
-  const quoted = answer?.kind === 'http' && answer.quote !== undefined && { quote: answer.quote };
-  if (result.ok) {
-    if (flaws.length > 0) return { ...rest, reason: { kind: 'answer', flaws, ...quoted } };
+  const { flaws, missing, brokenLinks, raft, clusterSize } =
+    values === undefined ? NO_FIELDS : readFields(fieldsOf(spec), values);
+  const rest = { brokenLinks, raft, clusterSize };
+  if (result.ok && flaws.length === 0)
     return missing === undefined ? rest : { ...rest, reason: { kind: 'no-field', field: missing } };
-  }
+  const quoted = answer?.kind === 'http' && answer.quote !== undefined && { quote: answer.quote };
+  if (result.ok) return { ...rest, reason: { kind: 'answer', flaws, ...quoted } };
   const code = answer && kindOf(spec).errorCode?.(answer, spec);
   const { kind, detail } = result.failure;
   return {

@@ -121,28 +121,24 @@ export const sampleOf = ({ atMs, phases }: ProbeResult, failure: ProbeFailureKin
   };
 };
 
-const append = <T>(kept: readonly T[], next: T): readonly T[] => [
-  ...(kept.length < HISTORY_LENGTH ? kept : kept.slice(1 - HISTORY_LENGTH)),
-  next,
-];
+const append = <T>(kept: readonly T[], next: T): readonly T[] =>
+  (kept.length < HISTORY_LENGTH ? kept : kept.slice(1 - HISTORY_LENGTH)).concat([next]);
 
 /** The facts after one more result. */
 export const keepVerdicts = (facts: CheckFacts, result: ProbeResult): CheckFacts => {
-  const failure = failureOf(facts.target, result);
-  const next = {
-    ...facts,
-    last: result,
-    ...((result.ok || isAnswer(result.failure.kind)) && { lastAnswer: result }),
-    history: append(facts.history, sampleOf(result, failure)),
-  };
-  if (failure === undefined)
-    return { ...next, lastOk: result, failuresInRow: 0, passesInRow: facts.passesInRow + 1 };
+  const { target, failuresInRow, passesInRow, firstFailure } = facts;
+  const failure = failureOf(target, result);
+  const isPass = failure === undefined;
   return {
-    ...next,
-    failuresInRow: facts.failuresInRow + 1,
-    passesInRow: 0,
-    firstFailure: facts.failuresInRow === 0 ? result : (facts.firstFailure ?? result),
-    lastFailure: result,
+    target,
+    last: result,
+    lastOk: isPass ? result : facts.lastOk,
+    lastAnswer: result.ok || isAnswer(result.failure.kind) ? result : facts.lastAnswer,
+    failuresInRow: isPass ? 0 : failuresInRow + 1,
+    passesInRow: isPass ? passesInRow + 1 : 0,
+    firstFailure: isPass ? firstFailure : (failuresInRow > 0 && firstFailure) || result,
+    lastFailure: isPass ? facts.lastFailure : result,
+    history: append(facts.history, sampleOf(result, failure)),
   };
 };
 

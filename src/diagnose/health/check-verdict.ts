@@ -89,9 +89,11 @@ export const slowLimitMs = ({ target }: Pick<CheckFacts, 'target'>): number =>
 export const tookTooLong = (check: Pick<CheckFacts, 'target'>, { totalMs, lateMs = 0 }: Phases): boolean =>
   totalMs > slowLimitMs(check) && lateMs < LATE_SHARE * totalMs;
 
-const isSlow = (facts: CheckFacts, fall: number): boolean =>
-  facts.history.length >= fall &&
-  facts.history.slice(-Math.max(1, fall)).every((sample) => sample.ok && tookTooLong(facts, sample));
+const isSlow = (facts: CheckFacts, fall: number): boolean => {
+  const { history } = facts;
+  const fast = history.findLastIndex((sample) => !sample.ok || !tookTooLong(facts, sample));
+  return history.length - 1 - fast >= Math.max(1, fall);
+};
 
 const silencesInRow = (facts: CheckFacts): number =>
   facts.history.length - 1 - facts.history.findLastIndex((sample) => sample.ok || isAnswer(sample.failure));
@@ -103,8 +105,8 @@ type CheckJudgement = Omit<CheckReading, 'state'> & Pick<CheckState, 'verdict' |
 const PLAIN = { explainable: false, brokenLinks: [] } as const;
 
 const judgePassing = (facts: CheckFacts, read: ProbeResult, pace: CheckSchedule): CheckJudgement => {
-  const { reason, ...answer } = readAnswer(facts.target.spec, read);
-  const common = { ...answer, readAtMs: read.atMs };
+  const { reason, brokenLinks, raft, clusterSize } = readAnswer(facts.target.spec, read);
+  const common = { brokenLinks, raft, clusterSize, readAtMs: read.atMs };
   if (reason?.kind === 'answer') {
     return { ...common, status: 'answering', verdict: 'degraded', reason, explainable: true };
   }
@@ -117,7 +119,17 @@ const judgePassing = (facts: CheckFacts, read: ProbeResult, pace: CheckSchedule)
       explainable: false,
     };
   }
-  return { ...common, status: 'passing', verdict: 'ok', reason, explainable: false };
+  // Without a spread: this is the usual case.
+  return {
+    brokenLinks,
+    raft,
+    clusterSize,
+    readAtMs: read.atMs,
+    status: 'passing',
+    verdict: 'ok',
+    reason,
+    explainable: false,
+  };
 };
 
 /** A pass after a failure, but fewer than `rise` so far: the old status remains. */
@@ -220,8 +232,20 @@ export const judgeCheck = (
   common: Scheduled,
   nowMs: number,
 ): CheckReading => {
-  const { verdict, reason, ...rest } = judge(facts, common, nowMs);
-  return { ...rest, state: { id, name, verdict, reason } };
+  const { verdict, reason, status, explainable, brokenLinks, raft, clusterSize, readAtMs } = judge(
+    facts,
+    common,
+    nowMs,
+  );
+  return {
+    status,
+    explainable,
+    brokenLinks,
+    raft,
+    clusterSize,
+    readAtMs,
+    state: { id, name, verdict, reason },
+  };
 };
 
 /** A server error (HTTP 5xx), a command that fails, or a DNS or gRPC server that fails or refuses. A body that merely says "degraded" is neither. */

@@ -12,7 +12,7 @@ import type {
   Verdict,
 } from '../../model/cluster.ts';
 import type { HostFault } from '../../model/host.ts';
-import type { CheckId, NodeName } from '../../model/inventory.ts';
+import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { Power, Reason } from '../../model/reason.ts';
 import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
@@ -64,6 +64,9 @@ export type NodeContext = {
 };
 
 export type InstanceInput = {
+  readonly id: InstanceId;
+  /** In the order of the service's checks. */
+  readonly checkIds: readonly CheckId[];
   readonly service: Service;
   readonly node: NodeName;
   readonly nodeContext: NodeContext;

@@ -1,7 +1,6 @@
 /** Judges one instance on its own: combines its checks, and uses systemd's data when they are silent. */
 
 import type { CheckFacts, InstanceState, RaftRole } from '../../model/cluster.ts';
-import { checkId, instanceId } from '../../model/inventory.ts';
 import { unitNotes } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
@@ -372,16 +371,16 @@ const isOnlySilent = (
  * instance does not change.
  */
 const judgeInstance = (input: InstanceInput): InstanceReading => {
-  const { service, node, nodeContext, options, nowMs } = input;
-  const id = instanceId(service.name, node);
+  const { id, checkIds, service, node, nodeContext, options, nowMs } = input;
   const readings: CheckReading[] = [];
   const facts: CheckFacts[] = [];
-  for (const spec of service.checks) {
-    const check = checkId(id, spec.id);
+  checkIds.forEach((check, index) => {
     const known = input.checks.get(check);
     if (known !== undefined) facts.push(known);
-    readings.push(withoutStalePass(input, judgeCheck(check, spec.id, known, options, nowMs)));
-  }
+    readings.push(
+      withoutStalePass(input, judgeCheck(check, service.checks[index]?.id ?? '', known, options, nowMs)),
+    );
+  });
   const unit = unitIn(freshPoll(input.snapshot, nowMs), service.unit);
   const found = nodeContext.reachable
     ? forWantOfStep(input, judgeTogether(input, readings, unit), unit)

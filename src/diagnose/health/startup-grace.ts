@@ -1,6 +1,5 @@
 /** Excuses failures of an instance that is starting, as long as its start may take. */
 
-import { checkId, instanceId } from '../../model/inventory.ts';
 import type { ProbeResult, UnitFacts } from '../../model/observation.ts';
 import { isActiveAtOnce } from '../../model/topology.ts';
 import { elapsedOnNode, isLooping, isUp } from '../../model/unit.ts';
@@ -121,10 +120,7 @@ export const provenStart = (
   if (isProven(input, unit)) return activeEnterMs;
   const isNewEnough = (passedMs: number | undefined): boolean =>
     passedMs !== undefined && (nodeTimeAt(input.clock, passedMs) ?? 0) >= activeEnterMs;
-  const { service, node, checks } = input;
-  const passes = service.checks.map(
-    (spec) => checks.get(checkId(instanceId(service.name, node), spec.id))?.lastOk?.atMs,
-  );
+  const passes = input.checkIds.map((id) => input.checks.get(id)?.lastOk?.atMs);
   return isHealthy && passes.every(isNewEnough) ? activeEnterMs : undefined;
 };
 

@@ -102,7 +102,9 @@ const isLasting = ({ answers, awaitsFirstPoll, power, isUndecided, steps }: Node
  * True when time alone changes the text of a verdict. A healthy or down instance keeps its text until its data is too
  * old, except while systemd counts the seconds until its next attempt, or of its stop.
  */
-const showsTime = ({ verdict, reason, unit }: InstanceReading): boolean => {
+const showsTime = ({ verdict, reason, unit, ageMs }: InstanceReading): boolean => {
+  // Nothing is known of it that could grow old.
+  if (reason?.kind === 'unseen' && ageMs === undefined && unit === undefined) return false;
   if (verdict === 'ok') return reason?.kind === 'certificate-ends';
   return verdict !== 'down' || isActivating(unit) || isStopping(unit);
 };

@@ -8,6 +8,7 @@ import {
   connect,
   createSecureContext,
   getCACertificates,
+  type PeerCertificate,
   type SecureContext,
 } from 'node:tls';
 import type { buildConnector } from 'undici';
@@ -16,7 +17,7 @@ import type { CheckTarget } from '../../model/inventory.ts';
 import type { Certificate } from '../../model/observation.ts';
 import type { CheckSpec, ServiceName } from '../../model/topology.ts';
 import { readCertificate } from './certificate.ts';
-import { type Stage, TLS_MATERIAL_CODE } from './failure.ts';
+import { failureOf, type Stage, TLS_MATERIAL_CODE } from './failure.ts';
 import { type Reaching, reachTcp, type Way } from './reach.ts';
 
 /** TLS settings for the probes. All texts are PEM. */
@@ -64,15 +65,34 @@ const readKnownCas = (): string[] => [
   ...new Set([...getCACertificates('system'), ...getCACertificates('default')]),
 ];
 
+/**
+ * The key exchange of checks that send no secret. Node's own first message carries a post-quantum key, which costs
+ * several times the CPU. To name more groups would not do: servers then ask for the strongest, in one more round trip.
+ */
+const CHEAP_GROUPS = 'X25519:P-256';
+
+/** A token may be in a header, or in the query of a path. */
+const sendsSecret = (spec: CheckSpec, { headers = {} }: Credentials = {}): boolean =>
+  Object.keys(headers).length > 0 || ('path' in spec && spec.path.includes('?'));
+
+type Groups = 'cheap' | 'all';
 type Verified = Pick<Connection, 'certificate' | 'verifiedAtMs'>;
 type Session = Verified & { readonly ticket: Buffer };
 
 export const usesTls = (spec: CheckSpec): boolean =>
   spec.kind === 'https' || ((spec.kind === 'grpc' || spec.kind === 'tcp') && spec.tls === true);
 
-/** Key for reusing connections: the same check, way, address and server name. */
-export const keyOf = ({ id, via, host, port, serverName }: CheckTarget): string =>
-  `${id} ${via} ${host} ${port} ${serverName}`;
+const keys = new WeakMap<CheckTarget, string>();
+
+/** Key for reusing connections: the same check, way, address and server name. A new text would be hashed anew. */
+export const keyOf = (target: CheckTarget): string => {
+  const known = keys.get(target);
+  if (known !== undefined) return known;
+  const { id, via, host, port, serverName } = target;
+  const key = [id, via, host, port, serverName].join(' ');
+  keys.set(target, key);
+  return key;
+};
 
 /** Whether a new client would refuse the certificate of a connection, or of a session to resume. */
 export const hasExpired = ({ certificate }: Verified, clock: Clock, insecure: boolean): boolean =>
@@ -94,11 +114,16 @@ export type DiallerOptions = {
 export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions): Dialler => {
   const { insecure } = tls;
   const sessions = new Map<string, Session>();
-  const contexts = new Map<Credentials, SecureContext>();
-  const secureContext = (service: ServiceName): SecureContext => {
+  const contexts = {
+    cheap: new Map<Credentials, SecureContext>(),
+    all: new Map<Credentials, SecureContext>(),
+  };
+  /** With which groups the last handshake of each check was made, unless it failed. */
+  const accepted = new Map<string, Groups>();
+  const secureContext = (service: ServiceName, groups: Groups): SecureContext => {
     const presented = credentials?.get(service);
     const own = (presented?.ca ?? presented?.cert) === undefined ? tls : (presented ?? tls);
-    const known = contexts.get(own);
+    const known = contexts[groups].get(own);
     if (known !== undefined) return known;
     const ca = own.ca ?? tls.ca;
     const { cert, key } = own.cert === undefined ? tls : own;
@@ -110,16 +135,24 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
         key,
         // As in curl, an authority that is trusted need not be a root.
         allowPartialTrustChain: true,
+        ...(groups === 'cheap' && { ecdhCurve: CHEAP_GROUPS }),
       });
-      contexts.set(own, context);
+      contexts[groups].set(own, context);
       return context;
     } catch (error) {
+      // In FIPS mode there is no X25519.
+      if (groups === 'cheap') return secureContext(service, 'all');
       const reason = error instanceof Error ? error.message : String(error);
       throw refused(TLS_MATERIAL_CODE, `configured ca, cert or key cannot be used: ${reason}`);
     }
   };
 
-  const dial = (target: CheckTarget, connection: Connection, callback: buildConnector.Callback): void => {
+  const dial = (
+    target: CheckTarget,
+    connection: Connection,
+    callback: buildConnector.Callback,
+    forced?: Groups,
+  ): void => {
     const key = keyOf(target);
     const begunMs = clock.monotonic();
     const known = sessions.get(key);
@@ -131,6 +164,8 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
         : undefined;
     const { spec } = target;
     const isGrpc = spec.kind === 'grpc';
+    const groups =
+      forced ?? accepted.get(key) ?? (sendsSecret(spec, credentials?.get(target.service)) ? 'all' : 'cheap');
     Object.assign(connection, {
       dials: connection.dials + 1,
       stage: isIP(target.host) === 0 ? 'name' : 'connect',
@@ -192,12 +227,14 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
         if (passed && ticket !== undefined) sessions.set(key, { ticket, certificate, verifiedAtMs });
       };
 
+      let peer: PeerCertificate | undefined;
       let settled = false;
       const settle = (error?: Error): void => {
         if (settled) return;
         settled = true;
         if (error === undefined) {
           passed = true;
+          accepted.set(key, groups);
           keepSession();
           // HTTP/2 takes the data from below the socket.
           if (!isGrpc) socket.on('readable', () => connection.onData?.());
@@ -206,7 +243,11 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
         }
         sessions.delete(key);
         socket.destroy();
-        callback(error, null);
+        // The server may want another group, which it can say in many ways. After a success that is no likely reason.
+        const isNew = !accepted.delete(key);
+        if (isNew && groups === 'cheap' && failureOf(error).kind === 'protocol')
+          dial(target, connection, callback, 'all');
+        else callback(error, null);
       };
 
       // 'secure' comes before Node verifies the certificate and, if it is bad, destroys the socket. Only here can the
@@ -214,16 +255,19 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
       socket.prependListener('secure', () => {
         connection.tlsMs = lap();
         const resumed = session !== undefined && socket.isSessionReused();
-        connection.certificate = resumed ? session.certificate : readCertificate(socket.getPeerCertificate());
+        peer = resumed ? undefined : socket.getPeerCertificate();
+        connection.certificate = peer === undefined ? session?.certificate : readCertificate(peer);
         if (resumed) connection.verifiedAtMs = session.verifiedAtMs;
+        // Node would read it again, with its whole chain, only to hand it to `checkServerIdentity` above.
+        Object.assign(socket, { getPeerCertificate: () => peer });
       });
       socket.on('secureConnect', () => {
         connection.stage = 'answer';
-        settle(
-          insecure || socket.isSessionReused()
-            ? undefined
-            : checkServerIdentity(target.serverName, socket.getPeerCertificate()),
-        );
+        const wrongName =
+          insecure || peer === undefined ? undefined : checkServerIdentity(target.serverName, peer);
+        // The socket would keep it for its whole life.
+        peer = undefined;
+        settle(wrongName);
       });
       // TLS 1.2 sends its session before the verification, TLS 1.3 sends its tickets after it.
       socket.on('session', (given) => {
@@ -234,7 +278,7 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
     };
 
     // Throws if the configured certificates cannot be used.
-    const context = !usesTls(spec) ? undefined : secureContext(target.service);
+    const context = !usesTls(spec) ? undefined : secureContext(target.service, groups);
     connection.reaching = reachTcp({
       host: target.host,
       port: target.port,

@@ -11,7 +11,7 @@ import type { Answer, Check } from '../../model/checks/kinds.ts';
 import { hostPort } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
-import type { OwnSchedule } from '../../model/topology.ts';
+import type { OwnSchedule, ServiceName } from '../../model/topology.ts';
 import { withCertificate } from './certificate.ts';
 import {
   failureOf,
@@ -32,7 +32,7 @@ import {
   keyOf,
   usesTls,
 } from './http-connect.ts';
-import { createMask } from './mask.ts';
+import { createMask, type Mask } from './mask.ts';
 import { createPeriods } from './renewal.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
@@ -93,14 +93,35 @@ export type HttpProbe = {
   readonly close: () => Promise<void>;
 };
 
-/** `tripMs`: how long its last answer took to begin. */
+type Read = ReturnType<Exchange['read']>;
+
+/** What is the same for each probe of a check. */
+type Plan = Exchange & { readonly mask: Mask };
+
 type Line = {
+  readonly key: string;
   readonly server: string;
   readonly client: Client;
   readonly connection: Connection;
+  /** How long its last answer took to begin. */
   tripMs?: number;
+  /** Its last short answer, and how that was read. Most services send the same again. */
+  said?: { readonly status: number; readonly body: string; readonly reading: Read };
 };
 type Head = Pick<HttpReply, 'status' | 'statusText' | 'location' | 'contentEncoding'>;
+
+/** Optional fields are set one by one: to spread them costs more than the request. */
+type Growing<T> = { -readonly [K in keyof T]: T[K] };
+
+const replyOf = (
+  { status, statusText, location, contentEncoding }: Head,
+  fields: HttpReply['fields'],
+  chunks: readonly Buffer[],
+  broken?: ProbeFailure,
+) => {
+  const body = (chunks.length === 1 && chunks[0]) || Buffer.concat(chunks);
+  return { status, statusText, location, contentEncoding, fields, body, broken };
+};
 
 const first = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value.join(', ') : value;
@@ -134,6 +155,28 @@ const unpacked = (reply: HttpReply, maxBytes: number): HttpReply => {
 
 const tooLarge = (maxBytes: number): ProbeFailure =>
   probeFailure('too-large', `body larger than ${maxBytes / 1024} KiB`);
+
+/** A body up to this size is kept until the next one, to compare them. */
+const SAID_BYTES = 1024;
+
+const readOn = (
+  line: Line,
+  spec: ExchangeSpec,
+  { read, mask, maxBytes }: Plan,
+  came: HttpReply & { readonly body: Buffer },
+): Read => {
+  const { status, body, broken, contentEncoding } = came;
+  const isPlain =
+    spec.kind !== 'grpc' && (broken ?? contentEncoding) === undefined && body.length <= SAID_BYTES;
+  const text = isPlain ? body.toString('latin1') : undefined;
+  if (line.said?.status === status && line.said.body === text) return line.said.reading;
+  const reply = unpacked(came, maxBytes);
+  const mayBeSlow = reply.body.length > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
+  const reading = readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.from(reply.body)) }), mayBeSlow);
+  // After a failure the line is dropped.
+  if (text !== undefined) line.said = { status, body: text, reading };
+  return reading;
+};
 
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 const REDIRECTS_MAX = 3;
@@ -178,6 +221,18 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
   const serial = new Set<string>();
   const periodOf = createPeriods();
 
+  const plans = new Map<ExchangeSpec, Map<ServiceName, Plan>>();
+  const planOf = ({ service }: CheckTarget, spec: ExchangeSpec): Plan => {
+    const known = plans.get(spec)?.get(service);
+    if (known !== undefined) return known;
+    const { headers: own = {} } = credentials?.get(service) ?? {};
+    const { request, ...rest } = exchangeOf(spec);
+    const headers = { 'user-agent': 'plasmatop', ...request.headers, ...own };
+    const plan = { ...rest, request: { ...request, headers }, mask: createMask(own) };
+    plans.set(spec, (plans.get(spec) ?? new Map()).set(service, plan));
+    return plan;
+  };
+
   const openLine = (target: CheckTarget): Line => {
     const connection: Connection = { dials: 0, stage: 'connect', verifiedAtMs: 0 };
     const client = new Client(originOf(target), {
@@ -189,7 +244,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
       headersTimeout: 0,
       bodyTimeout: 0,
     });
-    const line: Line = { server: serverOf(target), client, connection };
+    const line: Line = { key: keyOf(target), server: serverOf(target), client, connection };
     open.add(line);
     return line;
   };
@@ -211,9 +266,9 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
     return undefined;
   };
 
-  const giveBack = (target: CheckTarget, line: Line): void => {
+  const giveBack = (line: Line): void => {
     if (!open.has(line)) return;
-    const key = keyOf(target);
+    const { key } = line;
     if (idle.has(key) || serial.has(line.server)) void drop(line);
     else idle.set(key, line);
   };
@@ -229,8 +284,8 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
     new Promise((resolve) => {
       const atMs = clock.now();
       const watch = startStopwatch(clock);
-      const { headers: own = {} } = credentials?.get(target.service) ?? {};
-      const mask = createMask(own);
+      const plan = planOf(target, spec);
+      const { request, maxBytes, mask } = plan;
       let line = taken;
       const dialsBefore = line.connection.dials;
       let retried = false;
@@ -240,15 +295,15 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
       let head: Head | undefined;
       const fields: Record<string, string> = {};
       const keepFields = (from: Readonly<Record<string, string | string[] | undefined>>): void => {
+        if (spec.kind !== 'grpc') return;
         for (const name of GRPC_FIELDS) {
           const value = first(from[name]);
           if (value !== undefined) fields[name] = mask.text(unescapeText(value));
         }
       };
-      const { request, maxBytes, read } = exchangeOf(spec);
-      const chunks: Uint8Array[] = [];
+      const chunks: Buffer[] = [];
       let bytes = 0;
-      let { path } = request;
+      let asked = request;
       let redirects = 0;
 
       const dialled = (): boolean => retried || line.connection.dials > dialsBefore;
@@ -259,15 +314,17 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
 
       const phases = (): Phases => {
         const nowMs = watch.now();
-        const { dnsMs, connectMs, tlsMs } = dialled() ? line.connection : {};
-        return {
-          ...(dnsMs !== undefined && { dnsMs }),
-          ...(connectMs !== undefined && { connectMs }),
-          ...(tlsMs !== undefined && { tlsMs }),
-          ...(headMs !== undefined && sentMs !== undefined && { firstByteMs: headMs - sentMs }),
-          ...(headMs !== undefined && { bodyMs: nowMs - headMs }),
-          ...watch.total(),
-        };
+        const all: Growing<Phases> = watch.total();
+        if (dialled()) {
+          const { dnsMs, connectMs, tlsMs } = line.connection;
+          if (dnsMs !== undefined) all.dnsMs = dnsMs;
+          if (connectMs !== undefined) all.connectMs = connectMs;
+          if (tlsMs !== undefined) all.tlsMs = tlsMs;
+        }
+        if (headMs === undefined) return all;
+        if (sentMs !== undefined) all.firstByteMs = headMs - sentMs;
+        all.bodyMs = nowMs - headMs;
+        return all;
       };
 
       /** Ends the exchange. `broken` means that the reply is incomplete. Only a pass keeps the connection. */
@@ -277,29 +334,24 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
         endDeadline();
         line.connection.onData = undefined;
         const { certificate } = line.connection;
-        const common = {
-          atMs,
-          phases: phases(),
-          ...(certificate !== undefined && { certificate }),
-          ...(tls.insecure && usesTls(spec) && { insecure: true }),
-        };
-        const reply = head && unpacked({ ...head, fields, body: Buffer.concat(chunks), broken }, maxBytes);
-        const mayBeSlow =
-          (reply?.body.length ?? 0) > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
-        const reading =
-          reply && readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.from(reply.body)) }), mayBeSlow);
+        const took = phases();
+        const reading = head && readOn(line, spec, plan, replyOf(head, fields, chunks, broken));
         const failure = reading === undefined ? broken : reading.failure;
-        line.tripMs = common.phases.firstByteMs;
-        if ((broken ?? failure) === undefined) giveBack(target, line);
+        const answer = reading?.answer;
+        line.tripMs = took.firstByteMs;
+        if ((broken ?? failure) === undefined) giveBack(line);
         else void drop(line);
-        if (failure !== undefined) {
-          resolve({
-            ...common,
-            ok: false,
-            ...(reading?.answer && { answer: reading.answer }),
-            failure: withCertificate(failure, certificate, target.serverName, clock.now()),
-          });
-        } else if (reading?.answer !== undefined) resolve({ ...common, ok: true, answer: reading.answer });
+        const result: Growing<ProbeResult> | undefined =
+          failure === undefined
+            ? answer && { atMs, phases: took, ok: true, answer }
+            : {
+                ...{ atMs, phases: took, ok: false, ...(answer && { answer }) },
+                failure: withCertificate(failure, certificate, target.serverName, clock.now()),
+              };
+        if (result === undefined) return;
+        if (certificate !== undefined) result.certificate = certificate;
+        if (tls.insecure && usesTls(spec)) result.insecure = true;
+        resolve(result);
       };
 
       /** Stops an endless reply that is neither header nor body; otherwise it would be read until the deadline. */
@@ -327,8 +379,8 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
           head = {
             status,
             statusText: mask.text(statusText),
-            ...(location !== undefined && { location: mask.text(location) }),
-            ...(contentEncoding !== undefined && { contentEncoding: mask.text(contentEncoding) }),
+            location: location && mask.text(location),
+            contentEncoding: contentEncoding && mask.text(contentEncoding),
           };
         },
         onResponseData: (_controller, chunk) => {
@@ -340,10 +392,11 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
         onResponseEnd: (_controller, trailers) => {
           keepFields(trailers);
           const moved =
-            head && !ended && redirects < REDIRECTS_MAX ? movedTo(target, spec, path, head) : undefined;
+            head && !ended && redirects < REDIRECTS_MAX ? movedTo(target, spec, asked.path, head) : undefined;
           if (moved === undefined) return end();
           redirects += 1;
-          [path, head, headMs, bytes, chunks.length] = [moved, undefined, undefined, 0, 0];
+          asked = { ...request, path: moved };
+          [head, headMs, bytes, chunks.length] = [undefined, undefined, 0, 0];
           ask();
         },
         onResponseError: (_controller, reported) => {
@@ -359,10 +412,7 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
           } else end(head === undefined ? failureOf(error) : brokenBody(error, bytes));
         },
       };
-      const ask = (): void => {
-        const headers = { 'user-agent': 'plasmatop', ...request.headers, ...own };
-        line.client.dispatch({ ...request, path, headers }, handler);
-      };
+      const ask = (): void => void line.client.dispatch(asked, handler);
 
       const { timeoutMs = options.timeoutMs } = spec;
       const endDeadline = startDeadline(timeoutMs + extraMs, signal, (why) =>
@@ -406,9 +456,10 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
 
   const probe: HttpProbe['probe'] = async (target, spec, signal) => {
     const result = await probeRenewing(target, spec, signal);
-    const server = serverOf(target);
+    if (signal.aborted || !isIgnored(result)) return result;
     // The server may be waiting on a connection of ours, also on that of another check.
-    if (signal.aborted || !isIgnored(result) || !leave(server)) return result;
+    const server = serverOf(target);
+    if (!leave(server)) return result;
     const alone = await exchange(target, spec, signal, openLine(target));
     if (!alone.ok && alone.answer === undefined) return result;
     serial.add(server);

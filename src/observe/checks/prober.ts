@@ -82,20 +82,14 @@ const NO_SSH: Way = {
 
 /** Opens and loads nothing yet. */
 export const createProber = (options: ProberOptions): Prober => {
-  const { clock } = options;
+  const { clock, random } = options;
   const wayTo = ({ via, node }: CheckTarget): Way | undefined =>
     via === 'ssh' ? (options.link?.(node) ?? NO_SSH) : undefined;
   let http: Promise<HttpProbe> | undefined;
-  const loadHttp = (): Promise<HttpProbe> => {
-    http ??= import('./http.ts').then(({ createHttpProbe }) => createHttpProbe({ ...options, wayTo }));
-    return http;
-  };
-
   let tls: Promise<TlsProbe> | undefined;
-  const loadTls = (): Promise<TlsProbe> => {
-    tls ??= import('./tls.ts').then(({ createTlsProbe }) => createTlsProbe({ ...options, wayTo }));
-    return tls;
-  };
+  // To import a module again costs more than to probe.
+  let dns: Promise<typeof import('./dns.ts')> | undefined;
+  let tcp: Promise<typeof import('./tcp.ts')> | undefined;
 
   const commands = new Map<NodeName, PQueue>();
 
@@ -106,14 +100,11 @@ export const createProber = (options: ProberOptions): Prober => {
       case 'http':
       case 'https':
       case 'grpc':
-        return (await loadHttp()).probe(target, spec, signal);
+        http ??= import('./http.ts').then(({ createHttpProbe }) => createHttpProbe({ ...options, wayTo }));
+        return (await http).probe(target, spec, signal);
       case 'dns':
-        return (await import('./dns.ts')).probeDns(
-          target,
-          spec,
-          { ...options, timeoutMs, way: wayTo(target) },
-          signal,
-        );
+        dns ??= import('./dns.ts');
+        return (await dns).probeDns(target, spec, { timeoutMs, clock, random, way: wayTo(target) }, signal);
       case 'command': {
         const { probeCommand } = await import('./command.ts');
         const queue = commands.get(target.node) ?? new PQueue();
@@ -122,11 +113,16 @@ export const createProber = (options: ProberOptions): Prober => {
         commands.set(target.node, queue);
         return queue.add(() => probeCommand(spec, link, clock, signal));
       }
-      case 'tcp':
-        if (spec.tls) return (await loadTls())(target, timeoutMs, signal);
-        return (await import('./tcp.ts')).probeTcp(target, { timeoutMs, clock, way: wayTo(target) }, signal);
       default: {
-        const [{ probeTcp }, talk] = await Promise.all([import('./tcp.ts'), loadTalk(spec)]);
+        if (spec.kind === 'tcp' && spec.tls) {
+          tls ??= import('./tls.ts').then(({ createTlsProbe }) => createTlsProbe({ ...options, wayTo }));
+          return (await tls)(target, timeoutMs, signal);
+        }
+        tcp ??= import('./tcp.ts');
+        const [{ probeTcp }, talk] = await Promise.all([
+          tcp,
+          spec.kind === 'tcp' ? undefined : loadTalk(spec),
+        ]);
         return probeTcp(target, { timeoutMs, clock, way: wayTo(target), talk }, signal);
       }
     }

@@ -12,8 +12,7 @@ const GOLDEN_RATIO = 0.618_034;
 export const createPeriods = (): ((target: CheckTarget) => number) => {
   const shares = new Map<CheckId, number>();
   return ({ id, via = 'direct' }) => {
-    const share = shares.get(id) ?? 0.5 + ((shares.size * GOLDEN_RATIO) % 1);
-    shares.set(id, share);
-    return Math.max(RENEW_MS, shares.size * SPACING_MS[via] * share);
+    if (!shares.has(id)) shares.set(id, 0.5 + ((shares.size * GOLDEN_RATIO) % 1));
+    return Math.max(RENEW_MS, shares.size * SPACING_MS[via] * (shares.get(id) ?? 1));
   };
 };

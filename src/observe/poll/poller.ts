@@ -2,6 +2,7 @@
  * Runs tasks repeatedly, each on its own schedule, until stopped. Never throws, never gives up on a task, and never
  * runs a task twice at once. Their number is not limited, so that unreachable nodes cannot delay the others.
  */
+import { getEventListeners } from 'node:events';
 import type { Clock } from '../../lib/clock.ts';
 import { begin, FIRST_CONTACT_SPACING_MS, finish, firstSchedule, nudge, type Schedule } from './schedule.ts';
 
@@ -48,13 +49,26 @@ const INTERVALS_IN_TIME = 2;
 /** How long stop() waits for tasks that ignore their signal. */
 export const STOP_GRACE_MS = 500;
 
+/** While fewer first runs than this are under way, the next ones do not wait for their time. */
+const FIRST_AT_ONCE = 32;
+/** As long as that goes on, a task that has succeeded leaves out its turns for up to this time: the unknown comes first. */
+const YIELD_MS = 10_000;
+
+/** Tasks that repeat begin up to this much early, together: to wake for each costs more than its poll. */
+const GRAIN_MS = 20;
+
 type Entry = {
   readonly task: PollTask;
   schedule: Schedule;
   /** When the last finished run began; undefined before it, and after a failed run. */
   polledMs?: number | undefined;
-  timer?: NodeJS.Timeout | undefined;
+  slot?: Slot | undefined;
+  /** Nobody has asked for its next run. */
+  mayYield?: boolean;
 };
+
+/** The tasks that wait for one timer. */
+type Slot = { readonly waiting: Entry[]; readonly timer: NodeJS.Timeout };
 
 /** Creates a poller that does nothing until `start()`. */
 export const createPoller = (options: PollerOptions): Poller => {
@@ -64,27 +78,59 @@ export const createPoller = (options: PollerOptions): Poller => {
   let state: 'new' | 'going' | 'stopped' = 'new';
   let stopping: Promise<void> | undefined;
 
-  const arm = (entry: Entry): void => {
-    clearTimeout(entry.timer);
-    if (state !== 'going' || running.has(entry) || entry.schedule.dueMs === Infinity) return;
-    // Rounded up: setTimeout only has whole ms, and waking before the due time would need a second timer.
-    const delayMs = Math.max(0, Math.ceil(entry.schedule.dueMs - clock.monotonic()));
-    entry.timer = setTimeout(() => launch(entry), delayMs);
+  /** The tasks that wait for their first run, in their order, and those that are in it. */
+  const unbegun = new Set<Entry>();
+  const beginning = new Set<Entry>();
+  let hurriedMs = Number.NEGATIVE_INFINITY;
+
+  /** By the time at which they are due. */
+  const slots = new Map<number, Slot>();
+  /** Those of ended runs: a new one is costly. */
+  const spare: AbortController[] = [];
+
+  const openSlot = (atMs: number): Slot => {
+    const fire = (): void => {
+      slots.delete(atMs);
+      // A task that was nudged meanwhile waits in another one.
+      for (const entry of slot.waiting) if (entry.slot === slot) takeTurn(entry);
+    };
+    const slot: Slot = {
+      waiting: [],
+      timer: setTimeout(fire, Math.max(0, Math.ceil(atMs - clock.monotonic()))),
+    };
+    slots.set(atMs, slot);
+    return slot;
+  };
+
+  const arm = (entry: Entry, grainMs = 1): void => {
+    const { dueMs } = entry.schedule;
+    if (state !== 'going' || running.has(entry) || dueMs === Infinity) return;
+    const atMs = Math.floor(dueMs / grainMs) * grainMs;
+    entry.slot = slots.get(atMs) ?? openSlot(atMs);
+    entry.slot.waiting.push(entry);
+  };
+
+  const takeTurn = (entry: Entry): void => {
+    const { schedule, polledMs, mayYield } = entry;
+    const nowMs = clock.monotonic();
+    const dueMs = nowMs + schedule.intervalMs;
+    const isRush = unbegun.size > 0 && nowMs - hurriedMs < schedule.intervalMs;
+    if (isRush && mayYield && polledMs !== undefined && dueMs - polledMs <= YIELD_MS) {
+      entry.schedule = { ...schedule, dueMs };
+      arm(entry, GRAIN_MS);
+    } else launch(entry);
   };
 
   const launch = (entry: Entry): void => {
-    const begun = begin(entry.schedule, clock.monotonic());
-    if (begun === undefined) {
-      // A timer may fire a moment before the monotonic clock agrees.
-      arm(entry);
-      return;
-    }
-    entry.schedule = begun;
-    const controller = new AbortController();
-    running.set(entry, { controller, done: pollOnce(entry, controller.signal) });
+    entry.schedule = begin(entry.schedule, clock.monotonic());
+    if (unbegun.delete(entry)) beginning.add(entry);
+    entry.slot = undefined;
+    const controller = spare.pop() ?? new AbortController();
+    running.set(entry, { controller, done: pollOnce(entry, controller) });
   };
 
-  const pollOnce = async (entry: Entry, signal: AbortSignal): Promise<void> => {
+  const pollOnce = async (entry: Entry, controller: AbortController): Promise<void> => {
+    const { signal } = controller;
     let ok = false;
     try {
       // Yields first, so that launch() has recorded the run before a task that never yields can end.
@@ -94,17 +140,28 @@ export const createPoller = (options: PollerOptions): Poller => {
       // A task reports its own errors; for the schedule it is one more failure.
     }
     running.delete(entry);
+    entry.mayYield = !entry.schedule.again;
+    if (getEventListeners(signal, 'abort').length === 0) spare.push(controller);
     entry.polledMs = ok ? entry.schedule.runningSinceMs : undefined;
     const plainMs = entry.task.paceMs?.() ?? entry.task.intervalMs;
     // The interval is not stretched after a failure, so that faults are confirmed as fast as usual.
     const intervalMs = ok ? plainMs * stretch() : plainMs;
     entry.schedule = finish({ ...entry.schedule, intervalMs }, ok, clock.monotonic(), random());
-    arm(entry);
+    arm(entry, Math.min(GRAIN_MS, Math.ceil(intervalMs / 100)));
+    if (beginning.delete(entry) && ok) hurry();
+  };
+
+  /** A first run that has succeeded makes room for two more: the pace is what the nodes and this host can take. */
+  const hurry = (): void => {
+    hurriedMs = clock.monotonic();
+    const [next, another] = unbegun;
+    for (const entry of [next, another])
+      if (entry !== undefined && state === 'going' && beginning.size < FIRST_AT_ONCE) launch(entry);
   };
 
   const stop = async (): Promise<void> => {
     state = 'stopped';
-    for (const entry of entries.values()) clearTimeout(entry.timer);
+    for (const { timer } of slots.values()) clearTimeout(timer);
     const inFlight = [...running.values()];
     for (const { controller } of inFlight) controller.abort();
     let grace: NodeJS.Timeout | undefined;
@@ -123,7 +180,10 @@ export const createPoller = (options: PollerOptions): Poller => {
         const schedule = firstSchedule(task.intervalMs, index, clock.monotonic(), task.patience);
         entries.set(task.id, { task, schedule });
       }
-      for (const entry of entries.values()) arm(entry);
+      for (const entry of entries.values()) {
+        if (entry.schedule.dueMs !== Infinity) unbegun.add(entry);
+        arm(entry);
+      }
     },
     stop: () => {
       stopping ??= stop();
@@ -145,6 +205,7 @@ export const createPoller = (options: PollerOptions): Poller => {
         const entry = entries.get(id);
         if (entry === undefined) continue;
         entry.schedule = nudge(entry.schedule, nowMs + position * FIRST_CONTACT_SPACING_MS);
+        entry.mayYield = false;
         position += 1;
         arm(entry);
       }

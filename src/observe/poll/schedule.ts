@@ -1,12 +1,12 @@
 /**
- * Computes when a task runs next, with jitter and backoff, and never twice at once. Pure data; all times are monotonic
+ * Computes when a task runs next, with jitter and backoff. Pure data; all times are monotonic
  * ms.
  */
 
 /** The longest time between two polls of a failing task, unless its own interval is longer. */
 export const BACKOFF_CAP_MS = 15_000;
 const PATIENCE = 2;
-/** Time between two first contacts, ms: each needs a TLS handshake, so there are at most 200 a second. */
+/** Time between two first contacts, ms, unless the earlier ones are answered sooner: each needs a TLS handshake. */
 export const FIRST_CONTACT_SPACING_MS = 5;
 
 const JITTER = 0.1;
@@ -51,18 +51,26 @@ export const delayAfter = (
   return Math.max(intervalMs, backedOff) * (1 - JITTER + 2 * JITTER * random);
 };
 
-/** Marks a run as begun; undefined when the task is not due or is already running. */
-export const begin = (schedule: Schedule, nowMs: number): Schedule | undefined =>
-  schedule.runningSinceMs !== undefined || schedule.dueMs > nowMs
-    ? undefined
-    : { ...schedule, runningSinceMs: nowMs, again: false };
+/** Marks a run as begun. */
+export const begin = (schedule: Schedule, nowMs: number): Schedule => ({
+  ...schedule,
+  runningSinceMs: nowMs,
+  again: false,
+});
 
 /** Marks the current run as finished and sets the next due time, which is never in the past. */
 export const finish = (schedule: Schedule, ok: boolean, nowMs: number, random: number): Schedule => {
-  const { runningSinceMs = nowMs, ...rest } = schedule;
+  const { runningSinceMs = nowMs, intervalMs, patience, again } = schedule;
   const failuresInRow = ok ? 0 : schedule.failuresInRow + 1;
-  const next = runningSinceMs + delayAfter(schedule.intervalMs, failuresInRow, random, schedule.patience);
-  return { ...rest, failuresInRow, dueMs: schedule.again ? nowMs : Math.max(nowMs, next), again: false };
+  const next = runningSinceMs + delayAfter(intervalMs, failuresInRow, random, patience);
+  return {
+    intervalMs,
+    patience,
+    dueMs: again ? nowMs : Math.max(nowMs, next),
+    failuresInRow,
+    again: false,
+    runningSinceMs: undefined,
+  };
 };
 
 /**
