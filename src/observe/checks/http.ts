@@ -5,6 +5,7 @@
 
 import { gunzipSync } from 'node:zlib';
 import { Client, type Dispatcher } from 'undici';
+import { leaveWasmUnoptimised } from '../../lib/engine.ts';
 import { codeOf } from '../../lib/error-code.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
 import type { Answer, Check } from '../../model/checks/kinds.ts';
@@ -213,6 +214,7 @@ const isStale = (error: unknown): boolean => STALE_CODES.has(codeOf(error));
 /** Opens nothing before the first probe. */
 export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: number }): HttpProbe => {
   const { tls, credentials, clock } = options;
+  leaveWasmUnoptimised();
   const connectorFor = createDialler(options);
   /** Holds connections between probes only, so that two probes of one target never share one. */
   const idle = new Map<string, Line>();
