@@ -10,10 +10,11 @@ import {
   getCACertificates,
   type PeerCertificate,
   type SecureContext,
+  type TLSSocket,
 } from 'node:tls';
 import type { buildConnector } from 'undici';
 import type { Clock } from '../../lib/clock.ts';
-import type { CheckTarget } from '../../model/inventory.ts';
+import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { Certificate } from '../../model/observation.ts';
 import type { CheckSpec, ServiceName } from '../../model/topology.ts';
 import { readCertificate } from './certificate.ts';
@@ -75,6 +76,7 @@ const CHEAP_GROUPS = 'X25519:P-256';
 const sendsSecret = (spec: CheckSpec, { headers = {} }: Credentials = {}): boolean =>
   Object.keys(headers).length > 0 || ('path' in spec && spec.path.includes('?'));
 
+type Shown = Pick<Connection, 'certificate'> & { readonly peer: PeerCertificate };
 type Groups = 'cheap' | 'all';
 type Verified = Pick<Connection, 'certificate' | 'verifiedAtMs'>;
 type Session = Verified & { readonly ticket: Buffer };
@@ -100,6 +102,8 @@ export const hasExpired = ({ certificate }: Verified, clock: Clock, insecure: bo
 
 /** Creates a connector for undici that connects to `target` and keeps `connection` up to date. */
 export type Dialler = (target: CheckTarget, connection: Connection) => buildConnector.connector;
+
+const readNothing = (): object => ({});
 
 const refused = (code: string, message: string): Error => Object.assign(new Error(message), { code });
 
@@ -145,6 +149,19 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
       const reason = error instanceof Error ? error.message : String(error);
       throw refused(TLS_MATERIAL_CODE, `configured ca, cert or key cannot be used: ${reason}`);
     }
+  };
+
+  /** The last certificate of each node. Its services often share one, and to read it costs a tenth of a handshake. */
+  const shown = new Map<NodeName, Shown>();
+  const shownBy = (socket: TLSSocket, node: NodeName): Shown => {
+    // Node gives it only once.
+    const x509 = socket.getPeerX509Certificate();
+    const known = shown.get(node);
+    if (x509 !== undefined && known?.peer.fingerprint256 === x509.fingerprint256) return known;
+    const peer = x509?.toLegacyObject() ?? socket.getPeerCertificate();
+    const read = { peer, certificate: readCertificate(peer) };
+    shown.set(node, read);
+    return read;
   };
 
   const dial = (
@@ -255,19 +272,16 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
       socket.prependListener('secure', () => {
         connection.tlsMs = lap();
         const resumed = session !== undefined && socket.isSessionReused();
-        peer = resumed ? undefined : socket.getPeerCertificate();
-        connection.certificate = peer === undefined ? session?.certificate : readCertificate(peer);
-        if (resumed) connection.verifiedAtMs = session.verifiedAtMs;
+        if (resumed) {
+          connection.certificate = session.certificate;
+          connection.verifiedAtMs = session.verifiedAtMs;
+        } else ({ certificate: connection.certificate, peer } = shownBy(socket, target.node));
         // Node would read it again, with its whole chain, only to hand it to `checkServerIdentity` above.
-        Object.assign(socket, { getPeerCertificate: () => peer });
+        Object.assign(socket, { getPeerCertificate: readNothing });
       });
       socket.on('secureConnect', () => {
         connection.stage = 'answer';
-        const wrongName =
-          insecure || peer === undefined ? undefined : checkServerIdentity(target.serverName, peer);
-        // The socket would keep it for its whole life.
-        peer = undefined;
-        settle(wrongName);
+        settle(insecure || peer === undefined ? undefined : checkServerIdentity(target.serverName, peer));
       });
       // TLS 1.2 sends its session before the verification, TLS 1.3 sends its tickets after it.
       socket.on('session', (given) => {

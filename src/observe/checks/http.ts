@@ -107,7 +107,7 @@ type Line = {
   /** How long its last answer took to begin. */
   tripMs?: number;
   /** Its last short answer, and how that was read. Most services send the same again. */
-  said?: { readonly status: number; readonly body: string; readonly reading: Read };
+  said?: { readonly plan: Plan; readonly status: number; readonly body: string; readonly reading: Read };
 };
 type Head = Pick<HttpReply, 'status' | 'statusText' | 'location' | 'contentEncoding'>;
 
@@ -163,19 +163,21 @@ const SAID_BYTES = 1024;
 const readOn = (
   line: Line,
   spec: ExchangeSpec,
-  { read, mask, maxBytes }: Plan,
+  plan: Plan,
   came: HttpReply & { readonly body: Buffer },
 ): Read => {
   const { status, body, broken, contentEncoding } = came;
   const isPlain =
     spec.kind !== 'grpc' && (broken ?? contentEncoding) === undefined && body.length <= SAID_BYTES;
   const text = isPlain ? body.toString('latin1') : undefined;
-  if (line.said?.status === status && line.said.body === text) return line.said.reading;
+  const { said } = line;
+  if (said?.plan === plan && said.status === status && said.body === text) return said.reading;
+  const { read, mask, maxBytes } = plan;
   const reply = unpacked(came, maxBytes);
   const mayBeSlow = reply.body.length > SHORT_BYTES || (spec.kind !== 'grpc' && hasOwnPattern(spec));
   const reading = readOrFail(() => read({ ...reply, body: mask.bytes(Buffer.from(reply.body)) }), mayBeSlow);
   // After a failure the line is dropped.
-  if (text !== undefined) line.said = { status, body: text, reading };
+  if (text !== undefined) line.said = { plan, status, body: text, reading };
   return reading;
 };
 

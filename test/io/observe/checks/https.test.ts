@@ -686,3 +686,54 @@ describe('the cost of many probes', () => {
     expect(server.accepted()).toBe(100);
   });
 });
+
+describe('the key exchange', () => {
+  /** The size of the first TLS message that a check sends. */
+  const helloBytes = async (path: string, headers?: Record<string, string>): Promise<number> => {
+    const hello = Promise.withResolvers<number>();
+    const { port } = await servers.tcp((socket) =>
+      socket.once('data', ({ length }) => {
+        hello.resolve(length);
+        socket.end('220 ready\r\n');
+      }),
+    );
+    const to = target(port, jsonSpec({ path }));
+    await look(to, proberWith({ credentials: new Map([[to.service, { headers }]]) }));
+    return hello.promise;
+  };
+  const hasPostQuantum = Number.parseFloat(process.versions.openssl) >= 3.5;
+  /** The size of a key of ML-KEM-768. */
+  const KEY_BYTES = 1184;
+
+  it.runIf(hasPostQuantum)('is post-quantum only where a secret may be sent', async () => {
+    expect(await helloBytes('/health')).toBeLessThan(KEY_BYTES);
+    expect(await helloBytes('/health', { authorization: 'Bearer 0123456789' })).toBeGreaterThan(KEY_BYTES);
+    expect(await helloBytes('/health?token=0123456789')).toBeGreaterThan(KEY_BYTES);
+  });
+
+  it.runIf(hasPostQuantum)('is post-quantum for a server that has nothing else', async () => {
+    const { port } = await servers.https({ ...good, ecdhCurve: 'X25519MLKEM768' }, (_, response) =>
+      response.end(healthy),
+    );
+    expect(failureOf(await look(target(port, jsonSpec())))).toBe('none');
+  });
+});
+
+it('reads an answer anew when its body or its status has changed on a kept connection', async () => {
+  const [first, second] = ['{"status":"healthy","raft":"leader"}', '{"status":"healthy","raft":"member"}'];
+  const replies = [
+    [200, first],
+    [200, first],
+    [200, second],
+    [503, second],
+  ] as const;
+  const left = [...replies];
+  const server = await servers.https(good, (_, response) => {
+    const [status = 500, body] = left.shift() ?? [];
+    response.writeHead(status).end(body);
+  });
+  const to = target(server.port, jsonSpec());
+  for (const [status, body] of replies)
+    expect(await look(to)).toMatchObject({ ok: status === 200, answer: { status, body } });
+  expect(server.accepted()).toBe(1);
+});

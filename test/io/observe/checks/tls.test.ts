@@ -38,6 +38,17 @@ describe('the TLS probe', () => {
     await expect.poll(server.open).toBe(0);
   });
 
+  it.each(['P-384', 'P-521'])(
+    'reaches a server that has only %s, the next time at once',
+    async (ecdhCurve) => {
+      const server = await servers.tls({ ...good, ecdhCurve }, (socket) => socket.resume());
+      for (const connections of [2, 3]) {
+        expect(await prober.probe(target(server.port, spec), never)).toMatchObject({ ok: true });
+        expect(server.accepted()).toBe(connections);
+      }
+    },
+  );
+
   it('refuses a certificate of another authority', async () => {
     const strange = await (await createTestCa()).issue();
     const { port } = await servers.tls(strange, (socket) => socket.resume());

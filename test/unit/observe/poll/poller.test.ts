@@ -7,6 +7,7 @@ import {
   type PollTask,
   STOP_GRACE_MS,
 } from '../../../../src/observe/poll/poller.ts';
+import { FIRST_CONTACT_SPACING_MS } from '../../../../src/observe/poll/schedule.ts';
 
 const pollers: Poller[] = [];
 const poll = (tasks: readonly PollTask[], options: Partial<PollerOptions> = {}): Poller => {
@@ -69,6 +70,37 @@ describe('the poller', () => {
     expect([well.seen.runs, unhealthy.seen.runs]).toEqual([1, 3]);
     await vi.advanceTimersByTimeAsync(200);
     expect(well.seen.runs).toBe(2);
+  });
+
+  it('begins the next first runs as soon as earlier ones succeed, but only so many at once', async () => {
+    const quick = Array.from({ length: 500 }, (_, index) => counted(`quick ${index}`));
+    const hanging = Array.from({ length: 500 }, (_, index) => counted(`hanging ${index}`, forever));
+    poll([...quick, ...hanging].map(({ task }) => task)).start();
+    const begun = (all: typeof quick): number => all.filter(({ seen }) => seen.runs === 1).length;
+    await vi.advanceTimersByTimeAsync(1);
+    expect([begun(quick), begun(hanging)]).toEqual([500, 32]);
+    await vi.advanceTimersByTimeAsync(1000 * FIRST_CONTACT_SPACING_MS);
+    expect(begun(hanging)).toBe(500);
+  });
+
+  it('lets first runs go before the repeats of healthy tasks, unless these are nudged, and says how late they are', async () => {
+    const [healthy, nudged, failing] = [
+      counted('healthy'),
+      counted('nudged'),
+      counted('failing', () => false),
+    ];
+    const slowly = (): Promise<boolean> => new Promise((resolve) => setTimeout(resolve, 100, true));
+    const others = Array.from({ length: 4000 }, (_, index) => counted(`other ${index}`, slowly));
+    const poller = poll([healthy, nudged, failing, ...others].map(({ task }) => task));
+    poller.start();
+    await vi.advanceTimersByTimeAsync(2500);
+    poller.nudge(['nudged']);
+    await vi.advanceTimersByTimeAsync(100);
+    expect([healthy, nudged, failing].map(({ seen }) => seen.runs)).toEqual([1, 2, 3]);
+    expect(poller.behindMs()).toBe(600);
+    await vi.advanceTimersByTimeAsync(7500);
+    expect(others.at(-1)?.seen.runs).toBe(0);
+    expect(healthy.seen.runs).toBe(2);
   });
 
   it('runs a task at once and then at every interval', async () => {

@@ -8,16 +8,10 @@ import {
   finish,
   firstSchedule,
   nudge,
-  type Schedule,
 } from '../../../../src/observe/poll/schedule.ts';
 
 const interval = fc.integer({ min: 100, max: 60_000 });
 const unit = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });
-const running = (schedule: Schedule, nowMs: number): Schedule => {
-  const begun = begin(schedule, nowMs);
-  if (begun === undefined) throw new Error('was not due');
-  return begun;
-};
 
 describe('delayAfter', () => {
   it('stays within ten percent of the interval while failures are few', () => {
@@ -62,7 +56,7 @@ describe('delayAfter', () => {
     let schedule = firstSchedule(2000, 0, 0, 6);
     const begun = Array.from({ length: 8 }, () => {
       const beganMs = schedule.dueMs;
-      schedule = finish(running(schedule, beganMs), false, beganMs, 0.5);
+      schedule = finish(begin(schedule, beganMs), false, beganMs, 0.5);
       return beganMs;
     });
     expect(begun).toEqual([0, 2000, 4000, 6000, 8000, 10_000, 12_000, 16_000]);
@@ -76,42 +70,34 @@ describe('a schedule', () => {
     expect(firstSchedule(2000, 8999, 0).dueMs).toBe(8999 * FIRST_CONTACT_SPACING_MS);
   });
 
-  it('begins only when due and never twice', () => {
-    const first = firstSchedule(2000, 1, 0);
-    expect(begin(first, FIRST_CONTACT_SPACING_MS - 1)).toBeUndefined();
-    const begun = running(first, FIRST_CONTACT_SPACING_MS);
-    expect(begin(begun, 1_000_000)).toBeUndefined();
-    expect(begin(nudge(begun, 0), 1_000_000)).toBeUndefined();
-  });
-
   it('returns to the normal interval after one success', () => {
     let schedule = firstSchedule(2000, 0, 0);
     for (let i = 0; i < 20; i += 1)
-      schedule = finish(running(schedule, schedule.dueMs), false, schedule.dueMs, 0.5);
+      schedule = finish(begin(schedule, schedule.dueMs), false, schedule.dueMs, 0.5);
     const nowMs = schedule.dueMs;
-    schedule = finish(running(schedule, nowMs), true, nowMs, 0.5);
+    schedule = finish(begin(schedule, nowMs), true, nowMs, 0.5);
     expect(schedule).toMatchObject({ failuresInRow: 0, dueMs: nowMs + 2000 });
   });
 
   it('counts the interval from the start of a run', () => {
-    const schedule = finish(running(firstSchedule(2000, 0, 0), 0), true, 500, 0.5);
+    const schedule = finish(begin(firstSchedule(2000, 0, 0), 0), true, 500, 0.5);
     expect(schedule.dueMs).toBe(2000);
-    expect(finish(running(firstSchedule(2000, 0, 0), 0), true, 9000, 0.5).dueMs).toBe(9000);
+    expect(finish(begin(firstSchedule(2000, 0, 0), 0), true, 9000, 0.5).dueMs).toBe(9000);
   });
 
   it('runs once more at once if it was nudged during a run', () => {
-    const nudged = nudge(running(firstSchedule(2000, 0, 0), 0), 100);
+    const nudged = nudge(begin(firstSchedule(2000, 0, 0), 0), 100);
     const again = finish(nudged, true, 300, 0.5);
     expect(again.dueMs).toBe(300);
-    expect(finish(running(again, 300), true, 310, 0.5).dueMs).toBe(2300);
+    expect(finish(begin(again, 300), true, 310, 0.5).dueMs).toBe(2300);
   });
 
   it('forgets its backoff if it was nudged', () => {
     let schedule = firstSchedule(2000, 0, 0);
     for (let i = 0; i < 20; i += 1)
-      schedule = finish(running(schedule, schedule.dueMs), false, schedule.dueMs, 0.5);
+      schedule = finish(begin(schedule, schedule.dueMs), false, schedule.dueMs, 0.5);
     const nowMs = schedule.dueMs - 10_000;
-    const nudged = running(nudge(schedule, nowMs), nowMs);
+    const nudged = begin(nudge(schedule, nowMs), nowMs);
     expect(finish(nudged, false, nowMs, 0.5).dueMs).toBe(nowMs + 2000);
   });
 
@@ -129,7 +115,8 @@ describe('a schedule', () => {
           nowMs += waitMs;
           const before = schedule;
           if (event === 'nudge') schedule = nudge(schedule, nowMs);
-          else if (event === 'begin') schedule = begin(schedule, nowMs) ?? schedule;
+          else if (event === 'begin')
+            schedule = schedule.runningSinceMs === undefined ? begin(schedule, nowMs) : schedule;
           else if (schedule.runningSinceMs !== undefined) {
             schedule = finish(schedule, event === 'ok', nowMs, random);
             expect(schedule.runningSinceMs).toBeUndefined();
@@ -140,7 +127,7 @@ describe('a schedule', () => {
             if (event === 'ok') expect(schedule.failuresInRow).toBe(0);
           }
           if (event === 'nudge' && before.runningSinceMs === undefined) {
-            expect(begin(schedule, nowMs)).toBeDefined();
+            expect(schedule.dueMs).toBeLessThanOrEqual(nowMs);
           }
         }
       }),
