@@ -35,7 +35,7 @@ const QUESTION_REST_MS = 15_000;
 /** The view of events asks all nodes, so many at once. */
 const EVENTS_AT_ONCE = 8;
 
-/** With more checks than this, their first good results wait for the next tick: to judge all ten times a second delays the rest. */
+/** With more checks, the first good results wait for the next tick: judging so often would delay the other checks. */
 const MANY_CHECKS = 1000;
 
 /** A question about a fault that is yet to be asked, at `dueMs` or later. */

@@ -1,4 +1,4 @@
-/** Sets V8 to use less memory. Not at the start: once a flag has changed, the code that Node ships compiled is compiled anew. */
+/** Sets V8 to use less memory. Not at the start: once a flag has changed, V8 refuses the code that Node ships compiled. */
 
 const set = (...flags: readonly string[]): void => {
   const { setFlagsFromString } = process.getBuiltinModule('node:v8');

@@ -28,7 +28,8 @@ const pollingOf = (
 ) => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-paces-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  writeFileSync(join(directory, 'plasmatop.yaml'), ['nodes: [node01, node02, node03]', ...yaml].join('\n'));
+  const nodes = yaml.some((line) => line.startsWith('nodes:')) ? [] : ['nodes: [node01, node02, node03]'];
+  writeFileSync(join(directory, 'plasmatop.yaml'), [...nodes, ...yaml].join('\n'));
   const loaded = loadConfig({ env: {}, cwd: directory, home: directory, file: 'plasmatop.yaml' });
   if (!loaded.ok) throw new Error('the configuration is bad');
   const { config } = loaded;
@@ -233,5 +234,22 @@ it.each([
     await tasks.find(({ id }) => id === `iam@${heard}#health`)?.run(new AbortController().signal);
     expect(told).toEqual(asked);
     expect([...nudged]).toEqual(asked);
+  },
+);
+
+it.each([
+  [3, [true], [false]],
+  [200, [true, true], [true, true]],
+  [200, [false, true], [false, false]],
+])(
+  'of %i nodes, lets first results wait for the tick only if they are many and good: %j',
+  async (count, looks, waits) => {
+    const routine: unknown[] = [];
+    const names = Array.from({ length: count }, (_, index) => `node${index}`);
+    const [task] = tasksOf([`nodes: [${names}]`], looks, {
+      observe: (_, isRoutine) => routine.push(isRoutine),
+    });
+    for (const _ of looks) await task?.run(new AbortController().signal);
+    expect(routine).toEqual(waits);
   },
 );
