@@ -27,7 +27,7 @@ if (!existsSync(bundle)) {
   );
   import(pathToFileURL(bundle).href);
 } else if (existsSync(ownNode) && !process.env.PLASMATOP_REEXEC) {
-  const child = spawn(ownNode, ['--max-semi-space-size=8', __filename].concat(process.argv.slice(2)), {
+  const child = spawn(ownNode, ['--max-semi-space-size=2', __filename].concat(process.argv.slice(2)), {
     stdio: 'inherit',
     env: Object.assign({}, process.env, { PLASMATOP_REEXEC: '1' }),
   });

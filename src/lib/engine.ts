@@ -1,18 +1,27 @@
-/** Sets V8 to use less memory. Not at the start: once a flag has changed, V8 refuses the code that Node ships compiled. */
+/** Fits V8 to the work. Not at the start: once a flag has changed, V8 refuses the code that Node ships compiled. */
 
 const set = (...flags: readonly string[]): void => {
   const { setFlagsFromString } = process.getBuiltinModule('node:v8');
   for (const flag of flags) setFlagsFromString(flag);
 };
 
-/** For WebAssembly that has not run yet. To optimise undici's HTTP parser takes 35 MB, which are never given back. */
+/** For WebAssembly that has not run yet. To optimise undici's HTTP parser takes 13 MB, which are never given back. */
 export const leaveWasmUnoptimised = (): void => set('--no-wasm-dynamic-tiering', '--no-wasm-tier-up');
 
 /** With more checks the heap is so large that to collect it often would take much of a core. */
 const FEW_CHECKS = 2000;
-const STARTED_MS = 2000;
+const STARTED_MS = 1500;
 
-/** By itself V8 lets the heap grow to four times of what is in use, and with it the buffers of closed connections. */
-export const keepHeapSmall = (checks: () => number): void => {
-  setTimeout(() => checks() <= FEW_CHECKS && set('--heap-growing-percent=30'), STARTED_MS).unref();
+/**
+ * By itself V8 lets a small heap double before it collects, and the buffers of closed connections wait as long. A large
+ * one it collects after every 600 new connections, for their buffers, although all are in use.
+ */
+export const fitHeap = (checks: () => number): void => {
+  const fit = (): void =>
+    set(
+      checks() <= FEW_CHECKS
+        ? '--incremental-marking-soft-trigger=15'
+        : '--external-memory-accounted-in-global-limit',
+    );
+  setTimeout(fit, STARTED_MS).unref();
 };

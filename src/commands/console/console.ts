@@ -13,7 +13,7 @@ import { serveUnitLists } from '../../app/unit-lists.ts';
 import { hintMarker, type Surroundings } from '../../config/paths.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
-import { keepHeapSmall } from '../../lib/engine.ts';
+import { fitHeap } from '../../lib/engine.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { isUtf8 } from '../../model/appearance.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -65,7 +65,7 @@ export const runConsole = async (
     onMoment: recording.onMoment,
     askPassword: async (question) => asking.ask?.(question),
   });
-  keepHeapSmall(() => app.store.getState().facts.checks.size);
+  fitHeap(() => app.store.getState().facts.checks.size);
   const endNotices = notifyOn(app, context);
   try {
     if (!stdin.isTTY || !stdout.isTTY) return await asStream(app, context, follow);
