@@ -8,8 +8,8 @@ const set = (...flags: readonly string[]): void => {
 /** For WebAssembly that has not run yet. To optimise undici's HTTP parser takes 13 MB, which are never given back. */
 export const leaveWasmUnoptimised = (): void => set('--no-wasm-dynamic-tiering', '--no-wasm-tier-up');
 
-/** With more checks the heap is so large that to collect it often would take much of a core. */
-const FEW_CHECKS = 2000;
+/** With fewer checks there is little to save. With more, to collect the heap often would take much of a core. */
+const CHECKS = { few: 100, many: 2000 };
 const STARTED_MS = 1500;
 
 /**
@@ -17,11 +17,9 @@ const STARTED_MS = 1500;
  * one it collects after every 600 new connections, for their buffers, although all are in use.
  */
 export const fitHeap = (checks: () => number): void => {
-  const fit = (): void =>
-    set(
-      checks() <= FEW_CHECKS
-        ? '--incremental-marking-soft-trigger=15'
-        : '--external-memory-accounted-in-global-limit',
-    );
+  const fit = (): void => {
+    if (checks() > CHECKS.many) set('--external-memory-accounted-in-global-limit');
+    else if (checks() > CHECKS.few) set('--optimize-for-size');
+  };
   setTimeout(fit, STARTED_MS).unref();
 };
