@@ -1,6 +1,6 @@
 /** Reads what a health answer says about its service: its body's fields, compared with the topology, and its certificate. */
 import type { BodyField, JsonScalar } from '../../model/checks/check-kind.ts';
-import { fieldsOf, kindOf, valuesOf } from '../../model/checks/kinds.ts';
+import { type Answer, fieldsOf, kindOf, valuesOf } from '../../model/checks/kinds.ts';
 import type { RaftRole } from '../../model/cluster.ts';
 import type { Certificate, ProbeFailureKind, ProbeResult } from '../../model/observation.ts';
 import type { AnswerFlaw, Reason, ReasonOf } from '../../model/reason.ts';
@@ -106,7 +106,6 @@ const readFields = (
   let clusterSize: number | undefined;
   let statusFlaw: AnswerFlaw | undefined;
   let isInactive = false;
-  const hasSeveral = fields.filter(({ role }) => role === 'status').length > 1;
 
   for (const field of fields) {
     const value = Object.hasOwn(json, field.name) ? json[field.name] : undefined;
@@ -116,7 +115,7 @@ const readFields = (
         if (value === undefined) missing = field.name;
         else if (!isExpected(field, value)) {
           const said = String(value);
-          const isNamed = hasSeveral || !isWord(said);
+          const isNamed = fields.filter(({ role }) => role === 'status').length > 1 || !isWord(said);
           statusFlaw = {
             kind: 'status',
             value: said,
@@ -177,22 +176,18 @@ const readFields = (
   };
 };
 
-/**
- * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
- * says why.
- */
-export const readAnswer = (spec: CheckSpec, result: ProbeResult): Reading => {
+const NO_FIELDS = readFields([], {});
+
+const readAnew = (spec: CheckSpec, result: ProbeResult): Reading => {
   const { answer } = result;
   const values = valuesOf(answer);
-  const { flaws, missing, ...rest } =
-    values !== undefined
-      ? readFields(fieldsOf(spec), values)
-      : { flaws: [], missing: undefined, brokenLinks: [] };
-  const quoted = answer?.kind === 'http' && answer.quote !== undefined && { quote: answer.quote };
-  if (result.ok) {
-    if (flaws.length > 0) return { ...rest, reason: { kind: 'answer', flaws, ...quoted } };
+  const { flaws, missing, brokenLinks, raft, clusterSize } =
+    values === undefined ? NO_FIELDS : readFields(fieldsOf(spec), values);
+  const rest = { brokenLinks, raft, clusterSize };
+  if (result.ok && flaws.length === 0)
     return missing === undefined ? rest : { ...rest, reason: { kind: 'no-field', field: missing } };
-  }
+  const quoted = answer?.kind === 'http' && answer.quote !== undefined && { quote: answer.quote };
+  if (result.ok) return { ...rest, reason: { kind: 'answer', flaws, ...quoted } };
   const code = answer && kindOf(spec).errorCode?.(answer, spec);
   const { kind, detail } = result.failure;
   return {
@@ -205,6 +200,22 @@ export const readAnswer = (spec: CheckSpec, result: ProbeResult): Reading => {
       ...quoted,
     },
   };
+};
+
+/** Each result is read four times on its way to the screen, and most have the very answer of the one before. */
+const readings = new WeakMap<Answer, { readonly spec: CheckSpec; readonly reading: Reading }>();
+
+/**
+ * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
+ * says why.
+ */
+export const readAnswer = (spec: CheckSpec, result: ProbeResult): Reading => {
+  if (!result.ok || result.answer.kind !== 'http') return readAnew(spec, result);
+  const known = readings.get(result.answer);
+  if (known?.spec === spec) return known.reading;
+  const reading = readAnew(spec, result);
+  readings.set(result.answer, { spec, reading });
+  return reading;
 };
 
 /** The fault that an answer names, also if it is that of the first of several checks. */

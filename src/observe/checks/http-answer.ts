@@ -113,7 +113,8 @@ export const hasOwnPattern = ({ matches, fields }: BodyRules): boolean =>
  * Of metrics, only the lines that the check may read, found without a pattern: programs report thousands of others every
  * few seconds. Any other body stays as it is, and so do metrics without such a line.
  */
-export const narrowed = (rules: BodyRules, body: Buffer): Buffer => {
+export const narrowed = (rules: BodyRules, bytes: Uint8Array): Buffer => {
+  const body = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   const isMetrics = ['# HELP ', '# TYPE '].includes(body.toString('latin1', 0, 7));
   if (!isMetrics || isNoMetrics(rules)) return body;
   const selectors = [...rules.fields, ...(rules.samples ? [rules.samples] : [])];
