@@ -46,7 +46,7 @@ export type PollTaskOptions = {
   readonly nodes: readonly NodeAsker[];
   readonly prober: Prober;
   readonly clock: Clock;
-  /** `isRoutine`: the result is the same as the previous one. */
+  /** `isRoutine`: the result can wait for the next tick of the clock. */
   readonly observe: (observation: Observation, isRoutine?: boolean) => void;
   /** For what must be shown at once. */
   readonly push?: (observation: Observation) => void;
@@ -206,7 +206,7 @@ export const pollTasks = ({
     let last: ProbeResult | undefined;
     let hangs = 0;
     let isUntroubled = true;
-    /** Whether the check passes as before, with the same answer: then the screen does not change. */
+    /** Whether the check passes as before, with the same answer, or for the first times among very many. */
     const isRoutine = (result: ProbeResult): boolean => {
       const isKnown = first.count(result.ok);
       const before = reading;
@@ -220,6 +220,7 @@ export const pollTasks = ({
       id: target.id,
       intervalMs,
       patience: fall,
+      isInTrouble: () => !isUntroubled,
       paceMs: () => {
         if (!first.areOver()) return Math.min(intervalMs, poll.intervalMs);
         return isCommand ? commandPaceMs(intervalMs, last, hangs) : intervalMs;

@@ -14,7 +14,7 @@ import { serveUnitLists } from '../../app/unit-lists.ts';
 import { hintMarker, type Surroundings } from '../../config/paths.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
-import { fitHeap } from '../../lib/engine.ts';
+import { fitEngine } from '../../lib/engine.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { isUtf8 } from '../../model/appearance.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -66,7 +66,6 @@ export const runConsole = async (
     onMoment: recording.onMoment,
     askPassword: async (question) => asking.ask?.(question),
   });
-  fitHeap(() => app.store.getState().facts.checks.size);
   const endNotices = notifyOn(app, context);
   try {
     if (!stdin.isTTY || !stdout.isTTY) return await asStream(app, context, follow);
@@ -216,6 +215,7 @@ const onTerminal = async (
   };
   const first = context.flags.view;
   if (first !== undefined) app.store.dispatch({ kind: 'command', command: `view-${first}` });
+  fitEngine(app.store.getState().facts.checks.size);
   app.start();
   app.watchUnresolved();
   app.onConfigured((next) => screen.retheme(themeOf(next)));

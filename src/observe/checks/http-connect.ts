@@ -10,11 +10,10 @@ import {
   getCACertificates,
   type PeerCertificate,
   type SecureContext,
-  type TLSSocket,
 } from 'node:tls';
 import type { buildConnector } from 'undici';
 import type { Clock } from '../../lib/clock.ts';
-import type { CheckTarget, NodeName } from '../../model/inventory.ts';
+import type { CheckTarget } from '../../model/inventory.ts';
 import type { Certificate } from '../../model/observation.ts';
 import type { CheckSpec, ServiceName } from '../../model/topology.ts';
 import { readCertificate } from './certificate.ts';
@@ -76,7 +75,6 @@ const CHEAP_GROUPS = 'X25519:P-256';
 const sendsSecret = (spec: CheckSpec, { headers = {} }: Credentials = {}): boolean =>
   Object.keys(headers).length > 0 || ('path' in spec && spec.path.includes('?'));
 
-type Shown = Pick<Connection, 'certificate'> & { readonly peer: PeerCertificate };
 type Groups = 'cheap' | 'all';
 type Verified = Pick<Connection, 'certificate' | 'verifiedAtMs'>;
 type Session = Verified & { readonly ticket: Buffer };
@@ -86,7 +84,7 @@ export const usesTls = (spec: CheckSpec): boolean =>
 
 const keys = new WeakMap<CheckTarget, string>();
 
-/** Key for reusing connections: the same check, way, address and server name. A new text would be hashed anew. */
+/** Key for reusing connections: the same check, way, address and server name. It is kept, because each probe needs it. */
 export const keyOf = (target: CheckTarget): string => {
   const known = keys.get(target);
   if (known !== undefined) return known;
@@ -122,7 +120,7 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
     cheap: new Map<Credentials, SecureContext>(),
     all: new Map<Credentials, SecureContext>(),
   };
-  /** With which groups the last handshake of each check was made, unless it failed. */
+  /** The groups that each check offers, once its server has accepted the cheap ones, or refused them. */
   const accepted = new Map<string, Groups>();
   const secureContext = (service: ServiceName, groups: Groups): SecureContext => {
     const presented = credentials?.get(service);
@@ -145,31 +143,17 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
       return context;
     } catch (error) {
       // In FIPS mode there is no X25519.
-      if (groups === 'cheap') return secureContext(service, 'all');
+      if (groups === 'cheap') {
+        const all = secureContext(service, 'all');
+        contexts.cheap.set(own, all);
+        return all;
+      }
       const reason = error instanceof Error ? error.message : String(error);
       throw refused(TLS_MATERIAL_CODE, `configured ca, cert or key cannot be used: ${reason}`);
     }
   };
 
-  /** The last certificate of each node. Its services often share one, and to read it costs a tenth of a handshake. */
-  const shown = new Map<NodeName, Shown>();
-  const shownBy = (socket: TLSSocket, node: NodeName): Shown => {
-    // Node gives it only once.
-    const x509 = socket.getPeerX509Certificate();
-    const known = shown.get(node);
-    if (x509 !== undefined && known?.peer.fingerprint256 === x509.fingerprint256) return known;
-    const peer = x509?.toLegacyObject() ?? socket.getPeerCertificate();
-    const read = { peer, certificate: readCertificate(peer) };
-    shown.set(node, read);
-    return read;
-  };
-
-  const dial = (
-    target: CheckTarget,
-    connection: Connection,
-    callback: buildConnector.Callback,
-    forced?: Groups,
-  ): void => {
+  const dial = (target: CheckTarget, connection: Connection, callback: buildConnector.Callback): void => {
     const key = keyOf(target);
     const begunMs = clock.monotonic();
     const known = sessions.get(key);
@@ -182,7 +166,7 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
     const { spec } = target;
     const isGrpc = spec.kind === 'grpc';
     const groups =
-      forced ?? accepted.get(key) ?? (sendsSecret(spec, credentials?.get(target.service)) ? 'all' : 'cheap');
+      accepted.get(key) ?? (sendsSecret(spec, credentials?.get(target.service)) ? 'all' : 'cheap');
     Object.assign(connection, {
       dials: connection.dials + 1,
       stage: isIP(target.host) === 0 ? 'name' : 'connect',
@@ -260,11 +244,14 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
         }
         sessions.delete(key);
         socket.destroy();
-        // The server may want another group, which it can say in many ways. After a success that is no likely reason.
-        const isNew = !accepted.delete(key);
-        if (isNew && groups === 'cheap' && failureOf(error).kind === 'protocol')
-          dial(target, connection, callback, 'all');
-        else callback(error, null);
+        // The server may want another group, which it can say in many ways. Once it has, all are offered.
+        if (groups === 'cheap' && !accepted.has(key) && failureOf(error).kind === 'protocol') {
+          accepted.set(key, 'all');
+          dial(target, connection, callback);
+          return;
+        }
+        if (groups === 'cheap') accepted.delete(key);
+        callback(error, null);
       };
 
       // 'secure' comes before Node verifies the certificate and, if it is bad, destroys the socket. Only here can the
@@ -275,7 +262,10 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
         if (resumed) {
           connection.certificate = session.certificate;
           connection.verifiedAtMs = session.verifiedAtMs;
-        } else ({ certificate: connection.certificate, peer } = shownBy(socket, target.node));
+        } else {
+          peer = socket.getPeerCertificate();
+          connection.certificate = readCertificate(peer);
+        }
         // Node would read it again, with its whole chain, only to hand it to `checkServerIdentity` above.
         Object.assign(socket, { getPeerCertificate: readNothing });
       });

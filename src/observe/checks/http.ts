@@ -5,7 +5,6 @@
 
 import { gunzipSync } from 'node:zlib';
 import { Client, type Dispatcher } from 'undici';
-import { leaveWasmUnoptimised } from '../../lib/engine.ts';
 import { codeOf } from '../../lib/error-code.ts';
 import { SHORT_BYTES } from '../../lib/try-read.ts';
 import type { Answer, Check } from '../../model/checks/kinds.ts';
@@ -218,7 +217,6 @@ const isStale = (error: unknown): boolean => STALE_CODES.has(codeOf(error));
 /** Opens nothing before the first probe. */
 export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: number }): HttpProbe => {
   const { tls, credentials, clock } = options;
-  leaveWasmUnoptimised();
   const connectorFor = createDialler(options);
   /** Holds connections between probes only, so that two probes of one target never share one. */
   const idle = new Map<string, Line>();
@@ -351,7 +349,10 @@ export const createHttpProbe = (options: DiallerOptions & { readonly timeoutMs: 
           failure === undefined
             ? answer && { atMs, phases: took, ok: true, answer }
             : {
-                ...{ atMs, phases: took, ok: false, ...(answer && { answer }) },
+                atMs,
+                phases: took,
+                ok: false,
+                ...(answer && { answer }),
                 failure: withCertificate(failure, certificate, target.serverName, clock.now()),
               };
         if (result === undefined) return;

@@ -12,6 +12,8 @@ export type PollTask = {
   readonly intervalMs: number;
   /** How many failures in a row pass before the interval grows. */
   readonly patience?: number;
+  /** Its last run has succeeded, but has seen a fault. Such a task never leaves out a turn. */
+  readonly isInTrouble?: () => boolean;
   /** Called after each run: returns the next interval, for tasks whose interval changes. */
   readonly paceMs?: () => number;
   /**
@@ -140,7 +142,7 @@ export const createPoller = (options: PollerOptions): Poller => {
       // A task reports its own errors; for the schedule it is one more failure.
     }
     running.delete(entry);
-    entry.mayYield = !entry.schedule.again;
+    entry.mayYield = !entry.schedule.again && entry.task.isInTrouble?.() !== true;
     if (getEventListeners(signal, 'abort').length === 0) spare.push(controller);
     entry.polledMs = ok ? entry.schedule.runningSinceMs : undefined;
     const plainMs = entry.task.paceMs?.() ?? entry.task.intervalMs;
@@ -153,10 +155,12 @@ export const createPoller = (options: PollerOptions): Poller => {
 
   /** A first run that has succeeded makes room for two more: the pace is what the nodes and this host can take. */
   const hurry = (): void => {
-    hurriedMs = clock.monotonic();
     const [next, another] = unbegun;
-    for (const entry of [next, another])
-      if (entry !== undefined && state === 'going' && beginning.size < FIRST_AT_ONCE) launch(entry);
+    for (const entry of [next, another]) {
+      if (entry === undefined || state !== 'going' || beginning.size >= FIRST_AT_ONCE) return;
+      hurriedMs = clock.monotonic();
+      launch(entry);
+    }
   };
 
   const stop = async (): Promise<void> => {
