@@ -52,6 +52,8 @@ const LAST_RECORDS_MS = 1000;
 const WORK_POLL_MS = 1000;
 /** Until services are found there is little to poll, and that would only delay the search. */
 const SEARCH_MS = 1500;
+/** More polls at once would delay each other, and the keys. */
+const FEW_TASKS = 100;
 
 export type SessionOptions = {
   readonly config: Config;
@@ -164,6 +166,7 @@ export const createSession = ({
   let stopAsking = (): void => {};
   const poller = createPoller({
     tasks: tasks.all,
+    inStep: tasks.all.length <= FEW_TASKS,
     clock,
     random,
     stretch: () => store.getState().options.lag?.stretch ?? 1,

@@ -5,24 +5,29 @@
 
 /** Interval of the timer that measures delays; shorter delays are not noticed. */
 const BEAT_MS = 50;
+/** The same while nothing is waited for, and no beat was late: to wake often costs a fourth of a calm console. */
+const IDLE_BEAT_MS = 500;
+/** A beat that is later than this shows a busy host, and the next ones are quick for a while. */
+const LATE_MS = 25;
+const WARY_MS = 3000;
 
 export type Served = {
-  /** Must be called every BEAT_MS. The time by which it is late counts as time in which the process could not run. */
-  readonly beat: () => void;
+  /** Must be called again after `nextMs`. The time by which that is late counts as time in which the process could not run. */
+  readonly beat: (nextMs?: number) => void;
   /** Monotonic ms without the time in which the process could not run. */
   readonly now: () => number;
 };
 
 export const createServed = (monotonic: () => number): Served => {
-  let beatMs = monotonic();
+  let dueMs = monotonic() + BEAT_MS;
   let lateMs = 0;
   /** The total delay as of now, including that of the next beat if it is overdue. */
-  const lateAt = (nowMs: number): number => lateMs + Math.max(0, nowMs - beatMs - BEAT_MS);
+  const lateAt = (nowMs: number): number => lateMs + Math.max(0, nowMs - dueMs);
   return {
-    beat: () => {
+    beat: (nextMs = BEAT_MS) => {
       const nowMs = monotonic();
       lateMs = lateAt(nowMs);
-      beatMs = nowMs;
+      dueMs = nowMs + nextMs;
     },
     now: () => {
       const nowMs = monotonic();
@@ -33,15 +38,29 @@ export const createServed = (monotonic: () => number): Served => {
 
 /** Bound at load time, before tests can install fake timers: the delays of the real process are measured. */
 const monotonic = performance.now.bind(performance);
-const repeat = setInterval;
+const [later, cancel] = [setTimeout, clearTimeout];
 
 let own: Served | undefined;
+let next = { timer: undefined as NodeJS.Timeout | undefined, inMs: BEAT_MS, dueMs: Number.POSITIVE_INFINITY };
+let waryUntilMs = 0;
+const waits = new Set<unknown>();
+
+const beat = (): void => {
+  const nowMs = monotonic();
+  if (nowMs - next.dueMs > LATE_MS) waryUntilMs = nowMs + WARY_MS;
+  const inMs = waits.size > 0 || nowMs < waryUntilMs ? BEAT_MS : IDLE_BEAT_MS;
+  own?.beat(inMs);
+  cancel(next.timer);
+  next = { timer: later(beat, inMs).unref(), inMs, dueMs: nowMs + inMs };
+};
 
 /** The time for which this process could run since the first call, ms. */
 export const servedMs = (): number => {
   if (own === undefined) {
     own = createServed(monotonic);
-    repeat(own.beat, BEAT_MS).unref();
+    // To load and to start keeps any process busy.
+    waryUntilMs = monotonic() + WARY_MS;
+    beat();
   }
   return own.now();
 };
@@ -61,13 +80,21 @@ export const afterServed = (ms: number, onOver: () => void): (() => void) => {
       () => {
         const nextMs = overMs - servedMs();
         if (nextMs > ROUNDING_MS) wait(nextMs);
-        else onOver();
+        else {
+          waits.delete(wait);
+          onOver();
+        }
       },
       Math.max(0, Math.ceil(leftMs)),
     );
   };
+  waits.add(wait);
+  if (next.inMs > BEAT_MS) beat();
   wait(ms);
-  return () => clearTimeout(timer);
+  return () => {
+    waits.delete(wait);
+    clearTimeout(timer);
+  };
 };
 
 /** A timer that detects missing input. Input that already waits to be read when the time is up still counts. */

@@ -4,7 +4,15 @@
  */
 import { getEventListeners } from 'node:events';
 import type { Clock } from '../../lib/clock.ts';
-import { begin, FIRST_CONTACT_SPACING_MS, finish, firstSchedule, nudge, type Schedule } from './schedule.ts';
+import {
+  begin,
+  FIRST_CONTACT_SPACING_MS,
+  finish,
+  firstSchedule,
+  nudge,
+  type Schedule,
+  towardsStep,
+} from './schedule.ts';
 
 export type PollTask = {
   readonly id: string;
@@ -30,6 +38,8 @@ export type PollerOptions = {
   readonly random: () => number;
   /** A factor ≥ 1 for the interval of successful tasks, to reduce the load when this process cannot keep up. */
   readonly stretch?: () => number;
+  /** Successful tasks fall into step, so that the process and the nodes wake once in a round. For few tasks. */
+  readonly inStep?: boolean;
 };
 
 export type Poller = {
@@ -107,7 +117,7 @@ export const createPoller = (options: PollerOptions): Poller => {
   const arm = (entry: Entry, grainMs = 1): void => {
     const { dueMs } = entry.schedule;
     if (state !== 'going' || running.has(entry) || dueMs === Infinity) return;
-    const atMs = Math.floor(dueMs / grainMs) * grainMs;
+    const atMs = Math.floor(Math.round(dueMs) / grainMs) * grainMs;
     entry.slot = slots.get(atMs) ?? openSlot(atMs);
     entry.slot.waiting.push(entry);
   };
@@ -148,7 +158,8 @@ export const createPoller = (options: PollerOptions): Poller => {
     const plainMs = entry.task.paceMs?.() ?? entry.task.intervalMs;
     // The interval is not stretched after a failure, so that faults are confirmed as fast as usual.
     const intervalMs = ok ? plainMs * stretch() : plainMs;
-    entry.schedule = finish({ ...entry.schedule, intervalMs }, ok, clock.monotonic(), random());
+    const jitter = options.inStep && entry.polledMs ? towardsStep(entry.polledMs, intervalMs) : random();
+    entry.schedule = finish({ ...entry.schedule, intervalMs }, ok, clock.monotonic(), jitter);
     arm(entry, Math.min(GRAIN_MS, Math.ceil(intervalMs / 100)));
     if (beginning.delete(entry) && ok) hurry();
   };

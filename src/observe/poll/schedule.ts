@@ -51,6 +51,12 @@ export const delayAfter = (
   return Math.max(intervalMs, backedOff) * (1 - JITTER + 2 * JITTER * random);
 };
 
+/** In the place of `random`: it brings the next run as near to a multiple of the interval as the jitter allows. */
+export const towardsStep = (startMs: number, intervalMs: number): number => {
+  const offset = startMs / intervalMs - Math.round(startMs / intervalMs);
+  return Math.min(1, Math.max(0, 0.5 - offset / (2 * JITTER)));
+};
+
 /** Marks a run as begun. */
 export const begin = (schedule: Schedule, nowMs: number): Schedule => ({
   ...schedule,

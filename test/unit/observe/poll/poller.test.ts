@@ -260,3 +260,18 @@ describe('the poller', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 });
+
+it('brings tasks into step, and no pause is longer than the jitter allows', async () => {
+  const starts = Array.from({ length: 100 }, (): number[] => []);
+  const tasks = starts.map((own, at) => counted(`${at}`, () => own.push(performance.now()) > 0).task);
+  const poller = poll(tasks, { inStep: true, clock: { ...systemClock, monotonic: () => performance.now() } });
+  poller.start();
+  for (const { id } of tasks) {
+    poller.nudge([id]);
+    await vi.advanceTimersByTimeAsync(10);
+  }
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(new Set(starts.map((own) => own.at(-1))).size).toBe(1);
+  const pauses = starts.flatMap((own) => own.slice(1).map((atMs, at) => atMs - (own[at] ?? 0)));
+  expect(Math.max(...pauses)).toBeLessThanOrEqual(1100);
+});
