@@ -52,6 +52,8 @@ const LAST_RECORDS_MS = 1000;
 const WORK_POLL_MS = 1000;
 /** Until services are found there is little to poll, and that would only delay the search. */
 const SEARCH_MS = 1500;
+/** While the ports are still being asked, the first snapshots go before the feeds, which take two processes a node. */
+const FEEDS_MS = 700;
 /** More polls at once would delay each other, and the keys. */
 const FEW_TASKS = 100;
 
@@ -364,11 +366,12 @@ export const createSession = ({
     },
     runEffect,
     start: () => {
+      stopAsking = subscribe(tasks.askAboutFaults);
       if (config.isUndescribed && topology.services.length === 0)
         starting = setTimeout(poller.start, SEARCH_MS);
       else poller.start();
-      stopAsking = subscribe(tasks.askAboutFaults);
-      feeds.start();
+      if (topology.isAsking) starting = setTimeout(feeds.start, FEEDS_MS);
+      else feeds.start();
       const onChange = () => void observeWork();
       stopWatchingWork = watchFiles({ files: () => [config.audit.file], everyMs: WORK_POLL_MS, onChange });
       onChange();
