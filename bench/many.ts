@@ -1,6 +1,7 @@
 /** The parts with many nodes, which another process serves. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startDemoCluster } from '../test/e2e/demo-cluster.ts';
 import { both, type Command, ending, healthyOn, inTurn, type Setting, withConsole } from './builds.ts';
@@ -63,11 +64,19 @@ export const measureMemory = async ({ builds, windowMs }: Setting): Promise<read
   return ending(stop, async () => [{ values: await Promise.all([memory(builds[0]), memory(builds[1])]) }]);
 };
 
-const SIZES = [3, 12, 50, 200];
+/** Sizes by the interval of the checks, s. One core cannot check 200 nodes at the usual one. */
+const SIZES = [
+  [2, [3, 12, 50, 200]],
+  [10, [12, 50, 200]],
+] as const;
 const DIGITS = [2, 1, 1];
 
-const sizeOf = async (build: Command, nodes: number, windowMs: Setting['windowMs']) => {
+const sizeOf = async (build: Command, nodes: number, seconds: number, windowMs: Setting['windowMs']) => {
   const { configFile, stop } = await startDemoCluster('--nodes', String(nodes));
+  writeFileSync(
+    configFile,
+    readFileSync(configFile, 'utf8').replace('interval: 2s', `interval: ${seconds}s`),
+  );
   return ending(stop, () =>
     withConsole([...build, '--config', configFile], {}, async (session, sinceMs) => {
       const verdictMs = await session.until(healthyOn(nodes), VERDICTS_MS).then(sinceMs);
@@ -95,17 +104,19 @@ export async function* growth(build: Command, windowMs: Setting['windowMs']): As
     one,
     'per further node',
   ]);
-  yield tableLine(['nodes', ...titles, 'all healthy after'], true);
-  let before: Awaited<ReturnType<typeof sizeOf>> | undefined;
-  for (const nodes of SIZES) {
-    const now = await sizeOf(build, nodes, windowMs);
-    const cells = now.costs.flatMap((cost, at) => [
-      cost.toFixed(at === 0 ? 1 : 0),
-      before ? ((cost - (before.costs[at] ?? 0)) / (nodes - before.nodes)).toFixed(DIGITS[at]) : '',
-    ]);
-    if (now.trouble || before?.trouble) cells[1] = 'not comparable';
-    const after = `${(now.verdictMs / 1000).toFixed(1)} s${now.trouble && `, then "${now.trouble}"`}`;
-    yield tableLine([String(nodes), ...cells, after]);
-    before = now;
+  yield tableLine(['nodes', 'checks every', ...titles, 'all healthy after'], true);
+  for (const [seconds, sizes] of SIZES) {
+    let before: Awaited<ReturnType<typeof sizeOf>> | undefined;
+    for (const nodes of sizes) {
+      const now = await sizeOf(build, nodes, seconds, windowMs);
+      const cells = now.costs.flatMap((cost, at) => [
+        cost.toFixed(at === 0 ? 1 : 0),
+        before ? ((cost - (before.costs[at] ?? 0)) / (nodes - before.nodes)).toFixed(DIGITS[at]) : '',
+      ]);
+      if (now.trouble || before?.trouble) cells[1] = 'not comparable';
+      const after = `${(now.verdictMs / 1000).toFixed(1)} s${now.trouble && `, then "${now.trouble}"`}`;
+      yield tableLine([String(nodes), `${seconds} s`, ...cells, after]);
+      before = now;
+    }
   }
 }
