@@ -141,7 +141,7 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
         ),
       )
       .toBe(true);
-    await onHost('node03', 'systemctl', 'stop', 'redis-server');
+    await onHost('node03', 'systemctl', 'stop', 'redis-server@cart');
     await session.until(/redis-server on node03 · stopped/, 30_000);
   });
 
