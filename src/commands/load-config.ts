@@ -58,7 +58,7 @@ export const readConfig = (context: CommandContext, discovered?: LoadOptions['di
 };
 
 /** Adds the services that are found on nodes which nothing describes. There are none if no node could be asked. */
-export const withFoundServices = async (
+const withFoundServices = async (
   config: Config,
   links: Links | undefined,
   context: CommandContext,
