@@ -404,8 +404,9 @@ export const pollTasks = ({
 
   const isRested = ({ id }: CheckTarget): boolean => (restsUntilMs.get(id) ?? 0) <= clock.monotonic();
   const nudgeNode = (node: NodeName): void => {
-    nudge(targets.filter((target) => target.node === node && isRested(target)).map(({ id }) => id));
-    look(node);
+    const checks = targets.filter((target) => target.node === node && isRested(target));
+    requested.add(node);
+    nudge([...checks.map(({ id }) => id), taskId(node, 'units')]);
   };
 
   return {

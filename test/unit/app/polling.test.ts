@@ -188,7 +188,14 @@ it('asks about a fault once the snapshot is judged, and at three later ones if n
   const snapshot = looked(world, 'node02', []).facts.units.get('node02');
   const questions = [{ name: 'why', dueAt: ['fault'], ask: async () => undefined }];
   const look = async () => ({ ok: true, snapshot });
-  const asker = { node: { name: 'node02' }, units: [], questions, look, askMemory: look };
+  const asker = {
+    node: { name: 'node02' },
+    units: [],
+    questions,
+    look,
+    askMemory: look,
+    confirm: async () => undefined,
+  };
   const nudged: string[] = [];
   const { all, askAt, askAboutFaults } = pollingOf([], [], {
     cluster: () => judged(world),
