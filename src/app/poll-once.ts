@@ -202,7 +202,7 @@ const untilSure = async (
     if (!hasFailed && result.phases.totalMs <= slowLimitMs({ target })) break;
     if (hasFailed) onFailure?.();
     failed = hasFailed ? failed + 1 : 0;
-    slow = !hasFailed && tookTooLong({ target }, result.phases) ? slow + 1 : 0;
+    slow = hasFailed ? 0 : slow + Number(tookTooLong({ target }, result.phases));
   }
   return seen;
 };

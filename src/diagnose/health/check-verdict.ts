@@ -89,10 +89,12 @@ export const slowLimitMs = ({ target }: Pick<CheckFacts, 'target'>): number =>
 export const tookTooLong = (check: Pick<CheckFacts, 'target'>, { totalMs, lateMs = 0 }: Phases): boolean =>
   totalMs > slowLimitMs(check) && lateMs < LATE_SHARE * totalMs;
 
+/** A late answer for which this process may be to blame proves nothing: it does not count, and does not end the row. */
 const isSlow = (facts: CheckFacts, fall: number): boolean => {
   const { history } = facts;
-  const fast = history.findLastIndex((sample) => !sample.ok || !tookTooLong(facts, sample));
-  return history.length - 1 - fast >= Math.max(1, fall);
+  const fast = history.findLastIndex(({ ok, totalMs }) => !ok || totalMs <= slowLimitMs(facts));
+  if (fast === history.length - 1) return false;
+  return history.slice(fast + 1).filter((sample) => tookTooLong(facts, sample)).length >= Math.max(1, fall);
 };
 
 const silencesInRow = (facts: CheckFacts): number =>

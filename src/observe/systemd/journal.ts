@@ -282,10 +282,13 @@ export const readJournal = async (options: ReadOptions): Promise<ReadTrouble | u
   );
 };
 
+/** When sshd has no session left, another one gives way. sshd frees that a moment later. */
+const BUSY_RETRIES = 2;
+
 const readOnce = async (
   words: readonly string[],
   options: ReadOptions,
-  isFirst = true,
+  retries = BUSY_RETRIES,
 ): Promise<FeedTrouble | undefined> => {
   const { link, ask, intake, report, signal } = options;
   if (signal.aborted) return undefined;
@@ -307,8 +310,8 @@ const readOnce = async (
   const [end] = await Promise.all([command.ended, drained]);
   signal.removeEventListener('abort', command.close);
   if (signal.aborted) return undefined;
-  // sshd had no session left, and another one has given way since.
-  if (isFirst && end.kind === 'failed' && end.failure.kind === 'busy') return readOnce(words, options, false);
+  if (retries > 0 && end.kind === 'failed' && end.failure.kind === 'busy')
+    return readOnce(words, options, retries - 1);
   report();
   const refusal = refusalAtEnd(end);
   if (refusal !== undefined) return refusal;

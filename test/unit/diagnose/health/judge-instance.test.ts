@@ -256,6 +256,8 @@ describe('a degraded instance', () => {
       });
     expect(instance(rounds(healthy(), 3, read(900)), VMC).verdict).toBe('ok');
     expect(instance(rounds(healthy(), 3, read(50)), VMC).verdict).toBe('degraded');
+    // Nor does such an answer show that it is fast again.
+    expect(instance(round(rounds(healthy(), 3, read(50)), read(900)), VMC).verdict).toBe('degraded');
   });
 
   test('is slow by the limit of its own check', () => {
