@@ -39,6 +39,8 @@ export type OnceOptions = {
   readonly onFault: (fault: string) => void;
   /** Called as soon as a check fails, or a cause is known. */
   readonly onTrouble?: () => void;
+  /** Given if the caller logs in. No check fails before that is over. */
+  readonly loggedIn?: Promise<unknown>;
 };
 
 type ProbeObservation = Extract<Observation, { readonly kind: 'probe' }>;
@@ -66,7 +68,7 @@ export const pollOnce = async (
     result: await prober.probe(target, stopped),
   });
   const targets = expectedTargets(topology, inventory).map(lookedAtOnce);
-  let login: Promise<unknown> | undefined;
+  let login = context.loggedIn;
   const loggedIn = (): Promise<unknown> | undefined => {
     login ??= links?.preflight({ interactive: false, write: () => {}, signal: stopped });
     return login;
@@ -78,7 +80,8 @@ export const pollOnce = async (
     const link = target.via === undefined ? links?.link(target.node) : undefined;
     const wasLoggedIn = link?.state().state === 'up';
     const seen = await probe(target);
-    if (seen.result.ok || link === undefined || wasLoggedIn || !(await link.isIndirect())) return seen;
+    if (seen.result.ok || link === undefined || wasLoggedIn) return seen;
+    if (context.loggedIn === undefined && !(await link.isIndirect())) return seen;
     await loggedIn();
     return link.state().state === 'up' ? probe(target) : seen;
   };

@@ -1,4 +1,5 @@
 /** Mounts the app on the terminal, and takes it off for a while or for good. */
+import { isDeepStrictEqual } from 'node:util';
 import { render, useApp, useWindowSize } from 'ink';
 import { useLayoutEffect } from 'react';
 import { createTheme, type ThemeOptions } from '../../hooks/screen/theme.ts';
@@ -6,6 +7,7 @@ import { useKeys } from '../../hooks/use-keys.ts';
 import type { AppStore } from '../../state/store.ts';
 import { App } from '../../views/app.tsx';
 import { Providers } from '../../views/providers.tsx';
+import { renderLines } from '../../views/render-lines.tsx';
 import { asciiOnly } from '../../views/text.ts';
 import { createFrameStream } from './frame-stream.ts';
 import { createTerminalControl, drainStdin, releaseStdin, type TerminalControl } from './terminal-control.ts';
@@ -79,8 +81,13 @@ const resizeOnSignal = (stdout: NodeJS.WriteStream): (() => void) => {
   };
 };
 
+/** Renders a frame that nobody sees. The first one takes several times as long as later ones, and ssh leaves time for it. */
+export const warmUp = ({ store, theme }: Pick<ScreenOptions, 'store' | 'theme'>): void =>
+  void renderLines(<App />, { state: store.getState(), theme: createTheme(theme) });
+
 /** Draws in the alternate screen until closed. */
-export const openScreen = ({ store, theme: options, stdin, stdout }: ScreenOptions): DrawnScreen => {
+export const openScreen = ({ store, theme: first, stdin, stdout }: ScreenOptions): DrawnScreen => {
+  let options = first;
   let theme = createTheme(options);
   let isHeld = true;
   let isClosed = false;
@@ -144,6 +151,8 @@ export const openScreen = ({ store, theme: options, stdin, stdout }: ScreenOptio
     runInForeground: control.runInForeground,
     suspend: control.suspend,
     retheme: (next) => {
+      if (isDeepStrictEqual(next, options)) return;
+      options = next;
       theme = createTheme(next);
       update();
     },

@@ -79,7 +79,11 @@ export const runConsole = async (
       });
       follow?.prepare?.(app);
       // Ink loads while ssh waits for the nodes.
-      await Promise.all([loggedIn, loadScreen()]);
+      await app.links?.underWay();
+      const { warmUp } = await loadScreen();
+      if ([...(app.links?.states().values() ?? [])].some(({ state }) => state === 'connecting'))
+        warmUp({ store: app.store, theme: themeOf(config, context) });
+      await loggedIn;
       // The first questions leave before the first frame takes this thread.
       await setImmediate();
     }
@@ -133,6 +137,17 @@ const colorDepth = (
   return depth === 4 && FORCE_COLOR === undefined && TERM.endsWith('-256color') ? 8 : depth;
 };
 
+const themeOf = ({ ui }: Config, { env, stdout }: CommandContext): ThemeOptions => ({
+  ascii: ui.ascii,
+  isUtf8: isUtf8(env),
+  name: ui.theme,
+  color: colorModeFor({
+    wanted: ui.color,
+    noColor: env.NO_COLOR !== undefined && env.NO_COLOR !== '',
+    depth: colorDepth(stdout, env),
+  }),
+});
+
 const onTerminal = async (
   app: App,
   config: Config,
@@ -141,17 +156,7 @@ const onTerminal = async (
   asking: Asking,
 ): Promise<number> => {
   const { clock, stdin, stdout, env, stopped, takeCrashes } = context;
-  const themeOf = ({ ui }: Config): ThemeOptions => ({
-    ascii: ui.ascii,
-    isUtf8: isUtf8(env),
-    name: ui.theme,
-    color: colorModeFor({
-      wanted: ui.color,
-      noColor: env.NO_COLOR !== undefined && env.NO_COLOR !== '',
-      depth: colorDepth(stdout, env),
-    }),
-  });
-  const theme = themeOf(config);
+  const theme = themeOf(config, context);
   let crash: unknown;
   let close = (): void => {};
   // Crashes are caught from the first frame on: exiting at once would leave the shell with that frame and a terminal
@@ -218,7 +223,7 @@ const onTerminal = async (
   fitEngine(app.store.getState().facts.checks.size);
   app.start();
   app.watchUnresolved();
-  app.onConfigured((next) => screen.retheme(themeOf(next)));
+  app.onConfigured((next) => screen.retheme(themeOf(next, context)));
   const unfollow = follow?.(app);
   // A replay travels by itself.
   const endLook =

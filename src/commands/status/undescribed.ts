@@ -20,18 +20,18 @@ export const pollUndescribed = async (
   poll: (config: Config, options?: Partial<OnceOptions>) => Promise<Cluster>,
 ): Promise<Cluster> => {
   let well: Cluster | undefined;
-  const isWell = async (discovered: Discovered): Promise<boolean> => {
+  const isWell = async (discovered: Discovered, holds = Promise.resolve(true)): Promise<boolean> => {
     const trouble = new AbortController();
     const stopped = AbortSignal.any([context.stopped, trouble.signal]);
-    const cluster = await poll(readConfig(context, discovered), {
-      stopped,
-      onTrouble: () => trouble.abort(),
-    });
+    const loggedIn = holds.then((does) => does || trouble.abort());
+    const onTrouble = () => trouble.abort();
+    const cluster = await poll(readConfig(context, discovered), { stopped, loggedIn, onTrouble });
+    await loggedIn;
     if (!stopped.aborted && cluster.headline.verdict === 'ok' && cluster.causes.length === 0) well = cluster;
     return well !== undefined;
   };
   const { ignoredUnits, credentials } = written;
-  const { discovered, keep, forget } = await recall({
+  const { discovered, holds, keep, forget } = recall({
     nodes: nodesOf(written).map(({ name }) => name),
     link: (node) => links?.link(node),
     settings: [nodesOf(written), routeOf(written), ignoredUnits, [...(credentials?.keys() ?? [])]],
@@ -39,11 +39,12 @@ export const pollUndescribed = async (
     nowMs: context.clock.now(),
     signal: context.stopped,
   });
-  if (discovered !== undefined) await isWell(discovered);
+  // The checks run while ssh logs in.
+  if (discovered !== undefined) await isWell(discovered, holds);
   if (well !== undefined) return well;
   forget();
   const isEnough = async (found: Found): Promise<boolean> => {
-    if (discovered !== undefined || !(await isWell(describe(found)))) return false;
+    if ((await holds) || !(await isWell(describe(found)))) return false;
     await keep(found);
     return true;
   };

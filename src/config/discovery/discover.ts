@@ -130,16 +130,17 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
   /** Members that gave no answer. They are asked again when there is news. */
   const mute = new Set<string>();
   const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
-    const [units, ofAccount = []] = await Promise.all([
-      answerOf(link(name), unitsQuestion, parseUnits, signal),
+    // The long question comes last, or the others would not wait for their turn in the shell.
+    const [ofAccount = [], units] = await Promise.all([
       answerOf(link(name), userUnitsQuestion, parseUserUnits, signal),
+      answerOf(link(name), unitsQuestion, parseUnits, signal),
     ]);
     const ignored = unitSet(options.ignored?.() ?? []);
     return units && [...units, ...ofAccount].filter(({ unit }) => !ignored.has(unit));
   };
   const socketsOf = (node: NodeName) => answerOf(link(node), socketsQuestion, parseSockets, signal);
   const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {
-    const [units, sockets] = await Promise.all([unitsOf(name), socketsOf(name)]);
+    const [sockets, units] = await Promise.all([socketsOf(name), unitsOf(name)]);
     if (units === undefined) return undefined;
     const findings = { node: name, address, units, sockets, hidesSockets: sockets === undefined };
     answered.set(name, findings);
@@ -270,7 +271,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     const seen = now.intersection(before?.seen ?? new Set());
     running.set(node, { now, seen });
     if (lasting.isSubsetOf(seen)) return;
-    const [units, sockets] = await Promise.all([unitsOf(node), socketsOf(node)]);
+    const [sockets, units] = await Promise.all([socketsOf(node), unitsOf(node)]);
     if (units === undefined) return;
     running.set(node, { now, seen: lasting });
     answered.set(node, withLater(findings, { units, sockets }, lasting));

@@ -64,8 +64,10 @@ const areSettled = (chosen: readonly ChosenCheck[]): boolean =>
   (chosen.length === 0 || chosen.some(({ check }) => check.kind !== 'tcp'));
 
 export type Recall = {
-  /** Undefined if nothing is kept, or the nodes have changed since. */
+  /** Undefined if nothing is kept. */
   readonly discovered: Discovered | undefined;
+  /** Resolves with true if the nodes have the units and ports of `discovered`. Never rejects. */
+  readonly holds: Promise<boolean>;
   /** To be called with what a search has found on a healthy cluster. */
   readonly keep: (found: Found) => Promise<void>;
   readonly forget: () => void;
@@ -81,8 +83,8 @@ type RecallOptions = {
   readonly signal: AbortSignal;
 };
 
-/** Asks each node one short question, and waits for the answers only if something is kept. Never rejects. */
-export const recall = async (options: RecallOptions): Promise<Recall> => {
+/** Asks each node one short question. */
+export const recall = (options: RecallOptions): Recall => {
   const { nodes, link, settings, surroundings, nowMs, signal } = options;
   const name = hashOf([nodes, settings, allSoftware()]).slice(0, 32);
   const file = join(memoryDirectory(surroundings), `${name}.healthy.json`);
@@ -96,22 +98,22 @@ export const recall = async (options: RecallOptions): Promise<Recall> => {
     const isSafe = loaded?.ok && loaded.topology.services.every(({ checks }) => checks.every(isHarmless));
     return isSafe ? { ...rest, topology: loaded.topology } : undefined;
   });
-  const recalled = async (): Promise<Discovered | undefined> => {
-    if (!kept.ok || kept.value === undefined) return undefined;
+  const known = kept.ok ? kept.value : undefined;
+  const holds = async (): Promise<boolean> => {
     // A dead node must not hold up the search.
-    if ((await waitAtMost(Promise.race(answers), OTHERS_MS, signal)).kind !== 'value') return undefined;
+    if (!known || (await waitAtMost(Promise.race(answers), OTHERS_MS, signal)).kind !== 'value') return false;
     const now = await waitAtMost(hash, OTHERS_MS, signal);
-    if (now.kind !== 'value' || now.value !== kept.value.hash) return undefined;
-    return {
-      topology: { ...kept.value.topology, isFound: true },
-      nodes: kept.value.nodes.map(({ ports, ...node }) => ({
+    return now.kind === 'value' && now.value === known.hash;
+  };
+  return {
+    discovered: known && {
+      topology: { ...known.topology, isFound: true },
+      nodes: known.nodes.map(({ ports, ...node }) => ({
         ...node,
         ...(ports.length > 0 && { ports: new Map(ports) }),
       })),
-    };
-  };
-  return {
-    discovered: await recalled(),
+    },
+    holds: holds(),
     keep: async (found) => {
       const isSettled = [...found.checks.values()].every(areSettled);
       if (!isSettled || gapsIn(found).length > 0 || 'fault' in read || (await hash) === undefined) return;

@@ -16,10 +16,10 @@ import { linesOf } from '../systemd/show.ts';
 
 const TIMEOUT_MS = 5000;
 
-/** Asks a node on which TCP ports it listens. Needs no rights. */
+/** Asks a node on which TCP ports it listens. Needs no rights. With `-l`, the kernel would go through all connections. */
 export const LISTENERS_COMMAND = remoteSequence([
   ['echo', 'plasmatop:begin'],
-  ['ss', '-n', '-l', '-t'],
+  ['ss', '-n', '-t', 'state', 'listening'],
   ['echo', 'plasmatop:end'],
 ]);
 
@@ -29,9 +29,9 @@ export type Listeners = ReadonlyMap<number, string>;
 /** Undefined if `ss` has printed no table. */
 const parseListeners = (stdout: string): Listeners | undefined => {
   const rows = linesOf(stdout).map((line) => line.slice(0, 200).split(/ +/u));
-  if (!rows.some(([first]) => first === 'State')) return undefined;
-  const sockets = rows.flatMap(([state, waiting, room, local = '']) =>
-    state === 'LISTEN' && Number(waiting) <= Number(room) ? [local] : [],
+  if (!rows.some(([first]) => first === 'Recv-Q')) return undefined;
+  const sockets = rows.flatMap(([waiting, room, local = '']) =>
+    local.includes(':') && Number(waiting) <= Number(room) ? [local] : [],
   );
   const byPort = Map.groupBy(sockets, (local) => Number(local.slice(local.lastIndexOf(':') + 1)));
   return new Map([...byPort].map(([port, locals]) => [port, [...new Set(locals)].toSorted().join(' ')]));

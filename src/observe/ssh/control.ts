@@ -33,6 +33,8 @@ const CONTROL_PATH_BYTES = 86;
 const DIRECTORY_PREFIX = 'plasmatop';
 const PREFLIGHT_MS = 10_000;
 const CLOSE_MS = 900;
+/** `ssh -G` takes a few ms, unless it runs a command of ssh_config. */
+const BEGIN_MS = 200;
 
 export type SshSettings = {
   readonly configFile?: string;
@@ -79,6 +81,11 @@ export type Links = {
    * time.
    */
   readonly preflight: (options: Preflight) => Promise<ReadonlyMap<NodeName, LinkState>>;
+  /**
+   * Resolves when the first logins of a preflight have left this host. A login begins in several steps, each of which
+   * would wait for any long work on this thread. After them, such work costs no time.
+   */
+  readonly underWay: () => Promise<void>;
   /** Tries the logins again that wait for a person. ssh asks on the terminal, once for all nodes behind a jump host. */
   readonly logIn: (person: Person) => Promise<void>;
   /** Logs in over a connection of its own, by the same way, and tells how; asks no questions. */
@@ -110,6 +117,11 @@ export const createLinks = ({
   onFewSessions,
 }: LinksOptions): Links => {
   const cold = new PQueue({ concurrency: COLD_CONNECTS });
+  const begun = Promise.withResolvers<void>();
+  const limit: LoginDeps['limit'] = (start, isThere) => {
+    void cold.add(start, { priority: isThere ? 1 : 0 });
+    if (cold.pending >= Math.min(COLD_CONNECTS, links.size)) setImmediate(begun.resolve);
+  };
   let directory: string | undefined;
   let stopGuard = (): void => {};
 
@@ -176,7 +188,7 @@ export const createLinks = ({
       endpoint,
       isIndirect: (signal) => isIndirect(to, clock, signal),
       maxChannels: ssh.maxChannels,
-      limit: (start, isThere) => void cold.add(start, { priority: isThere ? 1 : 0 }),
+      limit,
       clock,
       onFewSessions: () => onFewSessions?.(name),
       // State changes of a removed node are ignored.
@@ -240,6 +252,9 @@ export const createLinks = ({
         if (interactive) await ask({ onLine: write, signal });
       });
       return states();
+    },
+    underWay: async () => {
+      if (links.size > 0) await waitAtMost(begun.promise, BEGIN_MS);
     },
     logIn: (person) => untilAborted(person.signal, () => ask(person)),
     testLogin: async (node, signal) => {

@@ -1,7 +1,9 @@
 /** Runs one ControlMaster: an ssh process that connects and keeps the connection until it is killed. */
-import { access, rm } from 'node:fs/promises';
+import { rmSync } from 'node:fs';
+import { access } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterServed } from '../../lib/served.ts';
+import { tryRead } from '../../lib/try-read.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type SshEndpoint, unattendedEnvironment } from './argv.ts';
@@ -141,7 +143,7 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
   if (signal.aborted) return { ok: false, failure: cancelled };
   // A master that was killed outright leaves its socket behind. It would be mistaken for the new one, and ssh would not
   // replace it.
-  await rm(controlPath, { force: true }).catch(() => {});
+  tryRead(() => rmSync(controlPath, { force: true }));
   const master = await spawnMaster(options);
   const cancel = (): void => master.kill(cancelled);
   signal.addEventListener('abort', cancel, { once: true });

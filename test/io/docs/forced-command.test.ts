@@ -118,7 +118,7 @@ describe('the forced command', () => {
     ['its disks one by one', hostCommand(singly(false)), /\d \/\n/],
     ['its disks one by one, where df is that of busybox', hostCommand(singly(true)), /% \/\n/],
     ['what was changed', `${CHANGES_COMMAND}; ${RPM_COMMAND}`, /\n[+-]\d{4}\n[\s\S]*ran rpm -qa/],
-    ['its ports', LISTENERS_COMMAND, /ran ss -n -l -t/],
+    ['its ports', LISTENERS_COMMAND, /ran ss -n -t state listening/],
     [
       'the second question',
       inquiryCommand(units, [process.pid], ['localhost']),
