@@ -8,7 +8,7 @@ import * as z from 'zod';
 import { systemdName } from '../../model/topology/service-units.ts';
 import { isRunning } from '../../model/unit.ts';
 import { portSchema, shortNameSchema } from '../topology/fields.ts';
-import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
+import { knownSoftware } from '../topology/known.ts';
 import { isUnitPattern } from '../topology/names.ts';
 import { checkSchema, type WrittenCheck } from '../topology/schema.ts';
 import type { ChosenCheck } from './choose-checks.ts';
@@ -55,11 +55,14 @@ const recent = (memory: Memory | undefined, nowMs: number): ReadonlyMap<string, 
 };
 
 /** It only connects or asks for a page, or known software has the same check. So no command comes from the memory. */
-const isHarmless = (check: WrittenCheck, known: KnownSoftware | undefined): boolean => {
-  const anywhere = (one: WrittenCheck) => ({ ...one, port: 0, host: '' });
+export const isHarmless = <Check extends { readonly kind: string }>(
+  check: Check,
+  known: () => readonly Check[],
+): boolean => {
+  const anywhere = (one: Check) => ({ ...one, port: 0, host: '' });
   return (
     ['tcp', 'http', 'https'].includes(check.kind) ||
-    known?.checks.some((one) => isDeepStrictEqual(anywhere(one), anywhere(check))) === true
+    known().some((one) => isDeepStrictEqual(anywhere(one), anywhere(check)))
   );
 };
 
@@ -116,7 +119,10 @@ const isLostPage = ({ kind, port }: WrittenCheck, now: readonly ChosenCheck[]): 
 const withChecks = (now: readonly ChosenCheck[], { known }: DraftService, checks: Remembered['checks']) => [
   ...now,
   ...checks
-    .filter(({ check }) => isHarmless(check, known) && !now.some((one) => one.check.id === check.id))
+    .filter(
+      ({ check }) =>
+        isHarmless(check, () => known?.checks ?? []) && !now.some((one) => one.check.id === check.id),
+    )
     .map((one) => ({ ...one, source: 'it answered earlier' })),
 ];
 
@@ -172,7 +178,7 @@ export const withMemory = (
           ...added,
         ],
         checks: (checks.get(name) ?? [])
-          .filter(({ check, isOff }) => !isOff && isHarmless(check, known))
+          .filter(({ check, isOff }) => !isOff && isHarmless(check, () => known?.checks ?? []))
           .map(({ check, isVoter }) => ({ check, isVoter })),
       },
     ];

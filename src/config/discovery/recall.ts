@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
+import { parse } from 'yaml';
 import * as z from 'zod';
 import { tryRead } from '../../lib/try-read.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -17,11 +17,12 @@ import { memoryDirectory, type Surroundings } from '../paths.ts';
 import { NO_OTHERS, readSafeText } from '../safe-file.ts';
 import { portSchema } from '../topology/fields.ts';
 import { allSoftware } from '../topology/known.ts';
-import { loadTopology } from '../topology/load.ts';
+import { topologyFrom } from '../topology/load.ts';
 import { checkSchema } from '../topology/schema.ts';
 import type { ChosenCheck } from './choose-checks.ts';
 import { type Discovered, UNNAMED } from './describe.ts';
 import { answerOf, OTHERS_MS } from './discover.ts';
+import { isHarmless } from './memory.ts';
 import { save } from './memory-file.ts';
 import { fingerprintQuestion, parseFingerprint } from './node-answers.ts';
 import { type Found, gapsIn, nodeEntries, topologyText } from './write-files.ts';
@@ -33,7 +34,7 @@ const recalledSchema = z.object({
   foundMs: z.number(),
   /** Of the services and ports of all nodes. */
   hash: z.string(),
-  topology: z.string(),
+  topology: z.unknown(),
   nodes: z.array(
     z.object({
       name: z.string(),
@@ -45,15 +46,12 @@ const recalledSchema = z.object({
 
 const hashOf = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex');
 
-/** As in the memory of a cluster: it only connects or asks for a page, or known software has the same check of a port. */
-const isHarmless = (spec: CheckSpec): boolean => {
-  const anywhere = (one: CheckSpec) => ({ ...one, port: 0, host: '' });
-  const isSame = (known: unknown) => isDeepStrictEqual(anywhere(checkSchema.parse(known)), anywhere(spec));
-  return (
-    ['tcp', 'http', 'https'].includes(spec.kind) ||
-    allSoftware().some(({ checks }) => checks.some((one) => one.kind === spec.kind && isSame(one)))
+const mayRecall = (spec: CheckSpec): boolean =>
+  isHarmless(spec, () =>
+    allSoftware()
+      .flatMap(({ checks }) => checks.filter(({ kind }) => kind === spec.kind))
+      .map((known) => checkSchema.parse(known)),
   );
-};
 
 /**
  * A later search would hardly choose others. That does not hold for a check that is off until the operator follows an
@@ -93,10 +91,10 @@ export const recall = (options: RecallOptions): Recall => {
   const read = readSafeText(file, NO_OTHERS);
   const kept = tryRead(() => {
     if (!('text' in read)) return undefined;
-    const { foundMs, topology: text, ...rest } = recalledSchema.parse(JSON.parse(read.text));
-    const loaded = foundMs <= nowMs && nowMs - foundMs < KEPT_MS ? loadTopology({ text }) : undefined;
-    const isSafe = loaded?.ok && loaded.topology.services.every(({ checks }) => checks.every(isHarmless));
-    return isSafe ? { ...rest, topology: loaded.topology } : undefined;
+    const { foundMs, topology: data, ...rest } = recalledSchema.parse(JSON.parse(read.text));
+    const topology = foundMs <= nowMs && nowMs - foundMs < KEPT_MS ? topologyFrom(data) : undefined;
+    const isSafe = topology?.services.every(({ checks }) => checks.every(mayRecall));
+    return topology && isSafe ? { ...rest, topology } : undefined;
   });
   const known = kept.ok ? kept.value : undefined;
   const holds = async (): Promise<boolean> => {
@@ -120,7 +118,7 @@ export const recall = (options: RecallOptions): Recall => {
       save(file, {
         foundMs: nowMs,
         hash: await hash,
-        topology: topologyText(found, UNNAMED),
+        topology: parse(topologyText(found, UNNAMED)),
         nodes: nodeEntries(found).map(({ name, services, ports = [] }) => ({
           name,
           services,

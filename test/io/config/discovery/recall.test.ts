@@ -46,13 +46,16 @@ const cluster = async () => {
     rmSync(home, { recursive: true });
   });
   const { links } = linksTo(server.configFile);
-  const run = (changes = {}) =>
-    recall({
+  /** `discovered` only where it holds. */
+  const run = async (changes = {}) => {
+    const recalled = recall({
       ...{ nodes: ['node01'], link: links.link, settings: 'usual', nowMs: 0 },
       surroundings: { env: { XDG_STATE_HOME: home }, cwd: home, home },
       signal: new AbortController().signal,
       ...changes,
     });
+    return { ...recalled, discovered: (await recalled.holds) ? recalled.discovered : undefined };
+  };
   const folder = join(home, 'plasmatop', 'clusters');
   return { node, run, file: () => join(folder, readdirSync(folder).join()) };
 };
@@ -93,7 +96,7 @@ it('gives nothing once anything has changed', async () => {
 
   const kept = readFileSync(file(), 'utf8');
   for (const text of [
-    kept.replace(/kind: http, port: \d+/u, 'kind: command, run: [uptime]'),
+    kept.replace(/"kind": ?"http",\s*"port": ?\d+/u, '"kind":"command","run":["uptime"]'),
     kept.slice(0, 99),
   ]) {
     writeFileSync(file(), text);
