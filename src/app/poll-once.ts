@@ -9,6 +9,7 @@ import { readable, unreadFailure } from '../diagnose/facts/readable.ts';
 import { slowLimitMs, tookTooLong } from '../diagnose/health/check-verdict.ts';
 import { judge } from '../diagnose/judge.ts';
 import type { Clock } from '../lib/clock.ts';
+import { pause } from '../lib/pause.ts';
 import { tryRead } from '../lib/try-read.ts';
 import type { Cluster, ClusterFacts, JudgeOptions } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
@@ -39,7 +40,7 @@ export type OnceOptions = {
   readonly onFault: (fault: string) => void;
   /** Called as soon as a check fails, or a cause is known. */
   readonly onTrouble?: () => void;
-  /** Given if the caller logs in. No check fails before that is over. */
+  /** Given if the caller logs in. A check that fails before its node is logged in waits for this, and is made again. */
   readonly loggedIn?: Promise<unknown>;
 };
 
@@ -75,7 +76,7 @@ export const pollOnce = async (
   };
   // A check over ssh would otherwise use up its time with the login.
   if (targets.some(({ via }) => via === 'ssh')) await loggedIn();
-  /** Behind a jump host, ssh may have to carry the check. A failure from before the login says too little. */
+  /** A failure from before the login says too little: behind a jump host, ssh may have to carry the check. */
   const attempt = async (target: CheckTarget): Promise<ProbeObservation> => {
     const link = target.via === undefined ? links?.link(target.node) : undefined;
     const wasLoggedIn = link?.state().state === 'up';
@@ -98,6 +99,17 @@ export const pollOnce = async (
     const intervalMs = Math.max(options.intervalMs, tookMs / 2);
     return { ...options, intervalMs, ...(lag === undefined ? {} : { lag }) };
   };
+  const probeAll = async (): Promise<Observation[][]> => {
+    const begun: Promise<Observation[]>[] = [];
+    for (const target of targets) {
+      // If all began at once, the handshakes of a big cluster would delay each other beyond the timeout.
+      const waitMs = startedMs + begun.length * FIRST_CONTACT_SPACING_MS - clock.monotonic();
+      if (waitMs > 0) await pause(waitMs, stopped);
+      const fall = target.spec.fall ?? config.poll.fall;
+      begun.push(untilSure(target, { attempt, fall, signal: stopped, onFailure: context.onTrouble }));
+    }
+    return Promise.all(begun);
+  };
   let latest: Cluster | undefined;
   const askers = nodeAskers(config, links?.link, {
     clock,
@@ -106,14 +118,7 @@ export const pollOnce = async (
     cluster: () => latest,
   });
   try {
-    const probing = Promise.all(
-      targets.map(async (target, index) => {
-        // If all began at once, the handshakes of a big cluster would delay each other beyond the timeout.
-        await sleep(index * FIRST_CONTACT_SPACING_MS, stopped);
-        const fall = target.spec.fall ?? config.poll.fall;
-        return untilSure(target, { attempt, fall, signal: stopped, onFailure: context.onTrouble });
-      }),
-    );
+    const probing = probeAll();
     const silent = probing.then((seen) => silentNodes(targets, seen));
     const timeoutMs = Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE));
     const asking = Promise.all(askers.map((asker) => askNode(asker, silent, timeoutMs, stopped)));
@@ -122,7 +127,7 @@ export const pollOnce = async (
     const again = probing.then(async (seen) => {
       // A check that does not answer is itself to blame only if its node, or another one, has answered since.
       const passed = onePassedEach(targets, seen);
-      await sleep(AGAIN_MS, stopped);
+      await pause(AGAIN_MS, stopped);
       return Promise.all(targets.filter((one) => quorate.has(one.service) || passed.has(one)).map(probe));
     });
     // Its error is thrown where it is awaited.
@@ -170,12 +175,6 @@ const lookedAtOnce = (target: CheckTarget): CheckTarget => {
   return { ...target, spec };
 };
 
-const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    else setTimeout(resolve, ms);
-  });
-
 /**
  * Polls until one result is good, or `fall` in a row have failed or are slow: the judge counts those apart. A result that
  * was slow while this process was busy, as it often is with the first handshakes, counts as neither.
@@ -197,7 +196,7 @@ const untilSure = async (
   const seen: Observation[] = [];
   let [failed, slow] = [0, 0];
   while (failed < fall && slow < fall && seen.length < 2 * fall && !signal.aborted) {
-    if (seen.length > 0) await sleep(AGAIN_MS, signal);
+    if (seen.length > 0) await pause(AGAIN_MS, signal);
     const observation = await attempt(target);
     seen.push(observation);
     const { result } = observation;

@@ -5,6 +5,7 @@ import type { LoadedConfig, LoadOptions } from '../config/load.ts';
 import { loadConfig } from '../config/load.ts';
 import { candidateFiles, requestedFile } from '../config/paths.ts';
 import type { Config } from '../config/types.ts';
+import { pause } from '../lib/pause.ts';
 import { sshFailureOf } from '../model/lookup.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { type CommandContext, exitCode, Refusal, refusal, wrongConfig } from './command.ts';
@@ -95,13 +96,13 @@ export const searchConfig = async (
     let config = await withFoundServices(written, links, context);
     const why = noServices(links);
     if (isEmpty(config)) context.stderr.write(why);
-    const { pause } = await import('./discover/find-services.ts');
+    const { RETRY_MS } = await import('./discover/find-services.ts');
     while (isEmpty(config) && !patience.aborted) {
       if (links?.hasGivenUp()) {
         if (noServices(links) !== why) context.stderr.write(noServices(links));
         break;
       }
-      await pause(patience);
+      await pause(RETRY_MS, patience);
       if (!patience.aborted) config = await withFoundServices(written, links, context);
     }
     return config;

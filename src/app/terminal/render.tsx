@@ -81,7 +81,7 @@ const resizeOnSignal = (stdout: NodeJS.WriteStream): (() => void) => {
   };
 };
 
-/** Renders a frame that nobody sees. The first one takes several times as long as later ones, and ssh leaves time for it. */
+/** Renders a frame that nobody sees, while ssh logs in: Ink's first frame takes several times as long as later ones. */
 export const warmUp = ({ store, theme }: Pick<ScreenOptions, 'store' | 'theme'>): void =>
   void renderLines(<App />, { state: store.getState(), theme: createTheme(theme) });
 

@@ -81,7 +81,8 @@ export const runConsole = async (
       // Ink loads while ssh waits for the nodes.
       await app.links?.underWay();
       const { warmUp } = await loadScreen();
-      if ([...(app.links?.states().values() ?? [])].some(({ state }) => state === 'connecting'))
+      const isWaiting = [...(app.links?.states().values() ?? [])].some(({ state }) => state === 'connecting');
+      if (isWaiting && !config.ui.screenReader && canPlaceCursor(env.TERM))
         warmUp({ store: app.store, theme: themeOf(config, context) });
       await loggedIn;
       // The first questions leave before the first frame takes this thread.

@@ -1,10 +1,10 @@
 /** Keeps a console up to date whose nodes only Prometheus knows, and watches a node directly once it is opened. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { NodeEntry } from '../../config/schema.ts';
 import { judgeFleet } from '../../diagnose/fleet/judge.ts';
+import { pause } from '../../lib/pause.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { createPrometheusClient, type PrometheusClient } from '../../observe/prometheus/client.ts';
@@ -65,7 +65,7 @@ export const followFleet =
     const lookAgain = async (): Promise<void> => {
       while (!end.signal.aborted) {
         const pauseMs = await lookOnce();
-        await sleep(pauseMs, undefined, { signal: end.signal }).catch(() => undefined);
+        await pause(pauseMs, end.signal);
       }
     };
     const tell = (text: string): void => store.dispatch({ kind: 'notice', text, tone: 'bad' });

@@ -1,5 +1,4 @@
 /** Reads the services of nodes that no file describes, for the console and for single commands. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/app.ts';
 import { type Discovered, describe, isAsking, NOTHING_YET } from '../../config/discovery/describe.ts';
@@ -9,6 +8,7 @@ import type { Found } from '../../config/discovery/write-files.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { builtinTopology } from '../../config/topology/builtin.ts';
 import type { Config } from '../../config/types.ts';
+import { pause } from '../../lib/pause.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { formatProblems } from '../../model/problem.ts';
 import { plural } from '../../model/text/durations.ts';
@@ -20,7 +20,8 @@ import type { CommandContext } from '../command.ts';
 import { type Follow, followFiles, type LoadWith } from '../console/watch-files.ts';
 import { openLinks, untilState } from '../live.ts';
 
-const RETRY_MS = 5000;
+/** The time between two searches that found nothing. */
+export const RETRY_MS = 5000;
 const SNAPSHOTS_MS = 500;
 /** How often an open console looks for new services. What was there twice is taken over. */
 const WATCH_MS = 10_000;
@@ -124,10 +125,6 @@ const builtinUnits = (): ReadonlySet<string> => new Set(builtinTopology().servic
 export const isBuiltin = (found: Found, isComplete = true): boolean =>
   hasUnits(found, builtinUnits(), isComplete);
 
-/** The time between two searches that found nothing. */
-export const pause = (signal: AbortSignal): Promise<void> =>
-  sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
-
 /** What was found in the end, or at the first whole answer if that `isEnough`; undefined when no node could be asked. */
 export const search = async (
   config: Config,
@@ -228,7 +225,7 @@ export const showAsFound = (
   const searchUntilFound = async (app: App): Promise<void> => {
     // The operator may have typed a password since that search began.
     if (begun !== undefined && (await watch(app, begun))) return;
-    while (!stopped.aborted && !(await watch(app))) await pause(stopped);
+    while (!stopped.aborted && !(await watch(app))) await pause(RETRY_MS, stopped);
   };
   const follow = (app: App) => {
     void searchUntilFound(app);

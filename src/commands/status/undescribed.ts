@@ -31,11 +31,12 @@ export const pollUndescribed = async (
     return well !== undefined;
   };
   const { ignoredUnits, credentials } = written;
-  const { discovered, holds, keep, forget } = recall({
+  const { discovered, holds, keep, forget } = await recall({
     nodes: nodesOf(written).map(({ name }) => name),
     link: (node) => links?.link(node),
     settings: [nodesOf(written), routeOf(written), ignoredUnits, [...(credentials?.keys() ?? [])]],
     surroundings: context,
+    hasSecrets: (credentials?.size ?? 0) > 0,
     nowMs: context.clock.now(),
     signal: context.stopped,
   });

@@ -1,7 +1,7 @@
 /** Reads a cluster that nobody has described: first the units, then ports and health pages, then who needs whom. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { pause } from '../../lib/pause.ts';
 import { SHORT_BYTES, tryRead } from '../../lib/try-read.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { unitSet } from '../../model/topology/service-units.ts';
@@ -88,9 +88,6 @@ export const answerOf = async <T>(
   return read.ok ? read.value : undefined;
 };
 
-const wait = (ms: number, signal: AbortSignal): Promise<void> =>
-  sleep(ms, undefined, { signal }).catch(() => undefined);
-
 /** What makes a different topology; the number of connections does not. */
 const shapeOf = ({ draft: { services, minor = [] }, checks, silent }: Found) => [
   minor.map(({ name, nodes }) => [name, nodes]),
@@ -130,7 +127,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
   /** Members that gave no answer. They are asked again when there is news. */
   const mute = new Set<string>();
   const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
-    // The long question comes last, or the others would not wait for their turn in the shell.
+    // The long question comes last: behind it, each short one would give up waiting and start its own ssh.
     const [ofAccount = [], units] = await Promise.all([
       answerOf(link(name), userUnitsQuestion, parseUserUnits, signal),
       answerOf(link(name), unitsQuestion, parseUnits, signal),
@@ -310,7 +307,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
   /** `drafted`: the nodes that the last round has taken into account. */
   const waitForNews = async (everyMs: number, drafted: ReadonlySet<NodeName>): Promise<void> => {
     while (!hasNews && !signal.aborted) {
-      await wait(everyMs, signal);
+      await pause(everyMs, signal);
       forgetOldAnswers();
       askRefusedAgain();
       askMissingAgain();
@@ -327,7 +324,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
   // The operator may have typed a password meanwhile.
   askMissingAgain();
   // A dead node must not hold up the others.
-  await Promise.race([asking, wait(OTHERS_MS, signal)]);
+  await Promise.race([asking, pause(OTHERS_MS, signal)]);
   let last = known();
   // Their units tell most; asking the ports takes a few seconds more.
   yield last;
@@ -350,7 +347,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     }
     hasNews = false;
     if (round < end) {
-      if (round > 1) await wait(BETWEEN_ROUNDS_MS, signal);
+      if (round > 1) await pause(BETWEEN_ROUNDS_MS, signal);
       askMissingAgain();
       await Promise.all(present().map((one) => look(one, round)));
       if (watchMs !== undefined && round % CLOSED_ROUNDS === 0) await Promise.all(present().map(lookAgain));

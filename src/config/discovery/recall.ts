@@ -62,7 +62,7 @@ const areSettled = (chosen: readonly ChosenCheck[]): boolean =>
   (chosen.length === 0 || chosen.some(({ check }) => check.kind !== 'tcp'));
 
 export type Recall = {
-  /** Undefined if nothing is kept. */
+  /** Undefined if nothing is kept. It may be outdated unless it `holds`. */
   readonly discovered: Discovered | undefined;
   /** Resolves with true if the nodes have the units and ports of `discovered`. Never rejects. */
   readonly holds: Promise<boolean>;
@@ -77,13 +77,15 @@ type RecallOptions = {
   /** All else that a search depends on, as JSON. */
   readonly settings: unknown;
   readonly surroundings: Surroundings;
+  /** Some checks send one. A secret goes only to a port that is known to be the same as before. */
+  readonly hasSecrets: boolean;
   readonly nowMs: number;
   readonly signal: AbortSignal;
 };
 
-/** Asks each node one short question. */
-export const recall = (options: RecallOptions): Recall => {
-  const { nodes, link, settings, surroundings, nowMs, signal } = options;
+/** Asks each node one short question, and waits for the answers only if it `hasSecrets`. Never rejects. */
+export const recall = async (options: RecallOptions): Promise<Recall> => {
+  const { nodes, link, settings, surroundings, hasSecrets, nowMs, signal } = options;
   const name = hashOf([nodes, settings, allSoftware()]).slice(0, 32);
   const file = join(memoryDirectory(surroundings), `${name}.healthy.json`);
   const answers = nodes.map((node) => answerOf(link(node), fingerprintQuestion, parseFingerprint, signal));
@@ -97,21 +99,23 @@ export const recall = (options: RecallOptions): Recall => {
     return topology && isSafe ? { ...rest, topology } : undefined;
   });
   const known = kept.ok ? kept.value : undefined;
-  const holds = async (): Promise<boolean> => {
+  const compare = async (): Promise<boolean> => {
     // A dead node must not hold up the search.
     if (!known || (await waitAtMost(Promise.race(answers), OTHERS_MS, signal)).kind !== 'value') return false;
     const now = await waitAtMost(hash, OTHERS_MS, signal);
     return now.kind === 'value' && now.value === known.hash;
   };
+  const holds = compare();
+  const usable = !hasSecrets || (await holds) ? known : undefined;
   return {
-    discovered: known && {
-      topology: { ...known.topology, isFound: true },
-      nodes: known.nodes.map(({ ports, ...node }) => ({
+    discovered: usable && {
+      topology: { ...usable.topology, isFound: true },
+      nodes: usable.nodes.map(({ ports, ...node }) => ({
         ...node,
         ...(ports.length > 0 && { ports: new Map(ports) }),
       })),
     },
-    holds: holds(),
+    holds,
     keep: async (found) => {
       const isSettled = [...found.checks.values()].every(areSettled);
       if (!isSettled || gapsIn(found).length > 0 || 'fault' in read || (await hash) === undefined) return;

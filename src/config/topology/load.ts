@@ -118,7 +118,7 @@ export const loadTopology = (source: { readonly path?: string; readonly text: st
   return problems.length === 0 ? { ok: true, topology } : { ok: false, problems: sortProblems(problems) };
 };
 
-/** The same from the data of such a file, which is quicker to read than YAML; undefined if it has any problem. */
+/** As `loadTopology`, from data that is already parsed; undefined if it has any problem. */
 export const topologyFrom = (data: unknown): Topology | undefined => {
   const { data: written } = topologySchema.safeParse(data);
   let topology = written && complete(written);

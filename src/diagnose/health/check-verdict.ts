@@ -89,12 +89,16 @@ export const slowLimitMs = ({ target }: Pick<CheckFacts, 'target'>): number =>
 export const tookTooLong = (check: Pick<CheckFacts, 'target'>, { totalMs, lateMs = 0 }: Phases): boolean =>
   totalMs > slowLimitMs(check) && lateMs < LATE_SHARE * totalMs;
 
-/** A late answer for which this process may be to blame proves nothing: it does not count, and does not end the row. */
-const isSlow = (facts: CheckFacts, fall: number): boolean => {
+/**
+ * The latency of a check that has been slow `fall` times since its last quick answer, ms. A late answer for which this
+ * process may be to blame proves nothing either way.
+ */
+const slowLatencyMs = (facts: CheckFacts, fall: number): number | undefined => {
   const { history } = facts;
-  const fast = history.findLastIndex(({ ok, totalMs }) => !ok || totalMs <= slowLimitMs(facts));
-  if (fast === history.length - 1) return false;
-  return history.slice(fast + 1).filter((sample) => tookTooLong(facts, sample)).length >= Math.max(1, fall);
+  const quick = history.findLastIndex(({ ok, totalMs }) => !ok || totalMs <= slowLimitMs(facts));
+  if (quick === history.length - 1) return undefined;
+  const slow = history.slice(quick + 1).filter((sample) => tookTooLong(facts, sample));
+  return slow.length >= fall ? slow.at(-1)?.totalMs : undefined;
 };
 
 const silencesInRow = (facts: CheckFacts): number =>
@@ -112,12 +116,13 @@ const judgePassing = (facts: CheckFacts, read: ProbeResult, pace: CheckSchedule)
   if (reason?.kind === 'answer') {
     return { ...common, status: 'answering', verdict: 'degraded', reason, explainable: true };
   }
-  if (isSlow(facts, pace.fall)) {
+  const slowMs = slowLatencyMs(facts, pace.fall);
+  if (slowMs !== undefined) {
     return {
       ...common,
       status: 'answering',
       verdict: 'degraded',
-      reason: { kind: 'slow', ms: shownLatencyMs(read.phases.totalMs) },
+      reason: { kind: 'slow', ms: shownLatencyMs(slowMs) },
       explainable: false,
     };
   }

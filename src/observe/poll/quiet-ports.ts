@@ -16,7 +16,7 @@ import { linesOf } from '../systemd/show.ts';
 
 const TIMEOUT_MS = 5000;
 
-/** Asks a node on which TCP ports it listens. Needs no rights. With `-l`, the kernel would go through all connections. */
+/** Asks a node on which TCP ports it listens. Needs no rights. `ss -l` would make the kernel go through all connections. */
 export const LISTENERS_COMMAND = remoteSequence([
   ['echo', 'plasmatop:begin'],
   ['ss', '-n', '-t', 'state', 'listening'],

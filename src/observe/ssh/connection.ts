@@ -93,8 +93,6 @@ export const createConnection = ({
         const failure =
           classifyCommand(errorText, isAlive) ?? (exitCode === undefined ? CANCELLED : undefined);
         if (failure?.kind === 'busy') room.refused(use);
-        // The caller will try again.
-        if (failure?.kind === 'busy' && use === 'view') await room.free();
         if (isAlive && room.isClosedTo(use)) return { kind: 'failed', failure: FEW_SESSIONS };
         return failure ? { kind: 'failed', failure } : { kind: 'exited', exitCode: 255, stderr: errorText };
       });

@@ -33,7 +33,7 @@ const CONTROL_PATH_BYTES = 86;
 const DIRECTORY_PREFIX = 'plasmatop';
 const PREFLIGHT_MS = 10_000;
 const CLOSE_MS = 900;
-/** `ssh -G` takes a few ms, unless it runs a command of ssh_config. */
+/** The longest wait for the logins to begin. It takes longer only behind a jump host, or if `ssh -G` runs a command. */
 const BEGIN_MS = 200;
 
 export type SshSettings = {
@@ -82,8 +82,8 @@ export type Links = {
    */
   readonly preflight: (options: Preflight) => Promise<ReadonlyMap<NodeName, LinkState>>;
   /**
-   * Resolves when the first logins of a preflight have left this host. A login begins in several steps, each of which
-   * would wait for any long work on this thread. After them, such work costs no time.
+   * Resolves when ssh has been started for the first logins of a preflight, or after 200 ms. A login begins in several
+   * steps, each of which would wait for long work on this thread. Afterwards, such work no longer delays it.
    */
   readonly underWay: () => Promise<void>;
   /** Tries the logins again that wait for a person. ssh asks on the terminal, once for all nodes behind a jump host. */

@@ -1,7 +1,7 @@
 /** Asks a node about its disks, memory and load, and takes care not to pile up questions that hang there. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isSilent } from '../../diagnose/facts/host-samples.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { pause } from '../../lib/pause.ts';
 import type { HostFacts } from '../../model/host.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { Link } from '../ssh/types.ts';
@@ -49,7 +49,7 @@ const look = async (link: Link, signal: AbortSignal): Promise<Look | undefined> 
 const lookTwice = async (link: Link, before: Look, signal: AbortSignal): Promise<Look | undefined> => {
   const first = await look(link, signal);
   if (first === undefined || first.processes.every((line) => before.processes.includes(line))) return first;
-  await sleep(QUESTION_MS, undefined, { signal }).catch(() => {});
+  await pause(QUESTION_MS, signal);
   const second = await look(link, signal);
   return (
     second && { ...second, processes: second.processes.filter((line) => first.processes.includes(line)) }

@@ -1,9 +1,9 @@
 /** Asks a node what it remembers of being changed: its files, its packages and its journal. It needs no rights. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { namesOneOf } from '../../diagnose/clues/changes.ts';
 import { parseFields, parseSudoCalls, SUDO_FIELDS } from '../../diagnose/logs/sudo-acts.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { pause } from '../../lib/pause.ts';
 import type { Change, Changes } from '../../model/change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
@@ -213,7 +213,7 @@ export const createChangesQuestion = (link: Link, clock: Clock) => {
   let files: readonly string[] = [];
   return async (units: readonly UnitName[], signal: AbortSignal): Promise<Changes | undefined> => {
     const restMs = restsUntilMs - clock.monotonic();
-    if (restMs > 0) await sleep(restMs, undefined, { signal }).catch(() => {});
+    if (restMs > 0) await pause(restMs, signal);
     restsUntilMs = clock.monotonic() + REST_MS;
     const options = { timeoutMs: TIMEOUT_MS, signal };
     const askedMs = clock.now();

@@ -1,6 +1,7 @@
 /** Reads a node's journal: follows it, or reads it once to its end. */
 import { wallReading } from '../../diagnose/logs/align-clocks.ts';
 import type { Clock } from '../../lib/clock.ts';
+import { pause } from '../../lib/pause.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { LogLine, NodeUnits, Observation } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -282,13 +283,13 @@ export const readJournal = async (options: ReadOptions): Promise<ReadTrouble | u
   );
 };
 
-/** When sshd has no session left, another one gives way. sshd frees that a moment later. */
-const BUSY_RETRIES = 2;
+/** After sshd has refused a session, another one is closed. sshd needs a moment to notice. The pauses before each retry. */
+const BUSY_PAUSES_MS = [100, 400];
 
 const readOnce = async (
   words: readonly string[],
   options: ReadOptions,
-  retries = BUSY_RETRIES,
+  [pauseMs, ...later] = BUSY_PAUSES_MS,
 ): Promise<FeedTrouble | undefined> => {
   const { link, ask, intake, report, signal } = options;
   if (signal.aborted) return undefined;
@@ -310,8 +311,10 @@ const readOnce = async (
   const [end] = await Promise.all([command.ended, drained]);
   signal.removeEventListener('abort', command.close);
   if (signal.aborted) return undefined;
-  if (retries > 0 && end.kind === 'failed' && end.failure.kind === 'busy')
-    return readOnce(words, options, retries - 1);
+  if (pauseMs !== undefined && end.kind === 'failed' && end.failure.kind === 'busy') {
+    await pause(pauseMs, signal);
+    return readOnce(words, options, later);
+  }
   report();
   const refusal = refusalAtEnd(end);
   if (refusal !== undefined) return refusal;

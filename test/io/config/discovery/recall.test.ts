@@ -46,18 +46,20 @@ const cluster = async () => {
     rmSync(home, { recursive: true });
   });
   const { links } = linksTo(server.configFile);
-  /** `discovered` only where it holds. */
-  const run = async (changes = {}) => {
-    const recalled = recall({
-      ...{ nodes: ['node01'], link: links.link, settings: 'usual', nowMs: 0 },
+  const begin = (changes = {}) =>
+    recall({
+      ...{ nodes: ['node01'], link: links.link, settings: 'usual', hasSecrets: false, nowMs: 0 },
       surroundings: { env: { XDG_STATE_HOME: home }, cwd: home, home },
       signal: new AbortController().signal,
       ...changes,
     });
+  /** `discovered` only where it holds. */
+  const run = async (changes = {}) => {
+    const recalled = await begin(changes);
     return { ...recalled, discovered: (await recalled.holds) ? recalled.discovered : undefined };
   };
   const folder = join(home, 'plasmatop', 'clusters');
-  return { node, run, file: () => join(folder, readdirSync(folder).join()) };
+  return { node, begin, run, file: () => join(folder, readdirSync(folder).join()) };
 };
 
 it('gives what was found, until it is forgotten', async () => {
@@ -102,6 +104,17 @@ it('gives nothing once anything has changed', async () => {
     writeFileSync(file(), text);
     expect((await run()).discovered).toBeUndefined();
   }
+});
+
+it('gives checks before the nodes have answered, unless one sends a secret', async () => {
+  const { node, begin, run } = await cluster();
+  await (await run()).keep(found());
+  expect((await begin({ hasSecrets: true })).discovered).toBeDefined();
+  node.open = 'LISTEN 0 9 *:2479 *:*';
+  expect((await begin({ hasSecrets: true })).discovered).toBeUndefined();
+  const early = await begin();
+  expect(early.discovered).toBeDefined();
+  expect(await early.holds).toBe(false);
 });
 
 it.each([{ isOff: true }, { isGuess: true }, { check: { id: 'port', kind: 'tcp', port: 1 } }] as const)(
