@@ -2,7 +2,7 @@
 import Published from '../../node_modules/ink/build/output.js';
 import stringWidth from './string-width.mjs';
 
-/** The rows of the frame before, by all that was written to them. */
+/** The rows of the frame before, by their width and all that was written to them. */
 let kept = new Map();
 
 const OPEN = { x1: -Infinity, x2: Infinity, y1: -Infinity, y2: Infinity };
@@ -56,7 +56,7 @@ export default class Output {
     const before = kept;
     kept = new Map();
     const rows = this.#rows.map((writes) => {
-      const key = writes.join('\n');
+      const key = `${this.#width}\n${writes.join('\n')}`;
       const row = kept.get(key) ?? before.get(key) ?? this.#render(writes);
       kept.set(key, row);
       return row;

@@ -58,8 +58,9 @@ type Write = typeof write extends fc.Arbitrary<infer Value> ? Value : never;
 const frameOf = (
   { default: Output }: ReturnType<typeof load>,
   writes: readonly Write[],
+  width = 20,
 ): readonly string[] => {
-  const output = new Output({ width: 20, height: 4 });
+  const output = new Output({ width, height: 4 });
   for (const { x, y, lines, paint, clips } of writes) {
     for (const one of clips) output.clip(one);
     output.write(x, y, lines.join('\n'), { transformers: [(text: string) => paint(text)] });
@@ -81,4 +82,10 @@ it('puts together the same frames as Ink, whichever rows it has kept from the fr
     }),
     { numRuns: cases(300) },
   );
+});
+
+it('keeps no row for a frame of another width', () => {
+  const writes = [2, 16].map((x) => ({ x, y: 0, lines: ['ab'], paint: String, clips: [] }));
+  frameOf(standIn('output'), writes, 10);
+  expect(frameOf(standIn('output'), writes)).toEqual(frameOf(published('ink/build/output'), writes));
 });
