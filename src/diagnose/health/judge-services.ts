@@ -97,10 +97,11 @@ const judgeOne = (
   const own = here.places.flatMap(({ index }) => readings[index] ?? []);
   const before = previous?.services.get(service.name);
   const hasGrace = hasBootGrace(options);
+  const hasUnreadNodes = topology.unreadNodes !== undefined;
   const quorum =
     service.quorum === undefined || own.length === 0
       ? undefined
-      : judgeQuorum(service, own, before?.quorum, nowMs - facts.startedAtMs, hasGrace);
+      : judgeQuorum(service, own, before?.quorum, nowMs - facts.startedAtMs, { hasGrace, hasUnreadNodes });
   const isAnyDown = requires.some((name) =>
     judgedSoFar.get(name)?.members.some((member) => member.verdict === 'down'),
   );

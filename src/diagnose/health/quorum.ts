@@ -79,6 +79,7 @@ type Group = Size & {
   readonly members: readonly Member[];
   readonly previous: QuorumState | undefined;
   readonly watchedMs: number;
+  readonly hasUnreadNodes: boolean;
 };
 
 /** The size on which more than half of the members that report one agree, else the size that the leader reports. */
@@ -153,14 +154,14 @@ const unledSince = ({ service, members, outside, previous }: Group): number | un
 
 /** The standing of such a group while nobody is seen to lead it. Once lost, it is lost until somebody is. */
 const unledStanding = (
-  { service, members, previous, watchedMs }: Group,
+  { service, members, previous, watchedMs, hasUnreadNodes }: Group,
   sinceMs: number,
 ): QuorumState['standing'] => {
   if (previous?.standing === 'lost') return 'lost';
   const isHandingOver = latestPollMs(members.filter(isVoting)) - sinceMs < HANDOVER_MS;
   if (isHandingOver && previous?.everHeld === true) return 'held';
   // The leader may be where nobody sees it.
-  if (members.some((member) => member.unreachable || mayVote(member))) return 'unknown';
+  if (hasUnreadNodes || members.some((member) => member.unreachable || mayVote(member))) return 'unknown';
   const isBeginning = members.some((member) => isComing(member, service, watchedMs));
   return isHandingOver || (isBeginning && previous?.everHeld !== true) ? 'forming' : 'lost';
 };
@@ -291,19 +292,21 @@ export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft' |
  * Counts the votes of a service. The quorum is held when enough members
  * lead or follow; `sizeOf` determines how many that is, whether they are up or not. `watchedMs`: how long this
  * process has been polling. `forming` is only for a quorum that was never seen held; after that, too few votes mean
- * `lost`. `hasGrace`: see `hasBootGrace`.
+ * `lost`. `hasGrace`: see `hasBootGrace`. `hasUnreadNodes`: the search could not read all nodes, so there may be more
+ * members.
  */
 export const judgeQuorum = (
   service: Service,
   readings: readonly Member[],
   previous: QuorumState | undefined,
   watchedMs: number,
-  hasGrace: boolean,
+  { hasGrace, hasUnreadNodes }: { readonly hasGrace: boolean; readonly hasUnreadNodes: boolean },
 ): QuorumState => {
   const instances = withRoles(service, readings);
   const members = instances.filter(isVoter);
   const voteless = instances.filter((member) => !isVoter(member));
-  const group = { service, members, previous, watchedMs, ...sizeOf(service, members, voteless, previous) };
+  const size = sizeOf(service, members, voteless, previous);
+  const group = { service, members, previous, watchedMs, hasUnreadNodes, ...size };
   const { expected, needed } = group;
   const voters = members.filter(isVoting);
   const unledSinceMs = unledSince(group);

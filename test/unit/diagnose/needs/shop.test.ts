@@ -1,6 +1,7 @@
 /** A cluster in which systemd does not know who needs whom: what fails is told with what it means for the others. */
 import { describe, expect, it } from 'vitest';
 import type { Cluster } from '../../../../src/model/cluster.ts';
+import type { Topology } from '../../../../src/model/topology.ts';
 import { etcdLost, firstOf, noPrimary, shopWithoutCapabilities, topologyOf } from '../shop.ts';
 import { type Answers, judged, rounds, sick, silentOn, worldOf } from '../world.ts';
 
@@ -30,6 +31,15 @@ describe('a cluster whose services need each other on any node', () => {
         },
       }
     `);
+  });
+
+  it('does not say that a database has no leader while nobody knows what runs on a node', () => {
+    const standing = (more: Partial<Topology>) =>
+      judged(
+        rounds(worldOf(3, undefined, { ...shopWithoutCapabilities, ...more }), 12, noPrimary),
+      ).services.get('patroni')?.quorum?.standing;
+    expect(standing({})).toBe('lost');
+    expect(standing({ unreadNodes: ['node04'] })).toBe('unknown');
   });
 
   it('names the lost quorum below a database, and what the database can no longer do', () => {
