@@ -1,4 +1,4 @@
-/** `npm run faults`: scores the console on faults that it was not told about. bench/README.md says how. */
+/** `npm run faults`: scores the console on faults that it was not told about. README.md in this folder says how. */
 import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
