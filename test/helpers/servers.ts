@@ -20,7 +20,11 @@ export type Listening = {
 export type Servers = {
   readonly https: (options: TlsOptions, onRequest: RequestListener) => Promise<Listening>;
   /** TLS without HTTP: the client gets only what the handler writes. */
-  readonly tls: (options: TlsOptions, onSocket: (socket: Socket) => void) => Promise<Listening>;
+  readonly tls: (
+    options: TlsOptions,
+    onSocket: (socket: Socket) => void,
+    port?: number,
+  ) => Promise<Listening>;
   /** On any free port, unless one is named. */
   readonly tcp: (onSocket: (socket: Socket) => void, host?: string, port?: number) => Promise<Listening>;
   /** `reply` sends datagrams back to the asker. */
@@ -73,7 +77,8 @@ export const createServers = (): Servers => {
   };
   return {
     https: async (options, onRequest) => keep(await listen(createHttpsServer(options, onRequest))),
-    tls: async (options, onSocket) => keep(await listen(createTlsServer(options, onSocket))),
+    tls: async (options, onSocket, port) =>
+      keep(await listen(createTlsServer(options, onSocket), undefined, port)),
     tcp: async (onSocket, host, port) => keep(await listen(createTcpServer(onSocket), host, port)),
     udp: async (onMessage, host = '127.0.0.1') => {
       const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');

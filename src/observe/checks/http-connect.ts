@@ -120,8 +120,8 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
     cheap: new Map<Credentials, SecureContext>(),
     all: new Map<Credentials, SecureContext>(),
   };
-  /** The groups that each check offers, once its server has accepted the cheap ones, or refused them. */
-  const accepted = new Map<string, Groups>();
+  /** The checks whose server has refused the cheap groups. */
+  const needsAll = new Set<string>();
   const secureContext = (service: ServiceName, groups: Groups): SecureContext => {
     const presented = credentials?.get(service);
     const own = (presented?.ca ?? presented?.cert) === undefined ? tls : (presented ?? tls);
@@ -165,8 +165,7 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
         : undefined;
     const { spec } = target;
     const isGrpc = spec.kind === 'grpc';
-    const groups =
-      accepted.get(key) ?? (sendsSecret(spec, credentials?.get(target.service)) ? 'all' : 'cheap');
+    const groups = needsAll.has(key) || sendsSecret(spec, credentials?.get(target.service)) ? 'all' : 'cheap';
     Object.assign(connection, {
       dials: connection.dials + 1,
       stage: isIP(target.host) === 0 ? 'name' : 'connect',
@@ -235,7 +234,6 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
         settled = true;
         if (error === undefined) {
           passed = true;
-          accepted.set(key, groups);
           keepSession();
           // HTTP/2 takes the data from below the socket.
           if (!isGrpc) socket.on('readable', () => connection.onData?.());
@@ -245,12 +243,11 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
         sessions.delete(key);
         socket.destroy();
         // The server may want another group, which it can say in many ways. Once it has, all are offered.
-        if (groups === 'cheap' && !accepted.has(key) && failureOf(error).kind === 'protocol') {
-          accepted.set(key, 'all');
+        if (groups === 'cheap' && failureOf(error).kind === 'protocol') {
+          needsAll.add(key);
           dial(target, connection, callback);
           return;
         }
-        if (groups === 'cheap') accepted.delete(key);
         callback(error, null);
       };
 

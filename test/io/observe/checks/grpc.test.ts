@@ -8,7 +8,7 @@ import {
   type ServerHttp2Session,
 } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { readAnswer } from '../../../../src/diagnose/facts/answer.ts';
 import { isRefusal } from '../../../../src/diagnose/health/check-verdict.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
@@ -18,18 +18,22 @@ import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
 import { createServers } from '../../../helpers/servers.ts';
-import { createTestCa, type Issued } from '../../../helpers/tls.ts';
+import { createTestCa, type Issued, type TestCa } from '../../../helpers/tls.ts';
 import { target } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
 const closing: (() => void)[] = [];
 const never = new AbortController().signal;
+let ca: TestCa;
 let good: Issued;
 let prober: Prober;
 
 beforeAll(async () => {
-  const ca = await createTestCa();
+  ca = await createTestCa();
   good = await ca.issue();
+});
+// A prober remembers each port, and a later server may get the same one.
+beforeEach(() => {
   prober = createProber({
     tls: { ca: ca.cert, insecure: false },
     credentials: new Map([['svc', { headers: { authorization: 'Bearer s3cr3t-t0k3n' } }]]),
@@ -42,7 +46,7 @@ afterEach(async () => {
   for (const close of closing.splice(0)) close();
   await servers.closeAll();
 });
-afterAll(() => prober.close());
+afterEach(() => prober.close());
 
 const spec = (more: Partial<Check<'grpc'>> = {}): Check<'grpc'> => ({
   kind: 'grpc',

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders, RequestListener } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import tls from 'node:tls';
 import { gzipSync } from 'node:zlib';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { checkSchema } from '../../../../src/config/topology/schema.ts';
 import { type Clock, systemClock } from '../../../../src/lib/clock.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
@@ -43,11 +43,14 @@ const healthy = '{"status":"healthy"}';
 beforeAll(async () => {
   ca = await createTestCa();
   good = await ca.issue();
+});
+// A prober remembers each port, and a later server may get the same one.
+beforeEach(() => {
   http = proberWith();
 });
-afterEach(() => servers.closeAll());
-afterAll(async () => {
-  await Promise.all(probers.map((prober) => prober.close()));
+afterEach(async () => {
+  await servers.closeAll();
+  await Promise.all(probers.splice(0).map((prober) => prober.close()));
 });
 
 describe('a healthy endpoint', () => {

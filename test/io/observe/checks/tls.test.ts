@@ -1,19 +1,23 @@
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
 import { createServers } from '../../../helpers/servers.ts';
-import { createTestCa, type Issued } from '../../../helpers/tls.ts';
+import { createTestCa, type Issued, type TestCa } from '../../../helpers/tls.ts';
 import { target } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
 const spec = { kind: 'tcp', id: 'ldaps', port: 636, tls: true } as const;
 const never = new AbortController().signal;
+let ca: TestCa;
 let good: Issued;
 let prober: Prober;
 
 beforeAll(async () => {
-  const ca = await createTestCa();
+  ca = await createTestCa();
   good = await ca.issue();
+});
+// A prober remembers each port, and a later server may get the same one.
+beforeEach(() => {
   prober = createProber({
     tls: { ca: ca.cert, insecure: false },
     timeoutMs: 5000,
@@ -22,7 +26,7 @@ beforeAll(async () => {
   });
 });
 afterEach(() => servers.closeAll());
-afterAll(() => prober.close());
+afterEach(() => prober.close());
 
 describe('the TLS probe', () => {
   it('shakes hands with a service that speaks no HTTP, reads its certificate, and closes', async () => {
@@ -48,6 +52,14 @@ describe('the TLS probe', () => {
       }
     },
   );
+
+  it('follows a server that comes back with another group, without a failed check', async () => {
+    const before = await servers.tls(good, (socket) => socket.resume());
+    expect(await prober.probe(target(before.port, spec), never)).toMatchObject({ ok: true });
+    await before.close();
+    await servers.tls({ ...good, ecdhCurve: 'P-384' }, (socket) => socket.resume(), before.port);
+    expect(await prober.probe(target(before.port, spec), never)).toMatchObject({ ok: true });
+  });
 
   it('refuses a certificate of another authority', async () => {
     const strange = await (await createTestCa()).issue();
