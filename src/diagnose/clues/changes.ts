@@ -13,7 +13,11 @@ import { unhealthySince } from '../causes/parts/timing.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
 
-const fileName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+/** A name without an extension does not read as a file, so /etc/default/etcd keeps its path. */
+const fileName = (path: string): string => {
+  const name = path.slice(path.lastIndexOf('/') + 1);
+  return name.includes('.') ? name : path;
+};
 
 /** "hardening.conf changed", "nginx 1.22.1-9 → 1.24.0-1". */
 export const changeText = (change: Change): string => {

@@ -56,6 +56,7 @@ it.each([
   [[file(DROP_IN, 60), sudo('systemctl stop iam', 1)], 'mara ran sudo systemctl stop iam 1 s'],
   [[pack('auth', 9), file('/usr/bin/authd', 8)], 'auth 1 → 2 9 s'],
   [[file('/usr/bin/authd.gone', 2), pack('vim', 1)], 'authd.gone changed 2 s'],
+  [[file('/etc/default/iam', 2)], '/etc/default/iam changed 2 s'],
   [[pack('plugins', 9), file('/etc/iam/plugins.conf', 8)], 'plugins 1 → 2 9 s'],
   [
     [file('/etc/systemd/system/a.target.wants/iam.service', 1), sudo('systemctl stop ia*', 2)],
