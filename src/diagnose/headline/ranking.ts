@@ -12,6 +12,7 @@ import { plural, sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { isMinor, needsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
+import { isVoter, isVoting } from '../../model/votes.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
 import { commonReason } from '../causes/parts/instances.ts';
 import { type CauseHeadline, RANK } from '../causes/parts/rule.ts';
@@ -29,14 +30,24 @@ export type HeadlineCandidate = CauseHeadline & {
   readonly service?: ServiceName;
 };
 
-const quorumLost = (title: string, { votes, expected, needed }: QuorumState): CauseHeadline => ({
-  rank: RANK.quorumLost,
-  sentence:
-    votes < needed
-      ? `${title} has lost its quorum: ${votes} of ${plural(expected, 'vote')}, ${needed} needed.`
-      : `${title} has no leader: ${votes} of ${expected} members answer.`,
-  users: 'It accepts no changes until enough members are back.',
-});
+const quorumLost = (
+  { title, members }: PlacedService,
+  { votes, expected, needed }: QuorumState,
+): CauseHeadline => {
+  const unheard = members.filter(
+    ({ verdict, reason }) => verdict === 'unknown' && reason?.kind !== 'node-unreachable',
+  );
+  const most = votes + unheard.filter((one) => isVoter(one) && !isVoting(one)).length;
+  const count = most > votes && most < needed ? `at most ${most}` : votes;
+  return {
+    rank: RANK.quorumLost,
+    sentence:
+      votes < needed
+        ? `${title} has lost its quorum: ${count} of ${plural(expected, 'vote')}, ${needed} needed.`
+        : `${title} has no leader: ${votes} of ${expected} members answer.`,
+    users: 'It accepts no changes until enough members are back.',
+  };
+};
 
 const twoLeaders = (title: string, nodes: readonly string[]): CauseHeadline => ({
   rank: RANK.twoLeaders,
@@ -83,7 +94,8 @@ const lostService = (service: PlacedService, found: FoundCauses): HeadlineCandid
     service: name,
     causes: causes.length > 0 ? causes : ofGroup,
   });
-  if (quorum?.standing === 'lost') return candidate(quorumLost(title, quorum), behind(found.culprits(name)));
+  if (quorum?.standing === 'lost')
+    return candidate(quorumLost(service, quorum), behind(found.culprits(name)));
   const leaders = concurrentLeadersOf(service);
   if (leaders.length > 0) return candidate(twoLeaders(title, leaders), []);
   const causes = behind(members);

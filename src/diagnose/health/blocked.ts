@@ -59,6 +59,10 @@ const isUnready = ({ quorum }: ServiceState): boolean =>
 export const isServing = (service: ServiceState | undefined): boolean =>
   service !== undefined && !isGone(service) && !isUnready(service);
 
+/** A service that it is known to need has lost its quorum. */
+export const isCutOff = ({ needs }: DependencyOrder, serviceOf: VerdictsSoFar['service']): boolean =>
+  needs.some((name) => serviceOf(name)?.quorum?.standing === 'lost');
+
 const servesNobody = (service: ServiceState, reading: InstanceReading): boolean =>
   isGone(service) || (!reading.waiting && isUnready(service));
 

@@ -151,12 +151,11 @@ const judgeTogether = (
     return { verdict: 'degraded', reason, explainable, waiting: false };
   }
   const unknown = readings.find((reading) => reading.status === 'unseen' || reading.status === 'stale');
+  // A check that was never asked says nothing against systemd. So a fault stays when the search finds better checks.
+  const isUnheard = passing.length === 0 && !readings.some(({ status }) => status === 'stale');
+  const why = isUnheard ? fromUnit(input, unit) : undefined;
+  if (why !== undefined) return why;
   if (unknown !== undefined) return plain('unknown', unknown.state.reason);
-
-  if (passing.length === 0) {
-    const why = fromUnit(input, unit);
-    if (why !== undefined) return why;
-  }
   const pending = readings.find((reading) => reading.status === 'pending');
   if (pending !== undefined) return plain('unknown', pending.state.reason);
   const [first] = silent;

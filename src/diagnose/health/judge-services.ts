@@ -10,6 +10,7 @@ import { endFaultOf } from '../reasons/our-side.ts';
 import {
   blockerOf,
   ignoredDependency,
+  isCutOff,
   isServing,
   lackOf,
   recoveryOf,
@@ -97,11 +98,14 @@ const judgeOne = (
   const own = here.places.flatMap(({ index }) => readings[index] ?? []);
   const before = previous?.services.get(service.name);
   const hasGrace = hasBootGrace(options);
-  const hasUnreadNodes = topology.unreadNodes !== undefined;
   const quorum =
     service.quorum === undefined || own.length === 0
       ? undefined
-      : judgeQuorum(service, own, before?.quorum, nowMs - facts.startedAtMs, { hasGrace, hasUnreadNodes });
+      : judgeQuorum(service, own, before?.quorum, nowMs - facts.startedAtMs, {
+          hasGrace,
+          hasUnreadNodes: topology.unreadNodes !== undefined,
+          isCutOff: isCutOff(dependencyOrder, (name) => judgedSoFar.get(name)?.state),
+        });
   const isAnyDown = requires.some((name) =>
     judgedSoFar.get(name)?.members.some((member) => member.verdict === 'down'),
   );

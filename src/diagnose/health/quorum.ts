@@ -73,14 +73,23 @@ const isSettled = (voters: readonly Member[]): boolean => settledForMs(voters) >
 /** `outside`: how many members are not in the inventory; each of them may vote. */
 type Size = { readonly expected: number; readonly needed: number; readonly outside: number };
 
-/** A group at one judgement. `members`: those with a vote. `watchedMs`: how long this process has been polling. */
-type Group = Size & {
-  readonly service: Service;
-  readonly members: readonly Member[];
-  readonly previous: QuorumState | undefined;
-  readonly watchedMs: number;
+type Surroundings = {
+  /** See `hasBootGrace`. */
+  readonly hasGrace: boolean;
+  /** The search could not read all nodes, so there may be more members. */
   readonly hasUnreadNodes: boolean;
+  /** A service that it needs has lost its quorum, so no new leader can be chosen. */
+  readonly isCutOff: boolean;
 };
+
+/** A group at one judgement. `members`: those with a vote. `watchedMs`: how long this process has been polling. */
+type Group = Size &
+  Omit<Surroundings, 'hasGrace'> & {
+    readonly service: Service;
+    readonly members: readonly Member[];
+    readonly previous: QuorumState | undefined;
+    readonly watchedMs: number;
+  };
 
 /** The size on which more than half of the members that report one agree, else the size that the leader reports. */
 const statedSize = (members: readonly Member[]): number | undefined => {
@@ -154,12 +163,14 @@ const unledSince = ({ service, members, outside, previous }: Group): number | un
 
 /** The standing of such a group while nobody is seen to lead it. Once lost, it is lost until somebody is. */
 const unledStanding = (
-  { service, members, previous, watchedMs, hasUnreadNodes }: Group,
+  { service, members, previous, watchedMs, hasUnreadNodes, isCutOff }: Group,
   sinceMs: number,
 ): QuorumState['standing'] => {
   if (previous?.standing === 'lost') return 'lost';
-  const isHandingOver = latestPollMs(members.filter(isVoting)) - sinceMs < HANDOVER_MS;
-  if (isHandingOver && previous?.everHeld === true) return 'held';
+  const isHandingOver = !isCutOff && latestPollMs(members.filter(isVoting)) - sinceMs < HANDOVER_MS;
+  // Before the search has found the check that tells the roles, the group is held without a leader.
+  const wasLed = previous?.standing === 'held' && (previous.leader ?? previous.unledSinceMs) !== undefined;
+  if (isHandingOver && wasLed) return 'held';
   // The leader may be where nobody sees it.
   if (hasUnreadNodes || members.some((member) => member.unreachable || mayVote(member))) return 'unknown';
   const isBeginning = members.some((member) => isComing(member, service, watchedMs));
@@ -292,21 +303,20 @@ export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft' |
  * Counts the votes of a service. The quorum is held when enough members
  * lead or follow; `sizeOf` determines how many that is, whether they are up or not. `watchedMs`: how long this
  * process has been polling. `forming` is only for a quorum that was never seen held; after that, too few votes mean
- * `lost`. `hasGrace`: see `hasBootGrace`. `hasUnreadNodes`: the search could not read all nodes, so there may be more
- * members.
+ * `lost`.
  */
 export const judgeQuorum = (
   service: Service,
   readings: readonly Member[],
   previous: QuorumState | undefined,
   watchedMs: number,
-  { hasGrace, hasUnreadNodes }: { readonly hasGrace: boolean; readonly hasUnreadNodes: boolean },
+  { hasGrace, ...surroundings }: Surroundings,
 ): QuorumState => {
   const instances = withRoles(service, readings);
   const members = instances.filter(isVoter);
   const voteless = instances.filter((member) => !isVoter(member));
   const size = sizeOf(service, members, voteless, previous);
-  const group = { service, members, previous, watchedMs, hasUnreadNodes, ...size };
+  const group = { service, members, previous, watchedMs, ...surroundings, ...size };
   const { expected, needed } = group;
   const voters = members.filter(isVoting);
   const unledSinceMs = unledSince(group);

@@ -1,0 +1,61 @@
+/** A console that is opened during an outage knows only ports at first. Then the search brings better checks. */
+import { describe, expect, it } from 'vitest';
+import { carriedFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
+import { known } from '../../../helpers/known.ts';
+import { topologyOf } from '../shop.ts';
+import { type Answers, fail, judged, looked, pass, rounds, unit, type World, worldOf } from '../world.ts';
+
+const patroni = known('patroni');
+
+const worldWith = (storePort: number, dbChecks: readonly unknown[]): World => {
+  const store = {
+    name: 'store',
+    unit: 'store.service',
+    quorum: {},
+    checks: [{ id: 'port', kind: 'tcp', port: storePort }],
+  };
+  const db = { name: 'db', unit: 'db.service', quorum: patroni.quorum, checks: dbChecks, needs: ['store'] };
+  return worldOf(3, undefined, topologyOf(JSON.stringify({ name: 'x', services: [store, db] })));
+};
+const atFirst = (): World => worldWith(2380, [{ id: 'port', kind: 'tcp', port: 8008 }]);
+
+const withBetterChecks = (world: World): World => {
+  const { topology, targets, inventory } = worldWith(2379, patroni.checks.slice(0, 2));
+  const facts = carriedFacts(world.facts, targets, { before: inventory.nodes, now: inventory.nodes });
+  return { ...world, topology, targets, facts, previous: judged(world) };
+};
+
+const replicas: Answers = (target, atMs) =>
+  target.spec.id === 'role' ? pass(target, atMs, { role: 'replica' }) : undefined;
+const outage: Answers = (target, atMs) =>
+  target.service === 'store' && target.node !== 'node01' ? fail(atMs, 'refused') : replicas(target, atMs);
+
+const duringOutage = (): World => {
+  const stopped = [unit('store', { active: 'inactive', sub: 'dead', inactiveEnterMs: 900_000 }), unit('db')];
+  const world = looked(rounds(atFirst(), 2, outage), 'node01', [unit('store'), unit('db')]);
+  return looked(looked(world, 'node02', stopped), 'node03', stopped);
+};
+
+describe('when better checks replace the first ones', () => {
+  it('keeps the cause before they have answered, and does not count an unheard member as lost', () => {
+    const world = duringOutage();
+    const { headline } = judged(world);
+    expect(headline.sentence).toBe('store has lost its quorum: 1 of 3 votes, 2 needed.');
+    expect(judged(withBetterChecks(world)).headline).toMatchObject({
+      verdict: 'down',
+      sentence: 'store has lost its quorum: at most 1 of 3 votes, 2 needed.',
+      cause: headline.cause,
+    });
+  });
+
+  it('does not take a database without a leader for one that hands its leadership over', () => {
+    const world = rounds(atFirst(), 2);
+    expect(judged(world).verdict).toBe('ok');
+    expect(judged(rounds(withBetterChecks(world), 1, replicas)).verdict).toBe('starting');
+  });
+
+  it('waits for no new leader while the store of the locks has lost its quorum', () => {
+    const { services } = judged(rounds(withBetterChecks(duringOutage()), 1, outage));
+    expect(services.get('db')).toMatchObject({ verdict: 'down', reason: { kind: 'no-leader' } });
+  });
+});
