@@ -39,7 +39,8 @@ export const questionsAbout = (
   if (inquired === undefined) return needsInquiry(instance) ? [['its ports', 'not asked']] : [];
   const { sockets, tries } = inquired;
   const holders = sockets === undefined ? UNTOLD : holdersText(sockets);
-  const vitals = cluster.facts.vitals.get(node);
+  const told = cluster.facts.vitals.get(node);
+  const vitals = told?.isRefused ? undefined : told;
   if (!isUp(unit)) return [['its ports', holders]];
   const isSuspended = vitals?.processes.some(
     (one) => one.invocation === unit?.invocation && one.fault === 'suspended',

@@ -4,7 +4,7 @@ import type { RootCause } from '../../model/cause.ts';
 import type { Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { plannedLast } from '../../model/planned.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
-import { listNodes } from '../../model/text/name-lists.ts';
+import { listNodes, onNodes } from '../../model/text/name-lists.ts';
 import { mainServices, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isLoaded, isMissing } from '../../model/unit.ts';
@@ -89,6 +89,13 @@ const hostNote = ({ nodes }: JudgedCluster): string | undefined => {
   return `${first.name} · ${hostFaultText(first.fault)}${more}`;
 };
 
+/** Such nodes would not tell of a suspended process or of a cut between them. */
+const refusalNote = ({ nodes, facts }: JudgedCluster): string | undefined => {
+  const names = [...nodes.keys()].filter((name) => facts.vitals.get(name)?.isRefused);
+  if (names.length === 0) return undefined;
+  return `processes not checked on ${onNodes(names, nodes.size)} · refused: update the command filter`;
+};
+
 /** What the next start of a healthy instance would meet. A file that has only changed comes last. */
 const unitNote = (instances: readonly InstanceState[]): string | undefined => {
   const warned = instances.filter((one) => instanceWarning(one) !== undefined);
@@ -142,7 +149,13 @@ const healthy = (cluster: JudgedCluster): Headline => {
     );
   const missing = topology.missing === undefined ? undefined : `not found: ${topology.missing}`;
   const all = instancesOf(cluster);
-  const note = hostNote(cluster) ?? sshNote(cluster) ?? unitNote(all) ?? missing ?? certificateSoonest(all);
+  const note =
+    hostNote(cluster) ??
+    sshNote(cluster) ??
+    unitNote(all) ??
+    missing ??
+    certificateSoonest(all) ??
+    refusalNote(cluster);
   const cause = note === undefined ? {} : { cause: note };
   if (failed !== undefined)
     return { ...failed, users: 'The watched services work. Whether users notice is not known.', ...cause };

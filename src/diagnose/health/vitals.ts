@@ -43,7 +43,8 @@ export const slowLinks = (vitals: ClusterFacts['vitals']): ReadonlyMap<NodeName,
   const slow = [...vitals].flatMap(([node, { roundTripMs: ms }]) =>
     ms === undefined ? [] : [[node, { kind: 'slow-link', ms }] as const],
   );
-  return new Map(2 * slow.length < vitals.size ? slow : []);
+  const told = [...vitals.values()].filter(({ isRefused }) => !isRefused);
+  return new Map(2 * slow.length < told.length ? slow : []);
 };
 
 /** A process that cannot work is down, although the kernel accepts connections for it. Undefined for other units. */

@@ -9,7 +9,7 @@ import type { UnitFacts } from '../../model/observation.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import { hasProcesses } from '../../model/unit.ts';
 import type { Endpoint, ProcessFault, Vitals } from '../../model/vitals.ts';
-import type { Link } from '../ssh/types.ts';
+import type { Link, RunResult } from '../ssh/types.ts';
 import { linesOf } from './show.ts';
 
 const TIMEOUT_MS = 5000;
@@ -138,6 +138,12 @@ const roundTripIn = (lines: readonly string[]): Pick<Vitals, 'roundTripMs'> => {
   return steps === 0 ? {} : { roundTripMs: steps * ROUND_TRIP_STEP_MS };
 };
 
+/** For an answer without its end: undefined if it was only cut short. */
+const refusalIn = (ran: RunResult): Vitals | undefined =>
+  ran.ok && ran.stdout === '' && ran.exitCode < 128
+    ? { processes: [], addresses: [], unanswered: [], isRefused: true }
+    : undefined;
+
 const pathOf = ({ host, port }: Endpoint): string => `${host}/${port}`;
 
 type AskVitals = (
@@ -222,18 +228,19 @@ export const createVitalsQuestion = (
     if (listed !== undefined && !isSought && nowMs - listed.atMs < SOCKETS_MS) {
       const short = await ask(false);
       const lines = short.ok ? linesOf(short.stdout) : [];
-      if (!lines.includes(END)) return undefined;
+      if (!lines.includes(END)) return refusalIn(short);
       if (short.durationMs < ROUND_TRIP_STEP_MS && retriesIn(lines) === listed.retries)
         return { processes: processFaults(lines, mains), addresses: listed.addresses, unanswered: [] };
     }
     listed = undefined;
     const ran = await ask(true);
     const lines = ran.ok ? linesOf(ran.stdout) : [];
+    if (!lines.includes(END)) return refusalIn(ran);
     const addresses = pairsIn(lines, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
       .slice(0, ADDRESSES_KEPT)
       .map(([address]) => address);
     for (const address of addresses) if (ours.size < ADDRESSES_KNOWN) ours.add(address);
-    const silent = lines.includes(END) ? await unanswered(lines, nowMs, signal) : undefined;
+    const silent = await unanswered(lines, nowMs, signal);
     if (silent === undefined) return undefined;
     const [retries, slow] = [retriesIn(lines), roundTripIn(lines)];
     if (retries !== undefined && waiting.length + silent.length === 0 && slow.roundTripMs === undefined)

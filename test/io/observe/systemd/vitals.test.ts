@@ -71,3 +71,10 @@ it.runIf(canRun && statSync('/proc/self/fd').size > 0)(
       .toMatchObject({ processes: [{ unit: 'api.service', fault: 'no-files', limit: 8 }] });
   },
 );
+
+it.runIf(canRun)('tells that the filter of a node refuses the question', async () => {
+  const sshd = await startSshd('ForceCommand exit 126');
+  onTestFinished(sshd.close);
+  const ask = createVitalsQuestion(linksTo(sshd.configFile).link, new Set(), new Set());
+  await expect.poll(() => ask([], 0, new AbortController().signal)).toMatchObject({ isRefused: true });
+});
