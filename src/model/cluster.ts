@@ -248,7 +248,7 @@ export type QuorumState = {
   readonly votes: number;
   /** `forming` until the quorum was seen, or until the service's start time has passed. */
   readonly standing: 'held' | 'lost' | 'forming' | 'unknown';
-  /** A quorum was seen since our start; from then on it can be lost, but never `forming`. */
+  /** A quorum was seen since our start; from then on too few votes mean `lost`, not `forming`. */
   readonly everHeld?: boolean;
   readonly leader?: NodeName;
   /** Where something else chooses who leads: when it was first seen that nobody does. */

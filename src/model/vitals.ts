@@ -29,7 +29,7 @@ export const vitalsSchema = z.object({
   unanswered: z.array(endpointSchema),
   /** Of its ssh connections, as TCP measures it, in whole half seconds. Absent if it is below the first. */
   roundTripMs: z.number().optional(),
-  /** The node did not run the question, for example because of a command filter. The lists are empty then. */
+  /** The node's command filter has refused the question. The lists are empty then. */
   isRefused: z.literal(true).optional(),
 });
 export type Vitals = say.Shape<typeof vitalsSchema>;

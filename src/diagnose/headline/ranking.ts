@@ -34,10 +34,11 @@ const quorumLost = (
   { title, members }: PlacedService,
   { votes, expected, needed }: QuorumState,
 ): CauseHeadline => {
-  const unheard = members.filter(
+  const unseen = members.filter(
     ({ verdict, reason }) => verdict === 'unknown' && reason?.kind !== 'node-unreachable',
   );
-  const most = votes + unheard.filter((one) => isVoter(one) && !isVoting(one)).length;
+  const outside = expected - members.filter(isVoter).length;
+  const most = votes + outside + unseen.filter((one) => isVoter(one) && !isVoting(one)).length;
   const count = most > votes && most < needed ? `at most ${most}` : votes;
   return {
     rank: RANK.quorumLost,

@@ -60,7 +60,7 @@ export const isServing = (service: ServiceState | undefined): boolean =>
   service !== undefined && !isGone(service) && !isUnready(service);
 
 /** A service that it is known to need has lost its quorum. */
-export const isCutOff = ({ needs }: DependencyOrder, serviceOf: VerdictsSoFar['service']): boolean =>
+export const needsLostQuorum = ({ needs }: DependencyOrder, serviceOf: VerdictsSoFar['service']): boolean =>
   needs.some((name) => serviceOf(name)?.quorum?.standing === 'lost');
 
 const servesNobody = (service: ServiceState, reading: InstanceReading): boolean =>

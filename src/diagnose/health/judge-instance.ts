@@ -151,11 +151,13 @@ const judgeTogether = (
     return { verdict: 'degraded', reason, explainable, waiting: false };
   }
   const unknown = readings.find((reading) => reading.status === 'unseen' || reading.status === 'stale');
-  // A check that was never asked says nothing against systemd. So a fault stays when the search finds better checks.
-  const isUnheard = passing.length === 0 && !readings.some(({ status }) => status === 'stale');
-  const why = isUnheard ? fromUnit(input, unit) : undefined;
+  const why = passing.length === 0 ? fromUnit(input, unit) : undefined;
+  if (unknown !== undefined) {
+    // A fault that systemd still reports stays while the checks that replace the old ones are first asked.
+    const isSame = [why?.verdict, 'blocked'].includes(input.before?.verdict ?? 'unknown');
+    return (isSame && unknown.status === 'unseen' && why) || plain('unknown', unknown.state.reason);
+  }
   if (why !== undefined) return why;
-  if (unknown !== undefined) return plain('unknown', unknown.state.reason);
   const pending = readings.find((reading) => reading.status === 'pending');
   if (pending !== undefined) return plain('unknown', pending.state.reason);
   const [first] = silent;

@@ -10,9 +10,9 @@ import { endFaultOf } from '../reasons/our-side.ts';
 import {
   blockerOf,
   ignoredDependency,
-  isCutOff,
   isServing,
   lackOf,
+  needsLostQuorum,
   recoveryOf,
   type VerdictsSoFar,
 } from './blocked.ts';
@@ -104,7 +104,7 @@ const judgeOne = (
       : judgeQuorum(service, own, before?.quorum, nowMs - facts.startedAtMs, {
           hasGrace,
           hasUnreadNodes: topology.unreadNodes !== undefined,
-          isCutOff: isCutOff(dependencyOrder, (name) => judgedSoFar.get(name)?.state),
+          needsLostQuorum: needsLostQuorum(dependencyOrder, (name) => judgedSoFar.get(name)?.state),
         });
   const isAnyDown = requires.some((name) =>
     judgedSoFar.get(name)?.members.some((member) => member.verdict === 'down'),

@@ -79,7 +79,7 @@ type Surroundings = {
   /** The search could not read all nodes, so there may be more members. */
   readonly hasUnreadNodes: boolean;
   /** A service that it needs has lost its quorum, so no new leader can be chosen. */
-  readonly isCutOff: boolean;
+  readonly needsLostQuorum: boolean;
 };
 
 /** A group at one judgement. `members`: those with a vote. `watchedMs`: how long this process has been polling. */
@@ -163,11 +163,11 @@ const unledSince = ({ service, members, outside, previous }: Group): number | un
 
 /** The standing of such a group while nobody is seen to lead it. Once lost, it is lost until somebody is. */
 const unledStanding = (
-  { service, members, previous, watchedMs, hasUnreadNodes, isCutOff }: Group,
+  { service, members, previous, watchedMs, hasUnreadNodes, needsLostQuorum }: Group,
   sinceMs: number,
 ): QuorumState['standing'] => {
   if (previous?.standing === 'lost') return 'lost';
-  const isHandingOver = !isCutOff && latestPollMs(members.filter(isVoting)) - sinceMs < HANDOVER_MS;
+  const isHandingOver = !needsLostQuorum && latestPollMs(members.filter(isVoting)) - sinceMs < HANDOVER_MS;
   // Before the search has found the check that tells the roles, the group is held without a leader.
   const wasLed = previous?.standing === 'held' && (previous.leader ?? previous.unledSinceMs) !== undefined;
   if (isHandingOver && wasLed) return 'held';
@@ -303,7 +303,7 @@ export const withRoles = <T extends Pick<Member, 'verdict' | 'reason' | 'raft' |
  * Counts the votes of a service. The quorum is held when enough members
  * lead or follow; `sizeOf` determines how many that is, whether they are up or not. `watchedMs`: how long this
  * process has been polling. `forming` is only for a quorum that was never seen held; after that, too few votes mean
- * `lost`.
+ * `lost`. A group with one writer also forms for a moment if it is found without a leader.
  */
 export const judgeQuorum = (
   service: Service,

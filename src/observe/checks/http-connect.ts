@@ -299,6 +299,8 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
       },
       onFailed: (error) => {
         sessions.delete(key);
+        // What looked like a refusal of the groups may have been the end of the server.
+        needsAll.delete(key);
         callback(error as Error, null);
       },
     });

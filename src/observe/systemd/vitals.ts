@@ -14,6 +14,8 @@ import { linesOf } from './show.ts';
 
 const TIMEOUT_MS = 5000;
 const END = 'plasmatop:end';
+/** The exit code of the command filter in docs/security.md. */
+const REFUSED = 126;
 /** Each takes three paths in the command. */
 const PROCESSES_ASKED = 200;
 const ADDRESSES_KEPT = 64;
@@ -138,9 +140,9 @@ const roundTripIn = (lines: readonly string[]): Pick<Vitals, 'roundTripMs'> => {
   return steps === 0 ? {} : { roundTripMs: steps * ROUND_TRIP_STEP_MS };
 };
 
-/** For an answer without its end: undefined if it was only cut short. */
+/** For an answer without its end: undefined unless the node has refused the question. */
 const refusalIn = (ran: RunResult): Vitals | undefined =>
-  ran.ok && ran.stdout === '' && ran.exitCode < 128
+  ran.ok && ran.exitCode === REFUSED
     ? { processes: [], addresses: [], unanswered: [], isRefused: true }
     : undefined;
 

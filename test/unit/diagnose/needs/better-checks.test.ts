@@ -3,7 +3,18 @@ import { describe, expect, it } from 'vitest';
 import { carriedFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
 import { known } from '../../../helpers/known.ts';
 import { topologyOf } from '../shop.ts';
-import { type Answers, fail, judged, looked, pass, rounds, unit, type World, worldOf } from '../world.ts';
+import {
+  type Answers,
+  fail,
+  instanceIn,
+  judged,
+  looked,
+  pass,
+  rounds,
+  unit,
+  type World,
+  worldOf,
+} from '../world.ts';
 
 const patroni = known('patroni');
 
@@ -37,7 +48,7 @@ const duringOutage = (): World => {
 };
 
 describe('when better checks replace the first ones', () => {
-  it('keeps the cause before they have answered, and does not count an unheard member as lost', () => {
+  it('keeps the cause before they have answered, and does not count an unseen member as lost', () => {
     const world = duringOutage();
     const { headline } = judged(world);
     expect(headline.sentence).toBe('store has lost its quorum: 1 of 3 votes, 2 needed.');
@@ -46,6 +57,17 @@ describe('when better checks replace the first ones', () => {
       sentence: 'store has lost its quorum: at most 1 of 3 votes, 2 needed.',
       cause: headline.cause,
     });
+  });
+
+  it('raises no alarm for a program that answers although its unit has failed', () => {
+    const byHand = looked(rounds(atFirst(), 2), 'node01', [
+      unit('store', { active: 'failed', sub: 'failed' }),
+    ]);
+    const swapped = withBetterChecks(byHand);
+    const verdicts = [byHand, swapped, { ...swapped, previous: judged(swapped) }].map(
+      (world) => instanceIn(world, 'store@node01').verdict,
+    );
+    expect(verdicts).toEqual(['ok', 'unknown', 'unknown']);
   });
 
   it('does not take a database without a leader for one that hands its leadership over', () => {
