@@ -34,8 +34,11 @@ const quorumLost = (
   { title, members }: PlacedService,
   { votes, expected, needed }: QuorumState,
 ): CauseHeadline => {
-  const unseen = members.filter(
-    ({ verdict, reason }) => verdict === 'unknown' && reason?.kind !== 'node-unreachable',
+  // The check that tells the role may be the last to answer.
+  const unseen = members.filter(({ verdict, reason, checks }) =>
+    verdict === 'degraded'
+      ? checks.some((check) => check.verdict === 'unknown')
+      : verdict === 'unknown' && reason?.kind !== 'node-unreachable',
   );
   const outside = expected - members.filter(isVoter).length;
   const most = votes + outside + unseen.filter((one) => isVoter(one) && !isVoting(one)).length;

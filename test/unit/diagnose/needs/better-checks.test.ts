@@ -11,6 +11,7 @@ import {
   looked,
   pass,
   rounds,
+  sick,
   unit,
   type World,
   worldOf,
@@ -18,20 +19,25 @@ import {
 
 const patroni = known('patroni');
 
-const worldWith = (storePort: number, dbChecks: readonly unknown[]): World => {
+const port = (number: number) => ({ id: `port-${number}`, kind: 'tcp', port: number });
+
+const worldWith = (storeChecks: readonly unknown[], dbChecks: readonly unknown[]): World => {
   const store = {
     name: 'store',
     unit: 'store.service',
     quorum: {},
-    checks: [{ id: 'port', kind: 'tcp', port: storePort }],
+    checks: storeChecks,
   };
   const db = { name: 'db', unit: 'db.service', quorum: patroni.quorum, checks: dbChecks, needs: ['store'] };
   return worldOf(3, undefined, topologyOf(JSON.stringify({ name: 'x', services: [store, db] })));
 };
-const atFirst = (): World => worldWith(2380, [{ id: 'port', kind: 'tcp', port: 8008 }]);
+const atFirst = (): World => worldWith([port(2380)], [port(8008)]);
 
 const withBetterChecks = (world: World): World => {
-  const { topology, targets, inventory } = worldWith(2379, patroni.checks.slice(0, 2));
+  const { topology, targets, inventory } = worldWith(
+    [port(2379), { id: 'health', kind: 'http', port: 2379, path: '/health' }],
+    patroni.checks.slice(0, 2),
+  );
   const facts = carriedFacts(world.facts, targets, { before: inventory.nodes, now: inventory.nodes });
   return { ...world, topology, targets, facts, previous: judged(world) };
 };
@@ -57,6 +63,16 @@ describe('when better checks replace the first ones', () => {
       sentence: 'store has lost its quorum: at most 1 of 3 votes, 2 needed.',
       cause: headline.cause,
     });
+  });
+
+  it('allows for the vote of a member of which only one check has answered', () => {
+    const world = withBetterChecks(duringOutage());
+    const targets = world.targets.filter(
+      ({ instance, spec }) => instance === 'store@node01' && spec.id === 'health',
+    );
+    const { instances, headline } = judged(rounds({ ...world, targets }, 2, (_, atMs) => sick(atMs, {})));
+    expect(instances.get('store@node01')?.verdict).toBe('degraded');
+    expect(headline.sentence).toContain('at most 1 of 3 votes');
   });
 
   it('raises no alarm for a program that answers although its unit has failed', () => {
