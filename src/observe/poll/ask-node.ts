@@ -93,7 +93,7 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
 
   const take: NodeAsker['look'] = async (options) => {
     const known = last?.units ?? [];
-    const askedMs = clock.monotonic();
+    const [askedAtMs, askedMs] = [clock.now(), clock.monotonic()];
     lookedMs = Number.NEGATIVE_INFINITY;
     filesThen = changedFiles();
     const seen = await takeSnapshot(link, units, {
@@ -105,7 +105,7 @@ export const createNodeAsker = (asked: AskedNode, { also, cluster }: AskerOption
     if (!seen.ok) return seen;
     const snapshot = metered(seen.snapshot);
     last = snapshot;
-    lookedMs = askedMs;
+    lookedMs = askedMs + snapshot.atMs - askedAtMs;
     const { signal } = options;
     await Promise.all([
       memory.ask(last.units.filter(ranOutOfMemory), signal),

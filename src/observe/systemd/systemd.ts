@@ -139,7 +139,7 @@ const splitAt = (lines: readonly string[], mark: string): readonly (readonly str
   return at === -1 ? [lines] : [lines.slice(0, at), lines.slice(at + 1)];
 };
 
-/** Parses the answer to `snapshotCommand(units)`; `atMs` is when the snapshot was requested. */
+/** Parses the answer to `snapshotCommand(units)`; `atMs` is when the command was sent. */
 export const parseSnapshot = (stdout: string, units: readonly UnitName[], atMs: number): ParsedSnapshot => {
   const lines = linesOf(stdout);
   const begin = lines.indexOf(MARK.begin);
@@ -314,7 +314,7 @@ const takeSystemSnapshot = async (
   units: readonly UnitName[],
   { clock, timeoutMs = SNAPSHOT_TIMEOUT_MS, signal, triggers, instances = [] }: SnapshotOptions,
 ): Promise<SnapshotResult> => {
-  const atMs = clock.now();
+  const [askedAtMs, askedMs] = [clock.now(), clock.monotonic()];
   const patterns = units.filter(isPattern);
   const names = [...new Set([...units.filter((unit) => !isPattern(unit)), ...instances])];
   const ran = await link.runLine(snapshotCommand(names, triggers, patterns), {
@@ -323,6 +323,8 @@ const takeSystemSnapshot = async (
     signal,
   });
   if (!ran.ok) return { ok: false, failure: saidInstead(ran.printed ?? '') ?? ran.failure };
+  // The node reads its clock only after the wait for the login and for a free channel, which may take seconds.
+  const atMs = askedAtMs + Math.max(0, Math.floor(clock.monotonic() - askedMs - ran.durationMs));
   const read = tryRead(() => parseSnapshot(ran.stdout, names, atMs), ran.stdout.length > LONG_CHARS);
   if (!read.ok) return unread(read.why);
   const parsed = read.value;
@@ -355,8 +357,8 @@ const takeSystemSnapshot = async (
 };
 
 /**
- * Takes a snapshot of `units` over `link`; never rejects. Its time is when it was requested. `units` may contain patterns,
- * in whose place the snapshot has the units that fit, and units of the account's own systemd.
+ * Takes a snapshot of `units` over `link`; never rejects. Its time is when the command was sent. `units` may contain
+ * patterns, in whose place the snapshot has the units that fit, and units of the account's own systemd.
  */
 export const takeSnapshot = async (
   link: Link,

@@ -199,6 +199,18 @@ for unit; do
   printf 'Id=%s\\nLoadState=loaded\\nActiveState=active\\nSubState=running\\n' "$unit"
 done`;
 
+  it('dates the snapshot after the wait for the login, when the node reads its clock', async () => {
+    const link = await nodeWith(withoutUtf8('none'));
+    let waitedMs = 0;
+    const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + waitedMs };
+    const before = Date.now();
+    const taking = takeSnapshot(link, ['iam.service'], { clock, timeoutMs: 10_000 });
+    waitedMs = 20_000;
+    const seen = await taking;
+    expect(seen.ok && seen.snapshot.atMs).toBeGreaterThanOrEqual(before + waitedMs);
+    expect(seen.ok && seen.snapshot.atMs).toBeLessThanOrEqual(Date.now() + waitedMs);
+  });
+
   it.each(['iam.service', 'chainfire.service', 'cluster-health-check.service'])(
     'names %s, which systemctl cannot show, and loses no other unit',
     async (culprit) => {
