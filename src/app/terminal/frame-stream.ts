@@ -53,6 +53,13 @@ const changedRow = (row: number, before: string, after: string): string => {
     .join('');
 };
 
+/** More than this may reach the terminal in pieces. */
+const ONE_PIECE_CHARS = 300;
+
+/** Synchronised output: a terminal that knows this mode shows nothing of the text until it has all of it. */
+const atOnce = (text: string): string =>
+  text.length > ONE_PIECE_CHARS ? `\u001b[?2026h${text}\u001b[?2026l` : text;
+
 /**
  * What to write to a terminal that shows the rows `before`, so that it shows the rows `after`; empty if both look the
  * same. Without `before`, it may show anything. Each row ends the styles that it begins, as Ink's rows do.
@@ -61,7 +68,7 @@ export const changedCells = (before: readonly string[] | undefined, after: reado
   const rows = Array.from({ length: Math.max(after.length, before?.length ?? 0) }, (_, row) =>
     changedRow(row, before?.[row] ?? '', after[row] ?? ''),
   );
-  return `${before === undefined ? ERASE_ALL : ''}${rows.join('')}`;
+  return atOnce(`${before === undefined ? ERASE_ALL : ''}${rows.join('')}`);
 };
 
 export type FrameStream = {

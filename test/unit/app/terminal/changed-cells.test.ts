@@ -55,6 +55,23 @@ describe('the cells that have changed', () => {
     expect(changedCells([row('12')], [row('12')])).toBe('');
   });
 
+  it('are not shown in part when many arrive in pieces', async () => {
+    const written = changedCells(
+      [],
+      Array(3).fill(
+        chalk
+          .green('a')
+          .concat('b')
+          .repeat(COLUMNS / 2),
+      ),
+    );
+    const terminal = new xterm.Terminal({ cols: COLUMNS, rows: 3, allowProposedApi: true });
+    const isHeldAfter = (piece: string): Promise<boolean> =>
+      new Promise((resolve) => terminal.write(piece, () => resolve(terminal.modes.synchronizedOutputMode)));
+    expect(await isHeldAfter(written.slice(0, 200))).toBe(true);
+    expect(await isHeldAfter(written.slice(200))).toBe(false);
+  });
+
   it('are the whole line after a character on whose width terminals disagree', () => {
     expect(changedCells(['a ⚠️ b'], ['a ⚠️ c'])).toBe('\u001b[1;1H\u001b[Ka ⚠️ c');
   });
