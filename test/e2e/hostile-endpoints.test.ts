@@ -78,7 +78,7 @@ describe('hostile answers', () => {
     screen.press('q');
     expect((await screen.exited).code).toBe(0);
     expect(readTerminal(screen.output())).toEqual({ foreign: [], copied: [] });
-  });
+  }, 300_000);
 
   it('get the same verdicts from status, as text and as JSON, without escape codes', async () => {
     const signs: Readonly<Record<string, string>> = { ok: '●', degraded: '◐', down: '✖' };

@@ -184,7 +184,8 @@ export const calm = async (): Promise<void> => {
       await lab('clear', node);
       await lab('on', node);
       const up = () => onHost(node, 'systemctl', 'is-system-running', '--wait');
-      await expect.poll(up, { timeout: 60_000, interval: 200 }).toMatch(/running|degraded/);
+      await expect.poll(up, { timeout: 60_000, interval: 200 }).toMatch(/running|degraded|maintenance/);
+      // This also ends the rescue mode that a failed story has left.
       await onHost(node, 'sh', '-c', 'systemctl reset-failed; systemctl start multi-user.target');
       await allActiveOn(node);
     }),
@@ -192,14 +193,19 @@ export const calm = async (): Promise<void> => {
   await lab('trust');
 };
 
-/** Presses the key until the dialog opens, which is not possible before the first data from systemd has arrived. */
+/**
+ * Presses the key until the dialog opens, which is not possible before the first data from systemd has arrived. It
+ * waits 10 s after each press: on a busy machine, a second one would close the dialog that the first is about to open.
+ */
 export const asked = async (session: ProcessSession, key: string, title: string): Promise<string> => {
-  const ask = (): string => {
+  for (let presses = 1; ; presses += 1) {
     if (!session.text().includes(title)) session.press(key);
-    return session.text();
-  };
-  await expect.poll(ask, { timeout: 30_000, interval: 2000 }).toContain(title);
-  return session.text();
+    try {
+      return await session.until((text) => text.includes(title), 10_000);
+    } catch (error) {
+      if (presses === 4) throw error;
+    }
+  }
 };
 
 /** Runs `status --json` until its headline matches. The pause between the runs leaves time to the hosts. */

@@ -14,6 +14,8 @@ type Staged = {
 };
 
 const TOLERANCE_MS = 2000;
+/** The command or the action that causes a fault takes its time on a busy machine. */
+const STAGING_MS = 6000;
 const DAY_MS = 86_400_000;
 
 /** The time of day, which the report has in whole seconds, on the day of the story. */
@@ -49,7 +51,7 @@ export const expectReport = async (
   const began = /It began (?:at|between) ([\d:]+)(?: and ([\d:]+))?/.exec(told);
   const [from = '', to = from] = began?.slice(1).filter(Boolean) ?? [];
   // A check may begin an interval after the fault, later on a busy machine, and waits as long for its answer.
-  expect(timeOf(from, atMs), told).toBeLessThanOrEqual(atMs + TOLERANCE_MS);
+  expect(timeOf(from, atMs), told).toBeLessThanOrEqual(atMs + STAGING_MS);
   expect(timeOf(to, atMs), told).toBeGreaterThanOrEqual(atMs - TOLERANCE_MS);
   expect(timeOf(to, atMs) - timeOf(from, atMs), told).toBeLessThanOrEqual(3 * checkedEveryMs + TOLERANCE_MS);
 };

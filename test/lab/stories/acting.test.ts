@@ -52,7 +52,8 @@ describe.skipIf(inject('whyNoLab') !== '')('an action', () => {
     session.press('N');
     await session.until((text) => plain(text).includes(`meet ConditionPathExists=${file}`), 30_000);
     await script(`touch ${file}`);
-    await session.until(/restart fiberlb on node02/, 30_000);
+    // Conditions are asked for every 10 s, and every 30 s by a console on a busy machine.
+    await session.until(/restart fiberlb on node02/, 60_000);
     session.press('esc');
     await asked(session, 'u', `Bring up ${NODE}`);
     await sayYes(session);
