@@ -62,7 +62,7 @@ describe('hostile answers', () => {
         screen.press('/', '\u0015', name, 'enter', 'g', 'right', 'down', 'enter');
         await screen.until(new RegExp(`${name} on node01|─ ${name}@node01 `));
         screen.press('G');
-        await screen.until(/About |of \d+|Depends|if it stops|asked again by itself/);
+        await screen.until(/About |of \d+|Depends|if it stops|round trip/);
         screen.press('1');
         await screen.until((text) => text.includes('❯') && text.includes(name));
         expect(brokenLines(screen)).toEqual([]);

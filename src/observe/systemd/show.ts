@@ -76,7 +76,7 @@ export const parseSpan = (text: string): number | undefined => {
 export const parseProperties = (lines: readonly string[]): Properties => {
   const properties = new Map<string, string>();
   for (const line of lines) {
-    const [, key, value] = /^([A-Za-z][A-Za-z0-9]*)=(.*)$/u.exec(line) ?? [];
+    const [, key, value] = /^([A-Za-z][A-Za-z0-9]*)=(.*)$/su.exec(line) ?? [];
     if (key !== undefined && value !== undefined) properties.set(key, value);
   }
   return properties;

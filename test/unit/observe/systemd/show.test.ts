@@ -157,6 +157,11 @@ describe('parseShow on malformed answers', () => {
     expect(unit?.statusText).toBe('·boo·');
   });
 
+  it('keeps a value that has a line separator of Unicode', () => {
+    const [unit] = parseShow('Id=a.service\nActiveState=active\nSubState=running\nStatusText=a\u2028b\n');
+    expect(unit?.statusText).toMatch(/^a[^\u2028]b$/u);
+  });
+
   it('returns no false facts if the text is cut anywhere', () => {
     const whole = parseShow(text);
     fc.assert(
