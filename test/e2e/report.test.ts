@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { toHtml } from '../../src/views/report/document.ts';
 import { toolOrSkip } from '../helpers/tool.ts';
 import { waitFor } from '../helpers/wait-for.ts';
 import { openInBrowser, type Seen } from './browser.ts';
@@ -108,6 +109,12 @@ describe.skipIf(toolOrSkip('chromium'))('the page', () => {
     expect(pictures.map(({ label }) => label)).toContainEqual(
       expect.stringContaining('Chainfire has lost its quorum: 1 of 3 votes, 2 needed.'),
     );
+  });
+
+  it('stays as wide as a phone, however long a name in a table is', async () => {
+    const rows = [['03:09:58', 'longname'.repeat(8)]];
+    const page = toHtml('incident', [{ kind: 'table', head: ['when', 'where'], rows }]);
+    expect(await openInBrowser(page, 360, '03:09:58')).toMatchObject({ beyond: 0, isFound: true });
   });
 
   it('has nothing from elsewhere, and shows the markup in names and reasons as text', async () => {

@@ -127,7 +127,7 @@ body{max-width:62rem;margin:2rem auto;padding:0 1rem;font:1rem/1.5 system-ui,san
 table{border-collapse:collapse;margin:1rem 0}th,td{text-align:left;vertical-align:top;padding:.3rem .8rem .3rem 0;border-bottom:1px solid #ccc}
 figure{margin:1.5rem 0}figcaption{margin-bottom:.5rem}svg{display:block;box-sizing:border-box;max-width:100%;height:auto;white-space:pre}.narrow{display:none}
 @media screen and (prefers-color-scheme:dark){body{color:#e2e4e9;background:#1d2026}th,td{border-color:#4a4f5a}}
-@media screen and (max-width:40rem){.narrow{display:block}.broad{display:none}.wide thead{display:none}
+@media screen and (max-width:40rem){table{display:block;overflow-x:auto}.narrow{display:block}.broad{display:none}.wide thead{display:none}
 .wide td{display:block;padding:0;border:0}.wide td:empty{display:none}.wide td:last-child{padding-bottom:.6rem;margin-bottom:.6rem;border-bottom:1px solid #888}
 .wide td::before{content:attr(data-head) ": ";font-weight:bold}}
 @media print{body{margin:0;padding:0;max-width:none}h1,h2,h3,figcaption{break-after:avoid}tr,figure{break-inside:avoid}
