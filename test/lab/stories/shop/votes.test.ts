@@ -98,6 +98,10 @@ describe.skipIf(inject('whyNoLab') !== '')('a restart of one member of etcd', ()
   });
 
   it('is followed by the others in the next console, if kill -9 has cut off the rollout', async () => {
+    // The notes of a killed console would hold up the next story's action for a minute.
+    onTestFinished(async () => {
+      await Promise.all(nodes.map((node) => onHost(node, 'sh', '-c', 'rm -rf /dev/shm/plasmatop*')));
+    });
     const at = bareDesk();
     const sent = (): readonly Node[] =>
       at.audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node as Node] : []));
