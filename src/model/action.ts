@@ -82,6 +82,7 @@ export const riskSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('last-instance'), titles: z.array(say.service) }),
   z.object({ kind: z.literal('stays-down') }),
   z.object({ kind: z.literal('may-stay-down') }),
+  z.object({ kind: z.literal('hazard') }),
 ]);
 /**
  * Why the operator must type a word to confirm.
@@ -93,6 +94,7 @@ export const riskSchema = z.discriminatedUnion('kind', [
  * - `last-instance`: no instance of these services is seen to work then.
  * - `stays-down`: nothing is lost yet, but less is left than now, and nothing comes back by itself.
  * - `may-stay-down`: the same, unless the unit has `Restart=`.
+ * - `hazard`: none of these, but the plan has `hazards`.
  */
 export type Risk = say.Shape<typeof riskSchema>;
 
@@ -138,6 +140,11 @@ export const planSchema = z.object({
   leftDown: z.array(leftDownSchema),
   /** Units whose start systemd would skip. A restart stops them all the same. Absent if there are none. */
   skips: z.array(skippedSchema).optional(),
+  /**
+   * What the guard cannot prove harmless, one sentence each. Any of them needs the typed word. A sentence stays the same
+   * while its hazard lasts, so it holds no age and no count. Absent if there are none.
+   */
+  hazards: z.array(say.unsaid).optional(),
   /** Documented time until all of these units are back, ms. */
   expectedMs: number,
   quorum: z.array(forecastSchema),

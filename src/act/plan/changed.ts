@@ -45,10 +45,11 @@ const unstarted = (fresh: Plan, shown: Plan): readonly string[] =>
 export const changedSince = (shown: Plan, fresh: Plan, nowMs: number): readonly string[] => {
   // The commands that run are those that were shown, so a start does not reach units that have gone down since.
   const stops = verbs[shown.verb].interrupts ? [...fresh.units, ...fresh.takesAlong] : [];
-  const skips = unstarted(fresh, shown);
+  const hazards = (fresh.hazards ?? []).filter((hazard) => !shown.hazards?.includes(hazard));
+  const news = [...unstarted(fresh, shown), ...hazards.map((hazard) => `${hazard}: check the plan again`)];
   return [
-    // The risk of a unit that stays stopped needs no second sentence.
-    ...(skips.length > 0 ? skips : concurrencyText(fresh, shown, nowMs)),
+    // Their risk needs no second sentence.
+    ...(news.length > 0 ? news : concurrencyText(fresh, shown, nowMs)),
     ...unsaid('stop', stops, [...shown.units, ...shown.takesAlong]),
     ...unsaid('start', fresh.starts, [...shown.units, ...shown.starts]),
   ];

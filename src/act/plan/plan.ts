@@ -17,6 +17,7 @@ import { isDisabled } from '../../model/unit.ts';
 import { newestFacts, reachOf, type Site } from './affected-units.ts';
 import { meanwhile, type Scope, withStopped } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
+import { HAZARD, hazardsOf } from './hazards.ts';
 import { turnOf } from './turn.ts';
 
 export type PlanInput = ActionRequest & {
@@ -122,7 +123,8 @@ export const planAction = (request: PlanInput): Plan => {
     const stopped = spec.interrupts ? [...skips.map(({ unit }) => unit), ...failing] : [];
     return withStopped(costs, meanwhile(scope, { ...spec, leavesDown: true }, stopped));
   });
-  const { risk, ...rest } = costs;
+  const hazards = hazardsOf({ ...site, ...reach });
+  const { risk = hazards.length > 0 ? HAZARD : undefined, ...rest } = costs;
   const beside = besideOf(request, spec.interrupts === true, about);
 
   return {
@@ -145,6 +147,7 @@ export const planAction = (request: PlanInput): Plan => {
     ...rest,
     refusals,
     ...(skips.length === 0 ? {} : { skips }),
+    ...(hazards.length === 0 ? {} : { hazards }),
     ...(risk === undefined ? {} : { risk, typed: targetWord(target) }),
     ...(behind.length === 0
       ? {}

@@ -5,6 +5,7 @@ import type { PlannedStep } from '../../model/rollout.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
+import { HAZARD } from '../plan/hazards.ts';
 import { bothRisks, isHigherRisk, riskRank } from '../plan/risk.ts';
 
 /** The quorum groups in which a step restores a vote that is missing now. */
@@ -37,7 +38,9 @@ const mended = (forecast: QuorumForecast, votes: number): QuorumForecast => {
  * confirmation. Should it break the quorum after all, the step's guard refuses it when its turn comes.
  */
 export const afterMending = (topology: Topology, plan: Plan, before: readonly PlannedStep[]): Plan => {
-  const { typed: _, risk, ...rest } = plan;
+  const { typed: _, risk, ...plain } = plan;
+  // No restored vote removes a hazard.
+  const rest = plan.hazards === undefined ? plain : { ...plan, risk: HAZARD };
   const isBack = (service: ServiceName): boolean =>
     before.some(
       ({ role, plan: { target } }) =>

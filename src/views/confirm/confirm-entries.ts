@@ -177,6 +177,10 @@ export const skipEntries = (plans: readonly Plan[], isNamed = false): readonly E
     'flag',
   );
 
+/** What the guard cannot prove harmless. */
+export const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
+  listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag');
+
 export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readonly Entry[] =>
   plainWhen('warning', startWarning(plans, cluster), 'flag');
 
@@ -194,7 +198,7 @@ export const entriesOf = (
   const now = nowEntry(dialog, state);
   const which = unitsEntry(plan, state);
   const runs = commandEntries(plan);
-  const refused = mayRunEntries(dialog);
+  const refused = [...mayRunEntries(dialog), ...hazardEntries([plan])];
   const behind = listed('waits', (plan.behind ?? []).map(turnText), 'degraded');
   const pending = listed('pending', plan.pending.map(pendingText), 'degraded');
   const isKept = detail === 'full' || (detail === 'short' && dialog.chosen !== undefined);

@@ -98,6 +98,7 @@ const AROUND = { panel: { columns: 6, rows: 5 }, bare: { columns: 2, rows: 1 } }
 /** A narrow dialog has no column of labels. Commands, votes and units need none; these entries start with theirs. */
 const NARROW_LABELS: readonly string[] = [
   'refused',
+  'hazard',
   'recent',
   'meanwhile',
   'safer',

@@ -50,9 +50,10 @@ export const commandEntries = ({ commandLines }: Pick<Plan, 'commandLines'>): re
 /** True for the command that was asked for, which a small screen shows before all others. */
 export const isAskedFor = ({ tone }: Entry): boolean => tone === 'strong';
 
-/** The labels of what is read first: a refusal, then what users lose, then the votes. */
+/** The labels of what is read first: a refusal, then hazards, what users lose, then the votes. */
 const READ_FIRST: readonly (readonly string[])[] = [
   ['refused', 'possible'],
+  ['hazard'],
   ['meanwhile', 'afterwards', 'users'],
   ['quorum'],
 ];

@@ -11,6 +11,7 @@ import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text
 import type { Topology } from '../../model/topology.ts';
 import type { AppState, OperationDialog } from '../../state/state.ts';
 import {
+  hazardEntries,
   isQuorumAtStake,
   limitEntries,
   mayRunEntries,
@@ -117,8 +118,8 @@ export const operationEntries = (
 ): readonly Entry[] => {
   const { plan, recent: acts = [] } = dialog;
   const isBrief = detail === 'brief';
-  const refused = mayRunEntries(dialog);
   const plans = plan.steps.map((step) => step.plan);
+  const refused = [...mayRunEntries(dialog), ...hazardEntries(plans)];
   const doings = [...besideAll(plans, cluster.atMs), ...acts];
   const recent = listed('recent', doings.slice(0, isBrief ? 1 : 2), 'degraded');
   const order: Entry = { label: 'order', text: orderText(plan), tone: 'plain' };

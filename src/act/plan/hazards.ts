@@ -1,0 +1,21 @@
+/**
+ * Lists what the guard cannot prove harmless about an action. The confirmation shows each hazard and asks for the name,
+ * and the fix leaves such an action to the operator. Pure.
+ */
+
+import type { Risk } from '../../model/action.ts';
+import type { Reach, Site } from './affected-units.ts';
+
+/** An action with the units that it affects. */
+export type HazardInput = Site & Reach;
+
+/** The risk of a plan that has hazards and no higher risk. */
+export const HAZARD: Risk = { kind: 'hazard' };
+
+/** Each returns one sentence for each hazard that it finds. */
+const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [];
+
+/** Empty if the action is proved to do no more than its plan says. */
+export const hazardsOf = (input: HazardInput): readonly string[] => [
+  ...new Set(FINDERS.flatMap((find) => find(input))),
+];
