@@ -22,7 +22,7 @@ export const toolPath = (name: string): string | undefined =>
 export const toolOrSkip = (name: string): string | undefined => {
   if (toolPath(name) !== undefined) return undefined;
   const why = `${name} is not installed`;
-  if (process.env.CI === 'true') throw new Error(`${why}: .ci/run should have done it`);
+  if (process.env.CI === 'true') throw new Error(`${why}: .ci/common.sh or .ci/full should have done it`);
   process.stderr.write(`skipped: ${why}\n`);
   return why;
 };

@@ -9,7 +9,7 @@ const isShop = process.env.LAB_CLUSTER === 'shop';
 export const stories = `test/lab/stories/${isShop ? 'shop/' : ''}*.test.ts`;
 
 /** Each story file has a lab to itself while it runs, so as many files run at a time as there are labs. */
-export const storyLabs = isShop ? ['story1'] : ['story1', 'story2'];
+export const storyLabs = isShop || process.env.STORY_LABS === '1' ? ['story1'] : ['story1', 'story2'];
 
 /** The folder of the packages and of all labs. */
 export const labHome = process.env.LAB_DIR || join(process.env.XDG_CACHE_HOME || '/var/tmp', 'plasmatop-lab');

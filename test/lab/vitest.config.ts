@@ -9,6 +9,7 @@ export default defineConfig({
     root: fileURLToPath(new URL('../../', import.meta.url)),
     include: [stories],
     globalSetup: ['test/lab/set-up.ts'],
+    tags: [{ name: 'gate', description: 'runs in .ci/run; all others run in .ci/full' }],
     maxWorkers: storyLabs.length,
     testTimeout: 150_000,
     hookTimeout: 120_000,

@@ -20,6 +20,7 @@ if (why && process.env.CI === 'true') throw new Error(why);
 if (why) process.stderr.write(`skipped: ${why}\n`);
 
 describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian %s', (suite) => {
+  const options = { tags: suite === 'bookworm' ? ['gate'] : [] };
   let root: string;
   let demo: Pick<DemoCluster, 'configFile' | 'stop'>;
 
@@ -47,13 +48,13 @@ describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian 
     await rm(root, { recursive: true, force: true });
   });
 
-  it('prints the status of the demo, which it serves itself', async () => {
+  it('prints the status of the demo, which it serves itself', options, async () => {
     const { all } = await run('plasmatop', 'status', '--config', demo.configFile);
     expect(all).toMatch(HEALTHY);
     expect(all).not.toMatch(/warning|ssh/iu);
   });
 
-  it('opens the console', async () => {
+  it('opens the console', options, async () => {
     const session = launch({ args: [], command: inside('plasmatop', '--config', demo.configFile) });
     await session.until(HEALTHY);
     session.press('q');
@@ -61,7 +62,7 @@ describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian 
     session.dispose();
   });
 
-  it('completes commands in bash', async () => {
+  it('completes commands in bash', options, async () => {
     const session = launch({
       args: [],
       command: inside('bash', '--norc', '--noprofile', '-i'),
@@ -74,7 +75,7 @@ describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian 
     session.dispose();
   });
 
-  it('brings a page for man and a valid example', async () => {
+  it('brings a page for man and a valid example', options, async () => {
     const page = await execa('man', ['-M', join(root, 'usr/share/man'), 'plasmatop'], {
       env: { MANPAGER: 'cat' },
     });
@@ -84,7 +85,7 @@ describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian 
     expect(all).toContain('chainfire');
   });
 
-  it('is one file, which runs from a folder that nobody may write to, without a home', async () => {
+  it('is one file, which runs from a folder that nobody may write to, without a home', options, async () => {
     const folder = join(root, 'srv/tools');
     await mkdir(folder);
     await copyFile(released(`plasmatop-linux-${process.arch}`), join(folder, 'plasmatop'));

@@ -134,7 +134,7 @@ describe.skipIf(inject('whyNoLab') !== '')('an action', () => {
     await session.until(/restart fiberlb@node02[\s\S]*recovered in/, 40_000);
   });
 
-  it('asks for the password of sudo, and uses it', async () => {
+  it('asks for the password of sudo, and uses it', { tags: 'gate' }, async () => {
     const sudoers = '/etc/sudoers.d/plasmatop';
     onTestFinished(async () => {
       await script(`mv /root/plasmatop.sudoers ${sudoers}`);

@@ -5,7 +5,7 @@ import { underCursor } from '../../e2e/select.ts';
 import { allActiveOn, asked, calm, desk, healthy, lab, nodes, onHost, shown, statusSays } from '../hosts.ts';
 
 describe.skipIf(inject('whyNoLab') !== '')('a first boot', () => {
-  it('is shown until all services on three hosts are healthy', async () => {
+  it('is shown until all services on three hosts are healthy', { tags: 'gate' }, async () => {
     await Promise.all(nodes.map((node) => lab('firstboot', node)));
     const at = desk();
     const session = await at.open();
@@ -24,7 +24,7 @@ describe.skipIf(inject('whyNoLab') !== '')('a first boot', () => {
   describe('with a step that fails', () => {
     beforeEach(calm);
 
-    it('names the failed step as the cause, and the console can rerun it', async () => {
+    it('names the failed step as the cause, and the console can rerun it', { tags: 'gate' }, async () => {
       const step = 'flaredb-cluster-join';
       await lab('firstboot', 'node03');
       // The step waits for Chainfire, which takes seconds to start, so the fault is set in time.

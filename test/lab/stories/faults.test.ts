@@ -38,7 +38,9 @@ describe.skipIf(inject('whyNoLab') !== '')('a service', () => {
     expect(at.audit()).toEqual([]);
   });
 
-  it('fails for want of disk space, which is named before its exit code, and comes first in the next steps', async () => {
+  it('fails for want of disk space, which is named before its exit code, and comes first in the next steps', {
+    tags: 'gate',
+  }, async () => {
     const folder = '/var/lib/plasmavmc';
     onTestFinished(async () => {
       await onHost('node02', 'umount', folder);

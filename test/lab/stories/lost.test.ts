@@ -22,7 +22,7 @@ const restartThatHangs = async (session: ProcessSession): Promise<void> => {
 describe.skipIf(inject('whyNoLab') !== '')('an action', () => {
   beforeEach(calm);
 
-  it('gets its outcome from the host when its lost ssh connection is back', async () => {
+  it('gets its outcome from the host when its lost ssh connection is back', { tags: 'gate' }, async () => {
     const at = desk();
     const session = await at.open();
     await session.until(healthy, 30_000);
@@ -87,7 +87,7 @@ describe.skipIf(inject('whyNoLab') !== '')('an action', () => {
 describe.skipIf(inject('whyNoLab') !== '')('a console', () => {
   beforeEach(calm);
 
-  it('leaves no process on the hosts, neither log readers nor ssh sessions', async () => {
+  it('leaves no process on the hosts, neither log readers nor ssh sessions', { tags: 'gate' }, async () => {
     const at = desk();
     const session = await at.open();
     await session.until(healthy, 30_000);

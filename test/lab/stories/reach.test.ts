@@ -7,7 +7,9 @@ import { expectReport } from '../report.ts';
 describe.skipIf(inject('whyNoLab') !== '')('a host', () => {
   beforeEach(calm);
 
-  it('is unreachable, not down, while its packets are lost, and healthy again afterwards', async () => {
+  it('is unreachable, not down, while its packets are lost, and healthy again afterwards', {
+    tags: 'gate',
+  }, async () => {
     const at = desk();
     const session = await at.open();
     await session.until(healthy, 30_000);
@@ -78,7 +80,7 @@ describe.skipIf(inject('whyNoLab') !== '')('a host', () => {
     expect(at.audit()).toEqual([]);
   });
 
-  it('is watched when sudo allows nothing, but a restart does not run', async () => {
+  it('is watched when sudo allows nothing, but a restart does not run', { tags: 'gate' }, async () => {
     const at = desk({ as: 'viewer' });
     const session = await at.open();
     await session.until(healthy, 30_000);

@@ -8,7 +8,7 @@ import { expectReport } from '../report.ts';
 describe.skipIf(inject('whyNoLab') !== '')('a service that went down', () => {
   beforeEach(calm);
 
-  it('recovers by a restart when it has ended after a SIGTERM', async () => {
+  it('recovers by a restart when it has ended after a SIGTERM', { tags: 'gate' }, async () => {
     const at = desk();
     const session = await at.open();
     await session.until(healthy, 30_000);
