@@ -23,6 +23,7 @@ unanswered:
 # Only members of a Galera cluster have no role. Those that leave in order are no longer counted, so that the last
 # one still works: whoever is healthy has the majority.
 votesIf: { check: state, field: role, quorum: { votes: 1 } }
+replication: async
 impact:
   - severity: lost
     text: Programs cannot read or write their database

@@ -19,11 +19,17 @@ checks:
       - name: role
         role: raft
         roles: { master: leader, primary: leader, standby_leader: leader, replica: follower }
+      # A replica that receives nothing still calls itself a running replica.
+      - { name: $.xlog.location, role: position }
+      - { name: $.xlog.received_location, role: position }
+      - { name: $.xlog.replayed_location, role: position }
+      - { name: "$.replication[?@.state == 'streaming']", role: replicas }
   # Patroni 3.0 may go on to say "start failed" although its PostgreSQL is the working primary, or lead without one.
   - { id: clients, kind: postgresql, port: 5432, fall: 6 }
   - { id: clients, kind: tcp, port: 5432, fall: 6 }
 # The members elect nobody: whoever holds the lock in etcd or Consul is the primary.
 quorum: { votes: 1 }
+replication: async
 group: { check: role, field: $.patroni.scope }
 impact:
   - severity: lost

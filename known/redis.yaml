@@ -69,6 +69,7 @@ unanswered:
   state: >-
     its role, and whether it accepts writes, are unknown without "user plasmatop on nopass +ping +info" in its
     configuration
+replication: async
 impact:
   - severity: degraded
     text: Programs lose their sessions, queues and caches

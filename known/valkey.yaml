@@ -68,6 +68,7 @@ unanswered:
   state: >-
     its role, and whether it accepts writes, are unknown without "user plasmatop on nopass +ping +info" in its
     configuration
+replication: async
 impact:
   - severity: lost
     text: Programs lose their sessions, queues and caches

@@ -26,6 +26,7 @@ checks:
       - { name: standby, role: raft, roles: { false: leader, true: follower } }
 # With its data in Consul or a database, one member is enough.
 quorum: { votes: 1 }
+replication: sync
 votesIf: { check: health, path: /v1/sys/seal-status, field: storage_type, equals: raft, quorum: {} }
 group: { check: health, field: cluster_name }
 impact:

@@ -8,7 +8,6 @@ import type { NodeName } from '../model/inventory.ts';
 import type { NodeAsker } from '../observe/poll/ask-node.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
 import type { Link } from '../observe/ssh/types.ts';
-import { waitAtMost } from '../observe/ssh/wait.ts';
 import { askConditions } from '../observe/systemd/conditions.ts';
 import { askStarts } from '../observe/systemd/journal-query.ts';
 
@@ -68,11 +67,9 @@ export const createAskStarts =
     });
 
 const MAKEUP_NODES = 5;
-/** A later answer still joins the facts. */
-const MAKEUP_WAIT_MS = 700;
 const MAKEUP_MS = 10_000;
 
-/** Looks at the files of the units before a restart: nothing tells when a program is deleted. */
+/** Looks at the files of the units before a restart: nothing tells when one is changed or deleted. */
 export const createAskMakeup =
   (options: AskOptions & { readonly nodes: readonly NodeAsker[] }): AskNodes =>
   (plans) =>
@@ -82,7 +79,7 @@ export const createAskMakeup =
       async (link) => {
         const { questions = [] } = options.nodes.find(({ node }) => node.name === link.node) ?? {};
         const asking = questions.find(({ name }) => name === 'makeup')?.ask(AbortSignal.timeout(MAKEUP_MS));
-        const told = asking?.then((answer) => answer && options.inbox.observe(answer)).catch(() => {});
-        if (told !== undefined) await waitAtMost(told, MAKEUP_WAIT_MS);
+        const answer = await asking?.catch(() => undefined);
+        if (answer !== undefined) options.inbox.observe(answer);
       },
     );

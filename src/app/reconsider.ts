@@ -19,7 +19,10 @@ const openPlan = ({ ui: { dialog } }: AppState): Plan | OperationPlan | undefine
 /** What makes a new version of the plan a new question. */
 const weightOf = (plan: Plan | OperationPlan): unknown => [
   plan.refusals,
-  'targets' in plan ? plan.steps.map((step) => step.plan.skips) : plan.skips,
+  ('targets' in plan ? plan.steps.map((step) => step.plan) : [plan]).map(({ skips, hazards }) => [
+    skips,
+    hazards,
+  ]),
 ];
 
 /** Watches the store until the returned function is called. */
@@ -38,6 +41,7 @@ export const reconsider = (store: AppStore, { plan, planOperation }: Planners): 
     const isRefused = (openPlan(state)?.refusals.length ?? 0) > 0;
     const hasChanged =
       state.facts.conditions !== before.facts.conditions ||
+      state.facts.makeup !== before.facts.makeup ||
       (isRefused &&
         (state.cluster !== before.cluster ||
           state.jobs !== before.jobs ||

@@ -31,6 +31,7 @@ import type { Inbox } from '../observe/poll/inbox.ts';
 import { createPoller } from '../observe/poll/poller.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
+import { inspectUnits } from '../observe/systemd/inspect.ts';
 import type { SeenLines } from '../observe/systemd/journal-intake.ts';
 import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.ts';
 import type { Effect } from '../state/events.ts';
@@ -207,7 +208,8 @@ export const createSession = ({
         links,
         audit,
         others,
-        askConditions: (plan) => askConditions([plan]),
+        askConditions: async (plan) => void (await Promise.all([askConditions([plan]), askMakeup([plan])])),
+        inspect: (to, units, signal) => inspectUnits(to, units, { sudo: ssh.sudo, signal }),
         password: ssh.sudo && ssh.sudoAsks ? password : undefined,
         clock,
         cluster,

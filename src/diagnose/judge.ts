@@ -73,6 +73,7 @@ const toState = (reading: InstanceReading, { previous, nowMs }: JudgeInput): Ins
   if (reading.voteless !== undefined) next.voteless = reading.voteless;
   if (reading.raftSinceMs !== undefined) next.raftSinceMs = reading.raftSinceMs;
   if (reading.clusterSize !== undefined) next.clusterSize = reading.clusterSize;
+  if (reading.replica !== undefined) next.replica = reading.replica;
   if (reading.unit !== undefined) next.unit = reading.unit;
   if (reading.provenMs !== undefined) next.provenMs = reading.provenMs;
   if (reading.certificateNotAfterMs !== undefined) {

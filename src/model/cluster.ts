@@ -181,6 +181,14 @@ export type RaftRole = 'leader' | 'follower' | 'candidate' | 'learner' | 'remove
 /** How members of a group contradict each other: several claim to lead, or they report different group sizes. */
 export type SplitKind = 'two-leaders' | 'sizes';
 
+/** How a member of a group keeps up with its leader, by their positions in the replication log. */
+export type ReplicaState = {
+  /** `new`: it was never seen to be current. `unproved`: it was, but nothing shows that it is now. */
+  readonly standing: 'new' | 'current' | 'unproved' | 'behind';
+  /** A position that the leader had at `atMs`, and that this member has not reached. `from`: its own one then. */
+  readonly owes?: { readonly position: number; readonly atMs: number; readonly from: number };
+};
+
 export type InstanceState = {
   readonly id: InstanceId;
   readonly service: ServiceName;
@@ -215,6 +223,8 @@ export type InstanceState = {
   readonly raftSinceMs?: number;
   /** How many members of its group have a vote, as it reports. */
   readonly clusterSize?: number;
+  /** Absent unless a check of its service tells positions. */
+  readonly replica?: ReplicaState;
   readonly checks: readonly CheckState[];
   readonly unit?: UnitFacts;
   /**

@@ -9,6 +9,8 @@ const partSchema = z.object({
   hash: say.id.optional(),
   /** By our clock. Only for a file in a place that the list of changes does not cover, such as /opt. */
   changedMs: z.number().optional(),
+  /** The file has changed since the main process of this run started. */
+  isNewer: z.literal(true).optional(),
 });
 export type Part = say.Shape<typeof partSchema>;
 
@@ -19,8 +21,6 @@ const unitMakeupSchema = z.object({
   parts: z.array(partSchema),
   /** The package that its program is from. */
   package: z.object({ name: say.name('package'), version: say.name('version') }).optional(),
-  /** Its process runs another program than the one that is now on disk: the file has changed since it started. */
-  isProgramReplaced: z.literal(true).optional(),
   /** There is no file at the path of its program, which is still among the parts. */
   isProgramMissing: z.literal(true).optional(),
   /** It may have more files of configuration: they were too many, too slow to list, or in a closed folder. */

@@ -194,6 +194,8 @@ export type InstanceReason =
   /** `ms`: the time until the certificate ends, or since it ended. */
   | { readonly kind: 'certificate-ends'; readonly in: 'future' | 'past'; readonly ms: number }
   | { readonly kind: 'blocked'; readonly by?: ServiceName }
+  /** It follows this leader in name, but lacks what that one wrote a while ago. */
+  | { readonly kind: 'replica-behind'; readonly leader: NodeName }
   | { readonly kind: 'two-leaders'; readonly nodes: readonly NodeName[] }
   /** These members report another group size than the rest; `sizes` holds what each member reports. */
   | {

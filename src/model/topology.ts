@@ -117,6 +117,11 @@ export type Service = UnitDependencies & {
     /** The votes that are needed, where that is not more than half: 1 for a database with one writer. */
     readonly votes?: number;
   };
+  /**
+   * How a write reaches its other instances. `async`: a primary acknowledges it before its replicas have it. `sync`: all
+   * have it by then, or share their storage. If absent, `async` is assumed where members tell roles but need no majority.
+   */
+  readonly replication?: 'async' | 'sync';
   readonly checks: readonly CheckSpec[];
   /** What is not known of it, each with the step by which an operator changes that. */
   readonly unanswered?: readonly string[];

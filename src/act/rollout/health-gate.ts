@@ -23,6 +23,8 @@ export type Baseline = {
   >;
   readonly trouble: ReadonlySet<string>;
   readonly healthy: ReadonlySet<InstanceId>;
+  /** The replicas that were seen to be current. */
+  readonly current: ReadonlySet<InstanceId>;
 };
 
 export type Gate = { readonly open: true } | { readonly open: false; readonly words: string };
@@ -37,6 +39,8 @@ const troubleOf = (cluster: Cluster): readonly string[] => [
     steps.map((step) => subjectName(stepSubject(step, name))),
   ),
 ];
+
+const isCurrent = ({ replica }: InstanceState): boolean => replica?.standing === 'current';
 
 const votersOf = (cluster: Cluster, { service, needed }: QuorumState): ReadonlySet<NodeName> =>
   new Set(votesAmong(membersOf(cluster, service), needed).map(({ node }) => node));
@@ -67,7 +71,9 @@ export const baselineOf = (
   const healthy = [...cluster.instances.values()]
     .filter(({ verdict }) => verdict === 'ok')
     .map(({ id }) => id);
+  const current = [...cluster.instances.values()].filter(isCurrent).map(({ id }) => id);
   return {
+    current: before?.current ?? new Set(current),
     quorums: new Map(quorums),
     trouble: before?.trouble ?? new Set(troubleOf(cluster)),
     healthy: new Set([...(before?.healthy ?? []), ...healthy]),
@@ -166,6 +172,15 @@ export const gateStatus = (
       words: `waiting for ${unhealthy.service} on ${unhealthy.node}: ${unhealthy.verdict}${why}`,
     };
   }
+  const late = [...cluster.instances.values()].find(
+    (one) =>
+      baseline.healthy.has(one.id) &&
+      baseline.current.has(one.id) &&
+      one.raft !== 'leader' &&
+      !isCurrent(one),
+  );
+  if (late !== undefined)
+    return { open: false, words: `waiting for ${late.service} on ${late.node} to catch up with its leader` };
   const fresh = cluster.causes.find(({ subjects }) =>
     subjects.some((one) => !baseline.trouble.has(subjectName(one))),
   );

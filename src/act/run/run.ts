@@ -12,6 +12,7 @@ import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import type { AuditRecord } from '../audit/model.ts';
+import { beginComparison, type Comparison } from '../outcome/regression.ts';
 import { track } from '../outcome/track.ts';
 import type { End, Moment } from '../outcome/tracking.ts';
 import { factsIn } from '../outcome/unit-run.ts';
@@ -222,6 +223,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     link: Link,
     signal: AbortSignal,
     input: string | undefined,
+    compare: Comparison | undefined,
   ): Promise<End> => {
     const { node } = plan.target;
     const before = options.cluster().facts.units.get(node);
@@ -246,7 +248,9 @@ export const createRunner = (options: RunnerOptions): Runner => {
       result.lost === undefined && !isHandedOver(plan.verb) && !plan.own?.reboots
         ? ({ isOver: true } as const)
         : {};
-    const end = await track(options, {
+    const say = (words: string, stage = words): void =>
+      update(id, { phase: 'watching', words, stage, ...over });
+    const tracked = await track(options, {
       plan,
       sent,
       returned: momentNow(),
@@ -254,11 +258,12 @@ export const createRunner = (options: RunnerOptions): Runner => {
       lost: result.lost,
       said: result.said,
       signal,
-      say: (words, stage = words) => update(id, { phase: 'watching', words, stage, ...over }),
+      say,
       onRuns: (runs) => {
         if (runs.size > 0) update(id, { runs });
       },
     });
+    const end = tracked.outcome === 'succeeded' && compare ? await compare(tracked, say) : tracked;
     return result.lost === undefined ? { ...end, exitCode: 0 } : end;
   };
 
@@ -317,6 +322,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     const secret = needsSudo ? await options.password?.inputFor(link, abort.signal) : undefined;
     if (secret?.ok === false) return closeJob(job, { outcome: 'refused', words: secret.words });
     if (verbs[plan.verb].needsHealth) await options.askConditions?.(plan);
+    const compare = await beginComparison(options, plan, link, abort.signal);
     // The answers took time, above all that of the operator.
     const against = objections();
     if (against.length > 0) return closeJob(job, { outcome: 'refused', words: against.join('; ') });
@@ -334,7 +340,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     if (!claim.ok) return closeJob(job, { outcome: 'refused', words: claim.words });
     const end: End = abort.signal.aborted
       ? { outcome: 'cancelled', words: 'nothing was sent' }
-      : await runCommands(id, plan, link, abort.signal, secret?.input);
+      : await runCommands(id, plan, link, abort.signal, secret?.input, compare);
     if (end.outcome === 'failed') options.password?.doubt(plan.target.node);
 
     const { runs } = jobs.get(id)?.job ?? job;

@@ -4,8 +4,9 @@ import type { Clock } from '../../lib/clock.ts';
 import type { Job, Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
-import type { ServiceName, Topology } from '../../model/topology.ts';
+import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
+import type { Inspection } from '../../observe/systemd/inspect.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import type { Others } from './others.ts';
 import type { SudoPassword } from './sudo-password.ts';
@@ -18,10 +19,12 @@ export type RunnerOptions = {
   /** Actions of other consoles; when absent, only this console's are considered. */
   readonly others?: Others;
   /**
-   * Checks the conditions of the plan's units on its node and adds the result to the facts; when absent, only what the
+   * Checks the conditions and files of the plan's units on its node and adds the result to the facts; when absent, only what the
    * facts already contain counts. Never rejects.
    */
   readonly askConditions?: (plan: Plan) => Promise<void>;
+  /** Reads the ports and logs of units, to compare them before and after a restart; when absent, only checks count. */
+  readonly inspect?: (link: Link, units: readonly UnitName[], signal: AbortSignal) => Promise<Inspection>;
   /** sudo on the nodes asks for a password; absent when it does not. */
   readonly password?: SudoPassword;
   /** `audit.reason` is set: the operator must give a reason. */

@@ -72,6 +72,10 @@ const untilSeen = async (
   // The plan can object to missing rights only once they are known, even if all other data came earlier.
   const hasRights = ({ facts }: AppState): boolean =>
     needed.every((node) => facts.links.get(node)?.state !== 'up' || facts.rights.has(node));
+  // Only its next answer shows whether a replica of a busy primary keeps up.
+  const isCompared = ({ cluster }: AppState): boolean =>
+    ![...cluster.instances.values()].some(({ replica }) => replica?.standing === 'new' && replica.owes);
+  await untilState(store, isCompared, 3 * config().poll.intervalMs, stopped);
   if (asksRights(config())) await untilState(store, hasRights, RIGHTS_MS, stopped);
   return undefined;
 };

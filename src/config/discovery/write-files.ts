@@ -155,6 +155,7 @@ const serviceLines = (
   const { name, unit, known } = service;
   const chosen = checks.get(name) ?? [];
   const impact = losses(service, draft);
+  const isCopied = service.ports.size > 1 && !chosen.some(({ isVoter }) => isVoter);
   const rows = [
     ...line('name', name),
     ...line('title', titleOf(service, draft)),
@@ -185,6 +186,7 @@ const serviceLines = (
       ),
     ]),
     ...quorumLines(service, chosen),
+    ...line('replication', isCopied ? known?.replication : undefined),
     ...(chosen.length === 0
       ? ['# No port could be asked: systemd alone tells how it is.']
       : [

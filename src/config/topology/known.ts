@@ -49,6 +49,8 @@ const knownSchema = strict({
   /** How an operator makes the program answer a check that it does not answer by default, by the id of the check. */
   unanswered: z.record(z.string(), lineSchema).exactOptional(),
   quorum: quorum.exactOptional(),
+  /** As in a topology. It does not hold for the installations that `votesIf` finds. */
+  replication: z.enum(['async', 'sync']).exactOptional(),
   /**
    * Instead of `quorum`, if only some installations vote: those that answer the check, or its other `path`, with the value
    * `equals` in `field`. Without `equals`, only the others have the field.

@@ -3,6 +3,7 @@
 import parseJsonPath from 'jsonpath-rfc9535/parser';
 import * as z from 'zod';
 import type { SettingSchemas } from '../../model/checks/check-kind.ts';
+import { FIELD_ROLES } from '../../model/checks/check-kind.ts';
 import {
   CHECK_KINDS,
   COMMAND_INTERVAL_MS,
@@ -97,7 +98,7 @@ const fieldSchema = strict({
     .refine((name) => !hasAndChain(name), {
       error: withRemedy('joins three conditions with &&', 'put two of them in brackets: (a && b) && c'),
     }),
-  role: z.enum(['status', 'fault', 'link', 'raft', 'cluster-size', 'info']),
+  role: z.enum(FIELD_ROLES),
   equals: lineSchema.exactOptional(),
   oneOf: z.array(lineSchema).nonempty().exactOptional(),
   otherwise: lineSchema.exactOptional(),
@@ -276,6 +277,7 @@ const serviceSchema = strict({
   restartAfter: durationSchema.exactOptional(),
   backend: strict({ service: shortNameSchema, stores: lineSchema }).exactOptional(),
   quorum: quorumSchema.exactOptional(),
+  replication: z.enum(['async', 'sync']).exactOptional(),
   checks: z.array(checkSchema).default([]),
   unanswered: z.array(lineSchema).exactOptional(),
   system: z.boolean().exactOptional(),

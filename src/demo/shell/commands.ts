@@ -220,6 +220,18 @@ const ls: Command = (shell, args) => {
   return done(names.map((name) => `invocation:${name}\n`).join(''));
 };
 
+/** `ss -H -n -l -t -u -e` alone: the documented ports of the running services. */
+const ss: Command = ({ world, manager }, args) => {
+  if (args.join(' ') !== '-H -n -l -t -u -e') return failed('sh: 1: ss: not found\n', 127);
+  const running = world.topology.services.filter(({ unit }) => manager.unit(unit)?.active === 'active');
+  const rows = running.flatMap(({ unit, ports }) =>
+    ports.map(
+      ({ protocol, port }) => `${protocol} LISTEN 0 4096 *:${port} *:* cgroup:/system.slice/${unit}\n`,
+    ),
+  );
+  return done(rows.join(''));
+};
+
 const HELP = `This node exists only inside plasmatop's demo. What works here:
   systemctl start|stop|restart|reset-failed|kill|show|status|is-active|is-failed|is-enabled
             reload|enable|disable|freeze|thaw|cat
@@ -258,6 +270,7 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['pkcheck', pkcheck],
   ['busctl', busctl],
   ['ls', ls],
+  ['ss', ss],
   ['systemd-analyze', analyze],
   ['command', (shell, args) => (args[0] === '-v' ? done(`/usr/bin/${args[1]}\n`) : runCommand(shell, args))],
   ['exec', (shell, args) => runCommand(shell, args)],

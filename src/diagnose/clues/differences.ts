@@ -75,8 +75,9 @@ export const differencesOf = (
       if (makeup === undefined) return [];
       const now = unitOn(cluster, node, makeup.unit);
       // A later run has started with the program that is on disk.
-      const isProgramReplaced = makeup.invocation === now?.invocation ? makeup.isProgramReplaced : undefined;
-      return [{ node, makeup: { ...makeup, isProgramReplaced }, kernel, enablement: now?.unitFile }];
+      const isSameRun = makeup.invocation === now?.invocation;
+      const parts = isSameRun ? makeup.parts : makeup.parts.map(({ isNewer: _, ...part }) => part);
+      return [{ node, makeup: { ...makeup, parts }, kernel, enablement: now?.unitFile }];
     };
     const [odd, sound] = [failing.flatMap(specimen), working.flatMap(specimen)];
     if (odd.length === 0 || sound.length === 0) return [];

@@ -77,7 +77,11 @@ export const traitsOf = (specimens: readonly Specimen[]): readonly Trait[] => {
   return [
     ...fileTraits(specimens),
     trait('package', ({ makeup }) => makeup.package && `${makeup.package.name} ${makeup.package.version}`),
-    trait('running', ({ makeup }) => (makeup.isProgramReplaced ? REPLACED : 'runs no old program')),
+    trait('running', ({ makeup }) =>
+      makeup.parts.some(({ role, isNewer }) => role === 'program' && isNewer)
+        ? REPLACED
+        : 'runs no old program',
+    ),
     trait('enablement', ({ enablement }) => enablement),
     trait('kernel', ({ kernel }) => kernel),
   ].toSorted((one, other) => KINDS.indexOf(one.kind) - KINDS.indexOf(other.kind));

@@ -159,6 +159,9 @@ const readFields = (
       case 'cluster-size':
         if (typeof value === 'number') clusterSize = value;
         break;
+      // Only a comparison with the other members gives these two a meaning: see health/replication.ts.
+      case 'position':
+      case 'replicas':
       case 'info':
         break;
       default:

@@ -22,6 +22,7 @@ import type { InstanceReading } from './judge-instance.ts';
 import { endFaultsOf, withEndFault } from './our-side.ts';
 import { hasBootGrace } from './power.ts';
 import { judgeQuorum } from './quorum.ts';
+import { withReplication } from './replication.ts';
 import { judgeService } from './rollup.ts';
 
 /**
@@ -95,7 +96,8 @@ const judgeOne = (
 ): JudgedService => {
   const { service, requires } = dependencyOrder;
   const here = placementsIn(places, service.name);
-  const own = here.places.flatMap(({ index }) => readings[index] ?? []);
+  const alone = here.places.flatMap(({ index }) => readings[index] ?? []);
+  const own = withReplication(service, alone, facts, previous);
   const before = previous?.services.get(service.name);
   const hasGrace = hasBootGrace(options);
   const quorum =

@@ -35,7 +35,7 @@ const changedAt = (facts: ClusterFacts, member: Member, { path, role }: Part): n
 
 /** Whether the part is newer than the member's process; undefined if that is not known. */
 const isUntried = (facts: ClusterFacts, member: Member, part: Part): boolean | undefined => {
-  if (part.role === 'program' && ofThisRun(facts, member)?.isProgramReplaced) return true;
+  if (ofThisRun(facts, member)?.parts.some(({ path, isNewer }) => isNewer && path === part.path)) return true;
   const beganMs = member.unit?.activeEnterMs;
   const startedMs = beganMs && ourTimeAt(facts.clocks.get(member.node) ?? [], beganMs);
   const writtenMs = changedAt(facts, member, part);

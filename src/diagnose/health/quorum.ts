@@ -140,7 +140,7 @@ const isLedFromElsewhere = ({ service, members, previous }: Group): boolean => {
 const newestLeader = (leaders: readonly Member[]): Member | undefined =>
   leaders.toSorted((a, b) => (b.raftSinceMs ?? 0) - (a.raftSinceMs ?? 0))[0];
 
-const reportsRoles = ({ checks }: Service): boolean =>
+export const reportsRoles = ({ checks }: Service): boolean =>
   checks.some((check) => fieldsOf(check).some(({ role }) => role === 'raft'));
 
 /** Something else chooses who leads, as for databases with one writer: without that one, the group does not work. */

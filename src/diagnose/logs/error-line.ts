@@ -57,7 +57,8 @@ export const isBelowError = (text: string): boolean => BELOW_ERROR.test(text);
 export const isErrorText = (text: string): boolean =>
   !isBelowError(text) && (ERROR_TEXT.test(text) || ERROR_NAME.test(text));
 
-const isError = ({ priority, text }: LogLine): boolean => priority <= ERROR || isErrorText(text);
+/** Its priority or its words make the line an error. */
+export const isError = ({ priority, text }: LogLine): boolean => priority <= ERROR || isErrorText(text);
 
 /** The line may tell why something failed. */
 export const mayExplain = (line: LogLine): boolean => line.priority <= WARNING || isError(line);

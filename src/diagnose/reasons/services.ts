@@ -76,6 +76,7 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
     cell: '',
   },
   blocked: { text: ({ by }) => (by === undefined ? 'blocked' : `by ${by}`), cell: 'blocked' },
+  'replica-behind': { text: ({ leader }) => `replica lacks writes of ${leader}`, cell: 'behind' },
   'two-leaders': {
     text: ({ nodes }) => concurrentLeadersText(nodes),
     short: ({ nodes }) => leadersLabel(nodes),

@@ -29,8 +29,20 @@ import { writtenZone } from './zone.ts';
 
 const ofInstance = (state: InstanceState) => {
   const { id, service, node, verdict, sinceMs, downSinceMs } = state;
-  const { raft, raftSinceMs, clusterSize, provenMs } = state;
-  return { id, service, node, verdict, sinceMs, downSinceMs, raft, raftSinceMs, clusterSize, provenMs };
+  const { raft, raftSinceMs, clusterSize, replica, provenMs } = state;
+  return {
+    id,
+    service,
+    node,
+    verdict,
+    sinceMs,
+    downSinceMs,
+    raft,
+    raftSinceMs,
+    clusterSize,
+    replica,
+    provenMs,
+  };
 };
 
 const ofService = ({ name, verdict, sinceMs, quorum, lacks, blockedBy, recovers }: ServiceState) => ({

@@ -3,6 +3,17 @@ import type * as z from 'zod';
 
 export type JsonScalar = string | number | boolean | null;
 
+export const FIELD_ROLES = [
+  'status',
+  'fault',
+  'link',
+  'raft',
+  'cluster-size',
+  'position',
+  'replicas',
+  'info',
+] as const;
+
 /**
  * One value of a health answer.
  * - `status`: must equal `equals` or be in `oneOf`, otherwise the instance is degraded.
@@ -10,12 +21,14 @@ export type JsonScalar = string | number | boolean | null;
  * - `link`: the connection to another service; must equal `equals` if present.
  * - `raft`: leader, follower or candidate; with `roles`, the word that means each of them.
  * - `cluster-size`: the number of members that this one sees, or a JSONPath that finds each of them.
+ * - `position`: how far it is in the replication log; of several such fields, the highest counts.
+ * - `replicas`: how many replicas a leader feeds, or a JSONPath that finds each of them; none if it is absent.
  * - `info`: shown, not judged.
  */
 export type BodyField = {
   /** A field of a JSON object, a JSONPath that begins with `$`, a metric, or a column of a CSV table: `up{job="db"}`. */
   readonly name: string;
-  readonly role: 'status' | 'fault' | 'link' | 'raft' | 'cluster-size' | 'info';
+  readonly role: (typeof FIELD_ROLES)[number];
   readonly equals?: string;
   readonly oneOf?: readonly string[];
   /** For `status`: what another value means, for people who do not know the program: "its last snapshot failed". */

@@ -140,7 +140,9 @@ export const valuesIn = (
   const { fields } = rules;
   const names = fields.map(({ name }) => name);
   const paths = names.filter((name) => name.startsWith('$'));
-  const sizes = fields.flatMap(({ name, role }) => (role === 'cluster-size' ? [name] : []));
+  const sizes = fields.flatMap(({ name, role }) =>
+    role === 'cluster-size' || role === 'replicas' ? [name] : [],
+  );
   if (value !== undefined) {
     const own = isObject(value) ? scalarFields(value, names) : {};
     const found = paths.flatMap((path) => {

@@ -53,10 +53,9 @@ export const inquiryCommand = (
     ]),
   ]);
 
-/** Undefined if `ss` has printed no table. */
-const socketsIn = (lines: readonly string[]): readonly Socket[] | undefined => {
+/** Reads the output of `ss -n -l -t -u -e`. */
+export const socketsIn = (lines: readonly string[]): readonly Socket[] => {
   const rows = lines.map((line) => line.slice(0, 600).split(/ +/u));
-  if (!rows.some(([first]) => first === 'Netid')) return undefined;
   return rows.flatMap(([protocol, , waiting = '', , local = '', ...rest]): Socket[] => {
     if ((protocol !== 'tcp' && protocol !== 'udp') || !/^\d{1,10}$/u.test(waiting)) return [];
     const at = local.lastIndexOf(':');
@@ -170,7 +169,7 @@ const inquire = async (
   const text = ran.stdout;
   const lines = linesOf(text);
   const [canResolve, ...resolved] = textsAfter(NEXT, lines).map((one) => one.trim() !== '');
-  const sockets = socketsIn(lines);
+  const sockets = lines.some((line) => line.startsWith('Netid ')) ? socketsIn(lines) : undefined;
   const files = openFilesIn(lines);
   return {
     names: canResolve ? named.map((node, at) => ({ node, resolves: resolved[at] === true })) : [],

@@ -208,10 +208,8 @@ export const createMakeupQuestion = (link: Pick<Link, 'runLine'>, clock: Clock =
       // If time runs out, it does so at the large ones.
       .toSorted((one, other) => Number(one.role === 'program') - Number(other.role === 'program'))
       .map(({ path }) => path);
-    const unlisted = made.flatMap(({ parts }) =>
-      parts.flatMap(({ path }) => (LISTED.test(path) ? [] : path)),
-    );
-    const summed = await ask([over(toRead, ['sha256sum']), over(unlisted, STAT)]);
+    const paths = made.flatMap(({ parts }) => parts.map(({ path }) => path));
+    const summed = await ask([over(toRead, ['sha256sum']), over(paths, STAT)]);
     if (summed === undefined) return undefined;
     const sums = (summed.parts[0] ?? []).filter((line) => /^[\da-f]{64} {2}/u.test(line));
     const hashes = new Map(sums.map((line) => [line.slice(66), line.slice(0, HASH_CHARS)]));
@@ -219,10 +217,18 @@ export const createMakeupQuestion = (link: Pick<Link, 'runLine'>, clock: Clock =
     programHashes = new Map([...stats].map(([path, { stamp }]) => [stamp, hashOf(path)]));
 
     const times = statsIn(summed.parts[1]);
-    const completed = (part: Part): Part => {
-      const hash = hashOf(part.path);
-      const changedMs = (times.get(part.path)?.changedMs ?? Number.NaN) - aheadMs;
-      return { ...part, ...(hash && { hash }), ...(Number.isFinite(changedMs) && { changedMs }) };
+    const completed = (part: Part, startedMs: number): Part => {
+      const { path } = part;
+      const hash = hashOf(path);
+      const writtenMs = (times.get(path) ?? stats.get(path))?.changedMs ?? Number.NaN;
+      // Only root and the owner may read /proc/PID/exe. Nix changes the ctime when it links equal files.
+      const isNewer = writtenMs > bootMs + startedMs && !path.startsWith('/nix/store/');
+      return {
+        ...part,
+        ...(hash && { hash }),
+        ...(Number.isFinite(writtenMs) && !LISTED.test(path) && { changedMs: writtenMs - aheadMs }),
+        ...(isNewer && { isNewer }),
+      };
     };
     const missing = pathsWith('No such file or directory', stated);
     return {
@@ -230,14 +236,11 @@ export const createMakeupQuestion = (link: Pick<Link, 'runLine'>, clock: Clock =
       ...(kernel && { kernel: sanitiseLine(kernel, 100) }),
       units: made.map((unit, index): UnitMakeup => {
         const { parts, from, invocation, program = '', startedMs = Infinity, isPartial } = unit;
-        // Only root and the owner may read /proc/PID/exe. Nix changes the ctime when it links equal files.
-        const isNewer = (stats.get(program)?.changedMs ?? 0) > bootMs + startedMs && !nixPackage(program);
         return {
           unit: names[index] ?? '',
           ...(invocation && { invocation }),
-          parts: parts.map(completed),
+          parts: parts.map((part) => completed(part, startedMs)),
           ...(from && { package: { name: from.name, version: from.version } }),
-          ...(isNewer && { isProgramReplaced: true }),
           ...(missing.includes(program) && { isProgramMissing: true }),
           ...(isPartial && { isPartial }),
         };

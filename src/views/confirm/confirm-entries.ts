@@ -1,6 +1,7 @@
 /** Builds the labelled entries of the confirmation for one action, as many as the level of detail allows. */
 
 import { besideAll } from '../../act/plan/risk.ts';
+import { untriedFiles } from '../../act/plan/untried-files.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { saferThan } from '../../diagnose/next-steps/alternatives.ts';
 import { skippedText } from '../../diagnose/next-steps/skipped-text.ts';
@@ -16,6 +17,7 @@ import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { isUserUnit, unitsOf } from '../../model/topology/service-units.ts';
 import { bootOf } from '../../state/boot.ts';
@@ -181,8 +183,24 @@ export const skipEntries = (plans: readonly Plan[], isNamed = false): readonly E
 export const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
   listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag');
 
-export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readonly Entry[] =>
-  plainWhen('warning', startWarning(plans, cluster), 'flag');
+/** "/etc/haproxy/haproxy.cfg is newer than the process on node01 and node02"; usually undefined. */
+const untriedText = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
+  const affected = plans.filter((plan) => untriedFiles(cluster, plan).length > 0);
+  const [first, ...others] = new Set(
+    affected.flatMap((plan) => untriedFiles(cluster, plan).flatMap(({ paths }) => paths)),
+  );
+  const files =
+    others.length === 0 ? `${first} is` : `${first} and ${plural(others.length, 'other file')} are`;
+  return (
+    first &&
+    `${files} newer than the process on ${listNodes([...new Set(affected.map(({ target }) => target.node))])}`
+  );
+};
+
+export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readonly Entry[] => [
+  ...plainWhen('warning', startWarning(plans, cluster), 'flag'),
+  ...plainWhen('changed', untriedText(plans, cluster), 'degraded'),
+];
 
 const turnText = (turn: Turn): string => `until ${actionName(turn)} ends`;
 

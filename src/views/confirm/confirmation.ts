@@ -113,6 +113,7 @@ const NARROW_LABELS: readonly string[] = [
   'first',
   'limit',
   'condition',
+  'changed',
   'not',
   'if it fails',
   'may stop',

@@ -159,10 +159,9 @@ describe('the forced command', () => {
       invocation: 'a1',
       unit: 'a.service',
       parts: [
-        { path: at('app.conf'), role: 'configuration', hash, changedMs },
-        { path: at('id'), role: 'program', hash, changedMs },
+        { path: at('app.conf'), role: 'configuration', hash, changedMs, isNewer: true },
+        { path: at('id'), role: 'program', hash, changedMs, isNewer: true },
       ],
-      isProgramReplaced: true,
     });
     expect(gone).toEqual({
       invocation: 'a1',

@@ -127,6 +127,12 @@ export const memorySchema = z.object({
       raft: z.enum(['leader', 'follower', 'candidate', 'learner', 'removed']).optional(),
       raftSinceMs: maybe,
       clusterSize: maybe,
+      replica: z
+        .object({
+          standing: z.enum(['new', 'current', 'unproved', 'behind']),
+          owes: z.object({ position: number, atMs: number, from: number }).optional(),
+        })
+        .optional(),
       provenMs: maybe,
     }),
   ),

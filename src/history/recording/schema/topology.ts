@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import type { SettingSchemas } from '../../../model/checks/check-kind.ts';
+import { FIELD_ROLES } from '../../../model/checks/check-kind.ts';
 import { CHECK_KINDS } from '../../../model/checks/kinds.ts';
 import type { JudgeOptions } from '../../../model/cluster.ts';
 import type { Inventory } from '../../../model/inventory.ts';
@@ -30,7 +31,7 @@ const check = {
 const fields = z.array(
   z.object({
     name: say.field,
-    role: z.enum(['status', 'fault', 'link', 'raft', 'cluster-size', 'info']),
+    role: z.enum(FIELD_ROLES),
     equals: say.value.optional(),
     oneOf: z.array(say.value).optional(),
     otherwise: say.value.optional(),
@@ -97,6 +98,7 @@ const serviceSchema = z.object({
   quorum: z
     .object({ check: say.name('check').optional(), documented: text.optional(), votes: number.optional() })
     .optional(),
+  replication: z.enum(['async', 'sync']).optional(),
   checks: z.array(checkSchema),
   unanswered: z.array(text).optional(),
   system: z.boolean().optional(),

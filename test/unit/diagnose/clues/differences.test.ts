@@ -40,7 +40,7 @@ const conf = (hash?: string): Made => file('/etc/lb/lb.conf', hash);
 const dropIn = file('/etc/systemd/system/fiberlb.service.d/override.conf', undefined, 'drop-in');
 const version = (number: string): Made => ({ package: { name: 'lb', version: number } });
 const program = file('/usr/bin/lb', 'a', 'program');
-const old: Made = { isProgramReplaced: true };
+const old: Made = { parts: [{ path: '/usr/bin/lb', role: 'program', isNewer: true }] };
 
 describe('the odd one out', () => {
   it.each<[string, ...Made[]]>([

@@ -56,7 +56,9 @@ const edited = (agoMs: number, hash?: string): Node => ({
 });
 
 describe('a file with which a peer fails to start', () => {
-  const replaced = { makeup: { ...program('a1'), isProgramReplaced: true as const } };
+  const replaced = {
+    makeup: { parts: program('a1').parts.map((part) => ({ ...part, isNewer: true as const })) },
+  };
 
   test('is a warning in the row, under the cause and in the question, and a yes is not enough', () => {
     const cluster = clusterOf(replaced, { unit: failed, makeup: program('a1') });

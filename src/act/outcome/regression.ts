@@ -1,0 +1,127 @@
+/**
+ * Compares restarted units with themselves before. Health checks ask only some ports, and a program may pass them while
+ * all its work fails.
+ */
+
+import { isError, tellingLine } from '../../diagnose/logs/error-line.ts';
+import { templateOf } from '../../diagnose/logs/new-lines.ts';
+import { pause } from '../../lib/pause.ts';
+import type { Plan } from '../../model/action.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import type { Socket } from '../../model/inquiry.ts';
+import { unitOn } from '../../model/lookup.ts';
+import type { LogLine } from '../../model/observation.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { isUp } from '../../model/unit.ts';
+import type { Link } from '../../observe/ssh/types.ts';
+import type { Inspection } from '../../observe/systemd/inspect.ts';
+import { type RunnerOptions, watchMs } from '../run/runner-options.ts';
+import { CANCELLED, type End } from './tracking.ts';
+
+/** Programs that ask for any port get one from here on, and another one at each start. */
+const FIRST_EPHEMERAL_PORT = 32_768;
+/** The errors of a start have ended after this time. */
+const SETTLE_MS = 5000;
+const QUOTE_CHARS = 120;
+
+/** The sockets of `units` that no longer listen. One whose unit `ss` does not name may be theirs. */
+const lostSockets = (
+  units: readonly UnitName[],
+  before: readonly Socket[],
+  after: readonly Socket[],
+): readonly Socket[] =>
+  before.filter(
+    ({ unit, protocol, address, port }) =>
+      (unit === undefined || units.includes(unit)) &&
+      port < FIRST_EPHEMERAL_PORT &&
+      !after.some(
+        (one) => one.protocol === protocol && one.port === port && (one.address ?? address) === address,
+      ),
+  );
+
+const socketText = ({ protocol, address, port }: Socket): string =>
+  `${address === undefined ? 'port ' : `${address}:`}${port}${protocol === 'udp' ? '/udp' : ''}`;
+
+/** The error lines of `after` whose like is not among those `before`. */
+const newErrors = (before: readonly LogLine[], after: readonly LogLine[]): readonly LogLine[] => {
+  const usual = new Set(before.map(({ text }) => templateOf(text)));
+  const sinceMs = before[0]?.atMs ?? 0;
+  return after.filter(
+    (line) =>
+      line.from === 'unit' && line.atMs > sinceMs && isError(line) && !usual.has(templateOf(line.text)),
+  );
+};
+
+/**
+ * What has become worse, as the end of a sentence about the units; undefined if nothing has. `isSettled`: the finding
+ * holds without another look. A new error counts only if it was logged again after the `earlier` look. Pure.
+ */
+export const regressionOf = (
+  units: readonly UnitName[],
+  before: Inspection,
+  earlier: Inspection | undefined,
+  now: Inspection,
+): { readonly words: string; readonly isSettled: boolean } | undefined => {
+  const lost = lostSockets(units, before.sockets ?? [], now.sockets ?? before.sockets ?? []);
+  if (lost.length > 0) {
+    const ports = sentenceList([...new Set(lost.map(socketText))].slice(0, 3));
+    return { words: `it no longer listens on ${ports}`, isSettled: false };
+  }
+  const errors = newErrors(before.lines ?? now.lines ?? [], now.lines ?? []);
+  const seen = new Set(earlier?.lines?.map(({ text }) => templateOf(text)));
+  const lookedMs = earlier?.lines?.[0]?.atMs ?? 0;
+  const lasting = errors.filter(
+    ({ text, atMs }) => atMs > lookedMs && (!earlier || seen.has(templateOf(text))),
+  );
+  const line = tellingLine(lasting, undefined);
+  return line === undefined
+    ? undefined
+    : {
+        words: `it keeps logging a new error: ${sanitiseLine(line, QUOTE_CHARS)}`,
+        isSettled: earlier !== undefined,
+      };
+};
+
+/** Turns the success of an action into its final result. Never rejects. */
+export type Comparison = (success: End, say: (words: string) => void) => Promise<End>;
+
+/** Looks at the running units of a restart or a reload before its command. Undefined if there is nothing to compare. */
+export const beginComparison = async (
+  options: RunnerOptions,
+  plan: Plan,
+  link: Link,
+  signal: AbortSignal,
+): Promise<Comparison | undefined> => {
+  const { inspect, clock } = options;
+  const units = [...plan.units, ...plan.takesAlong].flatMap((name) => {
+    const unit = unitOn(options.cluster(), plan.target.node, name);
+    return isUp(unit) ? (unit?.id ?? name) : [];
+  });
+  if (inspect === undefined || units.length === 0 || (plan.verb !== 'restart' && plan.verb !== 'reload'))
+    return undefined;
+  const before = await inspect(link, units, signal);
+  return async (success, say) => {
+    // A program may open its last port well after its health check passes.
+    const untilMs = clock.served() + watchMs(options, plan.expectedMs);
+    for (let earlier: Inspection | undefined; ; await pause(SETTLE_MS, signal)) {
+      const now = await inspect(link, units, signal);
+      if (signal.aborted) return CANCELLED;
+      const found = regressionOf(units, before, earlier, now);
+      if (found === undefined) {
+        const unseen = [
+          ...(before.sockets && now.sockets ? [] : ['ports']),
+          ...(before.lines && now.lines ? [] : ['log']),
+        ];
+        return unseen.length === 0
+          ? success
+          : { ...success, words: `${success.words}; ${sentenceList(unseen)} not compared` };
+      }
+      if (found.isSettled || clock.served() >= untilMs)
+        return { outcome: 'not-healthy', words: `${verbs[plan.verb].did}, but ${found.words}` };
+      say('healthy, comparing its ports and its log with those before');
+      earlier = now;
+    }
+  };
+};

@@ -1,0 +1,84 @@
+/** Tests on a real Patroni and a real HAProxy that a plain yes loses no order and no port. */
+import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { bareDesk, lab, type Node, nodes, onHost, shown, statusSays } from '../../hosts.ts';
+
+const healthy = /All \d+ services on 3 nodes are healthy/;
+const sql = (node: Node, query: string): Promise<string> =>
+  onHost(node, 'psql', '-Atq', '-h', '127.0.0.1', '-U', 'postgres', '-c', query);
+const feeds = (node: Node): Promise<string> =>
+  sql(node, "select count(*) from pg_stat_replication where state = 'streaming'");
+
+/** Waits until a primary feeds two replicas, and returns it. */
+const primary = async (): Promise<Node> => {
+  let found: Node | undefined;
+  const look = async () => {
+    found = nodes[(await Promise.all(nodes.map(feeds))).indexOf('2')];
+    return found;
+  };
+  await expect.poll(look, { timeout: 90_000, interval: 500 }).toBeDefined();
+  return found as Node;
+};
+
+describe.skipIf(inject('whyNoLab') !== '')('a plain yes', () => {
+  beforeEach(async () => void (await primary()));
+
+  it('does not restart a primary whose replicas receive nothing', async () => {
+    const leader = await primary();
+    const hba = async (script: string): Promise<void> => {
+      await onHost(leader, 'sed', '-i', script, '/var/lib/postgresql/15/shop/pg_hba.conf');
+      await sql(leader, 'select pg_reload_conf()');
+    };
+    onTestFinished(() => hba('/reject/d'));
+    await hba('1i host replication all 10.77.0.0/24 reject');
+    const cutOff = async () => {
+      await sql(leader, 'select pg_terminate_backend(pid) from pg_stat_replication');
+      return feeds(leader);
+    };
+    await expect.poll(cutOff, { timeout: 30_000 }).toBe('0');
+    await sql(
+      leader,
+      'create table if not exists orders (at timestamptz); insert into orders values (now())',
+    );
+
+    const at = bareDesk();
+    const { headline } = await statusSays(at, /Patroni/iu);
+    expect(headline.cause).toContain(`replica lacks writes of ${leader}`);
+    const { exitCode, stdout } = await at.run('restart', `patroni@${leader}`, '--yes');
+    expect(stdout).toContain(`writes that only ${leader} has may be lost`);
+    expect(stdout).toContain('patroni now 1/3');
+    expect(exitCode).toBe(77);
+    expect(at.audit()).toEqual([]);
+  });
+
+  it('is enough for a primary whose replicas are current', async () => {
+    const at = bareDesk();
+    await statusSays(at, healthy);
+    const { stdout } = await at.run('restart', `patroni@${await primary()}`, '--dry-run', '--json');
+    expect(JSON.parse(stdout.split('\n')[0] ?? '')).not.toHaveProperty('typed');
+  });
+
+  it('carries a wrong port to one HAProxy only', async () => {
+    const edit = (from: number, to: number) =>
+      Promise.all(
+        nodes
+          .slice(0, 2)
+          .map((node) =>
+            onHost(node, 'sed', '-i', `s/bind \\*:${from}/bind *:${to}/`, '/etc/haproxy/haproxy.cfg'),
+          ),
+      );
+    onTestFinished(async () => {
+      await edit(5001, 5000);
+      await onHost('node01', 'systemctl', 'restart', 'haproxy');
+    });
+    await edit(5000, 5001);
+    const before = await shown('node02', 'haproxy', 'InvocationID');
+    const { exitCode, stdout } = await bareDesk().run('restart', 'haproxy', '--rolling', '--yes');
+    expect(stdout).toContain('/etc/haproxy/haproxy.cfg is newer than the process on node01 and node02');
+    expect(stdout).toMatch(
+      /node01: restarted, but it no longer listens on port 5000; none done; not started node02/u,
+    );
+    expect(exitCode).toBe(1);
+    expect(await shown('node02', 'haproxy', 'InvocationID')).toBe(before);
+    await lab('use');
+  });
+});
