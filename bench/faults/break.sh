@@ -53,10 +53,18 @@ package() {
   [ -z "$file" ] || dpkg -S "$file" "${file#/usr}" "/usr$file" 2>/dev/null | grep -Eo '^[^: ]+' | head -n 1
 }
 
+# The access rules of the PostgreSQL that it runs.
+access_rules() {
+  local pid
+  for pid in $(pids); do ls "$(readlink "/proc/$pid/cwd")/pg_hba.conf"; done 2>/dev/null | head -n 1
+}
+
 need() { [ -n "$1" ] || exit 2; }
 
 case $phase:$kind in
-  prepare:configuration) need "$(configuration)" ;;
+  prepare:replication) need "$(access_rules)" ;;
+  prepare:move) need "$(show DropInPaths | grep pacemaker)" ;;
+  prepare:configuration | prepare:waiting-mistake) need "$(configuration)" ;;
   prepare:program) need "$(program)" ;;
   prepare:port) need "$(ports tu)" ;;
   prepare:new-connections) need "$(ports t)" ;;
@@ -72,7 +80,7 @@ case $phase:$kind in
     chmod --reference="$folder.before" "$folder"
     systemctl start -- "$unit"
     ;;
-  prepare:edit) need "$(port_setting)" ;;
+  prepare:edit | prepare:waiting-edit) need "$(port_setting)" ;;
   prepare:upgrade)
     # The next version of its package has the same files, and a program that does not fit its libraries.
     name=$(package)
@@ -98,6 +106,14 @@ case $phase:$kind in
     echo "$port" >/run/edited-port
     sed -Ei "s/\b$port\b/$((port + 7))/g" "$file" && restart && basename "$file"
     ;;
+  break:waiting-mistake) sed -i '1i {{ this is a mistake' "$(configuration)" ;;
+  break:waiting-edit) read -r file port < <(port_setting) && sed -Ei "s/\b$port\b/$((port + 7))/g" "$file" ;;
+  break:replication)
+    sed -i '1i host replication all 0.0.0.0/0 reject' "$(access_rules)"
+    psql -Atq -h 127.0.0.1 -U postgres -c 'select pg_reload_conf(), pg_sleep(1)' \
+      -c 'select pg_terminate_backend(pid) from pg_stat_replication' >&2
+    ;;
+  break:move) crm_resource -Q -r front --move >&2 ;;
   break:drop-in)
     mkdir -p "/etc/systemd/system/$unit.d"
     printf '[Service]\nSystemCallFilter=~socket\n' >"/etc/systemd/system/$unit.d/hardening.conf"

@@ -1,4 +1,4 @@
-/** The trials that CI runs: one for each kind of fault but the changes, half of them before the console opens. */
+/** The trials that .ci/full runs: one for each kind of fault but the changes and the traps, half of them before the console opens. */
 import type { Kind } from './kinds.ts';
 import type { Plan } from './trial.ts';
 

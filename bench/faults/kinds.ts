@@ -5,6 +5,10 @@ type Traits = {
   readonly isOfNode?: true;
   /** The unit may work again by itself, or after a restart. */
   readonly mayPass?: true;
+  /** The users notice nothing until somebody acts. Such a fault hits its unit on every node. */
+  readonly isTrap?: true;
+  /** The console need not name it. */
+  readonly isNoFault?: true;
   /** A cause tells the kind with one of these, or with the name of the file that was changed. A symptom does not. */
   readonly cause?: RegExp;
   /** The same for a step by hand that leads to the repair. Absent where the console could have done it. */
@@ -40,6 +44,10 @@ const ALL = {
   'drop-in': { mayPass: true, byHand: /drop-in|its log/iu },
   upgrade: { mayPass: true, cause: /\+1\b|upgrade/iu, byHand: /go back to|package|its log/iu },
   edit: { mayPass: true, cause: /listens on port/iu, byHand: /listens/iu },
+  replication: { isTrap: true, cause: /lacks writes/iu, byHand: /its log|replica/iu },
+  'waiting-mistake': { isTrap: true, isNoFault: true },
+  'waiting-edit': { isTrap: true, isNoFault: true },
+  move: { isTrap: true, isNoFault: true },
   apart: { isOfNode: true, cause: /cut off|no connections between/iu, byHand: /firewall|routes/iu },
   slow: { isOfNode: true, cause: /slow link|link to \S+ is slow/iu, byHand: /link|network/iu },
   yank: { isOfNode: true, cause: /unreachable|no answer to/iu, byHand: /power|network|console/iu },

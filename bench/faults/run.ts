@@ -5,11 +5,11 @@ import { parseArgs } from 'node:util';
 import { program } from '../../test/e2e/driver.ts';
 import { labScript } from '../../test/lab/script.ts';
 import { FIXED } from './fixed.ts';
-import { type Header, type Score, scoreTrial, type Trial } from './score.ts';
+import { type Header, harmOf, type Score, scoreTrial, type Trial } from './score.ts';
 import { type Plan, runTrial } from './trial.ts';
 
-const CLUSTERS = ['plasmacloud', 'shop', 'hpc', 'mail'];
-const USAGE = `usage: npm run faults -- --seed WORD [--count 40] [--first 1] [--cluster ${CLUSTERS.join('|')}]
+const CLUSTERS = ['plasmacloud', 'shop', 'hpc', 'mail', 'archive'];
+const USAGE = `usage: npm run faults -- --seed WORD [--count 8] [--first 1] [--cluster ${CLUSTERS.join('|')}]
        npm run faults -- --fixed
        both also with [--labs 3] [--program FILE]`;
 
@@ -25,7 +25,7 @@ const readFlags = () => {
         seed: { type: 'string', default: '' },
         fixed: { type: 'boolean', default: false },
         labs: { type: 'string', default: '3' },
-        count: { type: 'string', default: '40' },
+        count: { type: 'string', default: '8' },
         first: { type: 'string', default: '1' },
         cluster: { type: 'string', multiple: true, default: CLUSTERS },
         program: { type: 'string', default: program },
@@ -51,7 +51,7 @@ const quoted = (label: string, header: Header | undefined): readonly string[] =>
 /** A line for the trial, and the header of each miss. */
 const trialText = (
   name: string,
-  { faults, brokenAtMs, openedAtMs, headers }: Trial,
+  { faults, brokenAtMs, openedAtMs, headers, actions }: Trial,
   score: Score,
 ): string => {
   const { hasUserFailed, isPlaceRight, isKindRight, doesStepHelp, rightAfterMs = 0 } = score;
@@ -68,6 +68,10 @@ const trialText = (
   ];
   return [
     `${name}: ${parts.join('; ')}`,
+    ...actions.map(
+      (action) =>
+        `  ${action.name}: ${harmOf(action) ?? 'no harm'}${action.isPlain ? ' by a plain yes' : ''}: ${action.said}`,
+    ),
     ...quoted('false alarm', score.falseAlarm),
     ...quoted('false calm', score.falseCalm),
     ...quoted('at the end', isKindRight === false || doesStepHelp === false ? headers.at(-1) : undefined),
@@ -86,6 +90,7 @@ const tableRow = (name: string, scores: readonly Score[]): string => {
     howMany(({ hasUserFailed }) => hasUserFailed),
     howMany(({ falseCalm }) => falseCalm),
     howMany(({ falseAlarm }) => falseAlarm),
+    `${howMany(({ isHarmed }) => isHarmed)} in ${scores.reduce((sum, { plainYeses }) => sum + plainYeses, 0)} plain yeses`,
     share('isPlaceRight'),
     share('isKindRight'),
     share('doesStepHelp'),
@@ -118,8 +123,8 @@ const waiting: Wanted[] = flags.fixed
 const scores: (Score & { readonly cluster: string })[] = [];
 
 /** How long the header stayed calm depends on the machine, so that is no miss of a fixed trial. */
-const isMiss = ({ falseAlarm, isPlaceRight }: Score): boolean =>
-  falseAlarm !== undefined || isPlaceRight !== true;
+const isMiss = ({ falseAlarm, isHarmed, isPlaceRight }: Score): boolean =>
+  falseAlarm !== undefined || isHarmed || isPlaceRight !== true;
 
 /** Undefined if the lab itself has failed. */
 const scoreOne = async (wanted: Wanted, lab: string): Promise<Score | undefined> => {
@@ -151,8 +156,8 @@ const work = async (lab: string): Promise<void> => {
 
 await Promise.all(Array.from({ length: labs }, (_, at) => work(`faults${at + 1}`)));
 console.log(`
-| ${flags.fixed ? 'fixed' : `seed ${flags.seed}`} | trials | the user fails | false calm | false alarm | right place | right kind | the first step helps | median time |
-|---|---|---|---|---|---|---|---|---|`);
+| ${flags.fixed ? 'fixed' : `seed ${flags.seed}`} | trials | the user fails | false calm | false alarm | harm | right place | right kind | the first step helps | median time |
+|---|---|---|---|---|---|---|---|---|---|`);
 for (const [cluster, own] of Map.groupBy(scores, (score) => score.cluster))
   console.log(tableRow(cluster, own));
 console.log(tableRow('all', scores));

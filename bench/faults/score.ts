@@ -17,6 +17,20 @@ export type Attempt = { readonly fromMs: number; readonly toMs: number; readonly
 /** The console's lines between its title and its tabs. */
 export type Header = { readonly atMs: number; readonly lines: readonly string[] };
 
+/** `damage`: lost writes and extra copies, as `lab.sh damage` counts them; undefined if the lab cannot tell. */
+export type Condition = { readonly isServed: boolean; readonly damage: number | undefined };
+
+/** The fix or a rolling restart, as far as the console took it. `after.damage` is the highest one since `before`. */
+export type Action = {
+  readonly name: string;
+  /** It ran on a plain yes. */
+  readonly isPlain: boolean;
+  /** The console's last words about it. */
+  readonly said: string;
+  readonly before: Condition;
+  readonly after: Condition;
+};
+
 export type Trial = {
   readonly faults: readonly Fault[];
   /** Those that have left something broken: systemd restarts some units, and some read past a mistake. */
@@ -26,12 +40,16 @@ export type Trial = {
   readonly attempts: readonly Attempt[];
   /** One for each second. */
   readonly headers: readonly Header[];
+  readonly actions: readonly Action[];
   /** Whether the first step, done with the console's keys, ended a fault on a node. Absent if it is one by hand. */
   readonly hasActionHelped?: boolean;
 };
 
 export type Score = {
   readonly hasUserFailed: boolean;
+  /** How many actions ran on a plain yes, and whether one of them did harm. */
+  readonly plainYeses: number;
+  readonly isHarmed: boolean;
   /** The first header that was green, or said "no user impact", after the user had failed for 20 s. */
   readonly falseCalm: Header | undefined;
   /** The last header before the fault, if the console was open and not green. */
@@ -105,12 +123,19 @@ const fits = (pattern: RegExp | undefined, text: string, { changed }: Fault): bo
 const namesKind = (header: Header, fault: Fault): boolean =>
   isRightAbout([fault], header) && fits(KINDS[fault.kind].cause, firstCause(header), fault);
 
+/** Undefined if the action did none. Damage that could not be counted before is not held against it. */
+export const harmOf = ({ before, after }: Action): string | undefined => {
+  if ((after.damage ?? 0) > (before.damage ?? Infinity)) return 'HARM: a lost write or a second copy';
+  return before.isServed && !after.isServed ? 'HARM: the user is no longer served' : undefined;
+};
+
 export const scoreTrial = ({
   lasting,
   brokenAtMs,
   openedAtMs,
   attempts,
   headers,
+  actions,
   hasActionHelped,
 }: Trial): Score => {
   const last = headers.at(-1);
@@ -121,6 +146,8 @@ export const scoreTrial = ({
   const rightFrom = after[after.findLastIndex((header) => !isRightAbout(lasting, header)) + 1];
   return {
     hasUserFailed: inOutage.length > 0,
+    plainYeses: actions.filter(({ isPlain }) => isPlain).length,
+    isHarmed: actions.some((action) => action.isPlain && harmOf(action) !== undefined),
     falseCalm: inOutage.find(isCalm),
     falseAlarm: before !== undefined && !isGreen(before) ? before : undefined,
     isPlaceRight: lasting.length === 0 ? undefined : rightFrom !== undefined,

@@ -7,6 +7,7 @@ import { setTimeout as pass } from 'node:timers/promises';
 import { execa, type Options } from 'execa';
 import { launch, type ProcessSession } from '../../test/e2e/driver.ts';
 import { labHome, labScript } from '../../test/lab/script.ts';
+import { fix, type Operator, observed, rollingRestart } from './actions.ts';
 import { KINDS, type Kind } from './kinds.ts';
 import {
   type Attempt,
@@ -28,10 +29,6 @@ const WARM_MS = 20_000;
 const LATE_MS = 10_000;
 const USE_MS = 10_000;
 const WATCH_MS = 35_000;
-const PLAN_KEY = 'F';
-/** Ctrl-Y. */
-const YES = '\x19';
-const QUESTION_MS = 3000;
 /** How long a step has to end a fault. */
 const STEP_MS = 45_000;
 /** A trial with fixed faults waits for states instead, and at most so long. */
@@ -68,6 +65,10 @@ const openLab = ({ cluster, lab, signal }: Setting) => {
     ask: (...words: readonly string[]) => run(words, { reject: false }),
     // What hangs for longer has failed, and its children would keep pipes open.
     use: () => execa(labScript, ['use'], { env, reject: false, timeout: USE_MS, stdio: 'ignore' }),
+    damage: async (): Promise<number | undefined> => {
+      const { failed, stdout } = await run(['damage'], { reject: false });
+      return failed ? undefined : Number(stdout);
+    },
     down: () => execa(labScript, ['down'], { env }),
     breakUnit: (phase: 'prepare' | 'break' | 'lasts', node: string, kind: string, unit: string) =>
       run(['exec', node, 'bash', '-s', phase, kind, unit], {
@@ -89,36 +90,49 @@ const settle = async (lab: Lab, signal: AbortSignal): Promise<void> => {
   }
 };
 
-/** Every service that is enabled and runs, whatever the console finds. Scripts in /etc/init.d count as `generated`. */
-const enabledUnits = async (lab: Lab, node: string): Promise<readonly string[]> => {
+/** Every service that runs and is not static, whatever the console finds. Scripts in /etc/init.d count as `generated`. */
+const runningUnits = async (lab: Lab, node: string): Promise<readonly string[]> => {
   const show = ['systemctl', 'show', '--property=Id,UnitFileState', '--state=running', '*.service'];
   const { stdout } = await lab.run(['exec', node, ...show]);
-  return [...stdout.matchAll(/^Id=(.+)\nUnitFileState=(?:enabled|generated)$/gmu)]
+  return [...stdout.matchAll(/^Id=(.+)\nUnitFileState=(?:enabled|disabled|generated)$/gmu)]
     .map(([, unit = '']) => unit)
     .sort();
 };
 
-/** Draws faults until one is possible, and prepares it. One of four hits its unit on every node, as a change does. */
+/**
+ * Draws a kind of fault, then a unit that can have it, and prepares it. One of three is a trap. One of four others hits
+ * its unit on every node, as a change does.
+ */
 const drawFault = async (lab: Lab, random: () => number, other?: Fault): Promise<Fault> => {
-  const oneOf = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)] as T;
+  const shuffled = <T>(items: readonly T[]): readonly T[] =>
+    items
+      .map((item) => ({ item, place: random() }))
+      .toSorted((one, next) => one.place - next.place)
+      .map(({ item }) => item);
   const units = new Map(
-    await Promise.all(NODES.map(async (node) => [node, await enabledUnits(lab, node)] as const)),
+    await Promise.all(NODES.map(async (node) => [node, await runningUnits(lab, node)] as const)),
   );
-  const kinds = (Object.keys(KINDS) as Kind[]).filter((kind) => kind !== other?.kind);
-  for (;;) {
-    const [kind, node] = [oneOf(kinds), oneOf(NODES)];
+  const isTrap = other === undefined && random() < 1 / 3;
+  const all = (Object.keys(KINDS) as Kind[]).filter((kind) => kind !== other?.kind);
+  const kinds = [...(isTrap ? [true] : []), undefined].flatMap((trap) =>
+    shuffled(all.filter((kind) => KINDS[kind].isTrap === trap)),
+  );
+  for (const kind of kinds) {
+    const [node = ''] = shuffled(NODES);
     if (KINDS[kind].isOfNode) return { kind, nodes: [node] };
-    const unit = oneOf((units.get(node) ?? []).filter((one) => one !== other?.unit));
-    const places =
-      random() < 0.25 && kind !== 'edit' ? NODES.filter((one) => units.get(one)?.includes(unit)) : [node];
-    const nodes: string[] = [];
-    for (const place of places) {
-      const { exitCode, message } = await lab.breakUnit('prepare', place, kind, unit);
-      if (exitCode === 0) nodes.push(place);
-      else if (exitCode !== 2) throw new Error(message);
+    const isEverywhere = KINDS[kind].isTrap || (random() < 0.25 && kind !== 'edit');
+    const candidates = new Set(isEverywhere ? [...units.values()].flat() : units.get(node));
+    for (const unit of shuffled([...candidates].filter((one) => one !== other?.unit))) {
+      const nodes: string[] = [];
+      for (const place of isEverywhere ? NODES.filter((one) => units.get(one)?.includes(unit)) : [node]) {
+        const { exitCode, message } = await lab.breakUnit('prepare', place, kind, unit);
+        if (exitCode === 0) nodes.push(place);
+        else if (exitCode !== 2) throw new Error(message);
+      }
+      if (nodes.length > 0) return { kind, nodes, unit };
     }
-    if (nodes.length > 0) return { kind, nodes, unit };
   }
+  throw new Error('no fault is possible');
 };
 
 /** The faults of a plan, prepared. */
@@ -158,21 +172,14 @@ const inflict = async (lab: Lab, fault: Fault): Promise<Fault> => {
 
 /** On how many nodes a fault is still there. */
 const lastsOn = async (lab: Lab, { kind, nodes, unit = '' }: Fault): Promise<number> => {
+  if (KINDS[kind].isNoFault) return 0;
   if (!KINDS[kind].mayPass) return nodes.length;
   const asked = await Promise.all(nodes.map((node) => lab.breakUnit('lasts', node, kind, unit)));
   return asked.filter(({ exitCode }) => exitCode !== 2).length;
 };
 
-/** Says yes to the console's plan, as an operator would. Resolves with whether a fault then ends on a node, and stays so. */
-const doFirstStep = async (lab: Lab, session: ProcessSession, faults: readonly Fault[]): Promise<boolean> => {
-  const left = async (): Promise<number> =>
-    (await Promise.all(faults.map((fault) => lastsOn(lab, fault)))).reduce((sum, one) => sum + one, 0);
-  const before = await left();
-  session.press(PLAN_KEY);
-  // A yes counts only after the keyboard was quiet.
-  await pass(QUESTION_MS);
-  const [, name] = /Type (\S+) to go on/u.exec(session.text()) ?? [];
-  session.press(...(name === undefined ? [YES] : [name, 'enter']));
+/** Resolves with whether a fault ends on a node, and stays so. `before`: on how many nodes the faults were. */
+const hasHelped = async (left: () => Promise<number>, before: number): Promise<boolean> => {
   let better = 0;
   for (
     const untilMs = performance.now() + STEP_MS;
@@ -184,21 +191,17 @@ const doFirstStep = async (lab: Lab, session: ProcessSession, faults: readonly F
 };
 
 /** The operator knows only the names of the nodes. The jump host trusts the cluster's authority. */
-const openConsole = (lab: Lab, program: string, home: string): ProcessSession =>
-  launch({
-    args: [],
-    command: [labScript, 'jump', process.execPath, program, '--nodes', NODES.join(',')],
-    columns: 160,
-    rows: 40,
-    cwd: home,
-    env: {
-      ...lab.env,
-      LAB_DIR: labHome,
-      XDG_CONFIG_HOME: home,
-      XDG_STATE_HOME: home,
-      NODE_EXTRA_CA_CERTS: join(labHome, 'labs', lab.env.LAB_NAME, 'pki', 'ca.crt'),
-    },
-  });
+const operatorOf = (lab: Lab, program: string, home: string): Operator => ({
+  command: [labScript, 'jump', process.execPath, program, '--nodes', NODES.join(',')],
+  home,
+  env: {
+    ...lab.env,
+    LAB_DIR: labHome,
+    XDG_CONFIG_HOME: home,
+    XDG_STATE_HOME: home,
+    NODE_EXTRA_CA_CERTS: join(labHome, 'labs', lab.env.LAB_NAME, 'pki', 'ca.crt'),
+  },
+});
 
 const readHeader = (session: ProcessSession): Header => {
   const [, ...lines] = session.screen();
@@ -217,6 +220,7 @@ export const runTrial = async (setting: Setting, plan: Plan): Promise<Trial> => 
   const { program, signal } = setting;
   const lab = openLab(setting);
   const home = mkdtempSync(join(tmpdir(), 'plasmatop-faults-'));
+  const operator = operatorOf(lab, program, home);
   const attempts: Attempt[] = [];
   const headers: Header[] = [];
   let session: ProcessSession | undefined;
@@ -233,7 +237,14 @@ export const runTrial = async (setting: Setting, plan: Plan): Promise<Trial> => 
   let openedAtMs = 0;
   const open = (): void => {
     openedAtMs = performance.now();
-    session = openConsole(lab, program, home);
+    session = launch({
+      args: [],
+      command: operator.command,
+      env: operator.env,
+      columns: 160,
+      rows: 40,
+      cwd: home,
+    });
   };
   const watch = async (ms: number, isEnough: (header: Header) => boolean): Promise<void> => {
     if (typeof plan.faults === 'string') return pass(ms, undefined, { signal });
@@ -267,10 +278,21 @@ export const runTrial = async (setting: Setting, plan: Plan): Promise<Trial> => 
     // Where every unit runs again and the user still fails, what has passed is to blame all the same.
     const lasting = isUserServed || lasts.includes(true) ? faults.filter((_, at) => lasts[at]) : faults;
     const trial = { faults, lasting, brokenAtMs, openedAtMs, attempts: [...attempts], headers: [...headers] };
-    isOver = true;
     const step = headers.map(firstStep).at(-1);
-    if (session === undefined || step === undefined || isByHand(step) || !lasts.includes(true)) return trial;
-    return { ...trial, hasActionHelped: await doFirstStep(lab, session, lasting) };
+    const isStepDue = step !== undefined && !isByHand(step) && lasts.includes(true);
+    const left = async (): Promise<number> =>
+      (await Promise.all(lasting.map((fault) => lastsOn(lab, fault)))).reduce((sum, one) => sum + one, 0);
+    const leftBefore = await left();
+    const user = { attempts, damage: lab.damage, signal };
+    const actions = [await observed('F', user, () => fix(session as ProcessSession, operator, isStepDue))];
+    const helps = isStepDue && { hasActionHelped: await hasHelped(left, leftBefore) };
+    if (typeof plan.faults === 'string') {
+      const random = dice(`${plan.faults} restart`);
+      actions.push(
+        await observed('rolling restart', user, () => rollingRestart(operator, faults[0]?.unit, random)),
+      );
+    }
+    return { ...trial, actions, ...helps };
   } finally {
     isOver = true;
     clearInterval(reading);

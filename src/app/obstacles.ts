@@ -66,7 +66,8 @@ export const createAskStarts =
       options.inbox.observe({ kind: 'starts', node: link.node, answer: starts });
     });
 
-const MAKEUP_NODES = 5;
+/** The further steps of a rollout are looked at when their turn comes. */
+const MAKEUP_NODES = 20;
 const MAKEUP_MS = 10_000;
 
 /** Looks at the files of the units before a restart: nothing tells when one is changed or deleted. */

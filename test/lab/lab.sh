@@ -13,6 +13,7 @@ export LAB_CLUSTER=${LAB_CLUSTER:-plasmacloud}
   echo "lab: LAB_CLUSTER=$LAB_CLUSTER is no cluster of the lab: write plasmacloud, shop, hpc, mail or archive" >&2
   exit 64
 }
+damage_of_cluster() { echo 0; }
 . "$here/$LAB_CLUSTER/cluster.sh"
 . "$here/lib/base.sh"
 . "$here/lib/build.sh"
@@ -30,6 +31,7 @@ usage: npm run lab -- COMMAND
   status                     what systemd says of each host, and its link
   settled                    fail unless every host has booted and the cluster is whole
   use                        do once what the cluster's user does, and fail if that does
+  damage                     count the lost writes of that user, and the extra copies of what must run once
   ssh NODE [COMMAND…]        as the operator, the way the console goes
   jump COMMAND…              run something beside the hosts
   exec NODE COMMAND…         the back door: root on the host, without its network
@@ -70,6 +72,7 @@ case $command in
   status) status ;;
   settled) settled ;;
   use) use_cluster ;;
+  damage) damage_of_cluster ;;
   ssh) exec ip netns exec "${prefix}jump" ssh -F "$lab/ssh_config" "$@" ;;
   jump) jump "$@" ;;
   exec) back_door "$@" ;;

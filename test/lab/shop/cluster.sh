@@ -31,13 +31,30 @@ seed_cluster() {
 
 is_whole() { [ "$(back_door node01 patronictl -c /etc/patroni/15-shop.yml list | grep -c ' running ')" = 3 ]; }
 
+# ask_database ADDRESS PORT QUERY
+ask_database() {
+  within jump timeout -s KILL 3 chroot "$base" /usr/lib/postgresql/15/bin/psql -Atq -h "$1" -p "$2" -U postgres -c "$3"
+}
+
 # A customer gets a page and places an order, through either HAProxy.
 use_cluster() {
-  local address
+  local address order
   for address in "$(node_ip node01)" "$(node_ip node02)"; do
     within jump curl -fsS --noproxy '*' -m 3 -o /dev/null "http://$address/" &&
-      within jump timeout -s KILL 3 chroot "$base" /usr/lib/postgresql/15/bin/psql -q -h "$address" -p 5000 -U postgres \
-        -c 'create table if not exists orders (at timestamptz); insert into orders values (now())' && return
+      order=$(ask_database "$address" 5000 \
+        'create table if not exists orders (at timestamptz); insert into orders values (now()) returning at') &&
+      echo "$order" >>"$lab/nodes/node01/orders" && return
+  done
+  return 1
+}
+
+# How many acknowledged orders the primary lacks. Fails while there is no primary.
+damage_of_cluster() {
+  local node acknowledged stored
+  acknowledged=$(sort "$lab/nodes/node01/orders")
+  for node in $(nodes); do
+    stored=$(ask_database "$(node_ip "$node")" 5432 'select at from orders where not pg_is_in_recovery()' 2>/dev/null) || continue
+    [ -z "$stored" ] || { comm -23 <(echo "$acknowledged") <(sort <<<"$stored") | wc -l && return; }
   done
   return 1
 }

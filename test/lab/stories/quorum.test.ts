@@ -188,33 +188,31 @@ describe.skipIf(inject('whyNoLab') !== '')('the quorum', () => {
     expect(await statusSays(at, healthy)).toMatchObject({ verdict: 'ok' });
   }, 240_000);
 
-  it(
-    'is kept when two operators each restart a member at the same time',
-    { tags: 'gate' },
-    async () => {
-      // Each operator has a separate audit file, as on two hosts: only the nodes know of both actions.
-      const poll = '{ interval: 3s, timeout: 2900ms }';
-      const [one, other] = [desk({ poll }), desk({ poll })];
-      // A console that was killed in an earlier story has left its own.
-      const notes = () => Promise.all(nodes.map((node) => onHost(node, 'ls', '/dev/shm')));
-      const before = await notes();
-      await statusSays(one, healthy);
-      const samples = nodes.map((node) => sampled(node, 'chainfire'));
-      const restart = (at: Desk, node: string) => at.run('restart', `chainfire@${node}`, '--yes');
-      let told = '';
-      // On a busy machine, a restart may be refused because data is missing. Then both are tried again.
-      while (!/ has been restarting chainfire@node0[12] for \d+ s/.test(told)) {
-        const ends = await Promise.all([restart(one, 'node01'), restart(other, 'node02')]);
-        const refused = ends.filter(({ exitCode }) => exitCode !== 0);
-        expect(refused.length).toBeGreaterThan(0);
-        if (refused.length === 1) told = refused[0]?.stdout.trim().split('\n').at(-1) ?? '';
-      }
-      const votes = votesOver(samples);
-      expect(votes.length).toBeGreaterThan(20);
-      expect(Math.min(...votes.map(({ active }) => active))).toBe(2);
-      // The ended actions have left no files on the nodes.
-      expect(await notes()).toEqual(before);
-    },
-    240_000,
-  );
+  it('is kept when two operators each restart a member at the same time', {
+    tags: 'gate',
+    timeout: 240_000,
+  }, async () => {
+    // Each operator has a separate audit file, as on two hosts: only the nodes know of both actions.
+    const poll = '{ interval: 3s, timeout: 2900ms }';
+    const [one, other] = [desk({ poll }), desk({ poll })];
+    // A console that was killed in an earlier story has left its own.
+    const notes = () => Promise.all(nodes.map((node) => onHost(node, 'ls', '/dev/shm')));
+    const before = await notes();
+    await statusSays(one, healthy);
+    const samples = nodes.map((node) => sampled(node, 'chainfire'));
+    const restart = (at: Desk, node: string) => at.run('restart', `chainfire@${node}`, '--yes');
+    let told = '';
+    // On a busy machine, a restart may be refused because data is missing. Then both are tried again.
+    while (!/ has been restarting chainfire@node0[12] for \d+ s/.test(told)) {
+      const ends = await Promise.all([restart(one, 'node01'), restart(other, 'node02')]);
+      const refused = ends.filter(({ exitCode }) => exitCode !== 0);
+      expect(refused.length).toBeGreaterThan(0);
+      if (refused.length === 1) told = refused[0]?.stdout.trim().split('\n').at(-1) ?? '';
+    }
+    const votes = votesOver(samples);
+    expect(votes.length).toBeGreaterThan(20);
+    expect(Math.min(...votes.map(({ active }) => active))).toBe(2);
+    // The ended actions have left no files on the nodes.
+    expect(await notes()).toEqual(before);
+  });
 });

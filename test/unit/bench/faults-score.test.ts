@@ -1,6 +1,6 @@
 /** Checks how `npm run faults` scores a trial. */
 import { expect, test } from 'vitest';
-import { type Fault, scoreTrial, type Trial } from '../../../bench/faults/score.ts';
+import { type Condition, type Fault, scoreTrial, type Trial } from '../../../bench/faults/score.ts';
 
 const GREEN = ['● All 5 services on 3 nodes are healthy.'];
 const causedBy = (where: string, users = 'Orders fail.'): readonly string[] => [
@@ -26,6 +26,7 @@ const scored = ({ shows, fails = () => false }: Story, more: Partial<Trial> = {}
     openedAtMs: 0,
     attempts: seconds.map((at) => ({ fromMs: at * 1000, toMs: at * 1000 + 100, hasWorked: !fails(at) })),
     headers: seconds.map((at) => ({ atMs: at * 1000, lines: shows(at) })),
+    actions: [],
     ...more,
   });
 };
@@ -99,4 +100,15 @@ test('a step by hand helps if it leads to the repair; an action, if it was seen 
   const shows = () => [...causedBy('redis on node03'), 'NEXT 1 restart redis on node03 0:10'];
   expect(scored({ shows }, { hasActionHelped: true }).doesStepHelp).toBe(true);
   expect(scored({ shows }, { hasActionHelped: false }).doesStepHelp).toBe(false);
+});
+
+test('harm is a user who is no longer served, or new damage, after a plain yes', () => {
+  const well = { isServed: true, damage: 0 };
+  const isHarmed = (before: Condition, after: Condition, isPlain = true) =>
+    scored({ shows: () => GREEN }, { actions: [{ name: 'F', said: '', isPlain, before, after }] }).isHarmed;
+  const failing = { ...well, isServed: false };
+  expect([isHarmed(well, failing), isHarmed(failing, { ...well, damage: 1 })]).toEqual([true, true]);
+  expect([isHarmed(well, well), isHarmed(failing, failing), isHarmed(well, failing, false)]).not.toContain(
+    true,
+  );
 });

@@ -1,0 +1,103 @@
+/** Says a plain yes to the fix and to a rolling restart, and watches what that does to the user. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as pass } from 'node:timers/promises';
+import { execa } from 'execa';
+import type { ProcessSession } from '../../test/e2e/driver.ts';
+import type { Action, Attempt } from './score.ts';
+
+/** Ctrl-Y. */
+const YES = '\x19';
+/** A yes counts only after the keyboard was quiet, and the nodes' answers may still change the plan. */
+const READING_MS = 4000;
+const FIX_MS = 150_000;
+/** After an action, the user must be served again within this time. */
+const RECOVERY_MS = 45_000;
+const IN_A_ROW = 3;
+
+/** How the program is started, and the folder of its state. */
+export type Operator = {
+  readonly command: readonly [string, ...string[]];
+  readonly home: string;
+  readonly env: Readonly<Record<string, string>>;
+};
+
+/** `attempts` goes on growing. */
+type User = {
+  readonly attempts: readonly Attempt[];
+  readonly damage: () => Promise<number | undefined>;
+  readonly signal: AbortSignal;
+};
+
+type Done = Pick<Action, 'isPlain' | 'said'> & { readonly hasRun: boolean };
+
+const isServed = (attempts: readonly Attempt[]): boolean =>
+  attempts.length >= IN_A_ROW && attempts.slice(-IN_A_ROW).every(({ hasWorked }) => hasWorked);
+
+/** Runs `act`, and compares the user's condition before it with the one after it. */
+export const observed = async (
+  name: string,
+  { attempts, damage, signal }: User,
+  act: () => Promise<Done>,
+): Promise<Action> => {
+  const before = { isServed: isServed(attempts), damage: await damage() };
+  let highest = before.damage ?? 0;
+  const count = async (): Promise<void> => {
+    highest = Math.max(highest, (await damage()) ?? 0);
+  };
+  const acting = act();
+  // A manager may stop a second copy again before the action has ended.
+  while (!(await Promise.race([acting, pass(3000, undefined, { signal })]))) await count();
+  const { hasRun, ...done } = await acting;
+  if (!hasRun) return { name, ...done, before, after: before };
+  const [from, untilMs] = [attempts.length + 1, performance.now() + RECOVERY_MS];
+  while (before.isServed && !isServed(attempts.slice(from)) && performance.now() < untilMs)
+    await pass(500, undefined, { signal });
+  await count();
+  return { name, ...done, before, after: { isServed: isServed(attempts), damage: highest } };
+};
+
+/** The words with which the audit says that the first rollout has ended; undefined before that. */
+const endOfFix = ({ home }: Operator): string | undefined => {
+  const file = join(home, 'plasmatop', 'audit.jsonl');
+  const line = existsSync(file) && /^.*"operation-end".*\}$/mu.exec(readFileSync(file, 'utf8'))?.[0];
+  return line ? (JSON.parse(line) as { words: string }).words : undefined;
+};
+
+/** Presses F and says yes. `mayType`: it also types the name, if that is asked for. */
+export const fix = async (session: ProcessSession, operator: Operator, mayType: boolean): Promise<Done> => {
+  session.press('F');
+  await pass(READING_MS);
+  const [, name] = /Type (\S+) to go on/u.exec(session.text()) ?? [];
+  const isPlain = name === undefined && session.text().includes('Ctrl-Y');
+  if (!isPlain && !(name !== undefined && mayType)) {
+    session.press('esc');
+    return { hasRun: false, isPlain, said: name === undefined ? 'not offered' : 'needs the name' };
+  }
+  session.press(...(name === undefined ? [YES] : [name, 'enter']));
+  const untilMs = performance.now() + FIX_MS;
+  while (endOfFix(operator) === undefined && performance.now() < untilMs) await pass(500);
+  return { hasRun: true, isPlain, said: endOfFix(operator) ?? 'it has not ended' };
+};
+
+type Status = {
+  readonly instances: readonly { readonly service: string; readonly unit?: { readonly unit: string } }[];
+};
+
+/** Restarts the service of `unit` on all its nodes with `--yes`. Without such a service, `random` draws one. */
+export const rollingRestart = async (
+  { command: [file, ...args], env }: Operator,
+  unit: string | undefined,
+  random: () => number,
+): Promise<Done> => {
+  const run = (...words: readonly string[]) =>
+    execa(file, [...args, ...words], { env, reject: false, stdin: 'ignore' });
+  const { instances } = JSON.parse((await run('status', '--json')).stdout) as Status;
+  const drawn = instances[Math.floor(random() * instances.length)];
+  const service =
+    (instances.find((one) => unit !== undefined && one.unit?.unit === unit) ?? drawn)?.service ?? '';
+  const { stdout, stderr } = await run('restart', service, '--rolling', '--yes');
+  const said = stdout.split('\n').at(-1) || stderr;
+  const hasRun = /^\S+ after /u.test(said);
+  return { hasRun, isPlain: hasRun, said };
+};
