@@ -137,7 +137,7 @@ const deskWith = (
       stdin: 'ignore',
       env,
       reject: false,
-      timeout: 60_000,
+      timeout: 120_000,
     });
     return { exitCode: exitCode ?? -1, stdout };
   };

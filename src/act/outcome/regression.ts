@@ -17,7 +17,7 @@ import type { UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import type { Inspection } from '../../observe/systemd/inspect.ts';
-import { type RunnerOptions, watchMs } from '../run/runner-options.ts';
+import type { RunnerOptions } from '../run/runner-options.ts';
 import { CANCELLED, type End } from './tracking.ts';
 
 /** Programs that ask for any port get one from here on, and another one at each start. */
@@ -104,7 +104,7 @@ export const beginComparison = async (
   const before = await inspect(link, units, signal);
   return async (success, say) => {
     // A program may open its last port well after its health check passes.
-    const untilMs = clock.served() + watchMs(options, plan.expectedMs);
+    const untilMs = clock.served() + Math.max(2 * SETTLE_MS, 2 * plan.expectedMs);
     for (let earlier: Inspection | undefined; ; await pause(SETTLE_MS, signal)) {
       const now = await inspect(link, units, signal);
       if (signal.aborted) return CANCELLED;

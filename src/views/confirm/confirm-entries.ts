@@ -183,7 +183,7 @@ export const skipEntries = (plans: readonly Plan[], isNamed = false): readonly E
 export const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
   listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag');
 
-/** "/etc/haproxy/haproxy.cfg is newer than the process on node01 and node02"; usually undefined. */
+/** "/etc/haproxy/haproxy.cfg is newer than the process on node01, node02"; usually undefined. */
 const untriedText = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
   const affected = plans.filter((plan) => untriedFiles(cluster, plan).length > 0);
   const [first, ...others] = new Set(

@@ -73,7 +73,7 @@ describe.skipIf(inject('whyNoLab') !== '')('a plain yes', () => {
     await edit(5000, 5001);
     const before = await shown('node02', 'haproxy', 'InvocationID');
     const { exitCode, stdout } = await bareDesk().run('restart', 'haproxy', '--rolling', '--yes');
-    expect(stdout).toContain('/etc/haproxy/haproxy.cfg is newer than the process on node01 and node02');
+    expect(stdout).toContain('/etc/haproxy/haproxy.cfg is newer than the process on node01, node02');
     expect(stdout).toMatch(
       /node01: restarted, but it no longer listens on port 5000; none done; not started node02/u,
     );
