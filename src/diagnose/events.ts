@@ -4,6 +4,7 @@ import { hasSubject, instanceSubject, type RootCause } from '../model/cause.ts';
 import type { Cluster, ClusterEvent, InstanceState, NodeState, ServiceState } from '../model/cluster.ts';
 import { type InstanceId, instanceId } from '../model/inventory.ts';
 import { isOutOfReach, isOverdue } from '../model/lookup.ts';
+import { listNodes } from '../model/text/name-lists.ts';
 import { EPISODES_TO_RECUR } from './causes/engine/series.ts';
 import { concurrentLeadersOf } from './health/split.ts';
 import { causeText } from './reasons/cause-text.ts';
@@ -84,6 +85,15 @@ const serviceChange = (before: ServiceState | undefined, service: ServiceState, 
       reason: status === 'held' ? `has quorum, ${reasonText(service.reason)}` : reasonText(service.reason),
     },
   ];
+};
+
+/** A placed service runs on other nodes than before. */
+const moveOf = (before: ServiceState | undefined, { name, placed, verdict }: ServiceState): Change[] => {
+  const [was = [], is = []] = [before?.placed?.nodes, placed?.nodes];
+  const [left, came] = [was.filter((node) => !is.includes(node)), is.filter((node) => !was.includes(node))];
+  if (left.length === 0 || came.length === 0) return [];
+  const reason = `moved from ${listNodes(left)} to ${listNodes(came)}`;
+  return [{ subject: { kind: 'service', name }, from: before?.verdict, to: verdict, reason }];
 };
 
 const clusterChange = (previous: Cluster | undefined, next: Cluster): Change[] =>
@@ -176,7 +186,8 @@ export const diffEvents = (previous: Cluster | undefined, next: Cluster, nextSeq
   }
   if (previous?.services !== next.services) {
     for (const service of next.services.values()) {
-      changes.push(...serviceChange(previous?.services.get(service.name), service, next));
+      const before = previous?.services.get(service.name);
+      changes.push(...serviceChange(before, service, next), ...moveOf(before, service));
     }
   }
   changes.push(...contradictionChanges(previous, next), ...clusterChange(previous, next));

@@ -4,6 +4,7 @@ import type { LatestAnswers } from './answers.ts';
 import type { CauseId, Contradiction, RootCause } from './cause.ts';
 import type { HostFault, HostReadings } from './host.ts';
 import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './inventory.ts';
+import type { ManagerName } from './managers.ts';
 import type {
   FeedName,
   FeedState,
@@ -258,6 +259,18 @@ export type QuorumState = {
   readonly faults: readonly QuorumFault[];
 };
 
+/** Where a service belongs whose node is chosen by a cluster manager or a person, and not by the boot. */
+export type Placed = {
+  /** Undefined if no drop-in has proved who it is. */
+  readonly manager?: ManagerName;
+  /** Where it runs, or ran when it was last complete: several for a clone, none until it was seen to run. */
+  readonly nodes: readonly NodeName[];
+  /** It was seen to move or to have a standby, so a second copy is one too many. */
+  readonly isSingle: boolean;
+  /** The nodes on which it runs; set only while these are too many. */
+  readonly copies?: readonly NodeName[];
+};
+
 export type ServiceState = {
   readonly name: ServiceName;
   readonly verdict: Verdict;
@@ -272,6 +285,7 @@ export type ServiceState = {
   readonly recovers?: { readonly after: ServiceName; readonly sinceMs?: number };
   readonly instances: readonly InstanceId[];
   readonly quorum?: QuorumState;
+  readonly placed?: Placed;
   readonly sinceMs: number;
 };
 

@@ -121,7 +121,7 @@ export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => [
   ...(facts.needsReload === true
     ? [{ how: 'changed-on-disk' as const, advice: 'its file changed on disk: systemctl daemon-reload' }]
     : []),
-  ...(isDisabled(facts) && facts.triggers === undefined
+  ...(isDisabled(facts) && facts.triggers === undefined && facts.manager === undefined
     ? [
         {
           how: 'disabled' as const,

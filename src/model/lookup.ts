@@ -96,15 +96,25 @@ export const subjectUnit = (cluster: JudgedCluster, subject: Subject): UnitFacts
   return unit === undefined || subject.kind === 'service' ? undefined : unitOn(cluster, subject.node, unit);
 };
 
+/** It does not run, and should not: its service is placed on another node. */
+export const isStandby = (instance: Pick<InstanceState, 'reason'> | undefined): boolean =>
+  instance?.reason?.kind === 'standby';
+
 const grouped = new WeakMap<JudgedCluster['instances'], ReadonlyMap<ServiceName, readonly InstanceState[]>>();
 
 const NONE: readonly InstanceState[] = [];
 
 /** The instances of a service, in the inventory's order; the same list as long as no instance changes. */
-export const membersOf = ({ instances }: WithInstances, service: ServiceName): readonly InstanceState[] => {
+export const instancesOf = ({ instances }: WithInstances, service: ServiceName): readonly InstanceState[] => {
   const known = grouped.get(instances) ?? Map.groupBy(instances.values(), (instance) => instance.service);
   grouped.set(instances, known);
   return known.get(service) ?? NONE;
+};
+
+/** The instances that should do the work of a service: a standby is healthy, but serves nobody. */
+export const membersOf = (cluster: WithInstances, service: ServiceName): readonly InstanceState[] => {
+  const all = instancesOf(cluster, service);
+  return all.some(isStandby) ? all.filter((one) => !isStandby(one)) : all;
 };
 
 /** The way of the last checks; undefined before the first. A check with its own `host` says nothing of the others. */

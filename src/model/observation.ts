@@ -11,6 +11,7 @@ import type { NodeName } from './inventory.ts';
 import { linkSchema } from './link.ts';
 import { logLineSchema, logSampleSchema } from './log.ts';
 import { makeupSchema } from './makeup.ts';
+import { MANAGER_NAMES } from './managers.ts';
 import { plannedWorkSchema } from './planned-work.ts';
 import * as say from './schema.ts';
 import { vitalsSchema } from './vitals.ts';
@@ -219,6 +220,8 @@ const unitSchema = z.object({
   active: say.word,
   sub: say.word,
   unitFile: say.word.optional(),
+  /** The cluster manager whose drop-in it has. Pacemaker's is only there where Pacemaker has started the unit. */
+  manager: z.enum(MANAGER_NAMES).optional(),
   restarts: maybe,
   mainPid: maybe,
   statusText: say.unsaid.optional(),

@@ -6,6 +6,7 @@
 import type { BodyField } from './checks/check-kind.ts';
 import type { DiskFault, HostFault, Lack, SlowLinkFault } from './host.ts';
 import type { NodeName } from './inventory.ts';
+import type { ManagerName } from './managers.ts';
 import type { ProbeFailureKind, UnitEnd } from './observation.ts';
 import type { ServiceName, UnitName } from './topology.ts';
 import type { ProcessFault } from './vitals.ts';
@@ -109,8 +110,12 @@ export type UnitReason =
   | { readonly kind: 'unusable'; readonly load: LoadFaultKind }
   | {
       readonly kind: 'stopped';
-      /** `dropped`: enabled, and yet never started in this boot. `untriggered`: `by`, which would start it, is stopped. */
-      readonly how: 'disabled' | 'not-since-boot' | 'dropped' | 'untriggered' | 'stopped';
+      /**
+       * `dropped`: enabled, and yet never started in this boot. `untriggered`: `by`, which would start it, is stopped.
+       * `unplaced`: `manager` runs it on no node.
+       */
+      readonly how: 'disabled' | 'not-since-boot' | 'dropped' | 'untriggered' | 'unplaced' | 'stopped';
+      readonly manager?: ManagerName;
       readonly end?: UnitEnd;
       readonly by?: UnitName;
     }
@@ -169,6 +174,10 @@ export type InstanceReason =
       readonly first: { readonly unit: UnitName; readonly because: Reason | undefined };
     }
   | { readonly kind: 'unchecked' }
+  /** Its service is placed on another node. */
+  | { readonly kind: 'standby' }
+  /** Its service runs on all these nodes, and should run on fewer. */
+  | { readonly kind: 'duplicate'; readonly nodes: readonly NodeName[] }
   /** Its unit is active, but its main process cannot work. `frozen`: by `systemctl freeze`. */
   | { readonly kind: 'process'; readonly fault: ProcessFault['fault'] | 'frozen'; readonly limit?: number }
   /** New connections from these nodes get neither an answer nor a refusal. */
@@ -205,6 +214,7 @@ export type InstanceReason =
 /** Reasons of a service as a whole. */
 export type ServiceReason =
   | { readonly kind: 'nowhere' }
+  | { readonly kind: 'placed'; readonly nodes: readonly NodeName[]; readonly manager?: ManagerName }
   | { readonly kind: 'unreachable' }
   /** `count` of `total` instances are in this state. */
   | {

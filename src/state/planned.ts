@@ -3,7 +3,7 @@
 import type { ActionTarget } from '../model/action.ts';
 import { instanceSubject, isSameSubject } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { membersOf } from '../model/lookup.ts';
+import { instancesOf } from '../model/lookup.ts';
 import { LONGEST_WORK_MS, plannedWork, USUAL_WORK_MS, workAt, workFor, workNames } from '../model/planned.ts';
 import type { WorkRequest } from '../model/planned-work.ts';
 import { refOf } from '../model/resource-ref.ts';
@@ -13,7 +13,7 @@ import type { AppState, WorkDialog } from './state.ts';
 
 const selectedTargets = (state: AppState): readonly ActionTarget[] => {
   const ref = refOf(selectedSubject(state));
-  if (ref?.kind === 'service') return membersOf(state.cluster, ref.service).map(instanceSubject);
+  if (ref?.kind === 'service') return instancesOf(state.cluster, ref.service).map(instanceSubject);
   return ref?.kind === 'node' || ref?.kind === 'instance' || ref?.kind === 'step' ? [ref] : [];
 };
 

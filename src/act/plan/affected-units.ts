@@ -162,7 +162,7 @@ const namedBy = (input: Site, factsOf: FactsOf): Named => {
  * The units that systemd starts along with `units` through Requires= and Wants=, because they are down and not starting
  * yet.
  */
-const pulledIn = (input: Site, units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
+export const pulledIn = (input: Site, units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
   const { topology, known, snapshot } = input;
   const found = closure(units, (name) => {
     const { requires = [], wants = [] } = ownerOfUnit(topology, name) ?? {};

@@ -5,6 +5,7 @@
 
 import type { Risk } from '../../model/action.ts';
 import type { Reach, Site } from './affected-units.ts';
+import { managedHazards } from './managed.ts';
 
 /** An action with the units that it affects. */
 export type HazardInput = Site & Reach;
@@ -13,7 +14,7 @@ export type HazardInput = Site & Reach;
 export const HAZARD: Risk = { kind: 'hazard' };
 
 /** Each returns one sentence for each hazard that it finds. */
-const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [];
+const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [managedHazards];
 
 /** Empty if the action is proved to do no more than its plan says. */
 export const hazardsOf = (input: HazardInput): readonly string[] => [

@@ -10,6 +10,7 @@ import type { UnitFacts } from '../../model/observation.ts';
 import { workFor, workOnUnit, workOwner } from '../../model/planned.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasFailed, isFailing, runsMainCommand } from '../../model/unit.ts';
+import { managedHazards } from './managed.ts';
 import { guardedAction } from './plan.ts';
 
 /** The cluster with other facts of the node's units. The verdicts stay. */
@@ -53,6 +54,10 @@ export const whenUp = (
 export const askGuard = (cluster: Cluster, action: ActionRequest) =>
   guardedAction({ ...action, cluster, sudo: cluster.facts.rights.get(action.target.node)?.by === 'sudo' });
 
+/** Why the console does not do the action as a step; undefined if it does. */
+const objectionTo = ({ site, reach, refusals }: ReturnType<typeof askGuard>): string | undefined =>
+  refusals[0] ?? managedHazards({ ...site, ...reach })[0];
+
 /** Why steps would be refused, by their ids. Each is judged as if those before it had worked. */
 const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<string, string> => {
   const up = new Map<NodeName, readonly UnitName[]>();
@@ -60,13 +65,14 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
   for (const { id, action } of steps) {
     if (action === undefined) continue;
     const before = up.get(action.target.node) ?? [];
-    const { reach, refusals } = askGuard(whenUp(cluster, action, before), action);
+    const guarded = askGuard(whenUp(cluster, action, before), action);
+    const { reach } = guarded;
     const work =
       workFor(cluster, action.target) ??
       [...reach.units, ...reach.starts].flatMap(
         (unit) => workOnUnit(cluster, action.target.node, unit) ?? [],
       )[0];
-    const refusal = work === undefined ? refusals[0] : `planned work ${workOwner(work)}`;
+    const refusal = work === undefined ? objectionTo(guarded) : `planned work ${workOwner(work)}`;
     if (refusal !== undefined) refused.set(id, refusal);
     else up.set(action.target.node, [...before, ...reach.units, ...reach.starts]);
   }
@@ -97,6 +103,6 @@ export const actionsFor = (
     const unit = subjectUnit(cluster, rerun.target);
     const isTried =
       unit !== undefined && isFailing(unit) && !hasFailed(unit) && !workFor(cluster, rerun.target);
-    return isTried && askGuard(betweenTries(cluster, node), rerun).refusals.length === 0 ? [rerun] : [];
+    return isTried && objectionTo(askGuard(betweenTries(cluster, node), rerun)) === undefined ? [rerun] : [];
   });
 };

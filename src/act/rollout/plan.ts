@@ -6,7 +6,7 @@ import type { ActionTarget, Job, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { canRoll, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { instanceAt } from '../../model/lookup.ts';
+import { instanceAt, isStandby } from '../../model/lookup.ts';
 import type { Operation, OperationPlan, OperationRequest, PlannedStep } from '../../model/rollout.ts';
 import { staysDown } from '../../model/unit.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
@@ -112,9 +112,13 @@ const planSteps = (input: OperationInput, gated: boolean): OperationPlan => {
     cluster,
     targets.map((target) => plan(target, [])),
   );
+  const standsBy = (target: ActionTarget): boolean =>
+    target.kind === 'instance' && isStandby(instanceAt(cluster, target));
   const leftOut = alone.flatMap((one) => {
     const by = carrier(one, alone);
     if (by !== undefined) return [{ target: one.target, why: `already included with ${unitLabel(by.unit)}` }];
+    if (canRoll(verb) && standsBy(one.target) && !targets.every(standsBy))
+      return [{ target: one.target, why: 'on standby: it runs on another node' }];
     // Without gates the targets do not depend on each other, so a refused one is left out and the rest still runs.
     const isRefused =
       !gated && one.refusals.length > 0 && alone.some(({ refusals }) => refusals.length === 0);

@@ -2,7 +2,7 @@
 
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { isLinkUp, membersOf } from '../../model/lookup.ts';
+import { instancesOf, isLinkUp } from '../../model/lookup.ts';
 import type { ReadingRequest, ReadLine } from '../../model/reading.ts';
 import { allNodes, listNodes } from '../../model/text/name-lists.ts';
 import { sparing } from '../../observe/ssh/spare.ts';
@@ -22,7 +22,7 @@ export const readUnitFile = async (
   cluster: Cluster,
   linkTo: (node: NodeName) => Link | undefined,
 ): Promise<readonly ReadLine[]> => {
-  const members = membersOf(cluster, request.service).filter(({ node }) => node === (request.node ?? node));
+  const members = instancesOf(cluster, request.service).filter(({ node }) => node === (request.node ?? node));
   const answers = await Promise.all(
     members.slice(0, NODES_MAX).map(async ({ node, unit }) => {
       const link = isLinkUp(cluster, node) ? linkTo(node) : undefined;

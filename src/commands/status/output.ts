@@ -18,7 +18,7 @@ import {
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { RootCause } from '../../model/cause.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
-import { instancesAmong, wayOf } from '../../model/lookup.ts';
+import { instancesAmong, isStandby, wayOf } from '../../model/lookup.ts';
 import { workLines } from '../../model/planned.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
@@ -156,7 +156,10 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
   for (const service of cluster.services.values()) {
     if (service.verdict === 'ok' && folded.has(service.name)) continue;
     folded.delete(service.name);
-    const cells = nodes.map((node) => cluster.instances.get(`${service.name}@${node.name}`)?.verdict ?? '-');
+    const cells = nodes.map((node) => {
+      const instance = cluster.instances.get(`${service.name}@${node.name}`);
+      return isStandby(instance) ? 'standby' : (instance?.verdict ?? '-');
+    });
     rows.push([service.name, service.verdict, reasonText(service.reason) || '-', ...cells]);
   }
   if (folded.size > 0) rows.push(['(system)', 'ok', plural(folded.size, 'unit')]);

@@ -390,9 +390,10 @@ export const draftOf = (
   for (const { units: all } of found) {
     for (const unit of all.filter(isCandidate)) {
       const isWanted =
-        isDaemon(unit) || listening.has(unit.unit) || isOwn(unit) || softwareOf(unit) !== undefined;
+        isDaemon(unit) || listening.has(unit.unit) || isOwn(unit) || unit.manager || softwareOf(unit);
       // The description and the start time are taken from a node on which it runs.
-      if (isWanted && (!units.has(unit.unit) || isInactive(units.get(unit.unit)))) units.set(unit.unit, unit);
+      const isBetter = !units.has(unit.unit) || isInactive(units.get(unit.unit)) || unit.manager;
+      if (isWanted && isBetter) units.set(unit.unit, unit);
     }
   }
   const names = namesOf([...units.keys()], given, labelOf);

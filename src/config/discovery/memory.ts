@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { MANAGER_NAMES, MANAGERS } from '../../model/managers.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import { isRunning } from '../../model/unit.ts';
 import { portSchema, shortNameSchema } from '../topology/fields.ts';
@@ -24,6 +25,7 @@ const serviceSchema = z.object({
   unit: z.string().refine((unit) => isUnitPattern(systemdName(unit))),
   program: z.string(),
   description: z.string(),
+  manager: z.enum(MANAGER_NAMES).optional(),
   /** Its members do not vote together. */
   isApart: z.boolean(),
   areAlone: z.literal(true).optional(),
@@ -66,24 +68,37 @@ export const isHarmless = <Check extends { readonly kind: string }>(
   );
 };
 
-/** The node does not answer, or the unit is still enabled there, but looks as if it had no work. */
-const isHiddenOn = ({ nodes, silent }: Found, unit: string, node: string): boolean =>
+/**
+ * The node does not answer, or the unit is still enabled there, but looks as if it had no work. Or its manager is still
+ * there, and has stopped it: systemd then forgets the unit.
+ */
+const isHiddenOn = ({ nodes, silent }: Found, { unit, manager }: Remembered, node: string): boolean =>
   silent.some(({ name }) => name === node) ||
   nodes.some(
     (one) =>
       one.node === node &&
-      one.units.some((here) => here.unit === unit && isDaemon(here) && (here.isSkipped || here.isDone)),
+      one.units.some((here) =>
+        here.unit === unit
+          ? isDaemon(here) && (here.isSkipped || here.isDone)
+          : manager !== undefined && MANAGERS[manager].units.includes(here.unit) && isDaemon(here),
+      ),
   );
 
 /** The services that are hidden on all their nodes, as yet without those. */
 const hidden = (found: Found, before: Iterable<Remembered>): readonly DraftService[] =>
-  [...before].flatMap(({ id, name, unit, program, description, nodes }) => {
+  [...before].flatMap((old) => {
+    const { id, name, unit, program, description, manager, nodes } = old;
     const untold = untoldUnit(unit, description);
     const isFound = found.draft.services.some((one) => one.name === name || one.unit.unit === unit);
-    if (untold === undefined || isFound || !nodes.some(({ node }) => isHiddenOn(found, unit, node)))
-      return [];
+    if (untold === undefined || isFound || !nodes.some(({ node }) => isHiddenOn(found, old, node))) return [];
     const nothing = { ports: new Map(), localPorts: [], needs: new Map(), peerPorts: [], isApart: false };
-    return { id, name, unit: { ...untold, program }, known: knownSoftware(unit, program), ...nothing };
+    return {
+      id,
+      name,
+      unit: { ...untold, program, manager },
+      known: knownSoftware(unit, program),
+      ...nothing,
+    };
   });
 
 const runsOn = ({ nodes }: Found, { unit, ports }: DraftService, node: string): boolean =>
@@ -98,11 +113,11 @@ const isDeaf = ({ nodes }: Found, { ports }: DraftService): boolean =>
     ([node, own]) => own.length === 0 && nodes.some((one) => one.node === node && one.sockets?.listeners),
   );
 
-const withPorts = (found: Found, service: DraftService, { nodes }: Remembered): DraftService['ports'] => {
-  const unseen = nodes.filter(({ node }) =>
+const withPorts = (found: Found, service: DraftService, old: Remembered): DraftService['ports'] => {
+  const unseen = old.nodes.filter(({ node }) =>
     service.ports.has(node)
       ? !runsOn(found, service, node) || isDeaf(found, service)
-      : isHiddenOn(found, service.unit.unit, node),
+      : isHiddenOn(found, old, node),
   );
   // The checks are those of the first node, so what is seen now comes first.
   const now = [...service.ports].filter(([name]) => !unseen.some(({ node }) => node === name));
@@ -169,6 +184,8 @@ export const withMemory = (
           unit: unit.unit,
           program: unit.program,
           description: unit.description,
+          // The drop-in goes when the unit stops.
+          manager: unit.manager ?? (running === 0 ? old?.manager : undefined),
           isApart,
           areAlone,
         },

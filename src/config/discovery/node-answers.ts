@@ -3,6 +3,7 @@
  * that would start a service is not touched. Pure.
  */
 import { isIP } from 'node:net';
+import { type ManagerName, managerByDropIns } from '../../model/managers.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { killedAfter, remoteCommand, remoteSequence } from '../../model/text/shell-quote.ts';
 import { userUnit } from '../../model/topology/service-units.ts';
@@ -18,6 +19,8 @@ export type FoundUnit = {
   readonly active: string;
   /** Whether it starts at boot: `enabled`, `disabled`, `static` … */
   readonly unitFile: string;
+  /** The cluster manager whose drop-in it has. */
+  readonly manager?: ManagerName;
   /** It has run since the host was booted, and may run now. */
   readonly hasRun: boolean;
   /** It stays active after its process has ended, unless that fails. */
@@ -71,7 +74,7 @@ const PROPERTIES = [
   ...['Requires', 'BindsTo', 'Wants', 'TriggeredBy', 'ConditionResult', 'ConditionTimestampMonotonic'],
   ...['InactiveExitTimestampMonotonic', 'ActiveEnterTimestampMonotonic', 'ExecMainCode', 'ExecMainStatus'],
   ...['ExecMainStartTimestampMonotonic', 'ExecMainExitTimestampMonotonic', 'SourcePath', 'RemainAfterExit'],
-  ...['ExecStart', 'User', 'After', 'WantedBy', 'ActiveExitTimestampMonotonic'],
+  ...['ExecStart', 'User', 'After', 'WantedBy', 'ActiveExitTimestampMonotonic', 'DropInPaths'],
 ];
 
 /**
@@ -257,6 +260,7 @@ const unitOf = (
     load: get('LoadState'),
     active: get('ActiveState'),
     unitFile: get('UnitFileState'),
+    manager: managerByDropIns(properties.get('DropInPaths')),
     hasRun: Number(properties.get('ActiveEnterTimestampMonotonic')) > 0,
     remains: get('RemainAfterExit') === 'yes',
     isDone: isDone(properties),

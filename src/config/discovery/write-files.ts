@@ -1,6 +1,7 @@
 /** Writes what was found as a topology file and a configuration, with the source of each guess as a comment. Pure. */
 
 import type { NodeName } from '../../model/inventory.ts';
+import { MANAGERS } from '../../model/managers.ts';
 import { plural } from '../../model/text/durations.ts';
 import { dataFolder, isDispensable } from '../../model/topology/graph.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
@@ -10,6 +11,7 @@ import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
 import { inlineYaml } from '../topology/source.ts';
 import { asWritten, type ChosenCheck, lastingPorts, tellsRole } from './choose-checks.ts';
 import type { Draft, DraftService, MinorUnit, NodeFindings } from './draft.ts';
+import { isCandidate } from './intent.ts';
 import { type FoundNeed, needsIn } from './needs.ts';
 
 export type Found = {
@@ -294,6 +296,20 @@ export const gapsIn = (found: Found): readonly string[] => {
   ];
 };
 
+/**
+ * The manager of the service runs on the node, and may move it there at any time. systemd does not list a disabled unit
+ * that is stopped. A group that votes is left as it was found: each further node would count as a member.
+ */
+const mayMoveTo = (
+  { name, unit, known }: DraftService,
+  { units }: NodeFindings,
+  checks: Found['checks'],
+): boolean => {
+  const own = unit.manager === undefined ? [] : MANAGERS[unit.manager].units;
+  const votes = known?.quorum || checks.get(name)?.some(({ isVoter, check }) => isVoter || tellsRole(check));
+  return !votes && units.some((here) => own.includes(here.unit) && isCandidate(here));
+};
+
 /** The nodes with their services, and the ports that differ from the documented ones. A silent node has only those that are remembered. */
 export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly NodeEntry[] => {
   const named = (name: NodeName, address: string): NodeEntry =>
@@ -301,8 +317,8 @@ export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly N
   const untold = silent.map(({ name, address }): NodeFindings => ({ node: name, address, units: [] }));
   return [...nodes, ...untold].map((findings): NodeEntry => {
     const { node, address } = findings;
-    const here = draft.services.filter(
-      (service) => service.ports.has(node) && !isLost(service, findings, checks),
+    const here = draft.services.filter((service) =>
+      service.ports.has(node) ? !isLost(service, findings, checks) : mayMoveTo(service, findings, checks),
     );
     const others = here.flatMap((service) => [...(portsInstead(service, node, checks) ?? [])]);
     return {

@@ -4,6 +4,7 @@ import type { RootCause } from '../../model/cause.ts';
 import { certificate } from './certificate.ts';
 import { cut, slowLink } from './cut.ts';
 import { disk } from './disk.ts';
+import { duplicate } from './duplicate.ts';
 import { failedStep } from './failed-step.ts';
 import { FINDINGS } from './finding.ts';
 import { noLeader, split } from './group.ts';
@@ -27,6 +28,7 @@ export const RULES: readonly CauseRule[] = [
   thisEnd,
   cut,
   slowLink,
+  duplicate,
   stuckProcess,
   disk,
   ...FINDINGS,

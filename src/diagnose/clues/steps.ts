@@ -15,6 +15,7 @@ import { ruleFor } from '../causes/rules.ts';
 import { deadUnits } from '../health/units-to-start.ts';
 import { withObstacles } from '../next-steps/obstacles.ts';
 import { orderSteps } from '../next-steps/order.ts';
+import { leftToManagers } from '../next-steps/placed.ts';
 import { type NextStep, type Proposal, proposedUnit, startPlace } from '../next-steps/proposal.ts';
 import { withSshFirst } from '../next-steps/ssh.ts';
 import { awaitedMembers, waitingFirst } from '../next-steps/waiting.ts';
@@ -124,6 +125,6 @@ export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] 
   const starts = cluster.inventory.nodes.flatMap((node) =>
     startsOn(cluster, node, down.get(node.name) ?? [], reruns.get(node.name) ?? []),
   );
-  const all = [...direct, ...awaitedMembers(cluster), ...starts];
+  const all = leftToManagers(cluster, [...direct, ...awaitedMembers(cluster), ...starts]);
   return all.length === 0 ? [] : guarded(cluster, withSshFirst(cluster, waitingFirst(cluster, all)), guard);
 };

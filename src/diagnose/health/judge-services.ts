@@ -1,6 +1,7 @@
 /** Judges the services in dependency order, so that a failing dependency can explain its dependents. */
 
 import type { ClusterFacts, JudgeOptions, ServiceState } from '../../model/cluster.ts';
+import { isStandby } from '../../model/lookup.ts';
 import { type DependencyOrder, dependencyOrderOf } from '../../model/topology/dependency-order.ts';
 import { dependentsOf, isHard, isMinor } from '../../model/topology/graph.ts';
 import { type Placements, placementsIn } from '../../model/topology/placements.ts';
@@ -20,6 +21,7 @@ import { isOutOfWork } from './check-verdict.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { InstanceReading } from './judge-instance.ts';
 import { endFaultsOf, withEndFault } from './our-side.ts';
+import { placedOf, withPlacement } from './placed.ts';
 import { hasBootGrace } from './power.ts';
 import { judgeQuorum } from './quorum.ts';
 import { judgeService } from './rollup.ts';
@@ -87,15 +89,18 @@ const explained = (
 
 /** Judges one service. `judgedSoFar` contains all services that it depends on. */
 const judgeOne = (
-  { topology, facts, options, nowMs, previous }: JudgeInput,
+  input: JudgeInput,
   dependencyOrder: DependencyOrder,
   places: Placements,
   readings: readonly InstanceReading[],
   judgedSoFar: ReadonlyMap<ServiceName, JudgedService>,
 ): JudgedService => {
+  const { topology, facts, options, nowMs, previous } = input;
   const { service, requires } = dependencyOrder;
   const here = placementsIn(places, service.name);
-  const own = here.places.flatMap(({ index }) => readings[index] ?? []);
+  const alone = here.places.flatMap(({ index }) => readings[index] ?? []);
+  const placed = placedOf(input, service, alone);
+  const own = placed === undefined ? alone : withPlacement(facts, placed, alone);
   const before = previous?.services.get(service.name);
   const hasGrace = hasBootGrace(options);
   const quorum =
@@ -112,6 +117,7 @@ const judgeOne = (
   const members = here.places.flatMap(({ at }, slot): InstanceReading | readonly [] => {
     const reading = own[slot];
     if (reading === undefined) return [];
+    if (isStandby(reading)) return reading;
     // The usual case: nothing needs an explanation, and no dependency is down.
     if ((!reading.explainable && !isAnyDown) || endFaultOf(reading.reason) !== undefined) return reading;
     return explained(reading, dependencyOrder, {
@@ -120,7 +126,9 @@ const judgeOne = (
     });
   });
 
-  const { verdict: sum, reason, blockedBy, partlyBlockedBy } = judgeService(members, quorum, hasGrace);
+  const working = placed === undefined ? members : members.filter((member) => !isStandby(member));
+  const { verdict: sum, reason, blockedBy, partlyBlockedBy } = judgeService(working, quorum, hasGrace);
+  const isPlacedWell = sum === 'ok' && placed && (placed.manager || working.length < members.length);
   // The cluster is not down for want of cron.
   const verdict =
     sum === 'down' && isMinor(service) && !dependentsOf(topology, service.name).some(isHard)
@@ -133,13 +141,16 @@ const judgeOne = (
   const state = {
     name: service.name,
     verdict,
-    reason,
+    reason: isPlacedWell
+      ? { kind: 'placed' as const, nodes: working.map(({ node }) => node), manager: placed.manager }
+      : reason,
     blockedBy,
     partlyBlockedBy,
     ...(lacks === undefined ? {} : { lacks }),
     ...(recovers === undefined ? {} : { recovers }),
     instances: here.ids,
     quorum,
+    ...(placed && { placed }),
     sinceMs: before?.verdict === verdict ? before.sinceMs : nowMs,
   };
   return { state, members };

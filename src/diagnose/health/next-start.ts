@@ -5,11 +5,12 @@ import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import { changesOn } from '../../model/lookup.ts';
 import type { Part, UnitMakeup } from '../../model/makeup.ts';
 import type { Reason, ReasonOf } from '../../model/reason.ts';
-import { hasFailedToStart, isDisabled, isUp, unitIn, wasKilled } from '../../model/unit.ts';
+import { hasFailedToStart, isDisabled, isUp, wasKilled } from '../../model/unit.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
 import { blamesNode } from '../logs/known-errors.ts';
 import { newLinesOn } from '../logs/new-lines.ts';
 import { lastWords } from '../logs/runs.ts';
+import { missesBoot } from './placed.ts';
 
 type Member = Pick<InstanceState, 'service' | 'node' | 'verdict' | 'reason' | 'unit'>;
 
@@ -93,28 +94,18 @@ export const nextStartFault = (
   return undefined;
 };
 
-/** It is disabled, and neither a trigger nor another unit starts it. */
-const missesBoot = ({ relations, units }: ClusterFacts, { node, unit }: Member): boolean => {
-  if (unit === undefined || !isUp(unit) || !isDisabled(unit) || unit.triggers !== undefined) return false;
-  return !relations
-    .get(node)
-    ?.some(
-      (other) =>
-        [...other.requires, ...other.wants, ...other.bindsTo].includes(unit.unit) &&
-        !isDisabled(unitIn(units.get(node), other.unit) ?? {}),
-    );
-};
-
 /** The members of one service, the healthy ones with their warnings. */
 export const withNextStart = <T extends Member>(members: readonly T[], facts: ClusterFacts): readonly T[] => {
   if (facts.makeup.size === 0 && !members.some(({ unit }) => unit && isDisabled(unit))) return members;
   const known = members.flatMap(({ unit }) => unit ?? []);
   // Where all are disabled, something like Pacemaker starts them.
-  const isManaged = known.length > 1 && known.every(isDisabled);
+  const isManaged = (known.length > 1 && known.every(isDisabled)) || known.some(({ manager }) => manager);
   const failed = failedStarts(facts, members);
   return members.map((member) => {
     if (member.verdict !== 'ok') return member;
-    const isLeftOut = member.reason === undefined && !isManaged && missesBoot(facts, member);
+    const { node, unit } = member;
+    const isLeftOut =
+      member.reason === undefined && !isManaged && unit && isUp(unit) && missesBoot(facts, node, unit);
     const reason: Reason | undefined =
       nextStartFault(facts, member, members, failed) ??
       (isLeftOut ? { kind: 'unit-note', how: 'disabled' } : undefined);

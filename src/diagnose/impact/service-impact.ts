@@ -233,7 +233,7 @@ const serviceImpactOf = (
   if (state === undefined || state.instances.length === 0) return undefined;
   const here = membersOf(all, service.name);
   if (!hasNoData && areAllHealthy(state, here)) {
-    const total = state.instances.length;
+    const total = here.length;
     return { service: service.name, ...WORKS, slow: false, out: [], working: total, total };
   }
   const members = here.map((instance): Member => {

@@ -42,6 +42,8 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
     }),
   },
   unchecked: { text: 'no health check', cell: 'no data' },
+  standby: { text: 'standby', cell: 'standby' },
+  duplicate: { text: ({ nodes }) => `runs on ${listNodes(nodes)} at once`, cell: 'twice' },
   process: {
     text: ({ fault, limit }) => {
       if (fault === 'no-files') return `no file descriptors left, limit ${limit}`;
@@ -89,6 +91,9 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
 
 export const SERVICE_ROWS: ReasonRows<ServiceReason> = {
   nowhere: { text: 'runs on no node' },
+  placed: {
+    text: ({ nodes, manager }) => `on ${listNodes(nodes)}${manager === undefined ? '' : `, by ${manager}`}`,
+  },
   unreachable: { text: 'unreachable' },
   count: { text: ({ count, total, are }) => `${count} of ${total} ${are === 'unseen' ? 'unknown' : are}` },
   'all-stale': { text: 'stale', cell: 'stale' },

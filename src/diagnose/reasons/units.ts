@@ -67,7 +67,7 @@ const failedCell = ({ state, end }: ReasonOf<'failed'>): string => {
   return state === 'failed' || exit === '' ? 'failed' : exit;
 };
 
-const stoppedText = ({ how, end, by }: ReasonOf<'stopped'>): string => {
+const stoppedText = ({ how, end, by, manager }: ReasonOf<'stopped'>): string => {
   switch (how) {
     case 'disabled':
       return 'stopped, disabled at boot';
@@ -77,6 +77,8 @@ const stoppedText = ({ how, end, by }: ReasonOf<'stopped'>): string => {
       return 'never started in this boot: dropped by systemd?';
     case 'untriggered':
       return `${by} is stopped`;
+    case 'unplaced':
+      return `${manager} runs it on no node`;
     case 'stopped':
       return joined('stopped', end && resultText(end));
     default:

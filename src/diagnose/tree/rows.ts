@@ -11,7 +11,7 @@ import type {
   Verdict,
 } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { membersOf } from '../../model/lookup.ts';
+import { instancesOf } from '../../model/lookup.ts';
 import type { Dependency } from '../../model/topology/graph.ts';
 import { type DependencyNode, dependencyForest, isFolded } from '../../model/topology/graph.ts';
 import { type Service, SYSTEM_LEVEL, type Topology } from '../../model/topology.ts';
@@ -213,7 +213,7 @@ const consider = (
 ): Candidate | undefined => {
   const state = input.cluster.services.get(service.name);
   if (state === undefined) return undefined;
-  const instances = membersOf(input.cluster, service.name);
+  const instances = instancesOf(input.cluster, service.name);
   const isHit = matches === undefined || matches(serviceText(service, state));
   const hits = isHit
     ? instances

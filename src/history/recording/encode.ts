@@ -33,11 +33,12 @@ const ofInstance = (state: InstanceState) => {
   return { id, service, node, verdict, sinceMs, downSinceMs, raft, raftSinceMs, clusterSize, provenMs };
 };
 
-const ofService = ({ name, verdict, sinceMs, quorum, lacks, blockedBy, recovers }: ServiceState) => ({
+const ofService = ({ name, verdict, sinceMs, quorum, placed, lacks, blockedBy, recovers }: ServiceState) => ({
   name,
   verdict,
   sinceMs,
   quorum,
+  placed,
   lacks,
   blockedBy,
   recovers,

@@ -1,4 +1,5 @@
 /** Asks `systemctl show` and parses its output. Invalid or incomplete text gives fewer facts, never wrong ones. */
+import { managerByDropIns } from '../../model/managers.ts';
 import type { SshFailure, Trigger, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
@@ -14,6 +15,7 @@ export const UNIT_PROPERTIES = [
   'Result',
   'Type',
   'UnitFileState',
+  'DropInPaths',
   'NRestarts',
   'ExecMainStatus',
   'ExecMainCode',
@@ -188,6 +190,7 @@ export const factsOf = (properties: Properties): UnitFacts | undefined => {
     result: word(get('Result')) ?? '',
     type: word(get('Type')),
     unitFile: word(get('UnitFileState')),
+    manager: managerByDropIns(get('DropInPaths')),
     restarts: count(get('NRestarts')),
     exitHow,
     exitCode: exitHow === undefined ? undefined : count(get('ExecMainStatus')),

@@ -39,6 +39,7 @@ const SOURCE: {
   result: 'Result',
   type: 'Type',
   unitFile: 'UnitFileState',
+  manager: 'DropInPaths',
   restarts: 'NRestarts',
   exitCode: 'ExecMainStatus',
   exitHow: 'ExecMainCode',

@@ -6,6 +6,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { InstanceState, NodeState, Verdict } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
+import { isStandby } from '../../model/lookup.ts';
 import { mainServices } from '../../model/topology/graph.ts';
 import { HOST_FIGURES, hostFigures } from '../../state/figures.ts';
 import { shown, topFrame } from '../../state/state.ts';
@@ -21,7 +22,7 @@ export const calmTone = (verdict: Verdict | 'plain'): Tone =>
 /** A healthy cell is still: its latency is on its page. */
 const cellWord = (instance: InstanceState): string => {
   const { verdict, raft } = instance;
-  if (verdict === 'ok') return raft === 'leader' ? raft : '';
+  if (verdict === 'ok' && !isStandby(instance)) return raft === 'leader' ? raft : '';
   return verdict === 'blocked' ? '' : shortWord(instance);
 };
 

@@ -12,6 +12,7 @@ import type {
   ServiceState,
   Verdict,
 } from '../../model/cluster.ts';
+import { isStandby } from '../../model/lookup.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
 import { isHard } from '../../model/topology/graph.ts';
 import { width } from '../text.ts';
@@ -72,7 +73,8 @@ export const asideText = (row: ServiceRow, facts: ClusterFacts, columns: number)
 
 /** A healthy cell is still, and the row says what blocks an instance: neither needs a word. Half a word is none. */
 export const cellWord = (instance: InstanceState, columns: number): string => {
-  const word = instance.verdict === 'ok' || instance.verdict === 'blocked' ? '' : shortWord(instance);
+  const isStill = (instance.verdict === 'ok' && !isStandby(instance)) || instance.verdict === 'blocked';
+  const word = isStill ? '' : shortWord(instance);
   return width(word) > columns ? '' : word;
 };
 

@@ -6,6 +6,7 @@ import type { QuorumState } from '../../../model/cluster.ts';
 import { hostReadingsSchema } from '../../../model/host.ts';
 import { linkSchema } from '../../../model/link.ts';
 import { logLineSchema } from '../../../model/log.ts';
+import { MANAGER_NAMES } from '../../../model/managers.ts';
 import {
   conditionsSchema,
   failureKindSchema,
@@ -135,6 +136,14 @@ export const memorySchema = z.object({
       ...judged,
       name: say.service,
       quorum: quorumSchema.optional(),
+      placed: z
+        .object({
+          manager: z.enum(MANAGER_NAMES).optional(),
+          nodes,
+          isSingle: z.boolean(),
+          copies: nodes.optional(),
+        })
+        .optional(),
       lacks: say.service.optional(),
       blockedBy: z.object({ service: say.service, node: say.node.optional() }).optional(),
       recovers: z.object({ after: say.service, sinceMs: maybe }).optional(),

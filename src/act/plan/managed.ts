@@ -1,0 +1,66 @@
+/** Finds what an action would do behind the back of whoever decides where a unit runs. Pure. */
+
+import { placerOf } from '../../diagnose/next-steps/placed.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { verbs } from '../../model/actions/verbs.ts';
+import { MANAGER_NAMES, MANAGERS, runsManager } from '../../model/managers.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import { isArmed, isDisabled, isDownForGood } from '../../model/unit.ts';
+import { newestFacts, pulledIn } from './affected-units.ts';
+import type { HazardInput } from './hazards.ts';
+
+const unitHazard = (
+  { cluster, topology, target, verb, own }: HazardInput,
+  unit: UnitFacts,
+): readonly string[] => {
+  const name = unitLabel(unit.unit);
+  const isDown = isDownForGood(unit);
+  // An own command is not known to start what is down.
+  if (isDown && (own !== undefined || !(verbs[verb].needsHealth || verb === 'enable'))) return [];
+  const placer = placerOf(cluster, target.node, unit);
+  if (placer !== undefined) {
+    const who = `${placer.manager} ${placer.isGuess ? 'may decide' : 'decides'} where ${name} runs`;
+    if (verb === 'enable') return [`${who}: a start at boot may run it twice`];
+    return [
+      `${who}: ${isDown ? 'a start from here may run it twice' : 'it may take this for a failure, and move it'}`,
+    ];
+  }
+  if (verb === 'enable' || !isDisabled(unit) || unit.triggers?.some(isArmed)) return [];
+  if (isDown)
+    return [`${name} is disabled on ${target.node}: it may be meant to stay down, or to run elsewhere`];
+  const { placed } = cluster.services.get(serviceByUnit(topology, unit.unit)?.name ?? '') ?? {};
+  return placed?.isSingle
+    ? [`something else decides where ${name} runs: it may start a second copy meanwhile`]
+    : [];
+};
+
+/** A manager that stops takes down what it runs on its node, also what has no unit and cannot be seen from here. */
+const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: HazardInput): readonly string[] =>
+  MANAGER_NAMES.flatMap((name) => {
+    const { units: own, restsOn = [], dropIn } = MANAGERS[name];
+    const placed = (snapshot?.units ?? []).filter(
+      (unit) => !isDownForGood(unit) && placerOf(cluster, target.node, unit)?.manager === name,
+    );
+    const stops = (names: readonly string[]) =>
+      [...units, ...takesAlong].some((unit) => names.includes(unit));
+    const runs = runsManager(snapshot, name) ?? (stops(own) || placed.length > 0);
+    // Keepalived mostly moves nothing but an address, and that is its purpose.
+    if (!runs || !stops([...own, ...restsOn]) || (dropIn === undefined && placed.length === 0)) return [];
+    const such =
+      placed.length === 0 ? '' : `, such as ${sentenceList(placed.map(({ unit }) => unitLabel(unit)))}`;
+    return [`${name} stops or moves what it runs on ${target.node}${such}`];
+  });
+
+/** The hazards of acting on a unit that somebody else places or has disabled, and of stopping a cluster manager. */
+export const managedHazards = (input: HazardInput): readonly string[] => {
+  const { verb, units, takesAlong, starts } = input;
+  const { interrupts, needsHealth } = verbs[verb];
+  if (!interrupts && !needsHealth && verb !== 'enable' && verb !== 'cancel') return [];
+  const factsOf = (unit: string) => newestFacts(input, unit);
+  // A restart starts what its unit requires or wants, as a start does.
+  const needed = interrupts && needsHealth ? pulledIn(input, units, factsOf) : [];
+  const all = [...units, ...takesAlong, ...starts, ...needed].flatMap((unit) => factsOf(unit) ?? []);
+  return [...all.flatMap((unit) => unitHazard(input, unit)), ...(interrupts ? managerHazards(input) : [])];
+};

@@ -1,0 +1,151 @@
+/**
+ * Judges a service whose unit the boot does not start, because a cluster manager or a person chooses its node. Where it
+ * does not run, it stands by. It has a fault when it runs nowhere, or on more nodes than it should. Pure.
+ */
+
+import type { ClusterFacts, InstanceState, Placed } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { unitOn } from '../../model/lookup.ts';
+import { managerOn, runsManager } from '../../model/managers.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import type { Reason } from '../../model/reason.ts';
+import { isMinor } from '../../model/topology/graph.ts';
+import { hasSeveral } from '../../model/topology/service-units.ts';
+import type { Service } from '../../model/topology.ts';
+import {
+  hasFailed,
+  isDisabled,
+  isDownForGood,
+  isMissing,
+  isStopping,
+  isUp,
+  unitIn,
+} from '../../model/unit.ts';
+import { ourTimeAt } from '../facts/node-clock.ts';
+import { reasonCell } from '../reasons/text.ts';
+import type { JudgeInput } from './judge-input.ts';
+import type { InstanceReading } from './judge-instance.ts';
+
+/** Two nodes are not polled at the same moment, so a move may look like two copies for so long, ms. */
+const OVERLAP_MS = 5000;
+/** Copies that start within this time of each other, as in a deployment, are meant to run side by side, ms. */
+const DEPLOYMENT_MS = 60_000;
+
+/** It is disabled, and neither a trigger nor another unit starts it. */
+export const missesBoot = ({ relations, units }: ClusterFacts, node: NodeName, unit: UnitFacts): boolean =>
+  isDisabled(unit) &&
+  unit.triggers === undefined &&
+  !relations
+    .get(node)
+    ?.some(
+      (other) =>
+        [...other.requires, ...other.wants, ...other.bindsTo].includes(unit.unit) &&
+        !isDisabled(unitIn(units.get(node), other.unit) ?? {}),
+    );
+
+type Copy = Pick<InstanceState, 'node'> & { readonly unit: UnitFacts };
+
+const startedAt = (facts: ClusterFacts, { node, unit }: Copy): number =>
+  (unit.activeEnterMs && ourTimeAt(facts.clocks.get(node) ?? [], unit.activeEnterMs)) ?? -Infinity;
+
+/** Each of them was seen to run well after the last one had started. */
+const runTogether = (facts: ClusterFacts, copies: readonly Copy[]): boolean => {
+  const lastMs = Math.max(...copies.map((copy) => startedAt(facts, copy)));
+  return copies.every(
+    ({ node, unit }) => isUp(unit) && (facts.units.get(node)?.atMs ?? 0) > lastMs + OVERLAP_MS,
+  );
+};
+
+/** Its manager has started it, and still watches it. */
+const isControlled = (facts: ClusterFacts, { node, unit: { manager } }: Copy): boolean =>
+  manager !== undefined && runsManager(facts.units.get(node), manager) !== false;
+
+/** Where the service belongs now; undefined for one that the boot starts. `readings`: its instances, each judged alone. */
+export const placedOf = (
+  { facts, previous, nowMs }: JudgeInput,
+  service: Service,
+  readings: readonly InstanceReading[],
+): Placed | undefined => {
+  const before = previous?.services.get(service.name)?.placed;
+  const isHinted = readings.some(({ unit }) => unit && (unit.manager !== undefined || isDisabled(unit)));
+  if ((!isHinted && before === undefined) || service.quorum || isMinor(service) || hasSeveral(service))
+    return undefined;
+  // Neither the drop-in nor the state at boot grows old with the snapshot.
+  const known = readings.flatMap(({ node }): Copy[] => {
+    const unit = unitOn({ facts }, node, service.unit);
+    return unit === undefined || isMissing(unit) ? [] : [{ node, unit }];
+  });
+  const running = readings.flatMap(({ node, unit, unreachable }): Copy[] =>
+    unit === undefined || unreachable || isDownForGood(unit) || isStopping(unit) ? [] : [{ node, unit }],
+  );
+  const marked = known.find(({ unit }) => unit.manager !== undefined)?.unit.manager;
+  const manager = marked ?? (running.length === 0 ? before?.manager : undefined);
+  const isLeftToOthers =
+    known.length > 0 &&
+    known.every(({ node, unit }) => missesBoot(facts, node, unit)) &&
+    readings.every(({ node, unreachable }) => unreachable || facts.units.has(node));
+  if (manager === undefined && !isLeftToOthers) return undefined;
+
+  const { nodes: held = [], isSingle = false } = before ?? {};
+  const same: Placed = { manager: manager ?? before?.manager, nodes: held, isSingle };
+  const nodes = running.map(({ node }) => node);
+  const [first, ...others] = running;
+  if (first === undefined || running.length < held.length) return same;
+  if (others.length === 0) {
+    const hasMoved = held.length === 1 && held[0] !== first.node;
+    // A manager's clone may get a second copy at any time, when a node comes back.
+    const isLongAlone =
+      manager === undefined &&
+      known.some(({ unit }) => isDownForGood(unit)) &&
+      nowMs - startedAt(facts, first) > DEPLOYMENT_MS;
+    return { ...same, nodes, isSingle: isSingle || hasMoved || isLongAlone };
+  }
+  if (running.length === held.length) return { ...same, nodes };
+  if (!runTogether(facts, running)) return same;
+  const isStray = manager !== undefined && !running.every((copy) => isControlled(facts, copy));
+  return isSingle || isStray ? { ...same, copies: nodes } : { ...same, nodes };
+};
+
+const judged = (
+  reading: InstanceReading,
+  verdict: InstanceReading['verdict'],
+  reason: Reason,
+): InstanceReading => ({
+  ...reading,
+  verdict,
+  reason,
+  word: reasonCell(reason),
+  explainable: false,
+});
+
+/** The instances of a placed service, judged together. */
+export const withPlacement = (
+  facts: ClusterFacts,
+  { manager, nodes, copies = [] }: Placed,
+  readings: readonly InstanceReading[],
+): readonly InstanceReading[] => {
+  const isDown = ({ unit, unreachable }: InstanceReading): boolean =>
+    unit !== undefined && !unreachable && isDownForGood(unit);
+  const running = readings.filter((one) => one.unit !== undefined && !one.unreachable && !isDown(one)).length;
+  const failed = readings.filter(({ unit }) => hasFailed(unit));
+  const installed = readings.filter(({ unit }) => !isMissing(unit));
+  // Where it has failed tells most about why it runs nowhere, and then where it ran last.
+  const [blamed = readings] = [
+    running === 0 ? failed : [],
+    readings.filter(({ node }) => nodes.includes(node)),
+    installed,
+  ].filter(({ length }) => length > 0);
+  const isComplete = running >= Math.max(1, nodes.length);
+  return readings.map((reading) => {
+    if (copies.includes(reading.node))
+      return judged(reading, 'degraded', { kind: 'duplicate', nodes: copies });
+    if (!isDown(reading)) return reading;
+    if (isComplete || !blamed.includes(reading))
+      return { ...judged(reading, 'ok', { kind: 'standby' }), checks: [], stale: false };
+    if (running > 0 || reading.reason?.kind !== 'stopped') return reading;
+    const by = manager ?? managerOn(facts.units.get(reading.node));
+    return by === undefined
+      ? reading
+      : judged(reading, 'down', { kind: 'stopped', how: 'unplaced', manager: by });
+  });
+};

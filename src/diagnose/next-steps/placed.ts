@@ -1,0 +1,52 @@
+/** Leaves a service that a cluster manager places to that manager: no step starts or restarts its unit. Pure. */
+
+import type { Cluster } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { subjectUnit } from '../../model/lookup.ts';
+import { MANAGERS, type ManagerName, managerOn } from '../../model/managers.ts';
+import type { UnitFacts } from '../../model/observation.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import { topologyAt } from '../../model/topology/same-unit.ts';
+import { isDisabled } from '../../model/unit.ts';
+import type { Proposal } from './proposal.ts';
+
+/** `isGuess`: the unit is disabled, and the manager runs beside it. */
+export type Placer = { readonly manager: ManagerName; readonly isGuess: boolean };
+
+/** The cluster manager that starts and stops a unit; usually undefined. */
+export const placerOf = (cluster: Cluster, node: NodeName, unit: UnitFacts): Placer | undefined => {
+  const service = serviceByUnit(topologyAt(cluster, node), unit.unit);
+  const proved = unit.manager ?? cluster.services.get(service?.name ?? '')?.placed?.manager;
+  const isFree = isDisabled(unit) && unit.triggers === undefined;
+  const manager = proved ?? (isFree ? managerOn(cluster.facts.units.get(node)) : undefined);
+  return manager && { manager, isGuess: proved === undefined };
+};
+
+/** The proposals with one step for a person in the place of all starts of each such service. */
+export const leftToManagers = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] => {
+  const steps = new Map<string, Proposal>();
+  for (const one of proposals) {
+    const { action, expectedMs: _, ...byHand } = one;
+    const target = action?.verb === 'restart' || action?.verb === 'rerun' ? action.target : undefined;
+    const unit = target && subjectUnit(cluster, target);
+    const placer = unit && placerOf(cluster, target.node, unit);
+    if (placer === undefined || target?.kind !== 'instance') {
+      steps.set(`${steps.size}`, one);
+      continue;
+    }
+    const { manager, isGuess } = placer;
+    const id = `manager ${target.service}`;
+    const { nodes = [], brings = [] } = steps.get(id) ?? {};
+    steps.set(id, {
+      ...byHand,
+      id,
+      about: target,
+      words: `ask ${manager} about ${target.service} (${MANAGERS[manager].status})`,
+      why: `${manager} ${isGuess ? 'may place' : 'places'} it: a start from here may run it twice`,
+      lastResort: false,
+      nodes: [...nodes, ...one.nodes],
+      brings: [...brings, ...one.brings],
+    });
+  }
+  return [...steps.values()];
+};

@@ -1,0 +1,55 @@
+/** Knows the cluster managers: programs that decide on which node a unit runs, and start and stop it there. Pure. */
+
+import type { NodeUnits } from './observation.ts';
+import type { UnitName } from './topology.ts';
+import { isDownForGood, unitIn } from './unit.ts';
+
+export const MANAGER_NAMES = ['Pacemaker', 'drbd-reactor', 'Keepalived'] as const;
+export type ManagerName = (typeof MANAGER_NAMES)[number];
+
+type Manager = {
+  /** The units as which it runs. */
+  readonly units: readonly UnitName[];
+  /** Other units that it cannot run without. */
+  readonly restsOn?: readonly UnitName[];
+  /** The file that it puts into `/run/systemd/system/UNIT.d`. Without one, nothing proves which units it places. */
+  readonly dropIn?: string;
+  /** The command that tells an operator what it has decided. */
+  readonly status: string;
+};
+
+export const MANAGERS: Readonly<Record<ManagerName, Manager>> = {
+  // It writes the drop-in before a start, and removes it before a stop (lib/services/systemd.c).
+  Pacemaker: {
+    units: ['pacemaker.service', 'pacemaker_remote.service'],
+    restsOn: ['corosync.service'],
+    dropIn: '50-pacemaker.conf',
+    status: 'crm_mon -1rf',
+  },
+  // See drbd-reactor.promoter(5).
+  'drbd-reactor': {
+    units: ['drbd-reactor.service'],
+    dropIn: 'reactor.conf',
+    status: 'drbd-reactorctl status',
+  },
+  // Its notify scripts may start anything.
+  Keepalived: { units: ['keepalived.service'], status: 'journalctl -u keepalived' },
+};
+
+/** The manager whose drop-in is among the `DropInPaths` of a unit; usually undefined. */
+export const managerByDropIns = (paths = ''): ManagerName | undefined => {
+  const files = paths
+    .split(' ')
+    .flatMap((path) => (path.startsWith('/run/systemd/system/') ? path.split('/').slice(-1) : []));
+  return MANAGER_NAMES.find((name) => files.some((file) => file === MANAGERS[name].dropIn));
+};
+
+/** Whether the manager runs on the node, or is about to; undefined if its unit is not watched there. */
+export const runsManager = (snapshot: NodeUnits | undefined, name: ManagerName): boolean | undefined => {
+  const units = MANAGERS[name].units.flatMap((unit) => unitIn(snapshot, unit) ?? []);
+  return units.length === 0 ? undefined : !units.every(isDownForGood);
+};
+
+/** The first manager that is watched on the node. It may place a disabled unit there, which is a guess. */
+export const managerOn = (snapshot: NodeUnits | undefined): ManagerName | undefined =>
+  MANAGER_NAMES.find((name) => runsManager(snapshot, name) !== undefined);
