@@ -5,11 +5,11 @@ import { fileURLToPath } from 'node:url';
 export const labScript = fileURLToPath(new URL('lab.sh', import.meta.url));
 
 /** What runs on the hosts. Each cluster has its own stories. */
-const isShop = process.env.LAB_CLUSTER === 'shop';
-export const stories = `test/lab/stories/${isShop ? 'shop/' : ''}*.test.ts`;
+const folder = ['shop', 'archive'].find((name) => name === process.env.LAB_CLUSTER);
+export const stories = `test/lab/stories/${folder === undefined ? '' : `${folder}/`}*.test.ts`;
 
 /** Each story file has a lab to itself while it runs, so as many files run at a time as there are labs. */
-export const storyLabs = isShop ? ['story1'] : ['story1', 'story2'];
+export const storyLabs = folder === undefined ? ['story1', 'story2'] : ['story1'];
 
 /** The folder of the packages and of all labs. */
 export const labHome = process.env.LAB_DIR || join(process.env.XDG_CACHE_HOME || '/var/tmp', 'plasmatop-lab');

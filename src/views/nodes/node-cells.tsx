@@ -40,7 +40,7 @@ const ServiceCell = ({ instance, width, isDead, isCursor }: ServiceProps) => {
   const whole = instance && width >= WORDS_FROM && !isDead ? cellWord(instance) : '';
   // Half a word is none.
   const word = whole.length + 3 <= width ? whole : '';
-  const mark = verdict === undefined ? symbols.dot : glyph(verdict);
+  const mark = verdict === undefined || isStandby(instance) ? symbols.dot : glyph(verdict);
   return (
     <Cell
       width={width}

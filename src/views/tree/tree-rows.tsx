@@ -8,6 +8,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { InstanceState, LevelState, NodeState, Verdict } from '../../model/cluster.ts';
+import { isStandby } from '../../model/lookup.ts';
 import { formatLatency, plural } from '../../model/text/durations.ts';
 import { instanceFiguresOf, together } from '../../state/figures.ts';
 import { shown } from '../../state/state.ts';
@@ -66,10 +67,18 @@ type InstancesProps = { readonly instances: readonly InstanceState[] };
 
 const Cells = ({ instances, cells }: InstancesProps & { readonly cells: NodeCells }) => {
   const cluster = useCluster();
+  const { symbols } = useTheme();
   return [...cluster.nodes.keys()].map((name) => {
     const instance = instances.find(({ node }) => node === name);
     if (instance === undefined) return <Box key={name} width={cells.width} flexShrink={0} />;
     const words = cellWord(instance, cells.width - 2);
+    // A standby must not look like one more copy that runs.
+    if (isStandby(instance))
+      return (
+        <Cell key={name} tone="faint" width={cells.width} flexShrink={0}>
+          {`${symbols.dot} ${words}`.trimEnd()}
+        </Cell>
+      );
     return <Mark key={name} verdict={shownVerdict(instance, cluster)} words={words} width={cells.width} />;
   });
 };

@@ -1,0 +1,78 @@
+/** Tests the console beside a real Pacemaker, which decides where archive-web runs. */
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { bareDesk, type Desk, lab, type Node, nodes, onHost, shown, statusSays } from '../../hosts.ts';
+import { ownLab } from '../../script.ts';
+
+const healthy = /All 6 services on 3 nodes are healthy/;
+const faults = fileURLToPath(new URL('../../archive/faults.sh', import.meta.url));
+
+/** Stages an event of the archive's README until the story ends. */
+const stage = async (name: string): Promise<void> => {
+  onTestFinished(async () => void (await execa(faults, ['undo', name], { env: ownLab() })));
+  await execa(faults, ['stage', name], { env: ownLab() });
+};
+
+/** The nodes on which archive-web runs. */
+const holders = async (): Promise<readonly Node[]> => {
+  const states = await Promise.all(nodes.map((node) => shown(node, 'archive-web', 'ActiveState')));
+  return nodes.filter((_, at) => states[at] === 'active');
+};
+
+/** The plan of a dry run. */
+const planOf = async ({ run }: Desk, ...words: readonly string[]): Promise<unknown> =>
+  (await run(...words, '--dry-run', '--json')).stdout
+    .split('\n')
+    .map((line) => JSON.parse(line) as { readonly kind: string })
+    .find(({ kind }) => kind === 'plan');
+
+const front = async (): Promise<{ readonly holder: Node; readonly other: Node }> => {
+  const [holder = 'node01'] = await holders();
+  return { holder, other: holder === 'node01' ? 'node02' : 'node01' };
+};
+
+describe.skipIf(inject('whyNoLab') !== '')('a unit that Pacemaker places', () => {
+  beforeEach(() => expect.poll(() => lab('settled'), { timeout: 100_000, interval: 1000 }).toBe(''));
+
+  it('moves without a fault, and is neither started nor restarted on a plain yes', async () => {
+    const { holder, other } = await front();
+    const at = bareDesk();
+    const screen = await at.open(120);
+    await screen.until(new RegExp(`on ${holder}, by Pacemaker`), 60_000);
+
+    await stage('B1');
+    await screen.until((text) => healthy.test(text) && text.includes(`on ${other}, by Pacemaker`), 60_000);
+    screen.press('3');
+    await screen.until(new RegExp(`moved from ${holder} to ${other}`));
+
+    const hazards = [expect.stringContaining('Pacemaker')];
+    expect(await planOf(at, 'start', `archive-web@${holder}`)).toMatchObject({
+      typed: 'archive-web',
+      hazards,
+    });
+    expect(await planOf(at, 'restart', `corosync@${other}`)).toMatchObject({ typed: 'corosync', hazards });
+    expect((await at.run('restart', 'archive-web', '--rolling', '--yes')).exitCode).not.toBe(0);
+    expect(await holders()).toEqual([other]);
+  });
+
+  it('is down when it runs nowhere, also for a console that opens later, and the fix leaves it so', async () => {
+    const at = bareDesk();
+    await statusSays(at, healthy);
+    await stage('A2');
+    await expect.poll(holders, { timeout: 60_000, interval: 500 }).toEqual([]);
+
+    const screen = await at.open(120);
+    await screen.until(/archive-web is down .*: Pacemaker runs it on no node/, 60_000);
+    await screen.until(/ask Pacemaker about archive-web/);
+    screen.press('F');
+    await screen.until(/the console can do no step/);
+  });
+
+  it('is a fault when somebody starts a second copy', async () => {
+    const { other } = await front();
+    onTestFinished(async () => void (await onHost(other, 'systemctl', 'stop', 'archive-web')));
+    await onHost(other, 'systemctl', 'start', 'archive-web');
+    await statusSays(bareDesk(), /archive-web runs more than once: on node01 and node02/);
+  });
+});
