@@ -4,13 +4,13 @@ import type { LatestAnswers } from './answers.ts';
 import type { CauseId, Contradiction, RootCause } from './cause.ts';
 import type { HostFault, HostReadings } from './host.ts';
 import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './inventory.ts';
-import type { ManagerName } from './managers.ts';
 import type {
   FeedName,
   FeedState,
   JobEnd,
   LinkState,
   LogLine,
+  ManagerName,
   NodeUnits,
   ProbeFailureKind,
   ProbeResult,

@@ -1,11 +1,8 @@
 /** Knows the cluster managers: programs that decide on which node a unit runs, and start and stop it there. Pure. */
 
-import type { NodeUnits } from './observation.ts';
+import type { ManagerName, NodeUnits } from './observation.ts';
 import type { UnitName } from './topology.ts';
 import { isDownForGood, unitIn } from './unit.ts';
-
-export const MANAGER_NAMES = ['Pacemaker', 'drbd-reactor', 'Keepalived'] as const;
-export type ManagerName = (typeof MANAGER_NAMES)[number];
 
 type Manager = {
   /** The units as which it runs. */
@@ -35,6 +32,8 @@ export const MANAGERS: Readonly<Record<ManagerName, Manager>> = {
   // Its notify scripts may start anything.
   Keepalived: { units: ['keepalived.service'], status: 'journalctl -u keepalived' },
 };
+
+export const MANAGER_NAMES = Object.keys(MANAGERS) as readonly ManagerName[];
 
 /** The manager whose drop-in is among the `DropInPaths` of a unit; usually undefined. */
 export const managerByDropIns = (paths = ''): ManagerName | undefined => {

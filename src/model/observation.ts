@@ -11,7 +11,6 @@ import type { NodeName } from './inventory.ts';
 import { linkSchema } from './link.ts';
 import { logLineSchema, logSampleSchema } from './log.ts';
 import { makeupSchema } from './makeup.ts';
-import { MANAGER_NAMES } from './managers.ts';
 import { plannedWorkSchema } from './planned-work.ts';
 import * as say from './schema.ts';
 import { vitalsSchema } from './vitals.ts';
@@ -206,6 +205,10 @@ const crashSeriesSchema = z.object({
 /** Crashes of a unit that systemd starts again each time. Times on the node's monotonic clock, ms. */
 export type CrashSeries = say.Shape<typeof crashSeriesSchema>;
 
+export const managerSchema = z.enum(['Pacemaker', 'drbd-reactor', 'Keepalived']);
+/** A program that decides on which node a unit runs: see `managers.ts`. */
+export type ManagerName = say.Shape<typeof managerSchema>;
+
 const unitSchema = z.object({
   ...unitEndSchema.shape,
   unit: say.unit,
@@ -221,7 +224,7 @@ const unitSchema = z.object({
   sub: say.word,
   unitFile: say.word.optional(),
   /** The cluster manager whose drop-in it has. Pacemaker's is only there where Pacemaker has started the unit. */
-  manager: z.enum(MANAGER_NAMES).optional(),
+  manager: managerSchema.optional(),
   restarts: maybe,
   mainPid: maybe,
   statusText: say.unsaid.optional(),

@@ -6,8 +6,7 @@
 import type { BodyField } from './checks/check-kind.ts';
 import type { DiskFault, HostFault, Lack, SlowLinkFault } from './host.ts';
 import type { NodeName } from './inventory.ts';
-import type { ManagerName } from './managers.ts';
-import type { ProbeFailureKind, UnitEnd } from './observation.ts';
+import type { ManagerName, ProbeFailureKind, UnitEnd } from './observation.ts';
 import type { ServiceName, UnitName } from './topology.ts';
 import type { ProcessFault } from './vitals.ts';
 

@@ -8,13 +8,11 @@ import type { UnitFacts } from '../../model/observation.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isArmed, isDisabled, isDownForGood } from '../../model/unit.ts';
-import { newestFacts, pulledIn } from './affected-units.ts';
-import type { HazardInput } from './hazards.ts';
+import { newestFacts, pulledIn, type Reach, type Site } from './affected-units.ts';
 
-const unitHazard = (
-  { cluster, topology, target, verb, own }: HazardInput,
-  unit: UnitFacts,
-): readonly string[] => {
+type Action = Site & Reach;
+
+const unitHazard = ({ cluster, topology, target, verb, own }: Action, unit: UnitFacts): readonly string[] => {
   const name = unitLabel(unit.unit);
   const isDown = isDownForGood(unit);
   // An own command is not known to start what is down.
@@ -37,7 +35,7 @@ const unitHazard = (
 };
 
 /** A manager that stops takes down what it runs on its node, also what has no unit and cannot be seen from here. */
-const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: HazardInput): readonly string[] =>
+const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: Action): readonly string[] =>
   MANAGER_NAMES.flatMap((name) => {
     const { units: own, restsOn = [], dropIn } = MANAGERS[name];
     const placed = (snapshot?.units ?? []).filter(
@@ -54,7 +52,7 @@ const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: Hazard
   });
 
 /** The hazards of acting on a unit that somebody else places or has disabled, and of stopping a cluster manager. */
-export const managedHazards = (input: HazardInput): readonly string[] => {
+export const managedHazards = (input: Action): readonly string[] => {
   const { verb, units, takesAlong, starts } = input;
   const { interrupts, needsHealth } = verbs[verb];
   if (!interrupts && !needsHealth && verb !== 'enable' && verb !== 'cancel') return [];

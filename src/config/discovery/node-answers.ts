@@ -3,7 +3,8 @@
  * that would start a service is not touched. Pure.
  */
 import { isIP } from 'node:net';
-import { type ManagerName, managerByDropIns } from '../../model/managers.ts';
+import { managerByDropIns } from '../../model/managers.ts';
+import type { ManagerName } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { killedAfter, remoteCommand, remoteSequence } from '../../model/text/shell-quote.ts';
 import { userUnit } from '../../model/topology/service-units.ts';

@@ -80,10 +80,7 @@ export const placedOf = (
   );
   const marked = known.find(({ unit }) => unit.manager !== undefined)?.unit.manager;
   const manager = marked ?? (running.length === 0 ? before?.manager : undefined);
-  const isLeftToOthers =
-    known.length > 0 &&
-    known.every(({ node, unit }) => missesBoot(facts, node, unit)) &&
-    readings.every(({ node, unreachable }) => unreachable || facts.units.has(node));
+  const isLeftToOthers = known.length > 0 && known.every(({ node, unit }) => missesBoot(facts, node, unit));
   if (manager === undefined && !isLeftToOthers) return undefined;
 
   const { nodes: held = [], isSingle = false } = before ?? {};
@@ -129,10 +126,11 @@ export const withPlacement = (
   const running = readings.filter((one) => one.unit !== undefined && !one.unreachable && !isDown(one)).length;
   const failed = readings.filter(({ unit }) => hasFailed(unit));
   const installed = readings.filter(({ unit }) => !isMissing(unit));
-  // Where it has failed tells most about why it runs nowhere, and then where it ran last.
+  // Where it has failed tells most about why it runs nowhere, then where it ran last. It may run on a node not yet polled.
   const [blamed = readings] = [
     running === 0 ? failed : [],
     readings.filter(({ node }) => nodes.includes(node)),
+    readings.filter(({ unit }) => unit === undefined),
     installed,
   ].filter(({ length }) => length > 0);
   const isComplete = running >= Math.max(1, nodes.length);

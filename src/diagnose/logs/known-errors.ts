@@ -80,7 +80,7 @@ const SIGNS: readonly Sign[] = [
     first: 'replace that certificate, or trust its issuer',
   },
   {
-    says: /could not resolve|name or service not known|temporary failure in name resolution|no such host|ENOTFOUND|EAI_AGAIN/iu,
+    says: /could not resolve|name or service not known|temporary failure in name resolution|no such host|\bENOTFOUND|EAI_AGAIN/iu,
     why: 'a name that it needs does not resolve there',
     first: 'fix DNS on its node, or the name in its settings',
   },

@@ -3,15 +3,15 @@
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { subjectUnit } from '../../model/lookup.ts';
-import { MANAGERS, type ManagerName, managerOn } from '../../model/managers.ts';
-import type { UnitFacts } from '../../model/observation.ts';
+import { MANAGERS, managerOn } from '../../model/managers.ts';
+import type { ManagerName, UnitFacts } from '../../model/observation.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import { isDisabled } from '../../model/unit.ts';
 import type { Proposal } from './proposal.ts';
 
 /** `isGuess`: the unit is disabled, and the manager runs beside it. */
-export type Placer = { readonly manager: ManagerName; readonly isGuess: boolean };
+type Placer = { readonly manager: ManagerName; readonly isGuess: boolean };
 
 /** The cluster manager that starts and stops a unit; usually undefined. */
 export const placerOf = (cluster: Cluster, node: NodeName, unit: UnitFacts): Placer | undefined => {

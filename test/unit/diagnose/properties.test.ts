@@ -377,6 +377,7 @@ describe('the roll-up', () => {
             return (
               instance?.verdict === 'down' ||
               instance?.verdict === 'blocked' ||
+              instance?.reason?.kind === 'standby' ||
               state.nodes.get(instance?.node ?? '')?.reachable === false ||
               (instance !== undefined && isRefusing(instance))
             );

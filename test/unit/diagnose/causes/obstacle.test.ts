@@ -89,6 +89,11 @@ describe('the obstacle to a start', () => {
     expect(obstacleOf(unit('iam', FAILED), [line(text), line('exiting')])?.why).toBe(why);
   });
 
+  test('is not DNS where Python misses a module', () => {
+    const missing = line("ModuleNotFoundError: No module named 'yaml'");
+    expect(obstacleOf(unit('iam', FAILED), [missing, line('exiting')])?.why ?? '').not.toContain('resolve');
+  });
+
   test('is nothing that the program says it can do without', () => {
     const optional = line('open /etc/iam/extra.toml: no such file or directory, using defaults');
     expect(obstacleOf(unit('iam', FAILED), [optional, line('fatal: invalid token_ttl')])).toBeUndefined();

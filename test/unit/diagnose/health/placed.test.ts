@@ -40,7 +40,7 @@ const pacemaker = siteWith('corosync', 'pacemaker');
 type Look = readonly [ash: Facts, birch: Facts, cedar: Facts, onAsh?: Readonly<Record<string, Facts>>];
 
 /** The judgement after these states of ledger, 10 s apart. All other units run, unless `onAsh` says otherwise. */
-const after = (site: World, ...looks: readonly Look[]): Cluster =>
+const judgedAfter = (site: World, ...looks: readonly Look[]): Cluster =>
   judged(
     looks.reduce((before, look) => {
       const next = NODES.reduce(
@@ -75,7 +75,10 @@ describe.each([
   ['a script', siteWith(), ON],
 ])('a unit that %s places', (_, site, runs) => {
   test('is healthy on one node, and its move is an event', () => {
-    const [before, moved] = [after(site, [runs, OFF, OFF]), after(site, [runs, OFF, OFF], [OFF, runs, OFF])];
+    const [before, moved] = [
+      judgedAfter(site, [runs, OFF, OFF]),
+      judgedAfter(site, [runs, OFF, OFF], [OFF, runs, OFF]),
+    ];
     for (const cluster of [before, moved]) {
       expect(cluster.headline).toMatchObject({ verdict: 'ok' });
       expect(cluster.headline.cause).toBeUndefined();
@@ -86,7 +89,7 @@ describe.each([
   });
 
   test('is only a warning where it has failed, while it runs elsewhere', () => {
-    const cluster = after(site, [FAILED, runs, OFF]);
+    const cluster = judgedAfter(site, [FAILED, runs, OFF]);
     expect(cluster.headline.sentence).toBe('ledger has failed on ash.');
     expect([cluster.verdict, fixActions(cluster)]).toEqual(['ok', []]);
   });
@@ -110,15 +113,20 @@ describe.each([
     ],
     ['never seen to run', [[OFF, OFF, OFF]], 'stopped ledger on ash, birch, cedar'],
   ])('is down when it runs nowhere, and no step starts it: %s', (_name, looks, cause) => {
-    const cluster = after(site, ...looks);
+    const cluster = judgedAfter(site, ...looks);
     expect([cluster.verdict, ...causes(cluster)]).toEqual(['down', cause]);
     expect(cluster.headline.users).toContain('No bookings');
     expect(fixActions(cluster)).toEqual([]);
     expect(plannedSteps(cluster).at(-1)?.why).toMatch(/Pacemaker .* may run it twice|is disabled on/);
   });
 
+  test('is not known to be down before all nodes have answered', () => {
+    const cluster = judged(looked(site, 'birch', [unit('ledger', OFF)]));
+    expect([cluster.services.get('ledger')?.verdict, ...causes(cluster)]).toEqual(['unknown']);
+  });
+
   test('is down when its only copy hangs, whatever stands by', () => {
-    const cluster = after(site, [{ ...runs, isFrozen: true }, OFF, OFF]);
+    const cluster = judgedAfter(site, [{ ...runs, isFrozen: true }, OFF, OFF]);
     expect(cluster.services.get('ledger')?.verdict).toBe('down');
     expect(cluster.headline.users).toContain('No bookings');
   });
@@ -129,10 +137,10 @@ describe.each([
       [runs, ON, OFF],
       [runs, ON, OFF],
     ];
-    const cluster = after(site, ...looks);
+    const cluster = judgedAfter(site, ...looks);
     expect(cluster.headline.sentence).toBe('ledger runs more than once: on ash and birch.');
     expect(fixActions(cluster)).toEqual([]);
-    expect(after(site, ...looks, [runs, OFF, OFF]).verdict).toBe('ok');
+    expect(judgedAfter(site, ...looks, [runs, OFF, OFF]).verdict).toBe('ok');
   });
 
   test('is not taken for two copies while a move is seen on one node first', () => {
@@ -141,12 +149,12 @@ describe.each([
       [runs, OFF, OFF],
       [runs, fresh, OFF],
     ];
-    expect(after(site, ...looks).verdict).toBe('ok');
-    expect(after(site, ...looks, [OFF, fresh, OFF]).verdict).toBe('ok');
+    expect(judgedAfter(site, ...looks).verdict).toBe('ok');
+    expect(judgedAfter(site, ...looks, [OFF, fresh, OFF]).verdict).toBe('ok');
   });
 
   test('is restarted only where it runs, and only with its name', () => {
-    const cluster = after(site, [OFF, runs, OFF]);
+    const cluster = judgedAfter(site, [OFF, runs, OFF]);
     const targets = NODES.map((node) => target(node));
     const rollout = planOperation({
       cluster,
@@ -164,14 +172,14 @@ describe.each([
   });
 
   test('is not started by a plain yes to the restart of a unit that wants it', () => {
-    const cluster = after(site, [OFF, runs, OFF]);
+    const cluster = judgedAfter(site, [OFF, runs, OFF]);
     expect(plan(cluster, 'restart', 'ash', 'shop').hazards?.join()).toContain('ledger');
     expect(plan(cluster, 'restart', 'birch', 'shop').hazards).toBeUndefined();
   });
 });
 
 describe('Pacemaker', () => {
-  const cluster = after(pacemaker, [HELD, OFF, OFF]);
+  const cluster = judgedAfter(pacemaker, [HELD, OFF, OFF]);
 
   test.each<[Verb, string]>([
     ['restart', 'ash'],
@@ -189,7 +197,7 @@ describe('Pacemaker', () => {
 
   test('is named when it has stopped a unit that is enabled', () => {
     const stopped = { ...STOPPED, unitFile: 'enabled' };
-    const down = after(
+    const down = judgedAfter(
       pacemaker,
       [{ ...HELD, unitFile: 'enabled' }, stopped, stopped],
       [stopped, stopped, stopped],
@@ -200,7 +208,7 @@ describe('Pacemaker', () => {
 
   test('gets no rerun of a unit that it has started, and that keeps failing', () => {
     const looping = { ...HELD, active: 'activating', sub: 'auto-restart', result: 'exit-code', restarts: 3 };
-    expect(fixActions(after(pacemaker, [looping, OFF, OFF]))).toEqual([]);
+    expect(fixActions(judgedAfter(pacemaker, [looping, OFF, OFF]))).toEqual([]);
   });
 
   test.each(['pacemaker', 'corosync'])(
@@ -214,7 +222,7 @@ describe('Pacemaker', () => {
   );
 
   test('is started again with a plain yes', () => {
-    const stopped = after(pacemaker, [OFF, HELD, OFF, { pacemaker: STOPPED }]);
+    const stopped = judgedAfter(pacemaker, [OFF, HELD, OFF, { pacemaker: STOPPED }]);
     expect(fixActions(stopped)).toEqual([{ verb: 'restart', target: target('ash', 'pacemaker') }]);
     expect(plan(stopped, 'restart', 'ash', 'pacemaker').hazards).toBeUndefined();
   });
@@ -224,8 +232,8 @@ describe('Pacemaker', () => {
       [HELD, OFF, OFF],
       [HELD, HELD, OFF],
     ];
-    expect(after(pacemaker, ...grown).headline.verdict).toBe('ok');
-    const short = after(pacemaker, ...grown, [HELD, OFF, OFF]);
+    expect(judgedAfter(pacemaker, ...grown).headline.verdict).toBe('ok');
+    const short = judgedAfter(pacemaker, ...grown, [HELD, OFF, OFF]);
     expect([short.verdict, ...causes(short), ...fixActions(short)]).toEqual([
       'degraded',
       'stopped ledger on birch',
@@ -234,8 +242,10 @@ describe('Pacemaker', () => {
 
   test('runs twice what it has moved before, or has left behind when it died', () => {
     const twice = ['duplicate ledger on ash, birch'];
-    expect(causes(after(pacemaker, [HELD, OFF, OFF], [OFF, HELD, OFF], [HELD, HELD, OFF]))).toEqual(twice);
-    expect(causes(after(pacemaker, [HELD, HELD, OFF, { pacemaker: STOPPED }]))).toContain(twice[0]);
+    expect(causes(judgedAfter(pacemaker, [HELD, OFF, OFF], [OFF, HELD, OFF], [HELD, HELD, OFF]))).toEqual(
+      twice,
+    );
+    expect(causes(judgedAfter(pacemaker, [HELD, HELD, OFF, { pacemaker: STOPPED }]))).toContain(twice[0]);
   });
 });
 
@@ -243,20 +253,20 @@ describe('a service that nobody places', () => {
   const enabled = { unitFile: 'enabled' };
 
   test('has a fault where it is stopped, also if it ran disabled on all nodes', () => {
-    expect(after(siteWith(), [ON, ON, ON]).headline.verdict).toBe('ok');
-    expect(plan(after(siteWith(), [ON, ON, ON]), 'restart', 'ash').typed).toBeUndefined();
-    expect(causes(after(siteWith(), [ON, ON, ON], [ON, OFF, ON]))).toEqual(['stopped ledger on birch']);
+    expect(judgedAfter(siteWith(), [ON, ON, ON]).headline.verdict).toBe('ok');
+    expect(plan(judgedAfter(siteWith(), [ON, ON, ON]), 'restart', 'ash').typed).toBeUndefined();
+    expect(causes(judgedAfter(siteWith(), [ON, ON, ON], [ON, OFF, ON]))).toEqual(['stopped ledger on birch']);
   });
 
   test('may be started on one node after the other', () => {
     const fresh = { ...ON, activeEnterMs: 1_001_000 };
-    expect(after(siteWith(), [fresh, OFF, OFF], [fresh, fresh, fresh]).verdict).toBe('ok');
+    expect(judgedAfter(siteWith(), [fresh, OFF, OFF], [fresh, fresh, fresh]).verdict).toBe('ok');
   });
 
   test('is started by the fix where it is enabled, beside Pacemaker too, and never where it is disabled', () => {
-    const stopped = after(pacemaker, [enabled, { ...STOPPED, ...enabled }, enabled]);
+    const stopped = judgedAfter(pacemaker, [enabled, { ...STOPPED, ...enabled }, enabled]);
     expect(fixActions(stopped)).toEqual([{ verb: 'restart', target: target('birch') }]);
-    const disabled = after(siteWith(), [enabled, OFF, enabled]);
+    const disabled = judgedAfter(siteWith(), [enabled, OFF, enabled]);
     expect([causes(disabled), fixActions(disabled)]).toEqual([['stopped ledger on birch'], []]);
     expect(plannedSteps(disabled)[0]?.why).toContain('ledger is disabled on birch');
   });
@@ -269,6 +279,6 @@ describe('a service that nobody places', () => {
       siteWith(),
       NODES.map((node) => ({ kind: 'relations', node, answer })),
     );
-    expect(causes(after(site, [ON, OFF, ON]))).toEqual(['stopped ledger on birch']);
+    expect(causes(judgedAfter(site, [ON, OFF, ON]))).toEqual(['stopped ledger on birch']);
   });
 });
