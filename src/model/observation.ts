@@ -205,7 +205,7 @@ const crashSeriesSchema = z.object({
 /** Crashes of a unit that systemd starts again each time. Times on the node's monotonic clock, ms. */
 export type CrashSeries = say.Shape<typeof crashSeriesSchema>;
 
-export const managerSchema = z.enum(['Pacemaker', 'drbd-reactor', 'Keepalived']);
+const managerSchema = z.enum(['Pacemaker', 'drbd-reactor', 'Keepalived']);
 /** A program that decides on which node a unit runs: see `managers.ts`. */
 export type ManagerName = say.Shape<typeof managerSchema>;
 

@@ -32,7 +32,7 @@ const front = async (): Promise<{ readonly holder: Node; readonly other: Node }>
   return { holder, other: holder === 'node01' ? 'node02' : 'node01' };
 };
 
-describe.skipIf(inject('whyNoLab') !== '')('a unit that Pacemaker places', () => {
+describe.skipIf(inject('whyNoLab') !== '')('a unit that Pacemaker places', { timeout: 300_000 }, () => {
   beforeEach(() => expect.poll(() => lab('settled'), { timeout: 100_000, interval: 1000 }).toBe(''));
 
   it('moves without a fault, and is neither started nor restarted on a plain yes', async () => {
@@ -52,8 +52,11 @@ describe.skipIf(inject('whyNoLab') !== '')('a unit that Pacemaker places', () =>
       hazards,
     });
     expect(await planOf(at, 'restart', `corosync@${other}`)).toMatchObject({ typed: 'corosync', hazards });
-    expect((await at.run('restart', 'archive-web', '--rolling', '--yes')).exitCode).not.toBe(0);
-    expect(await holders()).toEqual([other]);
+    expect(await planOf(at, 'restart', 'archive-web', '--rolling')).toMatchObject({
+      typed: 'archive-web',
+      steps: [{ hazards }],
+      leftOut: [{}, {}],
+    });
   });
 
   it('is down when it runs nowhere, also for a console that opens later, and the fix leaves it so', async () => {

@@ -273,7 +273,15 @@ describe('a service that nobody places', () => {
 
   test('has a fault where it is stopped, if an enabled unit starts it at boot', () => {
     const answer = [
-      { unit: 'shop.service', requires: [], wants: ['ledger.service'], bindsTo: [], after: [], partOf: [] },
+      {
+        unit: 'shop.service',
+        requires: [],
+        requisite: [],
+        wants: ['ledger.service'],
+        bindsTo: [],
+        after: [],
+        partOf: [],
+      },
     ];
     const site = seen(
       siteWith(),
