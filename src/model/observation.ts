@@ -205,6 +205,10 @@ const crashSeriesSchema = z.object({
 /** Crashes of a unit that systemd starts again each time. Times on the node's monotonic clock, ms. */
 export type CrashSeries = say.Shape<typeof crashSeriesSchema>;
 
+const managerSchema = z.enum(['Pacemaker', 'drbd-reactor', 'Keepalived']);
+/** A program that decides on which node a unit runs: see `managers.ts`. */
+export type ManagerName = say.Shape<typeof managerSchema>;
+
 const unitSchema = z.object({
   ...unitEndSchema.shape,
   unit: say.unit,
@@ -219,6 +223,8 @@ const unitSchema = z.object({
   active: say.word,
   sub: say.word,
   unitFile: say.word.optional(),
+  /** The cluster manager whose drop-in it has. Pacemaker's is only there where Pacemaker has started the unit. */
+  manager: managerSchema.optional(),
   restarts: maybe,
   mainPid: maybe,
   statusText: say.unsaid.optional(),

@@ -6,6 +6,7 @@
 import type { Risk } from '../../model/action.ts';
 import type { Reach, Site } from './affected-units.ts';
 import { failoverHazards } from './failover.ts';
+import { managedHazards } from './managed.ts';
 import { untriedFileHazards } from './untried-files.ts';
 
 /** An action with the units that it affects. */
@@ -15,7 +16,11 @@ export type HazardInput = Site & Reach;
 export const HAZARD: Risk = { kind: 'hazard' };
 
 /** Each returns one sentence for each hazard that it finds. */
-const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [failoverHazards, untriedFileHazards];
+const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
+  failoverHazards,
+  managedHazards,
+  untriedFileHazards,
+];
 
 /** Empty if the action is proved to do no more than its plan says. */
 export const hazardsOf = (input: HazardInput): readonly string[] => [

@@ -45,11 +45,12 @@ const ofInstance = (state: InstanceState) => {
   };
 };
 
-const ofService = ({ name, verdict, sinceMs, quorum, lacks, blockedBy, recovers }: ServiceState) => ({
+const ofService = ({ name, verdict, sinceMs, quorum, placed, lacks, blockedBy, recovers }: ServiceState) => ({
   name,
   verdict,
   sinceMs,
   quorum,
+  placed,
   lacks,
   blockedBy,
   recovers,

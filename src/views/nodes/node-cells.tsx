@@ -6,6 +6,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { InstanceState, NodeState, Verdict } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
+import { isStandby } from '../../model/lookup.ts';
 import { mainServices } from '../../model/topology/graph.ts';
 import { HOST_FIGURES, hostFigures } from '../../state/figures.ts';
 import { shown, topFrame } from '../../state/state.ts';
@@ -21,7 +22,7 @@ export const calmTone = (verdict: Verdict | 'plain'): Tone =>
 /** A healthy cell is still: its latency is on its page. */
 const cellWord = (instance: InstanceState): string => {
   const { verdict, raft } = instance;
-  if (verdict === 'ok') return raft === 'leader' ? raft : '';
+  if (verdict === 'ok' && !isStandby(instance)) return raft === 'leader' ? raft : '';
   return verdict === 'blocked' ? '' : shortWord(instance);
 };
 
@@ -39,7 +40,7 @@ const ServiceCell = ({ instance, width, isDead, isCursor }: ServiceProps) => {
   const whole = instance && width >= WORDS_FROM && !isDead ? cellWord(instance) : '';
   // Half a word is none.
   const word = whole.length + 3 <= width ? whole : '';
-  const mark = verdict === undefined ? symbols.dot : glyph(verdict);
+  const mark = verdict === undefined || isStandby(instance) ? symbols.dot : glyph(verdict);
   return (
     <Cell
       width={width}
