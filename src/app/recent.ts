@@ -18,7 +18,6 @@ import type { AppState } from '../state/state.ts';
 const MAX_NODES = 16;
 
 export type RecentOptions = {
-  readonly cluster: string;
   readonly clock: Clock;
   readonly self: Writer;
   readonly entries: () => readonly AuditEntry[];
@@ -51,7 +50,7 @@ export const sentCommands = ({ jobs }: AppState) =>
   }));
 
 export const createRecent = (options: RecentOptions): Recent => {
-  const { cluster, clock, self, state } = options;
+  const { clock, self, state } = options;
   let asking = new AbortController();
 
   const linesOf = (plans: readonly Plan[], acts: readonly SudoAct[]): readonly string[] => {
@@ -59,7 +58,7 @@ export const createRecent = (options: RecentOptions): Recent => {
     const nowMs = clock.now();
     const actor = { user: currentOperator(process.env), writer: self };
     const onNodes = recentSudoActs(acts, [...entries, ...sentCommands(state())], plans, nowMs);
-    return recentActs(entries, cluster, plans, actor, nowMs, onNodes);
+    return recentActs(entries, state().inventory, plans, actor, nowMs, onNodes);
   };
 
   return {

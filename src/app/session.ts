@@ -250,7 +250,6 @@ export const createSession = ({
 
   let unresolved: UnresolvedWatch | undefined;
   const recent = createRecent({
-    cluster: inventory.cluster,
     clock,
     self,
     entries: () => unresolved?.entries() ?? [],
@@ -384,7 +383,6 @@ export const createSession = ({
       unresolved ??= watchUnresolved({
         file: config.audit.file,
         audit: config.readOnly ? undefined : audit,
-        name: inventory.cluster,
         topology,
         inventory,
         clock,
@@ -440,13 +438,13 @@ const reasonIn = ({ reason }: { readonly reason?: string }) => (reason === undef
 
 /** Opens the audit file at the first action, because watching must not need a writable disk. */
 const lazyAudit = (
-  { audit: { file, maxSize, keep, syslog } }: Config,
+  { audit: { file, maxSize, keep, syslog }, inventory }: Config,
   clock: Clock,
   onTrouble: (words: string) => void,
 ): Pick<Audit, 'write' | 'writeOnce' | 'settled'> => {
   let opened: ReturnType<typeof openAudit> | undefined;
   const open = (): Promise<Audit> => {
-    opened ??= openAudit(file, undefined, { maxSize, keep, syslog, clock, onTrouble });
+    opened ??= openAudit(file, undefined, { maxSize, keep, syslog, clock, onTrouble, inventory });
     return opened;
   };
   return {

@@ -80,6 +80,7 @@ export const auditJson = (entry: AuditEntry, found: LookedUp = new Map()): strin
       entry,
       'id',
       'cluster',
+      'clusterId',
       'verb',
       'target',
       'targets',
@@ -120,9 +121,7 @@ const lookUp = async (
   config: Config,
   context: CommandContext,
 ): Promise<LookedUp> => {
-  const unresolved = entries.filter((entry) =>
-    isUnresolved(entry, config.inventory.cluster, context.clock.now()),
-  );
+  const unresolved = entries.filter((entry) => isUnresolved(entry, config.inventory, context.clock.now()));
   const ids = new Set(unresolved.map(({ id }) => id));
   if (ids.size === 0 || !config.ssh.enabled) return new Map();
   return withApp({ config }, context, async (app) => {

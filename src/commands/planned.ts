@@ -5,6 +5,7 @@ import { openAudit } from '../act/audit-file/audit.ts';
 import { gateObjections } from '../act/run/policy.ts';
 import { writeWork } from '../app/planned.ts';
 import { pollOnce } from '../app/poll-once.ts';
+import { keepIdentity } from '../config/identity.ts';
 import type { Config } from '../config/types.ts';
 import { localZone } from '../lib/clock.ts';
 import { targetName, targetWord } from '../model/actions/action-name.ts';
@@ -82,11 +83,13 @@ const toAdd = async (names: readonly string[], config: Config, context: Context)
   return { works: targets.map((target) => workAt(cluster, target)), forMs };
 };
 
-/** By the names in the audit, so that work on a node that is gone can be removed, too. */
+/** By the names in the audit, so that work on a node that is gone can be removed, too; else as `add` reads them. */
 const toRemove = async (names: readonly string[], config: Config, context: Context): Promise<WorkRequest> => {
   const all = await recorded(config, context);
   const works = names.flatMap((name) => {
-    const named = all.filter(({ target }) => [targetName(target), targetWord(target)].includes(name));
+    const listed = all.filter(({ target }) => [targetName(target), targetWord(target)].includes(name));
+    const meant = listed.length > 0 ? [] : readTargets('start', [name], [], config).targets;
+    const named = [...listed, ...all.filter(({ target }) => meant.some((one) => isSameSubject(one, target)))];
     if (named.length === 0) throw refusal(`no work is planned on ${name}`, 'See: plasmatop planned list');
     return named.map(({ target }) => ({ target }));
   });
@@ -134,7 +137,11 @@ export const command = defineCommand({
     const [objection] = gateObjections(gate, reason);
     if (objection !== undefined) throw refusal(objection, '', exitCode.noPermission);
     const request = { ...(await (what === 'add' ? toAdd : toRemove)(names, config, context)), reason };
-    const audit = await openAudit(config.audit.file, undefined, config.audit);
+    const audit = await openAudit(config.audit.file, undefined, {
+      ...config.audit,
+      inventory: config.inventory,
+    });
+    keepIdentity(config);
     const { cluster } = config.inventory;
     const problem = await writeWork(request, { gate, audit, cluster, nowMs: context.clock.now() });
     await audit.settled();

@@ -6,6 +6,7 @@ import type { Problem } from '../model/problem.ts';
 import type { Topology } from '../model/topology.ts';
 import { readPoll, withThresholds } from './check-schedule.ts';
 import { readCredentials, readPemFiles, readPrometheus } from './credentials.ts';
+import { withIdentity } from './identity.ts';
 import { buildInventory, inventoryOfFlag, sameUnits } from './inventory.ts';
 import { readKeys } from './keys.ts';
 import { type NamedNodes, type NodeFlags, namedNodes, withEntries } from './named-nodes.ts';
@@ -15,7 +16,7 @@ import {
   defaultAuditFile,
   knownFolders,
   logsDirectory,
-  recordingDirectory,
+  recordingsDirectory,
   requestedFile,
   type Surroundings,
 } from './paths.ts';
@@ -266,7 +267,14 @@ const assemble = (
   const credentials = readCredentials(written.services ?? {}, files);
   const { ui, notify, audit, banner } = written;
   const { config: sshConfig, connectTimeout, ...ssh } = written.ssh;
-  if (!ssh.enabled) inventory = withoutSsh(inventory);
+  const route = { options: ssh.options, ...(sshConfig !== undefined && { configFile: locate(sshConfig) }) };
+  const identified = withIdentity(
+    inventory,
+    written.nodes ? all.nodes.slice(0, written.nodes.length) : [],
+    route,
+    options,
+  );
+  inventory = ssh.enabled ? identified : withoutSsh(identified);
   const prometheus = written.prometheus && readPrometheus(written.prometheus, files);
   // /dev/null is a common way to make ssh ignore every configuration.
   const sshText =
@@ -310,7 +318,7 @@ const assemble = (
     credentials,
     ssh: {
       ...ssh,
-      ...(sshConfig === undefined ? {} : { configFile: locate(sshConfig) }),
+      ...route,
       connectTimeoutMs: connectTimeout,
     },
     ui: {
@@ -322,7 +330,7 @@ const assemble = (
       ...(banner === undefined ? {} : { banner: { text: banner.text, color: banner.color ?? 'red' } }),
     },
     notify: { ...notify, command: program === undefined ? command : command.with(0, program) },
-    record: { ...written.record, directory: recordingDirectory(cluster, options) },
+    record: { ...written.record, directory: join(recordingsDirectory(options), identified.id) },
     // A flag can switch read-only mode on, but not off.
     readOnly: options.readOnly || written.readOnly,
     logs: { directory: logsDirectory(options) },

@@ -53,14 +53,13 @@ export const hintMarker = (surroundings: Surroundings): string =>
 export const trustDirectory = (surroundings: Surroundings): string =>
   join(stateDirectory(surroundings), 'trusted');
 
-/** `$XDG_STATE_HOME/plasmatop/clusters`: one file for each set of nodes whose services were found. */
+/** `$XDG_STATE_HOME/plasmatop/clusters`: one file for each cluster whose services were found. */
 export const memoryDirectory = (surroundings: Surroundings): string =>
   join(stateDirectory(surroundings), 'clusters');
 
-/** `$XDG_STATE_HOME/plasmatop/recordings/CLUSTER`. */
-export const recordingDirectory = (cluster: string, surroundings: Surroundings): string =>
-  // No file name may hold a slash, or be "..".
-  join(stateDirectory(surroundings), 'recordings', encodeURIComponent(cluster).replace(/^\.+$/u, '_'));
+/** `$XDG_STATE_HOME/plasmatop/recordings`: one folder for each cluster, named by its id. */
+export const recordingsDirectory = (surroundings: Surroundings): string =>
+  join(stateDirectory(surroundings), 'recordings');
 
 /** `$XDG_STATE_HOME/plasmatop/logs`: logs that the operator saved. */
 export const logsDirectory = (surroundings: Surroundings): string =>

@@ -2,7 +2,18 @@
  * Reads a file only if no other account can change or replace it. That holds for the file, and for each folder and link
  * on the way to it, so its path is also safe to hand to ssh.
  */
-import { lstatSync, readlinkSync, type Stats, statSync } from 'node:fs';
+
+import { randomUUID } from 'node:crypto';
+import {
+  lstatSync,
+  mkdirSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  type Stats,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { lookAt, readText, type Unread } from './read-text.ts';
 import type { Report } from './topology/source.ts';
@@ -173,4 +184,20 @@ export const namedFiles = (locate: (path: string) => string, owners: Owners, rep
       return path;
     },
   };
+};
+
+/** Replaces a JSON file of the state folder at once: another console may read it at the same moment. Never throws. */
+export const saveState = (file: string, value: object): void => {
+  const fresh = `${file}.${randomUUID()}`;
+  try {
+    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    try {
+      writeFileSync(fresh, JSON.stringify(value), { mode: 0o600, flag: 'wx' });
+      renameSync(fresh, file);
+    } finally {
+      rmSync(fresh, { force: true });
+    }
+  } catch {
+    // A home that is full or read-only must not end the watch.
+  }
 };

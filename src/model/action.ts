@@ -214,6 +214,8 @@ export const jobSchema = z.object({
   runs: say.mapOf(say.unit, say.id).optional(),
   /** Progress or result: "recovered in 6 s: active after 2 s, healthy 4 s later". */
   words: say.unsaid,
+  /** What is written to files in place of `words`, if those quote the output of an own command. */
+  wordsToKeep: say.unsaid.optional(),
   /** While the action is tracked: stays the same as long as only the times in `words` change. */
   stage: say.unsaid.optional(),
   /** A shorter result, "recovered in 6 s", if `words` says more than that. */

@@ -11,6 +11,8 @@ export { THIS_HOST } from './text/shell-quote.ts';
 
 export type ClusterNode = {
   readonly name: NodeName;
+  /** A hash of its name and of the route to it: see config/identity.ts. Absent in older recordings. */
+  readonly id?: string;
   /** Host name or IP address that probes connect to. */
   readonly address: string;
   /** The name handed to ssh: an alias of ssh_config, a host name or an address. Undefined: no ssh to this node. */
@@ -27,7 +29,10 @@ export type ClusterNode = {
 };
 
 export type Inventory = {
+  /** The name, for people. Several clusters may have the same. */
   readonly cluster: string;
+  /** What tells this cluster from others: see config/identity.ts. Absent in older recordings. */
+  readonly id?: string;
   readonly nodes: readonly ClusterNode[];
 };
 

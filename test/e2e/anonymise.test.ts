@@ -10,6 +10,7 @@ import { waitFor } from '../helpers/wait-for.ts';
 import { withoutNames } from '../unit/history/recording/replayed.ts';
 import { type DemoCluster, startQuickCluster } from './demo-cluster.ts';
 import { launch } from './driver.ts';
+import { recordingsOf } from './recordings.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'pt-anonymise-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
@@ -43,13 +44,14 @@ const privateTexts = ({ inventory, facts }: Moment): ReadonlySet<string> => {
 
 describe.each(['quorum-loss', 'join-failure', 'cert-expiry'])('the copy of a recorded %s', (scenario) => {
   const state = join(home, scenario);
-  const recorded = join(state, 'plasmatop', 'recordings', 'demo');
+  let recorded: string;
   const copy = join(home, `${scenario}-copy`);
   let cluster: DemoCluster;
   let said: string;
 
   beforeAll(async () => {
     cluster = await startQuickCluster('--scenario', scenario);
+    recorded = recordingsOf(cluster.configFile, state);
     const session = launch({
       args: ['record', '--config', cluster.configFile],
       env: { XDG_STATE_HOME: state },

@@ -8,6 +8,7 @@ import { openRecording } from '../../src/history/recording/reader.ts';
 import { waitFor } from '../helpers/wait-for.ts';
 import { type DemoCluster, startQuickCluster } from './demo-cluster.ts';
 import { launch } from './driver.ts';
+import { recordingsOf } from './recordings.ts';
 
 const HEALTHY = /All 9 services on 3 nodes are\s+healthy/u;
 const PATIENT = { timeout: 60_000 };
@@ -18,7 +19,7 @@ describe('a console that was killed', () => {
   let home: string;
   const open = (...args: readonly string[]) =>
     launch({ args: [...args, '--config', cluster.configFile], env: { XDG_STATE_HOME: home } });
-  const directory = (): string => join(home, 'plasmatop', 'recordings', 'demo');
+  const directory = (): string => recordingsOf(cluster.configFile, home);
 
   beforeAll(async () => {
     home = await mkdtemp(join(tmpdir(), 'pt-replay-'));
@@ -82,7 +83,7 @@ describe('a console that was killed', () => {
       args: ['record', '--config', cluster.configFile],
       env: { XDG_STATE_HOME: own },
     });
-    const recordings = join(own, 'plasmatop', 'recordings', 'demo');
+    const recordings = recordingsOf(cluster.configFile, own);
     await session.until(/Recording into/u);
     await expect
       .poll(async () => (await openRecording([recordings]).catch(() => undefined))?.toMs ?? 0, PATIENT)

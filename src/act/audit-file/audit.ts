@@ -7,8 +7,9 @@ import { dirname, resolve } from 'node:path';
 import { type Clock, systemClock } from '../../lib/clock.ts';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
 import { processStart } from '../../lib/process-alive.ts';
+import type { Inventory } from '../../model/inventory.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import type { AuditRecord, Operator, Writer } from '../audit/model.ts';
+import { type AuditRecord, identityIn, type Operator, type Writer } from '../audit/model.ts';
 import { appendLine, type Place, UnsafePlace } from './append.ts';
 import { withLock } from './lock.ts';
 import { lockOf, type Rotation } from './rotate.ts';
@@ -147,6 +148,8 @@ export const currentOperator = (env: Readonly<Record<string, string | undefined>
 };
 
 export type AuditSettings = Rotation & {
+  /** Each record gets the ids of this cluster and of its node. */
+  readonly inventory?: Inventory;
   /** Also send each record to the system log. */
   readonly syslog: boolean;
   readonly clock: Clock;
@@ -179,7 +182,7 @@ export const openAudit = async (
   user: Operator = currentOperator(process.env),
   settings: Partial<AuditSettings> = {},
 ): Promise<Audit> => {
-  const { syslog, onTrouble, ...rest } = { ...DEFAULTS, ...settings };
+  const { syslog, onTrouble, inventory, ...rest } = { ...DEFAULTS, ...settings };
   const place: Place = { ...rest, file: resolve(file), owners: ownerIds() };
   const writer: Writer = thisProcess();
   await mkdir(dirname(place.file), { recursive: true, mode: 0o700 }).catch(() => {});
@@ -197,7 +200,8 @@ export const openAudit = async (
 
   const append = async (record: AuditRecord, where: Place = place): Promise<AuditResult> => {
     try {
-      const unrotated = await appendLine(where, auditLine(record, user, writer));
+      const identified = { ...record, ...(inventory && identityIn(inventory, record)) };
+      const unrotated = await appendLine(where, auditLine(identified, user, writer));
       if (unrotated !== undefined) onTrouble(`the audit was not rotated: ${reasonOf(unrotated)}`);
     } catch (error) {
       return failed(place.file, error);

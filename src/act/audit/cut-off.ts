@@ -5,7 +5,7 @@ import type { Inventory } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { operationName } from '../plan/rollout-text.ts';
-import type { AuditEntry, Writer } from './model.ts';
+import { type AuditEntry, isOfCluster, nodeOfTarget, type Writer } from './model.ts';
 
 export type CutOffRollout = {
   readonly id: string;
@@ -19,9 +19,6 @@ export type CutOffRollout = {
 
 /** After a day, nobody wants to go on with it unseen. */
 const KEPT_MS = 24 * 3_600_000;
-
-/** The node of "chainfire@node03", or of "node03". */
-const nodeOfTarget = (target: string): string => partsOf(target).node || target;
 
 /** Its own step has worked, somebody has done the same since, or a later rollout has it and has not ended. */
 const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditEntry[]): boolean =>
@@ -41,19 +38,19 @@ const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditE
  */
 export const cutOffRollout = (
   entries: readonly AuditEntry[],
-  { cluster, nodes }: Inventory,
+  inventory: Inventory,
   nowMs: number,
   isGone: (writer: Writer) => boolean,
 ): CutOffRollout | undefined => {
-  const recent = entries.filter((entry) => entry.cluster === cluster && nowMs - entry.atMs < KEPT_MS);
+  const recent = entries.filter((entry) => isOfCluster(entry, inventory) && nowMs - entry.atMs < KEPT_MS);
   for (const entry of recent.toReversed()) {
     const { id, verb, target: name, targets, batch = 1, writer, end } = entry;
     // An own command comes from the configuration alone, never from the audit.
     if (targets === undefined || !isVerb(verb) || verb === 'run') continue;
     if (!(end?.left ?? (writer !== undefined && isGone(writer)))) continue;
     const left = targets.filter((target) => !isSettled(entry, target, recent));
-    // Clusters that no file describes all have the same name.
-    const isHere = left.every((target) => nodes.some((node) => node.name === nodeOfTarget(target)));
+    // A node may have been removed, or be left out of this console.
+    const isHere = left.every((target) => inventory.nodes.some((node) => node.name === nodeOfTarget(target)));
     if (left.length > 0 && isHere) return { id, verb, name, batch, left };
   }
   return undefined;

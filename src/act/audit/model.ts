@@ -1,6 +1,8 @@
 /** Types of the audit log: the records as they are written, and the entries that are read back. */
 import type { JobOutcome, QuorumForecast, Verb } from '../../model/action.ts';
-import type { NodeName } from '../../model/inventory.ts';
+import type { Inventory, NodeName } from '../../model/inventory.ts';
+import { nodeByName } from '../../model/lookup.ts';
+import { partsOf } from '../../model/resource-ref.ts';
 import type { UnitName } from '../../model/topology.ts';
 
 /** Who acts: the account, the account before sudo, and the origin of the login (`SSH_CONNECTION`). */
@@ -157,8 +159,31 @@ export type AuditEnd = {
   readonly left: boolean;
 };
 
+/** Which cluster a record is of, and which machine its first node is. Older versions wrote neither. */
+export type RecordIdentity = { readonly clusterId?: string; readonly nodeId?: string };
+
+/** The node of "chainfire@node03", or of "node03". */
+export const nodeOfTarget = (target: string): NodeName => partsOf(target).node || target;
+
+type Targeted = { readonly node?: NodeName; readonly targets?: readonly string[] };
+
+export const identityIn = (inventory: Inventory, { node, targets }: Targeted): RecordIdentity => ({
+  clusterId: inventory.id,
+  nodeId: nodeByName(inventory, node || nodeOfTarget(targets?.[0] ?? ''))?.id,
+});
+
+/**
+ * Whether an entry is of this cluster. Another operator may know the cluster by another id, from a time when it had
+ * other nodes, so the same machine counts, too. An entry without ids has only the cluster's name to go by.
+ */
+export const isOfCluster = (entry: AuditEntry, inventory: Inventory): boolean => {
+  if (entry.clusterId === undefined) return entry.cluster === inventory.cluster;
+  const isSameMachine = entry.nodeId !== undefined && entry.nodeId === identityIn(inventory, entry).nodeId;
+  return isSameMachine || entry.clusterId === inventory.id;
+};
+
 /** One action of the audit log: its intent, and its end when one was recorded. All text is sanitised. */
-export type AuditEntry = {
+export type AuditEntry = RecordIdentity & {
   readonly id: string;
   /** When the intent was written; when the intent is missing, the time of the end. */
   readonly atMs: number;

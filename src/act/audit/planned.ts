@@ -2,13 +2,14 @@
 
 import type { ActionTarget } from '../../model/action.ts';
 import type { Inventory } from '../../model/inventory.ts';
+import { nodeByName } from '../../model/lookup.ts';
 import type { AnswerObservation } from '../../model/observation.ts';
 import { LONGEST_WORK_MS, USUAL_WORK_MS } from '../../model/planned.ts';
 import type { PlannedWork } from '../../model/planned-work.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
-import { type AuditEntry, personOf } from './model.ts';
+import { type AuditEntry, isOfCluster, personOf } from './model.ts';
 
 type Described = { readonly topology: Topology; readonly inventory: Inventory };
 
@@ -41,9 +42,12 @@ export const workIn = (
 ): readonly PlannedWork[] => {
   const works = new Map<string, PlannedWork>();
   for (const entry of entries) {
-    const { cluster, verb, target, targets, user, reason, atMs, before, cause, end } = entry;
+    const { verb, target, targets, user, reason, atMs, before, cause, end } = entry;
     // Each step of a rollout has its own entry.
-    if (cluster !== inventory.cluster || targets !== undefined) continue;
+    if (!isOfCluster(entry, inventory) || targets !== undefined) continue;
+    // Work silences faults, so it needs proof that it is about this very machine. An entry without ids has none.
+    const node = nodeByName(inventory, entry.node);
+    if (node !== undefined && node.id !== entry.nodeId) continue;
     if (end !== undefined && end.outcome !== 'succeeded') continue;
     if (end !== undefined && STARTS.includes(verb)) endStops(works, entry);
     const isStop = verb === 'stop' && before.size > 0;

@@ -61,6 +61,8 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     id,
     atMs,
     cluster: text(fields.cluster),
+    ...(fields.clusterId === undefined ? {} : { clusterId: text(fields.clusterId) }),
+    ...(fields.nodeId === undefined ? {} : { nodeId: text(fields.nodeId) }),
     verb: text(fields.verb) || '?',
     ...(fields.own === undefined ? {} : { own: text(fields.own) }),
     target: text(fields.target) || node,

@@ -3,9 +3,9 @@
 import { namesUnit, type SudoAct } from '../../diagnose/logs/sudo-acts.ts';
 import type { Plan } from '../../model/action.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
-import type { NodeName } from '../../model/inventory.ts';
+import type { Inventory, NodeName } from '../../model/inventory.ts';
 import { formatAge } from '../../model/text/durations.ts';
-import { type AuditEntry, isSameWriter, type Operator, personOf, type Writer } from './model.ts';
+import { type AuditEntry, isOfCluster, isSameWriter, type Operator, personOf, type Writer } from './model.ts';
 
 const RECENT_MS = 600_000;
 const MAX_ACTS = 2;
@@ -36,14 +36,14 @@ export type RecentAct = { readonly atMs: number; readonly words: string };
  */
 export const recentActs = (
   entries: readonly AuditEntry[],
-  cluster: string,
+  inventory: Inventory,
   plans: readonly Plan[],
   actor: Actor,
   nowMs: number,
   onNodes: readonly RecentAct[] = [],
 ): readonly string[] => {
   const isRelevant = (entry: AuditEntry): boolean =>
-    entry.cluster === cluster &&
+    isOfCluster(entry, inventory) &&
     nowMs - entry.atMs <= RECENT_MS &&
     entry.atMs <= nowMs &&
     !isSameWriter(entry.writer, actor.writer) &&

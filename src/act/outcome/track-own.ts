@@ -11,7 +11,7 @@ import { CANCELLED, type End, sourceOf, type Tracking } from './tracking.ts';
 import { factsIn } from './unit-run.ts';
 
 export const trackOwn = async (options: RunnerOptions, tracked: Tracking): Promise<End> => {
-  const { plan, sent, returned, before, lost, said = '', say } = tracked;
+  const { plan, sent, returned, before, lost, said, say } = tracked;
   const { target, own } = plan;
   if (own === undefined) return { outcome: 'unknown', words: 'no command was given' };
   // Only a reboot leaves a sign that it ran, and only a reboot is expected to end the connection.
@@ -59,7 +59,7 @@ export const trackOwn = async (options: RunnerOptions, tracked: Tracking): Promi
       starts.length === 0 ? '' : `, ${seen}healthy after ${formatAge(end.healthyAtMs - sent.monotonicMs)}`,
       down.length === 0 ? '' : `; still down: ${unitsSummary(topology, down)}`,
     ].join('');
-    return { outcome: 'succeeded', words: said === '' ? brief : `${brief}: ${said}`, brief };
+    return { outcome: 'succeeded', words: brief, brief, said };
   }
   const limit = formatAge(own.timeoutMs);
   return isDone()

@@ -20,6 +20,8 @@ export type End = {
   readonly words: string;
   /** `words` without details. */
   readonly brief?: string;
+  /** The last line that an own command printed. It may hold a secret, so it is only shown, after `words`. */
+  readonly said?: string | undefined;
   readonly exitCode?: number;
   /** The action goes on under systemd, and nothing watches its end. */
   readonly isLeft?: true;

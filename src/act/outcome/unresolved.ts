@@ -7,12 +7,13 @@ import type { JobOutcome } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import type { Inventory } from '../../model/inventory.ts';
 import { instanceId } from '../../model/inventory.ts';
 import { isLinkUp } from '../../model/lookup.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import { type AuditEntry, personOf, type Writer } from '../audit/model.ts';
+import { type AuditEntry, isOfCluster, personOf, type Writer } from '../audit/model.ts';
 import { stillSplitText } from './outcome-text.ts';
 import { recoveryStatusOf } from './recovery-status.ts';
 import { factsIn } from './unit-run.ts';
@@ -72,8 +73,8 @@ export const isUnseen = ({ end }: AuditEntry): boolean =>
   end === undefined || (!end.resolved && endedUnseen({ outcome: end.outcome, isLeft: end.left }));
 
 /** The action can still be looked up on this cluster's nodes. */
-export const isUnresolved = (entry: AuditEntry, cluster: string, nowMs: number): boolean =>
-  entry.cluster === cluster &&
+export const isUnresolved = (entry: AuditEntry, inventory: Inventory, nowMs: number): boolean =>
+  isOfCluster(entry, inventory) &&
   entry.units.length > 0 &&
   entry.node !== '' &&
   nowMs - entry.atMs < LOOKED_UP_MS &&
@@ -105,12 +106,9 @@ const elsewhere = (entry: AuditEntry, { nowMs, host, isRunning }: FindingContext
 };
 
 /** Other actions on the cluster, each with whether it may still be running. */
-const concurrentActionsOf = (
-  { id, cluster }: AuditEntry,
-  context: FindingContext,
-): readonly ConcurrentAction[] =>
+const concurrentActionsOf = ({ id }: AuditEntry, context: FindingContext): readonly ConcurrentAction[] =>
   context.entries
-    .filter((other) => other.id !== id && other.cluster === cluster)
+    .filter((other) => other.id !== id && isOfCluster(other, context.cluster.inventory))
     .map((other) => ({ entry: other, isRunning: elsewhere(other, context) !== undefined }));
 
 type Unrecovered = { readonly why: string; readonly unseen: boolean };

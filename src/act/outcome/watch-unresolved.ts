@@ -23,8 +23,6 @@ export type UnresolvedOptions = {
   readonly file: string;
   /** When absent, results are shown but not recorded. */
   readonly audit: Pick<Audit, 'writeOnce'> | undefined;
-  /** The cluster's name as used in audit records. */
-  readonly name: string;
   readonly topology: Topology;
   readonly inventory: Inventory;
   readonly clock: Clock;
@@ -104,7 +102,7 @@ const recordOf = (
 
 /** Starts at once. A missing file is not an error. */
 export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => {
-  const { file, audit, name, topology, clock, self, onJob } = options;
+  const { file, audit, topology, clock, self, onJob } = options;
   let entries: readonly AuditEntry[] = [];
   /**
    * Inode, size and time of the file when it was last checked; empty when it did not exist, undefined to force a read.
@@ -156,7 +154,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     for (const entry of entries) {
       if (settling.has(entry.id) || isOurs(entry)) continue;
       const sinceMs = shown.get(entry.id);
-      if (!isUnresolved(entry, name, nowMs)) {
+      if (!isUnresolved(entry, options.inventory, nowMs)) {
         // Another console, or the one that ran the action, has recorded the result.
         if (sinceMs !== undefined && entry.end !== undefined) report(jobOf(entry, topology, undefined));
         continue;

@@ -50,7 +50,7 @@ const failedPartText = (plan: OperationPlan, steps: readonly OperationStep[]): s
   steps
     .flatMap((step) =>
       step.state === 'ended' && step.job.outcome !== 'succeeded'
-        ? [`${stepLabel(plan, step.plan.target)}: ${step.job.words}`]
+        ? [`${stepLabel(plan, step.plan.target)}: ${step.job.wordsToKeep ?? step.job.words}`]
         : [],
     )
     .join('; ');

@@ -3,7 +3,7 @@
 import { isRunning } from '../../lib/process-alive.ts';
 import type { Job } from '../../model/action.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
-import { type AuditEntry, isSameWriter, personOf } from '../audit/model.ts';
+import { type AuditEntry, isOfCluster, isSameWriter, personOf } from '../audit/model.ts';
 import { readRecentAudit } from '../audit-file/read.ts';
 import { isUnseen } from '../outcome/unresolved.ts';
 import { recordedPlan } from '../plan/recorded-plan.ts';
@@ -39,8 +39,8 @@ const openIn = (
   { topology, inventory, self }: LeaseOptions,
 ): readonly Open[] =>
   entries.flatMap((entry) => {
-    const { id, verb, cluster, writer, user, atMs } = entry;
-    if (cluster !== inventory.cluster || !isUnseen(entry) || !isVerb(verb)) return [];
+    const { id, verb, writer, user, atMs } = entry;
+    if (!isOfCluster(entry, inventory) || !isUnseen(entry) || !isVerb(verb)) return [];
     if (isSameWriter(writer, self)) return [];
     const name = personOf(user);
     const from = writer === undefined || writer.host === self.host ? name : `${name} on ${writer.host}`;

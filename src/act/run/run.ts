@@ -269,6 +269,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
       endedAtMs: clock.now(),
       outcome: end.outcome,
       words: end.words,
+      ...(end.said && { words: `${end.words}: ${end.said}`, wordsToKeep: end.words }),
       ...(end.brief === undefined ? {} : { brief: end.brief }),
       ...(sentIds.has(job.id) ? {} : { isUnsent: true }),
     };

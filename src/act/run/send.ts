@@ -19,6 +19,7 @@ export type Sent =
       readonly words: string;
       readonly exitCode?: number;
       readonly isLeft?: true;
+      readonly said?: string;
     };
 
 export const STOPPED_WATCHING = 'no longer watched; systemd continues what was sent';
@@ -33,16 +34,14 @@ const lastLine = (text: string): string => {
   return /[\p{L}\p{N}]/u.test(line) ? line : '';
 };
 
-/** Of what an own command prints, the last line is kept. */
+/** Of what an own command prints, the last line is shown. */
 const ownEnd = (
   own: OwnCommand,
   { exitCode, stdout, stderr, durationMs }: RunResult & { ok: true },
 ): Sent => {
   if (exitCode === 0) return { kind: 'sent', said: lastLine(stdout) };
-  const words = [ownExitText(own, exitCode, durationMs), lastLine(stderr) || lastLine(stdout)]
-    .filter(Boolean)
-    .join(': ');
-  return { kind: 'ended', outcome: 'failed', words, exitCode };
+  const words = ownExitText(own, exitCode, durationMs);
+  return { kind: 'ended', outcome: 'failed', words, exitCode, said: lastLine(stderr) || lastLine(stdout) };
 };
 
 export type SendOptions = {
@@ -71,10 +70,12 @@ export const sendCommands = async (
     onCommand(command, isLast);
     const ran = await link.run(command, { timeoutMs, signal, input });
     const nothing = before === '' ? 'nothing was sent' : `only ${before} ran`;
-    if (ran.ok && plan.own !== undefined && ran.exitCode !== 255) return ownEnd(plan.own, ran);
+    // The signal of a reboot may end the command before its connection.
+    if (ran.ok && plan.own !== undefined && !(plan.own.reboots && ran.exitCode === 255))
+      return ownEnd(plan.own, ran);
     if (ran.ok) {
       if (!isLast || ran.exitCode === 0) {
-        if (ran.exitCode === 0) before = verbOf(command);
+        before = verbOf(command);
         continue;
       }
       if (ran.exitCode === 255) {

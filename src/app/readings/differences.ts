@@ -41,8 +41,12 @@ const groupsOf = ({ values, paths }: Trait, specimens: readonly Reached[]): read
     );
 };
 
-/** A diff of two keys tells nothing, and must not be on a screen that others may see. */
-const PRIVATE_KEY = 'PRIVATE KEY-----';
+/**
+ * A diff of two keys tells nothing, and must not be on a screen that others may see. First the armour of PEM, OpenSSH,
+ * PGP and ssh.com, then the formats of OpenVPN, NATS, PuTTY, age and BIND.
+ */
+const PRIVATE_KEY =
+  /(?:PRIVATE|SECRET) KEY(?: BLOCK)? ?----|-BEGIN OpenVPN |NKEY SEED-|PuTTY-User-Key-File-|AGE-SECRET-KEY-|Private-key-format:/u;
 
 const read = async ({ link, path }: Group): Promise<FileText> =>
   path === undefined ? { text: '' } : readFile(link, path);
@@ -62,7 +66,7 @@ export const patchLines = (from: Side, to: Side): readonly ReadLine[] => {
     { text: `--- ${from.label}`, as: 'removed' },
     { text: `+++ ${to.label}`, as: 'added' },
   ];
-  if ((from.text + to.text).includes(PRIVATE_KEY)) return [...head, note('A private key is not shown.')];
+  if (PRIVATE_KEY.test(from.text + to.text)) return [...head, note('A private key is not shown.')];
   const patch = structuredPatch('', '', from.text, to.text, '', '', { context: 3, maxEditLength: EDITS_MAX });
   if (patch === undefined) return [...head, note('Too many lines differ.')];
   if (patch.hunks.length === 0) return [...head, note('No visible character differs.')];

@@ -1,20 +1,22 @@
 /** Finds out for an operator who comes late what was wrong in the last hours, and what was done. */
+import { isOfCluster } from '../../act/audit/model.ts';
 import { readRecentAudit } from '../../act/audit-file/read.ts';
 import { type Act, actsOf } from '../../history/incident/acts.ts';
 import type { OverTrouble } from '../../history/incident/troubled-times.ts';
 import { openRecording } from '../../history/recording/reader.ts';
 import type { Endings } from '../../history/recording/spans.ts';
 import { lastTroubleIn, RECENT_MS } from '../../history/recording/troubles.ts';
+import type { Inventory } from '../../model/inventory.ts';
 
 /** The actions on this cluster before `untilMs`, newest first; empty without an audit. */
 export const earlierActs = async (
   file: string,
-  clusterName: string,
+  inventory: Inventory,
   untilMs: number,
 ): Promise<readonly Act[]> => {
   const { entries } = await readRecentAudit(file).catch(() => ({ entries: [] }));
   const wanted = entries.filter(
-    ({ cluster, atMs }) => cluster === clusterName && atMs < untilMs && atMs >= untilMs - RECENT_MS,
+    (entry) => isOfCluster(entry, inventory) && entry.atMs < untilMs && entry.atMs >= untilMs - RECENT_MS,
   );
   // A rollout tells for its steps.
   return actsOf(wanted, [], [])

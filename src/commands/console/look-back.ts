@@ -121,7 +121,7 @@ export const lookBackOn = (
     const [{ earlierActs, earlierTrouble }] = await Promise.all([import('./earlier.ts'), load()]);
     const { inventory, facts } = store.getState();
     const { audit, record } = config();
-    const acts = await earlierActs(audit.file, inventory.cluster, facts.startedAtMs);
+    const acts = await earlierActs(audit.file, inventory, facts.startedAtMs);
     if (acts.length > 0) store.dispatch({ kind: 'earlier-acts', acts });
     const trouble = await earlierTrouble(record.directory, endings, clock.now());
     if (trouble !== undefined && !hasLookedBack) store.dispatch({ kind: 'earlier', trouble });

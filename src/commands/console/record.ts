@@ -1,6 +1,7 @@
 /** Records what an open console observes, as far as the configuration wants it. */
 
 import type { AppOptions } from '../../app/app.ts';
+import { keepIdentity } from '../../config/identity.ts';
 import type { Config } from '../../config/types.ts';
 import type { Recorder } from '../../history/recording/writer.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -23,6 +24,7 @@ export const recordConsole = (
 ): ConsoleRecording => {
   let recorder: Recorder | undefined;
   let place: string | undefined;
+  let noted: Config['inventory'] | undefined;
   /** The first frame does not wait for it. Each file begins with all that is known, so nothing is lost. */
   const open = async (directory: string): Promise<void> => {
     const { createRecorder } = await import('../../history/recording/writer.ts');
@@ -32,9 +34,11 @@ export const recordConsole = (
   };
   return {
     onMoment: (observations, before, after) => {
-      const { record, isFleet } = config();
+      const { record, inventory, isFleet } = config();
       // Prometheus keeps the past of a fleet itself.
       if (!record.enabled || isFleet) return;
+      if (inventory !== noted) keepIdentity({ inventory, record });
+      noted = inventory;
       if (record.directory !== place) {
         // The configuration is now that of another cluster.
         void recorder?.close();

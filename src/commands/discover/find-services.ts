@@ -5,6 +5,7 @@ import { type Discovered, describe, isAsking, NOTHING_YET } from '../../config/d
 import { type DiscoverOptions, discover, hasUnits } from '../../config/discovery/discover.ts';
 import { remember } from '../../config/discovery/memory-file.ts';
 import type { Found } from '../../config/discovery/write-files.ts';
+import { keepIdentity } from '../../config/identity.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { builtinTopology } from '../../config/topology/builtin.ts';
 import type { Config } from '../../config/types.ts';
@@ -34,11 +35,6 @@ const ROUNDS = { console: 20, command: 2, files: 15 } as const;
 
 export const nodesOf = ({ inventory }: Config) =>
   inventory.nodes.map(({ name, address, via }) => ({ name, address, via }));
-
-export const routeOf = ({ inventory, ssh }: Config) => [
-  ssh.configFile,
-  inventory.nodes.map((node) => node.ssh).toSorted(),
-];
 
 /** What the answers to the prober depend on. */
 const settingsOf = ({ tls, credentials }: Config) => ({ tls, credentials });
@@ -91,8 +87,10 @@ async function* findServices(
 }
 
 /** With what earlier runs saw and this one cannot. */
-const withRemembered = (found: Found, config: Config, context: CommandContext): Found =>
-  remember(found, context, context.clock.now(), routeOf(config));
+const withRemembered = (found: Found, config: Config, context: CommandContext): Found => {
+  keepIdentity(config);
+  return remember(found, context, context.clock.now(), config.inventory.id);
+};
 
 /** What is known after all rounds; undefined when no node could be asked. */
 export const findAll = async (config: Config, context: CommandContext): Promise<Found | undefined> => {

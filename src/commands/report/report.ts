@@ -2,7 +2,7 @@
 
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { AuditEntry } from '../../act/audit/model.ts';
+import { type AuditEntry, isOfCluster } from '../../act/audit/model.ts';
 import { readWholeAudit } from '../../act/audit-file/read.ts';
 import type { Config } from '../../config/types.ts';
 import { longestEvidence } from '../../diagnose/causes/engine/evidence.ts';
@@ -87,9 +87,11 @@ const tell = async (
   };
 };
 
-const auditOf = async (file: string, cluster: string): Promise<readonly AuditEntry[]> => {
+const auditOf = async (file: string, recording: Recording): Promise<readonly AuditEntry[]> => {
+  const { inventory } = (await recording.at(recording.toMs)) ?? {};
+  if (inventory === undefined) return [];
   try {
-    return (await readWholeAudit(file)).entries.filter((entry) => entry.cluster === cluster);
+    return (await readWholeAudit(file)).entries.filter((entry) => isOfCluster(entry, inventory));
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return [];
     throw error;
@@ -201,9 +203,7 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
     throw refusal(`no recording can be read: ${opened.reason}`, remedy, exitCode.noInput);
   }
   const audit =
-    config === undefined || recording === undefined
-      ? []
-      : await auditOf(config.audit.file, recording.cluster);
+    config === undefined || recording === undefined ? [] : await auditOf(config.audit.file, recording);
   const recorded = recording === undefined ? [] : await tellAll(recording, fromMs, audit);
   const told =
     config === undefined || named !== undefined

@@ -10,7 +10,7 @@ import type { Config } from '../../config/types.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Links } from '../../observe/ssh/control.ts';
 import type { CommandContext } from '../command.ts';
-import { nodesOf, routeOf, search } from '../discover/find-services.ts';
+import { nodesOf, search } from '../discover/find-services.ts';
 import { readConfig } from '../load-config.ts';
 
 export const pollUndescribed = async (
@@ -34,7 +34,7 @@ export const pollUndescribed = async (
   const { discovered, holds, keep, forget } = await recall({
     nodes: nodesOf(written).map(({ name }) => name),
     link: (node) => links?.link(node),
-    settings: [nodesOf(written), routeOf(written), ignoredUnits, [...(credentials?.keys() ?? [])]],
+    settings: [nodesOf(written), written.inventory.id, ignoredUnits, [...(credentials?.keys() ?? [])]],
     surroundings: context,
     hasSecrets: (credentials?.size ?? 0) > 0,
     nowMs: context.clock.now(),

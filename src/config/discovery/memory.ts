@@ -136,6 +136,12 @@ export const withMemory = (
   const all = [...found.draft.services, ...hidden(found, before.values())];
   const names = new Map(all.map(({ id, name }) => [id, name]));
   const checks = new Map(found.checks);
+  // A run on some nodes of the cluster forgets nothing of the others.
+  const watched = new Set([...found.nodes.map(({ node }) => node), ...found.silent.map(({ name }) => name)]);
+  const elsewhere = (id: string) => before.get(id)?.nodes.filter(({ node }) => !watched.has(node)) ?? [];
+  const unwatched = [...before.values()]
+    .map((one) => ({ ...one, nodes: elsewhere(one.id) }))
+    .filter(({ id, nodes }) => !names.has(id) && nodes.length > 0);
   const both = all.map((service): readonly [DraftService, Remembered] => {
     const { id, name, unit, known, needs, needsHere = [] } = service;
     const old = before.get(id);
@@ -172,10 +178,14 @@ export const withMemory = (
           isApart,
           areAlone,
         },
-        nodes: [...ports].map(([node, own]) => ({ node, ports: own, seenMs: seenMs(node) })),
+        nodes: [
+          ...[...ports].map(([node, own]) => ({ node, ports: own, seenMs: seenMs(node) })),
+          ...elsewhere(id),
+        ],
         needs: [
           ...seen.map((one) => ({ id: one.id, isHere: needsHere.includes(one.name), seenMs: nowMs })),
           ...added,
+          ...unseen.filter((one) => unwatched.some((other) => other.id === one.id)),
         ],
         checks: (checks.get(name) ?? [])
           .filter(({ check, isOff }) => !isOff && isHarmless(check, () => known?.checks ?? []))
@@ -186,6 +196,6 @@ export const withMemory = (
   const services = both.map(([service]) => service).toSorted((a, b) => a.name.localeCompare(b.name));
   return {
     found: { ...found, checks, draft: { ...found.draft, services } },
-    memory: { version: 1, services: both.map(([, remembered]) => remembered) },
+    memory: { version: 1, services: [...both.map(([, remembered]) => remembered), ...unwatched] },
   };
 };

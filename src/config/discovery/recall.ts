@@ -14,7 +14,7 @@ import type { CheckSpec } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
 import { memoryDirectory, type Surroundings } from '../paths.ts';
-import { NO_OTHERS, readSafeText } from '../safe-file.ts';
+import { NO_OTHERS, readSafeText, saveState } from '../safe-file.ts';
 import { portSchema } from '../topology/fields.ts';
 import { allSoftware } from '../topology/known.ts';
 import { topologyFrom } from '../topology/load.ts';
@@ -23,7 +23,6 @@ import type { ChosenCheck } from './choose-checks.ts';
 import { type Discovered, UNNAMED } from './describe.ts';
 import { answerOf, OTHERS_MS } from './discover.ts';
 import { isHarmless } from './memory.ts';
-import { save } from './memory-file.ts';
 import { fingerprintQuestion, parseFingerprint } from './node-answers.ts';
 import { type Found, gapsIn, nodeEntries, topologyText } from './write-files.ts';
 
@@ -119,7 +118,7 @@ export const recall = async (options: RecallOptions): Promise<Recall> => {
     keep: async (found) => {
       const isSettled = [...found.checks.values()].every(areSettled);
       if (!isSettled || gapsIn(found).length > 0 || 'fault' in read || (await hash) === undefined) return;
-      save(file, {
+      saveState(file, {
         foundMs: nowMs,
         hash: await hash,
         topology: parse(topologyText(found, UNNAMED)),

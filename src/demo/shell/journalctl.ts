@@ -81,7 +81,7 @@ const jsonFields = (shell: Shell, { entry, manager }: Kept): Readonly<Record<str
   };
   if (entry.from === 'session') {
     const comm = { _TRANSPORT: 'syslog', _COMM: entry.identifier, _EXE: `/usr/bin/${entry.identifier}` };
-    return { ...common, ...comm, _SYSTEMD_UNIT: entry.unit };
+    return { ...common, ...comm, _UID: '0', _SYSTEMD_UNIT: entry.unit };
   }
   if (entry.from === 'process') {
     return {

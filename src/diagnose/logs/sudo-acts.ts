@@ -9,7 +9,7 @@ import type { UnitName } from '../../model/topology.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
 
 /** The journal fields to request; journalctl always adds the times and the boot id. */
-export const SUDO_FIELDS = ['MESSAGE', 'SYSLOG_IDENTIFIER', '_COMM', '_TRANSPORT'] as const;
+export const SUDO_FIELDS = ['MESSAGE', 'SYSLOG_IDENTIFIER', '_COMM', '_TRANSPORT', '_UID'] as const;
 
 /** One command that sudo allowed somebody to run as root. The log does not tell how it ended. */
 export type SudoAct = {
@@ -139,13 +139,38 @@ export const parseFields = (text: string): Readonly<Record<string, unknown>> | u
 const millis = (value: unknown): number | undefined =>
   typeof value === 'string' && /^\d{1,17}$/u.test(value) ? Math.floor(Number(value) / 1000) : undefined;
 
+/** For a line that passes for a call of sudo: the account that it names, and the user id that wrote it. */
+const claimIn = (line: string): { readonly user: string; readonly uid: string } | undefined => {
+  const { SYSLOG_IDENTIFIER, MESSAGE, _UID } = parseFields(line) ?? {};
+  const call = SYSLOG_IDENTIFIER === 'sudo' && typeof MESSAGE === 'string' ? sudoCallIn(MESSAGE) : undefined;
+  return call && { user: call.user, uid: typeof _UID === 'string' && /^\d{1,10}$/u.test(_UID) ? _UID : '' };
+};
+
+/** The user ids, other than root's, that wrote calls of sudo in the output of `journalctl -o json`. */
+export const sudoWriterIds = (stdout: string): readonly string[] =>
+  [...new Set(stdout.split('\n').map((line) => claimIn(line)?.uid ?? ''))].filter((uid) => Number(uid) > 0);
+
+/**
+ * Drops the calls of sudo that neither root nor the named account wrote: any account may write any line. Only `_UID`
+ * proves the writer, because the kernel sends it with the line. journald looks up `_EXE` and `_COMM` afterwards, when
+ * the process may have ended or become another program. `passwd`: the output of `getent passwd` for `sudoWriterIds`.
+ */
+export const withoutForgedSudo = (stdout: string, passwd: string): string => {
+  const accounts = passwd.split('\n').map((line) => line.split(':'));
+  const isGenuine = (line: string): boolean => {
+    const claim = claimIn(line);
+    if (claim === undefined || claim.uid === '0') return true;
+    return accounts.some(([name, , uid]) => name === claim.user && uid === claim.uid);
+  };
+  return stdout.split('\n').filter(isGenuine).join('\n');
+};
+
 /** The messages of sudo in the output of `journalctl -o json`, in its order; all other lines are skipped. */
 const sudoMessages = (stdout: string, time?: NodeTime) =>
   stdout.split('\n').flatMap((line) => {
     const fields = line === '' || line.length > MAX_LINE * 2 ? undefined : parseFields(line);
     if (fields?.SYSLOG_IDENTIFIER !== 'sudo' || typeof fields.MESSAGE !== 'string') return [];
-    // The journal sets these two fields itself, so they cannot be forged. sudo logs through syslog; `logger -t sudo` is
-    // not sudo.
+    // sudo logs through syslog, and a script's `logger -t sudo` is not sudo. `withoutForgedSudo` deals with intent.
     const { _COMM: writer } = fields;
     if (fields._TRANSPORT === 'stdout') return [];
     if (writer !== undefined && !WRITERS.some((name) => name === writer)) return [];

@@ -250,16 +250,18 @@ export const openFile = ([first = '', second = '']: readonly string[]): OpenedFi
 };
 
 const ownerSchema = z.object({
-  inventory: z.object({ cluster: z.string(), nodes: z.array(z.unknown()) }),
+  inventory: z.object({ cluster: z.string(), id: z.string().optional(), nodes: z.array(z.unknown()) }),
 });
 
 /** Whose file it is, without reading more of it: many are opened at once. Throws `Unreadable` if it is none. */
 export const ownerOf = ([first = '']: readonly string[]): {
   readonly cluster: string;
+  /** The id of the cluster; its name in an older file. */
+  readonly owner: string;
   readonly nodes: number;
 } => {
-  const { cluster, nodes } = checked(ownerSchema, firstOf(first)).inventory;
-  return { cluster: sanitiseLine(cluster), nodes: nodes.length };
+  const { cluster, id = cluster, nodes } = checked(ownerSchema, firstOf(first)).inventory;
+  return { cluster: sanitiseLine(cluster), owner: sanitiseLine(id), nodes: nodes.length };
 };
 
 /** The time at the beginning of a line. */

@@ -214,6 +214,8 @@ const repeatedUnits = (before: NodeUnits, snapshot: NodeUnits): number | undefin
   return deltaOf(before, { ...snapshot, ...known, units }) === undefined ? aheadUs : undefined;
 };
 
+const withoutOutput = ({ wordsToKeep, ...job }: Job): Job => ({ ...job, words: wordsToKeep ?? job.words });
+
 /** True if the job has changed in more than the seconds in its text. */
 const isNews = (job: Job, written: Job | undefined): boolean =>
   written === undefined ||
@@ -321,9 +323,9 @@ export const beginFile = (state: Recorded): Begun => {
         facts: factsOf(facts),
         memory,
         events: events.slice(0, EVENTS_KEPT),
-        jobs: jobs.filter(
-          ({ part }, place) => place < JOBS_KEPT || writtenOperations.has(part?.operation ?? ''),
-        ),
+        jobs: jobs
+          .filter(({ part }, place) => place < JOBS_KEPT || writtenOperations.has(part?.operation ?? ''))
+          .map(withoutOutput),
         operations: operations.map((one) => writtenOperation(one, false)),
       },
     ]
@@ -349,7 +351,7 @@ export const beginFile = (state: Recorded): Begun => {
           ...(learned && { m: learned }),
           ...(hasLag && { l: lag ?? null }),
           ...(fresh.length > 0 && { e: fresh }),
-          ...(news.length > 0 && { j: news }),
+          ...(news.length > 0 && { j: news.map(withoutOutput) }),
           ...(progress.length > 0 && { p: progress.toReversed() }),
         });
         return `{"t":${after.nowMs}${again}${rest === '{}' ? '' : ','}${rest.slice(1)}\n`;

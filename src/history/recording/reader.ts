@@ -14,6 +14,7 @@ export type Range = {
 };
 
 export type Recording = {
+  /** Its name in the newest file. */
   readonly cluster: string;
   /** When the first file begins, and the last moment. */
   readonly fromMs: number;
@@ -75,8 +76,10 @@ export const openRecording = async (
   if (hasPast && past.length < files.length) {
     problems.push('some files begin later than now: the clock of this host was wrong, or is');
   }
-  const [cluster, other] = new Set(writers.map((writer) => writer.cluster));
-  if (cluster === undefined) throw new Unreadable(problems[0] ?? missing(paths));
+  const [newest] = writers.toSorted((one, other) => other.endMs - one.endMs);
+  if (newest === undefined) throw new Unreadable(problems[0] ?? missing(paths));
+  const { cluster, owner } = newest;
+  const other = writers.find((writer) => writer.owner !== owner)?.cluster;
   if (other !== undefined) {
     throw new Unreadable(`they belong to several clusters, ${cluster} and ${other}: name the files of one`);
   }
@@ -99,7 +102,8 @@ export const openRecording = async (
     if (fromMs === undefined) return;
     try {
       for (const moment of momentsOf(lines, Math.max(fromMs, afterMs))) {
-        if (moment.inventory.cluster !== cluster) throw new Unreadable('it belongs to another cluster');
+        const { id = moment.inventory.cluster } = moment.inventory;
+        if (id !== owner) throw new Unreadable('it belongs to another cluster');
         if (moment.nowMs > untilMs) break;
         if (moment.nowMs > afterMs) yield moment;
       }

@@ -68,12 +68,7 @@ export type Span = {
 };
 
 /** What the last file of a console says of all of them. */
-type Ending = {
-  readonly size: number;
-  readonly cluster: string;
-  readonly endMs: number;
-  readonly nodes: number;
-};
+type Ending = ReturnType<typeof ownerOf> & { readonly size: number; readonly endMs: number };
 
 /**
  * The last files that were read before, by their path. On a host with many operators they are hundreds, and most of them
@@ -89,8 +84,7 @@ const endingOf = async ({ path, startMs }: File, known: Endings): Promise<Ending
   const before = known.get(path);
   if (before?.size === size) return before;
   const lines = await someLinesOf(path);
-  const { cluster, nodes } = ownerOf(lines);
-  const ending = { size, cluster, endMs: timesIn(lines).at(-1) ?? startMs, nodes };
+  const ending = { ...ownerOf(lines), size, endMs: timesIn(lines).at(-1) ?? startMs };
   known.set(path, ending);
   return ending;
 };
@@ -113,8 +107,7 @@ export const writersOf = async (
     // Usually the last file is good. If the console was killed as it began, it holds nothing yet.
     for (let last = sorted.at(-1); last !== undefined; last = sorted.at(-1)) {
       try {
-        const { cluster, endMs, nodes } = await endingOf(last, known);
-        writers.push({ files: sorted, endMs, cluster, nodes });
+        writers.push({ ...(await endingOf(last, known)), files: sorted });
         break;
       } catch (error) {
         note(last.path, reasonOf(error));

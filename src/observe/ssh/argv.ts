@@ -1,4 +1,5 @@
-/** Builds the command line of the OpenSSH client. Pure. */
+/** Builds the command line of the OpenSSH client. */
+import { randomUUID } from 'node:crypto';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 
 export type Destination = {
@@ -40,8 +41,14 @@ export type SshRole =
   | { readonly kind: 'forward'; readonly to: string }
   | { readonly kind: 'command'; readonly line: string };
 
-/** Printed on stderr by a command that found no master connection. */
-export const NO_MASTER_WORDS = 'plasmatop: no connection to share';
+/** Printed on stderr by an ssh that got no session from a master connection. */
+const NO_MASTER_WORDS = 'plasmatop: no connection to share';
+
+/**
+ * The same for a command, which shares its stderr with ssh and may print any of ssh's words. The random part never
+ * reaches a node, so this line proves that it was our own ssh that got no session.
+ */
+export const NO_SESSION_PROOF = `${NO_MASTER_WORDS} ${randomUUID()}`;
 
 /**
  * Override what ssh_config may hold for the operator's own logins: a client in the background, without input or with
@@ -90,6 +97,7 @@ export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
   const asks = master && !role.batch;
   const proxy = endpoint.proxy?.command ?? (asks ? undefined : endpoint.unattended?.proxyCommand);
   const seconds = Math.max(1, Math.ceil(endpoint.connectTimeoutMs / 1000));
+  const noMaster = role.kind === 'command' ? NO_SESSION_PROOF : NO_MASTER_WORDS;
   const settings = [
     `BatchMode=${asks ? 'no' : 'yes'}`,
     `ControlMaster=${master ? 'yes' : 'no'}`,
@@ -108,7 +116,7 @@ export const sshArgv = (endpoint: SshEndpoint, role: SshRole): string[] => {
     ...(endpoint.isOldClient || master ? [] : ['SessionType=default']),
     // Without a master, a command would open a connection of its own. This makes it fail at once with a message,
     // because ssh itself may print none.
-    ...(master || isLoginTest ? [] : [`ProxyCommand=sh -c 'echo ${NO_MASTER_WORDS} >&2'`]),
+    ...(master || isLoginTest ? [] : [`ProxyCommand=sh -c 'echo ${noMaster} >&2'`]),
     ...((master || isLoginTest) && proxy !== undefined ? [`ProxyCommand=${proxy}`] : []),
     ...endpoint.options,
     'ServerAliveInterval=5',

@@ -1,7 +1,7 @@
 /** Classifies a failure from the stderr of the OpenSSH client and suggests a remedy. Pure. */
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { ASKED_WORDS, NO_MASTER_WORDS, type SshEndpoint } from './argv.ts';
+import { ASKED_WORDS, NO_SESSION_PROOF, type SshEndpoint } from './argv.ts';
 
 type Rule = {
   readonly kind: SshFailureKind;
@@ -172,17 +172,16 @@ export const expiredPassword = (stderr: string): SshFailure | undefined =>
 
 /**
  * Why a command over a master ended with 255; undefined when 255 is the remote command's own exit code. The client
- * returns 255 for its own failures, when its master ended, and when a signal ended the remote command.
+ * returns 255 for its own failures, when its master ended, and when a signal ended the remote command. `busy` is
+ * the only failure for which the command is proved not to have begun.
  */
 export const classifyCommand = (stderr: string, masterAlive: boolean): SshFailure | undefined => {
-  const lines = linesOf(stderr);
-  const refusal = lines.find((line) => /Session open refused by peer|session request failed/u.test(line));
-  // The client then tries a connection of its own, whose end would look like the failure of a jump host.
-  if (refusal !== undefined) return classifyConnection(refusal);
-  const unmastered = lines.find(
-    (line) =>
-      line === NO_MASTER_WORDS || /^(?:kex_exchange_identification|mux_client|Control socket)/u.test(line),
+  const hadNoSession = stderr.includes(NO_SESSION_PROOF);
+  const refusal = linesOf(stderr).find((line) =>
+    /Session open refused by peer|session request failed/u.test(line),
   );
-  if (masterAlive && unmastered === undefined) return undefined;
+  // The client then tries a connection of its own, whose end would look like the failure of a jump host.
+  if (hadNoSession && refusal !== undefined) return classifyConnection(refusal);
+  if (masterAlive && !hadNoSession) return undefined;
   return { kind: 'closed', detail: 'the connection ended under the command', remedy: CLOSED_REMEDY };
 };

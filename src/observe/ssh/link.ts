@@ -6,7 +6,7 @@ import { afterServed } from '../../lib/served.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
-import { sshArgv } from './argv.ts';
+import { type SshEndpoint, sshArgv } from './argv.ts';
 import { classifyCommand, expiredPassword, noClient } from './classify.ts';
 import { CANCELLED, CLOSING, NO_MASTER } from './connection.ts';
 import { createLogin, type Login, type LoginDeps } from './login.ts';
@@ -19,6 +19,7 @@ import { waitAtMost } from './wait.ts';
 const SILENCES_TO_END = 2;
 /** A command that sshd had no session for is not sent again if less than this is left of its time. */
 const LEAST_MS = 500;
+const PROBE_MS = 5000;
 /** The marker with which questions end. */
 const END = 'plasmatop:end';
 export const DEFAULT_MAX_BYTES = 1024 * 1024;
@@ -75,6 +76,13 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
 
   /** True when no other command is running; called by a command as it ends. */
   const isOnlyCommand = (): boolean => channels.pending <= 1;
+
+  /** A command that uses ssh itself may pass on the words of another sshd. Ours says them for every command. */
+  const isPasswordExpired = async (endpoint: SshEndpoint): Promise<boolean> => {
+    const limits = { timeoutMs: PROBE_MS, maxBytes: DEFAULT_MAX_BYTES, clock, signal: closing.signal };
+    const { stderr } = await runProcess('ssh', sshArgv(endpoint, { kind: 'command', line: 'true' }), limits);
+    return expiredPassword(stderr) !== undefined;
+  };
 
   const runOnce = async (line: string, timeoutMs: number, options: RunOptions): Promise<RunResult> => {
     const startedAt = clock.monotonic();
@@ -139,7 +147,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
           if (ran.exitCode === undefined) return failed(NO_MASTER, true);
         }
         const expired = ran.exitCode === 1 ? expiredPassword(ran.stderr) : undefined;
-        if (expired !== undefined) {
+        if (expired !== undefined && (await isPasswordExpired(endpoint))) {
           // sshd notices a new password only at the next login.
           over.kill(expired);
           return failed(expired, false);

@@ -10,10 +10,11 @@ import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { clockIn, MARK, within } from './host.ts';
-import { type JournalQuery, queryJournal } from './journal-query.ts';
+import { type JournalQuery, queryJournal, SUDO_MATCH } from './journal-query.ts';
 import { linesOf } from './show.ts';
+import { withoutSecrets } from './sudo-arguments.ts';
 import { BOOT_MATCHES, parseChanges } from './unit-changes.ts';
-import { isLeftOver, isPlainPath, splitRpmName } from './unit-files.ts';
+import { isLeftOver, splitRpmName } from './unit-files.ts';
 
 const DAYS = 3;
 const WITHIN_MS = DAYS * 86_400_000;
@@ -65,7 +66,7 @@ const CHANGE_QUERIES: readonly Query[] = [
     ],
   },
   // What PAM says about each call has another priority.
-  { withinMs: WITHIN_MS, lines: 500, fields: SUDO_FIELDS, matches: ['SYSLOG_IDENTIFIER=sudo', 'PRIORITY=5'] },
+  { withinMs: WITHIN_MS, lines: 500, fields: SUDO_FIELDS, matches: [SUDO_MATCH, 'PRIORITY=5'] },
 ];
 
 const NAME_CHARS = 80;
@@ -136,19 +137,6 @@ const managerIn = (stdout: string): readonly Change[] => [
 /** Commands that only look, as the console's own do. `list` is what `sudo -l` logs. */
 const LOOKS =
   /^(?:list|validate|true|journalctl|cat|less|more|head|tail|grep|ls|stat|du|df|ps|ss|lsof|dmesg|h?top|id|systemctl (?:status|show|cat|is-\w+|list-[\w-]+))(?:[ /]|$)/u;
-/** Their arguments are verbs, options and the names of units, processes, packages, addresses and ports. */
-const TELLING =
-  /^(?:systemctl|service|p?kill|killall|apt(?:-get|-mark|itude)?|dpkg|dnf|yum|rpm|zypper|snap|nixos-rebuild|nft|ip6?tables[\w-]*|ufw|firewall-cmd|ip|tc)$/u;
-/** No setting, no URL with a password, and no key. */
-const isPlainWord = (word: string): boolean =>
-  /^[\w.,:@/*+-]{1,100}$/u.test(word) && !/:[^@]{0,500}@|:\/\/|[\da-f]{16}/iu.test(word);
-
-/** The command is shown and recorded, and any word may be a password. So only what is known to be none is kept. */
-const withoutSecrets = (program: string, args: readonly string[]): string => {
-  const isTelling = TELLING.test(program);
-  const kept = args.map((word) => (isPlainPath(word) || (isTelling && isPlainWord(word)) ? word : '…'));
-  return [program, ...kept.filter((word, at) => word !== '…' || kept[at - 1] !== '…')].join(' ');
-};
 
 const sudoIn = (stdout: string): readonly Change[] =>
   parseSudoCalls(stdout).flatMap(({ atMs, user, command }): Change[] => {

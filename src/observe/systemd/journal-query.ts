@@ -7,8 +7,11 @@ import {
   parseSudoActs,
   SUDO_FIELDS,
   type SudoAct,
+  sudoWriterIds,
+  withoutForgedSudo,
 } from '../../diagnose/logs/sudo-acts.ts';
 import type { ClockReading } from '../../model/cluster.ts';
+import { killedAfter } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { refusalAtEnd } from './journal.ts';
@@ -16,6 +19,8 @@ import { JOURNAL_FIELDS, parseJournalLine } from './journal-line.ts';
 
 const TIMEOUT_MS = 8000;
 const MAX_BYTES = 2 * 1024 * 1024;
+
+export const SUDO_MATCH = 'SYSLOG_IDENTIFIER=sudo';
 
 export type JournalLink = Pick<Link, 'node' | 'run' | 'state'>;
 
@@ -55,7 +60,23 @@ export const queryCommand = ({
   ...matches,
 ];
 
-/** Undefined where the node is not connected or its journal cannot be read. Never rejects. */
+const ACCOUNTS_MAX = 100;
+
+export const accountsCommand = (uids: readonly string[]): readonly string[] =>
+  killedAfter(2, 'getent', 'passwd', ...uids.slice(0, ACCOUNTS_MAX));
+
+/** If the node does not name its accounts, only those calls of sudo stay that root wrote. */
+const genuine = async (link: JournalLink, stdout: string, signal?: AbortSignal): Promise<string> => {
+  const uids = sudoWriterIds(stdout);
+  const ran =
+    uids.length > 0 ? await link.run(accountsCommand(uids), { timeoutMs: TIMEOUT_MS, signal }) : undefined;
+  return withoutForgedSudo(stdout, ran?.ok ? ran.stdout : '');
+};
+
+/**
+ * The entries, without forged calls of sudo. Undefined where the node is not connected or its journal cannot be read.
+ * Never rejects.
+ */
 export const queryJournal = async (link: JournalLink, query: JournalQuery): Promise<string | undefined> => {
   const { signal } = query;
   const words = queryCommand(query);
@@ -65,8 +86,9 @@ export const queryJournal = async (link: JournalLink, query: JournalQuery): Prom
     if (!ran.ok) return undefined;
     const { exitCode, stderr, stdout } = ran;
     if (refusalAtEnd({ kind: 'exited', exitCode, stderr }) !== undefined) continue;
-    if (exitCode !== 0) query.onUnreadable?.(false);
-    return exitCode === 0 ? stdout : undefined;
+    if (exitCode === 0) return query.matches.includes(SUDO_MATCH) ? genuine(link, stdout, signal) : stdout;
+    query.onUnreadable?.(false);
+    return undefined;
   }
   query.onUnreadable?.(true);
   return undefined;
@@ -85,7 +107,7 @@ export const askSudoActs = async (
   link: JournalLink,
   { time, withinMs = WITHIN_MS, ...ask }: SudoActsAsk,
 ): Promise<readonly SudoAct[]> => {
-  const matches = ['SYSLOG_IDENTIFIER=sudo'];
+  const matches = [SUDO_MATCH];
   const stdout = await queryJournal(link, { withinMs, fields: SUDO_FIELDS, matches, ...ask });
   return stdout === undefined ? [] : parseSudoActs(stdout, link.node, time);
 };
@@ -136,7 +158,7 @@ export const askStarts = async (
     withinMs: ask.withinMs,
     isThisBoot: true,
     fields: [...new Set([...JOURNAL_FIELDS, ...SUDO_FIELDS])],
-    matches: ['_PID=1', ...ask.units.map((unit) => `UNIT=${unit}`), '+', 'SYSLOG_IDENTIFIER=sudo'],
+    matches: ['_PID=1', ...ask.units.map((unit) => `UNIT=${unit}`), '+', SUDO_MATCH],
     sudo: ask.sudo,
   });
   return stdout === undefined ? new Map() : parseStarts(stdout, ask);

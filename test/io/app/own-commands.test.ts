@@ -8,6 +8,7 @@ import { withUnits } from '../../../src/act/plan/steps.ts';
 import { readPage } from '../../../src/app/readings/read.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { withUnit } from '../../../src/config/more-units.ts';
+import { beginFile } from '../../../src/history/recording/encode.ts';
 import { type ClusterNode, THIS_HOST } from '../../../src/model/inventory.ts';
 import { formatProblems } from '../../../src/model/problem.ts';
 import { isWanted } from '../../../src/state/reading.ts';
@@ -164,3 +165,48 @@ it('an opened unit need not run, even if it must on other nodes', () => {
   const here = next.topology.services.filter(({ name }) => next.inventory.nodes[0]?.services.includes(name));
   expect(here.filter(({ unit }) => unit === 'cron.service')).toMatchObject([{ job: true }]);
 });
+
+it.each([
+  [255, 'mux_client_request_session: session request failed: Session open refused by peer'],
+  [255, 'kex_exchange_identification: read: Connection reset by peer'],
+  [1, 'Password change required but no TTY available.'],
+])('run once and keep the connection if they end as ssh does: exit %i, %s', async (exitCode, said) => {
+  const { server, runner, planOf, audited } = await bench();
+  server.handle((command, channel) =>
+    command.endsWith(' x') ? answer(channel, exitCode, '', `${said}\n`) : answer(channel, 0),
+  );
+  const plan = planOf({ verb: 'run', own: OWN, target: { kind: 'node', node: 'node02' } });
+  for (const runs of [1, 2]) {
+    expect(await runner.execute(plan)).toMatchObject({
+      outcome: 'failed',
+      words: `exit ${exitCode}: ${said}`,
+    });
+    expect(server.commands().filter((command) => command.endsWith(' x'))).toHaveLength(runs);
+  }
+  expect(server.connections()).toBe(1);
+  expect(audited().at(-1)).toMatchObject({ outcome: 'failed', words: `exit ${exitCode}`, exitCode });
+});
+
+it.each([0, 3])(
+  'show their last line after exit %i, and keep it out of the audit and the recording',
+  async (exitCode) => {
+    const { server, runner, planOf, audited } = await bench();
+    server.handle((_command, channel) => answer(channel, exitCode, 'hunter2\n'));
+    const job = await runner.execute(
+      planOf({ verb: 'run', own: OWN, target: { kind: 'node', node: 'node02' } }),
+    );
+    expect(job.words).toMatch(/: hunter2$/u);
+
+    const before = sampleStore('healthy').getState();
+    const after = { ...before, jobs: [job] };
+    const files = {
+      head: beginFile(after).lines,
+      moment: beginFile(before).encoder.moment([], before, after),
+      audit: audited(),
+    };
+    for (const kept of Object.values(files)) {
+      expect(JSON.stringify(kept)).toContain(`exit ${exitCode}`);
+      expect(JSON.stringify(kept)).not.toContain('hunter2');
+    }
+  },
+);

@@ -55,8 +55,18 @@ it('says so if nothing differs', async () => {
   expect(await pageOf('a', 'a', 'a')).toContain('It is the same on all 3 nodes.');
 });
 
-it('shows no private key', async () => {
-  const page = await pageOf('a', 'a', '-----BEGIN PRIVATE KEY-----\nsecret\n');
+it.each([
+  '-----BEGIN PRIVATE KEY-----',
+  '-----BEGIN PGP PRIVATE KEY BLOCK-----',
+  '---- BEGIN SSH2 ENCRYPTED PRIVATE KEY ----',
+  '-----BEGIN OpenVPN Static key V1-----',
+  'PuTTY-User-Key-File-3: ssh-ed25519',
+])('shows no private key: %s', async (armour) => {
+  const page = await pageOf('a', 'a', `${armour}\nsecret\n`);
   expect(page).toContain('A private key is not shown.');
   expect(page).not.toContain('secret');
+});
+
+it('shows a public key', async () => {
+  expect(await pageOf('a', 'a', '-----BEGIN PGP PUBLIC KEY BLOCK-----\nopen\n')).toContain('+open');
 });

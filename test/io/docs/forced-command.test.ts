@@ -18,7 +18,7 @@ import { planDisks, usualQuestions } from '../../../src/observe/systemd/disk-que
 import { hostCommand } from '../../../src/observe/systemd/host.ts';
 import { inquiryCommand } from '../../../src/observe/systemd/inquiry.ts';
 import { journalCommand } from '../../../src/observe/systemd/journal.ts';
-import { queryCommand } from '../../../src/observe/systemd/journal-query.ts';
+import { accountsCommand, queryCommand } from '../../../src/observe/systemd/journal-query.ts';
 import { literalPattern, searchCommand } from '../../../src/observe/systemd/journal-search.ts';
 import { createMakeupQuestion } from '../../../src/observe/systemd/makeup.ts';
 import { catCommand } from '../../../src/observe/systemd/read-file.ts';
@@ -118,6 +118,7 @@ describe('the forced command', () => {
     ['its disks one by one', hostCommand(singly(false)), /\d \/\n/],
     ['its disks one by one, where df is that of busybox', hostCommand(singly(true)), /% \/\n/],
     ['what was changed', `${CHANGES_COMMAND}; ${RPM_COMMAND}`, /\n[+-]\d{4}\n[\s\S]*ran rpm -qa/],
+    ['who wrote to the log of sudo', remoteCommand(accountsCommand(['0'])), /^root:/],
     ['its ports', LISTENERS_COMMAND, /ran ss -n -t state listening/],
     [
       'the second question',

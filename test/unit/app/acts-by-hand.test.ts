@@ -11,7 +11,7 @@ import { fail, START, worldOf } from '../diagnose/world.ts';
 const sudoLine = (user: string, command: string, atMs: number): string =>
   JSON.stringify({
     ...{ __REALTIME_TIMESTAMP: `${atMs}000`, __MONOTONIC_TIMESTAMP: '5000000', _BOOT_ID: 'b'.repeat(32) },
-    ...{ SYSLOG_IDENTIFIER: 'sudo', _TRANSPORT: 'syslog', _COMM: 'sudo' },
+    ...{ SYSLOG_IDENTIFIER: 'sudo', _TRANSPORT: 'syslog', _COMM: 'sudo', _UID: '0' },
     MESSAGE: `${user} : PWD=/ ; USER=root ; COMMAND=/usr/bin/${command}`,
   });
 

@@ -162,9 +162,11 @@ export const topologySchema = z.object({
 
 export const inventorySchema = z.object({
   cluster: say.cluster,
+  id: say.id.optional(),
   nodes: z.array(
     z.object({
       name: say.node,
+      id: say.id.optional(),
       address: say.host,
       ssh: say.host.optional(),
       services: z.array(say.service),

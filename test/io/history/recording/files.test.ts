@@ -278,6 +278,23 @@ describe('a file that is not good', () => {
     expect(JSON.stringify(moments.map(({ changes }) => changes))).not.toMatch(/\\u001b/u);
   });
 
+  test.each([
+    ['another name', { id: 'a', cluster: 'renamed' }, true],
+    ['another id', { id: 'b' }, false],
+  ])('of a cluster with %s is told by the id', async (_, change, isSame) => {
+    const world = worldOf();
+    for (const [pid, identity] of [{ id: 'a' }, change].entries()) {
+      const { poll, close } = openConsole(
+        { pid },
+        { ...world, inventory: { ...world.inventory, ...identity } },
+      );
+      poll();
+      await close();
+    }
+    const problems = await openRecording([directory]).then((opened) => opened.problems, String);
+    expect(problems).toEqual(isSame ? [] : expect.stringContaining('several clusters'));
+  });
+
   test('of another cluster is refused beside ours', async () => {
     await record();
     const foreign = worldOf();

@@ -8,6 +8,7 @@ import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
 import { createWorld, healthyWorld, inventoryOf, topology, type World } from '../world.ts';
 
+const HERE = { cluster: 'test', nodes: [] };
 const SENT = Date.UTC(2026, 10, 23, 9);
 const LATER = SENT + 60_000;
 const UNIT = 'fiberlb.service';
@@ -102,7 +103,7 @@ describe('an unresolved action', () => {
       }),
     ]).entries;
     expect(rest).toHaveLength(1);
-    expect(rest.filter((entry) => isUnresolved(entry, 'test', LATER))).toEqual([]);
+    expect(rest.filter((entry) => isUnresolved(entry, HERE, LATER))).toEqual([]);
   });
 
   it.each<[string, Partial<AuditEntry>, boolean]>([
@@ -116,7 +117,7 @@ describe('an unresolved action', () => {
     ['no units, as of an operation', { units: [] }, false],
     ['too old', { atMs: LATER - 3_600_001 }, false],
   ])('is distinguished from other entries: %s', (_what, changes, is) => {
-    expect(isUnresolved(entryOf(changes), 'test', LATER)).toBe(is);
+    expect(isUnresolved(entryOf(changes), HERE, LATER)).toBe(is);
   });
 });
 
@@ -401,7 +402,7 @@ describe('recent actions of others', () => {
   });
   const actor = { user: { name: 'root', sudoUser: 'bob' }, writer: { host: 'jump1', pid: 1 } };
   const recent = (...entries: AuditEntry[]): readonly string[] =>
-    recentActs(entries, 'test', [plan], actor, SENT + 180_000);
+    recentActs(entries, HERE, [plan], actor, SENT + 180_000);
 
   it('include those on the same unit and on its node', () => {
     expect(recent(entryOf({ end: end('succeeded', 'recovered in 6 s') }))).toEqual([
@@ -437,12 +438,12 @@ describe('recent actions of others', () => {
       entryOf({ node: 'node03' }),
       entryOf({ atMs: SENT + 60_000 }),
     ];
-    expect(recentActs(acts, 'test', [...steps, plan], actor, SENT + 180_000)).toEqual([
+    expect(recentActs(acts, HERE, [...steps, plan], actor, SENT + 180_000)).toEqual([
       'alice restarted fiberlb@node02 2 m ago: no outcome yet',
       'alice restarted fiberlb@node01 3 m ago: no outcome yet',
     ]);
     const onNode = { atMs: SENT + 30_000, words: 'carol stopped fiberlb@node01' };
-    expect(recentActs(acts, 'test', steps, actor, SENT + 180_000, [onNode])).toEqual([
+    expect(recentActs(acts, HERE, steps, actor, SENT + 180_000, [onNode])).toEqual([
       'alice restarted fiberlb@node02 2 m ago: no outcome yet',
       'carol stopped fiberlb@node01',
     ]);

@@ -48,7 +48,7 @@ test('sees in the jobs view what was done in the last hours, by whom, and whethe
     written('own', '12:10', 'succeeded'),
   ];
   writeFileSync(file, records.join(''));
-  const acts = await earlierActs(file, 'prod', NOON);
+  const acts = await earlierActs(file, { cluster: 'prod', nodes: [] }, NOON);
   expect(acts.map(({ id }) => id)).toEqual(['second', 'first']);
 
   const store = sampleStore('healthy');
@@ -72,6 +72,8 @@ test('sees in the jobs view what was done in the last hours, by whom, and whethe
 });
 
 test('is told nothing where nothing was written', async () => {
-  expect(await earlierActs(join(directory, 'none', 'audit.jsonl'), 'prod', NOON)).toEqual([]);
+  expect(
+    await earlierActs(join(directory, 'none', 'audit.jsonl'), { cluster: 'prod', nodes: [] }, NOON),
+  ).toEqual([]);
   expect(await earlierTrouble(join(directory, 'none'), new Map(), NOON)).toBeUndefined();
 });

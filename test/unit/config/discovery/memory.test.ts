@@ -6,6 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { ChosenCheck } from '../../../../src/config/discovery/choose-checks.ts';
 import { describe } from '../../../../src/config/discovery/describe.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
+import { type Memory, memorySchema, withMemory } from '../../../../src/config/discovery/memory.ts';
 import { remember } from '../../../../src/config/discovery/memory-file.ts';
 import type { Found } from '../../../../src/config/discovery/write-files.ts';
 import { shop } from './shop.ts';
@@ -48,9 +49,9 @@ const stopped = (unit: string) => (text: string) =>
 const seenOnce = () => {
   const home = mkdtempSync(join(tmpdir(), 'pt-memory-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
-  const run = (now: Found, atMs = 0, route?: string) => {
+  const run = (now: Found, atMs = 0, clusterId = 'shop') => {
     const { topology, nodes } = describe(
-      remember(now, { env: { XDG_STATE_HOME: home }, cwd: home, home }, atMs, route),
+      remember(now, { env: { XDG_STATE_HOME: home }, cwd: home, home }, atMs, clusterId),
     );
     return { nodes, service: (name: string) => topology.services.find((one) => one.name === name) };
   };
@@ -123,7 +124,30 @@ it('keeps an enabled service whose condition is no longer met', () => {
   expect(seenOnce().run({ ...found(), nodes, draft: draftOf(nodes) }).nodes[0]?.services).toContain('etcd');
 });
 
-it('keeps clusters apart that ssh reaches in different ways', () => {
+it('forgets nothing of the nodes that a run leaves out', () => {
+  const { run, file } = seenOnce();
+  const remembered = () => memorySchema.parse(JSON.parse(readFileSync(file, 'utf8')));
+  const whole = remembered();
+  const all = found();
+  const [first] = all.nodes;
+  const services = all.draft.services
+    .filter(({ name }) => name !== 'etcd')
+    .map((one) => ({
+      ...one,
+      needs: new Map(),
+      ports: new Map([...one.ports].filter(([node]) => node === first?.node)),
+    }));
+  const part = { ...all, nodes: all.nodes.slice(0, 1), draft: { ...all.draft, services } };
+  const nodesOf = ({ services: kept }: Memory, name: string) =>
+    kept.find((one) => one.name === name)?.nodes.map(({ node }) => node);
+  const { memory } = withMemory(part, whole, 0);
+  expect(nodesOf(memory, 'patroni')).toEqual(nodesOf(whole, 'patroni'));
+  expect(nodesOf(memory, 'etcd')).toEqual(nodesOf(whole, 'etcd')?.slice(1));
+  writeFileSync(file, JSON.stringify(memory));
+  expect(run(found(stopped('etcd.service'))).service('patroni')?.needs).toEqual(['etcd']);
+});
+
+it('keeps clusters apart by their ids', () => {
   const { run } = seenOnce();
   expect(run(found(stopped('etcd.service')), 0, 'other').service('etcd')?.checks).toEqual([]);
 });

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
-import { NO_MASTER_WORDS } from '../../../../src/observe/ssh/argv.ts';
+import { NO_SESSION_PROOF } from '../../../../src/observe/ssh/argv.ts';
 import { classifyCommand, classifyConnection } from '../../../../src/observe/ssh/classify.ts';
 
 /** What the OpenSSH client really printed, see test/fixtures/ssh. */
@@ -107,13 +107,19 @@ describe('classifyCommand', () => {
   });
 
   it('recognises a master connection that was closed before the command', () => {
-    const text = 'kex_exchange_identification: Connection closed by remote host\r\n';
-    expect(classifyCommand(text, true)).toMatchObject({ kind: 'closed' });
-    expect(classifyCommand(`${NO_MASTER_WORDS}\n`, true)).toMatchObject({ kind: 'closed' });
+    expect(classifyCommand(`${NO_SESSION_PROOF}\n`, true)).toMatchObject({ kind: 'closed' });
   });
 
   it('recognises a session that the server refused', () => {
-    expect(classifyCommand(said('mux-maxsessions.err'), true)).toMatchObject({ kind: 'busy' });
+    expect(classifyCommand(`${said('mux-maxsessions.err')}${NO_SESSION_PROOF}\n`, true)).toMatchObject({
+      kind: 'busy',
+    });
+  });
+
+  it('takes no words of a command for proof that it has not begun', () => {
+    const words = `${said('mux-maxsessions.err')}plasmatop: no connection to share\n`;
+    expect(classifyCommand(words, true)).toBeUndefined();
+    expect(classifyCommand(words, false)).toMatchObject({ kind: 'closed' });
   });
 });
 
@@ -121,6 +127,7 @@ it('a refused session is no failure of a jump host', () => {
   const failure = classifyCommand(
     [
       'mux_client_request_session: session request failed: Session open refused by peer',
+      NO_SESSION_PROOF,
       'kex_exchange_identification: Connection closed by remote host',
     ].join('\n'),
     true,

@@ -11,6 +11,7 @@ import {
   createChangesQuestion,
   parseNodeChanges,
 } from '../../../../src/observe/systemd/changes.ts';
+import { askSudoActs } from '../../../../src/observe/systemd/journal-query.ts';
 
 const read = (name: string): string =>
   readFileSync(new URL(`../../../fixtures/systemd/changes/${name}.txt`, import.meta.url), 'utf8');
@@ -80,7 +81,21 @@ it('reads rpm 4.18, NixOS and a zone, and corrects the clock of the node', () =>
 it.each([
   ['redis-cli config set masterauth hunter2', 'redis-cli …'],
   ['htpasswd -b /etc/nginx/users mara hunter2', 'htpasswd … /etc/nginx/users …'],
-  ['systemctl set-environment KEY=hunter2', 'systemctl set-environment …'],
+  ['systemctl set-environment KEY=hunter2', 'systemctl …'],
+  ['ip link set nosuch alias hunter2', 'ip link set …'],
+  ['ip route add 10.1.0.0/16 via 10.0.0.1', 'ip route add 10.1.0.0/16 via 10.0.0.1'],
+  [
+    'iptables -A INPUT -p tcp --dport 2379 -m comment --comment hunter2 -j DROP',
+    'iptables -A INPUT -p tcp --dport 2379 … -j DROP',
+  ],
+  ['service nginx login hunter2', 'service nginx …'],
+  ['service nginx restart hunter2', 'service nginx restart …'],
+  ['echo /hunter2+abc', 'echo …'],
+  ['snap set vault token hunter2', 'snap …'],
+  ['systemctl stop --message hunter2 nginx', 'systemctl stop …'],
+  ['pkill -f hunter2', 'pkill …'],
+  ['pkill -STOP etcd', 'pkill -STOP etcd'],
+  ['apt-get -y install libssl3 nginx', 'apt-get -y install libssl3 nginx'],
   ['rpm -i https://mara:hunter2@repo/a.rpm', 'rpm -i …'],
 ])('keeps no password of %s', (line, command) => {
   const sudo = real.sudo.replace('systemctl reload nginx', line);
@@ -113,4 +128,35 @@ it('makes one row of a burst, and of the same on two nodes', () => {
   expect(rows).toContain('a,b package shop-agent 1.0 installed, shop-agent 1.0 → 1.1, shop-agent removed');
   expect(rows).toContain('a sudo root ran sudo systemctl daemon-reload');
   expect(rows.join()).not.toContain('systemctl restart');
+});
+
+it('names a person only if root or that account wrote the line', async () => {
+  // As journald has them: real sudo logs with the user id of its caller.
+  const line = (user: string, _UID: string | undefined, unit: string) =>
+    JSON.stringify({
+      SYSLOG_IDENTIFIER: 'sudo',
+      _COMM: 'sudo',
+      _UID,
+      __REALTIME_TIMESTAMP: '1798287382746354',
+      MESSAGE: `${user} : PWD=/ ; USER=root ; COMMAND=/usr/bin/systemctl kill ${unit}`,
+    });
+  const journal = [
+    line('alice', '1000', 'own'),
+    line('alice', '0', 'by-root'),
+    line('alice', '65534', 'forged'),
+    line('root', '65534', 'forged'),
+    line('alice', '4711', 'of-no-account'),
+    line('alice', undefined, 'of-no-writer'),
+  ].join('\n');
+  const actsWith = async (passwd: string) => {
+    const run = async (words: readonly string[]) => {
+      const stdout = words.join(' ').endsWith('getent passwd 1000 65534 4711') ? passwd : journal;
+      return { ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 0 } as const;
+    };
+    const link = { node: 'web', run, state: () => ({ state: 'up', sinceMs: 0 }) as const };
+    return (await askSudoActs(link, { sudo: false, time: undefined })).flatMap(({ units }) => units);
+  };
+  const passwd = 'alice:x:1000:1000::/home/alice:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n';
+  expect(await actsWith(passwd)).toEqual(['own.service', 'by-root.service']);
+  expect(await actsWith('')).toEqual(['by-root.service']);
 });

@@ -1,0 +1,72 @@
+/**
+ * Tells clusters apart by their machines; the name is for people. The id of a node is a hash of its name and its route.
+ * The id of a cluster is a hash of the nodes that it had first, and stays while most of its nodes do.
+ */
+import { createHash } from 'node:crypto';
+import { readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import * as z from 'zod';
+import { tryRead } from '../lib/try-read.ts';
+import { type ClusterNode, type Inventory, THIS_HOST } from '../model/inventory.ts';
+import { recordingsDirectory, type Surroundings } from './paths.ts';
+import { NO_OTHERS, readSafeText, saveState } from './safe-file.ts';
+import { type RouteSettings, sshRoutes } from './ssh-route.ts';
+import type { Config } from './types.ts';
+
+/** The ids of a cluster's nodes are listed beside the folder of its recordings, in `ID.nodes`. */
+const NODES_SUFFIX = '.nodes';
+
+const hashOf = (value: unknown): string =>
+  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
+
+const nodeIdsIn = (file: string): ReadonlySet<string> => {
+  const read = readSafeText(file, NO_OTHERS);
+  const parsed = tryRead(() => ('text' in read ? z.array(z.string()).parse(JSON.parse(read.text)) : []));
+  return new Set(parsed.ok ? parsed.value : []);
+};
+
+/**
+ * The known cluster that is most like these nodes. More than half of the smaller of the two must be in the other: a
+ * monitoring host that staging and production share does not make them one.
+ */
+const knownId = (nodeIds: ReadonlySet<string>, directory: string): string | undefined => {
+  const names = tryRead(() => readdirSync(directory).filter((name) => name.endsWith(NODES_SUFFIX)));
+  const candidates = (names.ok ? names.value.toSorted() : []).flatMap((name) => {
+    const known = nodeIdsIn(join(directory, name));
+    const shared = known.intersection(nodeIds).size;
+    if (2 * shared <= Math.min(known.size, nodeIds.size)) return [];
+    return [{ id: basename(name, NODES_SUFFIX), likeness: shared / known.union(nodeIds).size }];
+  });
+  return candidates.toSorted((one, other) => other.likeness - one.likeness)[0]?.id;
+};
+
+/**
+ * Gives the watched nodes and their cluster their ids. `written`: the nodes of the configuration file. If only some of
+ * those are watched, the cluster is still that of all. Writes nothing.
+ */
+export const withIdentity = (
+  watched: Inventory,
+  written: readonly ClusterNode[],
+  ssh: RouteSettings,
+  surroundings: Surroundings & { readonly hostName?: string },
+): Inventory & { readonly id: string } => {
+  const routeTo = sshRoutes(ssh, surroundings.home);
+  const idOf = ({ name, ssh: target, address, ports }: ClusterNode): string => {
+    if (target === undefined) return hashOf([name, address, [...ports]]);
+    return hashOf([name, target === THIS_HOST ? surroundings.hostName : routeTo(target)]);
+  };
+  const nodes = watched.nodes.map((node) => ({ ...node, id: idOf(node) }));
+  const own = new Set(nodes.map(({ id }) => id));
+  const whole = new Set(written.map(idOf));
+  const nodeIds = own.isSubsetOf(whole) ? whole : own;
+  const id = knownId(nodeIds, recordingsDirectory(surroundings)) ?? hashOf([...nodeIds].toSorted());
+  return { ...watched, id, nodes };
+};
+
+/** Notes the nodes of the cluster, so that it keeps its id when they change. Call it when storing something under that id. */
+export const keepIdentity = ({ inventory, record }: Pick<Config, 'inventory' | 'record'>): void => {
+  const file = `${record.directory}${NODES_SUFFIX}`;
+  const known = nodeIdsIn(file);
+  const all = known.union(new Set(inventory.nodes.flatMap(({ id }) => id ?? [])));
+  if (all.size > known.size) saveState(file, [...all]);
+};

@@ -1,0 +1,110 @@
+/**
+ * Reads from ssh_config where ssh leads. `ssh -G` knows best, but takes a process for each node, and runs the `Match exec`
+ * of a file that may not be trusted yet.
+ */
+import { globSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { readText, SSH_CONFIG_MAX_KIB } from './read-text.ts';
+
+const SYSTEM_CONFIG = '/etc/ssh/ssh_config';
+/** Includes and jump hosts may form a loop. */
+const DEPTH_MAX = 4;
+const ROUTE_KEYS = ['hostname', 'port', 'proxyjump', 'proxycommand'];
+
+type Applies = (host: string) => boolean;
+/** `isUnsure`: it stands under a `Match`, which is not evaluated. */
+type Setting = {
+  readonly key: string;
+  readonly value: string;
+  readonly applies: Applies;
+  readonly isUnsure: boolean;
+};
+type Scope = Pick<Setting, 'applies' | 'isUnsure'>;
+
+const EVERYWHERE: Scope = { applies: () => true, isUnsure: false };
+
+/** Most patterns are plain names, and a generated file has thousands of them. */
+const patternTest = (pattern: string): Applies => {
+  if (!/[*?]/u.test(pattern)) return (host) => host === pattern;
+  const source = pattern
+    .replace(/[.+^$()[\]{}|\\]/gu, '\\$&')
+    .replaceAll('?', '.')
+    .replace(/\*+/gu, '.*');
+  const regex = new RegExp(`^${source}$`, 'u');
+  return (host) => regex.test(host);
+};
+
+const hostTest = (patterns: readonly string[]): Applies => {
+  const wanted = patterns.filter((one) => !one.startsWith('!')).map(patternTest);
+  const excluded = patterns.filter((one) => one.startsWith('!')).map((one) => patternTest(one.slice(1)));
+  return (host) => wanted.some((test) => test(host)) && !excluded.some((test) => test(host));
+};
+
+/** `folder`: where a relative `Include` starts. */
+type Place = { readonly home: string; readonly folder: string; readonly depth: number };
+
+const settingsIn = (lines: readonly string[], outer: Scope, place: Place): readonly Setting[] => {
+  let scope = outer;
+  return lines.flatMap((line): readonly Setting[] => {
+    const [, keyword = '', rest = ''] = /^(\w+)[\s=]+([^\s=].*)$/u.exec(line.trim()) ?? [];
+    const key = keyword.toLowerCase();
+    const words = (rest.split(' #')[0] ?? '').replaceAll('"', '').trim().split(/\s+/u);
+    if (key === 'match') scope = { ...outer, isUnsure: true };
+    if (key === 'host') {
+      const test = hostTest(words);
+      scope = { ...outer, applies: (host) => outer.applies(host) && test(host) };
+    }
+    if (key === 'include' && place.depth < DEPTH_MAX) {
+      const patterns = words.map((word) =>
+        resolve(
+          place.folder,
+          word.replace(/^~(?=\/)/u, () => place.home),
+        ),
+      );
+      const files = patterns.flatMap((pattern) => globSync(pattern.replace(/\*+/gu, '*')).toSorted());
+      return files.flatMap((file) => settingsOf(file, scope, { ...place, depth: place.depth + 1 }));
+    }
+    return ROUTE_KEYS.includes(key) ? [{ key, value: words.join(' '), ...scope }] : [];
+  });
+};
+
+const settingsOf = (file: string, scope: Scope, place: Place): readonly Setting[] => {
+  const read = readText(file, SSH_CONFIG_MAX_KIB);
+  return 'text' in read ? settingsIn(read.text.split('\n'), scope, place) : [];
+};
+
+/** `options`: `Key=value`, as for ssh's -o. */
+export type RouteSettings = { readonly configFile?: string; readonly options: readonly string[] };
+
+/**
+ * Returns a function from `[ssh://][user@]host[:port]` to its route: `bastion:22 > 10.0.0.1:22`. Accounts and keys are
+ * no part of it, so it is the same for all operators. What a `Match` may change is appended for every host: two routes
+ * then rather differ than pass for the same.
+ */
+export const sshRoutes = (
+  { configFile, options }: RouteSettings,
+  home: string,
+): ((target: string) => string) => {
+  const own = { home, folder: join(home, '.ssh'), depth: 0 };
+  const written = [
+    ...settingsOf(configFile ?? join(own.folder, 'config'), EVERYWHERE, own),
+    ...(configFile ? [] : settingsOf(SYSTEM_CONFIG, EVERYWHERE, { ...own, folder: dirname(SYSTEM_CONFIG) })),
+  ];
+  const routeTo = (target: string, first: readonly string[], depth: number): string => {
+    const address = target.slice(target.lastIndexOf('@') + 1).replace(/^ssh:\/\//u, '');
+    // A bare IPv6 address has no port.
+    const [, bracketed, plain, port] = /^(?:\[(.*)\]|([^:]*))(?::(\d+))?$/u.exec(address) ?? [];
+    const host = bracketed ?? plain ?? address;
+    const all = [...settingsIn(first, EVERYWHERE, own), ...written].filter(({ applies }) => applies(host));
+    const find = (...keys: readonly string[]) =>
+      all.find(({ key, isUnsure }) => !isUnsure && keys.includes(key));
+    const { key, value = 'none' } = find('proxyjump', 'proxycommand') ?? {};
+    const isJump = key === 'proxyjump' && depth < DEPTH_MAX;
+    const proxies =
+      value === 'none' ? [] : isJump ? value.split(',').map((hop) => routeTo(hop, [], depth + 1)) : [value];
+    const hostName = (find('hostname')?.value ?? '%h').replaceAll('%h', () => host).toLowerCase();
+    const unsure = all.filter(({ isUnsure }) => isUnsure).map((one) => `${one.key}? ${one.value}`);
+    return [...proxies, `${hostName}:${port ?? find('port')?.value ?? 22}`, ...unsure].join(' > ');
+  };
+  return (target) => routeTo(target, options, 0);
+};

@@ -1,0 +1,51 @@
+/**
+ * Shortens a command from sudo's log to what may be shown and recorded. Any word may be a password, so a word stays only
+ * if it is on a list here, or stands where the program takes nothing but a name. Pure.
+ */
+import { isPlainPath } from './unit-files.ts';
+
+/** A token in base64 may begin with a slash, but hardly with one of these. */
+const SYSTEM_FOLDER = /^\/(?:s?bin|boot|dev|etc|home|lib|mnt|nix|opt|proc|root|run|srv|sys|tmp|usr|var)\//u;
+
+const MANAGERS = /^(?:systemctl|apt(?:-get|-mark|itude)?|dpkg|dnf|yum|rpm|zypper|snap|nixos-rebuild)$/u;
+const KILLERS = /^(?:p?kill|killall)$/u;
+const NETWORK_TOOLS = /^(?:nft|ip6?tables[\w-]*|ufw|firewall-cmd|ip|tc)$/u;
+
+/** The names of units or packages follow these verbs. */
+const NAMING_VERB =
+  /^(?:(?:try-)?(?:reload-or-)?restart|start|stop|reload|kill|freeze|thaw|reset-failed|isolate|(?:en|dis)able|(?:un)?mask|edit|revert|(?:re)?install|remove|purge|(?:up|down)grade|update|refresh|(?:un)?hold)$/u;
+const OTHER_VERB =
+  /^(?:status|show|cat|is-[a-z]{1,12}|list-[a-z-]{1,16}|daemon-re(?:load|exec)|force-reload|reboot|soft-reboot|kexec|poweroff|halt|suspend|hibernate|rescue|emergency|default|(?:dist|full)-upgrade|autoremove|switch|boot|test)$/u;
+/** None of these takes a secret as its value. */
+const OPTION = /^(?:--|-[iqrsyPU]|--(?:now|no-block|force|runtime|yes|purge|rollback))$/u;
+const SIGNAL = /^(?:-?\d{1,7}|-?(?:SIG)?(?:HUP|INT|QUIT|ABRT|KILL|SEGV|TERM|STOP|CONT|USR[12]))$/u;
+const NETWORK_WORD =
+  /^(?:add|del(?:ete)?|set|change|replace|insert|flush|link|addr(?:ess)?|route|rule(?:set)?|table|chain|qdisc|netem|dev|via|up|down|mtu|blackhole|inet|filter|input|output|forward|tcp|udp|icmp|[sd]port|[sd]addr|accept|allow|deny|drop|reject|--(?:[sd]port|reload)|-[ADFIPXdjpst])$/iu;
+/** A port, or an IPv4 address or network. */
+const NETWORK_PLACE = /^(?:\d{1,5}(?:\/(?:tcp|udp))?|\d{1,3}(?:\.\d{1,3}){3}(?:\/\d\d?)?)$/u;
+const NAME = /^\w[\w.@*+-]{0,99}$/u;
+
+const listedWords = (program: string): readonly RegExp[] => {
+  if (MANAGERS.test(program) || program === 'service') return [NAMING_VERB, OTHER_VERB, OPTION];
+  if (KILLERS.test(program)) return [SIGNAL, OPTION];
+  return NETWORK_TOOLS.test(program) ? [NAMING_VERB, NETWORK_WORD, NETWORK_PLACE] : [];
+};
+
+/** "ip link set … down". `program`: without its path. */
+export const withoutSecrets = (program: string, args: readonly string[]): string => {
+  const lists = listedWords(program);
+  const kept: string[] = [];
+  const isNamePlace = (): boolean => {
+    // An unknown option may take any value.
+    if (kept.includes('…')) return false;
+    if (program === 'service') return kept.length === 0;
+    return KILLERS.test(program) || (MANAGERS.test(program) && kept.some((word) => NAMING_VERB.test(word)));
+  };
+  for (const word of args) {
+    const isPath = isPlainPath(word) && SYSTEM_FOLDER.test(word);
+    if (isPath || lists.some((list) => list.test(word)) || (NAME.test(word) && isNamePlace()))
+      kept.push(word);
+    else if (kept.at(-1) !== '…') kept.push('…');
+  }
+  return [program, ...kept].join(' ');
+};

@@ -1,0 +1,96 @@
+/** Which configurations are the same cluster, and what these share. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { identityIn, isOfCluster } from '../../../src/act/audit/model.ts';
+import { workIn } from '../../../src/act/audit/planned.ts';
+import { readAudit } from '../../../src/act/audit/read.ts';
+import { keepIdentity } from '../../../src/config/identity.ts';
+import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
+import type { Config } from '../../../src/config/types.ts';
+import { formatProblems } from '../../../src/model/problem.ts';
+
+/** An account, which stores something of each cluster that it loads. */
+const operator = () => {
+  const home = mkdtempSync(join(tmpdir(), 'pt-identity-'));
+  onTestFinished(() => rmSync(home, { recursive: true }));
+  return (settings: object, sshConfig = '', flags: Partial<LoadOptions> = {}): Config => {
+    const file = join(home, 'cluster.yaml');
+    writeFileSync(join(home, 'ssh_config'), sshConfig);
+    writeFileSync(file, JSON.stringify({ ssh: { config: 'ssh_config' }, ...settings }));
+    const loaded = loadConfig({ env: {}, cwd: home, home, file, ...flags });
+    if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
+    keepIdentity(loaded.config);
+    return loaded.config;
+  };
+};
+
+const workOn = (node: string, { inventory }: Config, ids: object = identityIn(inventory, { node })) => {
+  const record = {
+    id: '1',
+    ts: '2026-01-01T00:00:00Z',
+    phase: 'outcome',
+    verb: 'plan-work',
+    outcome: 'succeeded',
+  };
+  return readAudit([JSON.stringify({ ...record, cluster: inventory.cluster, node, ...ids })]).entries;
+};
+
+const nodes = ['web', 'db', 'mail'];
+const behind = (gate: string, user = 'ops') =>
+  `Host gate\n HostName ${gate}\nHost * !gate\n ProxyJump ${user}@gate\n User ${user}\n`;
+
+it('survives added, removed and reordered nodes, a new name, and a choice of nodes', () => {
+  const load = operator();
+  const first = load({ nodes }, '', { nodes: 'mail' });
+  const later = [
+    load({ nodes }, '', { nodes: 'ops@web' }),
+    load({ nodes }),
+    load({ nodes: ['cache', ...nodes] }),
+    load({ nodes: ['mail', 'cache', 'db'], cluster: 'shop' }),
+    load({ nodes: ['mail', 'cache', 'queue'], topology: 'plasmacloud' }),
+    load({}, '', { nodes: 'queue,mail' }),
+  ];
+  expect(later.map(({ record }) => record.directory)).toEqual(later.map(() => first.record.directory));
+  for (const config of later) expect(workIn(workOn('mail', first), config)).toHaveLength(1);
+});
+
+it.each([
+  ['other addresses', nodes.map((name, at) => ({ name, address: `10.0.0.${at}` })), behind('a')],
+  ['another jump host of the same alias', nodes, behind('b')],
+  ['other ports', nodes, `${behind('a')} Port 2222\n`],
+  ['a route under a Match', nodes, `${behind('a')}Match host *\n Port 2222\n`],
+  ['one machine in common', [{ name: 'web', address: '10.0.0.1' }, 'mail'], behind('a')],
+])('keeps a cluster with the same names and %s apart', (_, others, sshConfig) => {
+  const load = operator();
+  const staging = load({ cluster: 'shop', nodes }, behind('a'));
+  const production = load({ cluster: 'shop', nodes: others }, sshConfig);
+  expect(production.record.directory).not.toBe(staging.record.directory);
+  expect(workOn('web', staging).map((entry) => isOfCluster(entry, production.inventory))).toEqual([false]);
+  expect(workIn(workOn('web', staging), production)).toEqual([]);
+});
+
+it('shares work between operators with their own accounts, files and pasts', () => {
+  const [alice, bob] = [operator(), operator()];
+  alice({ nodes: ['web', 'db'] }, behind('a', 'alice'));
+  const hers = alice({ nodes }, behind('a', 'alice'));
+  const his = bob({ nodes, cluster: 'shop' }, behind('a', 'bob'));
+  expect(workIn(workOn('db', hers), his)).toHaveLength(1);
+  expect(workIn(workOn('db', his), hers)).toHaveLength(1);
+});
+
+it('does not carry work over to another machine of the same name', () => {
+  const load = operator();
+  const before = load({ nodes });
+  const after = load({ nodes }, 'Host web\n HostName 10.0.0.7\n');
+  expect(after.inventory.id).toBe(before.inventory.id);
+  expect(workIn(workOn('web', before), after)).toEqual([]);
+});
+
+it('keeps a record without ids in the history, but lets it silence nothing', () => {
+  const config = operator()({ nodes });
+  const old = workOn('web', config, {});
+  expect(old.map((entry) => isOfCluster(entry, config.inventory))).toEqual([true]);
+  expect(workIn(old, config)).toEqual([]);
+});
