@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type SshEndpoint, type SshRole, sshArgv } from '../../../../src/observe/ssh/argv.ts';
+import { NO_SESSION_PROOF, type SshEndpoint, type SshRole, sshArgv } from '../../../../src/observe/ssh/argv.ts';
 
 const bare: SshEndpoint = {
   target: 'node02',
@@ -113,7 +113,7 @@ describe('sshArgv', () => {
       '-o',
       'SessionType=default',
       '-o',
-      "ProxyCommand=sh -c 'echo plasmatop: no connection to share >&2'",
+      `ProxyCommand=sh -c 'echo ${NO_SESSION_PROOF} >&2'`,
       '-o',
       'Port=2222',
       '-o',

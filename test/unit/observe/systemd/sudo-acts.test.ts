@@ -6,6 +6,7 @@ const { signal } = new AbortController();
 const entry = JSON.stringify({
   __REALTIME_TIMESTAMP: '1700000000000000',
   SYSLOG_IDENTIFIER: 'sudo',
+  _UID: '0',
   MESSAGE: 'alice : PWD=/ ; USER=root ; COMMAND=/usr/bin/systemctl restart chainfire',
 });
 const ended = (more: Partial<Extract<RunResult, { ok: true }>>): RunResult => ({
