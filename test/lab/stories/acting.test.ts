@@ -134,6 +134,20 @@ describe.skipIf(inject('whyNoLab') !== '')('an action', () => {
     await session.until(/restart fiberlb@node02[\s\S]*recovered in/, 40_000);
   });
 
+  it('names who has used sudo on the node, and nobody for a forged line', async () => {
+    const as = (user: string) => `setpriv --reuid ${user} --regid 65534 --clear-groups`;
+    const line = 'alice : PWD=/ ; USER=root ; COMMAND=/usr/bin/systemctl kill fiberlb';
+    await script(`${as('ops')} sudo -n systemctl reset-failed -- fiberlb.service
+      cp /usr/bin/logger /tmp/sudo; ${as('nobody')} /tmp/sudo -p authpriv.notice -t sudo '${line}'
+      rm /tmp/sudo; journalctl --sync`);
+    const session = await desk().open();
+    await session.until(healthy, 30_000);
+    await selectInstance(session, 'fiberlb', NODE);
+    await asked(session, 'r', `Restart fiberlb on ${NODE}`);
+    // Both lines come in one answer, and the forged one would be shown first.
+    await session.until((text) => /ops reset fiberlb@node02/.test(text) && !text.includes('alice'), 20_000);
+  });
+
   it('asks for the password of sudo, and uses it', async () => {
     const sudoers = '/etc/sudoers.d/plasmatop';
     onTestFinished(async () => {

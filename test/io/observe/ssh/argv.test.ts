@@ -3,7 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { NO_SESSION_PROOF, type SshEndpoint, type SshRole, sshArgv } from '../../../../src/observe/ssh/argv.ts';
+import {
+  NO_SESSION_PROOF,
+  type SshEndpoint,
+  type SshRole,
+  sshArgv,
+} from '../../../../src/observe/ssh/argv.ts';
 
 const bare: SshEndpoint = {
   target: 'node02',
