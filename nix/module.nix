@@ -20,6 +20,7 @@ let
     "enable"
     "disable"
     "kill -s KILL"
+    "kill -s CONT"
     "thaw"
   ];
   onUnit = unit: map (command: "${command} -- ${unit}") commands;

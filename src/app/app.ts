@@ -131,6 +131,8 @@ export const createApp = (options: AppOptions): App => {
     const before = store.getState();
     const observations = dispatchObserved(store, all, { nowMs: clock.now(), load: load() });
     onMoment?.(observations, before, store.getState());
+    const pausedMs = store.getState().options.lag?.pausedMs;
+    if (pausedMs !== undefined && pausedMs !== before.options.lag?.pausedMs) session.pollAll();
     return observations;
   };
   const inbox = createInbox({

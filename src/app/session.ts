@@ -91,6 +91,8 @@ export type ClusterSession = {
   readonly calm: NodeFeeds['calm'];
   /** The poller's delay. */
   readonly behindMs: () => number;
+  /** Asks every check and every systemd now, whatever its interval. */
+  readonly pollAll: () => void;
   readonly watchUnresolved: () => void;
   /** Asks for the unfinished actions of other consoles, which later plans then take into account. */
   readonly refreshOthers: () => Promise<void>;
@@ -380,6 +382,9 @@ export const createSession = ({
     askObstacles,
     calm: feeds.calm,
     behindMs: poller.behindMs,
+    pollAll: () => {
+      for (const { name } of inventory.nodes) tasks.nudgeNode(name);
+    },
     watchUnresolved: () => {
       unresolved ??= watchUnresolved({
         file: config.audit.file,

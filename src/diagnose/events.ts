@@ -36,6 +36,9 @@ const isUnseen = (instance: InstanceState | undefined): boolean =>
   (instance.verdict === 'unknown' &&
     (instance.ageMs === undefined || ['unseen', 'asked-again'].includes(instance.reason?.kind ?? '')));
 
+const isOld = (cluster: Cluster | undefined, instance: InstanceState | undefined): boolean =>
+  cluster?.oldMs !== undefined && instance?.reason?.kind === 'stale';
+
 const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: InstanceState): Change[] => {
   const before = previous?.instances.get(instance.id);
   if (isCoveredByNode(next, instance)) return [];
@@ -46,7 +49,9 @@ const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: 
   // The node became unreachable or came back. That is its own event; a healthy instance that reappears needs none.
   const cameBackFine = instance.verdict === 'ok' && wasCoveredByNode;
   const isFirstLook = isUnseen(instance) || (isUnseen(before) && !isTrouble);
-  if (cameBackFine || isFirstLook) return [];
+  // The lag of this console is one event, that of the cluster.
+  const isLag = isOld(next, instance) || (isOld(previous, before) && !isTrouble);
+  if (cameBackFine || isFirstLook || isLag) return [];
   return [
     {
       subject: instanceSubject(instance),

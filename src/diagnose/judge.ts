@@ -29,6 +29,7 @@ import { judgeServices } from './health/judge-services.ts';
 import { withNextStart } from './health/next-start.ts';
 import { contextJudge } from './health/node-contexts.ts';
 import { judgeNode } from './health/node-verdict.ts';
+import { withoutOldGreen } from './health/old-answers.ts';
 import { countVerdicts, judgeCluster, worst } from './health/rollup.ts';
 import { withSplit } from './health/split.ts';
 import { cacheFor, listed } from './health/verdict-cache.ts';
@@ -228,7 +229,7 @@ export const judge = (input: JudgeInput): Cluster => {
   const isPausing = found.causes.length > present.causes.length;
   const told = isPausing ? { ...judged, verdict: worst([verdict, 'degraded']) } : judged;
   const caused = listed(withCauses(shown.list, found.because), shown);
-  const state = {
+  const excused = {
     ...told,
     ...(series.length > 0 && { series: share(previous?.series, series) }),
     instances: caused.byId,
@@ -236,6 +237,7 @@ export const judge = (input: JudgeInput): Cluster => {
     contradictions: share(previous?.contradictions, findContradictions(judged)),
     headline: share(previous?.headline, buildHeadline(told, found)),
   };
+  const state = input.isSupposed ? excused : withoutOldGreen(excused);
   cache.keep(state, { contexts, readings, members, instances: caused, nodes: [...nodes.values()] });
   return state;
 };

@@ -43,6 +43,8 @@ export type OwnLag = {
   readonly everyMs?: number;
   /** For a command that polls only once: how long that took, ms; set only if that is worth mentioning. */
   readonly tookMs?: number;
+  /** This process did not run for a while: what was asked before this wall time is outdated. */
+  readonly pausedMs?: number;
   /** This process fills a whole core itself, so no other work on this host is to blame. */
   readonly isOwnWork: boolean;
 };
@@ -421,6 +423,8 @@ export type JudgedCluster = ObservedCluster & {
 
 /** All that is known of a cluster at one moment, as `judge` returns it. `lookup.ts` answers questions about it. */
 export type Cluster = JudgedCluster & {
+  /** Age of the oldest answer that is too old to prove health, ms; absent if there is none. */
+  readonly oldMs?: number;
   readonly headline: Headline;
   /** Grouped as a person would count them; every failing instance belongs to one. */
   readonly causes: readonly RootCause[];

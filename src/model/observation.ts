@@ -225,6 +225,8 @@ const unitSchema = z.object({
   invocation: say.id.optional(),
   needsReload: z.boolean().optional(),
   isFrozen: z.boolean().optional(),
+  /** A signal has stopped its main process. systemd does not know that: it is taken from the node's vitals. */
+  isSuspended: z.literal(true).optional(),
   canReload: z.boolean().optional(),
   /** The last `systemctl reload` of this run has failed. */
   hasFailedReload: z.boolean().optional(),

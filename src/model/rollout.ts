@@ -33,7 +33,12 @@ export const roleSchema = z.enum(['down', 'alone', 'follower', 'leader', 'plain'
  */
 export type StepRole = say.Shape<typeof roleSchema>;
 
-const stepSchema = z.object({ plan: planSchema, role: roleSchema });
+const stepSchema = z.object({
+  plan: planSchema,
+  role: roleSchema,
+  /** Only in a fix, from 1. Steps with the same number start together, on one node one after the other. */
+  stage: number.optional(),
+});
 export type PlannedStep = say.Shape<typeof stepSchema>;
 
 export const operationPlanSchema = z.object({

@@ -33,6 +33,9 @@ export type UnitDependencies = {
   readonly wants: readonly UnitName[];
 };
 
+/** The name of a port on which the instances of a service are connected to each other. */
+export const PEER_PORT = 'peers';
+
 export type Port = {
   readonly port: number;
   /** What listens there, as it is documented: API, Raft, Gossip, VXLAN … */

@@ -2,7 +2,7 @@
 
 import { diffEvents } from '../diagnose/events.ts';
 import { carriedFacts, observe } from '../diagnose/facts/fold-facts.ts';
-import { lagOf } from '../diagnose/facts/own-lag.ts';
+import { lagOf, pausedMsOf } from '../diagnose/facts/own-lag.ts';
 import { withFleet } from '../diagnose/fleet/headline.ts';
 import { judge } from '../diagnose/judge.ts';
 import type { Job } from '../model/action.ts';
@@ -216,7 +216,9 @@ const asOf = (
   { nowMs, load }: Extract<AppEvent, { readonly kind: 'observed' | 'tick' }>,
 ): AppState => {
   const { lag: before, ...options } = state.options;
-  const lag = load && lagOf(load, state.facts, state.options);
+  const pausedMs = pausedMsOf(state.cluster, nowMs);
+  const pause = pausedMs === undefined ? undefined : { pausedMs, nowMs };
+  const lag = load && lagOf(load, state.facts, state.options, pause);
   if (lag === before) return { ...state, nowMs };
   return { ...state, nowMs, options: lag === undefined ? options : { ...options, lag } };
 };

@@ -23,5 +23,9 @@ export const SETTINGS: Readonly<Partial<Record<Verb, Setting>>> = {
     still: 'is still enabled',
     done: 'disabled: at boot it starts only if another unit needs it',
   },
-  thaw: { isReached: (unit) => !unit.isFrozen, still: 'is still frozen', done: 'thawed: it goes on' },
+  thaw: {
+    isReached: (unit) => !unit.isFrozen && !unit.isSuspended,
+    still: 'is still frozen or suspended',
+    done: 'thawed: it goes on',
+  },
 };

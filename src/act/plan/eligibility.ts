@@ -148,7 +148,7 @@ export const FITS: Readonly<Record<NonNullable<VerbSpec['fits']>, FittingState>>
   enabled: stateOf(isEnabled, 'enabled', asAtBoot),
   disabled: stateOf(isDisabled, 'disabled', asAtBoot),
   alive: stateOf((unit) => isUp(unit) || isStopping(unit) || phaseOf(unit) === 'starting', 'running'),
-  frozen: stateOf((unit) => unit.isFrozen === true, 'frozen'),
+  frozen: stateOf((unit) => unit.isFrozen === true || unit.isSuspended === true, 'frozen or suspended'),
 };
 
 /** True for a unit that a key offers, and that an action on its whole node includes. Without data it counts as up. */

@@ -3,17 +3,22 @@
  * and the fix leaves such an action to the operator. Pure.
  */
 
-import type { Risk } from '../../model/action.ts';
+import type { Job, Risk } from '../../model/action.ts';
 import type { Reach, Site } from './affected-units.ts';
+import { oldAnswerHazards } from './old-answers.ts';
+import { probableGroupHazards } from './probable-group.ts';
 
-/** An action with the units that it affects. */
-export type HazardInput = Site & Reach;
+/** An action with the units that it affects, and the actions that have not ended yet. */
+export type HazardInput = Site & Reach & { readonly running?: readonly Job[] };
 
 /** The risk of a plan that has hazards and no higher risk. */
 export const HAZARD: Risk = { kind: 'hazard' };
 
 /** Each returns one sentence for each hazard that it finds. */
-const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [];
+const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
+  oldAnswerHazards,
+  probableGroupHazards,
+];
 
 /** Empty if the action is proved to do no more than its plan says. */
 export const hazardsOf = (input: HazardInput): readonly string[] => [

@@ -5,7 +5,7 @@ import type { ActionRequest, Beside, Job, PendingJob, Plan, Skipped } from '../.
 import { targetWord } from '../../model/actions/action-name.ts';
 import { ownWords } from '../../model/actions/own-command.ts';
 import { clearable } from '../../model/actions/permissions.ts';
-import { verbCommands, verbs } from '../../model/actions/verbs.ts';
+import { RESUME, verbCommands, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { type SshLineSettings, sshCommandLine } from '../../model/text/shell-quote.ts';
@@ -92,9 +92,17 @@ export const guardedAction = (request: PlanInput) => {
   const account = isOwn ? (newestFacts(site, units[0] ?? '')?.account ?? { lingers: false }) : undefined;
   const mode = !sudo || isOwn || own ? 'none' : request.sudoAsks ? 'asks' : 'silent';
   const names = spec.namesJobs ? jobIds(reach.pending, units) : units;
+  const isResumed =
+    verb === 'thaw' &&
+    units.every((unit) => newestFacts(site, unit)?.isSuspended && !newestFacts(site, unit)?.isFrozen);
   const commands = own
     ? [ownWords(own)]
-    : verbCommands(spec, { names, cleared: clearable(rights, limited), sudo: mode, account });
+    : verbCommands(isResumed ? RESUME : spec, {
+        names,
+        cleared: clearable(rights, limited),
+        sudo: mode,
+        account,
+      });
   const refusals = refusalsFor({ ...site, ...reach, commands, rights, running });
   return { site, reach, about, comesBack, mode, commands, refusals };
 };
@@ -123,7 +131,7 @@ export const planAction = (request: PlanInput): Plan => {
     const stopped = spec.interrupts ? [...skips.map(({ unit }) => unit), ...failing] : [];
     return withStopped(costs, meanwhile(scope, { ...spec, leavesDown: true }, stopped));
   });
-  const hazards = hazardsOf({ ...site, ...reach });
+  const hazards = hazardsOf({ ...site, ...reach, running: request.running });
   const { risk = hazards.length > 0 ? HAZARD : undefined, ...rest } = costs;
   const beside = besideOf(request, spec.interrupts === true, about);
 

@@ -64,7 +64,7 @@ export const operationText = ({ plan, state, asked, steps, words }: Operation): 
       // Only a fix goes on after a failure.
       const failed = steps.findLast((step) => step.state === 'ended' && step.job.outcome !== 'succeeded');
       const after = failed === undefined ? '' : `${stepLabel(plan, failed.plan.target)} did not help; `;
-      return `${plan.verb === 'fix' ? after : ''}${now === '' ? 'begins' : `${now} now`}${then}`;
+      return `${plan.verb === 'fix' ? after : ''}${now === '' ? 'begins' : `${now} now`}${then}${words === '' ? '' : `; ${words}`}`;
     }
     default:
       return state satisfies never;

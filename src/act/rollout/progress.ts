@@ -7,7 +7,13 @@ import type { Clock } from '../../lib/clock.ts';
 import type { Job, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { Operation, OperationPlan, OperationState, OperationStep } from '../../model/rollout.ts';
+import type {
+  Operation,
+  OperationPlan,
+  OperationState,
+  OperationStep,
+  PlannedStep,
+} from '../../model/rollout.ts';
 
 export type Progress = {
   readonly now: () => Operation;
@@ -30,6 +36,8 @@ export type Progress = {
 };
 
 const isSame = (a: Plan, b: Plan): boolean => targetName(a.target) === targetName(b.target);
+
+const planned = ({ plan, role, stage }: PlannedStep): PlannedStep => ({ plan, role, ...(stage && { stage }) });
 
 const hasBegun = ({ state }: OperationStep): boolean => state === 'running' || state === 'ended';
 
@@ -90,15 +98,15 @@ export const createProgress = (
       change({
         steps: [
           ...operation.steps.filter(hasBegun),
-          ...waiting.map(({ plan: of, role }): OperationStep => ({ plan: of, role, state: 'waiting' })),
+          ...waiting.map((step): OperationStep => ({ ...planned(step), state: 'waiting' })),
         ],
       }),
     begin: (of) => {
       if (leaderOf(of) === of.target.node) led.add(targetName(of.target));
-      withStep(of, (step) => ({ plan: step.plan, role: step.role, state: 'running' }));
+      withStep(of, (step) => ({ ...planned(step), state: 'running' }));
       return operation.steps.findIndex((step) => isSame(step.plan, of)) + 1;
     },
-    end: (of, job) => withStep(of, ({ plan: own, role }) => ({ plan: own, role, state: 'ended', job })),
+    end: (of, job) => withStep(of, (step) => ({ ...planned(step), state: 'ended', job })),
     note: (leaderNow) => {
       for (const step of operation.steps) {
         const leader = leaderNow(step.plan);
@@ -117,7 +125,7 @@ export const createProgress = (
         words,
         endedAtMs: clock.now(),
         steps: operation.steps.map((step) =>
-          step.state === 'waiting' ? { plan: step.plan, role: step.role, state: 'skipped' } : step,
+          step.state === 'waiting' ? { ...planned(step), state: 'skipped' } : step,
         ),
       });
       return operation;

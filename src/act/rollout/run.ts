@@ -16,21 +16,56 @@ import type { Audit } from '../audit-file/audit.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { Asked, Runner } from '../run/run.ts';
-import { dueStep, fixBaseline, isHarmless, isOver, isRecovering } from './fix.ts';
-import { type Baseline, baselineOf, gateStatus } from './health-gate.ts';
+import { dueStep, fixBaseline, isOver, isRecovering, whyNotNow } from './fix.ts';
+import { type Baseline, baselineOf, type Gate, gateStatus } from './health-gate.ts';
 import { inOrder, roleOf } from './order.ts';
 import { createProgress, type Progress } from './progress.ts';
+import { isHarmless } from './stages.ts';
 
 const NAMED_MAX = 4;
 /** How long a fix waits for the checks to follow its last step, if nothing is seen to recover. */
 const SETTLE_MS = 15_000;
 
-const named = (plan: OperationPlan, steps: readonly OperationStep[]): string => {
-  const names = steps.map(
-    ({ plan: { target }, role }) => `${stepLabel(plan, target)}${role === 'leader' ? ' (leader)' : ''}`,
-  );
+const firstFew = (names: readonly string[]): string => {
   const rest = names.length - NAMED_MAX;
   return rest > 0 ? `${names.slice(0, NAMED_MAX).join(', ')} and ${rest} more` : names.join(', ');
+};
+
+const named = (plan: OperationPlan, steps: readonly OperationStep[]): string =>
+  firstFew(
+    steps.map(
+      ({ plan: { target }, role }) => `${stepLabel(plan, target)}${role === 'leader' ? ' (leader)' : ''}`,
+    ),
+  );
+
+/** "not started bring up node02 (no longer needed)": these steps of a fix, each with its reason. Empty without steps. */
+const passedOver = (
+  lead: string,
+  { plan }: Operation,
+  steps: readonly OperationStep[],
+  cluster: Cluster,
+): readonly string[] => {
+  const names = steps.map((step) => {
+    const why = whyNotNow(cluster, step.plan);
+    return `${stepLabel(plan, step.plan.target)}${why === undefined ? '' : ` (${why})`}`;
+  });
+  return names.length === 0 ? [] : [`${lead} ${firstFew(names)}`];
+};
+
+const isWaiting = ({ state }: OperationStep): boolean => state === 'waiting';
+
+/** How a fix has ended: `lead`, the steps that failed, and those that did not run. */
+const fixText = (lead: string, operation: Operation, cluster: Cluster): string => {
+  const { plan, steps } = operation;
+  const leftOut = plan.leftOut.map(({ target, why }) => `${targetName(target)} (${why})`);
+  return [
+    lead,
+    failedPartText(plan, steps),
+    ...passedOver('not started', operation, steps.filter(isWaiting), cluster),
+    leftOut.length === 0 ? '' : `left out ${firstFew(leftOut)}`,
+  ]
+    .filter(Boolean)
+    .join('; ');
 };
 
 const isDone = (step: OperationStep): boolean => step.state === 'ended' && step.job.outcome === 'succeeded';
@@ -175,7 +210,11 @@ export const createOperations = (options: OperationsOptions): Operations => {
       },
       sinceMs,
       (_, since) => {
-        const status = gateStatus(baseline, options.cluster(), since, touched, next());
+        const cluster = options.cluster();
+        const status: Gate =
+          cluster.oldMs === undefined
+            ? gateStatus(baseline, cluster, since, touched, next())
+            : { open: false, words: 'waiting for new answers' };
         if (status.open) return { kind: 'end', end: 'open' };
         words = status.words;
         progress.say('gate', words);
@@ -276,18 +315,22 @@ export const createOperations = (options: OperationsOptions): Operations => {
     });
   };
 
-  /** Plans again after each step. After a failure it goes on with the other steps, unless something that ran was lost. */
+  /** Judges each step again at its turn. After a failure it goes on with the other steps, unless something that ran was lost. */
   const runFix = async (progress: Progress, asked: OperationAsked): Promise<Operation> => {
     const begunMs = clock.monotonic();
     const sent: Promise<Job>[] = [];
     let baseline = fixBaseline(options.cluster(), progress.now().plan);
     let gateSinceMs: number | undefined;
     let mustStop = false;
-    const failures = (): string[] =>
-      [failedPartText(progress.now().plan, progress.now().steps)].filter(Boolean);
-    const stop = async (...why: readonly string[]): Promise<Operation> => {
+    const { steps: shown } = progress.now().plan;
+    const placeOf = ({ target }: Plan): number =>
+      shown.findIndex(({ plan }) => targetName(plan.target) === targetName(target));
+    const stop = async (why: string): Promise<Operation> => {
       await Promise.all(sent);
-      return stopped(progress, [...why, ...failures()].join('; '));
+      const { plan, steps } = progress.now();
+      const done = steps.filter(isDone);
+      const lead = `${why}; ${done.length === 0 ? 'none done' : `done ${named(plan, done)}`}`;
+      return progress.close('stopped', fixText(lead, progress.now(), options.cluster()));
     };
     for (;;) {
       if (progress.asked() === 'abort') return stop('aborted');
@@ -304,13 +347,11 @@ export const createOperations = (options: OperationsOptions): Operations => {
       if (due === 'idle') return stop(notFixedText(options.cluster()));
       if (due === 'over') {
         const words = `${plural(steps.filter(isDone).length, 'step')} done in ${formatTook(clock.monotonic() - begunMs)}`;
-        return progress.close('done', [`${words}; nothing is down`, ...failures()].join('; '));
+        return progress.close(
+          'done',
+          fixText(`${words}; nothing is down`, progress.now(), options.cluster()),
+        );
       }
-      const isOther = ({ plan }: OperationStep): number =>
-        Number(targetName(plan.target) !== targetName(due.target));
-      progress.reorder(
-        steps.filter(({ state }) => state === 'waiting').toSorted((a, b) => isOther(a) - isOther(b)),
-      );
       const isSafe = isHarmless(options.cluster(), due);
       if (gateSinceMs !== undefined && !steps.some(({ state }) => state === 'running')) {
         // A step that stops nothing does not wait for votes: it may be the one that brings them back.
@@ -321,7 +362,14 @@ export const createOperations = (options: OperationsOptions): Operations => {
         const still = dueStep(options.cluster(), progress.now().steps);
         if (gate !== 'open' || !isDeepStrictEqual(still, due) || progress.asked() !== undefined) continue;
       }
-      progress.say('running', '');
+      const rest = progress.now().steps.filter(isWaiting);
+      const skipped = rest.filter(
+        (one) => placeOf(one.plan) < placeOf(due) && whyNotNow(options.cluster(), one.plan),
+      );
+      // The list shows the steps as they began, and then the others in the order of the confirmation.
+      const rank = ({ plan }: OperationStep): number => (placeOf(plan) === placeOf(due) ? -1 : placeOf(plan));
+      progress.reorder(rest.toSorted((a, b) => rank(a) - rank(b)));
+      progress.say('running', passedOver('passed over', progress.now(), skipped, options.cluster()).join());
       sent.push(
         runStep(progress, due, asked, ({ outcome }) => {
           gateSinceMs = clock.now();

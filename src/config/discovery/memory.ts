@@ -27,6 +27,7 @@ const serviceSchema = z.object({
   /** Its members do not vote together. */
   isApart: z.boolean(),
   areAlone: z.literal(true).optional(),
+  peerPorts: z.array(portSchema).readonly().optional(),
   nodes: z.array(z.object({ node: z.string(), ports: z.array(portSchema).readonly(), seenMs: z.number() })),
   needs: z.array(z.object({ id: z.string(), isHere: z.boolean(), seenMs: z.number() })),
   checks: z.array(
@@ -143,6 +144,9 @@ export const withMemory = (
     const running = [...service.ports.keys()].filter((node) => runsOn(found, service, node)).length;
     // It takes two members to see whether they belong together.
     const { isApart, areAlone } = old !== undefined && running < 2 ? old : service;
+    // Members that are down have no connections.
+    const isWhole = running === ports.size && running > 1;
+    const peerPorts = isWhole || service.peerPorts.length > 0 ? service.peerPorts : (old?.peerPorts ?? []);
     const chosen = checks.get(name) ?? [];
     const isDown = running === 0 || isDeaf(found, service);
     const kept = old?.checks.filter(({ check }) => isDown || isLostPage(check, chosen)) ?? [];
@@ -158,7 +162,7 @@ export const withMemory = (
     return [
       {
         ...service,
-        ...{ ports, isApart, areAlone },
+        ...{ ports, isApart, areAlone, peerPorts },
         needs: new Map([...needs, ...added.map((one) => [nameOf(one), 0] as const)]),
         needsHere: [...needsHere, ...added.filter(({ isHere }) => isHere).map(nameOf)],
       },
@@ -171,6 +175,7 @@ export const withMemory = (
           description: unit.description,
           isApart,
           areAlone,
+          ...(peerPorts.length > 0 && { peerPorts }),
         },
         nodes: [...ports].map(([node, own]) => ({ node, ports: own, seenMs: seenMs(node) })),
         needs: [

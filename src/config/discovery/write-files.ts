@@ -4,6 +4,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { dataFolder, isDispensable } from '../../model/topology/graph.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
+import { PEER_PORT } from '../../model/topology.ts';
 import { isRunning } from '../../model/unit.ts';
 import type { NodeEntry } from '../schema.ts';
 import { type KnownSoftware, knownSoftware } from '../topology/known.ts';
@@ -134,7 +135,7 @@ const titleOf = ({ known, unit, group }: DraftService, { services }: Draft): str
 const portsOf = (service: DraftService) =>
   lastingPorts(service.ports, modelNode(service) ?? '').map((port) => ({
     port,
-    name: service.peerPorts.includes(port) ? 'peers' : 'open',
+    name: service.peerPorts.includes(port) && !service.areAlone ? PEER_PORT : 'open',
   }));
 
 const minorLine = ({ name, unit, isSystem, isJob }: MinorUnit): string =>

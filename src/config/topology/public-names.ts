@@ -49,7 +49,7 @@ const SERVICES = words(`
 const REST = words(`
   bin boot data dev efi etc home lib lib64 local log media mnt opt proc root run sbin share spool srv sys system tmp usr
   var volumes www nix store cache
-  sudo systemctl journalctl ssh -n -- --no-block --no-pager reset-failed daemon-reload cancel reload enable disable kill -s KILL thaw
+  sudo systemctl journalctl ssh -n -- --no-block --no-pager reset-failed daemon-reload cancel reload enable disable kill -s KILL CONT thaw
   health healthz ready readyz live livez status metrics ping web ports clients term exit version state role
   ok healthy up pass passing true false yes no connected disconnected SERVING
   NOERROR FORMERR SERVFAIL NXDOMAIN NOTIMP REFUSED

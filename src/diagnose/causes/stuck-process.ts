@@ -13,10 +13,10 @@ export const stuckProcess: CauseRule = {
     return own?.kind === 'process' ? { variant: own.fault } : undefined;
   },
   headline: instancesHeadline,
-  // systemd lets a suspended process go on when it stops the unit. But 257 refuses to restart a frozen one.
+  // To let it go on is milder than a restart, and loses nothing that it holds.
   steps: (cause, cluster) =>
-    instancesAmong(cluster, cause.subjects).flatMap(
-      (instance) =>
-        onUnit(cause, cluster, instance.unit?.isFrozen ? 'thaw' : 'restart', instanceSubject(instance)) ?? [],
-    ),
+    instancesAmong(cluster, cause.subjects).flatMap((instance) => {
+      const verb = instance.unit?.isFrozen || instance.unit?.isSuspended ? 'thaw' : 'restart';
+      return onUnit(cause, cluster, verb, instanceSubject(instance)) ?? [];
+    }),
 };

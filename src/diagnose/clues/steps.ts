@@ -100,7 +100,9 @@ const guarded = (cluster: Cluster, proposals: readonly Proposal[], guard?: Guard
   const rest = proposals.map((one): Proposal => {
     const why = refused.get(one.id);
     const { action, expectedMs: _, ...byHand } = one;
-    return why === undefined || action === undefined ? one : { ...byHand, about: action.target, why };
+    return why === undefined || action === undefined
+      ? one
+      : { ...byHand, about: action.target, why, isRefused: true };
   });
   return guarded(cluster, rest, guard);
 };

@@ -20,6 +20,7 @@ import { unlessHeldTwice } from './holders.ts';
 import { withReading } from './host-samples.ts';
 import { clockSetBack } from './node-clock.ts';
 import { continueFrom, NOTHING_PUSHED, withPushed, withUnit } from './pushed-events.ts';
+import { withSuspended } from './suspended.ts';
 
 /** Poll results kept per check, and clock readings kept per node: two minutes at the default interval. */
 export const HISTORY_LENGTH = 60;
@@ -260,6 +261,8 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
       const calm = withoutStoppedSeries(next.units.get(node), next.pushed.get(node)?.logs);
       if (calm !== undefined) set('units', node, calm);
     }
+    const marked = withSuspended(next.units.get(node), next.vitals.get(node));
+    if (marked !== undefined) set('units', node, marked);
   }
   return next;
 };

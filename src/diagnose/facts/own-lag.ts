@@ -1,6 +1,7 @@
 /** Detects whether this process keeps up with its polls, and computes how much to slow them down if not. Pure. */
 
-import type { ClusterFacts, JudgeOptions, OwnLag, OwnLoad } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts, JudgeOptions, OwnLag, OwnLoad } from '../../model/cluster.ts';
+import { share } from '../../model/share.ts';
 import { formatAge, formatSpan, plural } from '../../model/text/durations.ts';
 
 /**
@@ -22,6 +23,9 @@ const CHECKS_ASKED = 60;
 const POLLS_COUNTED = 4;
 /** The reported interval changes only when the real one differs from it by more than this factor. */
 const SAME_PACE = 1.5;
+
+/** The cluster is judged every second. After a longer gap than this, the process or its machine was suspended. */
+const PAUSE_MS = 5000;
 
 const slackFor = (lateMs: number): number =>
   lateMs < LEAST_SLACK_MS ? 0 : LEAST_SLACK_MS * 2 ** Math.ceil(Math.log2(lateMs / LEAST_SLACK_MS));
@@ -51,29 +55,34 @@ const scheduleMs = ({ checks }: ClusterFacts): number => {
   return gaps.toSorted((one, other) => one - other)[Math.floor(gaps.length / 2)] ?? 0;
 };
 
+/**
+ * The wall time before which answers are outdated by a pause; undefined once all were asked again. `last`: the judgement
+ * before `nowMs`. Only the wall clock goes on while the machine sleeps.
+ */
+export const pausedMsOf = (last: Cluster, nowMs: number): number | undefined => {
+  if (nowMs - last.atMs > PAUSE_MS) return last.atMs + PAUSE_MS;
+  // After the clock was set back, even new answers would be from before the pause.
+  return last.oldMs === undefined || nowMs < last.atMs ? undefined : last.options.lag?.pausedMs;
+};
+
 /** What `load` means for the polls; undefined while this process keeps up. The same object while nothing changes. */
 export const lagOf = (
   { lateShare, lateMs, behindMs, cpuShare }: OwnLoad,
   facts: ClusterFacts,
   { lag: before, intervalMs }: Pick<JudgeOptions, 'lag' | 'intervalMs'>,
+  pause?: { readonly pausedMs: number; readonly nowMs: number },
 ): OwnLag | undefined => {
   const stretch = stretchFor(lateShare, before?.stretch ?? 1);
-  const slackMs = slackFor(Math.max(lateMs, behindMs) + 3 * (stretch - 1) * intervalMs);
+  const sleptMs = pause === undefined ? 0 : pause.nowMs - pause.pausedMs + PAUSE_MS;
+  const slackMs = slackFor(Math.max(lateMs, behindMs, sleptMs) + 3 * (stretch - 1) * intervalMs);
   if (slackMs === 0) return undefined;
   const isOwnWork = stretch > 1 && cpuShare >= FULL_CORE;
-  if (stretch === 1) {
-    return before?.slackMs === slackMs && before.stretch === 1 ? before : { slackMs, stretch, isOwnWork };
-  }
+  const lag = { slackMs, stretch, isOwnWork, ...(pause && { pausedMs: pause.pausedMs }) };
+  if (stretch === 1) return share(before, lag);
   const realMs = Math.max(stretch * intervalMs, scheduleMs(facts));
   const reportedMs = before?.everyMs ?? 0;
   const isSame = realMs < reportedMs * SAME_PACE && reportedMs < realMs * SAME_PACE;
-  const everyMs = isSame ? reportedMs : Math.round(realMs / 1000) * 1000 || realMs;
-  const isUnchanged =
-    before?.slackMs === slackMs &&
-    before.stretch === stretch &&
-    before.everyMs === everyMs &&
-    before.isOwnWork === isOwnWork;
-  return isUnchanged ? before : { slackMs, stretch, everyMs, isOwnWork };
+  return share(before, { ...lag, everyMs: isSame ? reportedMs : Math.round(realMs / 1000) * 1000 || realMs });
 };
 
 /**

@@ -88,7 +88,8 @@ const prepare = (command: string): PreparedAction | undefined => {
   // Of these verbs only `reset-failed` works without a unit: it then resets all.
   if (named.length === 0 && verb !== 'reset-failed') return;
   const isVague = named.some((word) => /[?[\]!]|\*[^*]*\*/u.test(word));
-  return { words, verb, units: isVague ? [] : named.map(unitOf) };
+  const resumes = verb === 'kill' && args.some((word) => /^(?:-s|--signal=)?(?:SIG)?CONT$/u.test(word));
+  return { words, verb: resumes ? 'thaw' : verb, units: isVague ? [] : named.map(unitOf) };
 };
 
 /** Whether this command, without its path, starts or stops something. */

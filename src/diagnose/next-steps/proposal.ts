@@ -30,6 +30,8 @@ export type NextStep = {
   readonly action?: ActionRequest;
   /** For a step by hand: what it is about, so that its log can be read here. */
   readonly about?: ActionTarget;
+  /** It is a step by hand only because the guard refuses its action. */
+  readonly isRefused?: true;
   /** "rerun chainfire on node02", "renew the certificate of node02". */
   readonly words: string;
   /** "failed, exit 3". */

@@ -233,7 +233,7 @@ const specs = {
     did: 'thawed',
     tracking: 'setting',
     isUnasked: true,
-    summary: 'let a frozen service go on',
+    summary: 'let a frozen or suspended service go on',
     examples: [['plasmatop thaw iam@node02 --yes', 'without a question']],
   },
   /** Restarts what failed, after resetting its failed state. */
@@ -304,6 +304,9 @@ const specs = {
     ],
   },
 } as const satisfies Readonly<Record<string, VerbSpec>>;
+
+/** What `thaw` runs for a process that a signal has stopped: `systemctl thaw` only thaws the control group. */
+export const RESUME: VerbSpec = { ...specs.thaw, systemctl: ['kill', '-s', 'CONT'] };
 
 export type Verb = keyof typeof specs;
 

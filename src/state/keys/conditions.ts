@@ -2,7 +2,7 @@
 
 import { nodeEligibility } from '../../act/plan/eligibility.ts';
 import { operationName } from '../../act/plan/rollout-text.ts';
-import { actionsFor, plannedSteps } from '../../act/plan/steps.ts';
+import { hasProvedStep } from '../../act/rollout/fix.ts';
 import { deadUnits } from '../../diagnose/health/units-to-start.ts';
 import type { ActionTarget, Verb } from '../../model/action.ts';
 import { actionName } from '../../model/actions/action-name.ts';
@@ -110,7 +110,8 @@ export const needsOwnStep = (state: AppState): true | string => {
 
 /** The cluster of now counts, also while the screen is paused. */
 export const needsFix = ({ cluster }: AppState): true | string => {
-  if (plannedSteps(cluster).some((step) => actionsFor(cluster, step).length > 0)) return true;
+  const answer = hasProvedStep(cluster);
+  if (answer !== undefined) return answer;
   return cluster.verdict === 'ok'
     ? 'nothing is broken'
     : 'the console can do no step: {next-steps} tells why';

@@ -125,7 +125,7 @@ const THEN = {
   'daemon-reload': 'systemd reads all unit files of the node again; nothing restarts',
   enable: 'it starts at boot, but not now; systemd reads all unit files again',
   disable: 'the boot does not start it, but it is not stopped; systemd reads all unit files again',
-  thaw: 'its processes go on where they were frozen',
+  thaw: 'its processes go on where they were stopped; nothing restarts',
   kill: 'its processes end without cleaning up; it comes back only if its unit has Restart=',
 } as const;
 

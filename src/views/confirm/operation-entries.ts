@@ -3,11 +3,13 @@
 import { besideAll } from '../../act/plan/risk.ts';
 import { stepLabel } from '../../act/plan/rollout-text.ts';
 import { plannedSteps } from '../../act/plan/steps.ts';
+import { causesLeft } from '../../act/rollout/fix.ts';
 import { saferThanAll } from '../../diagnose/next-steps/alternatives.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { OperationPlan, PlannedStep, StepRole } from '../../model/rollout.ts';
 import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text/durations.ts';
+import { listNames } from '../../model/text/name-lists.ts';
 import type { Topology } from '../../model/topology.ts';
 import type { AppState, OperationDialog } from '../../state/state.ts';
 import {
@@ -45,8 +47,8 @@ const ROLES: Readonly<Record<StepRole, string>> = {
 const orderText = (plan: OperationPlan): string => {
   const { steps, gated, batch } = plan;
   const named = steps.slice(0, NAMED_MAX);
-  const one = ({ plan: { target }, role }: PlannedStep, index: number): string => {
-    const number = gated ? `${Math.floor(index / batch) + 1} ` : '';
+  const one = ({ plan: { target }, role, stage }: PlannedStep, index: number): string => {
+    const number = gated ? `${stage ?? Math.floor(index / batch) + 1} ` : '';
     const last = gated && role === 'leader' && index === steps.length - 1 ? ', last' : '';
     return `${number}${stepLabel(plan, target)}${plan.verb === 'fix' && role !== 'leader' ? '' : ROLES[role]}${last}`;
   };
@@ -69,19 +71,35 @@ const runsEntries = ([first, ...others]: readonly PlannedStep[], isBrief: boolea
 /** What a fix starts besides the units that it names, and what it leaves to a person. */
 const fixEntries = ({ steps }: OperationPlan, cluster: Cluster, space: number): readonly Entry[] => {
   const starts = [...new Set(steps.flatMap(({ plan }) => plan.starts))];
-  const hand = plannedSteps(cluster).find(({ action, lastResort }) => action === undefined && !lastResort);
+  const [hand, ...others] = plannedSteps(cluster).filter(
+    ({ action, lastResort, isRefused }) => action === undefined && !lastResort && !isRefused,
+  );
+  const more = others.length === 0 ? '' : `, and ${others.length} more`;
   return [
-    ...plainWhen('by hand', hand && `${hand.words} (${hand.why})`, 'degraded'),
+    ...plainWhen('by hand', hand && `${hand.words} (${hand.why})${more}`, 'degraded'),
     ...plainWhen('starts', starts.length === 0 ? undefined : unitsText(starts, cluster.topology, space)),
   ];
 };
 
-const gateText = ({ verb, gateMs }: OperationPlan, detail: Detail): string => {
+/** The state in which a fix leaves the cluster. */
+const endEntries = (plan: OperationPlan, cluster: Cluster): readonly Entry[] => {
+  if (plan.verb !== 'fix' || plan.steps.length === 0) return [];
+  const left = causesLeft(cluster, plan).map(({ where }) => where);
+  return left.length === 0
+    ? plainWhen('at the end', 'nothing is down, if every step works')
+    : plainWhen('at the end', `not fixed, even if every step works: ${listNames(left)}`, 'degraded');
+};
+
+const hasSharedStage = ({ steps }: OperationPlan): boolean =>
+  (steps.at(-1)?.stage ?? Infinity) < steps.length;
+
+const gateText = (plan: OperationPlan, detail: Detail): string => {
+  const { verb, gateMs } = plan;
   if (verb === 'fix') {
     const failure = 'if a start fails, it tries the other steps';
     return detail === 'brief'
       ? failure
-      : `each waits for the one before, unless a lost quorum needs both; skips what is no longer needed; ${failure}`;
+      : `each number waits for the one before; a step that is not needed at its turn is passed over; ${failure}`;
   }
   if (detail === 'brief') return 'stops at the first failure';
   return detail === 'full'
@@ -89,9 +107,11 @@ const gateText = ({ verb, gateMs }: OperationPlan, detail: Detail): string => {
     : 'each waits for health and all votes; stops at the first failure';
 };
 
-const batchText = ({ gated, batch, expectedMs, steps }: OperationPlan): string => {
+const batchText = (plan: OperationPlan): string => {
+  const { gated, batch, expectedMs, steps } = plan;
   const about = expectedMs === 0 ? '' : `; about ${formatElapsed(expectedMs)} in total`;
   if (!gated) return `all at once${about}`;
+  if (hasSharedStage(plan)) return `equal numbers together, but one at a time on a node${about}`;
   return `${batch === 1 ? 'one' : Math.min(batch, steps.length)} at a time${about}`;
 };
 
@@ -129,11 +149,11 @@ export const operationEntries = (
     tone: 'plain',
   };
   const gate = plainWhen('gate', plan.gated && plan.steps.length > 1 ? gateText(plan, detail) : undefined);
-  const out = listed(
-    'skips',
-    plan.leftOut.map(({ target, why }) => `${targetName(target)}: ${why}`),
-    'degraded',
+  const reasons = [...Map.groupBy(plan.leftOut, ({ why }) => why)].map(
+    ([why, all]) => `${listNames(all.map(({ target }) => targetName(target)))}: ${why}`,
   );
+  const out = listed('skips', reasons, 'degraded');
+  const end = endEntries(plan, cluster);
   // The votes of a fix fall and rise like those of a restart.
   const verb = plan.verb === 'fix' ? 'restart' : plan.verb;
   const quorum = quorumEntries({ ...plan, verb }, cluster, isBrief || columns < NARROW);
@@ -156,15 +176,17 @@ export const operationEntries = (
     ? [
         ...refused,
         order,
+        ...(isFix ? out : []),
         ...runs.filter(isAskedFor),
         ...skips,
         ...limit,
         ...quorum,
         ...users,
+        ...end,
         ...recent,
         ...safer,
         ...gate,
-        ...out,
+        ...(isFix ? [] : out),
       ]
     : [
         ...refused,
@@ -172,6 +194,7 @@ export const operationEntries = (
         ...quorum,
         order,
         ...(detail === 'full' ? [pace] : []),
+        ...end,
         ...runs,
         ...skips,
         ...limit,

@@ -3,6 +3,7 @@
 import type { Clue } from '../../diagnose/clues/clues.ts';
 import { driftSummary } from '../../diagnose/drift.ts';
 import type { FleetReport } from '../../diagnose/fleet/headline.ts';
+import { oldAfterMs } from '../../diagnose/health/old-answers.ts';
 import { usersBrief } from '../../diagnose/impact/user-impact.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { CauseParts, Cluster, Headline } from '../../model/cluster.ts';
@@ -65,13 +66,14 @@ const fleetAge = ({ dataMs, trouble }: FleetReport, nowMs: number): Words =>
 /** The newest data is called "live" only while it is young enough to support every verdict. */
 const ageOf = (state: AppState): Words => {
   if (state.fleet !== undefined) return fleetAge(state.fleet, state.nowMs);
-  const { dataAgeMs } = state.cluster;
+  const { dataAgeMs, oldMs } = state.cluster;
   if (dataAgeMs === undefined) return ['no data yet', 'faint'];
   const isSshWatched = state.inventory.nodes.some(({ ssh }) => ssh !== undefined);
   const everyMs = anySignalEveryMs(state.topology, state.options, isSshWatched);
-  return dataAgeMs <= LIVE_INTERVALS * everyMs + (state.options.lag?.slackMs ?? 0)
+  const liveMs = state.options.lag === undefined ? LIVE_INTERVALS * everyMs : oldAfterMs(everyMs);
+  return oldMs === undefined && dataAgeMs <= liveMs
     ? ['live', 'faint']
-    : [`stale ${formatAge(dataAgeMs)}`, 'down'];
+    : [`stale ${formatAge(oldMs ?? dataAgeMs)}`, 'down'];
 };
 
 /** The time, and how old the data are. A recording shows which moment it is. */

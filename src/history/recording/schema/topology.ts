@@ -181,6 +181,7 @@ export const lagSchema = z.object({
   stretch: number,
   everyMs: number.optional(),
   tookMs: number.optional(),
+  pausedMs: number.optional(),
   isOwnWork: z.boolean(),
 });
 

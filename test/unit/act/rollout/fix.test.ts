@@ -3,16 +3,18 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { changedSince } from '../../../../src/act/plan/changed.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
+import { operationText } from '../../../../src/act/plan/rollout-text.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
-import { fixActions, planSeveral } from '../../../../src/act/rollout/fix.ts';
+import { causesLeft, fixActions, planSeveral } from '../../../../src/act/rollout/fix.ts';
 import { createOperations } from '../../../../src/act/rollout/run.ts';
 import type { Job, Plan } from '../../../../src/model/action.ts';
 import { actionName } from '../../../../src/model/actions/action-name.ts';
 import { unitOn } from '../../../../src/model/lookup.ts';
 import { isUp } from '../../../../src/model/unit.ts';
 import { runCommand } from '../../../../src/state/ui-reduce.ts';
-import { cases, enough } from '../../../helpers/cases.ts';
+import { cases, deepTest, enough } from '../../../helpers/cases.ts';
 import { type Incident, startIncident } from '../../diagnose/situations/incident.ts';
+import { SITUATIONS, type Situation } from '../../diagnose/situations/table.ts';
 
 const CHAINFIRE = 'chainfire.service';
 
@@ -21,6 +23,10 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
   const plan = planSeveral({ verb: 'fix', cluster: state(), sudo: false });
   meanwhile();
   const sent: string[] = [];
+  /** For each action that was sent, those that ran at that moment. */
+  const beside: Record<string, readonly string[]> = {};
+  const running = new Set<string>();
+  const said: string[] = [];
   const listeners = new Set<() => void>();
   const pass = async (seconds: number): Promise<void> => {
     await new Promise((resolve) => setImmediate(resolve));
@@ -32,8 +38,11 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
     const fresh = planAction({ verb, target, cluster: state(), sudo: false });
     expect([...fresh.refusals, ...changedSince(shown, fresh, 0)]).toEqual([]);
     sent.push(actionName(shown));
+    beside[actionName(shown)] = [...running];
+    running.add(actionName(shown));
     for (const command of commands) run(target.node, command);
     await pass(60);
+    running.delete(actionName(shown));
     const isBack = (verb === 'bring-up' ? starts : units.slice(0, 1)).every((unit) =>
       isUp(unitOn(state(), target.node, unit)),
     );
@@ -51,11 +60,56 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
     nudge: (node) => void (node === plan.targets[0]?.node && pass(2)),
     clock: { now, monotonic: now, served: now },
     audit: { write: async () => ({ ok: true }) },
-    onOperation: () => {},
+    onOperation: (operation) => said.push(operationText(operation)),
     runner: { objections: () => [], execute },
   });
-  return { typed: plan.typed, sent, ...(await operations.execute(plan)) };
+  return { typed: plan.typed, sent, beside, said, ...(await operations.execute(plan)) };
 };
+
+const expectShownOrder = ({ plan, sent, beside, steps, words }: Awaited<ReturnType<typeof fix>>): void => {
+  const stages = new Map(plan.steps.map((step) => [actionName(step.plan), step.stage]));
+  expect(sent).toEqual([...stages.keys()].filter((name) => sent.includes(name)));
+  for (const name of sent)
+    for (const other of beside[name] ?? []) expect(stages.get(other)).toBe(stages.get(name));
+  if (plan.steps.length > 0 && steps.some(({ state }) => state === 'skipped'))
+    expect(words).toMatch(/; not started [^(]+ \(/u);
+};
+
+describe('what the confirmation of the fix shows', () => {
+  const runsAsShown = async ({ nodes, scenario, happens }: Situation): Promise<void> => {
+    const incident = startIncident(nodes, scenario, 1);
+    happens(incident);
+    expectShownOrder(await fix(incident));
+  };
+  for (const situation of SITUATIONS) deepTest(`runs in that order: ${situation.name}`, () => runsAsShown(situation));
+
+  it('has the members of a group that are down in one stage, and they start together', async () => {
+    const incident = startIncident(5);
+    for (const node of ['node02', 'node04']) incident.systemctl(node, 'stop', CHAINFIRE);
+    for (const node of ['node01', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
+    incident.wait(30);
+    const ended = await fix(incident);
+    expectShownOrder(ended);
+    expect(ended.beside).toEqual({
+      'bring-up node02': [],
+      'bring-up node04': ['bring-up node02'],
+      'restart fiberlb@node01': [],
+      'restart fiberlb@node03': [],
+    });
+  });
+
+  it('has the causes that no step is for', () => {
+    const incident = startIncident();
+    incident.systemctl('node02', 'stop', CHAINFIRE);
+    incident.wait(30);
+    const left = () =>
+      causesLeft(incident.state(), planSeveral({ verb: 'fix', cluster: incident.state(), sudo: false }));
+    expect(left()).toEqual([]);
+    incident.unreachable('node03');
+    incident.wait(60);
+    expect(left().map(({ where }) => where)).toEqual(['node03']);
+  });
+});
 
 describe('the order of the steps', () => {
   it('has a member that was stopped before one that fails at its start', () => {
@@ -97,6 +151,7 @@ describe('the fix', () => {
     expect(ended).toMatchObject({ state: 'done', words: expect.stringMatching(/; nothing is down$/u) });
     expect(ended.typed).toBe(scenario === 'split-brain' ? 'chainfire' : undefined);
     expect(incident.state().verdict).toBe('ok');
+    expectShownOrder(ended);
   });
 
   it('goes on with the other steps after a failure, and is not done while something is down', async () => {
@@ -108,8 +163,20 @@ describe('the fix', () => {
     expect(ended.sent).toEqual(['rerun chainfire@node02', 'restart fiberlb@node03']);
     expect(ended.state).toBe('stopped');
     expect(ended.words).toMatch(
-      /^not fixed: .*; rerun chainfire@node02: failed; done restart fiberlb@node03; not started bring up node02$/u,
+      /^not fixed: .*; done restart fiberlb@node03; rerun chainfire@node02: failed; not started bring up node02 \(.+\)$/u,
     );
+  });
+
+  it('names a step that it passes over, while it runs and in its result', async () => {
+    const incident = startIncident();
+    for (const node of ['node02', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
+    incident.wait(30);
+    const { said, words } = await fix(incident, () => {
+      incident.systemctl('node02', 'start', 'fiberlb.service');
+      incident.wait(30);
+    });
+    expect(said).toContain('restart fiberlb@node03 now; passed over restart fiberlb@node02 (not a next step now)');
+    expect(words).toMatch(/; nothing is down; not started restart fiberlb@node02 \(no longer needed\)$/u);
   });
 
   it('sends nothing that was not shown, or that is no longer needed', async () => {
@@ -192,7 +259,8 @@ it('starts no unit that was stopped as planned work', () => {
     untilMs: Infinity,
   } as const;
   const facts = { ...cluster.facts, planned: new Map([['node03', [work]]]) };
-  const { steps } = planSeveral({ verb: 'fix', cluster: { ...cluster, facts }, sudo: false });
+  const { steps, leftOut } = planSeveral({ verb: 'fix', cluster: { ...cluster, facts }, sudo: false });
   expect(shown?.plan.starts).toContain('flaredb.service');
   expect(steps.flatMap(({ plan }) => plan.starts)).not.toContain('flaredb.service');
+  expect(leftOut).toEqual([{ target: shown?.plan.target, why: 'planned work by mara' }]);
 });

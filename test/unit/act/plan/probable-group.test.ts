@@ -1,0 +1,109 @@
+/** A service whose members talk to each other, beside one whose members do not. No check tells a role. */
+import { expect, test } from 'vitest';
+import { planAction } from '../../../../src/act/plan/plan.ts';
+import { dueStep, hasProvedStep, planSeveral } from '../../../../src/act/rollout/fix.ts';
+import { actionName } from '../../../../src/model/actions/action-name.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { topologyOf } from '../../diagnose/shop.ts';
+import { judged, looked, rounds, seen, silentOn, unit, worldOf } from '../../diagnose/world.ts';
+
+const topology = topologyOf(`
+name: site
+services:
+  - { name: db, unit: db.service, ports: [{ port: 4567, name: peers }], checks: [{ id: port, kind: tcp, port: 3306 }] }
+  - { name: web, unit: web.service, ports: [{ port: 80, name: open }], checks: [{ id: port, kind: tcp, port: 80 }] }
+`);
+
+const DEAD: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 };
+
+type Faults = { readonly dead?: string[]; readonly hung?: string[]; readonly suspended?: string };
+
+const clusterOf = (nodes: number, { dead = [], hung = [], suspended }: Faults = {}): Cluster => {
+  const polled = rounds(rounds(worldOf(nodes, undefined, topology), 8), 3, silentOn(...dead, ...hung));
+  return judged(
+    polled.inventory.nodes.reduce((world, { name: node }) => {
+      const units = ['db', 'web'].map((name) =>
+        unit(name, { invocation: 'a1', ...(dead.includes(`${name}@${node}`) && DEAD) }),
+      );
+      const processes = node === suspended ? [{ unit: 'db.service', invocation: 'a1', fault: 'suspended' as const }] : [];
+      return looked(
+        seen(world, [
+          { kind: 'link', node, link: { state: 'up', sinceMs: 0 } },
+          { kind: 'vitals', node, answer: { processes, addresses: [], unanswered: [] } },
+        ]),
+        node,
+        units,
+      );
+    }, polled),
+  );
+};
+
+const restart = (cluster: Cluster, service: string, node: string) =>
+  planAction({ verb: 'restart', target: { kind: 'instance', service, node }, cluster, sudo: false });
+
+const fixOf = (cluster: Cluster) => planSeveral({ verb: 'fix', cluster, sudo: false });
+
+test('one of three healthy peers restarts on a plain yes', () => {
+  expect(restart(clusterOf(3), 'db', 'node01')).not.toHaveProperty('typed');
+});
+
+test.each([
+  [2, [], 'only 1 of 2'],
+  [3, ['db@node02'], 'only 1 of 3'],
+  [5, ['db@node02'], 'only 3 of 5'],
+])('of %i peers, with %j down, a further one needs the name', (nodes, dead, left) => {
+  expect(restart(clusterOf(nodes, { dead }), 'db', 'node01')).toMatchObject({
+    typed: 'db',
+    hazards: [`${left} members of db would be healthy, and they may need each other (a guess: they talk on port 4567)`],
+  });
+});
+
+test('instances that do not talk to each other, and a peer that is down, have no hazard', () => {
+  const cluster = clusterOf(3, { dead: ['db@node02', 'db@node03', 'web@node02'] });
+  expect(restart(cluster, 'web', 'node01').hazards).toBeUndefined();
+  expect(restart(cluster, 'db', 'node02').hazards).toBeUndefined();
+});
+
+test('a batch that takes two peers at once needs the name', () => {
+  const targets = ['node01', 'node02', 'node03'].map((node) => ({ kind: 'instance', service: 'db', node }) as const);
+  const typed = (batch: number) =>
+    planSeveral({ verb: 'restart', targets, name: 'db', batch, cluster: clusterOf(3), sudo: false }).typed;
+  expect([typed(1), typed(2)]).toEqual([undefined, 'db']);
+});
+
+test('the guess changes no verdict, but the fix starts the peers together', () => {
+  const cluster = clusterOf(3, { dead: ['db@node02', 'db@node03', 'web@node02', 'web@node03'] });
+  expect(cluster.services.get('db')?.verdict).toBe(cluster.services.get('web')?.verdict);
+  const { steps } = fixOf(cluster);
+  expect(steps.map(({ plan, stage }) => `${stage} ${actionName(plan)}`)).toEqual([
+    '1 rerun db@node02',
+    '1 rerun db@node03',
+    '2 rerun web@node02',
+    '3 rerun web@node03',
+  ]);
+  const during = (first: number) =>
+    dueStep(
+      cluster,
+      steps.slice(first).map((step, index) => ({ ...step, state: index === 0 ? 'running' : 'waiting' })),
+    );
+  expect(during(0)?.target).toMatchObject({ service: 'db', node: 'node03' });
+  expect(during(2)).toBeUndefined();
+});
+
+test('the fix leaves out a step with a hazard and says so; without another step it is not offered', () => {
+  const cluster = clusterOf(3, { hung: ['db@node02', 'db@node03'] });
+  const why = expect.stringContaining('a guess');
+  expect(fixOf(cluster)).toMatchObject({
+    steps: [],
+    leftOut: [{ why }, { why }],
+    refusals: ['no step is proved safe'],
+  });
+  expect(hasProvedStep(cluster)).toMatch(/^restart db@node02 is left to you: only 1 of 3/u);
+});
+
+test('the fix resumes a suspended process, and lists the last resort that it does not take', () => {
+  const { steps, leftOut } = fixOf(clusterOf(3, { suspended: 'node02', hung: ['web@node03'] }));
+  expect(steps.map(({ plan }) => plan.commands)).toEqual([[['systemctl', 'kill', '-s', 'CONT', '--', 'db.service']]]);
+  expect(leftOut).toMatchObject([{ target: { service: 'web' }, why: expect.stringContaining('last resort') }]);
+});
