@@ -37,7 +37,11 @@ export type Progress = {
 
 const isSame = (a: Plan, b: Plan): boolean => targetName(a.target) === targetName(b.target);
 
-const planned = ({ plan, role, stage }: PlannedStep): PlannedStep => ({ plan, role, ...(stage && { stage }) });
+const planned = ({ plan, role, stage }: PlannedStep): PlannedStep => ({
+  plan,
+  role,
+  ...(stage && { stage }),
+});
 
 const hasBegun = ({ state }: OperationStep): boolean => state === 'running' || state === 'ended';
 

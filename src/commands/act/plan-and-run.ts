@@ -35,8 +35,8 @@ type Order = NamedTargets &
 
 /** A text that is replaced sooner than this gets no line. */
 const LASTING_MS = 400;
-/** After this time the action is tried without knowing the account's rights. */
-const RIGHTS_MS = 10_000;
+/** After this time the action is tried without knowing the account's rights, or the node's vitals. */
+const ANSWER_MS = 10_000;
 const NAMED = 3;
 
 /** Names what has no data yet: "the systemd of node03 and 4 health checks". */
@@ -62,6 +62,7 @@ const missingText = ({ facts, inventory, options }: AppState): string => {
  */
 const untilSeen = async (
   { store, config }: App,
+  verb: Verb,
   needed: readonly NodeName[],
   stopped: AbortSignal,
 ): Promise<string | undefined> => {
@@ -70,9 +71,13 @@ const untilSeen = async (
   if (seen === 'timeout' && !isLookedAt(store.getState().cluster, new Map(), true))
     return missingText(store.getState());
   // The plan can object to missing rights only once they are known, even if all other data came earlier.
-  const hasRights = ({ facts }: AppState): boolean =>
-    needed.every((node) => facts.links.get(node)?.state !== 'up' || facts.rights.has(node));
-  if (asksRights(config())) await untilState(store, hasRights, RIGHTS_MS, stopped);
+  const has =
+    (answer: 'rights' | 'vitals') =>
+    ({ facts }: AppState): boolean =>
+      needed.every((node) => facts.links.get(node)?.state !== 'up' || facts[answer].has(node));
+  if (asksRights(config())) await untilState(store, has('rights'), ANSWER_MS, stopped);
+  // Only the vitals tell of a suspended process.
+  if (verb === 'thaw') await untilState(store, has('vitals'), ANSWER_MS, stopped);
   return undefined;
 };
 
@@ -129,7 +134,7 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
 
   app.start();
   const needed = targets.map(({ node }) => node);
-  const missing = await untilSeen(app, needed, stopped);
+  const missing = await untilSeen(app, verb, needed, stopped);
   if (stopped.aborted) return nothing('stopped', exitCode.unknown, 'stopped while checking the cluster');
   if (missing !== undefined) return nothing('unseen', exitCode.unknown, `no answer in time from ${missing}`);
 

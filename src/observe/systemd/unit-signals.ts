@@ -30,7 +30,15 @@ export const propertyText = (name: string, value: unknown): string | undefined =
 const SOURCE: {
   readonly [Fact in Exclude<
     keyof UnitFacts,
-    'unit' | 'id' | 'account' | 'memory' | 'counters' | 'failedCommand' | 'crashes' | 'failedRun'
+    | 'unit'
+    | 'id'
+    | 'account'
+    | 'memory'
+    | 'counters'
+    | 'failedCommand'
+    | 'crashes'
+    | 'failedRun'
+    | 'isSuspended'
   >]-?: Property;
 } = {
   load: 'LoadState',

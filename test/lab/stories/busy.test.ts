@@ -15,9 +15,8 @@ describe.skipIf(inject('whyNoLab') !== '')('a console on a jump host that is too
     await session.until(healthy, 30_000);
     const feed = starve(session.pid);
     onTestFinished(feed);
-    expect(await session.until(/This host is too busy: each node is checked every \d+ s/, 60_000)).toMatch(
-      healthy,
-    );
+    const busy = /This host is too busy: each node is checked every \d+ s/;
+    await session.until((text) => busy.test(text) && healthy.test(text), 60_000);
     const stagedMs = Date.now();
     await onHost('node02', 'systemctl', 'stop', 'novanet');
     await session.until(/NovaNET is down on node02: stopped/, 60_000);

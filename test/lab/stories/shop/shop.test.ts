@@ -3,7 +3,17 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { sayYes } from '../../../e2e/answer.ts';
-import { asked, bareDesk, lab, type Node, nodes, onHost, ownDirectory, statusSays } from '../../hosts.ts';
+import {
+  asked,
+  bareDesk,
+  lab,
+  type Node,
+  nodes,
+  onHost,
+  ownDirectory,
+  shown,
+  statusSays,
+} from '../../hosts.ts';
 
 const healthy = /All \d+ services on 3 nodes are healthy/;
 const patronictl = (...words: readonly string[]): Promise<string> =>
@@ -124,6 +134,19 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
     const text = '[Service]\\nExecStart=sleep infinity\\n[Install]\\nWantedBy=multi-user.target\\n';
     await onHost('node01', 'sh', '-c', `printf '${text}' >${UNIT}; systemctl enable till`);
     expect(await status()).toEqual({ stdout: expect.stringMatching(/^till /m), hasSearched: true });
+  });
+
+  it('resumes a suspended process with F, and does not restart it', async () => {
+    onTestFinished(async () => void (await onHost('node02', 'systemctl', 'kill', '-s', 'CONT', 'nginx')));
+    const session = await bareDesk().open();
+    await session.until((text) => healthy.test(text) && isTree(text), 90_000);
+    const run = await shown('node02', 'nginx', 'InvocationID');
+    await onHost('node02', 'systemctl', 'kill', '-s', 'STOP', 'nginx');
+    await session.until(/NEXT +1 thaw nginx on node02/, 60_000);
+    await asked(session, 'F', 'Fix the cluster');
+    await sayYes(session);
+    await session.until(/1 step done in .*nothing is down/, 90_000);
+    expect(await shown('node02', 'nginx', 'InvocationID')).toBe(run);
   });
 
   it('shows a stop on a node whose signals have died without a word', async () => {

@@ -26,7 +26,8 @@ const clusterOf = (nodes: number, { dead = [], hung = [], suspended }: Faults = 
       const units = ['db', 'web'].map((name) =>
         unit(name, { invocation: 'a1', ...(dead.includes(`${name}@${node}`) && DEAD) }),
       );
-      const processes = node === suspended ? [{ unit: 'db.service', invocation: 'a1', fault: 'suspended' as const }] : [];
+      const processes =
+        node === suspended ? [{ unit: 'db.service', invocation: 'a1', fault: 'suspended' as const }] : [];
       return looked(
         seen(world, [
           { kind: 'link', node, link: { state: 'up', sinceMs: 0 } },
@@ -55,7 +56,9 @@ test.each([
 ])('of %i peers, with %j down, a further one needs the name', (nodes, dead, left) => {
   expect(restart(clusterOf(nodes, { dead }), 'db', 'node01')).toMatchObject({
     typed: 'db',
-    hazards: [`${left} members of db would be healthy, and they may need each other (a guess: they talk on port 4567)`],
+    hazards: [
+      `${left} members of db would be healthy, and they may need each other (a guess: they talk on port 4567)`,
+    ],
   });
 });
 
@@ -66,7 +69,9 @@ test('instances that do not talk to each other, and a peer that is down, have no
 });
 
 test('a batch that takes two peers at once needs the name', () => {
-  const targets = ['node01', 'node02', 'node03'].map((node) => ({ kind: 'instance', service: 'db', node }) as const);
+  const targets = ['node01', 'node02', 'node03'].map(
+    (node) => ({ kind: 'instance', service: 'db', node }) as const,
+  );
   const typed = (batch: number) =>
     planSeveral({ verb: 'restart', targets, name: 'db', batch, cluster: clusterOf(3), sudo: false }).typed;
   expect([typed(1), typed(2)]).toEqual([undefined, 'db']);
@@ -104,6 +109,10 @@ test('the fix leaves out a step with a hazard and says so; without another step 
 
 test('the fix resumes a suspended process, and lists the last resort that it does not take', () => {
   const { steps, leftOut } = fixOf(clusterOf(3, { suspended: 'node02', hung: ['web@node03'] }));
-  expect(steps.map(({ plan }) => plan.commands)).toEqual([[['systemctl', 'kill', '-s', 'CONT', '--', 'db.service']]]);
-  expect(leftOut).toMatchObject([{ target: { service: 'web' }, why: expect.stringContaining('last resort') }]);
+  expect(steps.map(({ plan }) => plan.commands)).toEqual([
+    [['systemctl', 'kill', '-s', 'CONT', '--', 'db.service']],
+  ]);
+  expect(leftOut).toMatchObject([
+    { target: { service: 'web' }, why: expect.stringContaining('last resort') },
+  ]);
 });

@@ -81,7 +81,8 @@ describe('what the confirmation of the fix shows', () => {
     happens(incident);
     expectShownOrder(await fix(incident));
   };
-  for (const situation of SITUATIONS) deepTest(`runs in that order: ${situation.name}`, () => runsAsShown(situation));
+  for (const situation of SITUATIONS)
+    deepTest(`runs in that order: ${situation.name}`, () => runsAsShown(situation));
 
   it('has the members of a group that are down in one stage, and they start together', async () => {
     const incident = startIncident(5);
@@ -148,7 +149,10 @@ describe('the fix', () => {
     const incident = startIncident(3, scenario);
     incident.wait(seconds);
     const ended = await fix(incident);
-    expect(ended).toMatchObject({ state: 'done', words: expect.stringMatching(/; nothing is down$/u) });
+    expect(ended).toMatchObject({
+      state: 'done',
+      words: expect.stringMatching(/; nothing is down(?:$|; not started .* \(no longer needed\)$)/u),
+    });
     expect(ended.typed).toBe(scenario === 'split-brain' ? 'chainfire' : undefined);
     expect(incident.state().verdict).toBe('ok');
     expectShownOrder(ended);
@@ -175,7 +179,9 @@ describe('the fix', () => {
       incident.systemctl('node02', 'start', 'fiberlb.service');
       incident.wait(30);
     });
-    expect(said).toContain('restart fiberlb@node03 now; passed over restart fiberlb@node02 (not a next step now)');
+    expect(said).toContain(
+      'restart fiberlb@node03 now; passed over restart fiberlb@node02 (not a next step now)',
+    );
     expect(words).toMatch(/; nothing is down; not started restart fiberlb@node02 \(no longer needed\)$/u);
   });
 
@@ -262,5 +268,7 @@ it('starts no unit that was stopped as planned work', () => {
   const { steps, leftOut } = planSeveral({ verb: 'fix', cluster: { ...cluster, facts }, sudo: false });
   expect(shown?.plan.starts).toContain('flaredb.service');
   expect(steps.flatMap(({ plan }) => plan.starts)).not.toContain('flaredb.service');
-  expect(leftOut).toEqual([{ target: shown?.plan.target, why: 'planned work by mara' }]);
+  expect(leftOut).toEqual([
+    { target: shown?.plan.target, why: 'it would start a unit that is down as planned work' },
+  ]);
 });

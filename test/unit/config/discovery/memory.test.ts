@@ -69,6 +69,12 @@ it('has the needs, ports and checks of what is down, in each run of an outage', 
   expect(statSync(file).mode & 0o777).toBe(0o600);
 });
 
+it('knows the port of peers that are down', () => {
+  const { service } = seenOnce().run(found(stopped('etcd.service')));
+  expect(service('etcd')?.ports).toContainEqual({ port: 2380, name: 'peers', protocol: 'tcp' });
+  expect(service('nginx')?.ports.map(({ name }) => name)).not.toContain('peers');
+});
+
 it('has the services of a node that does not answer, for a month', () => {
   const { run } = seenOnce();
   const { nodes, service } = run(found(undefined, ['node03']), 29 * DAY_MS);

@@ -16,7 +16,11 @@ const UNCHECKED = '{ name: web, unit: web.service }';
 
 /** A console that has seen three healthy nodes. */
 const consoleOf = (service = CHECKED, intervalMs = 2000) => {
-  const { topology, inventory, targets } = worldOf(3, undefined, topologyOf(`name: site\nservices: [${service}]`));
+  const { topology, inventory, targets } = worldOf(
+    3,
+    undefined,
+    topologyOf(`name: site\nservices: [${service}]`),
+  );
   const mode = { readOnly: false, source: 'live' } as const;
   const options = { ...OPTIONS, intervalMs };
   const store = createAppStore({ topology, inventory, options, mode, nowMs: START, timeZone: 0 });
@@ -48,28 +52,35 @@ const consoleOf = (service = CHECKED, intervalMs = 2000) => {
   return { ask, tick, run, cluster, top, plan, events: () => store.getState().events };
 };
 
-test.each([CHECKED, UNCHECKED])('on a starved host, one silent node ends the green after 15 s: %s', (service) => {
-  const { ask, run, cluster, top, plan, events } = consoleOf(service);
-  const known = events().length;
-  run(15, STARVED);
-  expect(top()).toEqual(['live', 'ok']);
-  const confirmed = plan();
-  expect(confirmed.typed).toBeUndefined();
-  run(1, STARVED);
-  ask(STARVED, ['node01', 'node02']);
-  expect(top()).toEqual(['stale 16 s', 'unknown']);
-  expect(cluster()).toMatchObject({
-    headline: { sentence: 'The state is not known: the answers are up to 16 s old.' },
-    counts: { ok: 2, unknown: 1 },
-    causes: [],
-  });
-  expect(nextAlert(NOTHING_TOLD, cluster())).toEqual({ told: NOTHING_TOLD });
-  expect(plan().typed).toBe('web');
-  expect(changedSince(confirmed, plan(), 0)).toEqual([expect.stringContaining('too old')]);
-  ask(STARVED);
-  expect(top()).toEqual(['live', 'ok']);
-  expect(events().slice(0, events().length - known).map(({ subject }) => subject.kind)).toEqual(['cluster', 'cluster']);
-});
+test.each([CHECKED, UNCHECKED])(
+  'on a starved host, one silent node ends the green after 15 s: %s',
+  (service) => {
+    const { ask, run, cluster, top, plan, events } = consoleOf(service);
+    const known = events().length;
+    run(15, STARVED);
+    expect(top()).toEqual(['live', 'ok']);
+    const confirmed = plan();
+    expect(confirmed.typed).toBeUndefined();
+    run(1, STARVED);
+    ask(STARVED, ['node01', 'node02']);
+    expect(top()).toEqual(['stale 16 s', 'unknown']);
+    expect(cluster()).toMatchObject({
+      headline: { sentence: 'The state is not known: the answers are up to 16 s old.' },
+      counts: { ok: 2, unknown: 1 },
+      causes: [],
+    });
+    expect(nextAlert(NOTHING_TOLD, cluster())).toEqual({ told: NOTHING_TOLD });
+    expect(plan().typed).toBe('web');
+    expect(changedSince(confirmed, plan(), 0)).toEqual([expect.stringContaining('too old')]);
+    ask(STARVED);
+    expect(top()).toEqual(['live', 'ok']);
+    expect(
+      events()
+        .slice(0, events().length - known)
+        .map(({ subject }) => subject.kind),
+    ).toEqual(['cluster', 'cluster']);
+  },
+);
 
 test.each([
   ['the process', 8000, 2000, { ...AT_REST, lateMs: 8000 }],

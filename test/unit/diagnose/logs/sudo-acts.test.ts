@@ -46,6 +46,7 @@ describe("sudo's log message", () => {
   it.each([
     ['/usr/bin/systemctl --no-block restart -- a b.target', ['restart', 'a.service', 'b.target']],
     ['/bin/systemctl kill -s KILL a', ['kill', 'a.service']],
+    ['/bin/systemctl kill -s CONT a', ['thaw', 'a.service']],
     ['/bin/systemctl reset-failed', ['reset-failed']],
     ['/bin/systemctl isolate rescue.target', ['isolate']],
     ['/usr/bin/systemctl reboot', ['reboot']],

@@ -33,21 +33,24 @@ const sudo = (...words: string[]): readonly string[] => ['sudo', '-n', 'systemct
 /** The question about a job names its id, for which a rule has a pattern. */
 const ruleOf = (verb: Verb): string => rightsKey(rightsQuestion(verb, '*')).replace(/ \d+$/u, ' *');
 
+/** `thaw` has a second command, for a suspended process. */
+const RULES = [...VERBS.map(ruleOf), 'systemctl kill -s CONT -- *'];
+
 describe('sudo rights', () => {
   it('have one sudoers line in docs/rights.md for each verb, and no other', () => {
     const text = readFileSync(new URL('../../../../docs/rights.md', import.meta.url), 'utf8');
     const lines = [...text.matchAll(/^ops ALL=\(root\) NOPASSWD: \/usr\/bin\/(.*)$/gmu)].map(
       ([, words]) => words,
     );
-    expect(lines).toHaveLength(VERBS.length);
-    expect(new Set(lines)).toEqual(new Set(VERBS.map(ruleOf)));
+    expect(lines).toHaveLength(RULES.length);
+    expect(new Set(lines)).toEqual(new Set(RULES));
   });
 
   it('have the same commands in the rules for NixOS', () => {
     const text = readFileSync(new URL('../../../../docs/rights.md', import.meta.url), 'utf8');
     const nix = /^```nix\n([\s\S]*?)^```$/mu.exec(text)?.[1] ?? '';
     const lines = [...nix.matchAll(/^ {4}"([A-Za-z *-]+)"$/gmu)].map(([, words]) => `systemctl ${words}`);
-    expect(new Set(lines)).toEqual(new Set(VERBS.map(ruleOf)));
+    expect(new Set(lines)).toEqual(new Set(RULES));
     expect(nix).toContain('/run/current-system/sw/bin/systemctl');
   });
 
