@@ -3,20 +3,23 @@
  * other is a guess, so only plans use it, and no verdict. Pure.
  */
 
+import type { Job } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { PEER_PORT, type Service, type UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
-import type { HazardInput } from './hazards.ts';
+import type { Reach, Site } from './affected-units.ts';
 
 /** The port on which the members of a probable group talk; undefined for other services, and for a known group. */
 export const peerPortOf = ({ quorum, ports }: Service): number | undefined =>
   quorum === undefined ? ports.find(({ name }) => name === PEER_PORT)?.port : undefined;
 
 /** The action interrupts a member that runs, while another is missing or no majority would be left. */
-export const probableGroupHazards = (input: HazardInput): readonly string[] => {
+export const probableGroupHazards = (
+  input: Site & Reach & { readonly running?: readonly Job[] },
+): readonly string[] => {
   const { cluster, topology, verb, target, running = [] } = input;
   if (!verbs[verb].interrupts) return [];
   return topology.services.flatMap((service) => {

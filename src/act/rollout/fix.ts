@@ -3,13 +3,10 @@
  * stages, and runs them in that order as long as the present facts ask for them. Pure.
  */
 
-import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
 import type { ActionRequest, Plan } from '../../model/action.ts';
-import { actionName, targetName, unitLabel } from '../../model/actions/action-name.ts';
-import { type RootCause, subjectName } from '../../model/cause.ts';
+import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { subjectUnitName, unitOn } from '../../model/lookup.ts';
-import { workFor, workOnUnit } from '../../model/planned.ts';
 import type {
   FixRequest,
   OperationPlan,
@@ -17,10 +14,9 @@ import type {
   OperationStep,
   PlannedStep,
 } from '../../model/rollout.ts';
-import { ownerOfUnit, serviceByUnit } from '../../model/topology/graph.ts';
-import { topologyAt } from '../../model/topology/same-unit.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit.ts';
-import { hazardsOf } from '../plan/hazards.ts';
+import { consideredSteps, unconsidered, whyUnproved, whyUnprovedNow } from '../plan/fix-steps.ts';
 import { planAction } from '../plan/plan.ts';
 import { actionsFor, askGuard, betweenTries, plannedSteps, whenUp, withUnits } from '../plan/steps.ts';
 import { afterMending, highestRisk, worstOf } from './forecast.ts';
@@ -29,64 +25,11 @@ import { inOrder, roleOf } from './order.ts';
 import { gateMsOf, type Planning, planOperation, TARGETS_MAX, unfinishedRollout } from './plan.ts';
 import { isHarmless, stageMs, stagesOf } from './stages.ts';
 
-/** The steps that the fix considers. Last resorts count only if there is nothing else. */
-const consideredSteps = (cluster: Cluster): readonly NextStep[] => {
-  const steps = plannedSteps(cluster).filter((step) => actionsFor(cluster, step).length > 0);
-  const sure = steps.filter(({ lastResort }) => !lastResort);
-  return sure.length > 0 ? sure : steps;
-};
-
-/** Their actions. Among last resorts, a leader comes last. */
+/** The actions that the fix considers. Among last resorts, a leader comes last. */
 export const fixActions = (cluster: Cluster): readonly ActionRequest[] => {
   const steps = consideredSteps(cluster);
   const actions = steps.flatMap((step) => actionsFor(cluster, step));
   return steps[0]?.lastResort ? inOrder(cluster, actions) : actions;
-};
-
-/** It would start a unit that somebody keeps down as planned work. */
-const undoesWork = (
-  cluster: Cluster,
-  { target: { node }, starts }: Pick<Plan, 'target' | 'starts'>,
-): boolean =>
-  starts.some((unit) => {
-    const service = serviceByUnit(cluster.topology, unit)?.name;
-    return (
-      workOnUnit(cluster, node, unit) ?? (service && workFor(cluster, { kind: 'instance', service, node }))
-    );
-  });
-
-/** Why the fix leaves an action to the operator although the guard would let it run; undefined if it is proved. */
-const whyUnproved = (
-  cluster: Cluster,
-  plan: Pick<Plan, 'target' | 'starts' | 'hazards'>,
-): string | undefined =>
-  undoesWork(cluster, plan) ? 'it would start a unit that is down as planned work' : plan.hazards?.[0];
-
-/** The same without a whole plan. */
-const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string | undefined => {
-  const { site, reach } = askGuard(cluster, action);
-  return whyUnproved(cluster, { ...action, ...reach, hazards: hazardsOf({ ...site, ...reach }) });
-};
-
-/** True if the fix has a step to take. Else why its first step is left out; undefined if there is none at all. */
-export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
-  let first: string | undefined;
-  for (const action of fixActions(cluster)) {
-    const why = whyUnprovedNow(cluster, action);
-    if (why === undefined) return true;
-    first ??= `${actionName(action)} is left to you: ${why}`;
-  }
-  return first;
-};
-
-/** The next steps that the guard has refused, and the last resorts beside better steps. */
-const unconsidered = (cluster: Cluster): OperationPlan['leftOut'] => {
-  const considered = new Set(consideredSteps(cluster));
-  return plannedSteps(cluster).flatMap((step) => {
-    const target = step.isRefused ? step.about : step.action?.target;
-    if (target === undefined || considered.has(step)) return [];
-    return { target, why: step.isRefused ? step.why : 'a last resort, for when the other steps do not help' };
-  });
 };
 
 const LEFT_BEHIND = { active: 'inactive', sub: 'dead', job: 0 } as const;
@@ -226,23 +169,6 @@ export const dueStep = (cluster: Cluster, steps: readonly OperationStep[]): Plan
     if (typeof plan === 'object' && (running.length === 0 || isHarmless(cluster, plan))) return plan;
   }
   return undefined;
-};
-
-/** The causes that are still there when every step has worked: no step acts on one of their subjects. */
-export const causesLeft = (cluster: Cluster, { steps }: OperationPlan): readonly RootCause[] => {
-  const touched = new Set(
-    steps.flatMap(({ plan: { target, units, takesAlong, starts } }) => [
-      targetName(target),
-      ...[...units, ...takesAlong, ...starts].flatMap((unit) => {
-        const owner = ownerOfUnit(topologyAt(cluster, target.node), unit)?.name ?? unitLabel(unit);
-        return [owner, `${owner}@${target.node}`];
-      }),
-    ]),
-  );
-  return cluster.causes.filter(
-    ({ verdict, subjects }) =>
-      verdict !== 'starting' && !subjects.every((one) => touched.has(subjectName(one))),
-  );
 };
 
 /** Nothing is down or on its way, and nothing asks for one of these steps. A warning may be left. */

@@ -1,8 +1,8 @@
 /** Checks whether a key may act now: true, or the reason why not, for the help, the footer and the refusal. */
 
 import { nodeEligibility } from '../../act/plan/eligibility.ts';
+import { hasProvedStep } from '../../act/plan/fix-steps.ts';
 import { operationName } from '../../act/plan/rollout-text.ts';
-import { hasProvedStep } from '../../act/rollout/fix.ts';
 import { deadUnits } from '../../diagnose/health/units-to-start.ts';
 import type { ActionTarget, Verb } from '../../model/action.ts';
 import { actionName } from '../../model/actions/action-name.ts';

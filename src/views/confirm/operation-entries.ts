@@ -1,9 +1,9 @@
 /** Builds the confirmation's entries for a rollout: order, commands, the gate between batches, and the effects. */
 
+import { causesLeft } from '../../act/plan/fix-steps.ts';
 import { besideAll } from '../../act/plan/risk.ts';
 import { stepLabel } from '../../act/plan/rollout-text.ts';
 import { plannedSteps } from '../../act/plan/steps.ts';
-import { causesLeft } from '../../act/rollout/fix.ts';
 import { saferThanAll } from '../../diagnose/next-steps/alternatives.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';

@@ -256,15 +256,16 @@ describe('views', () => {
 describe('time in which this process could not run', () => {
   const lost = { lateShare: 0.9, lateMs: 27_000, behindMs: 0, cpuShare: 0.05 };
 
-  it('does not make poll results too old', () => {
+  it('raises no alarm, and earns no green', () => {
     const store = sampleStore('healthy');
-    const load = { ...lost, lateShare: 0.15, lateMs: 19_000 };
-    store.dispatch({ kind: 'tick', nowMs: NOW_MS + 20_000, load });
-    expect(store.getState().cluster.counts).toMatchObject({ ok: 27, unknown: 0 });
+    store.dispatch({
+      kind: 'tick',
+      nowMs: NOW_MS + 20_000,
+      load: { ...lost, lateShare: 0.15, lateMs: 19_000 },
+    });
+    expect(store.getState().cluster).toMatchObject({ counts: { ok: 0, unknown: 27 }, causes: [] });
     // A single long sleep that is over needs no message.
     expect(store.getState().cluster.headline.here).toBeUndefined();
-    store.dispatch({ kind: 'tick', nowMs: NOW_MS + 20_000, load: { ...load, lateMs: 0 } });
-    expect(store.getState().cluster.counts).toMatchObject({ ok: 0, unknown: 27 });
   });
 
   it('is added to the headline while there is much of it, and hides nothing', () => {

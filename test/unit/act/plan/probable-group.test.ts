@@ -1,7 +1,8 @@
 /** A service whose members talk to each other, beside one whose members do not. No check tells a role. */
 import { expect, test } from 'vitest';
+import { hasProvedStep } from '../../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import { dueStep, hasProvedStep, planSeveral } from '../../../../src/act/rollout/fix.ts';
+import { dueStep, planSeveral } from '../../../../src/act/rollout/fix.ts';
 import { actionName } from '../../../../src/model/actions/action-name.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';

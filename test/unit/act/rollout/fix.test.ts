@@ -2,10 +2,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { causesLeft } from '../../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { operationText } from '../../../../src/act/plan/rollout-text.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
-import { causesLeft, fixActions, planSeveral } from '../../../../src/act/rollout/fix.ts';
+import { fixActions, planSeveral } from '../../../../src/act/rollout/fix.ts';
 import { createOperations } from '../../../../src/act/rollout/run.ts';
 import type { Job, Plan } from '../../../../src/model/action.ts';
 import { actionName } from '../../../../src/model/actions/action-name.ts';

@@ -1,0 +1,83 @@
+/** Tells which of the next steps the fix takes, why it leaves out the others, and what stays broken. Pure. */
+
+import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
+import type { ActionRequest, Plan } from '../../model/action.ts';
+import { actionName, targetName, unitLabel } from '../../model/actions/action-name.ts';
+import { type RootCause, subjectName } from '../../model/cause.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { workFor, workOnUnit } from '../../model/planned.ts';
+import type { OperationPlan } from '../../model/rollout.ts';
+import { ownerOfUnit, serviceByUnit } from '../../model/topology/graph.ts';
+import { topologyAt } from '../../model/topology/same-unit.ts';
+import { hazardsOf } from './hazards.ts';
+import { actionsFor, askGuard, plannedSteps } from './steps.ts';
+
+/** The steps that the fix considers. Last resorts count only if there is nothing else. */
+export const consideredSteps = (cluster: Cluster): readonly NextStep[] => {
+  const steps = plannedSteps(cluster).filter((step) => actionsFor(cluster, step).length > 0);
+  const sure = steps.filter(({ lastResort }) => !lastResort);
+  return sure.length > 0 ? sure : steps;
+};
+
+/** It would start a unit that somebody keeps down as planned work. */
+const undoesWork = (
+  cluster: Cluster,
+  { target: { node }, starts }: Pick<Plan, 'target' | 'starts'>,
+): boolean =>
+  starts.some((unit) => {
+    const service = serviceByUnit(cluster.topology, unit)?.name;
+    return (
+      workOnUnit(cluster, node, unit) ?? (service && workFor(cluster, { kind: 'instance', service, node }))
+    );
+  });
+
+/** Why the fix leaves an action to the operator although the guard would let it run; undefined if it is proved. */
+export const whyUnproved = (
+  cluster: Cluster,
+  plan: Pick<Plan, 'target' | 'starts' | 'hazards'>,
+): string | undefined =>
+  undoesWork(cluster, plan) ? 'it would start a unit that is down as planned work' : plan.hazards?.[0];
+
+/** The same without a whole plan. */
+export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string | undefined => {
+  const { site, reach } = askGuard(cluster, action);
+  return whyUnproved(cluster, { ...action, ...reach, hazards: hazardsOf({ ...site, ...reach }) });
+};
+
+/** True if the fix has a step to take. Else why its first step is left out; undefined if there is none at all. */
+export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
+  let first: string | undefined;
+  for (const action of consideredSteps(cluster).flatMap((step) => actionsFor(cluster, step))) {
+    const why = whyUnprovedNow(cluster, action);
+    if (why === undefined) return true;
+    first ??= `${actionName(action)} is left to you: ${why}`;
+  }
+  return first;
+};
+
+/** The next steps that the guard has refused, and the last resorts beside better steps. */
+export const unconsidered = (cluster: Cluster): OperationPlan['leftOut'] => {
+  const considered = new Set(consideredSteps(cluster));
+  return plannedSteps(cluster).flatMap((step) => {
+    const target = step.isRefused ? step.about : step.action?.target;
+    if (target === undefined || considered.has(step)) return [];
+    return { target, why: step.isRefused ? step.why : 'a last resort, for when the other steps do not help' };
+  });
+};
+
+/** The causes that are still there when every step has worked: no step acts on one of their subjects. */
+export const causesLeft = (cluster: Cluster, { steps }: OperationPlan): readonly RootCause[] => {
+  const touched = new Set(
+    steps.flatMap(({ plan: { target, units, takesAlong, starts } }) => [
+      targetName(target),
+      ...[...units, ...takesAlong, ...starts].flatMap((unit) => {
+        const owner = ownerOfUnit(topologyAt(cluster, target.node), unit)?.name ?? unitLabel(unit);
+        return [owner, `${owner}@${target.node}`];
+      }),
+    ]),
+  );
+  return cluster.causes.filter(
+    ({ verdict, subjects }) =>
+      verdict !== 'starting' && !subjects.every((one) => touched.has(subjectName(one))),
+  );
+};
