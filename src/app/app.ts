@@ -131,8 +131,9 @@ export const createApp = (options: AppOptions): App => {
     const before = store.getState();
     const observations = dispatchObserved(store, all, { nowMs: clock.now(), load: load() });
     onMoment?.(observations, before, store.getState());
-    const pausedMs = store.getState().options.lag?.pausedMs;
-    if (pausedMs !== undefined && pausedMs !== before.options.lag?.pausedMs) session.pollAll();
+    // Only once: a starved process pauses again and again, and more polls would starve it more.
+    const isPaused = ({ options }: AppState): boolean => options.lag?.pausedMs !== undefined;
+    if (isPaused(store.getState()) && !isPaused(before)) session.pollAll();
     return observations;
   };
   const inbox = createInbox({

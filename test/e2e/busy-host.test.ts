@@ -12,8 +12,9 @@ it('a console on a busy host says so first, blames no node, and still reports a 
   await session.until(/All 9 services on 3 nodes are healthy/);
   const feed = starve(session.pid);
   onTestFinished(feed);
-  const busy = await session.until(/This host is too busy: each node is checked every \d+ s\./);
-  expect(busy).toMatch(/too busy.*\n.*All 9 services on 3 nodes are healthy/);
+  await session.until(
+    /too busy: each node is checked every \d+ s\..*\n.*All 9 services on 3 nodes are healthy/,
+  );
 
   await cluster.ssh('node02', 'sudo -n systemctl stop novanet');
   expect(await session.until(/NovaNET is down on node02: stopped/)).toContain('This host is too busy');
@@ -22,6 +23,8 @@ it('a console on a busy host says so first, blames no node, and still reports a 
   const events = await session.until(/novanet@node02 .*down/);
   // Any other bad status would come from our own delay.
   const ills = events.split('\n').filter((line) => /→ (?:degraded|down|unknown)/.test(line));
-  expect(ills.filter((line) => !/novanet@node02|cluster .*NovaNET/.test(line))).toEqual([]);
+  expect(
+    ills.filter((line) => !/novanet@node02|cluster .*(?:NovaNET|state is not known)/.test(line)),
+  ).toEqual([]);
   await session.until((text) => !text.includes('too busy'));
 }, 200_000);

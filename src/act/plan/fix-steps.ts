@@ -61,7 +61,7 @@ export const unconsidered = (cluster: Cluster): OperationPlan['leftOut'] => {
   return plannedSteps(cluster).flatMap((step) => {
     const target = step.isRefused ? step.about : step.action?.target;
     if (target === undefined || considered.has(step)) return [];
-    return { target, why: step.isRefused ? step.why : 'a last resort, for when the other steps do not help' };
+    return { target, why: step.isRefused ? step.why : 'a last resort, for later' };
   });
 };
 

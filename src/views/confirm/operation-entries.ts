@@ -87,7 +87,7 @@ const endEntries = (plan: OperationPlan, cluster: Cluster): readonly Entry[] => 
   const left = causesLeft(cluster, plan).map(({ where }) => where);
   return left.length === 0
     ? plainWhen('at the end', 'nothing is down, if every step works')
-    : plainWhen('at the end', `not fixed, even if every step works: ${listNames(left)}`, 'degraded');
+    : plainWhen('at the end', `still broken: ${listNames(left)}`, 'degraded');
 };
 
 const hasSharedStage = ({ steps }: OperationPlan): boolean =>
@@ -176,13 +176,12 @@ export const operationEntries = (
     ? [
         ...refused,
         order,
-        ...(isFix ? out : []),
+        ...(isFix ? [...end, ...out] : []),
         ...runs.filter(isAskedFor),
         ...skips,
         ...limit,
         ...quorum,
         ...users,
-        ...end,
         ...recent,
         ...safer,
         ...gate,
