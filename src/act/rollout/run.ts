@@ -352,6 +352,9 @@ export const createOperations = (options: OperationsOptions): Operations => {
           fixText(`${words}; nothing is down`, progress.now(), options.cluster()),
         );
       }
+      // The list shows the steps as they began, and then the others in the order of the confirmation.
+      const rank = ({ plan }: OperationStep): number => (placeOf(plan) === placeOf(due) ? -1 : placeOf(plan));
+      progress.reorder(steps.filter(isWaiting).toSorted((a, b) => rank(a) - rank(b)));
       const isSafe = isHarmless(options.cluster(), due);
       if (gateSinceMs !== undefined && !steps.some(({ state }) => state === 'running')) {
         // A step that stops nothing does not wait for votes: it may be the one that brings them back.
@@ -366,9 +369,6 @@ export const createOperations = (options: OperationsOptions): Operations => {
       const skipped = rest.filter(
         (one) => placeOf(one.plan) < placeOf(due) && whyNotNow(options.cluster(), one.plan),
       );
-      // The list shows the steps as they began, and then the others in the order of the confirmation.
-      const rank = ({ plan }: OperationStep): number => (placeOf(plan) === placeOf(due) ? -1 : placeOf(plan));
-      progress.reorder(rest.toSorted((a, b) => rank(a) - rank(b)));
       progress.say('running', passedOver('passed over', progress.now(), skipped, options.cluster()).join());
       sent.push(
         runStep(progress, due, asked, ({ outcome }) => {
