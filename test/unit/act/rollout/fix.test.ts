@@ -72,8 +72,7 @@ const expectShownOrder = ({ plan, sent, beside, steps, words }: Awaited<ReturnTy
   expect(sent).toEqual([...stages.keys()].filter((name) => sent.includes(name)));
   for (const name of sent)
     for (const other of beside[name] ?? []) expect(stages.get(other)).toBe(stages.get(name));
-  if (plan.steps.length > 0 && steps.some(({ state }) => state === 'skipped'))
-    expect(words).toMatch(/; not started [^(]+ \(/u);
+  expect(words.includes('; not started ')).toBe(steps.some(({ state }) => state === 'skipped'));
 };
 
 describe('what the confirmation of the fix shows', () => {
