@@ -1,16 +1,19 @@
-/** Asks the nodes what would keep the units of a plan from starting, and adds it to the facts. */
+/** Asks the nodes what would keep the units of a plan from starting, and how far it reaches. Adds that to the facts. */
 
+import { needsInstall, needsSettings } from '../act/plan/side-effects.ts';
 import { startLimits } from '../diagnose/next-steps/start-limit.ts';
 import type { Plan } from '../model/action.ts';
 import { verbs } from '../model/actions/verbs.ts';
 import type { ClusterFacts } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
+import { watchedUnits } from '../model/topology/graph.ts';
 import type { NodeAsker } from '../observe/poll/ask-node.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
 import type { Link } from '../observe/ssh/types.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
 import { askConditions } from '../observe/systemd/conditions.ts';
 import { askStarts } from '../observe/systemd/journal-query.ts';
+import { askUnitSettings } from '../observe/systemd/unit-settings.ts';
 
 type AskOptions = {
   readonly link: (node: NodeName) => Link | undefined;
@@ -66,6 +69,29 @@ export const createAskStarts =
       });
       options.inbox.observe({ kind: 'starts', node: link.node, answer: starts });
     });
+
+/** Reads the settings by which the plans may reach further than their units. */
+export const createAskSettings =
+  (
+    options: AskOptions & { readonly nodes: readonly NodeAsker[]; readonly facts: () => ClusterFacts },
+  ): AskNodes =>
+  (plans) =>
+    forEachNode(
+      options,
+      plans.filter(({ verb }) => needsSettings(verb)),
+      async (link, here) => {
+        const asker = options.nodes.find(({ node }) => node.name === link.node);
+        const { units, unitSettings } = options.facts();
+        const snapshot = units.get(link.node);
+        const answer = await askUnitSettings(link, {
+          watched: asker === undefined ? [] : watchedUnits(asker.topology, asker.node, snapshot),
+          installed: here.flatMap((plan) => (needsInstall(plan.verb) ? plan.units : [])),
+          before: unitSettings.get(link.node),
+          snapshot,
+        });
+        options.inbox.observe({ kind: 'unitSettings', node: link.node, answer });
+      },
+    );
 
 const MAKEUP_NODES = 5;
 /** A later answer still joins the facts. */

@@ -1,6 +1,6 @@
 /**
- * Plans an action again while its dialog is open: a refused one may become possible, and a condition of a unit may turn
- * out not to be met.
+ * Plans an action again while its dialog is open: a refused one may become possible, and the conditions and settings
+ * of its units come later.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ActionRequest, Plan } from '../model/action.ts';
@@ -19,7 +19,11 @@ const openPlan = ({ ui: { dialog } }: AppState): Plan | OperationPlan | undefine
 /** What makes a new version of the plan a new question. */
 const weightOf = (plan: Plan | OperationPlan): unknown => [
   plan.refusals,
-  'targets' in plan ? plan.steps.map((step) => step.plan.skips) : plan.skips,
+  ('targets' in plan ? plan.steps.map((step) => step.plan) : [plan]).map(({ skips, hazards, effects }) => [
+    skips,
+    hazards,
+    effects,
+  ]),
 ];
 
 /** Watches the store until the returned function is called. */
@@ -38,6 +42,7 @@ export const reconsider = (store: AppStore, { plan, planOperation }: Planners): 
     const isRefused = (openPlan(state)?.refusals.length ?? 0) > 0;
     const hasChanged =
       state.facts.conditions !== before.facts.conditions ||
+      state.facts.unitSettings !== before.facts.unitSettings ||
       (isRefused &&
         (state.cluster !== before.cluster ||
           state.jobs !== before.jobs ||

@@ -36,7 +36,13 @@ import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.t
 import type { Effect } from '../state/events.ts';
 import { isWanted } from '../state/reading.ts';
 import type { AppStore } from '../state/store.ts';
-import { type AskNodes, createAskConditions, createAskMakeup, createAskStarts } from './obstacles.ts';
+import {
+  type AskNodes,
+  createAskConditions,
+  createAskMakeup,
+  createAskSettings,
+  createAskStarts,
+} from './obstacles.ts';
 import { readWork, writeWork } from './planned.ts';
 import { asksRights, pollTasks } from './polling.ts';
 import { readPage } from './readings/read.ts';
@@ -94,7 +100,7 @@ export type ClusterSession = {
   readonly watchUnresolved: () => void;
   /** Asks for the unfinished actions of other consoles, which later plans then take into account. */
   readonly refreshOthers: () => Promise<void>;
-  /** Finds out what would keep the units of these plans from starting. */
+  /** Finds out what would keep the units of these plans from starting, and how far the plans reach. */
   readonly askObstacles: AskNodes;
   /**
    * Ends polling and stops watching the running actions, then calls `also`. Resolves with the actions whose end was not
@@ -177,10 +183,11 @@ export const createSession = ({
   const askConditions = createAskConditions({ link, inbox });
   const askStarts = createAskStarts({ link, inbox, sudo: ssh.sudo, facts });
   const askMakeup = createAskMakeup({ link, inbox, nodes });
+  const askSettings = createAskSettings({ link, inbox, nodes, facts });
   const askObstacles: AskNodes = async (plans) => {
     // A unit file may have been edited a moment ago.
     for (const { target } of plans) tasks.look(target.node);
-    await Promise.all([askConditions(plans), askStarts(plans), askMakeup(plans)]);
+    await Promise.all([askConditions(plans), askSettings(plans), askStarts(plans), askMakeup(plans)]);
   };
   const audit = lazyAudit(config, clock, (text) => store.dispatch({ kind: 'notice', text, tone: 'bad' }));
   const shells = createShells(
@@ -207,7 +214,9 @@ export const createSession = ({
         links,
         audit,
         others,
-        askConditions: (plan) => askConditions([plan]),
+        askConditions: async (plan) => {
+          await Promise.all([askConditions([plan]), askSettings([plan])]);
+        },
         password: ssh.sudo && ssh.sudoAsks ? password : undefined,
         clock,
         cluster,

@@ -145,6 +145,8 @@ export const planSchema = z.object({
    * while its hazard lasts, so it holds no age and no count. Absent if there are none.
    */
   hazards: z.array(say.unsaid).optional(),
+  /** What else systemd does by the settings of the units, one sentence each. Absent if there is nothing. */
+  effects: z.array(say.unsaid).optional(),
   /** Documented time until all of these units are back, ms. */
   expectedMs: number,
   quorum: z.array(forecastSchema),

@@ -14,6 +14,7 @@ const always = (): boolean => true;
 /** Whether an answer takes the place of the one before. */
 export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Name]) => boolean } = {
   relations: always,
+  unitSettings: always,
   // A failed query does not erase rights that are already known.
   rights: ({ by }) => by !== 'unknown',
   starts: always,

@@ -361,6 +361,24 @@ const relationsSchema = z.object({
  */
 export type UnitRelations = say.Shape<typeof relationsSchema>;
 
+const unitSettingsSchema = z.object({
+  unit: say.unit,
+  load: say.word,
+  /** It was neither inactive nor failed when it was read. */
+  isActive: z.boolean(),
+  /** The words of each property in `propagation.ts` that is not off, by its name. */
+  values: say.mapOf(say.word, units),
+  /**
+   * Read only for `enable` and `disable`: `Also=` and `UpheldBy=` of `[Install]`, and those names of the unit that are
+   * links in the administrator's folder of units.
+   */
+  install: z
+    .union([z.object({ also: units, upheldBy: units, links: units }), z.literal('unread')])
+    .optional(),
+});
+/** The settings by which an action on a unit, watched or not, reaches further. */
+export type UnitSettings = say.Shape<typeof unitSettingsSchema>;
+
 const privilegeSchema = z.enum(['root', 'polkit', 'untold', 'none']);
 /**
  * What an account without sudo may have systemd do.
@@ -393,6 +411,8 @@ export type UnmetConditions = say.Shape<typeof conditionsSchema>;
 export const nodeAnswersSchema = z.object({
   /** The dependencies of those units that the node's systemd has loaded. */
   relations: z.array(relationsSchema),
+  /** Asked when an action is planned on the node. A unit that is missing could not be read. */
+  unitSettings: z.array(unitSettingsSchema),
   /** What we may do on the node. */
   rights: rightsSchema,
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */

@@ -2,13 +2,15 @@
 
 import type { Verb } from '../../model/action.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { isEnabled } from '../../model/unit.ts';
+import { isEnabled, isMissing } from '../../model/unit.ts';
 
 type Setting = {
   readonly isReached: (unit: UnitFacts) => boolean;
   /** Continues the name of a unit that has not reached it. */
   readonly still: string;
   readonly done: string;
+  /** Why it is no success although the unit has reached it; usually undefined. */
+  readonly harm?: (unit: UnitFacts) => string | undefined;
 };
 
 export const SETTINGS: Readonly<Partial<Record<Verb, Setting>>> = {
@@ -22,6 +24,10 @@ export const SETTINGS: Readonly<Partial<Record<Verb, Setting>>> = {
     isReached: (unit) => !isEnabled(unit),
     still: 'is still enabled',
     done: 'disabled: at boot it starts only if another unit needs it',
+    harm: (unit) =>
+      isMissing(unit)
+        ? `systemd no longer knows ${unit.unit}: enable it by its real name, or by the path of its file`
+        : undefined,
   },
   thaw: { isReached: (unit) => !unit.isFrozen, still: 'is still frozen', done: 'thawed: it goes on' },
 };

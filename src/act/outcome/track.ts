@@ -183,7 +183,13 @@ const trackState = (
 const trackSetting = async (options: RunnerOptions, tracked: Tracking): Promise<End> => {
   const setting = SETTINGS[tracked.plan.verb];
   if (setting === undefined) return { outcome: 'unknown', words: 'outcome not known' };
-  return trackState(options, tracked, setting.isReached, setting.still, () => setting.done);
+  const end = await trackState(options, tracked, setting.isReached, setting.still, () => setting.done);
+  const { units, target } = tracked.plan;
+  const snapshot = options.cluster().facts.units.get(target.node);
+  const [harm] = units
+    .flatMap((name) => factsIn(snapshot, name) ?? [])
+    .flatMap((unit) => setting.harm?.(unit) ?? []);
+  return end.outcome === 'succeeded' && harm !== undefined ? { outcome: 'failed', words: harm } : end;
 };
 
 /** A kill has worked when the run is over, whether or not systemd begins another. */

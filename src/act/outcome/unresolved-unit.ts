@@ -216,6 +216,8 @@ export const killOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
 
 export const settingOutcome = ({ entry: { verb } }: LookUp, unit: UnitFacts): UnitOutcome => {
   if (!isVerb(verb) || !SETTINGS[verb]?.isReached(unit)) return { kind: 'same' };
+  const why = SETTINGS[verb].harm?.(unit);
+  if (why !== undefined) return { kind: 'failed', why };
   // It may run although no file has changed.
   return verbs[verb].namesNothing ? { kind: 'unclear', why: 'no unit file differs now' } : { kind: 'done' };
 };

@@ -242,13 +242,11 @@ export const meanwhile = (scope: Scope, spec: VerbSpec, units: readonly UnitName
   };
 };
 
-/** The costs of an action, made worse by the units among its own that stay down. */
+/** The costs of an action, made worse by the units that stay down. */
 export const withStopped = (costs: Meanwhile, stopped: Meanwhile): Meanwhile => {
   const risks = [costs.risk, stopped.risk].flatMap((risk) => risk ?? []);
   return {
-    quorum: costs.quorum.map(
-      (forecast) => stopped.quorum.find(({ service }) => service === forecast.service) ?? forecast,
-    ),
+    quorum: [...new Map([...costs.quorum, ...stopped.quorum].map((one) => [one.service, one])).values()],
     users: [...new Set([...costs.users, ...stopped.users])],
     risk: risks.length === 0 ? undefined : risks.reduce(bothRisks),
   };

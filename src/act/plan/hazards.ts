@@ -5,6 +5,7 @@
 
 import type { Risk } from '../../model/action.ts';
 import type { Reach, Site } from './affected-units.ts';
+import { sideEffectsOf } from './side-effects.ts';
 
 /** An action with the units that it affects. */
 export type HazardInput = Site & Reach;
@@ -13,7 +14,9 @@ export type HazardInput = Site & Reach;
 export const HAZARD: Risk = { kind: 'hazard' };
 
 /** Each returns one sentence for each hazard that it finds. */
-const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [];
+const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
+  (input) => sideEffectsOf(input, input).hazards,
+];
 
 /** Empty if the action is proved to do no more than its plan says. */
 export const hazardsOf = (input: HazardInput): readonly string[] => [

@@ -18,6 +18,7 @@ import { newestFacts, reachOf, type Site } from './affected-units.ts';
 import { meanwhile, type Scope, withStopped } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
 import { HAZARD, hazardsOf } from './hazards.ts';
+import { sideEffectsOf } from './side-effects.ts';
 import { turnOf } from './turn.ts';
 
 export type PlanInput = ActionRequest & {
@@ -80,7 +81,7 @@ export const guardedAction = (request: PlanInput) => {
   const known = nodeByName(cluster.inventory, node);
   const topology = topologyOn(cluster.topology, known);
   const site: Site = { verb, target, own, cluster, topology, known, snapshot: cluster.facts.units.get(node) };
-  const reach = reachOf(site);
+  const { reach, stops, effects, refusals: bySystemd } = sideEffectsOf(site, reachOf(site));
   const { units, takesAlong, starts } = reach;
   const about = [...units, ...takesAlong, ...starts];
   const comesBack = spec.needsHealth ? about : [];
@@ -95,8 +96,8 @@ export const guardedAction = (request: PlanInput) => {
   const commands = own
     ? [ownWords(own)]
     : verbCommands(spec, { names, cleared: clearable(rights, limited), sudo: mode, account });
-  const refusals = refusalsFor({ ...site, ...reach, commands, rights, running });
-  return { site, reach, about, comesBack, mode, commands, refusals };
+  const refusals = [...refusalsFor({ ...site, ...reach, commands, rights, running }), ...bySystemd];
+  return { site, reach, stops, effects, about, comesBack, mode, commands, refusals };
 };
 
 /** Plans one action from its arguments alone. `refusals` says why it may not run. */
@@ -104,7 +105,7 @@ export const planAction = (request: PlanInput): Plan => {
   const { cluster, verb, target, ssh, gone = [] } = request;
   const { node } = target;
   const spec = verbs[verb];
-  const { site, reach, about, comesBack, mode, commands, refusals } = guardedAction(request);
+  const { site, reach, stops, effects, about, comesBack, mode, commands, refusals } = guardedAction(request);
   const { known, topology } = site;
   const { units, takesAlong, starts } = reach;
   const skips = spec.needsHealth ? skippedIn(request, units, about) : [];
@@ -121,7 +122,8 @@ export const planAction = (request: PlanInput): Plan => {
     // What systemd does not start again is as good as stopped.
     const failing = spec.needsHealth ? out.filter(staysDown) : [];
     const stopped = spec.interrupts ? [...skips.map(({ unit }) => unit), ...failing] : [];
-    return withStopped(costs, meanwhile(scope, { ...spec, leavesDown: true }, stopped));
+    const asStop = { ...spec, interrupts: true, leavesDown: true } as const;
+    return withStopped(costs, meanwhile(scope, asStop, [...stopped, ...stops]));
   });
   const hazards = hazardsOf({ ...site, ...reach });
   const { risk = hazards.length > 0 ? HAZARD : undefined, ...rest } = costs;
@@ -147,6 +149,7 @@ export const planAction = (request: PlanInput): Plan => {
     ...rest,
     refusals,
     ...(skips.length === 0 ? {} : { skips }),
+    ...(effects.length === 0 ? {} : { effects }),
     ...(hazards.length === 0 ? {} : { hazards }),
     ...(risk === undefined ? {} : { risk, typed: targetWord(target) }),
     ...(behind.length === 0

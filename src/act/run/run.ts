@@ -316,7 +316,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     const needsSudo = plan.commands.some(([first]) => first === 'sudo');
     const secret = needsSudo ? await options.password?.inputFor(link, abort.signal) : undefined;
     if (secret?.ok === false) return closeJob(job, { outcome: 'refused', words: secret.words });
-    if (verbs[plan.verb].needsHealth) await options.askConditions?.(plan);
+    await options.askConditions?.(plan);
     // The answers took time, above all that of the operator.
     const against = objections();
     if (against.length > 0) return closeJob(job, { outcome: 'refused', words: against.join('; ') });

@@ -18,7 +18,7 @@ export type RunnerOptions = {
   /** Actions of other consoles; when absent, only this console's are considered. */
   readonly others?: Others;
   /**
-   * Checks the conditions of the plan's units on its node and adds the result to the facts; when absent, only what the
+   * Checks the conditions and settings of the plan's units and adds the result to the facts; when absent, only what the
    * facts already contain counts. Never rejects.
    */
   readonly askConditions?: (plan: Plan) => Promise<void>;

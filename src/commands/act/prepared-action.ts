@@ -64,7 +64,7 @@ const planFields = (plan: Plan): object => ({
   leftDown: plan.leftDown.map((left) => pick(left, 'unit', 'why')),
   skips: plan.skips?.map((skip) => pick(skip, 'unit', 'condition')),
   quorum: plan.quorum.map(quorumJson),
-  ...pick(plan, 'expectedMs', 'users', 'hazards', 'refusals', 'typed'),
+  ...pick(plan, 'expectedMs', 'users', 'hazards', 'effects', 'refusals', 'typed'),
   behind: plan.behind?.map((turn) => pick(turn, 'id', 'verb', 'target')),
   beside: plan.beside?.map((other) => pick(other, 'id', 'verb', 'target', 'from', 'sinceMs')),
   danger: plan.risk,

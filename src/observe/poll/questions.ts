@@ -21,6 +21,7 @@ import { askLogSamples } from '../systemd/log-samples.ts';
 import { createMakeupQuestion } from '../systemd/makeup.ts';
 import { askRelations, knownUnits } from '../systemd/relations.ts';
 import { askNodeRights } from '../systemd/rights.ts';
+import { askUnitSettings } from '../systemd/unit-settings.ts';
 import { createVitalsQuestion } from '../systemd/vitals.ts';
 
 /** A node with an ssh connection, and what its questions may use. */
@@ -94,6 +95,23 @@ const relations: Question = {
       const units = watchedUnits(topology, node, snapshot);
       const answer = await askRelations(link, units, knownUnits(topology), signal);
       return answer && { kind: 'relations', node: node.name, answer };
+    },
+};
+
+const unitSettings: Question = {
+  name: 'unit-settings',
+  // A plan asks first. This only keeps its answer true, because the next steps depend on it.
+  everyMs: 300_000,
+  dueAt: ['reload', 'boot'],
+  againWhile: ({ facts }, { name }) => facts.unitSettings.get(name)?.length === 0,
+  begin:
+    ({ node, link, topology, cluster }) =>
+    async (snapshot, signal) => {
+      const before = cluster?.()?.facts.unitSettings.get(node.name);
+      if (before === undefined) return undefined;
+      const watched = watchedUnits(topology, node, snapshot);
+      const answer = await askUnitSettings(link, { watched, installed: [], before, snapshot, signal });
+      return answer.length === 0 ? undefined : { kind: 'unitSettings', node: node.name, answer };
     },
 };
 
@@ -257,6 +275,7 @@ const log: Question = {
 
 export const QUESTIONS: readonly Question[] = [
   relations,
+  unitSettings,
   conditions,
   host,
   vitals,

@@ -7,10 +7,14 @@ import type { Topology } from '../../model/topology.ts';
 import type { AppState } from '../../state/state.ts';
 import { type Detail, type Entry, LABEL_COLUMNS, plainWhen, tookText, unitsText } from './entry.ts';
 
+/** The sentences about side effects may name other units. */
+const nothingText = ({ effects }: Plan): string =>
+  effects === undefined ? 'nothing' : 'only what is named below';
+
 const takesAlong = (plan: Plan, topology: Topology, detail: Detail, columns: number): string => {
   const { length } = plan.takesAlong;
   const took = tookText(plan);
-  if (length === 0) return `nothing${took}`;
+  if (length === 0) return `${nothingText(plan)}${took}`;
   if (detail === 'brief') return `${plural(length, 'unit')}${took}`;
   const what = plan.units.length > 1 ? 'these' : 'it';
   const why = length === 1 ? `because it requires ${what}` : `because they require ${what}`;
@@ -65,11 +69,13 @@ const stopEntries = ({ plan, names }: AlongOf): readonly Entry[] => {
   const alone = target.kind === 'node' ? '' : `, or start only ${unitLabel(plan.unit)}`;
   const why = isOne(along) ? ', which requires it' : ', which require it';
   const tail = target.kind === 'node' ? '' : why;
+  // A hazard or an effect may say that something starts it again.
+  const staysDown = (plan.hazards ?? plan.effects) ? '' : ': it does not start by itself';
   return [
     ...plainWhen('also stops', along.length === 0 ? undefined : `${names(along, tail.length)}${tail}`),
     {
       label: 'to undo',
-      text: isWhole ? `bring up ${target.node}${alone}` : 'start it: it does not start by itself',
+      text: isWhole ? `bring up ${target.node}${alone}` : `start it${staysDown}`,
       tone: 'plain',
     },
   ];
@@ -81,7 +87,7 @@ const startEntries = (of: AlongOf): readonly Entry[] => {
   const why = ', which it needs';
   return [
     plan.starts.length === 0
-      ? { label: 'also starts', text: `nothing${tail}`, tone: 'plain' }
+      ? { label: 'also starts', text: `${nothingText(plan)}${tail}`, tone: 'plain' }
       : {
           label: 'also starts',
           text: `${names(plan.starts, why.length + tail.length)}${why}${tail}`,

@@ -181,6 +181,10 @@ export const skipEntries = (plans: readonly Plan[], isNamed = false): readonly E
 export const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
   listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag');
 
+/** What else systemd does by the settings of the units. */
+export const effectEntries = (plans: readonly Plan[]): readonly Entry[] =>
+  listed('also', [...new Set(plans.flatMap(({ effects = [] }) => effects))], 'degraded');
+
 export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readonly Entry[] =>
   plainWhen('warning', startWarning(plans, cluster), 'flag');
 
@@ -202,7 +206,11 @@ export const entriesOf = (
   const behind = listed('waits', (plan.behind ?? []).map(turnText), 'degraded');
   const pending = listed('pending', plan.pending.map(pendingText), 'degraded');
   const isKept = detail === 'full' || (detail === 'short' && dialog.chosen !== undefined);
-  const along = [...alongEntries(plan, state, detail, columns), ...leftDownEntries(plan)];
+  const along = [
+    ...alongEntries(plan, state, detail, columns),
+    ...effectEntries([plan]),
+    ...leftDownEntries(plan),
+  ];
   // Two operators who repair the same thing at once disturb each other.
   const acts = [...besideAll([plan], state.cluster.atMs), ...(dialog.recent ?? [])];
   const recent = listed('recent', acts.slice(0, isBrief ? 1 : 2), 'degraded');

@@ -11,6 +11,7 @@ import { formatAge, formatElapsed, plural, sentenceList } from '../../model/text
 import type { Topology } from '../../model/topology.ts';
 import type { AppState, OperationDialog } from '../../state/state.ts';
 import {
+  effectEntries,
   hazardEntries,
   isQuorumAtStake,
   limitEntries,
@@ -178,6 +179,7 @@ export const operationEntries = (
         ...recent,
         ...out,
         ...along,
+        ...effectEntries(plans),
         ...safer,
         ...gate,
       ];

@@ -26,6 +26,7 @@ import { relationsCommand } from '../../../src/observe/systemd/relations.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
 import { RSS_COMMAND, UNIT_LIST_COMMAND } from '../../../src/observe/systemd/unit-list.ts';
+import { LINKS_COMMAND } from '../../../src/observe/systemd/unit-settings.ts';
 import { PROCESSES_COMMAND, vitalsCommand } from '../../../src/observe/systemd/vitals.ts';
 
 const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
@@ -114,6 +115,7 @@ describe('the forced command', () => {
       /% \/[\s\S]*\d,\/var\/lib/,
     ],
     ['a unit file', remoteCommand(catCommand({ unit: 'iam.service' })), /ran systemctl cat -- iam\.service/],
+    ['the links among unit files', `${remoteCommand(LINKS_COMMAND)}; echo plasmatop:end`, /plasmatop:end/],
     ['what hangs', LOOK_COMMAND, /plasmatop:mounts\n\d+ /],
     ['its disks one by one', hostCommand(singly(false)), /\d \/\n/],
     ['its disks one by one, where df is that of busybox', hostCommand(singly(true)), /% \/\n/],

@@ -1,0 +1,293 @@
+/**
+ * Says what systemd does along with an action, by the settings that the units have on the node. docs/act.md lists the
+ * settings. Pure.
+ */
+
+import type { Verb } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import { isMute } from '../../model/lookup.ts';
+import type { UnitSettings } from '../../model/observation.ts';
+import {
+  type JobType,
+  propagate,
+  type SettingName,
+  type UnitJob,
+  valuesOf,
+} from '../../model/propagation.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
+import { systemdName } from '../../model/topology/service-units.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { asWatched, isDownForGood, isOnCall, realNames, unitIn } from '../../model/unit.ts';
+import type { Reach, Site } from './affected-units.ts';
+
+type Input = Site & Reach;
+
+/** An `effect` is foreseen, and only shown. A `hazard` needs the name. `refusal`: systemd would refuse. */
+type Finding = readonly [kind: 'effect' | 'hazard' | 'refusal', sentence: string];
+
+/** One job, among all jobs of the action. */
+type Context = {
+  readonly input: Input;
+  readonly job: UnitJob;
+  readonly jobs: readonly UnitJob[];
+  readonly all: ReadonlyMap<UnitName, UnitSettings>;
+  /** The label of the job's unit, and its settings. */
+  readonly name: string;
+  readonly own: UnitSettings | undefined;
+};
+
+const JOB_OF: Readonly<Partial<Record<Verb, JobType>>> = {
+  start: 'start',
+  'bring-up': 'start',
+  restart: 'restart',
+  rerun: 'restart',
+  stop: 'stop',
+  kill: 'kill',
+  reload: 'reload',
+};
+
+/** Whether a plan with this verb depends on the settings of its units. */
+export const needsSettings = (verb: Verb): boolean => verb in JOB_OF || needsInstall(verb);
+export const needsInstall = (verb: Verb): boolean => verb === 'enable' || verb === 'disable';
+
+const labels = (units: readonly UnitName[]): string => sentenceList(units.map(unitLabel));
+
+/** It runs no process, so that nothing is lost with it. */
+const isPassive = (unit: UnitName): boolean => /\.(?:target|socket|timer|path)$/u.test(unit);
+
+const unforeseen = (name: string, setting: string): Finding => [
+  'hazard',
+  `${name} has ${setting}, whose effect is not foreseen`,
+];
+
+const unread = (units: readonly UnitName[]): readonly Finding[] =>
+  units.map((unit) => ['hazard', `the settings of ${unitLabel(unit)} could not be read`]);
+
+const gets = ({ jobs }: Context, unit: UnitName, ...types: readonly JobType[]): boolean =>
+  jobs.some((job) => job.unit === unit && types.includes(job.type));
+
+/** Those of the units that run, and that the action does not stop. One that was not read may run. */
+const running = (context: Context, units: readonly UnitName[]): readonly UnitName[] =>
+  units.filter((unit) => context.all.get(unit)?.isActive !== false && !gets(context, unit, 'stop', 'kill'));
+
+/** `values`: those of the setting; never empty. */
+type Judge = (values: readonly string[], context: Context) => readonly Finding[];
+
+const NODE_DOES: readonly (readonly [RegExp, string])[] = [
+  [/reboot|kexec/u, 'the node reboots'],
+  [/poweroff|halt/u, 'the node shuts down'],
+];
+
+const nodeAction =
+  (setting: SettingName, when: string): Judge =>
+  ([action = ''], { name, job }) => {
+    const does = NODE_DOES.find(([pattern]) => pattern.test(action))?.[1];
+    if (does === undefined) return [unforeseen(name, `${setting}=${action}`)];
+    const isSure = job.type === 'kill' && setting === 'FailureAction';
+    return [
+      [
+        'hazard',
+        `${does} ${isSure ? `when ${name} is killed` : `if ${name} ${when}`} (${setting}=${action})`,
+      ],
+    ];
+  };
+
+/** A service that runs only if the action goes wrong is named. Targets and systemd's own services may end the node. */
+const handlers =
+  (setting: 'OnFailure' | 'OnSuccess', when: string, isSureAt: readonly JobType[]): Judge =>
+  (units, { name, job, own }) => {
+    const [mode = 'replace'] = valuesOf(own, `${setting}JobMode`);
+    if (mode !== 'replace' && mode !== 'fail') return [unforeseen(name, `${setting}JobMode=${mode}`)];
+    const isPlain = units.every((unit) => unit.endsWith('.service') && !unit.startsWith('systemd-'));
+    return isPlain && !isSureAt.includes(job.type)
+      ? [['effect', `${labels(units)} will start if ${name} ${when} (${setting}=)`]]
+      : [unforeseen(name, `${setting}=${units.join(' ')}`)];
+  };
+
+/** systemd refuses only what a command names, not what goes along. */
+const refused =
+  (setting: SettingName): Judge =>
+  (_, { name, job, input }) =>
+    job.from === undefined && input.verb !== 'bring-up'
+      ? [['refusal', `systemd refuses to ${job.type} ${name} on ${input.target.node} (${setting}=yes)`]]
+      : [];
+
+const requisites: Judge = (units, context) =>
+  units
+    .filter((unit) => context.all.get(unit)?.isActive === false && !gets(context, unit, 'start', 'restart'))
+    .map((unit) => [
+      context.job.from === undefined && context.input.verb !== 'bring-up' ? 'refusal' : 'effect',
+      `systemd does not start ${context.name} while ${unitLabel(unit)} is down (Requisite=)`,
+    ]);
+
+const startedAgain =
+  (kind: Finding[0], when: string): Judge =>
+  (units, context) =>
+    running(context, units).map((unit) => [kind, `${unitLabel(unit)} starts ${context.name} again ${when}`]);
+
+const unneeded: Judge = (units, context) =>
+  running(context, units)
+    .filter((unit) => valuesOf(context.all.get(unit), 'StopWhenUnneeded').length > 0)
+    .map((unit) => [
+      isPassive(unit) ? 'effect' : 'hazard',
+      `${unitLabel(unit)} stops too, unless another unit needs it (StopWhenUnneeded=)`,
+    ]);
+
+const sharedDirectory: Judge = (directories, context) => {
+  const { name, job, own, all } = context;
+  const [preserve] = valuesOf(own, 'RuntimeDirectoryPreserve');
+  if (!own?.isActive || preserve === 'yes' || (preserve === 'restart' && job.type === 'restart')) return [];
+  return running(context, [...all.keys()])
+    .filter((unit) => !gets(context, unit, 'restart'))
+    .filter((unit) => valuesOf(all.get(unit), 'RuntimeDirectory').some((one) => directories.includes(one)))
+    .map((unit) => ['hazard', `${unitLabel(unit)} loses the RuntimeDirectory= that it shares with ${name}`]);
+};
+
+const STARTS = ['start', 'restart'] as const;
+const ENDS = ['stop', 'kill'] as const;
+
+/** The settings that pass no job on: at which jobs of their unit they count, and what the plan says. */
+const RULES: readonly (readonly [SettingName, readonly JobType[], Judge])[] = [
+  ['FailureAction', [...STARTS, ...ENDS, 'reload'], nodeAction('FailureAction', 'fails')],
+  ['SuccessAction', [...STARTS, ...ENDS], nodeAction('SuccessAction', 'ends')],
+  ['StartLimitAction', [...STARTS, 'kill'], nodeAction('StartLimitAction', 'starts too often')],
+  ['JobTimeoutAction', [...STARTS, 'stop', 'reload'], nodeAction('JobTimeoutAction', 'takes too long')],
+  ['OnFailure', [...STARTS, ...ENDS, 'reload'], handlers('OnFailure', 'fails', ['kill'])],
+  ['OnSuccess', [...STARTS, ...ENDS], handlers('OnSuccess', 'ends', ['stop', 'restart'])],
+  ['RefuseManualStart', STARTS, refused('RefuseManualStart')],
+  ['RefuseManualStop', ['stop', 'restart'], refused('RefuseManualStop')],
+  ['Requisite', STARTS, requisites],
+  ['UpheldBy', ENDS, startedAgain('hazard', 'at once (Upholds=)')],
+  ['TriggeredBy', ENDS, startedAgain('effect', 'when it is triggered')],
+  ['Requires', ENDS, unneeded],
+  ['Requisite', ENDS, unneeded],
+  ['BindsTo', ENDS, unneeded],
+  ['Wants', ENDS, unneeded],
+  ['Upholds', ENDS, unneeded],
+  [
+    'StopWhenUnneeded',
+    ['start'],
+    (_, { name, job }) =>
+      job.from ? [] : [['effect', `${name} stops again, unless another unit needs it (StopWhenUnneeded=)`]],
+  ],
+  ['RuntimeDirectory', ['restart', ...ENDS], sharedDirectory],
+];
+
+/** Names a job that another unit has passed on, unless the topology has put it into the plan already. */
+const passedOn = ({ input, job, name, own }: Context): readonly Finding[] => {
+  const { unit, type, from } = job;
+  if (from === undefined || input.units.includes(unit)) return [];
+  const why = `(${from.setting}=, through ${unitLabel(from.unit)})`;
+  const isWatched = unitIn(input.snapshot, unit) !== undefined;
+  const isAlong = type === 'stop' ? input.verb === 'stop' || input.verb === 'kill' : true;
+  if (!isAlong) return [[isPassive(unit) ? 'effect' : 'hazard', `${name} stops, and stays stopped ${why}`]];
+  if ([...input.takesAlong, ...input.starts].includes(unit)) return [];
+  // Many units pull in a target, or a helper that runs once.
+  const isHelper = unit.endsWith('.target') || valuesOf(own, 'Type').includes('oneshot');
+  if (type === 'start' && isHelper && !isWatched) return [];
+  return type === 'stop' && !isWatched && !isPassive(unit)
+    ? [['hazard', `${name} stops too, and is not watched ${why}`]]
+    : [['effect', `${name} ${type}s too ${why}`]];
+};
+
+/** What `enable` and `disable` do beside the links that start the unit at boot. */
+const installFindings = ({ verb, snapshot }: Input, { unit, install }: UnitSettings): readonly Finding[] => {
+  if (install === undefined) return [];
+  if (install === 'unread') return unread([unit]);
+  const name = unitLabel(unit);
+  const [id = unit] = realNames(snapshot, [unit]);
+  const also = install.also.map(
+    (other): Finding => [
+      isPassive(other) ? 'effect' : 'hazard',
+      `${unitLabel(other)} is ${verb}d too (Also=)`,
+    ],
+  );
+  if (verb === 'enable')
+    return [...also, ...install.upheldBy.map((by) => unforeseen(name, `UpheldBy=${by}`))];
+  const removed = install.links.map((link): Finding => {
+    if (link === systemdName(id))
+      return ['hazard', `the unit file of ${name} is a link, which is removed: it cannot start again`];
+    return link === systemdName(unit)
+      ? ['hazard', `the alias ${link} is removed, by which ${unitLabel(id)} is watched`]
+      : ['effect', `the alias ${link} is removed`];
+  });
+  return [...removed, ...also];
+};
+
+/** The settings by the names under which units are watched. Of those units, the snapshot has the newer state. */
+const asOfNow = ({ snapshot }: Input, read: readonly UnitSettings[]): ReadonlyMap<UnitName, UnitSettings> => {
+  const watchedName = (unit: string): UnitName => asWatched(snapshot, { unit }).unit;
+  return new Map(
+    read
+      .filter(({ unit }) => watchedName(unit) === unit)
+      .map((one) => {
+        const facts = unitIn(snapshot, one.unit);
+        const isActive = facts === undefined ? one.isActive : !isDownForGood(facts) && !isOnCall(facts);
+        const values = new Map([...one.values].map(([name, words]) => [name, words.map(watchedName)]));
+        return [one.unit, { ...one, isActive, values }];
+      }),
+  );
+};
+
+/** The jobs of an action, and what there is to say about them. */
+const findingsOf = (input: Input): { jobs: readonly UnitJob[]; findings: readonly Finding[] } => {
+  const { verb, cluster, target } = input;
+  const read = cluster.facts.unitSettings.get(target.node);
+  // Without its bus systemd tells nothing, and a bring-up is what brings the bus back.
+  const isBlind = verb === 'bring-up' && isMute(cluster.facts.links.get(target.node));
+  if (read === undefined || isBlind || !needsSettings(verb)) return { jobs: [], findings: [] };
+  const all = asOfNow(input, read);
+  const type = JOB_OF[verb];
+  if (type === undefined) {
+    const findings = input.units.flatMap((unit) => {
+      const own = all.get(unit);
+      return own === undefined ? unread([unit]) : installFindings(input, own);
+    });
+    return { jobs: [], findings };
+  }
+  const named = (verb === 'bring-up' ? input.starts : input.units).map((unit) => ({ unit, type }));
+  const { jobs, unread: missing } = propagate(named, (unit) => all.get(unit));
+  const findings = jobs.flatMap((job) => {
+    const context = { input, job, jobs, all, name: unitLabel(job.unit), own: all.get(job.unit) };
+    const byRules = RULES.flatMap(([setting, types, judge]) => {
+      const values = valuesOf(context.own, setting);
+      return values.length > 0 && types.includes(job.type) ? judge(values, context) : [];
+    });
+    return [...passedOn(context), ...byRules];
+  });
+  return { jobs, findings: [...findings, ...unread(missing)] };
+};
+
+/**
+ * Empty until the node has been asked. That happens when a plan is shown, and again before its command is sent.
+ * - `reach`: the plan's units, with the watched ones that go along although the topology does not say so.
+ * - `stops`: watched units that an action leaves stopped although it is no stop.
+ */
+export const sideEffectsOf = (site: Site, reach: Reach) => {
+  const { jobs, findings } = findingsOf({ ...site, ...reach });
+  const sentences = (wanted: Finding[0]): readonly string[] => [
+    ...new Set(findings.flatMap(([kind, sentence]) => (kind === wanted ? [sentence] : []))),
+  ];
+  const watched = (wanted: JobType): readonly UnitName[] =>
+    jobs
+      .filter(
+        ({ unit, type }) => type === wanted && unitIn(site.snapshot, unit) && !reach.units.includes(unit),
+      )
+      .map(({ unit }) => unit);
+  const isStop = site.verb === 'stop' || site.verb === 'kill';
+  const started = site.verb === 'start' ? watched('start') : [];
+  return {
+    reach: {
+      ...reach,
+      takesAlong: [...new Set([...reach.takesAlong, ...watched(isStop ? 'stop' : 'restart')])],
+      starts: [
+        ...new Set([...reach.starts, ...started.filter((unit) => serviceByUnit(site.topology, unit))]),
+      ],
+    },
+    stops: isStop ? [] : watched('stop'),
+    effects: sentences('effect'),
+    hazards: sentences('hazard'),
+    refusals: sentences('refusal'),
+  };
+};

@@ -1,0 +1,114 @@
+/**
+ * Follows a job of systemd from unit to unit, as systemd.unit(5) describes it. The collector uses this to find the units
+ * that it must read, and the plan to say what happens to them. Pure.
+ */
+
+import type { UnitSettings } from './observation.ts';
+import type { UnitName } from './topology.ts';
+import { isLoaded } from './unit.ts';
+
+/** A kill is no job for systemd, but it has effects of its own. */
+export const JOB_TYPES = ['start', 'restart', 'stop', 'kill', 'reload'] as const;
+export type JobType = (typeof JOB_TYPES)[number];
+
+type Dependency = {
+  /** The setting in a unit file, which may be that of the other unit. */
+  readonly setting: string;
+  /** The job that the other unit gets, by the job of this one. */
+  readonly passes: Readonly<Partial<Record<JobType, JobType>>>;
+};
+
+/** After a kill, dependants stop or restart, depending on `Restart=`. The worse is assumed. */
+const FOLLOWS = { stop: 'stop', kill: 'stop', restart: 'restart' } as const;
+const PULLS_IN = { start: 'start', restart: 'start' } as const;
+const EXCLUDES = { start: 'stop', restart: 'stop' } as const;
+
+/** By the property that `systemctl show` prints. */
+export const DEPENDENCIES = {
+  RequiredBy: { setting: 'Requires', passes: FOLLOWS },
+  RequisiteOf: { setting: 'Requisite', passes: FOLLOWS },
+  BoundBy: { setting: 'BindsTo', passes: FOLLOWS },
+  ConsistsOf: { setting: 'PartOf', passes: FOLLOWS },
+  PropagatesStopTo: { setting: 'PropagatesStopTo', passes: { ...FOLLOWS, restart: 'stop' } },
+  PropagatesReloadTo: { setting: 'PropagatesReloadTo', passes: { reload: 'reload' } },
+  Requires: { setting: 'Requires', passes: PULLS_IN },
+  BindsTo: { setting: 'BindsTo', passes: PULLS_IN },
+  Wants: { setting: 'Wants', passes: PULLS_IN },
+  Upholds: { setting: 'Upholds', passes: PULLS_IN },
+  Conflicts: { setting: 'Conflicts', passes: EXCLUDES },
+  ConflictedBy: { setting: 'Conflicts', passes: EXCLUDES },
+  // These pass no job on, but it matters whether the other unit runs.
+  Requisite: { setting: 'Requisite', passes: {} },
+  UpheldBy: { setting: 'Upholds', passes: {} },
+  TriggeredBy: { setting: 'TriggeredBy', passes: {} },
+} as const satisfies Readonly<Record<string, Dependency>>;
+
+/** What has an effect when a unit fails, ends or is no longer needed, and what systemd refuses. */
+export const UNIT_SETTINGS = [
+  'FailureAction',
+  'SuccessAction',
+  'StartLimitAction',
+  'JobTimeoutAction',
+  'OnFailure',
+  'OnFailureJobMode',
+  'OnSuccess',
+  'OnSuccessJobMode',
+  'StopWhenUnneeded',
+  'RefuseManualStart',
+  'RefuseManualStop',
+  'RuntimeDirectory',
+  'RuntimeDirectoryPreserve',
+  'Type',
+  'Names',
+] as const;
+
+export type SettingName = keyof typeof DEPENDENCIES | (typeof UNIT_SETTINGS)[number];
+
+/** The words of a setting; empty if it is off. */
+export const valuesOf = (unit: UnitSettings | undefined, name: SettingName): readonly string[] =>
+  unit?.values.get(name) ?? [];
+
+export type UnitJob = {
+  readonly unit: UnitName;
+  readonly type: JobType;
+  /** The unit that passes the job on, and the setting by which; absent for a unit that the command names. */
+  readonly from?: { readonly unit: UnitName; readonly setting: string };
+};
+
+type Propagation = {
+  /** The given jobs, and those that change another unit, nearest first. */
+  readonly jobs: readonly UnitJob[];
+  /** Units that may get a job, but whose settings are not known. */
+  readonly unread: readonly UnitName[];
+};
+
+/**
+ * The jobs that systemd adds to `named`. Like systemd, it passes a stop on through units that are down, and a start
+ * through units that run. It does not look behind a target that is reached: that would be the whole boot.
+ */
+export const propagate = (
+  named: readonly UnitJob[],
+  settingsOf: (unit: UnitName) => UnitSettings | undefined,
+): Propagation => {
+  const visited = new Map(named.map((job) => [`${job.type} ${job.unit}`, job]));
+  const jobs = [...named];
+  const unread = new Set(named.map(({ unit }) => unit).filter((unit) => settingsOf(unit) === undefined));
+  for (const job of visited.values()) {
+    for (const [property, { setting, passes }] of Object.entries<Dependency>(DEPENDENCIES)) {
+      const type = passes[job.type];
+      if (type === undefined) continue;
+      for (const unit of settingsOf(job.unit)?.values.get(property) ?? []) {
+        const other = settingsOf(unit);
+        if (other === undefined) unread.add(unit);
+        if (other === undefined || visited.has(`${type} ${unit}`)) continue;
+        const changes = type === 'start' ? !other.isActive && isLoaded(other) : other.isActive;
+        const passesOn =
+          type === 'start' ? !unit.endsWith('.target') : type === 'stop' && passes !== EXCLUDES;
+        const next = { unit, type, from: { unit: job.unit, setting } };
+        if (changes) jobs.push(next);
+        if (changes || passesOn) visited.set(`${type} ${unit}`, next);
+      }
+    }
+  }
+  return { jobs, unread: [...unread] };
+};
