@@ -13,6 +13,7 @@ import { serviceByUnit } from '../../model/topology/graph.ts';
 import {
   awaitsAutoRestart,
   hasFailed,
+  hasJob,
   isDownForGood,
   isFailing,
   isInactive,
@@ -87,7 +88,16 @@ const trackStop = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
   const { plan, sent, returned, before, lost } = tracked;
   const timeoutMs = commandMs(options, plan.expectedMs);
   const hasChanged = ({ unit, active }: UnitFacts): boolean => active !== factsIn(before, unit)?.active;
+  const isBack = (unit: UnitFacts): boolean => {
+    const { invocation } = factsIn(before, unit.unit) ?? {};
+    // A unit that keeps failing may have begun another run before the command.
+    const wasSteady = isRunning(factsIn(before, unit.unit)) && unit.restarts === 0;
+    return lost === undefined && wasSteady && isRunning(unit) && !hasJob(unit) && isNewRun(unit, invocation);
+  };
   const end: Goal['end'] = (units, seen) => {
+    const back = units?.find(isBack);
+    if (back !== undefined)
+      return { outcome: 'failed', words: `${unitLabel(back.unit)} stopped, and was started again` };
     const up = units?.find((unit) => !hasStopped(unit));
     if (units === undefined || up !== undefined) {
       if (lost !== undefined && !seen.some(hasChanged)) return noSign(lost, 'it was stopped');
@@ -105,7 +115,8 @@ const trackStop = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
       words: [stoppedInText(tookMs, unitsSummary(options.topology, plan.takesAlong)), ...failures].join('; '),
     };
   };
-  return awaitGoal(options, tracked, { isReached: hasStopped, waitsFor: stateText, timeoutMs, end });
+  const isReached = (unit: UnitFacts): boolean => hasStopped(unit) || isBack(unit);
+  return awaitGoal(options, tracked, { isReached, waitsFor: stateText, timeoutMs, end });
 };
 
 const trackReset = (options: RunnerOptions, tracked: Tracking): Promise<End> => {

@@ -5,6 +5,7 @@
 
 import type { Verb } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
+import { verbs } from '../../model/actions/verbs.ts';
 import { isMute } from '../../model/lookup.ts';
 import type { UnitSettings } from '../../model/observation.ts';
 import {
@@ -180,7 +181,7 @@ const passedOn = ({ input, job, name, own }: Context): readonly Finding[] => {
   if (from === undefined || input.units.includes(unit)) return [];
   const why = `(${from.setting}=, through ${unitLabel(from.unit)})`;
   const isWatched = unitIn(input.snapshot, unit) !== undefined;
-  const isAlong = type === 'stop' ? input.verb === 'stop' || input.verb === 'kill' : true;
+  const isAlong = type !== 'stop' || verbs[input.verb].leavesDown;
   if (!isAlong) return [[isPassive(unit) ? 'effect' : 'hazard', `${name} stops, and stays stopped ${why}`]];
   if ([...input.takesAlong, ...input.starts].includes(unit)) return [];
   // Many units pull in a target, or a helper that runs once.
@@ -216,8 +217,14 @@ const installFindings = ({ verb, snapshot }: Input, { unit, install }: UnitSetti
 };
 
 /** The settings by the names under which units are watched. Of those units, the snapshot has the newer state. */
-const asOfNow = ({ snapshot }: Input, read: readonly UnitSettings[]): ReadonlyMap<UnitName, UnitSettings> => {
+const asOfNow = (
+  { snapshot, verb }: Input,
+  read: readonly UnitSettings[],
+): ReadonlyMap<UnitName, UnitSettings> => {
   const watchedName = (unit: string): UnitName => asWatched(snapshot, { unit }).unit;
+  // A restart passes no stop on in systemd 252. It does in 257.
+  const keepsOthers =
+    JOB_OF[verb] === 'restart' && Number.parseInt(snapshot?.systemdVersion ?? '', 10) <= 252;
   return new Map(
     read
       .filter(({ unit }) => watchedName(unit) === unit)
@@ -225,6 +232,7 @@ const asOfNow = ({ snapshot }: Input, read: readonly UnitSettings[]): ReadonlyMa
         const facts = unitIn(snapshot, one.unit);
         const isActive = facts === undefined ? one.isActive : !isDownForGood(facts) && !isOnCall(facts);
         const values = new Map([...one.values].map(([name, words]) => [name, words.map(watchedName)]));
+        if (keepsOthers) values.delete('PropagatesStopTo');
         return [one.unit, { ...one, isActive, values }];
       }),
   );
@@ -275,7 +283,7 @@ export const sideEffectsOf = (site: Site, reach: Reach) => {
         ({ unit, type }) => type === wanted && unitIn(site.snapshot, unit) && !reach.units.includes(unit),
       )
       .map(({ unit }) => unit);
-  const isStop = site.verb === 'stop' || site.verb === 'kill';
+  const isStop = verbs[site.verb].leavesDown;
   const started = site.verb === 'start' ? watched('start') : [];
   return {
     reach: {

@@ -7,7 +7,7 @@ import type { LinkState } from '../../../src/model/observation.ts';
 import { planOf } from '../../../src/state/dialog.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import type { AppStore } from '../../../src/state/store.ts';
-import { withPlanner } from '../../helpers/planner.ts';
+import { askedPlan, withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
 
@@ -59,4 +59,24 @@ it.each([
   link(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
   await new Promise(setImmediate);
   expect(store.getState().ui.dialog).toBe(dialog);
+});
+
+it('asks for the name once the settings of the unit turn out to be a hazard', async () => {
+  const store = sampleStore('healthy');
+  withPlanner(store);
+  const planning = () => ({ cluster: store.getState().cluster, sudo: true });
+  onTestFinished(
+    reconsider(store, {
+      plan: (request) => planAction({ ...request, ...planning() }),
+      planOperation: (request) => planSeveral({ ...request, ...planning() }),
+    }),
+  );
+  for (const key of ['l', 'l', 'r']) press(store, [key]);
+  const { target, unit, typed } = askedPlan(store);
+  expect(typed).toBeUndefined();
+
+  const answer = [{ unit, load: 'loaded', isActive: true, values: new Map([['FailureAction', ['reboot']]]) }];
+  const observations = [{ kind: 'unitSettings', node: target.node, answer } as const];
+  store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
+  await waitFor(() => expect(askedPlan(store).risk).toEqual({ kind: 'hazard' }));
 });

@@ -15,6 +15,8 @@ it.each<[Verb, string, Facts, Facts]>([
   ['reload', 'failed', RELOADS, { ...RELOADS, invocation: 'after' }],
   ['enable', 'succeeded', { unitFile: 'disabled' }, { unitFile: 'enabled' }],
   ['disable', 'failed', { unitFile: 'enabled' }, { unitFile: 'enabled' }],
+  ['disable', 'failed', { unitFile: 'enabled' }, { load: 'not-found' }],
+  ['stop', 'failed', {}, { invocation: 'after', restarts: 0 }],
   ['daemon-reload', 'succeeded', { needsReload: true }, { needsReload: false }],
   ['thaw', 'succeeded', { isFrozen: true }, {}],
   ['kill', 'succeeded', {}, { active: 'failed', sub: 'failed', result: 'signal' }],

@@ -1,0 +1,97 @@
+/** Tests that plans say what systemd really does along with an action. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
+import { calm, configDesk, type Desk, onHost, ownDirectory, shown } from '../hosts.ts';
+import { labDirectory } from '../script.ts';
+
+const NODE = 'node01';
+const sh = (script: string): Promise<string> => onHost(NODE, 'sh', '-c', script);
+
+/** Installs and starts units, each with these further lines. `watched`: the names that the topology has. */
+const deskWith = async (
+  files: Readonly<Record<string, string>>,
+  watched: readonly string[],
+): Promise<Desk> => {
+  const paths = Object.keys(files);
+  const names = paths.map((path) => path.slice(path.lastIndexOf('/') + 1)).join(' ');
+  onTestFinished(async () => {
+    // Without their files, the units refuse nothing and uphold nothing.
+    await sh(`for unit in ${names}; do systemctl disable -q $unit; done; rm -f ${paths.join(' ')}
+      systemctl daemon-reload; for unit in ${names}; do systemctl stop $unit; done; systemctl reset-failed`);
+  });
+  const writes = Object.entries(files).map(
+    ([path, lines]) =>
+      `printf '[Service]\\nExecStart=/bin/sleep infinity\\n[Install]\\nWantedBy=multi-user.target\\n${lines}\\n' >${path}`,
+  );
+  await sh(
+    `${writes.join('; ')}; systemctl enable -q ${paths.join(' ')}; for unit in ${names}; do systemctl start $unit; done`,
+  );
+  const directory = ownDirectory();
+  const services = watched.map((name) => ({ name, unit: `${name}.service` }));
+  const config = {
+    topology: 'topology.yaml',
+    nodes: [NODE],
+    ssh: { config: join(labDirectory(), 'ssh_config') },
+    audit: { file: join(directory, 'audit.jsonl') },
+  };
+  writeFileSync(join(directory, 'topology.yaml'), JSON.stringify({ name: 'shop', services }));
+  writeFileSync(join(directory, 'plasmatop.yaml'), JSON.stringify(config));
+  return configDesk(join(directory, 'plasmatop.yaml'));
+};
+
+const etc = (name: string): string => `/etc/systemd/system/${name}.service`;
+
+describe.skipIf(inject('whyNoLab') !== '')('an action that reaches further', () => {
+  beforeEach(calm);
+
+  it('is planned with what systemd stops, starts again, reboots and refuses', async () => {
+    const at = await deskWith(
+      {
+        [etc('proxy')]: '[Unit]\\nPropagatesStopTo=tunnel.service',
+        [etc('tunnel')]: '',
+        [etc('green')]: '[Unit]\\nConflicts=blue.service',
+        [etc('blue')]: '',
+        [etc('keeper')]: '[Unit]\\nUpholds=agent.service',
+        [etc('agent')]: '',
+        [etc('lock')]: '[Unit]\\nFailureAction=reboot',
+        [etc('journal')]: '[Unit]\\nRefuseManualStop=yes',
+      },
+      ['proxy', 'green', 'agent', 'lock', 'journal'],
+    );
+    const run = async (verb: string, name: string, ...flags: string[]): Promise<string> =>
+      (await at.run(verb, `${name}@${NODE}`, ...flags)).stdout;
+
+    // It depends on the version of systemd.
+    const restart = await run('restart', 'proxy', '--confirm', 'proxy');
+    const isStopped = (await shown(NODE, 'tunnel', 'ActiveState')) === 'inactive';
+    expect(restart.includes('tunnel stops, and stays stopped'), restart).toBe(isStopped);
+    expect(await run('start', 'green', '--yes')).toMatch(/blue stops, and stays stopped[\s\S]*unconfirmed/);
+    expect(await run('stop', 'agent', '--confirm', 'agent')).toMatch(
+      /keeper starts agent again[\s\S]*failed .* agent stopped, and was started again/,
+    );
+    expect(await run('restart', 'journal', '--dry-run')).toContain('refused: restart journal');
+    expect(await run('kill', 'lock', '--dry-run')).toContain('the node reboots when lock is killed');
+  });
+
+  it('says what a disable removes, and fails when the unit is gone', async () => {
+    const at = await deskWith(
+      {
+        '/opt/shop.service': '',
+        [etc('mariadb')]: 'Alias=mysql.service',
+        [etc('api')]: 'Also=worker.service',
+        [etc('worker')]: '',
+      },
+      ['shop', 'mysql', 'api', 'worker'],
+    );
+    const disable = async (name: string, ...flags: string[]): Promise<string> =>
+      (await at.run('disable', `${name}@${NODE}`, ...flags)).stdout;
+
+    expect(await disable('api', '--yes')).toMatch(/worker is disabled too[\s\S]*unconfirmed/);
+    expect(await disable('mysql', '--yes')).toMatch(/alias mysql.service is removed[\s\S]*unconfirmed/);
+    expect(await disable('worker', '--yes')).toContain('succeeded');
+    expect(await disable('shop', '--confirm', 'shop')).toMatch(
+      /unit file of shop is a link[\s\S]*failed .* systemd no longer knows shop.service/,
+    );
+  });
+});

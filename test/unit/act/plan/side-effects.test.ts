@@ -1,0 +1,166 @@
+/** Plans actions on units whose settings reach further, from the text of `systemctl show` to the plan. */
+import { describe, expect, it } from 'vitest';
+import { changedSince } from '../../../../src/act/plan/changed.ts';
+import { planAction } from '../../../../src/act/plan/plan.ts';
+import type { Plan, Verb } from '../../../../src/model/action.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import type { Link } from '../../../../src/observe/ssh/types.ts';
+import { askUnitSettings } from '../../../../src/observe/systemd/unit-settings.ts';
+import { poolUnits, poolWorld, stopped } from '../../../helpers/worker-pool.ts';
+import { judged, seen } from '../../diagnose/world.ts';
+
+/** Lines of `systemctl show`, by unit. null: systemctl cannot show it. */
+type Shown = Readonly<Record<string, string | null>>;
+type Setup = {
+  readonly db?: Partial<UnitFacts>;
+  readonly version?: string;
+  /** The answers about db's unit file and the links on the node. */
+  readonly file?: string | null;
+  readonly links?: string;
+};
+
+const DOWN = 'ActiveState=inactive';
+const DEFAULTS = `LoadState=loaded
+ActiveState=active
+Requires=system.slice sysinit.target
+Conflicts=shutdown.target
+FailureAction=none
+RefuseManualStop=no
+OnFailureJobMode=replace`;
+
+const nodeWith = (shown: Shown, { file = '', links = '' }: Setup): Link => {
+  const said = (stdout: string, exitCode = 0) =>
+    Promise.resolve({ ok: true as const, exitCode, stdout, stderr: '', truncated: false, durationMs: 1 });
+  const block = (unit: string): string =>
+    shown[unit] === null ? '' : `Id=${unit}\nNames=${unit}\n${DEFAULTS}\n${shown[unit] ?? ''}\n`;
+  const answer = (command: string): string =>
+    command.startsWith('echo ')
+      ? `${command.slice('echo '.length)}\n`
+      : (command.split(' -- ')[1] ?? '').split(' ').map(block).join('\n');
+  const link: Pick<Link, 'run' | 'runLine'> = {
+    runLine: (line) => said(line.split('; ').map(answer).join('')),
+    run: ([program]) => (program === 'find' ? said(links) : said(file ?? '', file === null ? 1 : 0)),
+  };
+  return link as Link;
+};
+
+const planned = async (verb: Verb, shown: Shown | undefined, setup: Setup = {}): Promise<Plan> => {
+  const unitFile = verb === 'enable' ? 'disabled' : 'enabled';
+  const db = { canReload: true, unitFile, ...(verb === 'start' && stopped), ...setup.db };
+  const world = poolWorld({ db });
+  const snapshot = { atMs: world.nowMs, systemdVersion: setup.version ?? '257', units: poolUnits({ db }) };
+  const watched = snapshot.units.map(({ unit }) => unit);
+  const request = { watched, installed: ['db.service'], before: undefined, snapshot };
+  const answer = shown && (await askUnitSettings(nodeWith(shown, setup), request));
+  const node = 'node01';
+  const cluster = judged(
+    seen(world, [
+      { kind: 'units', node, snapshot },
+      ...(answer === undefined ? [] : [{ kind: 'unitSettings', node, answer } as const]),
+    ]),
+  );
+  return planAction({ verb, target: { kind: 'instance', service: 'db', node }, sudo: false, cluster });
+};
+
+const said = ({ hazards = [], effects = [], refusals }: Plan): readonly string[] => [
+  ...hazards.map((text) => `hazard: ${text}`),
+  ...effects.map((text) => `effect: ${text}`),
+  ...refusals.map((text) => `refusal: ${text}`),
+];
+
+const NOT_FORESEEN = 'whose effect is not foreseen';
+
+describe('what a plan says of the settings of its units', () => {
+  // biome-ignore format: one case in a line
+  it.each<[Verb, string, Shown, string]>([
+    ['restart', 'PropagatesStopTo=a.service', {}, 'hazard: a stops, and stays stopped (PropagatesStopTo=, through db)'],
+    ['restart', 'ConsistsOf=a.service', {}, 'effect: a restarts too (PartOf=, through db)'],
+    ['restart', 'Wants=a.service', { 'a.service': DOWN }, 'effect: a starts too (Wants=, through db)'],
+    ['stop', 'BoundBy=a.service', {}, 'hazard: a stops too, and is not watched (BindsTo=, through db)'],
+    ['stop', 'RequisiteOf=a.socket', {}, 'effect: a.socket stops too (Requisite=, through db)'],
+    ['stop', 'RequiredBy=a.service', { 'a.service': `${DOWN}\nRequiredBy=b.service` }, 'hazard: b stops too, and is not watched (Requires=, through a)'],
+    ['start', 'Conflicts=a.service', {}, 'hazard: a stops, and stays stopped (Conflicts=, through db)'],
+    ['start', 'Wants=a.target', { 'a.target': `${DOWN}\nConflictedBy=b.service` }, 'hazard: b stops, and stays stopped (Conflicts=, through a.target)'],
+    ['reload', 'PropagatesReloadTo=a.service', {}, 'effect: a reloads too (PropagatesReloadTo=, through db)'],
+    ['stop', 'UpheldBy=a.service', {}, 'hazard: a starts db again at once (Upholds=)'],
+    ['stop', 'TriggeredBy=db.socket', {}, 'effect: db.socket starts db again when it is triggered'],
+    ['stop', 'Wants=a.service', { 'a.service': 'StopWhenUnneeded=yes' }, 'hazard: a stops too, unless another unit needs it (StopWhenUnneeded=)'],
+    ['start', 'StopWhenUnneeded=yes', {}, 'effect: db stops again, unless another unit needs it (StopWhenUnneeded=)'],
+    ['kill', 'FailureAction=reboot', {}, 'hazard: the node reboots when db is killed (FailureAction=reboot)'],
+    ['stop', 'SuccessAction=poweroff-force', {}, 'hazard: the node shuts down if db ends (SuccessAction=poweroff-force)'],
+    ['restart', 'StartLimitAction=exit', {}, `hazard: db has StartLimitAction=exit, ${NOT_FORESEEN}`],
+    ['restart', 'RequiredBy=web.service', { 'web.service': 'JobTimeoutAction=kexec' }, 'hazard: the node reboots if web takes too long (JobTimeoutAction=kexec)'],
+    ['restart', 'OnFailure=mail@db.service', {}, 'effect: mail@db will start if db fails (OnFailure=)'],
+    ['kill', 'OnFailure=mail@db.service', {}, `hazard: db has OnFailure=mail@db.service, ${NOT_FORESEEN}`],
+    ['restart', 'OnFailure=reboot.target', {}, `hazard: db has OnFailure=reboot.target, ${NOT_FORESEEN}`],
+    ['start', 'OnFailure=a.service\nOnFailureJobMode=isolate', {}, `hazard: db has OnFailureJobMode=isolate, ${NOT_FORESEEN}`],
+    ['stop', 'OnSuccess=a.service', {}, `hazard: db has OnSuccess=a.service, ${NOT_FORESEEN}`],
+    ['restart', 'RuntimeDirectory=pool', { 'web.service': 'RuntimeDirectory=pool' }, 'hazard: web loses the RuntimeDirectory= that it shares with db'],
+    ['restart', 'RefuseManualStop=yes', {}, 'refusal: systemd refuses to restart db on node01 (RefuseManualStop=yes)'],
+    ['start', 'RefuseManualStart=yes', {}, 'refusal: systemd refuses to start db on node01 (RefuseManualStart=yes)'],
+    ['start', 'Requisite=a.service', { 'a.service': DOWN }, 'refusal: systemd does not start db while a is down (Requisite=)'],
+    ['restart', '', { 'db.service': null }, 'hazard: the settings of db could not be read'],
+    ['stop', 'BoundBy=a.service', { 'a.service': null }, 'hazard: the settings of a could not be read'],
+  ])('%s with %j and %j', async (verb, own, others, sentence) => {
+    expect(said(await planned(verb, { 'db.service': own, ...others }))).toContain(sentence);
+  });
+
+  it.each<[Verb, string, Shown]>([
+    ['restart', '', {}],
+    ['start', '', {}],
+    ['kill', 'RefuseManualStop=yes', {}],
+    ['restart', 'RequiredBy=worker@1.service', { 'worker@1.service': 'RefuseManualStop=yes' }],
+    ['restart', 'TriggeredBy=db.socket\nRequires=db.socket\nUpheldBy=a.service', {}],
+    ['restart', 'PartOf=a.service\nWants=b.service', { 'b.service': 'FailureAction=reboot' }],
+    ['restart', 'ConsistsOf=a.service', { 'a.service': `${DOWN}\nFailureAction=reboot` }],
+    ['restart', 'Wants=a.target b.service', { 'a.target': DOWN, 'b.service': `${DOWN}\nType=oneshot` }],
+    ['start', 'Conflicts=a.service', { 'a.service': `${DOWN}\nRequiredBy=b.service` }],
+    ['stop', 'UpheldBy=a.service', { 'a.service': DOWN }],
+    ['restart', 'RuntimeDirectory=pool', { 'web.service': 'RuntimeDirectory=pool2' }],
+    ['restart', '', { 'web.service': null }],
+  ])('nothing at a %s with %j and %j', async (verb, own, others) => {
+    expect(said(await planned(verb, { 'db.service': own, ...others }))).toEqual([]);
+  });
+
+  it('knows that a restart passes no stop on in systemd 252', async () => {
+    const shown = { 'db.service': 'PropagatesStopTo=a.service' };
+    expect(said(await planned('restart', shown, { version: '252.39-1' }))).toEqual([]);
+    expect(said(await planned('stop', shown, { version: '252.39-1' }))).toHaveLength(1);
+  });
+
+  it('takes watched units along that the topology does not tie to it', async () => {
+    const plan = await planned('restart', { 'db.service': 'ConsistsOf=web.service' });
+    expect(plan.takesAlong).toContain('web.service');
+  });
+
+  it('counts what users lose with the units that a start stops', async () => {
+    const workers = [1, 2, 3, 10].map((id) => `worker@${id}.service`).join(' ');
+    const plan = await planned('start', { 'db.service': `Conflicts=${workers}` }, { db: stopped });
+    expect(plan.risk).toMatchObject({ kind: 'capability' });
+  });
+
+  it('does not let a yes from before the settings were read stand', async () => {
+    const fresh = await planned('restart', { 'db.service': 'FailureAction=reboot' });
+    expect(changedSince(await planned('restart', undefined), fresh, 0)).toEqual([
+      'the node reboots if db fails (FailureAction=reboot): check the plan again',
+    ]);
+  });
+});
+
+describe('what enable and disable do beside their unit', () => {
+  const link = (name: string): string => `/etc/systemd/system/${name}\n`;
+  const shown = { 'db.service': 'Names=db.service sql.service' };
+
+  // biome-ignore format: one case in a line
+  it.each<[Verb, Setup, readonly string[]]>([
+    ['disable', { file: '[Install]\n#Also=a.service\nWantedBy=multi-user.target', links: link('other-db.service') }, []],
+    ['disable', { links: link('db.service') }, ['hazard: the unit file of db is a link, which is removed: it cannot start again']],
+    ['disable', { links: link('sql.service') }, ['effect: the alias sql.service is removed']],
+    ['disable', { links: link('db.service'), db: { id: 'sql.service' } }, ['hazard: the alias db.service is removed, by which sql is watched']],
+    ['disable', { file: '[Install]\nAlso = a.service \\\n  a.socket' }, ['hazard: a is disabled too (Also=)', 'effect: a.socket is disabled too (Also=)']],
+    ['enable', { file: '[Install]\nUpheldBy=a.target', links: link('db.service') }, [`hazard: db has UpheldBy=a.target, ${NOT_FORESEEN}`]],
+    ['disable', { file: null }, ['hazard: the settings of db could not be read']],
+  ])('%s with %j', async (verb, setup, sentences) => {
+    expect(said(await planned(verb, shown, setup))).toEqual(sentences);
+  });
+});
