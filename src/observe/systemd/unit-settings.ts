@@ -35,7 +35,7 @@ const wordsIn = (text = ''): readonly string[] =>
     .filter((word) => WORD.test(word) && !OFF.includes(word) && !DEFAULT.test(word));
 
 /** Parses one block of `show`. `unit`: the name by which it was asked for. */
-export const parseUnitSettings = (unit: UnitName, lines: readonly string[]): UnitSettings | undefined => {
+const parseUnitSettings = (unit: UnitName, lines: readonly string[]): UnitSettings | undefined => {
   const properties = parseProperties(lines);
   const [[load], active] = [wordsIn(properties.get('LoadState')), properties.get('ActiveState')];
   if (load === undefined || active === undefined) return undefined;
