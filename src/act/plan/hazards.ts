@@ -9,6 +9,7 @@ import { failoverHazards } from './failover.ts';
 import { managedHazards } from './managed.ts';
 import { oldAnswerHazards } from './old-answers.ts';
 import { probableGroupHazards } from './probable-group.ts';
+import { sideEffectsOf } from './side-effects.ts';
 import { untriedFileHazards } from './untried-files.ts';
 
 /** An action with the units that it affects, and the actions that have not ended yet. */
@@ -22,6 +23,7 @@ const FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   oldAnswerHazards,
   failoverHazards,
   managedHazards,
+  (input) => sideEffectsOf(input, input).hazards,
   probableGroupHazards,
   untriedFileHazards,
 ];

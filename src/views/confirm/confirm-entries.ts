@@ -183,18 +183,20 @@ export const skipEntries = (plans: readonly Plan[], isNamed = false): readonly E
 export const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
   listed('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag');
 
+/** What else systemd does by the settings of the units. */
+export const effectEntries = (plans: readonly Plan[]): readonly Entry[] =>
+  listed('also', [...new Set(plans.flatMap(({ effects = [] }) => effects))], 'degraded');
+
 /** "/etc/haproxy/haproxy.cfg is newer than the process on node01, node02"; usually undefined. */
 const untriedText = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
   const affected = plans.filter((plan) => untriedFiles(cluster, plan).length > 0);
+  const nodes = listNodes([...new Set(affected.map(({ target }) => target.node))]);
   const [first, ...others] = new Set(
     affected.flatMap((plan) => untriedFiles(cluster, plan).flatMap(({ paths }) => paths)),
   );
   const files =
     others.length === 0 ? `${first} is` : `${first} and ${plural(others.length, 'other file')} are`;
-  return (
-    first &&
-    `${files} newer than the process on ${listNodes([...new Set(affected.map(({ target }) => target.node))])}`
-  );
+  return first && `${files} newer than the process on ${nodes}`;
 };
 
 export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readonly Entry[] => [
@@ -220,7 +222,11 @@ export const entriesOf = (
   const behind = listed('waits', (plan.behind ?? []).map(turnText), 'degraded');
   const pending = listed('pending', plan.pending.map(pendingText), 'degraded');
   const isKept = detail === 'full' || (detail === 'short' && dialog.chosen !== undefined);
-  const along = [...alongEntries(plan, state, detail, columns), ...leftDownEntries(plan)];
+  const along = [
+    ...alongEntries(plan, state, detail, columns),
+    ...effectEntries([plan]),
+    ...leftDownEntries(plan),
+  ];
   // Two operators who repair the same thing at once disturb each other.
   const acts = [...besideAll([plan], state.cluster.atMs), ...(dialog.recent ?? [])];
   const recent = listed('recent', acts.slice(0, isBrief ? 1 : 2), 'degraded');

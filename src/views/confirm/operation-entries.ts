@@ -13,6 +13,7 @@ import { listNames } from '../../model/text/name-lists.ts';
 import type { Topology } from '../../model/topology.ts';
 import type { AppState, OperationDialog } from '../../state/state.ts';
 import {
+  effectEntries,
   hazardEntries,
   isQuorumAtStake,
   limitEntries,
@@ -200,6 +201,7 @@ export const operationEntries = (
         ...recent,
         ...out,
         ...along,
+        ...effectEntries(plans),
         ...safer,
         ...gate,
       ];
