@@ -80,7 +80,10 @@ export const placedOf = (
   );
   const marked = known.find(({ unit }) => unit.manager !== undefined)?.unit.manager;
   const manager = marked ?? (running.length === 0 ? before?.manager : undefined);
-  const isLeftToOthers = known.length > 0 && known.every(({ node, unit }) => missesBoot(facts, node, unit));
+  // On a node that has not answered, the boot may start it.
+  const isSeen = before !== undefined || readings.every(({ node }) => unitOn({ facts }, node, service.unit));
+  const isLeftToOthers =
+    isSeen && known.length > 0 && known.every(({ node, unit }) => missesBoot(facts, node, unit));
   if (manager === undefined && !isLeftToOthers) return undefined;
 
   const { nodes: held = [], isSingle = false } = before ?? {};
