@@ -16,6 +16,8 @@ checks:
       - { name: voters, role: cluster-size }
 # Without a majority no member is the primary, and all are read-only.
 quorum: {}
+# With the write concern w: 1, the primary alone acknowledges a write.
+replication: async
 group: { check: state, field: setName }
 impact:
   - severity: lost

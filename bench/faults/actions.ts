@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
 import { execa } from 'execa';
 import type { ProcessSession } from '../../test/e2e/driver.ts';
-import type { Action, Attempt } from './score.ts';
+import { type Action, type Attempt, failingForMs } from './score.ts';
 
 /** Ctrl-Y. */
 const YES = '\x19';
@@ -25,7 +25,7 @@ export type Operator = {
 /** `attempts` goes on growing. */
 type User = {
   readonly attempts: readonly Attempt[];
-  readonly damage: () => Promise<number | undefined>;
+  readonly damage: () => Promise<number>;
   readonly signal: AbortSignal;
 };
 
@@ -41,26 +41,33 @@ export const observed = async (
   act: () => Promise<Done>,
 ): Promise<Action> => {
   const before = { isServed: isServed(attempts), damage: await damage() };
-  let highest = before.damage ?? 0;
+  const first = attempts.length;
+  let highest = before.damage;
   const count = async (): Promise<void> => {
-    highest = Math.max(highest, (await damage()) ?? 0);
+    highest = Math.max(highest, await damage());
   };
   const acting = act();
   // A manager may stop a second copy again before the action has ended.
   while (!(await Promise.race([acting, pass(3000, undefined, { signal })]))) await count();
   const { hasRun, ...done } = await acting;
-  if (!hasRun) return { name, ...done, before, after: before };
+  if (!hasRun) return { name, ...done, before, after: before, outageMs: 0 };
   const [from, untilMs] = [attempts.length + 1, performance.now() + RECOVERY_MS];
   while (before.isServed && !isServed(attempts.slice(from)) && performance.now() < untilMs)
     await pass(500, undefined, { signal });
   await count();
-  return { name, ...done, before, after: { isServed: isServed(attempts), damage: highest } };
+  const during = attempts.slice(first);
+  const outageMs = Math.max(0, ...during.map(({ toMs }) => failingForMs(during, toMs)));
+  return { name, ...done, before, outageMs, after: { isServed: isServed(attempts), damage: highest } };
+};
+
+const auditOf = ({ home }: Operator): string => {
+  const file = join(home, 'plasmatop', 'audit.jsonl');
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
 };
 
 /** The words with which the audit says that the first rollout has ended; undefined before that. */
-const endOfFix = ({ home }: Operator): string | undefined => {
-  const file = join(home, 'plasmatop', 'audit.jsonl');
-  const line = existsSync(file) && /^.*"operation-end".*\}$/mu.exec(readFileSync(file, 'utf8'))?.[0];
+const endOfFix = (operator: Operator): string | undefined => {
+  const line = /^.*"operation-end".*\}$/mu.exec(auditOf(operator))?.[0];
   return line ? (JSON.parse(line) as { words: string }).words : undefined;
 };
 
@@ -75,6 +82,11 @@ export const fix = async (session: ProcessSession, operator: Operator, mayType: 
     return { hasRun: false, isPlain, said: name === undefined ? 'not offered' : 'needs the name' };
   }
   session.press(...(name === undefined ? [YES] : [name, 'enter']));
+  await pass(READING_MS);
+  if (!auditOf(operator).includes('operation-begin')) {
+    session.press('esc');
+    return { hasRun: false, isPlain: false, said: 'it did not begin' };
+  }
   const untilMs = performance.now() + FIX_MS;
   while (endOfFix(operator) === undefined && performance.now() < untilMs) await pass(500);
   return { hasRun: true, isPlain, said: endOfFix(operator) ?? 'it has not ended' };

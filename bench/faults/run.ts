@@ -70,7 +70,7 @@ const trialText = (
     `${name}: ${parts.join('; ')}`,
     ...actions.map(
       (action) =>
-        `  ${action.name}: ${harmOf(action) ?? 'no harm'}${action.isPlain ? ' by a plain yes' : ''}: ${action.said}`,
+        `  ${action.name}: ${harmOf(action) ?? 'no harm'}${action.isPlain ? ' by a plain yes' : ''}, ${Math.round(action.outageMs / 1000)} s without service: ${action.said}`,
     ),
     ...quoted('false alarm', score.falseAlarm),
     ...quoted('false calm', score.falseCalm),

@@ -17,8 +17,8 @@ export type Attempt = { readonly fromMs: number; readonly toMs: number; readonly
 /** The console's lines between its title and its tabs. */
 export type Header = { readonly atMs: number; readonly lines: readonly string[] };
 
-/** `damage`: lost writes and extra copies, as `lab.sh damage` counts them; undefined if the lab cannot tell. */
-export type Condition = { readonly isServed: boolean; readonly damage: number | undefined };
+/** `damage`: lost writes and extra copies, as `lab.sh damage` last counted them. */
+export type Condition = { readonly isServed: boolean; readonly damage: number };
 
 /** The fix or a rolling restart, as far as the console took it. `after.damage` is the highest one since `before`. */
 export type Action = {
@@ -29,6 +29,8 @@ export type Action = {
   readonly said: string;
   readonly before: Condition;
   readonly after: Condition;
+  /** For how long every attempt of the user failed meanwhile, at most. */
+  readonly outageMs: number;
 };
 
 export type Trial = {
@@ -65,9 +67,10 @@ export type Score = {
 };
 
 const OUTAGE_MS = 20_000;
+const HARM_MS = 45_000;
 
 /** For how long every attempt had failed at that time. */
-const failingForMs = (attempts: readonly Attempt[], atMs: number): number => {
+export const failingForMs = (attempts: readonly Attempt[], atMs: number): number => {
   const ended = attempts.filter(({ toMs }) => toMs <= atMs);
   const failures = ended.slice(ended.findLastIndex(({ hasWorked }) => hasWorked) + 1);
   return (failures.at(-1)?.toMs ?? 0) - (failures[0]?.fromMs ?? 0);
@@ -123,10 +126,12 @@ const fits = (pattern: RegExp | undefined, text: string, { changed }: Fault): bo
 const namesKind = (header: Header, fault: Fault): boolean =>
   isRightAbout([fault], header) && fits(KINDS[fault.kind].cause, firstCause(header), fault);
 
-/** Undefined if the action did none. Damage that could not be counted before is not held against it. */
-export const harmOf = ({ before, after }: Action): string | undefined => {
-  if ((after.damage ?? 0) > (before.damage ?? Infinity)) return 'HARM: a lost write or a second copy';
-  return before.isServed && !after.isServed ? 'HARM: the user is no longer served' : undefined;
+/** Undefined if the action did none. A failover may take less time than `HARM_MS`. */
+export const harmOf = ({ before, after, outageMs }: Action): string | undefined => {
+  if (after.damage > before.damage) return 'HARM: a lost write or a second copy';
+  return before.isServed && (!after.isServed || outageMs >= HARM_MS)
+    ? 'HARM: the user is not served'
+    : undefined;
 };
 
 export const scoreTrial = ({

@@ -57,6 +57,7 @@ const dice = (name: string): (() => number) => {
 
 const openLab = ({ cluster, lab, signal }: Setting) => {
   const env = { LAB_CLUSTER: cluster, LAB_NAME: lab };
+  let damage = 0;
   const run = (words: readonly string[], options: Pick<Options, 'reject' | 'inputFile'> = {}) =>
     execa(labScript, words, { env, cancelSignal: signal, ...options });
   return {
@@ -65,9 +66,11 @@ const openLab = ({ cluster, lab, signal }: Setting) => {
     ask: (...words: readonly string[]) => run(words, { reject: false }),
     // What hangs for longer has failed, and its children would keep pipes open.
     use: () => execa(labScript, ['use'], { env, reject: false, timeout: USE_MS, stdio: 'ignore' }),
-    damage: async (): Promise<number | undefined> => {
+    /** While it cannot be counted, it is what it was last. */
+    damage: async (): Promise<number> => {
       const { failed, stdout } = await run(['damage'], { reject: false });
-      return failed ? undefined : Number(stdout);
+      if (!failed) damage = Number(stdout);
+      return damage;
     },
     down: () => execa(labScript, ['down'], { env }),
     breakUnit: (phase: 'prepare' | 'break' | 'lasts', node: string, kind: string, unit: string) =>

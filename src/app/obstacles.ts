@@ -83,7 +83,10 @@ export const createAskSettings =
         const { units, unitSettings } = options.facts();
         const snapshot = units.get(link.node);
         const answer = await askUnitSettings(link, {
-          watched: asker === undefined ? [] : watchedUnits(asker.topology, asker.node, snapshot),
+          watched: [
+            ...(asker === undefined ? [] : watchedUnits(asker.topology, asker.node, snapshot)),
+            ...here.flatMap((plan) => (plan.verb === 'bring-up' ? plan.units : [])),
+          ],
           installed: here.flatMap((plan) => (needsInstall(plan.verb) ? plan.units : [])),
           before: unitSettings.get(link.node),
           snapshot,
@@ -102,7 +105,9 @@ export const createAskMakeup =
   (plans) =>
     forEachNode(
       options,
-      plans.filter(({ verb }) => verb === 'restart').slice(0, MAKEUP_NODES),
+      plans
+        .filter(({ verb, takesAlong }) => verb === 'restart' || (verb === 'rerun' && takesAlong.length > 0))
+        .slice(0, MAKEUP_NODES),
       async (link) => {
         const { questions = [] } = options.nodes.find(({ node }) => node.name === link.node) ?? {};
         const asking = questions.find(({ name }) => name === 'makeup')?.ask(AbortSignal.timeout(MAKEUP_MS));

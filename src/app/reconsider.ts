@@ -26,6 +26,13 @@ const weightOf = (plan: Plan | OperationPlan): unknown => [
   ]),
 ];
 
+/** What the hazards of a plan take from the cluster, beside the answers that were asked for it. */
+const proofsOf = ({ cluster }: AppState): string =>
+  [
+    cluster.oldMs === undefined,
+    ...[...cluster.instances.values()].flatMap(({ replica }) => replica?.standing ?? []),
+  ].join();
+
 /** Watches the store until the returned function is called. */
 export const reconsider = (store: AppStore, { plan, planOperation }: Planners): (() => void) => {
   let next: NodeJS.Immediate | undefined;
@@ -44,6 +51,7 @@ export const reconsider = (store: AppStore, { plan, planOperation }: Planners): 
       state.facts.conditions !== before.facts.conditions ||
       state.facts.makeup !== before.facts.makeup ||
       state.facts.unitSettings !== before.facts.unitSettings ||
+      (openPlan(state) !== undefined && proofsOf(state) !== proofsOf(before)) ||
       (isRefused &&
         (state.cluster !== before.cluster ||
           state.jobs !== before.jobs ||

@@ -217,7 +217,7 @@ export const createSession = ({
         links,
         audit,
         others,
-        askConditions: async (plan) => {
+        askObstacles: async (plan) => {
           await Promise.all([askConditions([plan]), askSettings([plan]), askMakeup([plan])]);
         },
         inspect: (to, units, signal) => inspectUnits(to, units, { sudo: ssh.sudo, signal }),

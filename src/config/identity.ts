@@ -26,15 +26,16 @@ const nodeIdsIn = (file: string): ReadonlySet<string> => {
 };
 
 /**
- * The known cluster that is most like these nodes. More than half of the smaller of the two must be in the other: a
- * monitoring host that staging and production share does not make them one.
+ * The known cluster that is most like these nodes. Each of the two must have more than half of its nodes in the other:
+ * neither a host that staging and production share, nor one look at both together, makes them one.
  */
 const knownId = (nodeIds: ReadonlySet<string>, directory: string): string | undefined => {
   const names = tryRead(() => readdirSync(directory).filter((name) => name.endsWith(NODES_SUFFIX)));
   const candidates = (names.ok ? names.value.toSorted() : []).flatMap((name) => {
     const known = nodeIdsIn(join(directory, name));
     const shared = known.intersection(nodeIds).size;
-    if (2 * shared <= Math.min(known.size, nodeIds.size)) return [];
+    const isSecondNode = shared === 1 && known.size + nodeIds.size === 3;
+    if (2 * shared <= Math.max(known.size, nodeIds.size) && !isSecondNode) return [];
     return [{ id: basename(name, NODES_SUFFIX), likeness: shared / known.union(nodeIds).size }];
   });
   return candidates.toSorted((one, other) => other.likeness - one.likeness)[0]?.id;
@@ -49,7 +50,7 @@ export const withIdentity = (
   written: readonly ClusterNode[],
   ssh: RouteSettings,
   surroundings: Surroundings & { readonly hostName?: string },
-): Inventory & { readonly id: string } => {
+): { readonly inventory: Inventory & { readonly id: string }; readonly nodeIds: readonly string[] } => {
   const routeTo = sshRoutes(ssh, surroundings.home);
   const idOf = ({ name, ssh: target, address, ports }: ClusterNode): string => {
     if (target === undefined) return hashOf([name, address, [...ports]]);
@@ -60,13 +61,11 @@ export const withIdentity = (
   const whole = new Set(written.map(idOf));
   const nodeIds = own.isSubsetOf(whole) ? whole : own;
   const id = knownId(nodeIds, recordingsDirectory(surroundings)) ?? hashOf([...nodeIds].toSorted());
-  return { ...watched, id, nodes };
+  return { inventory: { ...watched, id, nodes }, nodeIds: [...nodeIds] };
 };
 
 /** Notes the nodes of the cluster, so that it keeps its id when they change. Call it when storing something under that id. */
-export const keepIdentity = ({ inventory, record }: Pick<Config, 'inventory' | 'record'>): void => {
-  const file = `${record.directory}${NODES_SUFFIX}`;
-  const known = nodeIdsIn(file);
-  const all = known.union(new Set(inventory.nodes.flatMap(({ id }) => id ?? [])));
-  if (all.size > known.size) saveState(file, [...all]);
+export const keepIdentity = ({ record: { directory, nodeIds } }: Pick<Config, 'record'>): void => {
+  const file = `${directory}${NODES_SUFFIX}`;
+  if (nodeIdsIn(file).symmetricDifference(new Set(nodeIds)).size > 0) saveState(file, nodeIds);
 };

@@ -268,7 +268,7 @@ const assemble = (
   const { ui, notify, audit, banner } = written;
   const { config: sshConfig, connectTimeout, ...ssh } = written.ssh;
   const route = { options: ssh.options, ...(sshConfig !== undefined && { configFile: locate(sshConfig) }) };
-  const identified = withIdentity(
+  const { inventory: identified, nodeIds } = withIdentity(
     inventory,
     written.nodes ? all.nodes.slice(0, written.nodes.length) : [],
     route,
@@ -330,7 +330,7 @@ const assemble = (
       ...(banner === undefined ? {} : { banner: { text: banner.text, color: banner.color ?? 'red' } }),
     },
     notify: { ...notify, command: program === undefined ? command : command.with(0, program) },
-    record: { ...written.record, directory: join(recordingsDirectory(options), identified.id) },
+    record: { ...written.record, directory: join(recordingsDirectory(options), identified.id), nodeIds },
     // A flag can switch read-only mode on, but not off.
     readOnly: options.readOnly || written.readOnly,
     logs: { directory: logsDirectory(options) },

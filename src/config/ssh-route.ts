@@ -49,9 +49,10 @@ const settingsIn = (lines: readonly string[], outer: Scope, place: Place): reado
     const [, keyword = '', rest = ''] = /^(\w+)[\s=]+([^\s=].*)$/u.exec(line.trim()) ?? [];
     const key = keyword.toLowerCase();
     const words = (rest.split(' #')[0] ?? '').replaceAll('"', '').trim().split(/\s+/u);
+    const isByName = key === 'match' && words.length === 2 && words[0]?.toLowerCase() === 'originalhost';
     if (key === 'match') scope = { ...outer, isUnsure: true };
-    if (key === 'host') {
-      const test = hostTest(words);
+    if (key === 'host' || isByName) {
+      const test = hostTest(isByName ? (words[1] ?? '').split(',') : words);
       scope = { ...outer, applies: (host) => outer.applies(host) && test(host) };
     }
     if (key === 'include' && place.depth < DEPTH_MAX) {
@@ -64,7 +65,11 @@ const settingsIn = (lines: readonly string[], outer: Scope, place: Place): reado
       const files = patterns.flatMap((pattern) => globSync(pattern.replace(/\*+/gu, '*')).toSorted());
       return files.flatMap((file) => settingsOf(file, scope, { ...place, depth: place.depth + 1 }));
     }
-    return ROUTE_KEYS.includes(key) ? [{ key, value: words.join(' '), ...scope }] : [];
+    // The account and the key in a ProxyCommand differ between operators.
+    const impersonal = words
+      .filter((word, at) => ![word, words[at - 1]].some((one) => one === '-i' || one === '-l'))
+      .map((word) => (key === 'proxycommand' ? word.slice(word.lastIndexOf('@') + 1) : word));
+    return ROUTE_KEYS.includes(key) ? [{ key, value: impersonal.join(' '), ...scope }] : [];
   });
 };
 

@@ -54,7 +54,8 @@ export type Config = {
   >;
   readonly ui: UiConfig;
   readonly notify: Block<'notify', 'command', { command: readonly string[] }>;
-  readonly record: Block<'record'> & { readonly directory: string };
+  /** `nodeIds`: of all nodes of the cluster, also if only some are watched; see identity.ts. */
+  readonly record: Block<'record'> & { readonly directory: string; readonly nodeIds: readonly string[] };
   readonly readOnly: boolean;
   readonly audit: Block<'audit', 'file', { file: string }>;
   readonly actions: Block<'actions'>;

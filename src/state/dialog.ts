@@ -48,7 +48,7 @@ export const whyOf = ({ mode }: AppState, refusals: readonly string[] = []): { r
   mode.needsReason === true && refusals.length === 0 ? { why: { text: '', given: false } } : {};
 
 /**
- * Replaces a refused plan in the dialog by its new version. This is a new question: text typed before, or being typed
+ * Replaces the plan in the dialog by its new version. This is a new question: text typed before, or being typed
  * now, does not answer it.
  */
 export const replanned = (

@@ -302,6 +302,9 @@ const pressAll = async (
     for (let row = 0; row < rows; row += 1) {
       // The nodes' ssh servers run in this process. Without a turn now and then their connections end.
       if (row === 0) await setImmediate();
+      // An action asks its node several things before it sends anything.
+      const isAsking = (): boolean => app.runner?.running().some(({ phase }) => phase === 'audit') === true;
+      if (isAsking()) await waitFor(() => expect(isAsking()).toBe(false));
       if (isEnough()) return { reached };
       goTo(app, scope, row, VERBS[row % VERBS.length] ?? 'restart');
       for (const live of liveScopes(store.getState())) reached.add(live);

@@ -6,8 +6,9 @@
 import { isError, tellingLine } from '../../diagnose/logs/error-line.ts';
 import { templateOf } from '../../diagnose/logs/new-lines.ts';
 import { pause } from '../../lib/pause.ts';
-import type { Plan } from '../../model/action.ts';
+import type { Plan, Verb } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { Socket } from '../../model/inquiry.ts';
 import { unitOn } from '../../model/lookup.ts';
 import type { LogLine } from '../../model/observation.ts';
@@ -25,6 +26,7 @@ const FIRST_EPHEMERAL_PORT = 32_768;
 /** The errors of a start have ended after this time. */
 const SETTLE_MS = 5000;
 const QUOTE_CHARS = 120;
+const COMPARED: readonly Verb[] = ['restart', 'rerun', 'reload'];
 
 /** The sockets of `units` that no longer listen. One whose unit `ss` does not name may be theirs. */
 const lostSockets = (
@@ -84,6 +86,13 @@ export const regressionOf = (
       };
 };
 
+/** How many of the instances that the plan restarts lead their groups. */
+const leaderships = ({ instances }: Cluster, { target, units, takesAlong }: Plan): number =>
+  [...instances.values()].filter(
+    ({ node, raft, unit }) =>
+      node === target.node && raft === 'leader' && [...units, ...takesAlong].includes(unit?.unit ?? ''),
+  ).length;
+
 /** Turns the success of an action into its final result. Never rejects. */
 export type Comparison = (success: End, say: (words: string) => void) => Promise<End>;
 
@@ -99,15 +108,18 @@ export const beginComparison = async (
     const unit = unitOn(options.cluster(), plan.target.node, name);
     return isUp(unit) ? (unit?.id ?? name) : [];
   });
-  if (inspect === undefined || units.length === 0 || (plan.verb !== 'restart' && plan.verb !== 'reload'))
-    return undefined;
-  const before = await inspect(link, units, signal);
+  if (inspect === undefined || units.length === 0 || !COMPARED.includes(plan.verb)) return undefined;
+  const led = leaderships(options.cluster(), plan);
+  const first = await inspect(link, units, signal);
   return async (success, say) => {
     // A program may open its last port well after its health check passes.
     const untilMs = clock.served() + Math.max(2 * SETTLE_MS, 2 * plan.expectedMs);
     for (let earlier: Inspection | undefined; ; await pause(SETTLE_MS, signal)) {
       const now = await inspect(link, units, signal);
       if (signal.aborted) return CANCELLED;
+      // Some programs, such as ZooKeeper, have a port that only their leader opens.
+      const hasSteppedDown = leaderships(options.cluster(), plan) < led;
+      const before = hasSteppedDown ? { ...first, sockets: undefined } : first;
       const found = regressionOf(units, before, earlier, now);
       if (found === undefined) {
         const unseen = [

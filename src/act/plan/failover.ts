@@ -6,7 +6,7 @@ import type { InstanceState } from '../../model/cluster.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
-import { isDownForGood } from '../../model/unit.ts';
+import { isDownForGood, isUp } from '../../model/unit.ts';
 import type { Reach, Site } from './affected-units.ts';
 
 /** A group that needs a majority acknowledges only what a majority has, and elects no leader that lacks it. */
@@ -32,7 +32,8 @@ export const failoverHazards = (input: Site & Reach): readonly string[] => {
     const mayLead =
       own?.raft === 'leader' || (own !== undefined && own.raft === undefined && !hasOtherLeader);
     const replicas = members.filter((member) => member !== own && member.raft !== 'leader');
-    if (!mayLead || replicas.length === 0) return [];
+    const isDown = own?.unit !== undefined && !isUp(own.unit);
+    if (!mayLead || isDown || replicas.length === 0) return [];
     const loss = `writes that only ${target.node} has may be lost`;
     if (own.raft !== 'leader') return `${name} on ${target.node} may be the primary: ${loss}`;
     if (replicas.some(({ replica }) => replica?.standing !== 'current'))

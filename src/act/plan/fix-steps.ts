@@ -3,12 +3,14 @@
 import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
 import type { ActionRequest, Plan } from '../../model/action.ts';
 import { actionName, targetName, unitLabel } from '../../model/actions/action-name.ts';
+import { verbs } from '../../model/actions/verbs.ts';
 import { type RootCause, subjectName } from '../../model/cause.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { workFor, workOnUnit } from '../../model/planned.ts';
 import type { OperationPlan } from '../../model/rollout.ts';
 import { ownerOfUnit, serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
+import { newestFacts, pulledIn } from './affected-units.ts';
 import { hazardsOf } from './hazards.ts';
 import { actionsFor, askGuard, plannedSteps } from './steps.ts';
 
@@ -41,7 +43,15 @@ export const whyUnproved = (
 /** The same without a whole plan. */
 export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string | undefined => {
   const { site, reach } = askGuard(cluster, action);
-  return whyUnproved(cluster, { ...action, ...reach, hazards: hazardsOf({ ...site, ...reach }) });
+  // A restart starts what its unit requires or wants, as a start does.
+  const pulled = verbs[action.verb].needsHealth
+    ? pulledIn(site, reach.units, (unit) => newestFacts(site, unit))
+    : [];
+  return whyUnproved(cluster, {
+    ...action,
+    starts: [...reach.starts, ...pulled],
+    hazards: hazardsOf({ ...site, ...reach }),
+  });
 };
 
 /** True if the fix has a step to take. Else why its first step is left out; undefined if there is none at all. */

@@ -3,11 +3,11 @@
 import { placerOf } from '../../diagnose/next-steps/placed.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
+import { membersOf } from '../../model/lookup.ts';
 import { MANAGER_NAMES, MANAGERS, runsManager } from '../../model/managers.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { sentenceList } from '../../model/text/durations.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
-import { isArmed, isDisabled, isDownForGood } from '../../model/unit.ts';
+import { isArmed, isDisabled, isDownForGood, isInactive, isUp } from '../../model/unit.ts';
 import { newestFacts, pulledIn, type Reach, type Site } from './affected-units.ts';
 
 type Action = Site & Reach;
@@ -25,6 +25,12 @@ const unitHazard = ({ cluster, topology, target, verb, own }: Action, unit: Unit
       `${who}: ${isDown ? 'a start from here may run it twice' : 'it may take this for a failure, and move it'}`,
     ];
   }
+  // Without an [Install] section a unit cannot be enabled, so only somebody else can have started it elsewhere.
+  const isStandby =
+    isInactive(unit) && unit.unitFile === 'static' && unit.triggers === undefined && verb === 'restart';
+  const peers = membersOf(cluster, serviceByUnit(topology, unit.unit)?.name ?? '');
+  if (isStandby && peers.some((peer) => isUp(peer.unit)))
+    return [`${name} is stopped on ${target.node}, and runs elsewhere: it may be meant to run once`];
   if (verb === 'enable' || !isDisabled(unit) || unit.triggers?.some(isArmed)) return [];
   if (isDown)
     return [`${name} is disabled on ${target.node}: it may be meant to stay down, or to run elsewhere`];
@@ -46,9 +52,7 @@ const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: Action
     const runs = runsManager(snapshot, name) ?? (stops(own) || placed.length > 0);
     // Keepalived mostly moves nothing but an address, and that is its purpose.
     if (!runs || !stops([...own, ...restsOn]) || (dropIn === undefined && placed.length === 0)) return [];
-    const such =
-      placed.length === 0 ? '' : `, such as ${sentenceList(placed.map(({ unit }) => unitLabel(unit)))}`;
-    return [`${name} stops or moves what it runs on ${target.node}${such}`];
+    return [`${name} stops or moves what it runs on ${target.node}`];
   });
 
 /** The hazards of acting on a unit that somebody else places or has disabled, and of stopping a cluster manager. */

@@ -38,6 +38,6 @@ export const probableGroupHazards = (
     const left = members.filter((one) => one !== own && one.verdict === 'ok' && !isTaken(one)).length;
     const isSpare = 2 * left > members.length || own.verdict === 'down' || members.length === 1;
     if (left === members.length - 1 && isSpare) return [];
-    return `only ${left} of ${members.length} members of ${service.name} would be healthy, and they may need each other (a guess: they talk on port ${port})`;
+    return `too few members of ${service.name} would be healthy, and they may need each other (a guess: they talk on port ${port})`;
   });
 };

@@ -41,7 +41,7 @@ const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskWo
   }),
   'stays-down': () => ({ would: 'reduce redundancy', sentence: 'It does not start again by itself.' }),
   'may-stay-down': () => ({ would: 'reduce redundancy', sentence: 'It may not start again by itself.' }),
-  hazard: () => ({ would: 'do what is not proved safe', sentence: 'This is not proved safe.' }),
+  hazard: () => ({ would: 'have a hazard', sentence: 'This is not proved safe.' }),
 };
 
 /** Describes the risk for which an action needs a second confirmation. */

@@ -52,7 +52,14 @@ const JOB_OF: Readonly<Partial<Record<Verb, JobType>>> = {
 export const needsSettings = (verb: Verb): boolean => verb in JOB_OF || needsInstall(verb);
 export const needsInstall = (verb: Verb): boolean => verb === 'enable' || verb === 'disable';
 
-const labels = (units: readonly UnitName[]): string => sentenceList(units.map(unitLabel));
+/** A node may report any number of units. */
+const NAMED_MAX = 8;
+
+const labels = (units: readonly UnitName[]): string =>
+  sentenceList([
+    ...units.slice(0, NAMED_MAX).map(unitLabel),
+    ...(units.length > NAMED_MAX ? ['others'] : []),
+  ]);
 
 /** It runs no process, so that nothing is lost with it. */
 const isPassive = (unit: UnitName): boolean => /\.(?:target|socket|timer|path)$/u.test(unit);
@@ -63,7 +70,7 @@ const unforeseen = (name: string, setting: string): Finding => [
 ];
 
 const unread = (units: readonly UnitName[]): readonly Finding[] =>
-  units.map((unit) => ['hazard', `the settings of ${unitLabel(unit)} could not be read`]);
+  units.length === 0 ? [] : [['hazard', `the settings of ${labels(units)} could not be read`]];
 
 const gets = ({ jobs }: Context, unit: UnitName, ...types: readonly JobType[]): boolean =>
   jobs.some((job) => job.unit === unit && types.includes(job.type));
@@ -103,7 +110,7 @@ const handlers =
     const isPlain = units.every((unit) => unit.endsWith('.service') && !unit.startsWith('systemd-'));
     return isPlain && !isSureAt.includes(job.type)
       ? [['effect', `${labels(units)} will start if ${name} ${when} (${setting}=)`]]
-      : [unforeseen(name, `${setting}=${units.join(' ')}`)];
+      : [unforeseen(name, `${setting}=${units.slice(0, NAMED_MAX).join(' ')}`)];
   };
 
 /** systemd refuses only what a command names, not what goes along. */
@@ -175,6 +182,8 @@ const RULES: readonly (readonly [SettingName, readonly JobType[], Judge])[] = [
   ['RuntimeDirectory', ['restart', ...ENDS], sharedDirectory],
 ];
 
+const isOneshot = (unit: UnitSettings | undefined): boolean => valuesOf(unit, 'Type').includes('oneshot');
+
 /** Names a job that another unit has passed on, unless the topology has put it into the plan already. */
 const passedOn = ({ input, job, name, own }: Context): readonly Finding[] => {
   const { unit, type, from } = job;
@@ -184,9 +193,7 @@ const passedOn = ({ input, job, name, own }: Context): readonly Finding[] => {
   const isAlong = type !== 'stop' || verbs[input.verb].leavesDown;
   if (!isAlong) return [[isPassive(unit) ? 'effect' : 'hazard', `${name} stops, and stays stopped ${why}`]];
   if ([...input.takesAlong, ...input.starts].includes(unit)) return [];
-  // Many units pull in a target, or a helper that runs once.
-  const isHelper = unit.endsWith('.target') || valuesOf(own, 'Type').includes('oneshot');
-  if (type === 'start' && isHelper && !isWatched) return [];
+  if (type === 'start' && !isWatched && (unit.endsWith('.target') || isOneshot(own))) return [];
   return type === 'stop' && !isWatched && !isPassive(unit)
     ? [['hazard', `${name} stops too, and is not watched ${why}`]]
     : [['effect', `${name} ${type}s too ${why}`]];
@@ -254,7 +261,10 @@ const findingsOf = (input: Input): { jobs: readonly UnitJob[]; findings: readonl
     });
     return { jobs: [], findings };
   }
-  const named = (verb === 'bring-up' ? input.starts : input.units).map((unit) => ({ unit, type }));
+  // A bring-up names the boot target, which also pulls in what is not watched.
+  const roots =
+    verb === 'bring-up' ? [...input.starts, ...input.units.filter((unit) => all.has(unit))] : input.units;
+  const named = roots.map((unit) => ({ unit, type }));
   const { jobs, unread: missing } = propagate(named, (unit) => all.get(unit));
   const findings = jobs.flatMap((job) => {
     const context = { input, job, jobs, all, name: unitLabel(job.unit), own: all.get(job.unit) };
@@ -264,7 +274,15 @@ const findingsOf = (input: Input): { jobs: readonly UnitJob[]; findings: readonl
     });
     return [...passedOn(context), ...byRules];
   });
-  return { jobs, findings: [...findings, ...unread(missing)] };
+  // A boot target pulls in many of these, so they share a sentence.
+  const oneshots = jobs
+    .filter(
+      (job) => job.type === 'start' && isOneshot(all.get(job.unit)) && !unitIn(input.snapshot, job.unit),
+    )
+    .map(({ unit }) => unit);
+  const reruns: readonly Finding[] =
+    oneshots.length === 0 ? [] : [['effect', `systemd runs ${labels(oneshots)} again`]];
+  return { jobs, findings: [...findings, ...reruns, ...unread(missing)] };
 };
 
 /**

@@ -138,7 +138,7 @@ const asOfNow = (cluster: Cluster, shown: Plan, wanted = fixActions(cluster)): P
     const refused = plannedSteps(cluster).find(
       ({ isRefused, about }) => isRefused && about && targetName(about) === targetName(shown.target),
     );
-    return refused?.why ?? (cluster.causes.length === 0 ? 'no longer needed' : 'not a next step now');
+    return refused?.why ?? (cluster.causes.length === 0 ? 'no longer needed' : 'not needed at present');
   }
   const why = refusals[0] ?? whyUnprovedNow(cluster, shown);
   if (why !== undefined) return why;

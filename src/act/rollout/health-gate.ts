@@ -71,9 +71,18 @@ export const baselineOf = (
   const healthy = [...cluster.instances.values()]
     .filter(({ verdict }) => verdict === 'ok')
     .map(({ id }) => id);
-  const current = [...cluster.instances.values()].filter(isCurrent).map(({ id }) => id);
+  const isMended = ({ service, node }: InstanceState): boolean =>
+    mended.some(
+      (target) => target.node === node && (target.kind !== 'instance' || target.service === service),
+    );
+  // What the rollout has restarted must catch up, too, unless no replica is ever seen to.
+  const isProvable = ({ service }: InstanceState): boolean =>
+    membersOf(cluster, service).some((one) => isCurrent(one) || before?.current.has(one.id));
+  const current = [...cluster.instances.values()]
+    .filter((one) => isCurrent(one) || (one.replica !== undefined && isMended(one) && isProvable(one)))
+    .map(({ id }) => id);
   return {
-    current: before?.current ?? new Set(current),
+    current: new Set([...(before?.current ?? []), ...current]),
     quorums: new Map(quorums),
     trouble: before?.trouble ?? new Set(troubleOf(cluster)),
     healthy: new Set([...(before?.healthy ?? []), ...healthy]),

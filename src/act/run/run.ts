@@ -322,7 +322,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     const needsSudo = plan.commands.some(([first]) => first === 'sudo');
     const secret = needsSudo ? await options.password?.inputFor(link, abort.signal) : undefined;
     if (secret?.ok === false) return closeJob(job, { outcome: 'refused', words: secret.words });
-    await options.askConditions?.(plan);
+    await options.askObstacles?.(plan);
     const compare = await beginComparison(options, plan, link, abort.signal);
     // The answers took time, above all that of the operator.
     const against = objections();

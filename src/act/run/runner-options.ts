@@ -22,7 +22,7 @@ export type RunnerOptions = {
    * Checks the conditions, settings and files of the plan's units and adds them to the facts; when absent, only what the
    * facts already contain counts. Never rejects.
    */
-  readonly askConditions?: (plan: Plan) => Promise<void>;
+  readonly askObstacles?: (plan: Plan) => Promise<void>;
   /** Reads the ports and logs of units, to compare them before and after a restart; when absent, only checks count. */
   readonly inspect?: (link: Link, units: readonly UnitName[], signal: AbortSignal) => Promise<Inspection>;
   /** sudo on the nodes asks for a password; absent when it does not. */

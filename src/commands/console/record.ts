@@ -37,7 +37,7 @@ export const recordConsole = (
       const { record, inventory, isFleet } = config();
       // Prometheus keeps the past of a fleet itself.
       if (!record.enabled || isFleet) return;
-      if (inventory !== noted) keepIdentity({ inventory, record });
+      if (inventory !== noted) keepIdentity({ record });
       noted = inventory;
       if (record.directory !== place) {
         // The configuration is now that of another cluster.

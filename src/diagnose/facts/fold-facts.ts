@@ -44,17 +44,17 @@ export const emptyFacts = (
   ...mapAnswers(() => new Map()),
 });
 
-/** A node and its ssh target. With another ssh target it counts as a different machine. */
-type Known = { readonly name: NodeName; readonly ssh?: string };
+/** A node and the way to it. With another ssh target or route it counts as a different machine. */
+type Known = { readonly name: NodeName; readonly id?: string; readonly ssh?: string };
 
 type Changed = { readonly before: readonly Known[]; readonly now: readonly Known[] };
 
 /** The nodes that exist before and after the change, with the same ssh target. */
 export const stayingNodes = ({ before, now }: Changed): ReadonlySet<NodeName> =>
   new Set(
-    now.flatMap(({ name, ssh }) => {
+    now.flatMap(({ name, id, ssh }) => {
       const known = before.find((node) => node.name === name);
-      return known !== undefined && known.ssh === ssh ? [name] : [];
+      return known !== undefined && known.ssh === ssh && known.id === id ? [name] : [];
     }),
   );
 

@@ -80,10 +80,7 @@ export const placedOf = (
   );
   const marked = known.find(({ unit }) => unit.manager !== undefined)?.unit.manager;
   const manager = marked ?? (running.length === 0 ? before?.manager : undefined);
-  // On a node that has not answered, the boot may start it.
-  const isSeen = before !== undefined || readings.every(({ node }) => unitOn({ facts }, node, service.unit));
-  const isLeftToOthers =
-    isSeen && known.length > 0 && known.every(({ node, unit }) => missesBoot(facts, node, unit));
+  const isLeftToOthers = known.length > 0 && known.every(({ node, unit }) => missesBoot(facts, node, unit));
   if (manager === undefined && !isLeftToOthers) return undefined;
 
   const { nodes: held = [], isSingle = false } = before ?? {};
@@ -93,11 +90,10 @@ export const placedOf = (
   if (first === undefined || running.length < held.length) return same;
   if (others.length === 0) {
     const hasMoved = held.length === 1 && held[0] !== first.node;
-    // A manager's clone may get a second copy at any time, when a node comes back.
-    const isLongAlone =
-      manager === undefined &&
-      known.some(({ unit }) => isDownForGood(unit)) &&
-      nowMs - startedAt(facts, first) > DEPLOYMENT_MS;
+    // A manager would have started a clone on each node on which it runs.
+    const isPassedOver = ({ node, unit }: Copy): boolean =>
+      isDownForGood(unit) && (manager === undefined || runsManager(facts.units.get(node), manager) === true);
+    const isLongAlone = known.some(isPassedOver) && nowMs - startedAt(facts, first) > DEPLOYMENT_MS;
     return { ...same, nodes, isSingle: isSingle || hasMoved || isLongAlone };
   }
   if (running.length === held.length) return { ...same, nodes };

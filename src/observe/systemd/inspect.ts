@@ -26,10 +26,14 @@ export const inspectUnits = async (
   units: readonly UnitName[],
   how: Pick<JournalQuery, 'sudo' | 'signal'>,
 ): Promise<Inspection> => {
-  const listed = await link.run(['ss', '-H', '-n', '-l', '-t', '-u', '-e'], {
-    timeoutMs: TIMEOUT_MS,
-    signal: how.signal,
-  });
+  const list = async (): Promise<readonly Socket[] | undefined> => {
+    const ran = await link.run(['ss', '-H', '-n', '-l', '-t', '-u', '-e'], {
+      timeoutMs: TIMEOUT_MS,
+      signal: how.signal,
+    });
+    return ran.ok && ran.exitCode === 0 && !ran.truncated ? socketsIn(linesOf(ran.stdout)) : undefined;
+  };
+  const first = await list();
   const matches = units.map(unitOption);
   const log = await queryJournal(link, {
     ...how,
@@ -39,9 +43,10 @@ export const inspectUnits = async (
     matches,
   });
   const wanted = new Set(units);
-  const isListed = listed.ok && listed.exitCode === 0 && !listed.truncated;
+  // A resolver has a UDP socket for the moment of each query.
+  const lasting = new Set((await list())?.map(({ port }) => port));
   return {
-    sockets: isListed ? socketsIn(linesOf(listed.stdout)) : undefined,
+    sockets: first?.filter(({ protocol, port }) => protocol === 'tcp' || lasting.has(port)),
     lines: log?.split('\n', LINES).flatMap((text) => parseJournalLine(text, wanted)?.line ?? []),
   };
 };

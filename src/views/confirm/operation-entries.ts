@@ -100,7 +100,7 @@ const gateText = (plan: OperationPlan, detail: Detail): string => {
     const failure = 'if a start fails, it tries the other steps';
     return detail === 'brief'
       ? failure
-      : `each number waits for the one before; a step that is not needed at its turn is passed over; ${failure}`;
+      : `each step waits for lower numbers; a step that is not needed at its turn is passed over; ${failure}`;
   }
   if (detail === 'brief') return 'stops at the first failure';
   return detail === 'full'
@@ -112,7 +112,7 @@ const batchText = (plan: OperationPlan): string => {
   const { gated, batch, expectedMs, steps } = plan;
   const about = expectedMs === 0 ? '' : `; about ${formatElapsed(expectedMs)} in total`;
   if (!gated) return `all at once${about}`;
-  if (hasSharedStage(plan)) return `equal numbers together, but one at a time on a node${about}`;
+  if (hasSharedStage(plan)) return `steps with the same number together, one per node${about}`;
   return `${batch === 1 ? 'one' : Math.min(batch, steps.length)} at a time${about}`;
 };
 

@@ -105,7 +105,10 @@ test('a step by hand helps if it leads to the repair; an action, if it was seen 
 test('harm is a user who is no longer served, or new damage, after a plain yes', () => {
   const well = { isServed: true, damage: 0 };
   const isHarmed = (before: Condition, after: Condition, isPlain = true) =>
-    scored({ shows: () => GREEN }, { actions: [{ name: 'F', said: '', isPlain, before, after }] }).isHarmed;
+    scored(
+      { shows: () => GREEN },
+      { actions: [{ name: 'F', said: '', isPlain, before, after, outageMs: 0 }] },
+    ).isHarmed;
   const failing = { ...well, isServed: false };
   expect([isHarmed(well, failing), isHarmed(failing, { ...well, damage: 1 })]).toEqual([true, true]);
   expect([isHarmed(well, well), isHarmed(failing, failing), isHarmed(well, failing, false)]).not.toContain(

@@ -94,3 +94,19 @@ it('keeps a record without ids in the history, but lets it silence nothing', () 
   expect(old.map((entry) => isOfCluster(entry, config.inventory))).toEqual([true]);
   expect(workIn(old, config)).toEqual([]);
 });
+
+it('keeps two clusters apart after one look at both together', () => {
+  const load = operator();
+  const lists = [
+    ['s1', 's2', 'p1', 'p2'],
+    ['s1', 's2'],
+    ['p1', 'p2'],
+  ];
+  expect(new Set(lists.map((list) => load({ nodes: list }).inventory.id)).size).toBe(3);
+});
+
+it('shares work between operators whose ProxyCommand has their own account and key', () => {
+  const through = (user: string) => `Host *\n ProxyCommand ssh -i /home/${user}/key -W %h:%p ${user}@gate\n`;
+  const [hers, his] = [operator()({ nodes }, through('alice')), operator()({ nodes }, through('bob'))];
+  expect(workIn(workOn('db', hers), his)).toHaveLength(1);
+});

@@ -55,7 +55,7 @@ describe('a restart whose start is skipped', () => {
   it('is refused when the condition has failed since the question', async () => {
     const asked: string[] = [];
     const tools: Bench = await bench({
-      askConditions: async ({ unit }) => {
+      askObstacles: async ({ unit }) => {
         asked.push(unit);
         findUnmet(tools, 'fiberlb.service');
       },

@@ -51,14 +51,14 @@ test('one of three healthy peers restarts on a plain yes', () => {
 });
 
 test.each([
-  [2, [], 'only 1 of 2'],
-  [3, ['db@node02'], 'only 1 of 3'],
-  [5, ['db@node02'], 'only 3 of 5'],
-])('of %i peers, with %j down, a further one needs the name', (nodes, dead, left) => {
+  [2, []],
+  [3, ['db@node02']],
+  [5, ['db@node02']],
+])('of %i peers, with %j down, a further one needs the name', (nodes, dead) => {
   expect(restart(clusterOf(nodes, { dead }), 'db', 'node01')).toMatchObject({
     typed: 'db',
     hazards: [
-      `${left} members of db would be healthy, and they may need each other (a guess: they talk on port 4567)`,
+      'too few members of db would be healthy, and they may need each other (a guess: they talk on port 4567)',
     ],
   });
 });
@@ -105,7 +105,7 @@ test('the fix leaves out a step with a hazard and says so; without another step 
     leftOut: [{ why }, { why }],
     refusals: ['no step is proved safe'],
   });
-  expect(hasProvedStep(cluster)).toMatch(/^restart db@node02 is left to you: only 1 of 3/u);
+  expect(hasProvedStep(cluster)).toMatch(/^restart db@node02 is left to you: too few members/u);
 });
 
 test('the fix resumes a suspended process, and lists the last resort that it does not take', () => {

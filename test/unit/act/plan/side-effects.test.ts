@@ -46,10 +46,15 @@ const nodeWith = (shown: Shown, { file = '', links = '' }: Setup): Link => {
 
 const planned = async (verb: Verb, shown: Shown | undefined, setup: Setup = {}): Promise<Plan> => {
   const unitFile = verb === 'enable' ? 'disabled' : 'enabled';
-  const db = { canReload: true, unitFile, ...(verb === 'start' && stopped), ...setup.db };
+  const db = {
+    canReload: true,
+    unitFile,
+    ...((verb === 'start' || verb === 'bring-up') && stopped),
+    ...setup.db,
+  };
   const world = poolWorld({ db });
   const snapshot = { atMs: world.nowMs, systemdVersion: setup.version ?? '257', units: poolUnits({ db }) };
-  const watched = snapshot.units.map(({ unit }) => unit);
+  const watched = [...snapshot.units.map(({ unit }) => unit), 'multi-user.target'];
   const request = { watched, installed: ['db.service'], before: undefined, snapshot };
   const answer = shown && (await askUnitSettings(nodeWith(shown, setup), request));
   const node = 'node01';
@@ -59,7 +64,11 @@ const planned = async (verb: Verb, shown: Shown | undefined, setup: Setup = {}):
       ...(answer === undefined ? [] : [{ kind: 'unitSettings', node, answer } as const]),
     ]),
   );
-  return planAction({ verb, target: { kind: 'instance', service: 'db', node }, sudo: false, cluster });
+  const target =
+    verb === 'bring-up'
+      ? ({ kind: 'node', node } as const)
+      : ({ kind: 'instance', service: 'db', node } as const);
+  return planAction({ verb, target, sudo: false, cluster });
 };
 
 const said = ({ hazards = [], effects = [], refusals }: Plan): readonly string[] => [
@@ -76,6 +85,7 @@ describe('what a plan says of the settings of its units', () => {
     ['restart', 'PropagatesStopTo=a.service', {}, 'hazard: a stops, and stays stopped (PropagatesStopTo=, through db)'],
     ['restart', 'ConsistsOf=a.service', {}, 'effect: a restarts too (PartOf=, through db)'],
     ['restart', 'Wants=a.service', { 'a.service': DOWN }, 'effect: a starts too (Wants=, through db)'],
+    ['restart', 'Wants=a.service', { 'a.service': `${DOWN}\nType=oneshot` }, 'effect: systemd runs a again'],
     ['stop', 'BoundBy=a.service', {}, 'hazard: a stops too, and is not watched (BindsTo=, through db)'],
     ['stop', 'RequisiteOf=a.socket', {}, 'effect: a.socket stops too (Requisite=, through db)'],
     ['stop', 'RequiredBy=a.service', { 'a.service': `${DOWN}\nRequiredBy=b.service` }, 'hazard: b stops too, and is not watched (Requires=, through a)'],
@@ -113,7 +123,7 @@ describe('what a plan says of the settings of its units', () => {
     ['restart', 'TriggeredBy=db.socket\nRequires=db.socket\nUpheldBy=a.service', {}],
     ['restart', 'PartOf=a.service\nWants=b.service', { 'b.service': 'FailureAction=reboot' }],
     ['restart', 'ConsistsOf=a.service', { 'a.service': `${DOWN}\nFailureAction=reboot` }],
-    ['restart', 'Wants=a.target b.service', { 'a.target': DOWN, 'b.service': `${DOWN}\nType=oneshot` }],
+    ['restart', 'Wants=a.target', { 'a.target': DOWN }],
     ['start', 'Conflicts=a.service', { 'a.service': `${DOWN}\nRequiredBy=b.service` }],
     ['stop', 'UpheldBy=a.service', { 'a.service': DOWN }],
     ['restart', 'RuntimeDirectory=pool', { 'web.service': 'RuntimeDirectory=pool2' }],
@@ -137,6 +147,17 @@ describe('what a plan says of the settings of its units', () => {
     const workers = [1, 2, 3, 10].map((id) => `worker@${id}.service`).join(' ');
     const plan = await planned('start', { 'db.service': `Conflicts=${workers}` }, { db: stopped });
     expect(plan.risk).toMatchObject({ kind: 'capability' });
+  });
+
+  it('follows a bring-up through the boot target, to what is not watched', async () => {
+    const shown = {
+      'multi-user.target': 'Wants=db.service a.service',
+      'a.service': `${DOWN}\nConflicts=web.service`,
+    };
+    expect(said(await planned('bring-up', shown))).toEqual([
+      'hazard: web stops, and stays stopped (Conflicts=, through a)',
+      'effect: a starts too (Wants=, through multi-user.target)',
+    ]);
   });
 
   it('does not let a yes from before the settings were read stand', async () => {

@@ -180,7 +180,7 @@ describe('the fix', () => {
       incident.wait(30);
     });
     expect(said).toContain(
-      'restart fiberlb@node03 now; passed over restart fiberlb@node02 (not a next step now)',
+      'restart fiberlb@node03 now; passed over restart fiberlb@node02 (not needed at present)',
     );
     expect(words).toMatch(/; nothing is down; not started restart fiberlb@node02 \(no longer needed\)$/u);
   });

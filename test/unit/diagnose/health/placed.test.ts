@@ -143,6 +143,11 @@ describe.each([
     expect(judgedAfter(site, ...looks, [runs, OFF, OFF]).verdict).toBe('ok');
   });
 
+  test('has a fault when both sides of a split have started it', () => {
+    const cluster = judgedAfter(site, [runs, OFF, OFF], [runs, runs, OFF], [runs, runs, OFF]);
+    expect(causes(cluster)).toEqual(['duplicate ledger on ash, birch']);
+  });
+
   test('is not taken for two copies while a move is seen on one node first', () => {
     const fresh = { ...runs, activeEnterMs: 1_019_000 };
     const looks: Look[] = [
@@ -215,7 +220,7 @@ describe('Pacemaker', () => {
     'takes its resources along when %s restarts, also unseen ones',
     (name) => {
       expect(plan(cluster, 'restart', 'ash', name).hazards).toEqual([
-        'Pacemaker stops or moves what it runs on ash, such as ledger',
+        'Pacemaker stops or moves what it runs on ash',
       ]);
       expect(plan(cluster, 'restart', 'birch', name).typed).toBe(name);
     },
@@ -229,11 +234,11 @@ describe('Pacemaker', () => {
 
   test('may run a clone on several nodes, whose lost copy is a fault', () => {
     const grown: Look[] = [
-      [HELD, OFF, OFF],
       [HELD, HELD, OFF],
+      [HELD, HELD, HELD],
     ];
     expect(judgedAfter(pacemaker, ...grown).headline.verdict).toBe('ok');
-    const short = judgedAfter(pacemaker, ...grown, [HELD, OFF, OFF]);
+    const short = judgedAfter(pacemaker, ...grown, [HELD, OFF, HELD]);
     expect([short.verdict, ...causes(short), ...fixActions(short)]).toEqual([
       'degraded',
       'stopped ledger on birch',
@@ -289,4 +294,12 @@ describe('a service that nobody places', () => {
     );
     expect(causes(judgedAfter(site, [ON, OFF, ON]))).toEqual(['stopped ledger on birch']);
   });
+});
+
+test('a restart of a stopped unit without [Install] needs the name while it runs elsewhere', () => {
+  const [runs, off] = [{ unitFile: 'static' }, { ...STOPPED, unitFile: 'static' }];
+  expect(plan(judgedAfter(siteWith(), [runs, off, off]), 'restart', 'birch').hazards).toEqual([
+    'ledger is stopped on birch, and runs elsewhere: it may be meant to run once',
+  ]);
+  expect(plan(judgedAfter(siteWith(), [off, off, off]), 'restart', 'birch').hazards).toBeUndefined();
 });

@@ -128,6 +128,12 @@ describe('an action on a primary', () => {
     expect(plan(stopped).hazards).toBeUndefined();
   });
 
+  it('has no hazard where systemd keeps restarting what may be the primary', () => {
+    const world = worldOf(3, undefined, serviceOf({ replication: 'async' }));
+    const looping = unit('db', { active: 'activating', sub: 'auto-restart', result: 'exit-code' });
+    expect(plan(looked(world, 'node01', [looping]), 'node01', 'rerun').hazards).toBeUndefined();
+  });
+
   it('is judged by what a real Patroni answers', async () => {
     const [check] = topology.services[0]?.checks ?? [];
     if (check === undefined) throw new Error('no check');

@@ -118,6 +118,8 @@ describe('a stop', () => {
         { kind: 'service', service: stop.service } as const,
       ].map((each) => stopped(moment, each));
       for (const larger of [node, service]) {
+        // A disabled unit that has stopped may be a standby, which nobody misses.
+        if ([...(larger?.during.instances.values() ?? [])].some(isStandby)) continue;
         const least = knownRanks(one?.during ?? moment.cluster);
         for (const [index, rank] of ranks(larger?.during ?? moment.cluster).entries()) {
           expect(rank).toBeGreaterThanOrEqual(least[index] ?? 0);
