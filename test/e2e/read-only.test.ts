@@ -58,7 +58,6 @@ const LOOKS: readonly RegExp[] = [
   /^ps -e -o rss,unit:256$/u,
   /^ss (?:-H )?-n -l -t -u -e$/u,
   /^find \/etc\/systemd\/system -maxdepth 1 -type l$/u,
-  /^getent passwd(?: [\w.-]+)+$/u,
   /^timeout -s KILL 1 getent ahosts [\w.-]+$/u,
   /^ip -o addr show scope global$/u,
   /^ss -H -n -[oi] -t state (?:syn-sent|established sport :22)$/u,
