@@ -218,7 +218,7 @@ const installFindings = ({ verb, snapshot }: Input, { unit, install }: UnitSetti
       return ['hazard', `the unit file of ${name} is a link, which is removed: it cannot start again`];
     return link === systemdName(unit)
       ? ['hazard', `the alias ${link} is removed, by which ${unitLabel(id)} is watched`]
-      : ['effect', `the alias ${link} is removed`];
+      : ['hazard', `the alias ${link} is removed, by which other units may need it`];
   });
   return [...removed, ...also];
 };

@@ -176,7 +176,7 @@ describe('what enable and disable do beside their unit', () => {
   it.each<[Verb, Setup, readonly string[]]>([
     ['disable', { file: '[Install]\n#Also=a.service\nWantedBy=multi-user.target', links: link('other-db.service') }, []],
     ['disable', { links: link('db.service') }, ['hazard: the unit file of db is a link, which is removed: it cannot start again']],
-    ['disable', { links: link('sql.service') }, ['effect: the alias sql.service is removed']],
+    ['disable', { links: link('sql.service') }, ['hazard: the alias sql.service is removed, by which other units may need it']],
     ['disable', { links: link('db.service'), db: { id: 'sql.service' } }, ['hazard: the alias db.service is removed, by which sql is watched']],
     ['disable', { file: '[Install]\nAlso = a.service \\\n  a.socket' }, ['hazard: a is disabled too (Also=)', 'effect: a.socket is disabled too (Also=)']],
     ['enable', { file: '[Install]\nUpheldBy=a.target', links: link('db.service') }, [`hazard: db has UpheldBy=a.target, ${NOT_FORESEEN}`]],
