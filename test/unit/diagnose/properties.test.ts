@@ -65,12 +65,13 @@ describe('verdicts', () => {
     });
   });
 
-  test('stay ok while all checks pass, unless the unit is being stopped or keeps crashing', () => {
+  test('stay ok while all checks pass, unless the unit is being stopped, keeps crashing or runs twice', () => {
     always((state) => {
       for (const instance of state.instances.values()) {
         const isGreen = instance.checks.every((check) => check.verdict === 'ok');
         const { unit, reason } = instance;
         const isSoonDown = reason?.kind === 'stopping' || (unit !== undefined && isCrashing(unit));
+        if (reason?.kind === 'duplicate') continue;
         if (instance.checks.length > 0 && isGreen && !isSoonDown) expect(instance.verdict).toBe('ok');
       }
     });
