@@ -381,7 +381,7 @@ const unitSettingsSchema = z.object({
    * links in the administrator's folder of units.
    */
   install: z
-    .union([z.object({ also: units, upheldBy: units, links: units }), z.literal('unread')])
+    .union([z.literal('unread'), z.object({ also: units, upheldBy: units, links: units })])
     .optional(),
 });
 /** The settings by which an action on a unit, watched or not, reaches further. */

@@ -39,7 +39,10 @@ const always = (check: (moment: Moment, stop: Stop) => void): void => {
       if (world === undefined) throw new Error('empty history');
       const stops = stopsIn(world);
       const stop = stops[pick % stops.length];
-      if (stop !== undefined) check({ world, cluster: judged(world) }, stop);
+      const cluster = judged(world);
+      // A placed unit that stops becomes a standby, which nobody misses: placed.test.ts has its rules.
+      const isPlaced = [...cluster.services.values()].some(({ placed }) => placed !== undefined);
+      if (stop !== undefined && !isPlaced) check({ world, cluster }, stop);
     }),
     { numRuns: cases(250) },
   );
@@ -118,8 +121,6 @@ describe('a stop', () => {
         { kind: 'service', service: stop.service } as const,
       ].map((each) => stopped(moment, each));
       for (const larger of [node, service]) {
-        // A disabled unit that has stopped may be a standby, which nobody misses.
-        if ([...(larger?.during.instances.values() ?? [])].some(isStandby)) continue;
         const least = knownRanks(one?.during ?? moment.cluster);
         for (const [index, rank] of ranks(larger?.during ?? moment.cluster).entries()) {
           expect(rank).toBeGreaterThanOrEqual(least[index] ?? 0);
