@@ -7,7 +7,7 @@ import { membersOf } from '../../model/lookup.ts';
 import { MANAGER_NAMES, MANAGERS, runsManager } from '../../model/managers.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
-import { isArmed, isDisabled, isDownForGood, isInactive, isUp } from '../../model/unit.ts';
+import { isArmed, isDisabled, isDownForGood, isInactive, isStatic, isUp } from '../../model/unit.ts';
 import { newestFacts, pulledIn, type Reach, type Site } from './affected-units.ts';
 
 type Action = Site & Reach;
@@ -25,9 +25,8 @@ const unitHazard = ({ cluster, topology, target, verb, own }: Action, unit: Unit
       `${who}: ${isDown ? 'a start from here may run it twice' : 'it may take this for a failure, and move it'}`,
     ];
   }
-  // Without an [Install] section a unit cannot be enabled, so only somebody else can have started it elsewhere.
-  const isStandby =
-    isInactive(unit) && unit.unitFile === 'static' && unit.triggers === undefined && verb === 'restart';
+  // The boot does not start a static unit by itself, so somebody may have chosen its node.
+  const isStandby = isInactive(unit) && isStatic(unit) && unit.triggers === undefined && verb === 'restart';
   const peers = membersOf(cluster, serviceByUnit(topology, unit.unit)?.name ?? '');
   if (isStandby && peers.some((peer) => isUp(peer.unit)))
     return [`${name} is stopped on ${target.node}, and runs elsewhere: it may be meant to run once`];
