@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { waitFor } from '../helpers/wait-for.ts';
 import { sayYes } from './answer.ts';
 import { type DemoCluster, type ProgramEnd, runProgram, startDemoCluster } from './demo-cluster.ts';
@@ -52,12 +52,12 @@ const recordsIn = ({ auditFile }: Variant): readonly string[] => {
 describe('two restarts at once', () => {
   let cluster: DemoCluster;
   const desks: Variant[] = [];
-  beforeAll(async () => {
+  beforeEach(async () => {
     cluster = await startDemoCluster();
     desks.push(variantOf(cluster, { config: unhurried }), variantOf(cluster, { config: unhurried }));
   }, TEST_MS);
-  afterAll(async () => {
-    for (const { remove } of desks) remove();
+  afterEach(async () => {
+    for (const { remove } of desks.splice(0)) remove();
     await cluster?.stop();
   });
 
@@ -70,9 +70,9 @@ describe('two restarts at once', () => {
 
   it(
     'from the command line: one runs, and the other is refused and names the first',
-    async () => {
+    async ({ signal }) => {
       // A busy machine may refuse one or both for lack of data. Such a pair does not count.
-      for (let told = ''; !RIVAL.test(told); ) {
+      for (let told = ''; !RIVAL.test(told) && !signal.aborted; ) {
         const ends = await Promise.all([restart(0, 'node01', '--yes'), restart(1, 'node02', '--yes')]);
         const refused = ends.filter(({ exitCode }) => exitCode !== 0);
         expect(refused.length).toBeGreaterThan(0);
