@@ -73,6 +73,9 @@ describe('two restarts at once', () => {
     async ({ signal }) => {
       // A busy machine may refuse one or both for lack of data. Such a pair does not count.
       for (let told = ''; !RIVAL.test(told) && !signal.aborted; ) {
+        // Until FlareDB is back from the pair before, the second restart needs the name for that alone.
+        const status = ['status', '--config', desks[0]?.configFile ?? ''];
+        await waitFor(async () => expect((await runProgram(status)).exitCode).toBe(0), TEST_MS);
         const ends = await Promise.all([restart(0, 'node01', '--yes'), restart(1, 'node02', '--yes')]);
         const refused = ends.filter(({ exitCode }) => exitCode !== 0);
         expect(refused.length).toBeGreaterThan(0);
