@@ -12,7 +12,7 @@ const SECTIONS: readonly (readonly [string, readonly Scope[]])[] = [
   ['Tree', ['tree']],
   ['Nodes', ['nodes']],
   ['Events', ['events']],
-  ['Jobs', ['jobs']],
+  ['Actions', ['actions']],
   ['First boot', ['first-boot']],
   ['Impact', ['impact']],
   ['Units', ['units']],

@@ -94,7 +94,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
     },
   },
   jobs: {
-    title: 'The jobs view after the restart of two nodes',
+    title: 'The actions view after the restart of two nodes',
     args: scenario('quorum-loss'),
     columns: 100,
     rows: 24,

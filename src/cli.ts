@@ -3,7 +3,7 @@
  * process.exit.
  */
 import { homedir } from 'node:os';
-import { runArgs, type Surroundings } from './commands/run-words.ts';
+import { type Environment, runArgs } from './commands/run-words.ts';
 import { systemClock } from './lib/clock.ts';
 
 declare const PLASMATOP_VERSION: string;
@@ -38,9 +38,9 @@ const interrupted = (): void => {
 };
 
 const { env, stdout, stderr } = process;
-const surroundings = { env, cwd: process.cwd(), home: homedir(), stdout, stderr };
+const environment = { env, cwd: process.cwd(), home: homedir(), stdout, stderr };
 
-const begin: Surroundings['begin'] = (command) => {
+const begin: Environment['begin'] = (command) => {
   // The caller has not read the result: what follows `wait | head` must not take exit code 0 for success.
   if (command.answersByExitCode) readerGone = 128 + SIGPIPE;
   process.on('SIGINT', interrupted);
@@ -51,7 +51,7 @@ const begin: Surroundings['begin'] = (command) => {
     process.on(signal, () => end(128 + number));
   }
   return {
-    ...surroundings,
+    ...environment,
     stdin: process.stdin,
     clock: systemClock,
     random: Math.random,
@@ -79,7 +79,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 // Errors of stderr are ignored: there is nowhere to report them.
 process.stderr.on('error', () => {});
 
-runArgs(process.argv.slice(2), { ...surroundings, version: PLASMATOP_VERSION, begin }).then((ended) => {
+runArgs(process.argv.slice(2), { ...environment, version: PLASMATOP_VERSION, begin }).then((ended) => {
   const code = stoppedWith ?? ended;
   // Pipes are written asynchronously: exit once all output is written, or after a while if a full pipe is not read.
   process.stdout.write('', () => process.exit(code));

@@ -67,7 +67,7 @@ const auditOf = ({ home }: Operator): string => {
 
 /** The words with which the audit says that the first rollout has ended; undefined before that. */
 const endOfFix = (operator: Operator): string | undefined => {
-  const line = /^.*"operation-end".*\}$/mu.exec(auditOf(operator))?.[0];
+  const line = /^.*"rollout-end".*\}$/mu.exec(auditOf(operator))?.[0];
   return line ? (JSON.parse(line) as { words: string }).words : undefined;
 };
 
@@ -83,7 +83,7 @@ export const fix = async (session: ProcessSession, operator: Operator, mayType: 
   }
   session.press(...(name === undefined ? [YES] : [name, 'enter']));
   await pass(READING_MS);
-  if (!auditOf(operator).includes('operation-begin')) {
+  if (!auditOf(operator).includes('rollout-begin')) {
     session.press('esc');
     return { hasRun: false, isPlain: false, said: 'it did not begin' };
   }

@@ -4,8 +4,8 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { operationName } from '../act/plan/rollout-text.ts';
-import type { Operations } from '../act/rollout/run.ts';
+import { rolloutName } from '../act/plan/rollout-text.ts';
+import type { Rollouts } from '../act/rollout/run.ts';
 import type { Gate } from '../act/run/policy.ts';
 import type { Runner } from '../act/run/run.ts';
 import type { Shells } from '../act/run/shell.ts';
@@ -17,12 +17,12 @@ import type { Config } from '../config/types.ts';
 import { stayingNodes } from '../diagnose/facts/fold-facts.ts';
 import { type Clock, localZone } from '../lib/clock.ts';
 import { debugNote } from '../lib/debug-channel.ts';
-import type { ActionRequest, Job, Plan } from '../model/action.ts';
+import type { Action, ActionRequest, Plan } from '../model/action.ts';
 import { actionName } from '../model/actions/action-name.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { LinkState, Observation } from '../model/observation.ts';
-import type { OperationPlan, OperationRequest } from '../model/rollout.ts';
-import type { KnownWays } from '../observe/checks/ways.ts';
+import type { RolloutPlan, RolloutRequest } from '../model/rollout.ts';
+import type { KnownRoutes } from '../observe/checks/routes.ts';
 import { createInbox } from '../observe/poll/inbox.ts';
 import { createLinks, type LinkNode, type Links } from '../observe/ssh/control.ts';
 import { createSeenLines, type SeenLines } from '../observe/systemd/journal-intake.ts';
@@ -58,18 +58,18 @@ export type App = {
   /** Undefined when ssh is off in the configuration. */
   readonly links: Links | undefined;
   /** Which way the checks of each node go, where the configuration does not say it. */
-  readonly knownWays: KnownWays;
+  readonly knownRoutes: KnownRoutes;
   /** The feed of a node's signals, while they come. */
-  readonly calm: ClusterSession['calm'];
+  readonly signalFeed: ClusterSession['signalFeed'];
   /** Plans an action from the present state. */
   readonly plan: (request: ActionRequest) => Plan;
   /** Undefined when ssh is off. */
   readonly runner: Runner | undefined;
   readonly shells: Shells;
   /** Like `plan`, for one verb over several targets. */
-  readonly planOperation: (request: OperationRequest) => OperationPlan;
+  readonly planRollout: (request: RolloutRequest) => RolloutPlan;
   /** Undefined when ssh is off. */
-  readonly operations: Operations | undefined;
+  readonly rollouts: Rollouts | undefined;
   readonly start: () => void;
   /** The configuration in use. */
   readonly config: () => Config;
@@ -93,7 +93,7 @@ export type App = {
    * Ends polling and closes every connection, within about a second. Commands on the nodes go on under systemd.
    * Resolves with the actions whose end was not seen.
    */
-  readonly stop: () => Promise<readonly Job[]>;
+  readonly stop: () => Promise<readonly Action[]>;
 };
 
 /** Creates everything, but starts nothing yet. */
@@ -169,9 +169,9 @@ export const createApp = (options: AppOptions): App => {
     seenLines.set(node, lines);
     return lines;
   };
-  const knownWays: KnownWays = new WeakMap();
+  const knownRoutes: KnownRoutes = new WeakMap();
   const newSession = (): ClusterSession =>
-    createSession({ config, gate, store, inbox, links, knownWays, seen, clock, random, password });
+    createSession({ config, gate, store, inbox, links, knownRoutes, seen, clock, random, password });
   let session = newSession();
   const logs = createLogSessions({
     link: (node) => links?.link(node),
@@ -284,8 +284,8 @@ export const createApp = (options: AppOptions): App => {
     get links() {
       return links;
     },
-    knownWays,
-    calm: (node) => session.calm(node),
+    knownRoutes,
+    signalFeed: (node) => session.signalFeed(node),
     plan: (request) => session.plan(request),
     get runner() {
       return session.runner;
@@ -293,9 +293,9 @@ export const createApp = (options: AppOptions): App => {
     get shells() {
       return session.shells;
     },
-    planOperation: (request) => session.planOperation(request),
-    get operations() {
-      return session.operations;
+    planRollout: (request) => session.planRollout(request),
+    get rollouts() {
+      return session.rollouts;
     },
     start: () => {
       // A recording brings its own moments, and its nodes may not be ours.
@@ -395,12 +395,12 @@ const noteFailedChecks = (observations: readonly Observation[]): void => {
 /** What a changed configuration has to wait for, as text that continues "when …"; undefined if nothing. */
 const reloadBlocker = (
   state: AppState,
-  { runner, operations }: Pick<ClusterSession, 'runner' | 'operations'>,
+  { runner, rollouts }: Pick<ClusterSession, 'runner' | 'rollouts'>,
 ): string | undefined => {
-  const operation = operations?.running()[0];
-  if (operation !== undefined) return `${operationName(operation.plan)} has ended`;
-  const job = runner?.running()[0];
-  if (job !== undefined) return `${actionName(job.plan)} has ended`;
+  const rollout = rollouts?.running()[0];
+  if (rollout !== undefined) return `${rolloutName(rollout.plan)} has ended`;
+  const action = runner?.running()[0];
+  if (action !== undefined) return `${actionName(action.plan)} has ended`;
   if (state.ui.dialog !== undefined) return 'the question is answered';
   return state.ui.away ? 'the terminal is back' : undefined;
 };

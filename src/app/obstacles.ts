@@ -7,8 +7,8 @@ import { verbs } from '../model/actions/verbs.ts';
 import type { ClusterFacts } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { watchedUnits } from '../model/topology/graph.ts';
-import type { NodeAsker } from '../observe/poll/ask-node.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
+import type { NodeCollector } from '../observe/poll/node-collector.ts';
 import type { Link } from '../observe/ssh/types.ts';
 import { askConditions } from '../observe/systemd/conditions.ts';
 import { askStarts } from '../observe/systemd/journal-query.ts';
@@ -72,19 +72,21 @@ export const createAskStarts =
 /** Reads the settings by which the plans may reach further than their units. */
 export const createAskSettings =
   (
-    options: AskOptions & { readonly nodes: readonly NodeAsker[]; readonly facts: () => ClusterFacts },
+    options: AskOptions & { readonly nodes: readonly NodeCollector[]; readonly facts: () => ClusterFacts },
   ): AskNodes =>
   (plans) =>
     forEachNode(
       options,
       plans.filter(({ verb }) => needsSettings(verb)),
       async (link, here) => {
-        const asker = options.nodes.find(({ node }) => node.name === link.node);
+        const nodeCollector = options.nodes.find(({ node }) => node.name === link.node);
         const { units, unitSettings } = options.facts();
         const snapshot = units.get(link.node);
         const answer = await askUnitSettings(link, {
           watched: [
-            ...(asker === undefined ? [] : watchedUnits(asker.topology, asker.node, snapshot)),
+            ...(nodeCollector === undefined
+              ? []
+              : watchedUnits(nodeCollector.topology, nodeCollector.node, snapshot)),
             ...here.flatMap((plan) => (plan.verb === 'bring-up' ? plan.units : [])),
           ],
           installed: here.flatMap((plan) => (needsInstall(plan.verb) ? plan.units : [])),
@@ -96,21 +98,23 @@ export const createAskSettings =
     );
 
 /** The further steps of a rollout are looked at when their turn comes. */
-const MAKEUP_NODES = 20;
-const MAKEUP_MS = 10_000;
+const MANIFEST_NODES = 20;
+const MANIFEST_MS = 10_000;
 
 /** Looks at the files of the units before a restart: nothing tells when one is changed or deleted. */
-export const createAskMakeup =
-  (options: AskOptions & { readonly nodes: readonly NodeAsker[] }): AskNodes =>
+export const createAskManifest =
+  (options: AskOptions & { readonly nodes: readonly NodeCollector[] }): AskNodes =>
   (plans) =>
     forEachNode(
       options,
       plans
         .filter(({ verb, takesAlong }) => verb === 'restart' || (verb === 'rerun' && takesAlong.length > 0))
-        .slice(0, MAKEUP_NODES),
+        .slice(0, MANIFEST_NODES),
       async (link) => {
-        const { questions = [] } = options.nodes.find(({ node }) => node.name === link.node) ?? {};
-        const asking = questions.find(({ name }) => name === 'makeup')?.ask(AbortSignal.timeout(MAKEUP_MS));
+        const { collectors = [] } = options.nodes.find(({ node }) => node.name === link.node) ?? {};
+        const asking = collectors
+          .find(({ name }) => name === 'manifest')
+          ?.ask(AbortSignal.timeout(MANIFEST_MS));
         const answer = await asking?.catch(() => undefined);
         if (answer !== undefined) options.inbox.observe(answer);
       },

@@ -10,7 +10,7 @@ const READINGS = 6;
 /** Delays longer ago than this no longer count. */
 const LOST_MS = 30_000;
 
-type Reading = {
+type LoadSample = {
   readonly atMs: number;
   /** Total time in which this process could not run, ms. */
   readonly lostMs: number;
@@ -31,11 +31,11 @@ export const createLoadMeter = (
   behindMs: () => number,
   cpuMs: () => number = () => process.cpuUsage().user / 1000 + process.cpuUsage().system / 1000,
 ): (() => OwnLoad) => {
-  const now = (): Reading => {
+  const now = (): LoadSample => {
     const atMs = monotonic();
     return { atMs, lostMs: atMs - served(), cpuMs: cpuMs(), lateShare: 0, cpuShare: 0 };
   };
-  let readings: readonly Reading[] = [now()];
+  let readings: readonly LoadSample[] = [now()];
   return () => {
     const reading = now();
     const last = readings.at(-1) ?? reading;

@@ -2,7 +2,7 @@
 
 import { judgeOptionsOf } from '../config/judge-options.ts';
 import type { Config } from '../config/types.ts';
-import { witnessesOf } from '../diagnose/clues/witnesses.ts';
+import { sampleNodesOf } from '../diagnose/clues/sample-nodes.ts';
 import { emptyFacts, failureOf, observe } from '../diagnose/facts/fold-facts.ts';
 import { lagOfPoll } from '../diagnose/facts/own-lag.ts';
 import { readable, unreadFailure } from '../diagnose/facts/readable.ts';
@@ -16,10 +16,10 @@ import type { CheckTarget, NodeName } from '../model/inventory.ts';
 import type { Observation, SshFailure } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import { isFailing } from '../model/unit.ts';
-import { askOnce, type NodeAsker, nodeAskers } from '../observe/poll/ask-node.ts';
+import { askOnce, type NodeCollector, nodeCollectors } from '../observe/poll/node-collector.ts';
 import { FIRST_CONTACT_SPACING_MS } from '../observe/poll/schedule.ts';
 import type { Links } from '../observe/ssh/control.ts';
-import { readWork } from './planned.ts';
+import { readMaintenance } from './maintenance.ts';
 
 /** Pause before a failed check is polled again, long enough for a short packet loss to pass. */
 const AGAIN_MS = 250;
@@ -111,7 +111,7 @@ export const pollOnce = async (
     return Promise.all(begun);
   };
   let latest: Cluster | undefined;
-  const askers = nodeAskers(config, links?.link, {
+  const collectorsOfNodes = nodeCollectors(config, links?.link, {
     clock,
     isOnce: true,
     also: ['log', 'log-samples'],
@@ -121,7 +121,9 @@ export const pollOnce = async (
     const probing = probeAll();
     const silent = probing.then((seen) => silentNodes(targets, seen));
     const timeoutMs = Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE));
-    const asking = Promise.all(askers.map((asker) => askNode(asker, silent, timeoutMs, stopped)));
+    const asking = Promise.all(
+      collectorsOfNodes.map((nodeCollector) => askNode(nodeCollector, silent, timeoutMs, stopped)),
+    );
     // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
     const quorate = new Set(topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])));
     const again = probing.then(async (seen) => {
@@ -149,20 +151,22 @@ export const pollOnce = async (
       for (const fault of faults) context.onFault(fault);
       return attempt(observations);
     };
-    const work = await readWork(config, clock.now(), context.onFault);
+    const work = await readMaintenance(config, clock.now(), context.onFault);
     latest = judged(emptyFacts(targets, inventory.nodes, startedAtMs), [...answers, ...probes, work].flat());
     if (latest.causes.length > 0) context.onTrouble?.();
     const { units } = latest.facts;
-    const answering = askers.filter(({ node }) => units.has(node.name));
-    const memories = Promise.all(answering.map((asker) => askMemory(asker, stopped)));
+    const answering = collectorsOfNodes.filter(({ node }) => units.has(node.name));
+    const memories = Promise.all(answering.map((nodeCollector) => askMemory(nodeCollector, stopped)));
     const second = judged(latest.facts, [...(await memories).flat(), ...(await again)], latest);
     latest = second;
-    const witnesses = witnessesOf(second.causes, second);
+    const sampleNodes = sampleNodesOf(second.causes, second);
     const asked = answering.filter(
-      ({ node }) => witnesses.has(node.name) || units.get(node.name)?.units.some(isFailing),
+      ({ node }) => sampleNodes.has(node.name) || units.get(node.name)?.units.some(isFailing),
     );
     if (asked.length === 0) return second;
-    const clues = await Promise.all(asked.map((asker) => askOnce(asker, stopped, true).catch(() => [])));
+    const clues = await Promise.all(
+      asked.map((nodeCollector) => askOnce(nodeCollector, stopped, true).catch(() => [])),
+    );
     return judged(second.facts, clues.flat(), second);
   } finally {
     await prober.close();
@@ -229,7 +233,7 @@ const silentNodes = (
   return new Set(targets.flatMap(({ node }) => (responded.has(node) ? [] : [node])));
 };
 
-const failedLink = ({ node, clock }: NodeAsker, failure: SshFailure): Observation => ({
+const failedLink = ({ node, clock }: NodeCollector, failure: SshFailure): Observation => ({
   kind: 'link',
   node: node.name,
   link: { state: 'failed', sinceMs: clock.now(), failure },
@@ -237,29 +241,33 @@ const failedLink = ({ node, clock }: NodeAsker, failure: SshFailure): Observatio
 
 /** The state of the node's link, its snapshot and its answers. Never rejects. */
 const askNode = async (
-  asker: NodeAsker,
+  nodeCollector: NodeCollector,
   silent: Promise<ReadonlySet<NodeName>>,
   timeoutMs: number,
   signal: AbortSignal,
 ): Promise<readonly Observation[]> => {
-  const node = asker.node.name;
+  const node = nodeCollector.node.name;
   try {
-    const first = await asker.look({ timeoutMs, signal });
+    const first = await nodeCollector.look({ timeoutMs, signal });
     // Only an ssh answer that comes after the checks got none proves that the node is still there.
-    const seen = first.ok && (await silent).has(node) ? await asker.look({ timeoutMs, signal }) : first;
-    const link = asker.link.state();
+    const seen =
+      first.ok && (await silent).has(node) ? await nodeCollector.look({ timeoutMs, signal }) : first;
+    const link = nodeCollector.link.state();
     // A connection can be up while systemd does not answer over it.
     if (!seen.ok)
-      return [link.state === 'up' ? failedLink(asker, seen.failure) : { kind: 'link', node, link }];
-    const answers = await askOnce(asker, signal);
+      return [link.state === 'up' ? failedLink(nodeCollector, seen.failure) : { kind: 'link', node, link }];
+    const answers = await askOnce(nodeCollector, signal);
     return [{ kind: 'link', node, link }, { kind: 'units', node, snapshot: seen.snapshot }, ...answers];
   } catch (error) {
-    return [failedLink(asker, unreadFailure(error))];
+    return [failedLink(nodeCollector, unreadFailure(error))];
   }
 };
 
 /** Which units are not well is known only after a first judgement. Never rejects. */
-const askMemory = async (asker: NodeAsker, signal: AbortSignal): Promise<readonly Observation[]> => {
-  const snapshot = await asker.askMemory(signal).catch(() => undefined);
-  return snapshot === undefined ? [] : [{ kind: 'units', node: asker.node.name, snapshot }];
+const askMemory = async (
+  nodeCollector: NodeCollector,
+  signal: AbortSignal,
+): Promise<readonly Observation[]> => {
+  const snapshot = await nodeCollector.askMemory(signal).catch(() => undefined);
+  return snapshot === undefined ? [] : [{ kind: 'units', node: nodeCollector.node.name, snapshot }];
 };

@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import PQueue from 'p-queue';
 import type { Config } from '../config/types.ts';
-import { witnessesOf } from '../diagnose/clues/witnesses.ts';
-import { namedFault, type Reading, readAnswer } from '../diagnose/facts/answer.ts';
+import { sampleNodesOf } from '../diagnose/clues/sample-nodes.ts';
+import { type AnswerVerdict, namedFault, readAnswer } from '../diagnose/facts/answer.ts';
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
 import { isUnreachable } from '../diagnose/health/reachability.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -21,12 +21,12 @@ import { isPattern } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
 import { unitIn } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import type { NodeAsker } from '../observe/poll/ask-node.ts';
+import { isAboutFault, type Trigger } from '../observe/poll/collectors.ts';
+import type { NodeCollector } from '../observe/poll/node-collector.ts';
 import type { PollTask } from '../observe/poll/poller.ts';
-import { isAboutFault, type Occasion } from '../observe/poll/questions.ts';
 import { sparingPorts } from '../observe/poll/quiet-ports.ts';
 
-const taskId = (node: NodeName, question: string): string => `${node}#${question}`;
+const taskId = (node: NodeName, collector: string): string => `${node}#${collector}`;
 
 /** A question about a fault that gets no answer is asked again at so many later snapshots. */
 const RETRIES = 3;
@@ -39,11 +39,11 @@ const EVENTS_AT_ONCE = 8;
 const MANY_CHECKS = 1000;
 
 /** A question about a fault that is yet to be asked, at `dueMs` or later. */
-type Pending = { readonly occasion: Occasion; readonly dueMs: number; readonly retries: number };
+type Pending = { readonly trigger: Trigger; readonly dueMs: number; readonly retries: number };
 
 export type PollTaskOptions = {
   readonly config: Config;
-  readonly nodes: readonly NodeAsker[];
+  readonly nodes: readonly NodeCollector[];
   readonly prober: Prober;
   readonly clock: Clock;
   /** `isRoutine`: the result can wait for the next tick of the clock. */
@@ -55,7 +55,7 @@ export type PollTaskOptions = {
   /** The newest judgement. */
   readonly cluster: () => Cluster;
   /** Requests that these tasks run now. */
-  readonly nudge: (ids: readonly string[]) => void;
+  readonly pollNow: (ids: readonly string[]) => void;
   /** Called when a silent node has answered: ssh may reach it again, too. */
   readonly onResponse: (node: NodeName) => void;
   /** Called when a pattern fits a unit that the node did not have before. */
@@ -69,11 +69,11 @@ export type PollTasks = {
   /** Polls the failing checks of one node now, because what they waited for may have happened. */
   readonly checkFailing: (node: NodeName) => void;
   /** Polls all checks and the systemd of one node now, except for commands that have just run. */
-  readonly nudgeNode: (node: NodeName) => void;
+  readonly pollNode: (node: NodeName) => void;
   /** Takes a snapshot of one node now. */
   readonly look: (node: NodeName) => void;
-  /** Asks one node the questions that are due on this occasion. */
-  readonly askAt: (node: NodeName, occasion: Occasion) => void;
+  /** Asks one node the questions that are due on this trigger. */
+  readonly askAt: (node: NodeName, trigger: Trigger) => void;
   /** To be called after each judgement: asks about the causes that are new, or have become of another kind or place. */
   readonly askAboutFaults: () => void;
 };
@@ -151,7 +151,7 @@ export const pollTasks = ({
   push = observe,
   isAwaited,
   cluster,
-  nudge,
+  pollNow,
   onResponse,
   onNewUnits,
 }: PollTaskOptions): PollTasks => {
@@ -172,14 +172,14 @@ export const pollTasks = ({
     const isAll = [...known.values()].every((one) => !one.reachable);
     for (const back of isAll ? known.keys() : [node]) {
       backSinceMs.set(back, nowMs);
-      nudgeNode(back);
+      pollNode(back);
       onResponse(back);
     }
   };
-  const askers = new Map(nodes.map((asker) => [asker.node.name, asker]));
+  const collectorsOfNodes = new Map(nodes.map((nodeCollector) => [nodeCollector.node.name, nodeCollector]));
   const probe = sparingPorts({
     probe: prober.probe,
-    link: (node) => askers.get(node)?.link,
+    link: (node) => collectorsOfNodes.get(node)?.link,
     intervalMs: poll.intervalMs,
     clock,
   });
@@ -193,14 +193,14 @@ export const pollTasks = ({
     const { needs = [] } = topology.services.find(({ name }) => name === service) ?? {};
     const away = needs.filter((name) => !here.some((one) => one.service === name));
     const due = [...here, ...commands.filter((one) => away.includes(one.service))];
-    if (due.length > 0) nudge(due.flatMap((one) => (one.id === id ? [] : one.id)));
+    if (due.length > 0) pollNow(due.flatMap((one) => (one.id === id ? [] : one.id)));
   };
   const restsUntilMs = new Map<string, number>();
   const probeTasks = targets.map((target): PollTask => {
     const { intervalMs, fall } = scheduleOf(target.spec, poll);
     const first = firstPolls(target, poll);
     const { slowMs = DEFAULT_SLOW_MS } = target.spec;
-    let reading: Reading | undefined;
+    let reading: AnswerVerdict | undefined;
     let wasOk: boolean | undefined;
     const isCommand = target.spec.kind === 'command';
     let last: ProbeResult | undefined;
@@ -254,7 +254,7 @@ export const pollTasks = ({
   const checkMoved = (node: NodeName, units: ReadonlySet<UnitName>): void => {
     const here = topologyAt(config, node);
     const services = new Set([...units].map((unit) => serviceByUnit(here, unit)?.name));
-    nudge(
+    pollNow(
       targets.filter((target) => target.node === node && services.has(target.service)).map(({ id }) => id),
     );
   };
@@ -266,30 +266,30 @@ export const pollTasks = ({
         ?.checks.find((one) => one.id === id);
       return check !== undefined && check.verdict !== 'ok' && check.reason?.kind !== 'unseen';
     };
-    nudge(targets.filter((target) => target.node === node && isFailing(target)).map(({ id }) => id));
+    pollNow(targets.filter((target) => target.node === node && isFailing(target)).map(({ id }) => id));
   };
   /** By task. It stays until the question is answered, or has been tried often enough. */
   const pending = new Map<string, Pending>();
   const askedMs = new Map<string, number>();
   /** The nodes with pending questions whose first snapshot is not judged yet. */
   const unjudged = new Set<NodeName>();
-  const want = (id: string, occasion: Occasion): void => {
-    if (occasion !== 'fault' && occasion !== 'events' && pending.has(id)) return;
-    const dueMs = occasion === 'reload' ? (askedMs.get(id) ?? -Infinity) + QUESTION_REST_MS : -Infinity;
-    pending.set(id, { occasion, dueMs, retries: RETRIES });
+  const want = (id: string, trigger: Trigger): void => {
+    if (trigger !== 'fault' && trigger !== 'events' && pending.has(id)) return;
+    const dueMs = trigger === 'reload' ? (askedMs.get(id) ?? -Infinity) + QUESTION_REST_MS : -Infinity;
+    pending.set(id, { trigger, dueMs, retries: RETRIES });
   };
   const askPending = (node: NodeName): void => {
-    const due = (askers.get(node)?.questions ?? [])
+    const due = (collectorsOfNodes.get(node)?.collectors ?? [])
       .map(({ name }) => taskId(node, name))
       .filter((id) => (pending.get(id)?.dueMs ?? Infinity) <= clock.monotonic());
     if (due.length === 0) return;
-    if (cluster().facts.units.has(node)) nudge(due);
+    if (cluster().facts.units.has(node)) pollNow(due);
     else unjudged.add(node);
   };
-  const askAt = (node: NodeName, occasion: Occasion): void => {
-    const due = askers.get(node)?.questions.filter(({ dueAt }) => dueAt?.includes(occasion)) ?? [];
-    nudge(due.filter((one) => !isAboutFault(one)).map(({ name }) => taskId(node, name)));
-    for (const { name } of due.filter(isAboutFault)) want(taskId(node, name), occasion);
+  const askAt = (node: NodeName, trigger: Trigger): void => {
+    const due = collectorsOfNodes.get(node)?.collectors.filter(({ dueAt }) => dueAt?.includes(trigger)) ?? [];
+    pollNow(due.filter((one) => !isAboutFault(one)).map(({ name }) => taskId(node, name)));
+    for (const { name } of due.filter(isAboutFault)) want(taskId(node, name), trigger);
     askPending(node);
   };
 
@@ -300,20 +300,20 @@ export const pollTasks = ({
       rhythm ? id : `${id} ${kind} ${where}`;
     const added = now.causes.filter((cause) => !faults.has(keyOf(cause)));
     faults = new Set(now.causes.map(keyOf));
-    for (const node of witnessesOf(added, now)) askAt(node, 'fault');
+    for (const node of sampleNodesOf(added, now)) askAt(node, 'fault');
     for (const node of unjudged) if (now.facts.units.has(node) && unjudged.delete(node)) askPending(node);
   };
 
   /** Runs the tasks whose last results a new snapshot has made outdated. */
-  const followUp = (asker: NodeAsker, now: NodeUnits, before: NodeUnits | undefined): void => {
-    const node = asker.node.name;
-    for (const { name, isDue, againWhile } of asker.questions) {
+  const followUp = (nodeCollector: NodeCollector, now: NodeUnits, before: NodeUnits | undefined): void => {
+    const node = nodeCollector.node.name;
+    for (const { name, isDue, againWhile } of nodeCollector.collectors) {
       const id = taskId(node, name);
-      if (isDue?.(now, before, asker)) nudge([id]);
-      if (againWhile?.(cluster(), asker.node)) want(id, 'reload');
+      if (isDue?.(now, before, nodeCollector)) pollNow([id]);
+      if (againWhile?.(cluster(), nodeCollector.node)) want(id, 'reload');
     }
     askPending(node);
-    if (asker.units.some(isPattern) && hasNewUnits(now, before)) {
+    if (nodeCollector.units.some(isPattern) && hasNewUnits(now, before)) {
       askAt(node, 'new-units');
       if (before !== undefined) onNewUnits(node);
     }
@@ -333,13 +333,13 @@ export const pollTasks = ({
   const requested = new Set<NodeName>();
   const look = (node: NodeName): void => {
     requested.add(node);
-    nudge([taskId(node, 'units')]);
+    pollNow([taskId(node, 'units')]);
   };
 
   /** It reports a snapshot or, as the state of the node's link, why there is none. */
-  const snapshotTask = (asker: NodeAsker): PollTask => {
-    const { link } = asker;
-    const node = asker.node.name;
+  const snapshotTask = (nodeCollector: NodeCollector): PollTask => {
+    const { link } = nodeCollector;
+    const node = nodeCollector.node.name;
     let before: NodeUnits | undefined;
     // Set while the connection is up but systemd does not answer over it; this is also reported as a failure of the link.
     let withoutData = false;
@@ -349,8 +349,9 @@ export const pollTasks = ({
       id: taskId(node, 'units'),
       intervalMs: poll.intervalMs,
       run: async (signal) => {
-        const confirmed = requested.delete(node) || isAwaited() ? undefined : await asker.confirm(signal);
-        const seen = confirmed ?? (await asker.look({ signal }));
+        const confirmed =
+          requested.delete(node) || isAwaited() ? undefined : await nodeCollector.confirm(signal);
+        const seen = confirmed ?? (await nodeCollector.look({ signal }));
         if (signal.aborted) return false;
         const isLate = !seen.ok && seen.failure.kind === 'timeout';
         const isFirstLate = isLate && !wasLate;
@@ -368,12 +369,12 @@ export const pollTasks = ({
         const { snapshot } = seen;
         if (before === undefined) push({ kind: 'units', node, snapshot });
         else observe({ kind: 'units', node, snapshot }, isAsBefore(snapshot, before) && !isAwaited());
-        followUp(asker, snapshot, before);
+        followUp(nodeCollector, snapshot, before);
         before = snapshot;
         if (withoutData) observe({ kind: 'link', node, link: link.state() });
         withoutData = false;
         // For the next snapshot, because nothing else waits for it.
-        await asker.askMemory(signal);
+        await nodeCollector.askMemory(signal);
         return true;
       },
     };
@@ -384,14 +385,14 @@ export const pollTasks = ({
     'answer' in said && isDeepStrictEqual(cluster().facts[said.kind].get(said.node), said.answer);
 
   const forEvents = new PQueue({ concurrency: EVENTS_AT_ONCE });
-  const questionTasks = ({ node, questions }: NodeAsker): readonly PollTask[] =>
-    questions.flatMap(({ name, everyMs, dueAt, isRoutine = false, ask }) => {
+  const collectorTasks = ({ node, collectors }: NodeCollector): readonly PollTask[] =>
+    collectors.flatMap(({ name, everyMs, dueAt, isRoutine = false, ask }) => {
       const id = taskId(node.name, name);
       const run: PollTask['run'] = async (signal) => {
         const wanted = pending.get(id);
         pending.delete(id);
         askedMs.set(id, clock.monotonic());
-        const answer = await (wanted?.occasion === 'events' ? forEvents.add(() => ask(signal)) : ask(signal));
+        const answer = await (wanted?.trigger === 'events' ? forEvents.add(() => ask(signal)) : ask(signal));
         if (answer === undefined && wanted?.retries && !pending.has(id))
           pending.set(id, { ...wanted, retries: wanted.retries - 1 });
         if (answer === undefined || signal.aborted) return false;
@@ -403,17 +404,17 @@ export const pollTasks = ({
     });
 
   const isRested = ({ id }: CheckTarget): boolean => (restsUntilMs.get(id) ?? 0) <= clock.monotonic();
-  const nudgeNode = (node: NodeName): void => {
+  const pollNode = (node: NodeName): void => {
     const checks = targets.filter((target) => target.node === node && isRested(target));
     requested.add(node);
-    nudge([...checks.map(({ id }) => id), taskId(node, 'units')]);
+    pollNow([...checks.map(({ id }) => id), taskId(node, 'units')]);
   };
 
   return {
-    all: [...probeTasks, ...nodes.map(snapshotTask), ...nodes.flatMap(questionTasks)],
+    all: [...probeTasks, ...nodes.map(snapshotTask), ...nodes.flatMap(collectorTasks)],
     checkMoved,
     checkFailing,
-    nudgeNode,
+    pollNode,
     look,
     askAt,
     askAboutFaults,

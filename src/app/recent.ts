@@ -42,8 +42,8 @@ export const timeOf = ({ facts }: AppState, node: NodeName): NodeTime | undefine
 };
 
 /** The audit file is read only now and then, so actions that were just sent from here are taken from the jobs. */
-export const sentCommands = ({ jobs }: AppState) =>
-  jobs.map(({ plan, startedAtMs }) => ({
+export const sentCommands = ({ actions }: AppState) =>
+  actions.map(({ plan, startedAtMs }) => ({
     node: plan.target.node,
     atMs: startedAtMs,
     commands: plan.commands,

@@ -4,20 +4,20 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ActionRequest, Plan } from '../model/action.ts';
-import type { FixRequest, OperationPlan, OperationRequest } from '../model/rollout.ts';
+import type { FixRequest, RolloutPlan, RolloutRequest } from '../model/rollout.ts';
 import { planOf } from '../state/dialog.ts';
 import type { AppState } from '../state/state.ts';
 import type { AppStore } from '../state/store.ts';
 
 type Planners = {
   readonly plan: (request: ActionRequest) => Plan;
-  readonly planOperation: (request: OperationRequest | FixRequest) => OperationPlan;
+  readonly planRollout: (request: RolloutRequest | FixRequest) => RolloutPlan;
 };
 
-const openPlan = ({ ui: { dialog } }: AppState): Plan | OperationPlan | undefined => dialog && planOf(dialog);
+const openPlan = ({ ui: { dialog } }: AppState): Plan | RolloutPlan | undefined => dialog && planOf(dialog);
 
 /** What makes a new version of the plan a new question. */
-const weightOf = (plan: Plan | OperationPlan): unknown => [
+const weightOf = (plan: Plan | RolloutPlan): unknown => [
   plan.refusals,
   ('targets' in plan ? plan.steps.map((step) => step.plan) : [plan]).map(({ skips, hazards, effects }) => [
     skips,
@@ -34,14 +34,13 @@ const proofsOf = ({ cluster }: AppState): string =>
   ].join();
 
 /** Watches the store until the returned function is called. */
-export const reconsider = (store: AppStore, { plan, planOperation }: Planners): (() => void) => {
+export const reconsider = (store: AppStore, { plan, planRollout }: Planners): (() => void) => {
   let next: NodeJS.Immediate | undefined;
   const check = (): void => {
     next = undefined;
     const of = openPlan(store.getState());
     if (of === undefined) return;
-    const fresh =
-      'targets' in of ? planOperation(of) : plan({ verb: of.verb, target: of.target, own: of.own });
+    const fresh = 'targets' in of ? planRollout(of) : plan({ verb: of.verb, target: of.target, own: of.own });
     if (!isDeepStrictEqual(weightOf(fresh), weightOf(of)))
       store.dispatch({ kind: 'replanned', of, plan: fresh });
   };
@@ -49,13 +48,13 @@ export const reconsider = (store: AppStore, { plan, planOperation }: Planners): 
     const isRefused = (openPlan(state)?.refusals.length ?? 0) > 0;
     const hasChanged =
       state.facts.conditions !== before.facts.conditions ||
-      state.facts.makeup !== before.facts.makeup ||
+      state.facts.manifest !== before.facts.manifest ||
       state.facts.unitSettings !== before.facts.unitSettings ||
       (openPlan(state) !== undefined && proofsOf(state) !== proofsOf(before)) ||
       (isRefused &&
         (state.cluster !== before.cluster ||
-          state.jobs !== before.jobs ||
-          state.operations !== before.operations));
+          state.actions !== before.actions ||
+          state.rollouts !== before.rollouts));
     // Deferred until the present event is processed, because it may change more of the state.
     if (hasChanged) next ??= setImmediate(check);
   });

@@ -8,7 +8,7 @@ import { type Audit, currentOperator, openAudit, thisProcess } from '../act/audi
 import { type UnresolvedWatch, watchUnresolved } from '../act/outcome/watch-unresolved.ts';
 import { planAction } from '../act/plan/plan.ts';
 import { planSeveral } from '../act/rollout/fix.ts';
-import { createOperations, type Operations } from '../act/rollout/run.ts';
+import { createRollouts, type Rollouts } from '../act/rollout/run.ts';
 import { createOthers } from '../act/run/others.ts';
 import type { Gate } from '../act/run/policy.ts';
 import { createRunner, type Runner } from '../act/run/run.ts';
@@ -18,16 +18,16 @@ import type { SudoPassword } from '../act/run/sudo-password.ts';
 import type { Config } from '../config/types.ts';
 import type { Clock } from '../lib/clock.ts';
 import { watchFiles } from '../lib/file-watch.ts';
-import type { ActionRequest, Job, Plan } from '../model/action.ts';
+import type { Action, ActionRequest, Plan } from '../model/action.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { unitOn } from '../model/lookup.ts';
 import type { LinkState } from '../model/observation.ts';
-import type { FixRequest, OperationPlan, OperationRequest } from '../model/rollout.ts';
+import type { FixRequest, RolloutPlan, RolloutRequest } from '../model/rollout.ts';
 import { stableMs } from '../model/topology/check-schedule.ts';
 import { createProber } from '../observe/checks/prober.ts';
-import type { KnownWays } from '../observe/checks/ways.ts';
-import { nodeAskers } from '../observe/poll/ask-node.ts';
+import type { KnownRoutes } from '../observe/checks/routes.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
+import { nodeCollectors } from '../observe/poll/node-collector.ts';
 import { createPoller } from '../observe/poll/poller.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
@@ -37,14 +37,14 @@ import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.t
 import type { Effect } from '../state/events.ts';
 import { isWanted } from '../state/reading.ts';
 import type { AppStore } from '../state/store.ts';
+import { readMaintenance, writeMaintenance } from './maintenance.ts';
 import {
   type AskNodes,
   createAskConditions,
-  createAskMakeup,
+  createAskManifest,
   createAskSettings,
   createAskStarts,
 } from './obstacles.ts';
-import { readWork, writeWork } from './planned.ts';
 import { asksRights, pollTasks } from './polling.ts';
 import { readPage } from './readings/read.ts';
 import { createRecent } from './recent.ts';
@@ -56,7 +56,7 @@ import { saveLogs } from './save-logs.ts';
  */
 const LAST_RECORDS_MS = 1000;
 /** A stop must be known as planned work before its fault is told, which takes five seconds. */
-const WORK_POLL_MS = 1000;
+const MAINTENANCE_POLL_MS = 1000;
 /** Until services are found there is little to poll, and that would only delay the search. */
 const SEARCH_MS = 1500;
 /** While the ports are still being asked, the first snapshots go before the feeds, which take two processes a node. */
@@ -73,7 +73,7 @@ export type SessionOptions = {
   /** Undefined when ssh is off in the configuration. */
   readonly links: Links | undefined;
   /** Like the connections, it outlives a session. */
-  readonly knownWays: KnownWays;
+  readonly knownRoutes: KnownRoutes;
   /** The journal lines that earlier sessions have already added to the facts. */
   readonly seen: (node: NodeName) => SeenLines;
   readonly clock: Clock;
@@ -85,17 +85,17 @@ export type SessionOptions = {
 
 export type ClusterSession = {
   readonly plan: (request: ActionRequest) => Plan;
-  readonly planOperation: (request: OperationRequest) => OperationPlan;
+  readonly planRollout: (request: RolloutRequest) => RolloutPlan;
   /** Undefined when ssh is off. */
   readonly runner: Runner | undefined;
-  readonly operations: Operations | undefined;
+  readonly rollouts: Rollouts | undefined;
   readonly shells: Shells;
   /** Must be called for each new state of a node's connection. */
   readonly onLink: (node: NodeName, link: LinkState) => void;
   /** Runs the store's effects that concern the cluster. */
   readonly runEffect: (effect: Effect) => void;
   readonly start: () => void;
-  readonly calm: NodeFeeds['calm'];
+  readonly signalFeed: NodeFeeds['signalFeed'];
   /** The poller's delay. */
   readonly behindMs: () => number;
   /** Asks every check and every systemd now, whatever its interval. */
@@ -109,7 +109,7 @@ export type ClusterSession = {
    * Ends polling and stops watching the running actions, then calls `also`. Resolves with the actions whose end was not
    * seen.
    */
-  readonly stop: (also?: () => Promise<void>) => Promise<readonly Job[]>;
+  readonly stop: (also?: () => Promise<void>) => Promise<readonly Action[]>;
 };
 
 /** Creates everything, but starts nothing yet. */
@@ -119,7 +119,7 @@ export const createSession = ({
   store,
   inbox,
   links,
-  knownWays,
+  knownRoutes,
   seen,
   clock,
   random,
@@ -138,13 +138,13 @@ export const createSession = ({
     clock,
     random,
     link,
-    knownWays,
+    knownRoutes,
   });
 
-  const nodes = nodeAskers(config, link, {
+  const nodes = nodeCollectors(config, link, {
     clock,
     cluster,
-    calm: (node) => feeds.calm(node),
+    signalFeed: (node) => feeds.signalFeed(node),
     also: ['log-samples', ...(asksRights(config) ? ['rights'] : [])],
   });
   const tasks = pollTasks({
@@ -156,7 +156,7 @@ export const createSession = ({
     push: inbox.push,
     isAwaited: () => (runner?.running().length ?? 0) > 0,
     cluster,
-    nudge: (ids) => poller.nudge(ids),
+    pollNow: (ids) => poller.pollNow(ids),
     onResponse: (node) => links?.noteResponse(node),
     onNewUnits: (node) => feeds.onNewUnits(node),
   });
@@ -185,12 +185,12 @@ export const createSession = ({
 
   const askConditions = createAskConditions({ link, inbox });
   const askStarts = createAskStarts({ link, inbox, sudo: ssh.sudo, facts });
-  const askMakeup = createAskMakeup({ link, inbox, nodes });
+  const askManifest = createAskManifest({ link, inbox, nodes });
   const askSettings = createAskSettings({ link, inbox, nodes, facts });
   const askObstacles: AskNodes = async (plans) => {
     // A unit file may have been edited a moment ago.
     for (const { target } of plans) tasks.look(target.node);
-    await Promise.all([askConditions(plans), askSettings(plans), askStarts(plans), askMakeup(plans)]);
+    await Promise.all([askConditions(plans), askSettings(plans), askStarts(plans), askManifest(plans)]);
   };
   const audit = lazyAudit(config, clock, (text) => store.dispatch({ kind: 'notice', text, tone: 'bad' }));
   const shells = createShells(
@@ -218,7 +218,7 @@ export const createSession = ({
         audit,
         others,
         askObstacles: async (plan) => {
-          await Promise.all([askConditions([plan]), askSettings([plan]), askMakeup([plan])]);
+          await Promise.all([askConditions([plan]), askSettings([plan]), askManifest([plan])]);
         },
         inspect: (to, units, signal) => inspectUnits(to, units, { sudo: ssh.sudo, signal }),
         password: ssh.sudo && ssh.sudoAsks ? password : undefined,
@@ -227,25 +227,25 @@ export const createSession = ({
         subscribe,
         // As long as it takes to detect that a service is unhealthy.
         stableMs: (services) => stableMs(topology, poll, services),
-        nudge: tasks.nudgeNode,
-        onJob: (job) => {
-          store.dispatch({ kind: 'job', job });
-          if (job.outcome === 'failed') tasks.askAt(job.plan.target.node, 'failed-action');
+        pollNow: tasks.pollNode,
+        onAction: (action) => {
+          store.dispatch({ kind: 'action', action });
+          if (action.outcome === 'failed') tasks.askAt(action.plan.target.node, 'failed-action');
         },
       }),
     );
 
-  const operations =
+  const rollouts =
     runner &&
-    createOperations({
+    createRollouts({
       clusterName: inventory.cluster,
       runner,
       cluster,
       subscribe,
-      nudge: tasks.nudgeNode,
+      pollNow: tasks.pollNode,
       clock,
       audit,
-      onOperation: (operation) => store.dispatch({ kind: 'operation', operation }),
+      onRollout: (rollout) => store.dispatch({ kind: 'rollout', rollout }),
     });
 
   /** The present state that every plan is based on. */
@@ -256,10 +256,10 @@ export const createSession = ({
     return { cluster, sudo, sudoAsks, ssh, running };
   };
   const plan = (request: ActionRequest): Plan => planAction({ ...request, ...planning() });
-  const planAll = (request: OperationRequest | FixRequest): OperationPlan =>
-    planSeveral({ ...request, ...planning(), operations: operations?.running() ?? [] });
+  const planAll = (request: RolloutRequest | FixRequest): RolloutPlan =>
+    planSeveral({ ...request, ...planning(), rollouts: rollouts?.running() ?? [] });
 
-  const stopReconsidering = reconsider(store, { plan, planOperation: planAll });
+  const stopReconsidering = reconsider(store, { plan, planRollout: planAll });
 
   let unresolved: UnresolvedWatch | undefined;
   const recent = createRecent({
@@ -270,23 +270,23 @@ export const createSession = ({
     link,
     sudo: ssh.sudo,
   });
-  const recentOf = (planned: Plan | OperationPlan, plans: readonly Plan[]): readonly string[] =>
+  const recentOf = (planned: Plan | RolloutPlan, plans: readonly Plan[]): readonly string[] =>
     recent.of(plans, (words) => store.dispatch({ kind: 'recent', plan: planned, recent: words }));
   const showPlan = (planned: Plan): void => {
     store.dispatch({ kind: 'planned', plan: planned, recent: recentOf(planned, [planned]) });
     void askObstacles([planned]);
   };
-  const showOperation = (planned: OperationPlan): void => {
+  const showRollout = (planned: RolloutPlan): void => {
     const plans = planned.steps.map((step) => step.plan);
-    store.dispatch({ kind: 'planned-operation', plan: planned, recent: recentOf(planned, plans) });
+    store.dispatch({ kind: 'planned-rollout', plan: planned, recent: recentOf(planned, plans) });
     void askObstacles(plans);
   };
 
-  let stopWatchingWork: (() => void) | undefined;
-  const observeWork = async (): Promise<void> => {
+  let stopWatchingMaintenance: (() => void) | undefined;
+  const observeMaintenance = async (): Promise<void> => {
     const tell = (text: string) => store.dispatch({ kind: 'notice', text, tone: 'bad' });
-    const observations = await readWork(config, clock.now(), tell, facts().planned.keys());
-    if (stopWatchingWork !== undefined) for (const one of observations) observe(one);
+    const observations = await readMaintenance(config, clock.now(), tell, facts().planned.keys());
+    if (stopWatchingMaintenance !== undefined) for (const one of observations) observe(one);
   };
 
   const runEffect = (effect: Effect): void => {
@@ -298,23 +298,27 @@ export const createSession = ({
         if (runner) void runner.execute(effect.plan, reasonIn(effect));
         else store.dispatch({ kind: 'notice', text: 'ssh is off in the configuration', tone: 'refused' });
         return;
-      case 'plan-operation':
-        showOperation(planAll(effect.request));
+      case 'plan-rollout':
+        showRollout(planAll(effect.request));
         return;
-      case 'run-operation':
-        if (operations) void operations.execute(effect.plan, reasonIn(effect));
+      case 'run-rollout':
+        if (rollouts) void rollouts.execute(effect.plan, reasonIn(effect));
         else store.dispatch({ kind: 'notice', text: 'ssh is off in the configuration', tone: 'refused' });
         return;
-      case 'steer-operation':
-        operations?.[effect.how](effect.id);
+      case 'steer-rollout':
+        rollouts?.[effect.how](effect.id);
         return;
       case 'plan-work':
-        void writeWork(effect.request, { gate, audit, cluster: inventory.cluster, nowMs: clock.now() }).then(
-          (text) =>
-            text === undefined ? observeWork() : store.dispatch({ kind: 'notice', text, tone: 'bad' }),
+        void writeMaintenance(effect.request, {
+          gate,
+          audit,
+          cluster: inventory.cluster,
+          nowMs: clock.now(),
+        }).then((text) =>
+          text === undefined ? observeMaintenance() : store.dispatch({ kind: 'notice', text, tone: 'bad' }),
         );
         return;
-      case 'cancel-job':
+      case 'cancel-action':
         runner?.cancel(effect.id);
         return;
       case 'save-logs': {
@@ -363,9 +367,9 @@ export const createSession = ({
 
   return {
     plan,
-    planOperation: planAll,
+    planRollout: planAll,
     runner,
-    operations,
+    rollouts,
     shells,
     onLink: (node, link) => {
       feeds.onLink(node, link);
@@ -379,21 +383,25 @@ export const createSession = ({
     runEffect,
     start: () => {
       stopAsking = subscribe(tasks.askAboutFaults);
-      if (config.isUndescribed && topology.services.length === 0)
+      if (config.needsDiscovery && topology.services.length === 0)
         starting = setTimeout(poller.start, SEARCH_MS);
       else poller.start();
       if (topology.isAsking) starting = setTimeout(feeds.start, FEEDS_MS);
       else feeds.start();
-      const onChange = () => void observeWork();
-      stopWatchingWork = watchFiles({ files: () => [config.audit.file], everyMs: WORK_POLL_MS, onChange });
+      const onChange = () => void observeMaintenance();
+      stopWatchingMaintenance = watchFiles({
+        files: () => [config.audit.file],
+        everyMs: MAINTENANCE_POLL_MS,
+        onChange,
+      });
       onChange();
     },
     refreshOthers: async () => others?.refresh(),
     askObstacles,
-    calm: feeds.calm,
+    signalFeed: feeds.signalFeed,
     behindMs: poller.behindMs,
     pollAll: () => {
-      for (const { name } of inventory.nodes) tasks.nudgeNode(name);
+      for (const { name } of inventory.nodes) tasks.pollNode(name);
     },
     watchUnresolved: () => {
       unresolved ??= watchUnresolved({
@@ -404,7 +412,7 @@ export const createSession = ({
         clock,
         cluster,
         subscribe,
-        onJob: (job) => store.dispatch({ kind: 'job', job }),
+        onAction: (action) => store.dispatch({ kind: 'action', action }),
         onCutOff: async (rollout) => {
           // The plan for the rest must know whether the last step is still open.
           if (rollout !== undefined) await others?.readAudit();
@@ -415,18 +423,18 @@ export const createSession = ({
     },
     stop: async (also) => {
       stopReconsidering();
-      stopWatchingWork?.();
-      stopWatchingWork = undefined;
+      stopWatchingMaintenance?.();
+      stopWatchingMaintenance = undefined;
       unresolved?.close();
       recent.close();
       others?.close();
       feeds.close();
-      const ended = operations?.close();
+      const ended = rollouts?.close();
       const unseen = runner
         ? waitAtMost(
-            runner.close().then(async (jobs) => {
+            runner.close().then(async (actions) => {
               await ended;
-              return jobs;
+              return actions;
             }),
             LAST_RECORDS_MS,
           )

@@ -9,7 +9,7 @@ import { isUnresolved } from '../act/outcome/unresolved.ts';
 import type { Config } from '../config/types.ts';
 import { utcOffsetMinutes } from '../lib/clock.ts';
 import { codeOf } from '../lib/error-code.ts';
-import type { Job, JobOutcome } from '../model/action.ts';
+import type { Action, ActionOutcome } from '../model/action.ts';
 import { ALL_VERBS } from '../model/actions/verbs.ts';
 import { pick } from '../model/pick.ts';
 import { alignColumns } from '../model/text/columns.ts';
@@ -30,7 +30,7 @@ import {
 import { firstDataMs, untilState, withApp } from './live.ts';
 import { readConfig } from './load-config.ts';
 
-const OUTCOMES: readonly JobOutcome[] = [
+const OUTCOMES: readonly ActionOutcome[] = [
   'succeeded',
   'failed',
   'not-healthy',
@@ -88,7 +88,7 @@ export const auditJson = (entry: AuditEntry, found: LookedUp = new Map()): strin
       'node',
       'units',
       'reason',
-      'operation',
+      'rollout',
     ),
     user: pick(entry.user, 'name', 'sudoUser', 'sshConnection'),
     ...pick(entry, 'commands', 'commandLines', 'takesAlong', 'starts', 'expectedMs'),
@@ -109,7 +109,7 @@ export const auditJson = (entry: AuditEntry, found: LookedUp = new Map()): strin
  * True once the outcome is known, or that another console still tracks the action. A node that does not answer is
  * awaited until the deadline.
  */
-const isAnswered = ({ outcome, isWatchedElsewhere }: Job): boolean =>
+const isAnswered = ({ outcome, isWatchedElsewhere }: Action): boolean =>
   outcome !== undefined || isWatchedElsewhere === true;
 
 /**
@@ -125,12 +125,12 @@ const lookUp = async (
   const ids = new Set(unresolved.map(({ id }) => id));
   if (ids.size === 0 || !config.ssh.enabled) return new Map();
   return withApp({ config }, context, async (app) => {
-    const jobs = (): readonly Job[] => app.store.getState().jobs.filter(({ id }) => ids.has(id));
+    const actions = (): readonly Action[] => app.store.getState().actions.filter(({ id }) => ids.has(id));
     app.start();
     app.watchUnresolved();
-    const isDone = (): boolean => jobs().filter(isAnswered).length === ids.size;
+    const isDone = (): boolean => actions().filter(isAnswered).length === ids.size;
     await untilState(app.store, isDone, firstDataMs(config), context.stopped);
-    return new Map(jobs().map(({ id, words }) => [id, words]));
+    return new Map(actions().map(({ id, words }) => [id, words]));
   });
 };
 

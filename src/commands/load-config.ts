@@ -64,7 +64,7 @@ const withFoundServices = async (
   links: Links | undefined,
   context: CommandContext,
 ): Promise<Config> => {
-  if (!config.isUndescribed) return config;
+  if (!config.needsDiscovery) return config;
   const { findOnce } = await import('./discover/find-services.ts');
   const discovered = await findOnce(config, links, context);
   return discovered === undefined ? config : readConfig(context, discovered);
@@ -90,7 +90,7 @@ export const searchConfig = async (
   patience = AbortSignal.abort(),
 ): Promise<Config> => {
   const written = readConfig(context);
-  if (!written.isUndescribed) return written;
+  if (!written.needsDiscovery) return written;
   const links = openLinks(written, context);
   try {
     let config = await withFoundServices(written, links, context);

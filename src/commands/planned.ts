@@ -1,9 +1,9 @@
 /** `plasmatop planned add|list|remove`: planned work, for scripts. */
 
-import { workIn } from '../act/audit/planned.ts';
+import { workIn } from '../act/audit/maintenance.ts';
 import { openAudit } from '../act/audit-file/audit.ts';
 import { gateObjections } from '../act/run/policy.ts';
-import { writeWork } from '../app/planned.ts';
+import { writeMaintenance } from '../app/maintenance.ts';
 import { pollOnce } from '../app/poll-once.ts';
 import { keepIdentity } from '../config/identity.ts';
 import type { Config } from '../config/types.ts';
@@ -12,8 +12,14 @@ import { targetName, targetWord } from '../model/actions/action-name.ts';
 import { isSameSubject } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { nodeByName } from '../model/lookup.ts';
-import { plannedWork, USUAL_WORK_MS, workAt, workNames, workText } from '../model/planned.ts';
-import type { PlannedWork, WorkRequest } from '../model/planned-work.ts';
+import {
+  activeMaintenance,
+  DEFAULT_MAINTENANCE_MS,
+  workAt,
+  workNames,
+  workText,
+} from '../model/maintenance.ts';
+import type { Maintenance, MaintenanceRequest } from '../model/maintenance-schema.ts';
 import { alignColumns } from '../model/text/columns.ts';
 import { formatAge } from '../model/text/durations.ts';
 import { readEntries, tellSkipped } from './audit.ts';
@@ -42,7 +48,7 @@ const look = async (config: Config, context: Context): Promise<Cluster> => {
 /** Work that has run out is listed for so long. */
 const LISTED_MS = 86_400_000;
 
-const recorded = async (config: Config, context: Context): Promise<readonly PlannedWork[]> => {
+const recorded = async (config: Config, context: Context): Promise<readonly Maintenance[]> => {
   const { entries, bad } = await readEntries(config.audit.file, context);
   tellSkipped(bad, context);
   return workIn(entries, config).filter(({ untilMs }) => context.clock.now() - untilMs < LISTED_MS);
@@ -52,8 +58,8 @@ const list = async (config: Config, context: Context): Promise<void> => {
   const works = await recorded(config, context);
   const nowMs = context.clock.now();
   const needsLook = works.some(({ runs, untilMs }) => runs !== undefined && untilMs > nowMs);
-  const holding = needsLook ? plannedWork(await look(config, context)) : works;
-  const stateOf = ({ target, untilMs }: PlannedWork): string => {
+  const holding = needsLook ? activeMaintenance(await look(config, context)) : works;
+  const stateOf = ({ target, untilMs }: Maintenance): string => {
     if (nodeByName(config.inventory, target.node) === undefined) return 'its node is gone';
     if (untilMs <= nowMs) return 'has run out';
     return holding.some((one) => isSameSubject(one.target, target) && one.untilMs === untilMs)
@@ -72,8 +78,12 @@ const list = async (config: Config, context: Context): Promise<void> => {
   for (const line of lines) context.stdout.write(`${line}\n`);
 };
 
-const toAdd = async (names: readonly string[], config: Config, context: Context): Promise<WorkRequest> => {
-  const { for: forMs = USUAL_WORK_MS } = context.flags;
+const toAdd = async (
+  names: readonly string[],
+  config: Config,
+  context: Context,
+): Promise<MaintenanceRequest> => {
+  const { for: forMs = DEFAULT_MAINTENANCE_MS } = context.flags;
   if (forMs === 0) throw refusal('work cannot be planned for no time', 'Leave out --for, or write 30m.');
   // A start takes every kind of target.
   const { targets } = readTargets('start', names, [], config);
@@ -84,7 +94,11 @@ const toAdd = async (names: readonly string[], config: Config, context: Context)
 };
 
 /** By the names in the audit, so that work on a node that is gone can be removed, too; else as `add` reads them. */
-const toRemove = async (names: readonly string[], config: Config, context: Context): Promise<WorkRequest> => {
+const toRemove = async (
+  names: readonly string[],
+  config: Config,
+  context: Context,
+): Promise<MaintenanceRequest> => {
   const all = await recorded(config, context);
   const works = names.flatMap((name) => {
     const listed = all.filter(({ target }) => [targetName(target), targetWord(target)].includes(name));
@@ -143,7 +157,7 @@ export const command = defineCommand({
     });
     keepIdentity(config);
     const { cluster } = config.inventory;
-    const problem = await writeWork(request, { gate, audit, cluster, nowMs: context.clock.now() });
+    const problem = await writeMaintenance(request, { gate, audit, cluster, nowMs: context.clock.now() });
     await audit.settled();
     if (problem !== undefined) throw refusal(problem, '', exitCode.cannotCreate);
     const { works, forMs } = request;

@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path';
 import { loadConfig } from '../config/load.ts';
-import { CONFIG_FILE, candidateFiles, type Surroundings } from '../config/paths.ts';
+import { CONFIG_FILE, candidateFiles, type Environment } from '../config/paths.ts';
 import { recordTrust } from '../config/trust.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from './command.ts';
@@ -12,15 +12,15 @@ import { OF_A_CLUSTER } from './command-line/flags.ts';
  * Trusts a configuration that was just written for the operator. If that fails, it is refused where it needs trust, with
  * the remedy.
  */
-export const trustWritten = (file: string, { env, cwd, home }: Surroundings): void => {
+export const trustWritten = (file: string, { env, cwd, home }: Environment): void => {
   if (basename(file) !== CONFIG_FILE) return;
   const loaded = loadConfig({ env, cwd, home, file });
   if (loaded.ok && loaded.trust.powers.length > 0) recordTrust(file, loaded.trust, { env, cwd, home });
 };
 
 const trust = async ({ env, cwd, home, stdout }: CommandContext): Promise<number> => {
-  const surroundings = { env, cwd, home };
-  const [file = ''] = candidateFiles(surroundings);
+  const environment = { env, cwd, home };
+  const [file = ''] = candidateFiles(environment);
   const loaded = loadConfig({
     env: { ...env, PLASMATOP_CONFIG: '' },
     cwd,
@@ -34,7 +34,7 @@ const trust = async ({ env, cwd, home, stdout }: CommandContext): Promise<number
     stdout.write(`${file} needs no trust: it runs nothing, and sends no secret\n`);
     return exitCode.ok;
   }
-  const failure = recordTrust(file, loaded.trust, surroundings);
+  const failure = recordTrust(file, loaded.trust, environment);
   if (failure !== undefined) {
     const remedy = `name the file instead: --config ${file}`;
     throw refusal(`the trust cannot be saved: ${failure}`, remedy, exitCode.cannotCreate);

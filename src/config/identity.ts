@@ -8,7 +8,7 @@ import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { tryRead } from '../lib/try-read.ts';
 import { type ClusterNode, type Inventory, THIS_HOST } from '../model/inventory.ts';
-import { recordingsDirectory, type Surroundings } from './paths.ts';
+import { type Environment, recordingsDirectory } from './paths.ts';
 import { NO_OTHERS, readSafeText, saveState } from './safe-file.ts';
 import { type RouteSettings, sshRoutes } from './ssh-route.ts';
 import type { Config } from './types.ts';
@@ -49,18 +49,18 @@ export const withIdentity = (
   watched: Inventory,
   written: readonly ClusterNode[],
   ssh: RouteSettings,
-  surroundings: Surroundings & { readonly hostName?: string },
+  environment: Environment & { readonly hostName?: string },
 ): { readonly inventory: Inventory & { readonly id: string }; readonly nodeIds: readonly string[] } => {
-  const routeTo = sshRoutes(ssh, surroundings.home);
+  const routeTo = sshRoutes(ssh, environment.home);
   const idOf = ({ name, ssh: target, address, ports }: ClusterNode): string => {
     if (target === undefined) return hashOf([name, address, [...ports]]);
-    return hashOf([name, target === THIS_HOST ? surroundings.hostName : routeTo(target)]);
+    return hashOf([name, target === THIS_HOST ? environment.hostName : routeTo(target)]);
   };
   const nodes = watched.nodes.map((node) => ({ ...node, id: idOf(node) }));
   const own = new Set(nodes.map(({ id }) => id));
   const whole = new Set(written.map(idOf));
   const nodeIds = own.isSubsetOf(whole) ? whole : own;
-  const id = knownId(nodeIds, recordingsDirectory(surroundings)) ?? hashOf([...nodeIds].toSorted());
+  const id = knownId(nodeIds, recordingsDirectory(environment)) ?? hashOf([...nodeIds].toSorted());
   return { inventory: { ...watched, id, nodes }, nodeIds: [...nodeIds] };
 };
 

@@ -14,11 +14,11 @@ import { readCommands } from './own-commands.ts';
 import {
   candidateFiles,
   defaultAuditFile,
+  type Environment,
   knownFolders,
   logsDirectory,
   recordingsDirectory,
   requestedFile,
-  type Surroundings,
 } from './paths.ts';
 import { SSH_CONFIG_MAX_KIB } from './read-text.ts';
 import { NO_OTHERS, namedFiles, readSafeText, type SafeText } from './safe-file.ts';
@@ -30,7 +30,7 @@ import { type Parsed, type ProblemAt, parseYaml, type Report, sortProblems } fro
 import { programDigest, type Trust, trustNeeded, trustState } from './trust.ts';
 import type { Config } from './types.ts';
 
-export type LoadOptions = Surroundings &
+export type LoadOptions = Environment &
   NodeFlags & {
     /** `--config`. */
     readonly file?: string;
@@ -287,11 +287,11 @@ const assemble = (
   const { command } = notify;
   // A name without a slash is looked for in the operator's PATH.
   const program = command[0]?.includes('/') ? files.program(command[0], ['notify', 'command']) : undefined;
-  const isUndescribed =
+  const needsDiscovery =
     isBare(options, written) ||
     (named.words !== undefined && written.nodes === undefined && !isTopologyNamed);
   if (
-    isUndescribed &&
+    needsDiscovery &&
     inventory.nodes.length > 0 &&
     inventory.nodes.every((node) => node.ssh === undefined)
   ) {
@@ -301,13 +301,17 @@ const assemble = (
       `write "topology: ${BUILTIN}", or the path of a topology file`,
     );
   }
-  const commands = readCommands(written.commands ?? [], isUndescribed || isFound ? undefined : names, report);
+  const commands = readCommands(
+    written.commands ?? [],
+    needsDiscovery || isFound ? undefined : names,
+    report,
+  );
   const config: Config = {
     file,
     files: [file, topologyFile, named.file, ...files.paths].filter((one) => one !== undefined),
     cluster,
     topology,
-    ...(isUndescribed && { isUndescribed }),
+    ...(needsDiscovery && { needsDiscovery }),
     ignoredUnits: written.ignoreUnits ?? [],
     inventory,
     writtenNodes: withEntries(written.nodes ?? [], named.entries),

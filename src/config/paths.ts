@@ -1,7 +1,7 @@
 /** Determines where the configuration is searched for and where the audit and other state are stored. Reads no file. */
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 
-export type Surroundings = {
+export type Environment = {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
   readonly home: string;
@@ -16,7 +16,7 @@ const xdg = (value: string | undefined, fallback: string): string =>
 /** The file named by flag or environment; it must exist. */
 export const requestedFile = (
   flag: string | undefined,
-  { env, cwd }: Surroundings,
+  { env, cwd }: Environment,
 ): { readonly path: string; readonly by: string } | undefined => {
   if (flag !== undefined) return { path: resolve(cwd, flag), by: '--config' };
   const variable = env.PLASMATOP_CONFIG;
@@ -26,41 +26,40 @@ export const requestedFile = (
 };
 
 /** The files to try when none was named; the first that exists is used. */
-export const candidateFiles = ({ env, cwd, home }: Surroundings): string[] => [
+export const candidateFiles = ({ env, cwd, home }: Environment): string[] => [
   join(cwd, CONFIG_FILE),
   join(xdg(env.XDG_CONFIG_HOME, join(home, '.config')), 'plasmatop', CONFIG_FILE),
   join('/etc/plasmatop', CONFIG_FILE),
 ];
 
 /** Where the operator describes software. The current folder is not among them: it may be a cloned repository. */
-export const knownFolders = (surroundings: Surroundings): string[] =>
-  candidateFiles(surroundings)
+export const knownFolders = (environment: Environment): string[] =>
+  candidateFiles(environment)
     .slice(1)
     .map((file) => join(dirname(file), 'known'));
 
-const stateDirectory = ({ env, home }: Surroundings): string =>
+const stateDirectory = ({ env, home }: Environment): string =>
   join(xdg(env.XDG_STATE_HOME, join(home, '.local', 'state')), 'plasmatop');
 
 /** `$XDG_STATE_HOME/plasmatop/audit.jsonl`. */
-export const defaultAuditFile = (surroundings: Surroundings): string =>
-  join(stateDirectory(surroundings), 'audit.jsonl');
+export const defaultAuditFile = (environment: Environment): string =>
+  join(stateDirectory(environment), 'audit.jsonl');
 
 /** `$XDG_STATE_HOME/plasmatop/hint-shown`: exists once a console has run for this account. */
-export const hintMarker = (surroundings: Surroundings): string =>
-  join(stateDirectory(surroundings), 'hint-shown');
+export const hintMarker = (environment: Environment): string =>
+  join(stateDirectory(environment), 'hint-shown');
 
 /** `$XDG_STATE_HOME/plasmatop/trusted`: one file for each configuration that the operator has trusted. */
-export const trustDirectory = (surroundings: Surroundings): string =>
-  join(stateDirectory(surroundings), 'trusted');
+export const trustDirectory = (environment: Environment): string =>
+  join(stateDirectory(environment), 'trusted');
 
 /** `$XDG_STATE_HOME/plasmatop/clusters`: one file for each cluster whose services were found. */
-export const memoryDirectory = (surroundings: Surroundings): string =>
-  join(stateDirectory(surroundings), 'clusters');
+export const memoryDirectory = (environment: Environment): string =>
+  join(stateDirectory(environment), 'clusters');
 
 /** `$XDG_STATE_HOME/plasmatop/recordings`: one folder for each cluster, named by its id. */
-export const recordingsDirectory = (surroundings: Surroundings): string =>
-  join(stateDirectory(surroundings), 'recordings');
+export const recordingsDirectory = (environment: Environment): string =>
+  join(stateDirectory(environment), 'recordings');
 
 /** `$XDG_STATE_HOME/plasmatop/logs`: logs that the operator saved. */
-export const logsDirectory = (surroundings: Surroundings): string =>
-  join(stateDirectory(surroundings), 'logs');
+export const logsDirectory = (environment: Environment): string => join(stateDirectory(environment), 'logs');

@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { remoteCommand } from '../model/text/shell-quote.ts';
 import type { CheckSpec, Topology } from '../model/topology.ts';
-import { type Surroundings, trustDirectory } from './paths.ts';
+import { type Environment, trustDirectory } from './paths.ts';
 import { NO_OTHERS, readSafeText } from './safe-file.ts';
 import type { ConfigFile } from './schema.ts';
 import { shippedSoftware } from './topology/known.ts';
@@ -113,8 +113,8 @@ export const trustNeeded = (
 };
 
 /** A copy in another folder is not trusted: its relative paths mean other files. */
-const recordOf = (file: string, surroundings: Surroundings): string =>
-  join(trustDirectory(surroundings), sha256(file));
+const recordOf = (file: string, environment: Environment): string =>
+  join(trustDirectory(environment), sha256(file));
 
 const recordText = (file: string, { digest }: Trust): string => `${digest} ${file}\n`;
 
@@ -122,16 +122,16 @@ const recordText = (file: string, { digest }: Trust): string => `${digest} ${fil
 export const trustState = (
   file: string,
   trust: Trust,
-  surroundings: Surroundings,
+  environment: Environment,
 ): 'trusted' | 'changed' | 'new' => {
-  const record = readSafeText(recordOf(file, surroundings), NO_OTHERS);
+  const record = readSafeText(recordOf(file, environment), NO_OTHERS);
   if (!('text' in record)) return 'new';
   return record.text === recordText(file, trust) ? 'trusted' : 'changed';
 };
 
 /** Trusts this content of the file, and no longer any other. Returns why that failed; undefined if it has worked. */
-export const recordTrust = (file: string, trust: Trust, surroundings: Surroundings): string | undefined => {
-  const path = recordOf(file, surroundings);
+export const recordTrust = (file: string, trust: Trust, environment: Environment): string | undefined => {
+  const path = recordOf(file, environment);
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     // Nothing is written through a link of another account.

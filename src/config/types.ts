@@ -33,7 +33,7 @@ export type Config = {
   readonly cluster: string;
   readonly topology: Topology;
   /** Nothing says what runs on the nodes, so they must be asked. Until then, `topology` is only the built-in one. */
-  readonly isUndescribed?: true;
+  readonly needsDiscovery?: true;
   /** Units and patterns whose failure is no warning. */
   readonly ignoredUnits: readonly string[];
   readonly inventory: Inventory;

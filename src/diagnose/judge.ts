@@ -12,7 +12,7 @@ import type {
   Verdict,
 } from '../model/cluster.ts';
 import type { InstanceId } from '../model/inventory.ts';
-import { withPlanned } from '../model/planned.ts';
+import { withMaintenance } from '../model/maintenance.ts';
 import { share, shareMap } from '../model/share.ts';
 import { placesOf } from '../model/topology/placements.ts';
 import type { Service, ServiceName, Topology } from '../model/topology.ts';
@@ -226,7 +226,7 @@ export const judge = (input: JudgeInput): Cluster => {
   const { series, ...all } = input.isSupposed
     ? { ...present, series: [] }
     : withSeries(present, judged, previous?.series ?? []);
-  const found = facts.planned.size === 0 ? all : { ...all, causes: withPlanned(all.causes, judged) };
+  const found = facts.planned.size === 0 ? all : { ...all, causes: withMaintenance(all.causes, judged) };
   const isPausing = found.causes.length > present.causes.length;
   const told = isPausing ? { ...judged, verdict: worst([verdict, 'degraded']) } : judged;
   const caused = listed(withCauses(shown.list, found.because), shown);

@@ -2,25 +2,26 @@
 
 import { useWindowSize } from 'ink';
 import { useLayoutEffect, useMemo } from 'react';
-import { plannedWork } from '../model/planned.ts';
+import { activeMaintenance } from '../model/maintenance.ts';
 import { withRoom } from '../state/outcome.ts';
 import { type AppState, isPage, shown, topFrame } from '../state/state.ts';
 import { type Frame, frameFor, roomOf } from './screen/layout.ts';
 import { useSelector, useStore } from './use-store.ts';
 
 /** For so long after a recovery the header keeps its height, so that a service that flaps does not move the rows. */
-const CALM_MS = 30_000;
+const SNAPSHOT_MAX_AGE_MS = 30_000;
 
 const isOutageShown = (state: AppState): boolean => {
   // A page or a question needs the rows more.
   if (state.ui.dialog !== undefined || isPage(topFrame(state.ui).view)) return false;
   const { cluster, events, nowMs } = shown(state);
   const last = events.find(({ subject }) => subject.kind === 'cluster');
-  const hasJustEnded = (last?.from === 'down' || last?.from === 'degraded') && nowMs - last.atMs < CALM_MS;
+  const hasJustEnded =
+    (last?.from === 'down' || last?.from === 'degraded') && nowMs - last.atMs < SNAPSHOT_MAX_AGE_MS;
   // Hosts that were off a moment ago do not flap, and their boot needs the rows.
   return (
     cluster.headline.causes !== undefined ||
-    plannedWork(cluster).length > 0 ||
+    activeMaintenance(cluster).length > 0 ||
     (hasJustEnded && topFrame(state.ui).view !== 'first-boot')
   );
 };

@@ -104,7 +104,7 @@ export type Turn = say.Shape<typeof turnSchema>;
 
 const besideSchema = z.object({
   ...requestSchema.shape,
-  /** Id of the job. */
+  /** Id of the action. */
   id: say.id,
   /** Who runs it: "alice", "alice on jump2". */
   from: say.person,
@@ -170,7 +170,7 @@ export type Plan = say.Shape<typeof planSchema>;
 
 const phaseSchema = z.enum(['waiting', 'audit', 'running', 'watching', 'done']);
 /** `waiting`: nothing was sent yet, because other actions come first. */
-export type JobPhase = say.Shape<typeof phaseSchema>;
+export type ActionPhase = say.Shape<typeof phaseSchema>;
 
 const outcomeSchema = z.enum([
   'succeeded',
@@ -182,18 +182,18 @@ const outcomeSchema = z.enum([
   'unknown',
 ]);
 /** How an action ended. `succeeded` needs an active unit whose health check passes and stays so. */
-export type JobOutcome = say.Shape<typeof outcomeSchema>;
+export type ActionOutcome = say.Shape<typeof outcomeSchema>;
 
 const partSchema = z.object({
-  operation: say.id,
+  rollout: say.id,
   /** Counted from 1. */
   step: number,
   of: number,
 });
 /** Which step of which rollout a job is. */
-export type OperationPart = say.Shape<typeof partSchema>;
+export type RolloutPart = say.Shape<typeof partSchema>;
 
-export const jobSchema = z.object({
+export const actionSchema = z.object({
   id: say.id,
   plan: planSchema,
   /**
@@ -223,4 +223,4 @@ export const jobSchema = z.object({
   /** A shorter result, "recovered in 6 s", if `words` says more than that. */
   brief: say.unsaid.optional(),
 });
-export type Job = say.Shape<typeof jobSchema>;
+export type Action = say.Shape<typeof actionSchema>;

@@ -19,10 +19,10 @@ export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Nam
   rights: ({ by }) => by !== 'unknown',
   starts: always,
   logSamples: always,
-  inquiry: always,
+  diagnostics: always,
   planned: always,
-  vitals: always,
-  makeup: always,
+  processStats: always,
+  manifest: always,
   changes: always,
 };
 

@@ -143,9 +143,9 @@ export const isMute = (link: LinkState | undefined): boolean =>
 export const isConnected = (link: LinkState | undefined): boolean => link?.state === 'up' || isMute(link);
 
 /** What a node has listed, and then the files of its units that lie elsewhere. */
-export const changesOn = ({ changes, makeup }: ClusterFacts, node: NodeName): readonly Change[] => [
+export const changesOn = ({ changes, manifest }: ClusterFacts, node: NodeName): readonly Change[] => [
   ...(changes.get(node)?.changes ?? []),
-  ...(makeup.get(node)?.units ?? [])
+  ...(manifest.get(node)?.units ?? [])
     .flatMap(({ parts }) => parts)
     .flatMap(({ path, changedMs }): Change[] => (changedMs ? [{ kind: 'file', path, atMs: changedMs }] : [])),
 ];

@@ -5,15 +5,15 @@
 
 import * as z from 'zod';
 import { changesSchema } from './change.ts';
+import { diagnosticsSchema } from './diagnostics.ts';
 import { hostSchema } from './host.ts';
-import { inquirySchema } from './inquiry.ts';
 import type { NodeName } from './inventory.ts';
 import { linkSchema } from './link.ts';
 import { logLineSchema, logSampleSchema } from './log.ts';
-import { makeupSchema } from './makeup.ts';
-import { plannedWorkSchema } from './planned-work.ts';
+import { maintenanceSchema } from './maintenance-schema.ts';
+import { manifestSchema } from './manifest.ts';
+import { processStatsSchema } from './process-stats.ts';
 import * as say from './schema.ts';
-import { vitalsSchema } from './vitals.ts';
 
 export type { LinkState, SshFailure, SshFailureKind } from './link.ts';
 
@@ -160,7 +160,7 @@ const unitMemorySchema = memoryUseSchema.extend({
 /** `slice`: the one around the unit that limits it most, because all its units share that limit. */
 export type UnitMemory = say.Shape<typeof unitMemorySchema>;
 
-const triggerSchema = z.object({
+const triggerUnitSchema = z.object({
   unit: say.unit,
   /** `ActiveState`; undefined while the node has not been asked. An inactive trigger starts nothing. */
   active: say.word.optional(),
@@ -174,7 +174,7 @@ const triggerSchema = z.object({
   everyMs: maybe,
 });
 /** A timer, socket or path that starts another unit. Times on the node's monotonic clock, ms. */
-export type Trigger = say.Shape<typeof triggerSchema>;
+export type TriggerUnit = say.Shape<typeof triggerUnitSchema>;
 
 const unitEndSchema = z.object({
   result: say.word,
@@ -231,7 +231,7 @@ const unitSchema = z.object({
   invocation: say.id.optional(),
   needsReload: z.boolean().optional(),
   isFrozen: z.boolean().optional(),
-  /** A signal has stopped its main process. systemd does not know that: it is taken from the node's vitals. */
+  /** A signal has stopped its main process. systemd does not know that: it is taken from the node's process stats. */
   isSuspended: z.literal(true).optional(),
   canReload: z.boolean().optional(),
   /** The last `systemctl reload` of this run has failed. */
@@ -259,7 +259,7 @@ const unitSchema = z.object({
   /** Only for units of the account's own systemd: what that depends on. */
   account: accountSchema.optional(),
   /** What starts it when there is something to do (`TriggeredBy=`); absent for units that nothing triggers. */
-  triggers: z.array(triggerSchema).optional(),
+  triggers: z.array(triggerUnitSchema).optional(),
   /** `CPUUsageNSec` and `MemoryCurrent`. They change all the time, so that polling keeps only `NodeUnits.usage`. */
   counters: z.object({ cpuMs: maybe, memory: maybe }).optional(),
   /** Not from systemd, but counted from one snapshot to the next; absent once the unit has been up for a while. */
@@ -426,11 +426,11 @@ export const nodeAnswersSchema = z.object({
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
   starts: say.mapOf(say.unit, z.array(number)),
   logSamples: z.array(logSampleSchema),
-  inquiry: inquirySchema,
+  diagnostics: diagnosticsSchema,
   /** The audit file answers this one for the node. */
-  planned: z.array(plannedWorkSchema),
-  vitals: vitalsSchema,
-  makeup: makeupSchema,
+  planned: z.array(maintenanceSchema),
+  processStats: processStatsSchema,
+  manifest: manifestSchema,
   /** Oldest first. */
   changes: changesSchema,
 });

@@ -7,8 +7,8 @@ import type { BodyField } from './checks/check-kind.ts';
 import type { DiskFault, HostFault, Lack, SlowLinkFault } from './host.ts';
 import type { NodeName } from './inventory.ts';
 import type { ManagerName, ProbeFailureKind, UnitEnd } from './observation.ts';
+import type { ProcessFault } from './process-stats.ts';
 import type { ServiceName, UnitName } from './topology.ts';
-import type { ProcessFault } from './vitals.ts';
 
 /** What is wrong with the content of a health answer. */
 export type AnswerFlaw =

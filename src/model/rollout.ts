@@ -3,14 +3,14 @@
  * progress.
  */
 import * as z from 'zod';
-import { forecastSchema, type Job, planSchema, requestSchema, riskSchema } from './action.ts';
+import { type Action, forecastSchema, planSchema, requestSchema, riskSchema } from './action.ts';
 import { ALL_VERBS } from './actions/verbs.ts';
 import * as say from './schema.ts';
 import { targetSchema } from './target.ts';
 
 const number = z.number();
 
-const operationRequestSchema = z.object({
+const rolloutRequestSchema = z.object({
   verb: requestSchema.shape.verb,
   own: requestSchema.shape.own,
   targets: z.array(targetSchema),
@@ -19,7 +19,7 @@ const operationRequestSchema = z.object({
   /** How many targets run at a time if each batch waits for the one before; at least 1. */
   batch: number,
 });
-export type OperationRequest = say.Shape<typeof operationRequestSchema>;
+export type RolloutRequest = say.Shape<typeof rolloutRequestSchema>;
 
 /** Asks for all next steps that the console can do. They have their own verbs. */
 export type FixRequest = { readonly verb: 'fix' };
@@ -41,8 +41,8 @@ const stepSchema = z.object({
 });
 export type PlannedStep = say.Shape<typeof stepSchema>;
 
-export const operationPlanSchema = z.object({
-  ...operationRequestSchema.shape,
+export const rolloutPlanSchema = z.object({
+  ...rolloutRequestSchema.shape,
   verb: z.enum([...ALL_VERBS, 'fix']),
   /**
    * In the order in which they would run now. The order is worked out again before each batch, because leadership
@@ -70,29 +70,29 @@ export const operationPlanSchema = z.object({
   /** Why the word must be typed. */
   risk: riskSchema.optional(),
 });
-export type OperationPlan = say.Shape<typeof operationPlanSchema>;
+export type RolloutPlan = say.Shape<typeof rolloutPlanSchema>;
 
-export const operationStateSchema = z.enum(['running', 'gate', 'paused', 'stopped', 'done']);
+export const rolloutStateSchema = z.enum(['running', 'gate', 'paused', 'stopped', 'done']);
 /** `gate`: waiting until the next batch may begin. `stopped`: ended early; `words` says why. */
-export type OperationState = say.Shape<typeof operationStateSchema>;
+export type RolloutState = say.Shape<typeof rolloutStateSchema>;
 
-export type OperationStep = PlannedStep &
+export type RolloutStep = PlannedStep &
   (
     | { readonly state: 'waiting' }
     | { readonly state: 'running' }
-    | { readonly state: 'ended'; readonly job: Job; readonly note?: string }
+    | { readonly state: 'ended'; readonly action: Action; readonly note?: string }
     /** The target was not touched. */
     | { readonly state: 'skipped' }
   );
 
-export type Operation = {
+export type Rollout = {
   readonly id: string;
-  readonly plan: OperationPlan;
-  readonly state: OperationState;
+  readonly plan: RolloutPlan;
+  readonly state: RolloutState;
   /** Requested while a step ran; takes effect when that step has ended. */
   readonly asked?: 'pause' | 'abort';
   /** Steps that have begun, in the order in which they began, then the others in planned order. */
-  readonly steps: readonly OperationStep[];
+  readonly steps: readonly RolloutStep[];
   readonly startedAtMs: number;
   readonly endedAtMs?: number;
   /** "waiting for quorum 3/3: chainfire has 2", "stopped: node02 not healthy: …; done node01; not touched node03". */

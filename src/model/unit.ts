@@ -1,7 +1,7 @@
 /** Reads systemd's state strings. No other file compares them: it asks for a phase, or calls a predicate. */
 
 import { shownMemory } from './memory-limit.ts';
-import type { JobEnd, NodeUnits, Trigger, UnitEnd, UnitFacts, UnmetConditions } from './observation.ts';
+import type { JobEnd, NodeUnits, TriggerUnit, UnitEnd, UnitFacts, UnmetConditions } from './observation.ts';
 import type { LoadFaultKind, SkippedBy } from './reason.ts';
 import type { UnitName } from './topology.ts';
 
@@ -132,7 +132,7 @@ export const isGenerated = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean 
 export const isDisabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'disabled';
 
 /** An inactive timer, socket or path starts nothing. One that the node was not asked about counts as active. */
-export const isArmed = ({ active = 'active' }: Trigger): boolean => active === 'active';
+export const isArmed = ({ active = 'active' }: TriggerUnit): boolean => active === 'active';
 
 type Result = Pick<UnitEnd, 'result' | 'exitCode' | 'exitHow'>;
 

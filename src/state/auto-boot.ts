@@ -3,7 +3,7 @@
 import { ruleFor } from '../diagnose/causes/rules.ts';
 import { isTrouble } from '../history/incident/troubled-times.ts';
 import { isSystemBooting } from '../model/unit.ts';
-import { runningEntries } from './jobs.ts';
+import { runningEntries } from './actions.ts';
 import { withUi } from './outcome.ts';
 import { hasBootNews, show } from './stack.ts';
 import type { AppState } from './state.ts';

@@ -1,14 +1,14 @@
 /** Handles the open question (dialog): what it asks for, the text typed into it, and the effect of the answer. */
 
-import { operationName } from '../act/plan/rollout-text.ts';
+import { rolloutName } from '../act/plan/rollout-text.ts';
 import type { Plan } from '../model/action.ts';
 import { actionName } from '../model/actions/action-name.ts';
-import type { OperationPlan } from '../model/rollout.ts';
+import type { RolloutPlan } from '../model/rollout.ts';
 import { sanitiseLine } from '../model/text/sanitise.ts';
 import type { Effect } from './events.ts';
+import { maintenanceRequest } from './maintenance.ts';
 import { dropMarks } from './marks.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
-import { workRequest } from './planned.ts';
 import type { AppState, Dialog, PlainDialog, Why } from './state.ts';
 
 const TYPED_MAX = 80;
@@ -30,12 +30,12 @@ export const isPlain = (dialog: Dialog): dialog is PlainDialog =>
   dialog.kind === 'shell' || dialog.kind === 'steer' || dialog.kind === 'work';
 
 /** The plan that a yes would run; undefined for a dialog without one. */
-export const planOf = (dialog: Dialog): Plan | OperationPlan | undefined =>
+export const planOf = (dialog: Dialog): Plan | RolloutPlan | undefined =>
   isPlain(dialog) ? undefined : dialog.plan;
 
 /** Names what was asked for: the same for every version of the plan. */
-export const requestName = (plan: Plan | OperationPlan): string =>
-  'targets' in plan ? operationName(plan) : actionName(plan);
+export const requestName = (plan: Plan | RolloutPlan): string =>
+  'targets' in plan ? rolloutName(plan) : actionName(plan);
 
 /** What a yes would confirm. A new plan in the same dialog is a new question. */
 export const askedOf = (dialog: Dialog): unknown => planOf(dialog) ?? dialog.kind;
@@ -53,7 +53,7 @@ export const whyOf = ({ mode }: AppState, refusals: readonly string[] = []): { r
  */
 export const replanned = (
   state: AppState,
-  { of, plan }: { readonly of: Plan | OperationPlan; readonly plan: Plan | OperationPlan },
+  { of, plan }: { readonly of: Plan | RolloutPlan; readonly plan: Plan | RolloutPlan },
 ): Dialog | undefined => {
   const { dialog } = state.ui;
   if (dialog === undefined || isPlain(dialog) || dialog.plan !== of) return dialog;
@@ -72,7 +72,7 @@ export const replanned = (
 export const reasonGiven = ({ mode, ui: { dialog } }: AppState): true | string => {
   const isMissing =
     dialog?.kind === 'work'
-      ? mode.needsReason && !workRequest(dialog).reason
+      ? mode.needsReason && !maintenanceRequest(dialog).reason
       : dialog?.why?.text.trim() === '';
   return isMissing ? 'a reason is required (audit.reason)' : true;
 };
@@ -104,7 +104,7 @@ export const giveReason = (state: AppState): Outcome => {
   // The key table already refuses this. The check is repeated here so that nothing can go on without a reason.
   if (dialog?.why === undefined || reasonGiven(state) !== true) return withoutEffects(state);
   if (dialog.kind === 'work') {
-    const effect: Effect = { kind: 'plan-work', request: workRequest(dialog) };
+    const effect: Effect = { kind: 'plan-work', request: maintenanceRequest(dialog) };
     return { state: withUi(state, { dialog: undefined }), effects: [effect] };
   }
   const why: Why = { text: sanitiseLine(dialog.why.text, REASON_MAX), given: true };
@@ -136,12 +136,14 @@ export const confirm = (state: AppState): Outcome => {
   if (dialog.kind === 'steer') {
     const { id, how } = dialog;
     const effect: Effect =
-      how === 'resume' || how === 'abort' ? { kind: 'steer-operation', id, how } : { kind: 'cancel-job', id };
+      how === 'resume' || how === 'abort'
+        ? { kind: 'steer-rollout', id, how }
+        : { kind: 'cancel-action', id };
     return { state: withUi(state, { dialog: undefined }), effects: [effect] };
   }
   const effect: Effect =
-    dialog.kind === 'operation'
-      ? { kind: 'run-operation', plan: dialog.plan, ...reasonOf(dialog) }
+    dialog.kind === 'rollout'
+      ? { kind: 'run-rollout', plan: dialog.plan, ...reasonOf(dialog) }
       : { kind: 'run-plan', plan: dialog.plan, ...reasonOf(dialog) };
   return { state: dropMarks(withUi(state, { dialog: undefined })), effects: [effect] };
 };

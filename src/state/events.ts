@@ -5,13 +5,13 @@ import type { FleetReport } from '../diagnose/fleet/headline.ts';
 import type { JournalEvent, LogBatches, LogRequest, LogRow } from '../diagnose/logs/model.ts';
 import type { Act } from '../history/incident/acts.ts';
 import type { OverTrouble } from '../history/incident/troubled-times.ts';
-import type { ActionRequest, Job, Plan, Verb } from '../model/action.ts';
+import type { Action, ActionRequest, Plan, Verb } from '../model/action.ts';
 import type { ClusterEvent, JudgeOptions, OwnLoad } from '../model/cluster.ts';
 import type { Inventory, NodeName } from '../model/inventory.ts';
+import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import type { Observation } from '../model/observation.ts';
-import type { WorkRequest } from '../model/planned-work.ts';
 import type { Reading, ReadingRequest } from '../model/reading.ts';
-import type { FixRequest, Operation, OperationPlan, OperationRequest } from '../model/rollout.ts';
+import type { FixRequest, Rollout, RolloutPlan, RolloutRequest } from '../model/rollout.ts';
 import type { Topology } from '../model/topology.ts';
 import type { UnitLists } from '../model/unit-list.ts';
 import type { MainView } from './main-views.ts';
@@ -105,14 +105,14 @@ export type Command =
   | Verb
   | 'reload-instead'
   | 'enable-or-disable'
-  | 'cancel-job'
+  | 'cancel-action'
   | 'cancel-queued'
   | `own:${string}`
   | 'shell'
   | 'log-in'
-  | 'page-job'
+  | 'page-action'
   | 'plan-work'
-  | 'hold-operation'
+  | 'hold-rollout'
   | 'continue-rollout'
   | 'mark'
   | 'copy'
@@ -144,8 +144,8 @@ type RecordedMoment = Pick<
   | 'facts'
   | 'cluster'
   | 'events'
-  | 'jobs'
-  | 'operations'
+  | 'actions'
+  | 'rollouts'
   | 'nowMs'
   | 'timeZone'
 >;
@@ -179,12 +179,12 @@ export type AppEvent =
   | { readonly kind: 'unit-lists'; readonly lists: UnitLists }
   /** What Prometheus reports now. */
   | { readonly kind: 'fleet'; readonly report: FleetReport }
-  | { readonly kind: 'job'; readonly job: Job }
-  | { readonly kind: 'operation'; readonly operation: Operation }
-  /** The answer to the effect `plan-operation`: opens the confirmation. */
+  | { readonly kind: 'action'; readonly action: Action }
+  | { readonly kind: 'rollout'; readonly rollout: Rollout }
+  /** The answer to the effect `plan-rollout`: opens the confirmation. */
   | {
-      readonly kind: 'planned-operation';
-      readonly plan: OperationPlan;
+      readonly kind: 'planned-rollout';
+      readonly plan: RolloutPlan;
       /** As in `planned`. */
       readonly recent?: readonly string[];
     }
@@ -196,9 +196,9 @@ export type AppEvent =
       readonly recent?: readonly string[];
     }
   /** A new plan in place of one that no longer holds; `of` is the plan that the dialog shows. */
-  | { readonly kind: 'replanned'; readonly of: Plan | OperationPlan; readonly plan: Plan | OperationPlan }
+  | { readonly kind: 'replanned'; readonly of: Plan | RolloutPlan; readonly plan: Plan | RolloutPlan }
   /** As `recent` in `planned`, now including what the nodes of the dialog's plan report. */
-  | { readonly kind: 'recent'; readonly plan: Plan | OperationPlan; readonly recent: readonly string[] }
+  | { readonly kind: 'recent'; readonly plan: Plan | RolloutPlan; readonly recent: readonly string[] }
   /** Lines for the logs view, and the status of their nodes. */
   | { readonly kind: 'logs'; readonly update: LogBatches }
   /** The answer to the effect `read`. */
@@ -278,13 +278,13 @@ export type Effect =
   | { readonly kind: 'plan'; readonly request: ActionRequest }
   /** `reason`: typed by the operator, where one is required. */
   | { readonly kind: 'run-plan'; readonly plan: Plan; readonly reason?: string }
-  | { readonly kind: 'cancel-job'; readonly id: string }
+  | { readonly kind: 'cancel-action'; readonly id: string }
   /** Writes planned work, or its end, to the audit; it comes back as a fact. */
-  | { readonly kind: 'plan-work'; readonly request: WorkRequest }
-  /** As `plan`, answered with `planned-operation`. */
-  | { readonly kind: 'plan-operation'; readonly request: OperationRequest | FixRequest }
-  | { readonly kind: 'run-operation'; readonly plan: OperationPlan; readonly reason?: string }
-  | { readonly kind: 'steer-operation'; readonly id: string; readonly how: 'pause' | 'resume' | 'abort' }
+  | { readonly kind: 'plan-work'; readonly request: MaintenanceRequest }
+  /** As `plan`, answered with `planned-rollout`. */
+  | { readonly kind: 'plan-rollout'; readonly request: RolloutRequest | FixRequest }
+  | { readonly kind: 'run-rollout'; readonly plan: RolloutPlan; readonly reason?: string }
+  | { readonly kind: 'steer-rollout'; readonly id: string; readonly how: 'pause' | 'resume' | 'abort' }
   /** Reads these journals instead of the previous ones; answered with repeated `logs` events. */
   | { readonly kind: 'open-logs'; readonly request: LogRequest }
   | { readonly kind: 'close-logs' }

@@ -15,7 +15,7 @@ const TABLE = {
     title: 'events',
     help: 'Open the events: every change of a status and every action, newest first.',
   },
-  jobs: { title: 'jobs', help: 'Open the jobs: the actions sent from this console, and how they ended.' },
+  actions: { title: 'actions', help: 'Open the actions: those sent from this console, and how they ended.' },
   'first-boot': {
     title: 'first boot',
     help: 'Open the first boot: the progress of each node, what it waits for, and when it will be ready.',

@@ -68,7 +68,7 @@ export const runOwn = (state: AppState, command: OwnKey): Outcome => {
     effects: [
       targets.length === 1
         ? { kind: 'plan', request: { verb: 'run', own, target } }
-        : { kind: 'plan-operation', request: { verb: 'run', own, targets, name, batch } },
+        : { kind: 'plan-rollout', request: { verb: 'run', own, targets, name, batch } },
     ],
   };
 };

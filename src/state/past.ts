@@ -2,7 +2,7 @@
 
 import type { ClusterEvent } from '../model/cluster.ts';
 import { pick } from '../model/pick.ts';
-import { runningEntries } from './jobs.ts';
+import { runningEntries } from './actions.ts';
 import { withUi } from './outcome.ts';
 import { eventRowId } from './rows.ts';
 import { type AppState, frameOf, type Present, shown, type Ui, type ViewState } from './state.ts';
@@ -41,7 +41,7 @@ export const pastOf = (state: AppState): AppState => ({
   ...state,
   ...shown(state),
   mode: { ...state.mode, readOnly: true, source: 'past' },
-  operations: [],
+  rollouts: [],
   config: undefined,
   held: undefined,
   earlier: undefined,

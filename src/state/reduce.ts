@@ -5,7 +5,7 @@ import { carriedFacts, observe } from '../diagnose/facts/fold-facts.ts';
 import { lagOf, pausedMsOf } from '../diagnose/facts/own-lag.ts';
 import { withFleet } from '../diagnose/fleet/headline.ts';
 import { judge } from '../diagnose/judge.ts';
-import type { Job } from '../model/action.ts';
+import type { Action } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import { pick } from '../model/pick.ts';
 import { share } from '../model/share.ts';
@@ -14,13 +14,13 @@ import { followBoot, keepView } from './auto-boot.ts';
 import { afterQuiet, isPlain, replanned, requestName, whyOf } from './dialog.ts';
 import type { AppEvent } from './events.ts';
 import { closeLogs, reopenLogs, takeBatches, takeSaved } from './logs/reduce.ts';
+import { runOutNotice } from './maintenance.ts';
 import { pinned } from './move.ts';
-import { withOperation } from './operations.ts';
 import { type Outcome, replaceTop, withoutEffects, withRoom, withUi } from './outcome.ts';
 import { runChoice } from './palette.ts';
 import { lookAs, withLater } from './past.ts';
-import { runOutNotice } from './planned.ts';
 import { resolveTarget } from './resolve-target.ts';
+import { withRollout } from './rollouts.ts';
 import { rowIds } from './rows.ts';
 import { follow, locate } from './selection.ts';
 import { type AppState, type Dialog, type Notice, type NoticeTone, topFrame } from './state.ts';
@@ -92,7 +92,7 @@ const undoEsc = (state: AppState, before: AppState): Outcome => {
   return before.logs === undefined ? withoutEffects(restored) : reopenLogs(restored, before.logs);
 };
 
-const JOBS_KEPT = 200;
+const ACTIONS_KEPT = 200;
 export const NOTICE_MS = 6000;
 
 /** Computes the next state and the requested effects. Pure. */
@@ -125,11 +125,11 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => {
       return withoutEffects(lookAs(state, event.ui));
     case 'fleet':
       return withoutEffects(steady(state, evaluate({ ...state, fleet: event.report })));
-    case 'job':
-      return withoutEffects(withJob(state, event.job));
-    case 'operation':
-      return withoutEffects(withOperation(state, event.operation, JOBS_KEPT));
-    case 'planned-operation':
+    case 'action':
+      return withoutEffects(withJob(state, event.action));
+    case 'rollout':
+      return withoutEffects(withRollout(state, event.rollout, ACTIONS_KEPT));
+    case 'planned-rollout':
     case 'planned':
       return withoutEffects(
         state.ui.dialog === undefined ? withUi(state, { dialog: dialogOf(state, event) }) : state,
@@ -230,7 +230,7 @@ const atMoment = (
   const { facts, cluster, events, nowMs } = moment;
   return expireNotice({
     ...state,
-    ...pick(moment, 'topology', 'inventory', 'options', 'jobs', 'operations', 'timeZone'),
+    ...pick(moment, 'topology', 'inventory', 'options', 'actions', 'rollouts', 'timeZone'),
     facts,
     cluster,
     events,
@@ -253,11 +253,11 @@ const pressed = (state: AppState, run: (state: AppState) => Outcome): Outcome =>
 
 const dialogOf = (
   state: AppState,
-  event: Extract<AppEvent, { readonly kind: 'planned' | 'planned-operation' }>,
+  event: Extract<AppEvent, { readonly kind: 'planned' | 'planned-rollout' }>,
 ): Dialog => {
   const { recent = [] } = event;
   const question = { typed: '', ...whyOf(state, event.plan.refusals), ...(recent.length > 0 && { recent }) };
-  if (event.kind === 'planned-operation') return { kind: 'operation', plan: event.plan, ...question };
+  if (event.kind === 'planned-rollout') return { kind: 'rollout', plan: event.plan, ...question };
   const { plan } = event;
   const resolved = resolveTarget(state, plan.verb);
   const isOffered =
@@ -289,13 +289,15 @@ const expireNotice = (state: AppState): AppState =>
     ? withUi(state, { notice: undefined })
     : state;
 
-const withJob = (state: AppState, job: Job): AppState => {
-  const known = state.jobs.find((other) => other.id === job.id);
-  const jobs = known
-    ? state.jobs.map((other) => (other.id === job.id ? job : other))
+const withJob = (state: AppState, action: Action): AppState => {
+  const known = state.actions.find((other) => other.id === action.id);
+  const actions = known
+    ? state.actions.map((other) => (other.id === action.id ? action : other))
     : // An action from another console may be older than the latest one here.
-      [job, ...state.jobs].toSorted((one, other) => other.startedAtMs - one.startedAtMs).slice(0, JOBS_KEPT);
-  return { ...state, jobs };
+      [action, ...state.actions]
+        .toSorted((one, other) => other.startedAtMs - one.startedAtMs)
+        .slice(0, ACTIONS_KEPT);
+  return { ...state, actions };
 };
 
 const measured = (state: AppState, lines: number): AppState => {

@@ -1,6 +1,6 @@
 /** Renders the selected row as plain text: one line for the clipboard, or an action with its log for a pager. */
 
-import { operationName } from '../act/plan/rollout-text.ts';
+import { rolloutName } from '../act/plan/rollout-text.ts';
 import { isFromJournal } from '../diagnose/logs/model.ts';
 import { runLog } from '../diagnose/logs/runs.ts';
 import { reasonText } from '../diagnose/reasons/text.ts';
@@ -13,15 +13,15 @@ import { formatClock } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
 import { bootText } from './boot.ts';
 import { impactText } from './derived.ts';
-import { selectedOperation } from './operations.ts';
+import { selectedRollout } from './rollouts.ts';
 import {
+  actionRowId,
   eventRowId,
   eventRowsOf,
   eventSubject,
   fleetRowsOf,
-  jobRowId,
+  selectedAction,
   selectedGroup,
-  selectedJob,
   selectedQueued,
   selectedRow,
   selectedStep,
@@ -55,13 +55,13 @@ export const rowText = (state: AppState): string | undefined => {
             event.reason,
           );
     }
-    case 'jobs': {
-      const job = state.jobs.find((other) => jobRowId(other) === id);
-      if (job !== undefined) return `${job.plan.commandLines.join('; ')}  # ${job.words}`;
+    case 'actions': {
+      const action = state.actions.find((other) => actionRowId(other) === id);
+      if (action !== undefined) return `${action.plan.commandLines.join('; ')}  # ${action.words}`;
       const queued = selectedQueued(state);
       if (queued !== undefined) return `${pendingText(queued.job)} on ${queued.node}`;
-      const operation = selectedOperation(state);
-      return operation && joined(operationName(operation.plan), '#', operation.words);
+      const rollout = selectedRollout(state);
+      return rollout && joined(rolloutName(rollout.plan), '#', rollout.words);
     }
     case 'nodes': {
       const group = selectedGroup(state);
@@ -124,11 +124,13 @@ const subjectText = (state: AppState, id: string | undefined): string | undefine
 };
 
 /** Undefined when no action is selected. */
-export const jobPage = (state: AppState): { readonly title: string; readonly text: string } | undefined => {
-  const job = selectedJob(state);
-  if (job === undefined) return undefined;
-  const { plan, startedAtMs, endedAtMs, runs, words, outcome } = job;
-  const isUnsent = job.isUnsent === true || job.phase === 'waiting';
+export const actionPage = (
+  state: AppState,
+): { readonly title: string; readonly text: string } | undefined => {
+  const action = selectedAction(state);
+  if (action === undefined) return undefined;
+  const { plan, startedAtMs, endedAtMs, runs, words, outcome } = action;
+  const isUnsent = action.isUnsent === true || action.phase === 'waiting';
   const clock = (atMs: number): string => formatClock(atMs, state.timeZone);
   const log = runLog(shown(state).facts, plan.target.node, runs ?? new Map());
   const lines = [

@@ -9,20 +9,20 @@ import { causeRow, type TreeRow, treeRows } from '../diagnose/tree/rows.ts';
 import { type ActEvent, actEvent, inOrderOfTime, isAct } from '../history/incident/act-events.ts';
 import { type Act, actsOf } from '../history/incident/acts.ts';
 import { changeEvents, isChange } from '../history/incident/change-events.ts';
-import type { ActionTarget, Job } from '../model/action.ts';
+import type { Action, ActionTarget } from '../model/action.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import type { ClusterEvent, InstanceState, NodeState, Verdict } from '../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
 import { isTagged, nodesByTag } from '../model/inventory.ts';
 import { instanceAt, nodeByName } from '../model/lookup.ts';
 import { refOf } from '../model/resource-ref.ts';
-import type { Operation } from '../model/rollout.ts';
+import type { Rollout } from '../model/rollout.ts';
 import { listNodes } from '../model/text/name-lists.ts';
 import { serviceByName, stepByName } from '../model/topology/graph.ts';
+import { actionEntries, type QueueRow, queueRowsOf } from './actions.ts';
 import { bootRowIds, holderRow } from './boot.ts';
 import { nextStepId, nextStepsOf, oncePer } from './derived.ts';
 import { hostFigures, instanceFiguresOf, sortedBy } from './figures.ts';
-import { jobEntries, type QueueRow, queueRowsOf } from './jobs.ts';
 import { groupNodes, type NodeGroup } from './node-groups.ts';
 import { locate } from './selection.ts';
 import {
@@ -40,7 +40,7 @@ import { type UnitRow, unitRowSubject, unitRowsOf } from './units.ts';
 
 /** Each act once, newest first: those of this and other consoles, and those by hand. A rollout tells for its steps. */
 const actEventsOf = (state: AppState): readonly ActEvent[] => {
-  const { jobs, operations, later, laterActs, mode } = state;
+  const { actions, rollouts, later, laterActs, mode } = state;
   const self = mode.source === 'past' ? 'the recording console' : 'this console';
   const known = new Map<string, ActEvent>();
   const add = (acts: readonly Act[], isRunning: boolean): void => {
@@ -50,7 +50,7 @@ const actEventsOf = (state: AppState): readonly ActEvent[] => {
   add([...state.earlierActs, ...state.actsByHand], false);
   add(laterActs.map(own), true);
   // These are known best, because they are watched.
-  add(actsOf([], jobs, operations).map(own), true);
+  add(actsOf([], actions, rollouts).map(own), true);
   const lastMs = Math.max(shown(state).nowMs, later[0]?.atMs ?? 0, laterActs.at(-1)?.atMs ?? 0);
   return [...known.values()]
     .filter(({ atMs, act }) => atMs <= lastMs && !known.has(act.partOf ?? ''))
@@ -217,10 +217,10 @@ export const eventRowId = (event: ClusterEvent): ResourceId => {
   if (isChange(event)) return `act:${event.change.id}`;
   return isAct(event) ? `act:${event.act.id}` : `event:${event.seq}`;
 };
-export const jobRowId = (job: Job): ResourceId => `job:${job.id}`;
-export const operationRowId = ({ id }: Operation): ResourceId => `operation:${id}`;
+export const actionRowId = (action: Action): ResourceId => `action:${action.id}`;
+export const rolloutRowId = ({ id }: Rollout): ResourceId => `rollout:${id}`;
 export const entryRowId = (entry: Entry): ResourceId =>
-  entry.kind === 'job' ? jobRowId(entry.job) : operationRowId(entry.operation);
+  entry.kind === 'action' ? actionRowId(entry.action) : rolloutRowId(entry.rollout);
 export const nodeRowId = (node: string): ResourceId => `node:${node}`;
 
 /** Ids of the rows that the cursor can reach in this view, top to bottom; empty for pages that only scroll. */
@@ -234,8 +234,8 @@ export const rowIds = (state: AppState, frame: ViewState): readonly ResourceId[]
       return nodeRowsOf(state).map((row) => row.id);
     case 'events':
       return eventRowsOf(state).map(eventRowId);
-    case 'jobs':
-      return [...jobEntries(state).map(entryRowId), ...queueRowsOf(state).map((row) => row.id)];
+    case 'actions':
+      return [...actionEntries(state).map(entryRowId), ...queueRowsOf(state).map((row) => row.id)];
     case 'steps':
       return nextStepsOf(state).map(nextStepId);
     case 'units':
@@ -281,11 +281,11 @@ export const selectedUnit = (state: AppState): UnitRow | undefined => {
   return unitRowsOf(state).find((row) => row.id === id);
 };
 
-/** The action under the cursor of the jobs view. */
-export const selectedJob = (state: AppState): Job | undefined =>
-  state.jobs.find((job) => jobRowId(job) === selectedRow(state));
+/** The action under the cursor of the actions view. */
+export const selectedAction = (state: AppState): Action | undefined =>
+  state.actions.find((action) => actionRowId(action) === selectedRow(state));
 
-/** The systemd job under the cursor of the jobs view. */
+/** The systemd job under the cursor of the actions view. */
 export const selectedQueued = (state: AppState): QueueRow | undefined => {
   const id = selectedRow(state);
   return queueRowsOf(state).find((row) => row.id === id);
@@ -317,12 +317,12 @@ export const selectedSubject = (state: AppState): ResourceId | undefined => {
       return frame.column === undefined ? id : `instance:${frame.column}@${id.slice('node:'.length)}`;
     case 'events':
       return eventTarget(state, selectedEvent(state));
-    case 'jobs': {
-      const job = state.jobs.find((other) => jobRowId(other) === id);
+    case 'actions': {
+      const action = state.actions.find((other) => actionRowId(other) === id);
       const target =
-        job?.plan.target ??
+        action?.plan.target ??
         selectedQueued(state)?.target ??
-        presentTarget(state.operations.find((one) => operationRowId(one) === id));
+        presentTarget(state.rollouts.find((one) => rolloutRowId(one) === id));
       return target && subjectOf(target);
     }
     case 'units': {
@@ -340,8 +340,8 @@ export const selectedSubject = (state: AppState): ResourceId | undefined => {
 };
 
 /** The target of the rollout's running step; otherwise of the next, the last or the first one. */
-const presentTarget = (operation: Operation | undefined): ActionTarget | undefined => {
-  const steps = operation?.steps ?? [];
+const presentTarget = (rollout: Rollout | undefined): ActionTarget | undefined => {
+  const steps = rollout?.steps ?? [];
   const step =
     steps.find(({ state }) => state === 'running') ??
     steps.find(({ state }) => state === 'waiting') ??

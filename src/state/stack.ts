@@ -1,8 +1,8 @@
 /** Manages the views: which have a tab, how they open and close, and where the cursor was in each. */
 import { refOf } from '../model/resource-ref.ts';
 import { isBootOver } from '../model/unit.ts';
+import { noteEnds } from './actions.ts';
 import { toggledBoot } from './boot.ts';
-import { noteEnds } from './jobs.ts';
 import { MAIN_VIEWS, type MainView } from './main-views.ts';
 import { dropMarks } from './marks.ts';
 import { moveColumn } from './move.ts';
@@ -85,7 +85,7 @@ export const unsorted = (state: AppState): AppState => {
 export const back = (before: AppState): AppState => {
   const [first, ...rest] = before.ui.stack;
   const top = rest.at(-1);
-  const state = top === undefined || top.view === 'jobs' ? noteEnds(before) : before;
+  const state = top === undefined || top.view === 'actions' ? noteEnds(before) : before;
   if (top?.view === 'help' && state.ui.helpSearch.text !== '') return withHelpSearch(state, '', false);
   if (top !== undefined) {
     return withUi(state, {
@@ -113,8 +113,8 @@ const rememberedRows = (ui: Ui): Ui['remembered'] => {
 };
 
 export const show = (before: AppState, view: ViewId): AppState => {
-  // The jobs view shows how each action ended, so opening or leaving it acknowledges those ends.
-  const isRead = view === 'jobs' || topFrame(before.ui).view === 'jobs';
+  // The actions view shows how each action ended, so opening or leaving it acknowledges those ends.
+  const isRead = view === 'actions' || topFrame(before.ui).view === 'actions';
   const state = isRead ? noteEnds(before) : before;
   const remembered = rememberedRows(state.ui);
   const home = state.ui.stack[0];

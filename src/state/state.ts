@@ -5,15 +5,15 @@ import type { FleetReport } from '../diagnose/fleet/headline.ts';
 import type { JournalEvent } from '../diagnose/logs/model.ts';
 import type { Act } from '../history/incident/acts.ts';
 import type { OverTrouble } from '../history/incident/troubled-times.ts';
-import type { Job, Plan } from '../model/action.ts';
+import type { Action, Plan } from '../model/action.ts';
 import type { OwnCommand } from '../model/actions/own-command.ts';
 import type { Banner } from '../model/appearance.ts';
 import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions, Verdict } from '../model/cluster.ts';
 import type { InstanceId, Inventory, NodeName } from '../model/inventory.ts';
-import type { WorkRequest } from '../model/planned-work.ts';
+import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import type { Problem } from '../model/problem.ts';
 import type { Reading } from '../model/reading.ts';
-import type { Operation, OperationPlan } from '../model/rollout.ts';
+import type { Rollout, RolloutPlan } from '../model/rollout.ts';
 import type { TimeZone } from '../model/text/time-zone.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import type { UnitLists, UnitSort } from '../model/unit-list.ts';
@@ -24,7 +24,7 @@ export type ViewId = MainView | 'detail' | 'what-if' | 'reading' | 'steps' | 'lo
 
 /**
  * Names what a row or a detail page is about: `level:1`, `service:chainfire`, `instance:chainfire@node02`,
- * `node:node02`, `event:17`, `job:3`.
+ * `node:node02`, `event:17`, `action:3`.
  */
 export type ResourceId = string;
 
@@ -76,15 +76,15 @@ export type ActionDialog = Question & {
   readonly typed: string;
 };
 
-export type OperationDialog = Omit<ActionDialog, 'kind' | 'plan' | 'chosen'> & {
-  readonly kind: 'operation';
-  readonly plan: OperationPlan;
+export type RolloutDialog = Omit<ActionDialog, 'kind' | 'plan' | 'chosen'> & {
+  readonly kind: 'rollout';
+  readonly plan: RolloutPlan;
 };
 
 /** Asks before a shell opens on a node: what is typed there runs there. */
 type ShellDialog = Question & { readonly kind: 'shell'; readonly node: NodeName };
 
-/** Asks before a rollout is resumed or ended, a waiting job is taken back, or a job is no longer watched. */
+/** Asks before a rollout is resumed or ended, a waiting action is taken back, or an action is no longer watched. */
 export type SteerDialog = Question & {
   readonly kind: 'steer';
   readonly how: 'resume' | 'abort' | 'take-back' | 'unwatch';
@@ -93,13 +93,13 @@ export type SteerDialog = Question & {
 };
 
 /** Asks for the reason of planned work, or of its end. It changes no node, so it needs no yes. */
-export type WorkDialog = Question &
-  Pick<WorkRequest, 'works'> & { readonly kind: 'work'; readonly ends: boolean };
+export type MaintenanceDialog = Question &
+  Pick<MaintenanceRequest, 'works'> & { readonly kind: 'work'; readonly ends: boolean };
 
 /** A question without a plan: it has no text to type, and no pages. */
-export type PlainDialog = ShellDialog | SteerDialog | WorkDialog;
+export type PlainDialog = ShellDialog | SteerDialog | MaintenanceDialog;
 
-export type Dialog = ActionDialog | OperationDialog | PlainDialog;
+export type Dialog = ActionDialog | RolloutDialog | PlainDialog;
 
 /**
  * Keys that are ignored until the keyboard is quiet. `all`: every key, because it was typed for another program.
@@ -186,8 +186,8 @@ export type Mode = {
 
 /** An action that is a step of a rollout is reported with the rollout. */
 export type Entry =
-  | { readonly kind: 'job'; readonly job: Job }
-  | { readonly kind: 'operation'; readonly operation: Operation };
+  | { readonly kind: 'action'; readonly action: Action }
+  | { readonly kind: 'rollout'; readonly rollout: Rollout };
 
 /** What is told of now while a live console shows the past. */
 export type Present = {
@@ -223,9 +223,9 @@ export type AppState = Shown & {
   readonly inventory: Inventory;
   readonly options: JudgeOptions;
   /** Newest first. */
-  readonly jobs: readonly Job[];
+  readonly actions: readonly Action[];
   /** Newest first. */
-  readonly operations: readonly Operation[];
+  readonly rollouts: readonly Rollout[];
   /** A rollout whose console ended before it did, as the audit tells. */
   readonly cutOff?: CutOffRollout;
   /** Set while the logs view is open. */

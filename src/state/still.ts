@@ -1,5 +1,5 @@
 /** Tells when a new state is not worth a frame. Pure. */
-import { openEntries } from './jobs.ts';
+import { openEntries } from './actions.ts';
 import { type AppState, topFrame } from './state.ts';
 
 /** No number on a calm screen is older than this. */

@@ -1,6 +1,6 @@
 /** Applies the commands of keys to the state; whatever reaches beyond the state is returned as an effect. */
 
-import { operationName } from '../act/plan/rollout-text.ts';
+import { rolloutName } from '../act/plan/rollout-text.ts';
 import { actionName } from '../model/actions/action-name.ts';
 import { isVerb, type Verb } from '../model/actions/verbs.ts';
 import { pick } from '../model/pick.ts';
@@ -9,26 +9,26 @@ import type { Command, Destination } from './events.ts';
 import { liveBindings } from './keys/bindings.ts';
 import { editSearch, runLogsCommand } from './logs/reduce.ts';
 import { MAIN_VIEWS, type MainView } from './main-views.ts';
+import { maintenanceDialog } from './maintenance.ts';
 import { toggleMarks } from './marks.ts';
 import { fold, move, moveColumn, pageStep, toFirst, unfold } from './move.ts';
 import { goToNextProblem } from './next-problem.ts';
+import { type Outcome, withoutEffects, withUi } from './outcome.ts';
+import { isOwnKey, type OwnKey, runOwn } from './own-commands.ts';
+import { openReading } from './reading.ts';
+import { resolveShellNode } from './resolve-target.ts';
 import {
   hasEnded,
-  holdOperation,
+  holdRollout,
   reloadInstead,
   restOfCutOff,
-  selectedOperation,
+  selectedRollout,
   severalOf,
   singleTarget,
   verbAtBoot,
-} from './operations.ts';
-import { type Outcome, withoutEffects, withUi } from './outcome.ts';
-import { isOwnKey, type OwnKey, runOwn } from './own-commands.ts';
-import { workDialog } from './planned.ts';
-import { openReading } from './reading.ts';
-import { resolveShellNode } from './resolve-target.ts';
-import { jobPage, rowText } from './row-text.ts';
-import { nodeToWatch, selectedEvent, selectedJob, selectedQueued, selectedStep } from './rows.ts';
+} from './rollouts.ts';
+import { actionPage, rowText } from './row-text.ts';
+import { nodeToWatch, selectedAction, selectedEvent, selectedQueued, selectedStep } from './rows.ts';
 import { sortByNext } from './sort.ts';
 import {
   back,
@@ -130,7 +130,7 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
         : { state: withUi(state, { dialog: undefined }), effects: [effect] };
     }
     case 'fix':
-      return { state, effects: [{ kind: 'plan-operation', request: { verb: 'fix' } }] };
+      return { state, effects: [{ kind: 'plan-rollout', request: { verb: 'fix' } }] };
     case 'toggle':
       return withoutEffects(toggle(state));
     case 'help':
@@ -172,28 +172,28 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       );
     }
     case 'plan-work':
-      return withoutEffects(withUi(state, { dialog: workDialog(state) }));
+      return withoutEffects(withUi(state, { dialog: maintenanceDialog(state) }));
     case 'log-in':
       return { state: withUi(state, { away: true }), effects: [{ kind: 'log-in' }] };
-    case 'page-job': {
-      const page = jobPage(state);
+    case 'page-action': {
+      const page = actionPage(state);
       return page === undefined
         ? withoutEffects(state)
         : { state: withUi(state, { away: true }), effects: [{ kind: 'page', ...page }] };
     }
-    case 'cancel-job':
-      return cancelJob(state);
+    case 'cancel-action':
+      return cancelAction(state);
     case 'cancel-queued': {
       const target = selectedQueued(state)?.target;
       return target === undefined
         ? withoutEffects(state)
         : { state, effects: [{ kind: 'plan', request: { verb: 'cancel', target } }] };
     }
-    case 'hold-operation':
-      return holdOperation(state);
+    case 'hold-rollout':
+      return holdRollout(state);
     case 'continue-rollout': {
       const request = restOfCutOff(state);
-      return { state, effects: typeof request === 'string' ? [] : [{ kind: 'plan-operation', request }] };
+      return { state, effects: typeof request === 'string' ? [] : [{ kind: 'plan-rollout', request }] };
     }
     case 'mark':
       return withoutEffects(toggleMarks(state));
@@ -243,7 +243,7 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
 /** Asks for a plan for the marked rows, or for what the selected row covers or names. */
 const act = (state: AppState, verb: Verb): Outcome => {
   const several = severalOf(state, verb);
-  if (several !== undefined) return { state, effects: [{ kind: 'plan-operation', request: several }] };
+  if (several !== undefined) return { state, effects: [{ kind: 'plan-rollout', request: several }] };
   const target = singleTarget(state, verb);
   return target === undefined
     ? withoutEffects(state)
@@ -286,17 +286,15 @@ const changeBefore = (state: AppState): Destination => {
 const holdNow = (state: AppState): AppState['held'] =>
   pick(state, 'facts', 'cluster', 'fleet', 'events', 'nowMs');
 
-/** Asks before a rollout is ended, a waiting job is taken back, or a job is no longer watched. Pausing never asks. */
-const cancelJob = (state: AppState): Outcome => {
+/** Asks before a rollout is ended, a waiting action is taken back, or an action is no longer watched. Pausing never asks. */
+const cancelAction = (state: AppState): Outcome => {
   const ask = (how: SteerDialog['how'], id: string, name: string): Outcome =>
     withoutEffects(withUi(state, { dialog: { kind: 'steer', how, id, name } }));
-  const operation = selectedOperation(state);
-  if (operation !== undefined) {
-    return hasEnded(operation)
-      ? withoutEffects(state)
-      : ask('abort', operation.id, operationName(operation.plan));
+  const rollout = selectedRollout(state);
+  if (rollout !== undefined) {
+    return hasEnded(rollout) ? withoutEffects(state) : ask('abort', rollout.id, rolloutName(rollout.plan));
   }
-  const job = selectedJob(state);
-  if (job === undefined || job.outcome !== undefined) return withoutEffects(state);
-  return ask(job.phase === 'waiting' ? 'take-back' : 'unwatch', job.id, actionName(job.plan));
+  const action = selectedAction(state);
+  if (action === undefined || action.outcome !== undefined) return withoutEffects(state);
+  return ask(action.phase === 'waiting' ? 'take-back' : 'unwatch', action.id, actionName(action.plan));
 };

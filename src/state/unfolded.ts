@@ -45,7 +45,7 @@ const instancesWithSpace = ({ topology, ui }: AppState): number => {
 };
 
 /** A service that has just recovered stays unfolded, so that one that fails again and again does not move the rows. */
-const CALM_MS = 120_000;
+const SNAPSHOT_MAX_AGE_MS = 120_000;
 
 /** The services of which an instance is broken, or was until a moment ago. If a whole node fails, that is one failure. */
 const brokenServices = (state: AppState): ReadonlySet<ServiceName> => {
@@ -56,7 +56,7 @@ const brokenServices = (state: AppState): ReadonlySet<ServiceName> => {
     if (BROKEN.includes(verdict) && at?.reachable && at.overdue === undefined) found.add(service);
   }
   for (const { atMs, subject, from } of events) {
-    if (nowMs - atMs > CALM_MS) break;
+    if (nowMs - atMs > SNAPSHOT_MAX_AGE_MS) break;
     if (subject.kind === 'instance' && from !== undefined && BROKEN.includes(from))
       found.add(subject.service);
   }

@@ -2,12 +2,12 @@
 
 import type { ComponentType } from 'react';
 import type { ViewId } from '../state/state.ts';
+import { ActionsView } from './actions/actions-view.tsx';
 import { DetailView } from './detail/subject-page.tsx';
 import { EventsView } from './events/events-view.tsx';
 import { FirstBootView } from './first-boot/first-boot-view.tsx';
 import { HelpView } from './help/help-view.tsx';
 import { ImpactView } from './impact/impact-view.tsx';
-import { JobsView } from './jobs/jobs-view.tsx';
 import { LogsView } from './logs/logs-view.tsx';
 import { NodesView } from './nodes/nodes-view.tsx';
 import { ReadingView } from './reading/reading-view.tsx';
@@ -26,7 +26,7 @@ export const VIEWS: Readonly<Record<ViewId, Entry>> = {
   tree: { name: 'Tree', View: HomeView },
   nodes: { name: 'Nodes', View: NodesView },
   events: { name: 'Events, newest first', View: EventsView },
-  jobs: { name: 'Jobs', View: JobsView },
+  actions: { name: 'Actions', View: ActionsView },
   'first-boot': { name: 'First boot', View: FirstBootView },
   impact: { name: 'Impact', View: ImpactView },
   units: { name: 'Units', View: UnitsView },

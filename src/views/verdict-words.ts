@@ -1,13 +1,13 @@
 /** Maps verdicts and other states to texts and colours, for all views. */
 
 import type { Tone } from '../hooks/screen/theme.ts';
-import type { Job, JobOutcome } from '../model/action.ts';
+import type { Action, ActionOutcome } from '../model/action.ts';
 import { isPowerless } from '../model/actions/permissions.ts';
 import type { CapabilityStatus, Cluster, InstanceState, PushedEvents, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { isMute } from '../model/lookup.ts';
 import type { LinkState, NodeRights } from '../model/observation.ts';
-import type { Operation } from '../model/rollout.ts';
+import type { Rollout } from '../model/rollout.ts';
 
 /** The order in which verdicts are counted. */
 export const WORST_FIRST: readonly Verdict[] = [
@@ -71,7 +71,7 @@ export const linkLabel = (
   }
 };
 
-const OUTCOME_VERDICTS: Readonly<Record<JobOutcome, Verdict>> = {
+const OUTCOME_VERDICTS: Readonly<Record<ActionOutcome, Verdict>> = {
   succeeded: 'ok',
   failed: 'down',
   'not-healthy': 'down',
@@ -82,17 +82,17 @@ const OUTCOME_VERDICTS: Readonly<Record<JobOutcome, Verdict>> = {
 };
 
 /** The verdict whose mark an action gets. A running action looks like something that is starting. */
-export const jobVerdict = (job: Job): Verdict =>
-  job.outcome === undefined ? 'starting' : OUTCOME_VERDICTS[job.outcome];
+export const actionVerdict = (action: Action): Verdict =>
+  action.outcome === undefined ? 'starting' : OUTCOME_VERDICTS[action.outcome];
 
 /** The colour of the text about an action: only good and bad outcomes are coloured. */
-export const jobTone = (job: Job): Tone => {
-  const verdict = jobVerdict(job);
+export const actionTone = (action: Action): Tone => {
+  const verdict = actionVerdict(action);
   return verdict === 'ok' || verdict === 'down' ? verdict : 'plain';
 };
 
 /** The verdict whose mark a rollout gets. */
-export const operationVerdict = ({ state, steps }: Operation): Verdict => {
+export const rolloutVerdict = ({ state, steps }: Rollout): Verdict => {
   switch (state) {
     case 'running':
     case 'gate':
@@ -103,7 +103,7 @@ export const operationVerdict = ({ state, steps }: Operation): Verdict => {
       return 'ok';
     case 'stopped':
       // A rollout that was ended by hand, or refused before anything ran, has broken nothing.
-      return steps.some((step) => step.state === 'ended' && jobVerdict(step.job) !== 'ok') ||
+      return steps.some((step) => step.state === 'ended' && actionVerdict(step.action) !== 'ok') ||
         steps.every((step) => step.state === 'ended')
         ? 'down'
         : 'unknown';
@@ -112,7 +112,7 @@ export const operationVerdict = ({ state, steps }: Operation): Verdict => {
   }
 };
 
-export const operationTone = (operation: Operation): Tone => {
-  const verdict = operationVerdict(operation);
+export const rolloutTone = (rollout: Rollout): Tone => {
+  const verdict = rolloutVerdict(rollout);
   return verdict === 'ok' || verdict === 'down' || verdict === 'degraded' ? verdict : 'plain';
 };

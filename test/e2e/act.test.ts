@@ -407,8 +407,8 @@ describe('several targets', () => {
       expect(after.every((run, index) => run !== before[index])).toBe(true);
       const outcomes = (await cluster.audit()).map(({ phase, outcome }) => [phase, outcome]);
       expect(outcomes.filter(([phase]) => phase === 'outcome')).toHaveLength(3);
-      expect(outcomes[0]?.[0]).toBe('operation-begin');
-      expect(outcomes.at(-1)).toEqual(['operation-end', 'done']);
+      expect(outcomes[0]?.[0]).toBe('rollout-begin');
+      expect(outcomes.at(-1)).toEqual(['rollout-end', 'done']);
     } finally {
       await cluster.stop();
     }
@@ -444,10 +444,10 @@ describe('several targets', () => {
       expect(await child.ended).toBe(130);
       expect(child.said()).toMatch(/\ncancelled after .*not started node0\d/);
       expect(await cluster.audit()).toMatchObject([
-        { phase: 'operation-begin' },
+        { phase: 'rollout-begin' },
         { phase: 'intent' },
         { phase: 'outcome', outcome: 'cancelled' },
-        { phase: 'operation-end', outcome: 'stopped' },
+        { phase: 'rollout-end', outcome: 'stopped' },
       ]);
     } finally {
       child.kill('SIGKILL');

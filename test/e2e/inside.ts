@@ -29,15 +29,15 @@ const sink = (): { readonly stream: NodeJS.WriteStream; readonly text: () => str
  */
 export const runInside = async (words: readonly string[]): Promise<ProgramEnd> => {
   const [out, err] = [sink(), sink()];
-  const surroundings = {
+  const environment = {
     ...{ env: { ...process.env, XDG_STATE_HOME: usedStateHome() }, cwd: repository, home: homedir() },
     ...{ stdout: out.stream, stderr: err.stream },
   };
   const exitCode = await runArgs(words, {
-    ...surroundings,
+    ...environment,
     version: 'inside',
     begin: () => ({
-      ...surroundings,
+      ...environment,
       stdin: Readable.from([]) as unknown as NodeJS.ReadStream,
       clock: systemClock,
       random: Math.random,

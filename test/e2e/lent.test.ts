@@ -23,7 +23,7 @@ afterEach(() => {
 });
 
 describe('the pager for an action', () => {
-  /** Opens the jobs view with one finished action. */
+  /** Opens the actions view with one finished action. */
   const open = async (env: Record<string, string>): Promise<ProcessSession> => {
     const session = launch({ args: ['--config', cluster.configFile], columns: 160, env });
     sessions.push(session);
@@ -65,7 +65,7 @@ describe('the pager for an action', () => {
     await expect.poll(refused, { interval: 1000 }).toBe(true);
     expect(isAlive(session.pid)).toBe(true);
     session.press('\r', 'q');
-    await session.until((now) => /^─ .*4 jobs/m.test(now) && now.includes('ACTION'));
+    await session.until((now) => /^─ .*4 actions/m.test(now) && now.includes('ACTION'));
     expect(pagesOf(session.pid)).toEqual([]);
     expect(await sshMastersOf(session.pid)).toEqual(masters);
     await quit(session);

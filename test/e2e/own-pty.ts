@@ -78,12 +78,12 @@ export const runInPty = async (
     stopped,
   }: { readonly env: NodeJS.ProcessEnv; readonly cwd: string; readonly stopped: AbortSignal },
 ): Promise<number> => {
-  const surroundings = { ...{ env, cwd, home: homedir() }, ...{ stdout, stderr: stdout } };
+  const environment = { ...{ env, cwd, home: homedir() }, ...{ stdout, stderr: stdout } };
   const code = await runArgs(words, {
-    ...surroundings,
+    ...environment,
     version: 'inside',
     begin: () => ({
-      ...surroundings,
+      ...environment,
       ...{ stdin, clock: systemClock, random: Math.random, stopped },
       takeCrashes: () => {},
       takeInterrupts: () => {},

@@ -206,7 +206,7 @@ const WAY: Readonly<
   tree: [],
   nodes: ['view-nodes'],
   events: ['view-events'],
-  jobs: ['view-jobs'],
+  actions: ['view-actions'],
   'first-boot': ['view-first-boot'],
   impact: ['view-impact'],
   units: ['view-units'],
@@ -337,10 +337,10 @@ describe('every key', () => {
       await settled(app);
       expect(watched.changing()).toEqual([]);
       // The runner received an action of every verb, and refused it.
-      const { jobs } = app.store.getState();
-      expect(new Set(jobs.map(({ plan }) => plan.verb))).toEqual(new Set(VERBS));
-      expect(new Set(jobs.map(({ outcome }) => outcome))).toEqual(new Set(['refused']));
-      expect(new Set(jobs.map(({ words }) => words))).toEqual(
+      const { actions } = app.store.getState();
+      expect(new Set(actions.map(({ plan }) => plan.verb))).toEqual(new Set(VERBS));
+      expect(new Set(actions.map(({ outcome }) => outcome))).toEqual(new Set(['refused']));
+      expect(new Set(actions.map(({ words }) => words))).toEqual(
         new Set(['read-only: nothing is changed from this console']),
       );
       expect(existsSync(config.audit.file)).toBe(false);

@@ -70,7 +70,7 @@ describe('actions that must not run', () => {
   const atFull = (text: string): string => text.replace(/^audit:.*$/mu, 'audit: { file: /dev/full }');
 
   it.each<[why: string, spoil: (file: string) => void, reason: RegExp, config?: (text: string) => string]>([
-    ['it is a directory', (file) => mkdirSync(file), /illegal operation on a directory/],
+    ['it is a directory', (file) => mkdirSync(file), /illegal rollout on a directory/],
     ['the disk is full', () => {}, /no space left on device/, atFull],
     [
       'it is a link to somewhere else',

@@ -80,7 +80,7 @@ describe('a first-boot step that fails', () => {
     await session.until(healthy);
   });
 
-  it('has its rerun listed in the jobs view with both commands', async () => {
+  it('has its rerun listed in the actions view with both commands', async () => {
     session.press('4');
     const text = await session.until(/outcome +done in/);
     expect(text).toMatch(/ran +ssh -F/);

@@ -25,7 +25,7 @@ const roll = async (session: Session): Promise<void> => {
 const ended = async (cluster: DemoCluster): Promise<readonly AuditLine[]> => {
   for (;;) {
     const records = await cluster.audit();
-    if (ofPhase(records, 'operation-end').length > 0) return records;
+    if (ofPhase(records, 'rollout-end').length > 0) return records;
     await new Promise((resolve) => setImmediate(resolve));
   }
 };
@@ -76,12 +76,12 @@ describe('a rolling restart', () => {
       );
       // Each restart has ended before the next one begins.
       expect(records.map(({ phase }) => phase)).toEqual([
-        'operation-begin',
+        'rollout-begin',
         ...Array.from({ length: 3 }, () => ['intent', 'outcome']).flat(),
-        'operation-end',
+        'rollout-end',
       ]);
-      const [begin] = ofPhase(records, 'operation-begin');
-      expect(new Set(records.map(({ operation, id }) => operation ?? id))).toEqual(new Set([begin?.id]));
+      const [begin] = ofPhase(records, 'rollout-begin');
+      expect(new Set(records.map(({ rollout, id }) => rollout ?? id))).toEqual(new Set([begin?.id]));
     },
     RESTART_MS + 30_000,
   );
@@ -112,7 +112,7 @@ describe('a rolling restart whose second node does not come back', () => {
         'chainfire@node02',
         'chainfire@node03',
       ]);
-      const [end] = ofPhase(records, 'operation-end');
+      const [end] = ofPhase(records, 'rollout-end');
       expect(end).toMatchObject({ outcome: 'stopped' });
       expect(end?.words).toMatch(/^stopped: node03: .+; done node02; not started node01 \(leader\)$/);
       const text = await session.until(/node01 +· not started/);

@@ -87,7 +87,7 @@ it('docs/incident.md: from the outage to the report', async () => {
   await press('y', /Ctrl-Y is yes: this key may be part of a text/u);
   expect(await cluster.audit()).toEqual([]);
   await sayYes(session);
-  await session.until(/\d of 4 .*4 jobs/u);
+  await session.until(/\d of 4 .*4 actions/u);
   await press('4', /rerun chainfire@node02 .*recovered in/u);
   await session.until(/All 9 services on 3 nodes are healthy[\s\S]*fix the cluster .*4 steps done/u, 90_000);
 

@@ -84,7 +84,8 @@ describe("the operator's own keys", () => {
     expect(footer()).toContain('Z restart');
     if (columns >= 60) expect(footer()).toContain('tab next problem');
     expect(footer()).not.toMatch(/ [rn!] /u);
-    if (columns >= 60) expect(screen.text()).toContain('1 tree  Alt-n nodes  3 events  4 jobs  N next steps');
+    if (columns >= 60)
+      expect(screen.text()).toContain('1 tree  Alt-n nodes  3 events  4 actions  N next steps');
     expect(screen.text()).not.toContain('6 impact');
     await screen.press('\u0018');
     if (columns >= 60) expect(screen.text()).toContain('Ctrl-X shows');

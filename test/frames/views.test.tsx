@@ -1,11 +1,11 @@
 /** Compares the views at three sizes, in a terminal emulator, with the files in __snapshots__. */
 import { describe, expect, it } from 'vitest';
-import { planOperation } from '../../src/act/rollout/plan.ts';
+import { planRollout } from '../../src/act/rollout/plan.ts';
 import type { ThemeOptions } from '../../src/hooks/screen/theme.ts';
-import type { Job } from '../../src/model/action.ts';
+import type { Action } from '../../src/model/action.ts';
 import type { JsonScalar } from '../../src/model/checks/check-kind.ts';
 import type { FeedName, Observation } from '../../src/model/observation.ts';
-import type { OperationStep } from '../../src/model/rollout.ts';
+import type { RolloutStep } from '../../src/model/rollout.ts';
 import { expectedTargets } from '../../src/model/topology/graph.ts';
 import { presentOf } from '../../src/state/past.ts';
 import type { Mode } from '../../src/state/state.ts';
@@ -28,9 +28,9 @@ const SIZES = [
 ] as const;
 
 /** Adds three actions in different states to a store that can plan. */
-const withJobs = (store: AppStore): void => {
+const withActions = (store: AppStore): void => {
   withPlanner(store);
-  const ended: readonly (readonly [Partial<Job>, string])[] = [
+  const ended: readonly (readonly [Partial<Action>, string])[] = [
     [
       { phase: 'done', outcome: 'failed', endedAtMs: NOW_MS - 90_000 },
       'failed, exit 1: sudo: a password is required',
@@ -50,8 +50,8 @@ const withJobs = (store: AppStore): void => {
   for (const [index, [change, words]] of ended.entries()) {
     const startedAtMs = NOW_MS - 96_000 + index * 36_000;
     store.dispatch({
-      kind: 'job',
-      job: { id: String(index), plan, phase: 'running', startedAtMs, words, ...change },
+      kind: 'action',
+      action: { id: String(index), plan, phase: 'running', startedAtMs, words, ...change },
     });
   }
 };
@@ -69,9 +69,9 @@ const inThePast = (store: AppStore): void => {
 };
 
 /** Adds a rolling restart: one step has ended, one is not healthy yet, and the leader's step comes last. */
-const withOperation = (store: AppStore): void => {
+const withRollout = (store: AppStore): void => {
   const { cluster } = store.getState();
-  const plan = planOperation({
+  const plan = planRollout({
     verb: 'restart',
     targets: ['node01', 'node02', 'node03'].map((node) => ({ kind: 'instance', service: 'chainfire', node })),
     name: 'chainfire on 3 nodes',
@@ -81,9 +81,9 @@ const withOperation = (store: AppStore): void => {
   });
   const words = ['recovered in 12 s: active after 2 s, healthy 10 s later', 'active, not healthy yet'];
   const brief = ['recovered in 12 s'];
-  const steps = plan.steps.map((step, index): OperationStep => {
+  const steps = plan.steps.map((step, index): RolloutStep => {
     const startedAtMs = NOW_MS - 40_000 + index * 31_000;
-    const job = {
+    const action = {
       id: `s${index}`,
       plan: step.plan,
       startedAtMs,
@@ -94,22 +94,22 @@ const withOperation = (store: AppStore): void => {
       return {
         ...step,
         state: 'ended',
-        job: { ...job, phase: 'done', outcome: 'succeeded' },
+        action: { ...action, phase: 'done', outcome: 'succeeded' },
         note: 'leader moved to node02',
       };
     }
     if (index > 1) return { ...step, state: 'waiting' };
-    const part = { operation: 'o1', step: 2, of: 3 };
-    store.dispatch({ kind: 'job', job: { ...job, part, phase: 'watching' } });
+    const part = { rollout: 'o1', step: 2, of: 3 };
+    store.dispatch({ kind: 'action', action: { ...action, part, phase: 'watching' } });
     return { ...step, state: 'running' };
   });
-  const operation = { id: 'o1', plan, steps, startedAtMs: NOW_MS - 41_000 } as const;
-  store.dispatch({ kind: 'operation', operation: { ...operation, state: 'running', words: '' } });
+  const rollout = { id: 'o1', plan, steps, startedAtMs: NOW_MS - 41_000 } as const;
+  store.dispatch({ kind: 'rollout', rollout: { ...rollout, state: 'running', words: '' } });
 };
 
 /** Adds one action in the state that `change` gives. */
 const withJob =
-  (change: Partial<Job>) =>
+  (change: Partial<Action>) =>
   (store: AppStore): void => {
     const { cluster } = store.getState();
     const plan = planRestart({
@@ -117,13 +117,20 @@ const withJob =
       instance: 'chainfire@node02',
       sudo: true,
     });
-    const job: Job = { id: '1', plan, phase: 'running', startedAtMs: NOW_MS - 7000, words: '', ...change };
-    store.dispatch({ kind: 'job', job });
+    const action: Action = {
+      id: '1',
+      plan,
+      phase: 'running',
+      startedAtMs: NOW_MS - 7000,
+      words: '',
+      ...change,
+    };
+    store.dispatch({ kind: 'action', action });
   };
 
 const withHint = (store: AppStore): void => store.dispatch({ kind: 'hint', isShown: true });
 
-const withHintAndJob = (store: AppStore): void => {
+const withHintAndAction = (store: AppStore): void => {
   withHint(store);
   withJob({})(store);
 };
@@ -282,27 +289,27 @@ const SHOTS: readonly Shot[] = [
   { name: 'tree-refused', situation: 'healthy', keys: ['R'] },
   { name: 'tree-marked', situation: 'healthy', keys: ['l', ' '] },
   { name: 'nodes-marked', situation: 'healthy', keys: ['2', 'l', ' ', 'j', ' '] },
-  { name: 'confirm-operation', situation: 'healthy', keys: ['r'], prepare: withPlanner },
-  { name: 'confirm-operation-stop', situation: 'healthy', keys: [' ', 'x'], prepare: withPlanner },
+  { name: 'confirm-rollout', situation: 'healthy', keys: ['r'], prepare: withPlanner },
+  { name: 'confirm-rollout-stop', situation: 'healthy', keys: [' ', 'x'], prepare: withPlanner },
   {
-    name: 'confirm-operation-recent',
+    name: 'confirm-rollout-recent',
     situation: 'quorum-lost',
     keys: ['!', 'g', 'j', 'r'],
     prepare: (store) => withPlanner(store, ['alice restarted flaredb@node02 3 m ago: recovered in 6 s']),
   },
   {
-    name: 'confirm-operation-partly',
+    name: 'confirm-rollout-partly',
     situation: 'quorum-lost',
     keys: ['2', 'l', ' ', 'j', ' ', 'j', ' ', 'x'],
     prepare: withPlanner,
   },
   {
-    name: 'confirm-operation-refused',
+    name: 'confirm-rollout-refused',
     situation: 'node-lost',
     keys: ['2', 'j', 'l', ' ', 'l', ' ', 'r'],
     prepare: withPlanner,
   },
-  { name: 'jobs-operation', situation: 'healthy', keys: ['4'], prepare: withOperation },
+  { name: 'actions-rollout', situation: 'healthy', keys: ['4'], prepare: withRollout },
   { name: 'tree-flags', situation: 'healthy', keys: ['p'], prepare: insecure },
   { name: 'nodes', situation: 'quorum-lost', keys: ['2', 'j', 'l'] },
   { name: 'nodes-by-tag', situation: 'quorum-lost', keys: ['2', 't', 'j', 'l'], prepare: withTags },
@@ -315,7 +322,7 @@ const SHOTS: readonly Shot[] = [
   { name: 'nodes-two-hundred', situation: 'two-hundred-nodes', keys: ['2'] },
   { name: 'nodes-two-hundred-unfolded', situation: 'two-hundred-nodes', keys: ['2', ENTER, 'j'] },
   { name: 'events', situation: 'quorum-lost', keys: ['3', 'j'] },
-  { name: 'events-actions', situation: 'healthy', keys: ['3'], prepare: withJobs },
+  { name: 'events-actions', situation: 'healthy', keys: ['3'], prepare: withActions },
   { name: 'events-none', situation: 'unseen', keys: ['3'] },
   { name: 'past', situation: 'quorum-lost', mode: PAST, prepare: inThePast },
   {
@@ -327,9 +334,9 @@ const SHOTS: readonly Shot[] = [
     sizes: SMALL,
   },
   { name: 'past-events', situation: 'quorum-lost', keys: ['3'], mode: PAST, prepare: inThePast },
-  { name: 'jobs', situation: 'healthy', keys: ['4'], prepare: withJobs },
-  { name: 'jobs-none', situation: 'healthy', keys: ['4'] },
-  { name: 'job-running', situation: 'healthy', prepare: withJob({}) },
+  { name: 'actions', situation: 'healthy', keys: ['4'], prepare: withActions },
+  { name: 'actions-none', situation: 'healthy', keys: ['4'] },
+  { name: 'action-running', situation: 'healthy', prepare: withJob({}) },
   {
     name: 'job-ended',
     situation: 'healthy',
@@ -344,7 +351,7 @@ const SHOTS: readonly Shot[] = [
   { name: 'confirm-offered', situation: 'degraded-dns', keys: ['n', 'r'], prepare: withPlanner },
   { name: 'confirm-safer', situation: 'quorum-lost', keys: ['2', 'j', 'l', 'l', 'r'], prepare: withPlanner },
   { name: 'hint', situation: 'quorum-lost', prepare: withHint },
-  { name: 'hint-job', situation: 'healthy', prepare: withHintAndJob, sizes: SMALL },
+  { name: 'hint-action', situation: 'healthy', prepare: withHintAndAction, sizes: SMALL },
   { name: 'help', situation: 'healthy', keys: ['?'] },
   { name: 'help-search', situation: 'healthy', keys: ['?', '/', 'node shell'], sizes: SMALL },
   { name: 'help-found', situation: 'healthy', keys: ['?', '/', 'restart', ENTER] },
@@ -465,7 +472,7 @@ const SHOTS: readonly Shot[] = [
     mode: { banner: PRODUCTION },
   },
   {
-    name: 'confirm-reason-operation',
+    name: 'confirm-reason-rollout',
     situation: 'healthy',
     keys: ['r', 'new certificate', ENTER],
     prepare: withPlanner,

@@ -11,13 +11,13 @@ export const withPlanner = (store: AppStore, recent: readonly string[] = []): re
   const effects: Effect[] = [];
   store.onEffect((effect) => {
     effects.push(effect);
-    if (effect.kind !== 'plan' && effect.kind !== 'plan-operation') return;
+    if (effect.kind !== 'plan' && effect.kind !== 'plan-rollout') return;
     const known = { cluster: store.getState().cluster, sudo: true };
     if (effect.kind === 'plan') {
       store.dispatch({ kind: 'planned', plan: planAction({ ...effect.request, ...known }), recent });
     } else {
       store.dispatch({
-        kind: 'planned-operation',
+        kind: 'planned-rollout',
         plan: planSeveral({ ...effect.request, ...known }),
         recent,
       });

@@ -27,7 +27,7 @@ export type Servers = {
   ) => Promise<Listening>;
   /** On any free port, unless one is named. */
   readonly tcp: (onSocket: (socket: Socket) => void, host?: string, port?: number) => Promise<Listening>;
-  /** `reply` sends datagrams back to the asker. */
+  /** `reply` sends datagrams back to the collector. */
   readonly udp: (
     onMessage: (message: Buffer, reply: (answer: Buffer) => void) => void,
     host?: string,

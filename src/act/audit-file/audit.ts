@@ -103,7 +103,7 @@ const quoted = (text: string): string => (/^[\w@.:/-]+$/u.test(text) ? text : JS
 
 /** Formats a record for the system log, most important fields first because the end may be cut off. */
 const syslogText = (record: AuditRecord, { name, sudoUser }: Operator): string => {
-  const isEnd = record.phase === 'outcome' || record.phase === 'operation-end';
+  const isEnd = record.phase === 'outcome' || record.phase === 'rollout-end';
   const pairs: readonly (readonly [string, string | undefined])[] = [
     ['user', name],
     ['sudo_user', sudoUser],
@@ -112,7 +112,7 @@ const syslogText = (record: AuditRecord, { name, sudoUser }: Operator): string =
     ['id', record.id],
     ['reason', 'reason' in record ? record.reason : undefined],
     ['words', isEnd ? record.words : undefined],
-    ['targets', record.phase === 'operation-begin' ? record.targets.join(' ') : undefined],
+    ['targets', record.phase === 'rollout-begin' ? record.targets.join(' ') : undefined],
     [
       'commands',
       record.phase === 'intent' ? record.commands.map((words) => words.join(' ')).join('; ') : undefined,

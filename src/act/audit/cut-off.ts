@@ -4,7 +4,7 @@ import { isVerb, type Verb } from '../../model/actions/verbs.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { operationName } from '../plan/rollout-text.ts';
+import { rolloutName } from '../plan/rollout-text.ts';
 import { type AuditEntry, isOfCluster, nodeOfTarget, type Writer } from './model.ts';
 
 export type CutOffRollout = {
@@ -74,4 +74,4 @@ export const leftText = (rollout: CutOffRollout): string => {
 };
 
 /** "restart chainfire on 3 nodes was cut off". */
-export const cutOffText = (rollout: CutOffRollout): string => `${operationName(rollout)} was cut off`;
+export const cutOffText = (rollout: CutOffRollout): string => `${rolloutName(rollout)} was cut off`;

@@ -1,5 +1,5 @@
 /** Types of the audit log: the records as they are written, and the entries that are read back. */
-import type { JobOutcome, QuorumForecast, Verb } from '../../model/action.ts';
+import type { ActionOutcome, QuorumForecast, Verb } from '../../model/action.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { partsOf } from '../../model/resource-ref.ts';
@@ -34,13 +34,13 @@ type ActionCommon = {
   /** The reason that the operator typed. */
   readonly reason?: string;
   /** The id of the rollout that this action is a step of; absent for a single action. */
-  readonly operation?: string;
+  readonly rollout?: string;
   /** "step 2 of 3". */
   readonly step?: string;
 };
 
 /** A rollout: one verb over several targets. Each step has its own records. */
-type OperationCommon = {
+type RolloutCommon = {
   readonly id: string;
   readonly ts: string;
   readonly cluster: string;
@@ -54,10 +54,10 @@ type OperationCommon = {
   readonly reason?: string;
 };
 
-export type OperationRecord =
-  | (OperationCommon & { readonly phase: 'operation-begin' })
-  | (OperationCommon & {
-      readonly phase: 'operation-end';
+export type RolloutRecord =
+  | (RolloutCommon & { readonly phase: 'rollout-begin' })
+  | (RolloutCommon & {
+      readonly phase: 'rollout-end';
       readonly outcome: 'done' | 'stopped';
       readonly words: string;
       readonly durationMs: number;
@@ -94,7 +94,7 @@ export type ShellRecord = {
 type Invocations = Readonly<Record<UnitName, string>>;
 
 /** Planned work begins or ends. Nothing is sent, so there is no intent. */
-type WorkRecord = Pick<ActionCommon, 'id' | 'ts' | 'cluster' | 'target' | 'node' | 'reason'> & {
+type MaintenanceRecord = Pick<ActionCommon, 'id' | 'ts' | 'cluster' | 'target' | 'node' | 'reason'> & {
   readonly phase: 'outcome';
   readonly verb: 'plan-work' | 'end-work';
   readonly outcome: 'succeeded';
@@ -107,9 +107,9 @@ type WorkRecord = Pick<ActionCommon, 'id' | 'ts' | 'cluster' | 'target' | 'node'
 };
 
 export type AuditRecord =
-  | WorkRecord
+  | MaintenanceRecord
   | ShellRecord
-  | OperationRecord
+  | RolloutRecord
   | (ActionCommon & {
       readonly phase: 'intent';
       readonly takesAlong: readonly UnitName[];
@@ -124,7 +124,7 @@ export type AuditRecord =
     })
   | (ActionCommon & {
       readonly phase: 'outcome';
-      readonly outcome: JobOutcome;
+      readonly outcome: ActionOutcome;
       readonly words: string;
       /** The exit code of the command on the node; absent when it did not return. */
       readonly exitCode?: number;
@@ -202,7 +202,7 @@ export type AuditEntry = RecordIdentity & {
   readonly writer?: Writer;
   readonly reason?: string;
   /** The id of the rollout that it is a step of. */
-  readonly operation?: string;
+  readonly rollout?: string;
   readonly commands: readonly (readonly string[])[];
   readonly commandLines: readonly string[];
   readonly takesAlong: readonly UnitName[];

@@ -56,7 +56,7 @@ const endOf = (fields: Fields, atMs: number): AuditEnd => ({
 const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
   const node: NodeName = text(fields.node);
   const writer = writerOf(fields);
-  const [reason, operation] = [text(fields.reason), text(fields.operation)];
+  const [reason, rollout] = [text(fields.reason), text(fields.rollout)];
   return {
     id,
     atMs,
@@ -72,7 +72,7 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     user: operatorOf(fields.user),
     writer,
     ...(reason === '' ? {} : { reason }),
-    ...(operation === '' ? {} : { operation }),
+    ...(rollout === '' ? {} : { rollout }),
     commands: items(fields.commands).map(texts),
     commandLines: texts(fields.commandLines),
     takesAlong: texts(fields.takesAlong),
@@ -104,7 +104,7 @@ const parse = (line: string): Parsed | undefined => {
  */
 const START = '{"v":';
 
-/** Single actions have `intent` and `outcome`; rollouts have `operation-begin` and `operation-end`. */
+/** Single actions have `intent` and `outcome`; rollouts have `rollout-begin` and `rollout-end`. */
 const BEGINS = /^(?:intent|[a-z]+-begin)$/u;
 const ENDS = /^(?:outcome|[a-z]+-end)$/u;
 

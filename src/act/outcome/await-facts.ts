@@ -5,7 +5,7 @@ import type { RecoveryStatus } from './recovery-status.ts';
 /** How often the facts are checked without an update; each update is checked at once. */
 const TICK_MS = 250;
 /** How often a new poll is requested while waiting, because a poller that has backed off would show the end late. */
-const NUDGE_MS = 1000;
+const POLL_EVERY_MS = 1000;
 /** When the wall clock falls this far behind the monotonic one, it was set back. */
 const SET_BACK_MS = 100;
 
@@ -13,28 +13,28 @@ export type FactsSource = {
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;
   /** Requests a poll now. */
-  readonly nudge: () => void;
+  readonly pollNow: () => void;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 };
 
 export type WaitStep<End> =
   | { readonly kind: 'end'; readonly end: End }
-  /** `calm`: what is waited for has happened, and polls at their normal interval are enough. */
-  | { readonly kind: 'open'; readonly calm: boolean };
+  /** `isIdle`: what is waited for has happened, and polls at their normal interval are enough. */
+  | { readonly kind: 'open'; readonly isIdle: boolean };
 
 /**
  * Calls `turn` until it ends or the signal aborts. `turn` gets the monotonic time and the wall time from which polls
  * count. `isSetBack` is true once after the wall clock was set back: polls from before and after cannot be compared.
  */
 export const awaitFacts = <End>(
-  { subscribe, nudge, clock, signal }: FactsSource,
+  { subscribe, pollNow, clock, signal }: FactsSource,
   sinceMs: number,
   turn: (nowMs: number, sinceMs: number, isSetBack: boolean) => WaitStep<End>,
 ): Promise<End | 'cancelled'> =>
   new Promise((resolve) => {
     let countsFromMs = sinceMs;
-    let nudgedMs = Number.NEGATIVE_INFINITY;
+    let polledMs = Number.NEGATIVE_INFINITY;
     let wallAheadMs = clock.now() - clock.monotonic();
 
     const end = (result: End | 'cancelled'): void => {
@@ -58,9 +58,9 @@ export const awaitFacts = <End>(
         end(result.end);
         return;
       }
-      if (!result.calm && nowMs - nudgedMs >= NUDGE_MS) {
-        nudgedMs = nowMs;
-        nudge();
+      if (!result.isIdle && nowMs - polledMs >= POLL_EVERY_MS) {
+        polledMs = nowMs;
+        pollNow();
       }
     };
     const timer = setInterval(check, TICK_MS);
@@ -122,6 +122,6 @@ export const watchRecovery = <S extends RecoveryStatus>(
     return status.hopeless === true || clock.served() - startedMs >= patienceMs
       ? { kind: 'end', end: { kind: 'late', status, sign } }
       : // When only the confirming poll is missing, it is requested, because the next regular one may be far off.
-        { kind: 'open', calm: healthy !== undefined && nowMs - healthy.fromMs < stableMs };
+        { kind: 'open', isIdle: healthy !== undefined && nowMs - healthy.fromMs < stableMs };
   });
 };

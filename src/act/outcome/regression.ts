@@ -9,7 +9,7 @@ import { pause } from '../../lib/pause.ts';
 import type { Plan, Verb } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Socket } from '../../model/inquiry.ts';
+import type { Socket } from '../../model/diagnostics.ts';
 import { unitOn } from '../../model/lookup.ts';
 import type { LogLine } from '../../model/observation.ts';
 import { sentenceList } from '../../model/text/durations.ts';

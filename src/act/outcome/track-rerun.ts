@@ -133,7 +133,7 @@ const trackRun = async (options: RunnerOptions, tracked: Tracking): Promise<RunE
     const status = runStatus(options.cluster().facts, { ...sought, sinceMs: since });
     if (status.kind === 'failed' && isLogDue(options.cluster().facts, plan, status.unit)) {
       failedMs ??= nowMs;
-      if (nowMs - failedMs < LOG_DUE_MS) return { kind: 'open', calm: true };
+      if (nowMs - failedMs < LOG_DUE_MS) return { kind: 'open', isIdle: true };
     }
     if (status.kind !== 'open') return { kind: 'end', end: { kind: 'seen', status } };
     if (clock.served() - fromMs >= timeoutMs) {
@@ -147,7 +147,7 @@ const trackRun = async (options: RunnerOptions, tracked: Tracking): Promise<RunE
     }
     const elapsed = formatElapsed(clock.monotonic() - sent.monotonicMs);
     say(`${lostText(lost)}${status.words}, ${elapsed}`, status.words);
-    return { kind: 'open', calm: false };
+    return { kind: 'open', isIdle: false };
   });
 };
 

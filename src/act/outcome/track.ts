@@ -73,7 +73,7 @@ const awaitGoal = async (options: RunnerOptions, tracked: Tracking, goal: Goal):
       return { kind: 'end', end: goal.end(units, seen) };
     const why = open === undefined ? NO_DATA : goal.waitsFor(open);
     say(`${lostText(lost)}${why}, ${formatElapsed(clock.monotonic() - sent.monotonicMs)}`, why);
-    return { kind: 'open', calm: false };
+    return { kind: 'open', isIdle: false };
   });
   return end === 'cancelled' ? CANCELLED : end;
 };

@@ -1,7 +1,7 @@
 /**
  * Shared by the tracking of all verbs: the time from which polls count, how to wait for them, and the possible results.
  */
-import type { JobOutcome, Plan } from '../../model/action.ts';
+import type { ActionOutcome, Plan } from '../../model/action.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
@@ -16,7 +16,7 @@ import { factsIn, isNewRun } from './unit-run.ts';
 export type Moment = { readonly wallMs: number; readonly monotonicMs: number };
 
 export type End = {
-  readonly outcome: JobOutcome;
+  readonly outcome: ActionOutcome;
   readonly words: string;
   /** `words` without details. */
   readonly brief?: string;
@@ -47,7 +47,7 @@ export const CANCELLED: End = { outcome: 'cancelled', words: STOPPED_WATCHING, i
 
 export const sourceOf = (options: RunnerOptions, { plan, signal }: Tracking): FactsSource => ({
   subscribe: options.subscribe,
-  nudge: () => options.nudge(plan.target.node),
+  pollNow: () => options.pollNow(plan.target.node),
   clock: options.clock,
   signal,
 });

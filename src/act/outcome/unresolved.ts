@@ -3,7 +3,7 @@
  * connection was lost. Compares the units' present runs with those before the command. Pure.
  */
 
-import type { JobOutcome } from '../../model/action.ts';
+import type { ActionOutcome } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -46,7 +46,7 @@ export type Finding =
   | { readonly kind: 'elsewhere'; readonly words: string }
   | {
       readonly kind: 'found';
-      readonly outcome: JobOutcome;
+      readonly outcome: ActionOutcome;
       readonly words: string;
       readonly runs: ReadonlyMap<UnitName, string>;
     };
@@ -140,7 +140,7 @@ const unhealthy = (
 };
 
 const found = (
-  outcome: JobOutcome,
+  outcome: ActionOutcome,
   words: string,
   runs: ReadonlyMap<UnitName, string> = new Map(),
 ): Finding => ({ kind: 'found', outcome, words, runs });

@@ -6,7 +6,7 @@ import { stat } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../lib/clock.ts';
 import { isRunning } from '../../lib/process-alive.ts';
-import type { Job, JobOutcome, Verb } from '../../model/action.ts';
+import type { Action, ActionOutcome, Verb } from '../../model/action.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory } from '../../model/inventory.ts';
@@ -29,7 +29,7 @@ export type UnresolvedOptions = {
   readonly cluster: () => Cluster;
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;
-  readonly onJob: (job: Job) => void;
+  readonly onAction: (action: Action) => void;
   /** Called after the first read, and when another rollout is cut off or less is left of it. */
   readonly onCutOff?: (rollout: CutOffRollout | undefined) => Promise<void>;
   /** This process. Its own actions are watched by its runner. */
@@ -46,7 +46,7 @@ export type UnresolvedWatch = {
 
 const INTERVAL_MS = 2000;
 
-const OUTCOMES: Readonly<Record<JobOutcome, true>> = {
+const OUTCOMES: Readonly<Record<ActionOutcome, true>> = {
   succeeded: true,
   failed: true,
   'not-healthy': true,
@@ -55,10 +55,10 @@ const OUTCOMES: Readonly<Record<JobOutcome, true>> = {
   cancelled: true,
   unknown: true,
 };
-const isOutcome = (word: string): word is JobOutcome => Object.hasOwn(OUTCOMES, word);
+const isOutcome = (word: string): word is ActionOutcome => Object.hasOwn(OUTCOMES, word);
 
 /** The job of an audit entry; undefined when the entry is not an action with a verb. */
-const jobOf = (entry: AuditEntry, topology: Topology, finding: Finding | undefined): Job | undefined => {
+const jobOf = (entry: AuditEntry, topology: Topology, finding: Finding | undefined): Action | undefined => {
   if (!isVerb(entry.verb)) return undefined;
   const { user, end } = entry;
   const lead = {
@@ -102,7 +102,7 @@ const recordOf = (
 
 /** Starts at once. A missing file is not an error. */
 export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => {
-  const { file, audit, topology, clock, self, onJob } = options;
+  const { file, audit, topology, clock, self, onAction } = options;
   let entries: readonly AuditEntry[] = [];
   /**
    * Inode, size and time of the file when it was last checked; empty when it did not exist, undefined to force a read.
@@ -118,10 +118,11 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
   const isOurs = ({ writer, end }: AuditEntry): boolean =>
     isSameWriter(writer, self) && (end === undefined || end.outcome === 'cancelled');
 
-  const report = (job: Job | undefined): void => {
-    if (job === undefined || closed || reported.get(job.id) === `${job.phase} ${job.words}`) return;
-    reported.set(job.id, `${job.phase} ${job.words}`);
-    onJob(job);
+  const report = (action: Action | undefined): void => {
+    if (action === undefined || closed || reported.get(action.id) === `${action.phase} ${action.words}`)
+      return;
+    reported.set(action.id, `${action.phase} ${action.words}`);
+    onAction(action);
   };
 
   const recordEnd = async (entry: AuditEntry, found: Extract<Finding, { readonly kind: 'found' }>) => {
@@ -143,10 +144,10 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     const end = { ...found, atMs: nowMs, resolved: true, left: false };
     entries = entries.map((other) => (other.id === entry.id ? { ...other, end } : other));
     const kept = written === undefined || written.ok ? '' : ` (not in the audit: ${written.problem})`;
-    const job = jobOf(entry, topology, found);
-    if (job === undefined) return;
+    const action = jobOf(entry, topology, found);
+    if (action === undefined) return;
     const { outcome, words, runs } = found;
-    report({ ...job, phase: 'done', endedAtMs: nowMs, outcome, words: `${words}${kept}`, runs });
+    report({ ...action, phase: 'done', endedAtMs: nowMs, outcome, words: `${words}${kept}`, runs });
   };
 
   const check = (): void => {

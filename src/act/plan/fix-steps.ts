@@ -6,8 +6,8 @@ import { actionName, targetName, unitLabel } from '../../model/actions/action-na
 import { verbs } from '../../model/actions/verbs.ts';
 import { type RootCause, subjectName } from '../../model/cause.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { workFor, workOnUnit } from '../../model/planned.ts';
-import type { OperationPlan } from '../../model/rollout.ts';
+import { maintenanceFor, maintenanceOnUnit } from '../../model/maintenance.ts';
+import type { RolloutPlan } from '../../model/rollout.ts';
 import { ownerOfUnit, serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import { newestFacts, pulledIn } from './affected-units.ts';
@@ -29,7 +29,8 @@ const undoesWork = (
   starts.some((unit) => {
     const service = serviceByUnit(cluster.topology, unit)?.name;
     return (
-      workOnUnit(cluster, node, unit) ?? (service && workFor(cluster, { kind: 'instance', service, node }))
+      maintenanceOnUnit(cluster, node, unit) ??
+      (service && maintenanceFor(cluster, { kind: 'instance', service, node }))
     );
   });
 
@@ -66,7 +67,7 @@ export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
 };
 
 /** The next steps that the guard has refused, and the last resorts beside better steps. */
-export const unconsidered = (cluster: Cluster): OperationPlan['leftOut'] => {
+export const unconsidered = (cluster: Cluster): RolloutPlan['leftOut'] => {
   const considered = new Set(consideredSteps(cluster));
   return plannedSteps(cluster).flatMap((step) => {
     const target = step.isRefused ? step.about : step.action?.target;
@@ -76,7 +77,7 @@ export const unconsidered = (cluster: Cluster): OperationPlan['leftOut'] => {
 };
 
 /** The causes that are still there when every step has worked: no step acts on one of their subjects. */
-export const causesLeft = (cluster: Cluster, { steps }: OperationPlan): readonly RootCause[] => {
+export const causesLeft = (cluster: Cluster, { steps }: RolloutPlan): readonly RootCause[] => {
   const touched = new Set(
     steps.flatMap(({ plan: { target, units, takesAlong, starts } }) => [
       targetName(target),

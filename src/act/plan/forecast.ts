@@ -7,7 +7,7 @@ import { forUsers, notYet, ownWords, usersLines } from '../../diagnose/impact/us
 import type { CapabilityChange, Consequences } from '../../diagnose/what-if/model.ts';
 import { doubtText, isWorsened, newEffects } from '../../diagnose/what-if/sentence.ts';
 import { isOut, type UnitsOut, whileOut } from '../../diagnose/what-if/what-if.ts';
-import type { Job, Plan, QuorumForecast, Risk } from '../../model/action.ts';
+import type { Action, Plan, QuorumForecast, Risk } from '../../model/action.ts';
 import { type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import type { CapabilityState, Cluster } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
@@ -25,20 +25,20 @@ import { countedMembers, doubtAbout, holdsVote, remainingMembers } from './vote-
 export type Scope = {
   readonly cluster: Cluster;
   /** Actions that have not ended yet. */
-  readonly running: readonly Job[];
+  readonly running: readonly Action[];
   /** Plans that will have stopped units on this node by then. */
   readonly gone: readonly Plan[];
   readonly node: NodeName;
 };
 
-const interrupts = ({ plan }: Pick<Job, 'plan'>): readonly UnitName[] =>
+const interrupts = ({ plan }: Pick<Action, 'plan'>): readonly UnitName[] =>
   verbs[plan.verb].interrupts ? [...plan.units, ...plan.takesAlong] : [];
 
 /**
  * Unfinished actions on other nodes. Snapshots may not show their effect yet, so the units that they interrupt count as
  * down.
  */
-const elsewhere = ({ running, node }: Scope): readonly Job[] =>
+const elsewhere = ({ running, node }: Scope): readonly Action[] =>
   running.filter(({ phase, plan }) => phase !== 'done' && plan.target.node !== node);
 
 /** The unit is stopping or starting: its last good poll, and the vote in it, are from before that. */
@@ -60,7 +60,7 @@ const outElsewhere = (scope: Scope, units: readonly UnitName[]): UnitsOut => {
   const add = (node: NodeName, names: readonly UnitName[]): void => {
     if (names.length > 0) out.set(node, [...(out.get(node) ?? []), ...names]);
   };
-  for (const job of elsewhere(scope)) add(job.plan.target.node, interrupts(job));
+  for (const action of elsewhere(scope)) add(action.plan.target.node, interrupts(action));
   for (const [node, snapshot] of scope.cluster.facts.units) {
     const fresh = node === scope.node ? undefined : freshPoll(snapshot, scope.cluster.atMs);
     const moving = (fresh?.units ?? []).filter(

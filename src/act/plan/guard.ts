@@ -4,7 +4,7 @@
  */
 
 import { readNode } from '../../diagnose/first-boot/entries.ts';
-import type { ActionTarget, Job } from '../../model/action.ts';
+import type { Action, ActionTarget } from '../../model/action.ts';
 import { actionName, pendingText, targetPhrase } from '../../model/actions/action-name.ts';
 import { rightsRefusals } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
@@ -20,7 +20,7 @@ import { isFailing, isInactive, isMasked, isMissing, isUnloaded, lacksManager } 
 import type { Reach, Site } from './affected-units.ts';
 import { newestFacts } from './affected-units.ts';
 import { eligibility, nodeEligibility } from './eligibility.ts';
-import { isCalm } from './turn.ts';
+import { isIdleAction } from './turn.ts';
 
 type GuardInput = Site &
   Reach & {
@@ -29,7 +29,7 @@ type GuardInput = Site &
     /** The rights of the account on the node; undefined when they are not known. */
     readonly rights: NodeRights | undefined;
     /** Actions that have not ended yet. */
-    readonly running: readonly Job[];
+    readonly running: readonly Action[];
   };
 
 /** "flaredb on node03 is not up: starting 0:07 of 0:15", for each required unit that is not up. */
@@ -217,7 +217,8 @@ export const refusalsFor = (input: GuardInput): string[] => {
   // An action whose result is only being watched does not block a new one, which waits for it or runs beside it.
   // Actions of other consoles are shown, but are no reason to refuse: their console may be gone and never end them.
   const busy = running.find(
-    (job) => job.plan.target.node === node && job.phase !== 'done' && job.from === undefined && !isCalm(job),
+    (job) =>
+      job.plan.target.node === node && job.phase !== 'done' && job.from === undefined && !isIdleAction(job),
   );
   // systemd is not asked to run an own command, which may be the remedy for such a unit.
   const isOfUnits = !input.own && !verbs[input.verb].namesNothing;

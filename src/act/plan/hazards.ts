@@ -3,7 +3,7 @@
  * and the fix leaves such an action to the operator. Pure.
  */
 
-import type { Job, Risk } from '../../model/action.ts';
+import type { Action, Risk } from '../../model/action.ts';
 import type { Reach, Site } from './affected-units.ts';
 import { failoverHazards } from './failover.ts';
 import { managedHazards } from './managed.ts';
@@ -13,7 +13,7 @@ import { sideEffectsOf } from './side-effects.ts';
 import { untriedFileHazards } from './untried-files.ts';
 
 /** An action with the units that it affects, and the actions that have not ended yet. */
-type HazardInput = Site & Reach & { readonly running?: readonly Job[] };
+type HazardInput = Site & Reach & { readonly running?: readonly Action[] };
 
 /** The risk of a plan that has hazards and no higher risk. */
 export const HAZARD: Risk = { kind: 'hazard' };

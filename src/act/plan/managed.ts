@@ -10,9 +10,12 @@ import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isArmed, isDisabled, isDownForGood, isInactive, isStatic, isUp } from '../../model/unit.ts';
 import { newestFacts, pulledIn, type Reach, type Site } from './affected-units.ts';
 
-type Action = Site & Reach;
+type ManagedInput = Site & Reach;
 
-const unitHazard = ({ cluster, topology, target, verb, own }: Action, unit: UnitFacts): readonly string[] => {
+const unitHazard = (
+  { cluster, topology, target, verb, own }: ManagedInput,
+  unit: UnitFacts,
+): readonly string[] => {
   const name = unitLabel(unit.unit);
   const isDown = isDownForGood(unit);
   // An own command is not known to start what is down.
@@ -40,7 +43,7 @@ const unitHazard = ({ cluster, topology, target, verb, own }: Action, unit: Unit
 };
 
 /** A manager that stops takes down what it runs on its node, also what has no unit and cannot be seen from here. */
-const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: Action): readonly string[] =>
+const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: ManagedInput): readonly string[] =>
   MANAGER_NAMES.flatMap((name) => {
     const { units: own, restsOn = [], dropIn } = MANAGERS[name];
     const placed = (snapshot?.units ?? []).filter(
@@ -55,7 +58,7 @@ const managerHazards = ({ cluster, snapshot, target, units, takesAlong }: Action
   });
 
 /** The hazards of acting on a unit that somebody else places or has disabled, and of stopping a cluster manager. */
-export const managedHazards = (input: Action): readonly string[] => {
+export const managedHazards = (input: ManagedInput): readonly string[] => {
   const { verb, units, takesAlong, starts } = input;
   const { interrupts, needsHealth } = verbs[verb];
   if (!interrupts && !needsHealth && verb !== 'enable' && verb !== 'cancel') return [];

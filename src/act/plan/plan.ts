@@ -1,7 +1,7 @@
 /** Plans an action before the operator is asked: its commands, the units it affects and what it costs. Pure. */
 
 import { staysDownFor } from '../../diagnose/next-steps/start-warnings.ts';
-import type { ActionRequest, Beside, Job, PendingJob, Plan, Skipped } from '../../model/action.ts';
+import type { Action, ActionRequest, Beside, PendingJob, Plan, Skipped } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
 import { ownWords } from '../../model/actions/own-command.ts';
 import { clearable } from '../../model/actions/permissions.ts';
@@ -29,7 +29,7 @@ export type PlanInput = ActionRequest & {
   /** ssh settings for the command line that is shown; by default plain ssh. */
   readonly ssh?: SshLineSettings;
   /** Unfinished actions; none by default. */
-  readonly running?: readonly Job[];
+  readonly running?: readonly Action[];
   /** Plans that will have stopped units on the same node by then; none by default. */
   readonly gone?: readonly Plan[];
 };

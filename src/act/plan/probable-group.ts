@@ -3,7 +3,7 @@
  * other is a guess, so only plans use it, and no verdict. Pure.
  */
 
-import type { Job } from '../../model/action.ts';
+import type { Action } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import { membersOf } from '../../model/lookup.ts';
@@ -18,7 +18,7 @@ export const peerPortOf = ({ quorum, ports }: Service): number | undefined =>
 
 /** The action interrupts a member that runs, while another is missing or no majority would be left. */
 export const probableGroupHazards = (
-  input: Site & Reach & { readonly running?: readonly Job[] },
+  input: Site & Reach & { readonly running?: readonly Action[] },
 ): readonly string[] => {
   const { cluster, topology, verb, target, running = [] } = input;
   if (!verbs[verb].interrupts) return [];

@@ -2,14 +2,14 @@
 
 import type { ActionTarget } from '../../model/action.ts';
 import { targetName, verbPhrase } from '../../model/actions/action-name.ts';
-import type { Operation, OperationPlan } from '../../model/rollout.ts';
+import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 
 /** "restart chainfire on 3 nodes", "stop 3 marked". */
-export const operationName = ({ verb, name }: Pick<OperationPlan, 'verb' | 'name'>): string =>
+export const rolloutName = ({ verb, name }: Pick<RolloutPlan, 'verb' | 'name'>): string =>
   `${verbPhrase(verb)} ${name}`;
 
 /** The rollout's name, or how many of the requested targets remain when some are left out. */
-const partly = ({ name, targets, steps }: OperationPlan): string => {
+const partly = ({ name, targets, steps }: RolloutPlan): string => {
   if (steps.length === 0 || steps.length === targets.length) return name;
   const count = `${steps.length} of ${targets.length}`;
   const services = new Set(targets.map((one) => (one.kind === 'instance' ? one.service : undefined)));
@@ -18,13 +18,13 @@ const partly = ({ name, targets, steps }: OperationPlan): string => {
 };
 
 /** "Restart chainfire on 3 nodes", "Reset failed 3 marked", "Stop chainfire on 1 of 3 nodes". */
-export const operationTitle = (plan: OperationPlan): string => {
+export const rolloutTitle = (plan: RolloutPlan): string => {
   const name = `${verbPhrase(plan.verb)} ${partly(plan)}`;
   return `${name.slice(0, 1).toUpperCase()}${name.slice(1)}`;
 };
 
 /** Names a target: "node02" when all targets belong to one service, else "chainfire@node02". A fix adds the verb. */
-export const stepLabel = ({ verb, targets, steps }: OperationPlan, target: ActionTarget): string => {
+export const stepLabel = ({ verb, targets, steps }: RolloutPlan, target: ActionTarget): string => {
   const own = verb === 'fix' && steps.find(({ plan }) => targetName(plan.target) === targetName(target));
   if (own) return `${verbPhrase(own.plan.verb)} ${targetName(target)}`;
   const services = new Set(targets.map((one) => (one.kind === 'instance' ? one.service : '')));
@@ -35,7 +35,7 @@ export const stepLabel = ({ verb, targets, steps }: OperationPlan, target: Actio
 export const RECOVERING = 'waiting for the cluster to recover';
 
 /** "2 of 3". */
-export const progressText = ({ steps }: Operation): string => {
+export const progressText = ({ steps }: Rollout): string => {
   const ended = steps.filter((step) => step.state === 'ended').length;
   return `${ended} of ${steps.length}`;
 };
@@ -44,7 +44,7 @@ export const progressText = ({ steps }: Operation): string => {
  * What the rollout does now, or how it ended: "node02 now, then ends", "node03 next, waiting for quorum 3/3: chainfire
  * has 2".
  */
-export const operationText = ({ plan, state, asked, steps, words }: Operation): string => {
+export const rolloutText = ({ plan, state, asked, steps, words }: Rollout): string => {
   switch (state) {
     case 'done':
     case 'stopped':
@@ -62,7 +62,7 @@ export const operationText = ({ plan, state, asked, steps, words }: Operation): 
       const now = labels.length > 3 ? `${labels.length} at once` : labels.join(', ');
       const then = asked === 'pause' ? ', then waits' : asked === 'abort' ? ', then ends' : '';
       // Only a fix goes on after a failure.
-      const failed = steps.findLast((step) => step.state === 'ended' && step.job.outcome !== 'succeeded');
+      const failed = steps.findLast((step) => step.state === 'ended' && step.action.outcome !== 'succeeded');
       const after = failed === undefined ? '' : `${stepLabel(plan, failed.plan.target)} did not help; `;
       return `${plan.verb === 'fix' ? after : ''}${now === '' ? 'begins' : `${now} now`}${then}${words === '' ? '' : `; ${words}`}`;
     }

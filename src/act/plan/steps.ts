@@ -6,8 +6,8 @@ import type { ActionRequest } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { subjectUnit } from '../../model/lookup.ts';
+import { maintenanceFor, maintenanceOnUnit, workOwner } from '../../model/maintenance.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import { workFor, workOnUnit, workOwner } from '../../model/planned.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasFailed, isFailing, runsMainCommand } from '../../model/unit.ts';
 import { managedHazards } from './managed.ts';
@@ -68,9 +68,9 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
     const guarded = askGuard(whenUp(cluster, action, before), action);
     const { reach } = guarded;
     const work =
-      workFor(cluster, action.target) ??
+      maintenanceFor(cluster, action.target) ??
       [...reach.units, ...reach.starts].flatMap(
-        (unit) => workOnUnit(cluster, action.target.node, unit) ?? [],
+        (unit) => maintenanceOnUnit(cluster, action.target.node, unit) ?? [],
       )[0];
     const refusal = work === undefined ? objectionTo(guarded) : `planned work ${workOwner(work)}`;
     if (refusal !== undefined) refused.set(id, refusal);
@@ -102,7 +102,7 @@ export const actionsFor = (
     const rerun: ActionRequest = { verb: 'rerun', target: { ...about, node } };
     const unit = subjectUnit(cluster, rerun.target);
     const isTried =
-      unit !== undefined && isFailing(unit) && !hasFailed(unit) && !workFor(cluster, rerun.target);
+      unit !== undefined && isFailing(unit) && !hasFailed(unit) && !maintenanceFor(cluster, rerun.target);
     return isTried && objectionTo(askGuard(betweenTries(cluster, node), rerun)) === undefined ? [rerun] : [];
   });
 };

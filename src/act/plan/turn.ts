@@ -3,7 +3,7 @@
  * still watched. Pure.
  */
 
-import type { Job, Plan, Risk } from '../../model/action.ts';
+import type { Action, Plan, Risk } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { isSameService } from '../../model/topology/same-unit.ts';
@@ -13,7 +13,7 @@ import { isHigherRisk } from './risk.ts';
 type Touching = Pick<Plan, 'verb' | 'target' | 'units' | 'takesAlong' | 'starts'>;
 
 /** An action of this console that is not sending anything: it is only watched, or waits itself. */
-export const isCalm = ({ phase, from, isOver }: Job): boolean =>
+export const isIdleAction = ({ phase, from, isOver }: Action): boolean =>
   from === undefined && (phase === 'waiting' || (phase === 'watching' && isOver === true));
 
 const touched = ({ units, takesAlong, starts }: Touching): readonly UnitName[] => [
@@ -22,7 +22,7 @@ const touched = ({ units, takesAlong, starts }: Touching): readonly UnitName[] =
   ...starts,
 ];
 
-type Present = { readonly cluster: Cluster; readonly running?: readonly Job[] };
+type Present = { readonly cluster: Cluster; readonly running?: readonly Action[] };
 
 /** Both affect the same unit, and on two nodes it belongs to the same service. */
 const isShared = (cluster: Cluster, one: Touching, other: Touching): boolean =>
@@ -32,19 +32,22 @@ const isShared = (cluster: Cluster, one: Touching, other: Touching): boolean =>
   );
 
 /** Actions on the same node that share units with this one: if both ran, their effects could not be told apart. */
-const before = ({ cluster, running = [] }: Present, plan: Touching): readonly Job[] =>
+const before = ({ cluster, running = [] }: Present, plan: Touching): readonly Action[] =>
   running.filter(
-    (job) => isCalm(job) && job.plan.target.node === plan.target.node && isShared(cluster, job.plan, plan),
+    (action) =>
+      isIdleAction(action) &&
+      action.plan.target.node === plan.target.node &&
+      isShared(cluster, action.plan, plan),
   );
 
 /** Actions on other nodes that interrupt the same units there. */
-const alike = ({ cluster, running = [] }: Present, plan: Touching): readonly Job[] =>
+const alike = ({ cluster, running = [] }: Present, plan: Touching): readonly Action[] =>
   running.filter(
-    (job) =>
-      isCalm(job) &&
-      job.plan.target.node !== plan.target.node &&
-      verbs[job.plan.verb].interrupts &&
-      isShared(cluster, job.plan, plan),
+    (action) =>
+      isIdleAction(action) &&
+      action.plan.target.node !== plan.target.node &&
+      verbs[action.plan.verb].interrupts &&
+      isShared(cluster, action.plan, plan),
   );
 
 type Costs = { readonly risk?: Risk };
@@ -56,14 +59,14 @@ type Costs = { readonly risk?: Risk };
 export const turnOf = <C extends Costs>(
   present: Present,
   plan: Touching,
-  costs: (running: readonly Job[]) => C,
-): { readonly costs: C; readonly behind: readonly Job[] } => {
+  costs: (running: readonly Action[]) => C,
+): { readonly costs: C; readonly behind: readonly Action[] } => {
   const { running = [] } = present;
   const here = before(present, plan);
   const now = costs(running);
   const others = now.risk === undefined ? [] : alike(present, plan);
   if (others.length === 0) return { costs: now, behind: here };
-  const later = costs(running.filter((job) => !others.includes(job)));
+  const later = costs(running.filter((action) => !others.includes(action)));
   return isHigherRisk(now.risk, later.risk)
     ? { costs: later, behind: [...here, ...others] }
     : { costs: now, behind: here };

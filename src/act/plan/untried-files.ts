@@ -16,7 +16,7 @@ export const untriedFiles = (
   cluster: Cluster,
   { verb, target: { node }, units, takesAlong }: Restart,
 ): readonly { readonly unit: UnitName; readonly paths: readonly string[] }[] =>
-  (verb === 'restart' || verb === 'rerun' ? (cluster.facts.makeup.get(node)?.units ?? []) : []).flatMap(
+  (verb === 'restart' || verb === 'rerun' ? (cluster.facts.manifest.get(node)?.units ?? []) : []).flatMap(
     ({ unit, invocation, parts }) => {
       const now = unitOn(cluster, node, unit);
       const paths = parts.flatMap(({ path, isNewer }) => (isNewer ? path : []));

@@ -9,10 +9,10 @@ import type { Cluster } from '../../model/cluster.ts';
 import { subjectUnitName, unitOn } from '../../model/lookup.ts';
 import type {
   FixRequest,
-  OperationPlan,
-  OperationRequest,
-  OperationStep,
   PlannedStep,
+  RolloutPlan,
+  RolloutRequest,
+  RolloutStep,
 } from '../../model/rollout.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isUp } from '../../model/unit.ts';
@@ -22,7 +22,7 @@ import { actionsFor, askGuard, betweenTries, plannedSteps, whenUp, withUnits } f
 import { afterMending, highestRisk, worstOf } from './forecast.ts';
 import { type Baseline, baselineOf } from './health-gate.ts';
 import { inOrder, roleOf } from './order.ts';
-import { gateMsOf, type Planning, planOperation, TARGETS_MAX, unfinishedRollout } from './plan.ts';
+import { gateMsOf, type Planning, planRollout, TARGETS_MAX, unfinishedRollout } from './plan.ts';
 import { isHarmless, stageMs, stagesOf } from './stages.ts';
 
 /** The actions that the fix considers. Among last resorts, a leader comes last. */
@@ -35,14 +35,14 @@ export const fixActions = (cluster: Cluster): readonly ActionRequest[] => {
 const LEFT_BEHIND = { active: 'inactive', sub: 'dead', job: 0 } as const;
 
 /** Each action is planned as if those before it had worked. */
-const plansOf = (input: Planning): { readonly plans: readonly Plan[] } & Pick<OperationPlan, 'leftOut'> => {
+const plansOf = (input: Planning): { readonly plans: readonly Plan[] } & Pick<RolloutPlan, 'leftOut'> => {
   const actions = fixActions(input.cluster);
   // What waits for a failing unit now may be left behind by the time that it runs again.
   const afterReruns = actions.flatMap(({ verb, target: { node } }): ActionRequest[] =>
     verb === 'rerun' ? [{ verb: 'bring-up', target: { kind: 'node', node } }] : [],
   );
   const plans = new Map<string, Plan>();
-  const leftOut = new Map<string, OperationPlan['leftOut'][number]>();
+  const leftOut = new Map<string, RolloutPlan['leftOut'][number]>();
   for (const action of [...actions, ...afterReruns]) {
     const { node } = action.target;
     const name = targetName(action.target);
@@ -71,8 +71,8 @@ const plansOf = (input: Planning): { readonly plans: readonly Plan[] } & Pick<Op
   return { plans: [...plans.values()], leftOut: [...leftOut.values(), ...others] };
 };
 
-const planFix = (input: Planning): OperationPlan => {
-  const { cluster, operations = [] } = input;
+const planFix = (input: Planning): RolloutPlan => {
+  const { cluster, rollouts = [] } = input;
   const { plans: proved, leftOut } = plansOf(input);
   const stages = stagesOf(cluster, proved);
   const steps: PlannedStep[] = [];
@@ -102,18 +102,18 @@ const planFix = (input: Planning): OperationPlan => {
       ...(plans.length === 0
         ? [leftOut.length > 0 ? 'no step is proved safe' : 'no step is left that the console can do']
         : []),
-      ...unfinishedRollout(targets, operations),
+      ...unfinishedRollout(targets, rollouts),
     ],
     ...highestRisk(plans),
   };
 };
 
 /** Plans a fix, or one verb over several targets. */
-export const planSeveral = (input: Planning & (FixRequest | OperationRequest)): OperationPlan =>
-  input.verb === 'fix' ? planFix(input) : planOperation(input);
+export const planSeveral = (input: Planning & (FixRequest | RolloutRequest)): RolloutPlan =>
+  input.verb === 'fix' ? planFix(input) : planRollout(input);
 
 /** What may be broken between the steps without being news: what fails now, and what the steps are to bring back. */
-export const fixBaseline = (cluster: Cluster, { steps }: OperationPlan): Baseline => {
+export const fixBaseline = (cluster: Cluster, { steps }: RolloutPlan): Baseline => {
   const baseline = baselineOf(cluster);
   // A service may show another fault on its way back, such as a group without a leader.
   const failing = [...cluster.services.values()].flatMap(({ name, verdict }) =>
@@ -160,7 +160,7 @@ export const whyNotNow = (cluster: Cluster, shown: Plan): string | undefined => 
  * The step to begin now: in the order that was shown, the first that has not been tried, is needed and is proved. Beside
  * running steps, only one of their stage may begin.
  */
-export const dueStep = (cluster: Cluster, steps: readonly OperationStep[]): Plan | undefined => {
+export const dueStep = (cluster: Cluster, steps: readonly RolloutStep[]): Plan | undefined => {
   const running = steps.filter(({ state }) => state === 'running');
   const wanted = fixActions(cluster);
   for (const { state, stage, plan: shown } of steps) {
@@ -172,7 +172,7 @@ export const dueStep = (cluster: Cluster, steps: readonly OperationStep[]): Plan
 };
 
 /** Nothing is down or on its way, and nothing asks for one of these steps. A warning may be left. */
-export const isOver = (cluster: Cluster, steps: readonly OperationStep[]): boolean =>
+export const isOver = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
   cluster.oldMs === undefined &&
   !isRecovering(cluster) &&
   [...cluster.instances.values(), ...cluster.services.values()].every(

@@ -2,26 +2,26 @@
  * Plans one verb over several targets before the operator is asked: the order, the cost, and why it may not run. Pure.
  */
 
-import type { ActionTarget, Job, Plan } from '../../model/action.ts';
+import type { Action, ActionTarget, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { canRoll, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt, isStandby } from '../../model/lookup.ts';
-import type { Operation, OperationPlan, OperationRequest, PlannedStep } from '../../model/rollout.ts';
+import type { PlannedStep, Rollout, RolloutPlan, RolloutRequest } from '../../model/rollout.ts';
 import { staysDown } from '../../model/unit.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
-import { operationName } from '../plan/rollout-text.ts';
+import { rolloutName } from '../plan/rollout-text.ts';
 import { afterMending, highestRisk, together, worstOf } from './forecast.ts';
 import { inOrder, orderSummary, roleOf } from './order.ts';
 
 export type Planning = Omit<PlanInput, 'verb' | 'target'> & {
   /** Unfinished rollouts; none by default. */
-  readonly operations?: readonly Operation[];
+  readonly rollouts?: readonly Rollout[];
   /** Shortest timeout for the health gate between batches, default 2 min. */
   readonly minGateMs?: number;
 };
 
-export type OperationInput = OperationRequest & Planning;
+export type RolloutInput = RolloutRequest & Planning;
 
 /** An operator cannot review more targets than this before confirming. */
 export const TARGETS_MAX = 100;
@@ -32,7 +32,7 @@ export const gateMsOf = (plans: readonly Plan[], { minGateMs = MIN_GATE_MS }: Pl
   Math.max(minGateMs, ...plans.map(({ expectedMs }) => GATE_FACTOR * expectedMs));
 
 /** Presents a planned action as running, to plan the next one beside it. */
-const pseudoJob = (plan: Plan): Job => ({
+const pseudoAction = (plan: Plan): Action => ({
   id: `planned ${targetName(plan.target)}`,
   plan,
   phase: 'running',
@@ -56,14 +56,14 @@ const unique = (targets: readonly ActionTarget[]): readonly ActionTarget[] => [
 
 export const unfinishedRollout = (
   targets: readonly ActionTarget[],
-  operations: readonly Operation[],
+  rollouts: readonly Rollout[],
 ): readonly string[] => {
   const nodes = new Set(targets.map(({ node }) => node));
-  const other = operations.find(
+  const other = rollouts.find(
     ({ state, plan }) =>
       state !== 'done' && state !== 'stopped' && plan.targets.some(({ node }) => nodes.has(node)),
   );
-  return other === undefined ? [] : [`${operationName(other.plan)} is still running`];
+  return other === undefined ? [] : [`${rolloutName(other.plan)} is still running`];
 };
 
 /** It does no work, and systemd's next attempt would fail like the last ones. */
@@ -79,12 +79,12 @@ const oneIsEnough = ({ services }: Cluster, target: ActionTarget): boolean => {
 };
 
 /** `gated`: each batch waits until the one before it is healthy. */
-const planSteps = (input: OperationInput, gated: boolean): OperationPlan => {
-  const { verb, name, cluster, running = [], operations = [] } = input;
+const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
+  const { verb, name, cluster, running = [], rollouts = [] } = input;
   const { interrupts = false, leavesDown = false } = verbs[verb];
   const batch = Math.max(1, Math.floor(input.batch));
   const targets = unique(input.targets);
-  const asked: OperationRequest = { verb, targets, name, batch, ...(input.own && { own: input.own }) };
+  const asked: RolloutRequest = { verb, targets, name, batch, ...(input.own && { own: input.own }) };
   const nothing = {
     steps: [],
     leftOut: [],
@@ -102,7 +102,7 @@ const planSteps = (input: OperationInput, gated: boolean): OperationPlan => {
 
   const plan = (target: ActionTarget, beside: readonly Plan[]): Plan => {
     const isElsewhere = (other: Plan): boolean => other.target.node !== target.node;
-    const others = beside.filter(isElsewhere).map(pseudoJob);
+    const others = beside.filter(isElsewhere).map(pseudoAction);
     // Targets on one node run one after the other, so only units that stay down are still missing when the next one
     // runs.
     const gone = leavesDown ? beside.filter((other) => !isElsewhere(other)) : [];
@@ -159,14 +159,14 @@ const planSteps = (input: OperationInput, gated: boolean): OperationPlan => {
     refusals: [
       // Several targets are often refused for the same reason.
       ...new Set(plans.flatMap(({ refusals }) => refusals.slice(0, 1))),
-      ...unfinishedRollout(targets, operations),
+      ...unfinishedRollout(targets, rollouts),
     ],
     ...highestRisk(plans),
   };
 };
 
 /** Plans the steps in the order in which they would run now, from the arguments alone. */
-export const planOperation = (input: OperationInput): OperationPlan => {
+export const planRollout = (input: RolloutInput): RolloutPlan => {
   const mayWait = canRoll(input.verb);
   if (!mayWait || input.own || !input.targets.every((target) => isTargetDown(input.cluster, target))) {
     return planSteps(input, mayWait);

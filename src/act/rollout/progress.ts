@@ -4,35 +4,29 @@
  */
 
 import type { Clock } from '../../lib/clock.ts';
-import type { Job, Plan } from '../../model/action.ts';
+import type { Action, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type {
-  Operation,
-  OperationPlan,
-  OperationState,
-  OperationStep,
-  PlannedStep,
-} from '../../model/rollout.ts';
+import type { PlannedStep, Rollout, RolloutPlan, RolloutState, RolloutStep } from '../../model/rollout.ts';
 
 export type Progress = {
-  readonly now: () => Operation;
-  readonly asked: () => Operation['asked'];
+  readonly now: () => Rollout;
+  readonly asked: () => Rollout['asked'];
   readonly ask: (what: 'pause' | 'abort') => void;
   readonly resume: () => void;
   /** Resolves when the rollout is resumed or aborted. */
   readonly resumed: () => Promise<void>;
   /** Aborts when the operator asks for a pause or an abort, to end a wait. */
   readonly interrupted: () => AbortSignal;
-  readonly say: (state: OperationState, words: string) => void;
+  readonly say: (state: RolloutState, words: string) => void;
   /** Replaces the steps that have not begun, with their present order and roles. */
-  readonly reorder: (waiting: readonly OperationStep[]) => void;
+  readonly reorder: (waiting: readonly RolloutStep[]) => void;
   /** Returns the number of the step, from 1. */
   readonly begin: (plan: Plan) => number;
-  readonly end: (plan: Plan, job: Job) => void;
+  readonly end: (plan: Plan, action: Action) => void;
   /** Adds to each step that restarted a leader which node leads now. */
   readonly note: (leaderOf: (plan: Plan) => NodeName | undefined) => void;
-  readonly close: (state: 'stopped' | 'done', words: string) => Operation;
+  readonly close: (state: 'stopped' | 'done', words: string) => Rollout;
 };
 
 const isSame = (a: Plan, b: Plan): boolean => targetName(a.target) === targetName(b.target);
@@ -43,16 +37,16 @@ const planned = ({ plan, role, stage }: PlannedStep): PlannedStep => ({
   ...(stage && { stage }),
 });
 
-const hasBegun = ({ state }: OperationStep): boolean => state === 'running' || state === 'ended';
+const hasBegun = ({ state }: RolloutStep): boolean => state === 'running' || state === 'ended';
 
 export const createProgress = (
   id: string,
-  plan: OperationPlan,
+  plan: RolloutPlan,
   clock: Clock,
   leaderOf: (plan: Plan) => NodeName | undefined,
-  onOperation: (operation: Operation) => void,
+  onRollout: (rollout: Rollout) => void,
 ): Progress => {
-  let operation: Operation = {
+  let rollout: Rollout = {
     id,
     plan,
     state: 'running',
@@ -65,26 +59,26 @@ export const createProgress = (
   /** Targets that were the leader when their step began. */
   const led = new Set<string>();
 
-  const change = (next: Partial<Operation>): void => {
-    operation = { ...operation, ...next };
-    onOperation(operation);
+  const change = (next: Partial<Rollout>): void => {
+    rollout = { ...rollout, ...next };
+    onRollout(rollout);
   };
-  const withStep = (of: Plan, next: (step: OperationStep) => OperationStep): void =>
-    change({ steps: operation.steps.map((step) => (isSame(step.plan, of) ? next(step) : step)) });
+  const withStep = (of: Plan, next: (step: RolloutStep) => RolloutStep): void =>
+    change({ steps: rollout.steps.map((step) => (isSame(step.plan, of) ? next(step) : step)) });
 
   return {
-    now: () => operation,
-    asked: () => operation.asked,
+    now: () => rollout,
+    asked: () => rollout.asked,
     ask: (what) => {
-      if (operation.endedAtMs !== undefined || operation.asked === 'abort') return;
+      if (rollout.endedAtMs !== undefined || rollout.asked === 'abort') return;
       change({ asked: what });
       interruption.abort();
       if (what === 'abort') wake?.();
     },
     resume: () => {
-      if (operation.asked !== 'pause') return;
-      const { asked: _, ...rest } = operation;
-      operation = rest;
+      if (rollout.asked !== 'pause') return;
+      const { asked: _, ...rest } = rollout;
+      rollout = rest;
       interruption = new AbortController();
       change({ state: 'running', words: '' });
       wake?.();
@@ -92,27 +86,27 @@ export const createProgress = (
     resumed: () =>
       new Promise((resolve) => {
         wake = resolve;
-        if (operation.asked !== 'pause') resolve();
+        if (rollout.asked !== 'pause') resolve();
       }),
     interrupted: () => interruption.signal,
     say: (state, words) => {
-      if (operation.state !== state || operation.words !== words) change({ state, words });
+      if (rollout.state !== state || rollout.words !== words) change({ state, words });
     },
     reorder: (waiting) =>
       change({
         steps: [
-          ...operation.steps.filter(hasBegun),
-          ...waiting.map((step): OperationStep => ({ ...planned(step), state: 'waiting' })),
+          ...rollout.steps.filter(hasBegun),
+          ...waiting.map((step): RolloutStep => ({ ...planned(step), state: 'waiting' })),
         ],
       }),
     begin: (of) => {
       if (leaderOf(of) === of.target.node) led.add(targetName(of.target));
       withStep(of, (step) => ({ ...planned(step), state: 'running' }));
-      return operation.steps.findIndex((step) => isSame(step.plan, of)) + 1;
+      return rollout.steps.findIndex((step) => isSame(step.plan, of)) + 1;
     },
-    end: (of, job) => withStep(of, (step) => ({ ...planned(step), state: 'ended', job })),
+    end: (of, action) => withStep(of, (step) => ({ ...planned(step), state: 'ended', action })),
     note: (leaderNow) => {
-      for (const step of operation.steps) {
+      for (const step of rollout.steps) {
         const leader = leaderNow(step.plan);
         const { node } = step.plan.target;
         if (step.state !== 'ended' || !led.delete(targetName(step.plan.target))) continue;
@@ -122,17 +116,17 @@ export const createProgress = (
       }
     },
     close: (state, words) => {
-      const { asked: _, ...rest } = operation;
-      operation = rest;
+      const { asked: _, ...rest } = rollout;
+      rollout = rest;
       change({
         state,
         words,
         endedAtMs: clock.now(),
-        steps: operation.steps.map((step) =>
+        steps: rollout.steps.map((step) =>
           step.state === 'waiting' ? { ...planned(step), state: 'skipped' } : step,
         ),
       });
-      return operation;
+      return rollout;
     },
   };
 };

@@ -5,13 +5,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import type { Clock } from '../../lib/clock.ts';
-import type { Job, Plan } from '../../model/action.ts';
+import type { Action, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { Operation, OperationPlan, OperationStep } from '../../model/rollout.ts';
+import type { Rollout, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
 import { formatAge, formatTook, plural } from '../../model/text/durations.ts';
-import type { OperationRecord } from '../audit/model.ts';
+import type { RolloutRecord } from '../audit/model.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
@@ -31,7 +31,7 @@ const firstFew = (names: readonly string[]): string => {
   return rest > 0 ? `${names.slice(0, NAMED_MAX).join(', ')} and ${rest} more` : names.join(', ');
 };
 
-const named = (plan: OperationPlan, steps: readonly OperationStep[]): string =>
+const named = (plan: RolloutPlan, steps: readonly RolloutStep[]): string =>
   firstFew(
     steps.map(
       ({ plan: { target }, role }) => `${stepLabel(plan, target)}${role === 'leader' ? ' (leader)' : ''}`,
@@ -41,8 +41,8 @@ const named = (plan: OperationPlan, steps: readonly OperationStep[]): string =>
 /** "not started bring up node02 (no longer needed)": these steps of a fix, each with its reason. Empty without steps. */
 const passedOver = (
   lead: string,
-  { plan }: Operation,
-  steps: readonly OperationStep[],
+  { plan }: Rollout,
+  steps: readonly RolloutStep[],
   cluster: Cluster,
 ): readonly string[] => {
   const names = steps.map((step) => {
@@ -52,26 +52,26 @@ const passedOver = (
   return names.length === 0 ? [] : [`${lead} ${firstFew(names)}`];
 };
 
-const isWaiting = ({ state }: OperationStep): boolean => state === 'waiting';
+const isWaiting = ({ state }: RolloutStep): boolean => state === 'waiting';
 
 /** How a fix has ended: `lead`, the steps that failed, and those that did not run. */
-const fixText = (lead: string, operation: Operation, cluster: Cluster): string => {
-  const { plan, steps } = operation;
+const fixText = (lead: string, rollout: Rollout, cluster: Cluster): string => {
+  const { plan, steps } = rollout;
   const leftOut = plan.leftOut.map(({ target, why }) => `${targetName(target)} (${why})`);
   return [
     lead,
     failedPartText(plan, steps),
-    ...passedOver('not started', operation, steps.filter(isWaiting), cluster),
+    ...passedOver('not started', rollout, steps.filter(isWaiting), cluster),
     leftOut.length === 0 ? '' : `left out ${firstFew(leftOut)}`,
   ]
     .filter(Boolean)
     .join('; ');
 };
 
-const isDone = (step: OperationStep): boolean => step.state === 'ended' && step.job.outcome === 'succeeded';
+const isDone = (step: RolloutStep): boolean => step.state === 'ended' && step.action.outcome === 'succeeded';
 
 /** "; done node01; not started node03 (leader)". */
-const restText = (plan: OperationPlan, steps: readonly OperationStep[]): string => {
+const restText = (plan: RolloutPlan, steps: readonly RolloutStep[]): string => {
   const done = steps.filter(isDone);
   const untouched = steps.filter(({ state }) => state === 'waiting' || state === 'skipped');
   return [
@@ -81,24 +81,24 @@ const restText = (plan: OperationPlan, steps: readonly OperationStep[]): string 
 };
 
 /** "node02: restarted, but not healthy after 30 s: down", for each step that did not succeed. */
-const failedPartText = (plan: OperationPlan, steps: readonly OperationStep[]): string =>
+const failedPartText = (plan: RolloutPlan, steps: readonly RolloutStep[]): string =>
   steps
     .flatMap((step) =>
-      step.state === 'ended' && step.job.outcome !== 'succeeded'
-        ? [`${stepLabel(plan, step.plan.target)}: ${step.job.wordsToKeep ?? step.job.words}`]
+      step.state === 'ended' && step.action.outcome !== 'succeeded'
+        ? [`${stepLabel(plan, step.plan.target)}: ${step.action.wordsToKeep ?? step.action.words}`]
         : [],
     )
     .join('; ');
 
 /** "3 of 3 done in 0:42". */
-const doneText = (steps: readonly OperationStep[], tookMs: number): string =>
+const doneText = (steps: readonly RolloutStep[], tookMs: number): string =>
   `${steps.length} of ${plural(steps.length, 'done', 'done')} in ${formatTook(tookMs)}`;
 
 /** "not fixed: chainfire on node02, failed, exit 3". */
 const notFixedText = ({ causes: [cause] }: Cluster): string =>
   `not fixed: ${cause === undefined ? 'something is still down' : `${cause.where}, ${causeText(cause)}`}`;
 
-export type OperationsOptions = {
+export type RolloutsOptions = {
   /** The cluster's name, for the audit. */
   readonly clusterName: string;
   readonly runner: Pick<Runner, 'execute' | 'objections'>;
@@ -107,24 +107,24 @@ export type OperationsOptions = {
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;
   /** Requests a poll of this node now. */
-  readonly nudge: (node: NodeName) => void;
+  readonly pollNow: (node: NodeName) => void;
   readonly clock: Clock;
   readonly audit: Pick<Audit, 'write'>;
-  readonly onOperation: (operation: Operation) => void;
+  readonly onRollout: (rollout: Rollout) => void;
 };
 
-type OperationAsked = Pick<Asked, 'reason'>;
+type RolloutAsked = Pick<Asked, 'reason'>;
 
-export type Operations = {
+export type Rollouts = {
   /** Runs the rollout to its end; never rejects. `reason`: given by the operator, stored in each audit record. */
-  readonly execute: (plan: OperationPlan, asked?: OperationAsked) => Promise<Operation>;
+  readonly execute: (plan: RolloutPlan, asked?: RolloutAsked) => Promise<Rollout>;
   /** Begins no further step until resumed; running steps continue. */
   readonly pause: (id: string) => void;
   readonly resume: (id: string) => void;
   /** Ends the rollout after the present steps: nothing more is sent. */
   readonly abort: (id: string) => void;
   /** The unfinished rollouts. */
-  readonly running: () => readonly Operation[];
+  readonly running: () => readonly Rollout[];
   /** Aborts all, and records them as cut off; resolves when each has ended, after its present steps. */
   readonly close: () => Promise<void>;
 };
@@ -133,14 +133,14 @@ export type Operations = {
  * Steps on one node run one after the other: systemd has one job queue, and the runner sends one action at a time to a
  * node.
  */
-const byNode = (steps: readonly OperationStep[]): readonly (readonly OperationStep[])[] => [
+const byNode = (steps: readonly RolloutStep[]): readonly (readonly RolloutStep[])[] => [
   ...Map.groupBy(steps, ({ plan }) => plan.target.node).values(),
 ];
 
-export const createOperations = (options: OperationsOptions): Operations => {
+export const createRollouts = (options: RolloutsOptions): Rollouts => {
   const { runner, clock, audit } = options;
   const all = new Map<string, Progress>();
-  const executing = new Set<Promise<Operation>>();
+  const executing = new Set<Promise<Rollout>>();
   /** Ids of the rollouts that end with this console, although the operator did not end them. */
   const cutOff = new Set<string>();
   let begun = 0;
@@ -152,35 +152,35 @@ export const createOperations = (options: OperationsOptions): Operations => {
   const runStep = async (
     progress: Progress,
     plan: Plan,
-    asked: OperationAsked,
-    onEnd?: (job: Job) => void,
-  ): Promise<Job> => {
+    asked: RolloutAsked,
+    onEnd?: (action: Action) => void,
+  ): Promise<Action> => {
     const { id, steps } = progress.now();
-    const part = { operation: id, step: progress.begin(plan), of: steps.length };
-    const job = await runner.execute(plan, { ...asked, part });
-    onEnd?.(job);
-    progress.end(plan, job);
-    return job;
+    const part = { rollout: id, step: progress.begin(plan), of: steps.length };
+    const action = await runner.execute(plan, { ...asked, part });
+    onEnd?.(action);
+    progress.end(plan, action);
+    return action;
   };
 
   /** Runs one batch to its end, on different nodes side by side. */
   const runBatch = async (
     progress: Progress,
-    batch: readonly OperationStep[],
-    asked: OperationAsked,
-  ): Promise<readonly Job[]> => {
-    const jobs: Job[] = [];
+    batch: readonly RolloutStep[],
+    asked: RolloutAsked,
+  ): Promise<readonly Action[]> => {
+    const actions: Action[] = [];
     const chains = byNode(batch).map(async (steps) => {
       for (const { plan } of steps) {
         // A step that still waits behind another one on its node does not begin after a pause or an abort.
         if (progress.asked() !== undefined) return;
-        const job = await runStep(progress, plan, asked);
-        jobs.push(job);
-        if (job.outcome !== 'succeeded') return;
+        const action = await runStep(progress, plan, asked);
+        actions.push(action);
+        if (action.outcome !== 'succeeded') return;
       }
     });
     await Promise.all(chains);
-    return jobs;
+    return actions;
   };
 
   /** `interrupted`: the operator asked for a pause or an abort meanwhile. */
@@ -201,11 +201,11 @@ export const createOperations = (options: OperationsOptions): Operations => {
         subscribe: options.subscribe,
         clock,
         signal: progress.interrupted(),
-        nudge: () => {
+        pollNow: () => {
           const members = [...options.cluster().services.values()].flatMap(
             ({ quorum }) => quorum?.members ?? [],
           );
-          for (const node of new Set([...members, ...touched, ...next()])) options.nudge(node);
+          for (const node of new Set([...members, ...touched, ...next()])) options.pollNow(node);
         },
       },
       sinceMs,
@@ -220,14 +220,14 @@ export const createOperations = (options: OperationsOptions): Operations => {
         progress.say('gate', words);
         return clock.served() - fromMs >= plan.gateMs
           ? { kind: 'end', end: 'late' }
-          : { kind: 'open', calm: false };
+          : { kind: 'open', isIdle: false };
       },
     );
     if (end === 'cancelled') return 'interrupted';
     return end === 'open' ? 'open' : { late: `${formatAge(plan.gateMs)} of ${words}` };
   };
 
-  const waiting = (progress: Progress): readonly OperationStep[] => {
+  const waiting = (progress: Progress): readonly RolloutStep[] => {
     const steps = progress.now().steps.filter(({ state }) => state === 'waiting');
     const cluster = options.cluster();
     const items = steps.map((step) => ({
@@ -238,19 +238,19 @@ export const createOperations = (options: OperationsOptions): Operations => {
     return progress.now().plan.gated ? inOrder(cluster, items) : items;
   };
 
-  const stopped = (progress: Progress, why: string): Operation => {
+  const stopped = (progress: Progress, why: string): Rollout => {
     const { plan, steps } = progress.now();
     return progress.close('stopped', `${why}${restText(plan, steps)}`);
   };
 
-  const runBatches = async (progress: Progress, asked: OperationAsked): Promise<Operation> => {
+  const runBatches = async (progress: Progress, asked: RolloutAsked): Promise<Rollout> => {
     const { plan } = progress.now();
     const begunMs = clock.monotonic();
     let baseline = baselineOf(options.cluster());
     let gateSinceMs: number | undefined;
     for (;;) {
       if (progress.asked() === 'abort') return stopped(progress, 'aborted');
-      const next = (): readonly OperationStep[] =>
+      const next = (): readonly RolloutStep[] =>
         plan.gated ? waiting(progress).slice(0, plan.batch) : waiting(progress);
       const label = next().map((step) => stepLabel(plan, step.plan.target));
       if (progress.asked() === 'pause') {
@@ -277,12 +277,12 @@ export const createOperations = (options: OperationsOptions): Operations => {
       }
       progress.reorder(waiting(progress));
       progress.say('running', '');
-      const jobs = await runBatch(progress, batch, asked);
+      const actions = await runBatch(progress, batch, asked);
       gateSinceMs = clock.now();
-      if (jobs.some(({ outcome }) => outcome !== 'succeeded')) {
+      if (actions.some(({ outcome }) => outcome !== 'succeeded')) {
         return stopped(progress, `stopped: ${failedPartText(plan, progress.now().steps)}`);
       }
-      const mended = jobs.map((job) => job.plan.target);
+      const mended = actions.map((action) => action.plan.target);
       baseline = baselineOf(options.cluster(), baseline, mended);
     }
   };
@@ -296,36 +296,36 @@ export const createOperations = (options: OperationsOptions): Operations => {
     const isBusy = steps.some(({ state }) => state === 'running');
     const fromMs = clock.served();
     let recoveringMs = fromMs;
-    const nudge = (): void => {
-      if (!isBusy) for (const node of new Set(plan.targets.map((one) => one.node))) options.nudge(node);
+    const pollNow = (): void => {
+      if (!isBusy) for (const node of new Set(plan.targets.map((one) => one.node))) options.pollNow(node);
     };
-    const source = { subscribe: options.subscribe, clock, signal: progress.interrupted(), nudge };
+    const source = { subscribe: options.subscribe, clock, signal: progress.interrupted(), pollNow };
     return awaitFacts<Plan | 'over' | 'idle' | 'moved'>(source, clock.now(), () => {
       if (progress.now().steps !== steps) return { kind: 'end', end: 'moved' };
       const cluster = options.cluster();
       const due = dueStep(cluster, steps);
       if (due !== undefined) return { kind: 'end', end: due };
-      if (isBusy) return { kind: 'open', calm: true };
+      if (isBusy) return { kind: 'open', isIdle: true };
       if (isOver(cluster, steps)) return { kind: 'end', end: 'over' };
       progress.say('gate', RECOVERING);
       const nowMs = clock.served();
       if (isRecovering(cluster)) recoveringMs = nowMs;
       const isLate = nowMs - recoveringMs >= SETTLE_MS || nowMs - fromMs >= plan.gateMs;
-      return isLate ? { kind: 'end', end: 'idle' } : { kind: 'open', calm: false };
+      return isLate ? { kind: 'end', end: 'idle' } : { kind: 'open', isIdle: false };
     });
   };
 
   /** Judges each step again at its turn. After a failure it goes on with the other steps, unless something that ran was lost. */
-  const runFix = async (progress: Progress, asked: OperationAsked): Promise<Operation> => {
+  const runFix = async (progress: Progress, asked: RolloutAsked): Promise<Rollout> => {
     const begunMs = clock.monotonic();
-    const sent: Promise<Job>[] = [];
+    const sent: Promise<Action>[] = [];
     let baseline = fixBaseline(options.cluster(), progress.now().plan);
     let gateSinceMs: number | undefined;
     let mustStop = false;
     const { steps: shown } = progress.now().plan;
     const placeOf = ({ target }: Plan): number =>
       shown.findIndex(({ plan }) => targetName(plan.target) === targetName(target));
-    const stop = async (why: string): Promise<Operation> => {
+    const stop = async (why: string): Promise<Rollout> => {
       await Promise.all(sent);
       const { plan, steps } = progress.now();
       const done = steps.filter(isDone);
@@ -353,7 +353,7 @@ export const createOperations = (options: OperationsOptions): Operations => {
         );
       }
       // The list shows the steps as they began, and then the others in the order of the confirmation.
-      const rank = ({ plan }: OperationStep): number => (placeOf(plan) === placeOf(due) ? -1 : placeOf(plan));
+      const rank = ({ plan }: RolloutStep): number => (placeOf(plan) === placeOf(due) ? -1 : placeOf(plan));
       progress.reorder(steps.filter(isWaiting).toSorted((a, b) => rank(a) - rank(b)));
       const isSafe = isHarmless(options.cluster(), due);
       if (gateSinceMs !== undefined && !steps.some(({ state }) => state === 'running')) {
@@ -380,7 +380,7 @@ export const createOperations = (options: OperationsOptions): Operations => {
     }
   };
 
-  const recordOf = ({ id, plan }: Operation, { reason }: OperationAsked) => ({
+  const recordOf = ({ id, plan }: Rollout, { reason }: RolloutAsked) => ({
     id,
     ts: new Date(clock.now()).toISOString(),
     cluster: options.clusterName,
@@ -392,25 +392,25 @@ export const createOperations = (options: OperationsOptions): Operations => {
     ...(reason === undefined || reason.trim() === '' ? {} : { reason }),
   });
 
-  const execute = async (plan: OperationPlan, asked: OperationAsked): Promise<Operation> => {
+  const execute = async (plan: RolloutPlan, asked: RolloutAsked): Promise<Rollout> => {
     begun += 1;
-    const id = `operation-${new Date(clock.now()).toISOString()}-${process.pid}-${begun}`;
-    const progress = createProgress(id, plan, clock, leaderOf, options.onOperation);
-    const refused = (why: string): Operation => progress.close('stopped', `nothing ran: ${why}`);
+    const id = `rollout-${new Date(clock.now()).toISOString()}-${process.pid}-${begun}`;
+    const progress = createProgress(id, plan, clock, leaderOf, options.onRollout);
+    const refused = (why: string): Rollout => progress.close('stopped', `nothing ran: ${why}`);
     const due = plan.verb === 'fix' ? dueStep(options.cluster(), progress.now().steps) : undefined;
     const first = due ?? plan.steps[0]?.plan;
     const against = first === undefined ? ['no targets'] : runner.objections(first, asked);
     const [objection] = [...plan.refusals, ...against];
     if (objection !== undefined) return refused(objection);
     all.set(id, progress);
-    const begin: OperationRecord = { phase: 'operation-begin', ...recordOf(progress.now(), asked) };
+    const begin: RolloutRecord = { phase: 'rollout-begin', ...recordOf(progress.now(), asked) };
     const written = await audit.write(begin);
     if (!written.ok) return refused(`${written.problem} – ${written.remedy}`);
     const begunMs = clock.monotonic();
     const ended = await (plan.verb === 'fix' ? runFix : runBatches)(progress, asked);
     const outcome = ended.state === 'done' ? 'done' : 'stopped';
     const kept = await audit.write({
-      phase: 'operation-end',
+      phase: 'rollout-end',
       ...recordOf(ended, asked),
       outcome,
       words: ended.words,

@@ -37,7 +37,7 @@ const refreshSnapshots = async (options: RunnerOptions, plan: Plan): Promise<voi
   await awaitFacts<'seen'>(
     {
       subscribe: options.subscribe,
-      nudge: () => nodes.forEach(options.nudge),
+      pollNow: () => nodes.forEach(options.pollNow),
       clock,
       signal: new AbortController().signal,
     },
@@ -46,7 +46,7 @@ const refreshSnapshots = async (options: RunnerOptions, plan: Plan): Promise<voi
       nowMs - begunMs >= REFRESH_MS ||
       nodes.every((node) => (options.cluster().facts.units.get(node)?.atMs ?? 0) >= sinceMs)
         ? { kind: 'end', end: 'seen' }
-        : { kind: 'open', calm: false },
+        : { kind: 'open', isIdle: false },
   );
 };
 

@@ -4,7 +4,7 @@
  * opening a file, and only its owner can change it. Pure.
  */
 
-import type { Job, Plan } from '../../model/action.ts';
+import type { Action, Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -28,7 +28,7 @@ export type Note = {
   /** File name of the note; identifies its author by host and process. */
   readonly name: string;
   readonly ageMs: number;
-  readonly job: Job;
+  readonly action: Action;
 };
 
 /**
@@ -43,7 +43,7 @@ const pathOf = (name: string): string => `${PLACE}/${name}`;
 export type Noted = {
   /** File name of the note. */
   readonly name: string;
-  /** Id of the job. */
+  /** Id of the action. */
   readonly id: string;
   readonly plan: Plan;
   readonly user: string;
@@ -93,7 +93,7 @@ const jobOf = (
   topology: Topology,
   own: string,
   nowMs: number,
-): Job | undefined => {
+): Action | undefined => {
   const fields = new URLSearchParams(text);
   const field = (key: string): string => sanitiseLine(fields.get(key) ?? '', MAX_CHARS);
   const [verb, node, user, host] = [field('verb'), field('node'), field('user'), field('host')];
@@ -131,8 +131,8 @@ export const readNotes = (
     if (notes.length >= MAX_NOTES) break;
     const [, seconds = '', name = '', text = ''] = NOTE.exec(line) ?? [];
     const ageMs = (Number(clock) - Number(seconds)) * 1000;
-    const job = name === '' ? undefined : jobOf(name, text, topology, own, nowMs - ageMs);
-    if (job !== undefined && isInForce({ ageMs })) notes.push({ name, ageMs, job });
+    const action = name === '' ? undefined : jobOf(name, text, topology, own, nowMs - ageMs);
+    if (action !== undefined && isInForce({ ageMs })) notes.push({ name, ageMs, action });
   }
   return notes;
 };

@@ -4,7 +4,7 @@
  */
 
 import type { Clock } from '../../lib/clock.ts';
-import type { Job, Plan } from '../../model/action.ts';
+import type { Action, Plan } from '../../model/action.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { Topology } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
@@ -41,7 +41,7 @@ export type Lease = {
 
 export type Leases = {
   /** What other consoles interrupt, from the newest answers of the nodes. */
-  readonly others: () => readonly Job[];
+  readonly others: () => readonly Action[];
   /** Asks the nodes for their notes. */
   readonly refresh: () => Promise<void>;
   /**
@@ -100,12 +100,12 @@ export const createLeases = (options: LeaseOptions): Leases => {
     return true;
   };
 
-  const others = (): readonly Job[] => {
-    const found = new Map<string, Job>();
+  const others = (): readonly Action[] => {
+    const found = new Map<string, Action>();
     for (const { atMs, notes } of answers.values()) {
       const sinceMs = clock.monotonic() - atMs;
       for (const note of notes) {
-        if (isInForce({ ...note, ageMs: note.ageMs + sinceMs })) found.set(note.job.id, note.job);
+        if (isInForce({ ...note, ageMs: note.ageMs + sinceMs })) found.set(note.action.id, note.action);
       }
     }
     return [...found.values()];

@@ -1,7 +1,7 @@
 /** Lists the unfinished actions of other consoles, from the shared audit file and from the notes on the nodes. */
 
 import { isRunning } from '../../lib/process-alive.ts';
-import type { Job } from '../../model/action.ts';
+import type { Action } from '../../model/action.ts';
 import { isVerb } from '../../model/actions/verbs.ts';
 import { type AuditEntry, isOfCluster, isSameWriter, personOf } from '../audit/model.ts';
 import { readRecentAudit } from '../audit-file/read.ts';
@@ -15,7 +15,7 @@ const AGAIN_MS = 3000;
 
 export type Others = {
   /** From the newest answers, without expired ones. */
-  readonly open: () => readonly Job[];
+  readonly open: () => readonly Action[];
   readonly readAudit: () => Promise<void>;
   /** Reads the audit file and asks the nodes. Never rejects. */
   readonly refresh: () => Promise<void>;
@@ -23,7 +23,7 @@ export type Others = {
   readonly close: () => void;
 };
 
-type Open = { readonly entry: AuditEntry; readonly job: Job };
+type Open = { readonly entry: AuditEntry; readonly action: Action };
 
 /**
  * The action has expired: it began or ended longer ago than a note is valid, and no process on this host watches it.
@@ -45,7 +45,7 @@ const openIn = (
     const name = personOf(user);
     const from = writer === undefined || writer.host === self.host ? name : `${name} on ${writer.host}`;
     const plan = recordedPlan(entry, verb, topology);
-    return [{ entry, job: { id, plan, from, phase: 'running', startedAtMs: atMs, words: '' } }];
+    return [{ entry, action: { id, plan, from, phase: 'running', startedAtMs: atMs, words: '' } }];
   });
 
 export const createOthers = (options: LeaseOptions & { readonly auditFile: string }): Others => {
@@ -62,10 +62,11 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
     audited = openIn(read.entries, options);
     ended = new Set(read.entries.filter((entry) => !isUnseen(entry)).map(({ id }) => id));
   };
-  const open = (): readonly Job[] => {
+  const open = (): readonly Action[] => {
     const nowMs = clock.now();
-    const known = audited.filter(({ entry }) => !isOver(entry, self.host, nowMs)).map(({ job }) => job);
-    const isNew = (job: Job): boolean => !ended.has(job.id) && known.every(({ id }) => id !== job.id);
+    const known = audited.filter(({ entry }) => !isOver(entry, self.host, nowMs)).map(({ action }) => action);
+    const isNew = (action: Action): boolean =>
+      !ended.has(action.id) && known.every(({ id }) => id !== action.id);
     return [...known, ...leases.others().filter(isNew)];
   };
   const track = (): void => {

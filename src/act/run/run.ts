@@ -3,7 +3,7 @@
  * it.
  */
 
-import type { Job, OperationPart, Plan, Turn } from '../../model/action.ts';
+import type { Action, Plan, RolloutPart, Turn } from '../../model/action.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
 import { ownWaitMs } from '../../model/actions/own-command.ts';
 import { isHandedOver, verbs } from '../../model/actions/verbs.ts';
@@ -18,7 +18,7 @@ import type { End, Moment } from '../outcome/tracking.ts';
 import { factsIn } from '../outcome/unit-run.ts';
 import { changedSince } from '../plan/changed.ts';
 import { planAction } from '../plan/plan.ts';
-import { isCalm } from '../plan/turn.ts';
+import { isIdleAction } from '../plan/turn.ts';
 import { claimTurn } from './claim.ts';
 import { gateObjections } from './policy.ts';
 import { commandMs, type RunnerOptions } from './runner-options.ts';
@@ -38,42 +38,42 @@ const jobChanged = async (
   const id = pending.find((job) => job.unit === unit)?.id;
   // What comes before `cancel` reaches the account's own systemd, too.
   const systemctl = isUserUnit(unit) ? (commands.at(-1) ?? []).slice(0, -3) : ['systemctl'];
-  const ran = await link.run([...systemctl, 'show', '-p', 'Job', '--', systemdName(unit)], {
+  const ran = await link.run([...systemctl, 'show', '-p', 'Action', '--', systemdName(unit)], {
     timeoutMs: ASK_JOB_MS,
     signal,
   });
   if (!ran.ok || ran.exitCode !== 0)
     return `nothing was sent: ${target.node} did not say which job ${unit} has`;
   // systemd leaves the line out if there is no job.
-  const now = /^Job=(\d{1,10})$/mu.exec(ran.stdout)?.[1];
+  const now = /^Action=(\d{1,10})$/mu.exec(ran.stdout)?.[1];
   if (now !== undefined && Number(now) === id) return undefined;
   const instead = now === undefined ? '' : `; ${unit} has job ${now} now`;
-  return `nothing was sent: job ${id} has ended${instead}`;
+  return `nothing was sent: action ${id} has ended${instead}`;
 };
 
 /** The operator's reason, and the rollout that the action belongs to. */
-export type Asked = { readonly reason?: string; readonly part?: OperationPart };
+export type Asked = { readonly reason?: string; readonly part?: RolloutPart };
 
 export type Runner = {
-  /** Runs the plan to its end; never rejects. The job holds the result. */
-  readonly execute: (plan: Plan, asked?: Asked) => Promise<Job>;
+  /** Runs the plan to its end; never rejects. The action holds the result. */
+  readonly execute: (plan: Plan, asked?: Asked) => Promise<Action>;
   /** Why the plan would be refused now; empty when it would run. */
   readonly objections: (plan: Plan, asked: Asked) => readonly string[];
   /** Stops sending and watching; what was sent goes on under systemd. */
   readonly cancel: (id: string) => void;
-  /** The unfinished jobs. */
-  readonly running: () => readonly Job[];
+  /** The unfinished actions. */
+  readonly running: () => readonly Action[];
   /**
-   * Cancels all jobs. Once that is in the audit, resolves with those whose commands were sent but whose end was not
+   * Cancels all actions. Once that is in the audit, resolves with those whose commands were sent but whose end was not
    * seen.
    */
-  readonly close: () => Promise<readonly Job[]>;
+  readonly close: () => Promise<readonly Action[]>;
 };
 
-const isSameRuns = (one: Job['runs'], other: Job['runs']): boolean =>
+const isSameRuns = (one: Action['runs'], other: Action['runs']): boolean =>
   one?.size === other?.size && [...(one ?? [])].every(([unit, run]) => other?.get(unit) === run);
 
-const isAlike = (one: Job, other: Job): boolean =>
+const isAlike = (one: Action, other: Action): boolean =>
   one.phase === other.phase && one.words === other.words && isSameRuns(one.runs, other.runs);
 
 const WRITING = 'writing the audit record';
@@ -81,19 +81,19 @@ const TAKEN_BACK = 'cancelled: nothing was sent';
 
 export const createRunner = (options: RunnerOptions): Runner => {
   const { inventory, clock, audit } = options;
-  const jobs = new Map<string, { job: Job; readonly abort: AbortController }>();
-  const executing = new Set<Promise<Job>>();
-  /** Called when any job has changed or ended. */
+  const actions = new Map<string, { action: Action; readonly abort: AbortController }>();
+  const executing = new Set<Promise<Action>>();
+  /** Called when any action has changed or ended. */
   const onMoved = new Set<() => void>();
-  /** Ids of jobs that have sent a command to a node. */
+  /** Ids of actions that have sent a command to a node. */
   const sentIds = new Set<string>();
   let started = 0;
 
-  const running = (): readonly Job[] => [...jobs.values()].map((entry) => entry.job);
+  const running = (): readonly Action[] => [...actions.values()].map((entry) => entry.action);
 
-  /** The present state of these jobs, without those that have ended. */
-  const stillRunning = (some: readonly Job[]): readonly Job[] =>
-    some.flatMap((job) => jobs.get(job.id)?.job ?? []);
+  /** The present state of these actions, without those that have ended. */
+  const stillRunning = (some: readonly Action[]): readonly Action[] =>
+    some.flatMap((action) => actions.get(action.id)?.action ?? []);
 
   const momentNow = (): Moment => ({ wallMs: clock.now(), monotonicMs: clock.monotonic() });
 
@@ -102,30 +102,30 @@ export const createRunner = (options: RunnerOptions): Runner => {
     return `${new Date(clock.now()).toISOString()}-${process.pid}-${started}`;
   };
 
-  const report = (job: Job): void => {
-    options.onJob(job);
+  const report = (action: Action): void => {
+    options.onAction(action);
     for (const check of [...onMoved]) check();
   };
 
   const update = (
     id: string,
-    change: Partial<Pick<Job, 'phase' | 'words' | 'stage' | 'runs' | 'startedAtMs' | 'isOver'>>,
+    change: Partial<Pick<Action, 'phase' | 'words' | 'stage' | 'runs' | 'startedAtMs' | 'isOver'>>,
   ): void => {
-    const entry = jobs.get(id);
-    const next = entry && { ...entry.job, ...change };
-    if (entry === undefined || next === undefined || isAlike(entry.job, next)) return;
-    entry.job = next;
+    const entry = actions.get(id);
+    const next = entry && { ...entry.action, ...change };
+    if (entry === undefined || next === undefined || isAlike(entry.action, next)) return;
+    entry.action = next;
     report(next);
   };
 
   /**
    * Checks the plan again, because the cluster may have changed since the operator confirmed it. `before`: unfinished
-   * jobs that were started earlier here.
+   * actions that were started earlier here.
    */
   const recheck = (
     plan: Plan,
     { reason }: Asked,
-    before: readonly Job[],
+    before: readonly Action[],
   ): { readonly against: readonly string[]; readonly behind: readonly Turn[] } => {
     const gate = gateObjections(options, reason);
     if (gate.length > 0) return { against: gate, behind: [] };
@@ -141,8 +141,8 @@ export const createRunner = (options: RunnerOptions): Runner => {
     return { against, behind: fresh.behind ?? [] };
   };
 
-  /** Resolves when `isOver` returns true, checked whenever a job changes, or when the signal aborts. */
-  const awaitJobs = (isOver: () => boolean, signal: AbortSignal): Promise<void> =>
+  /** Resolves when `isOver` returns true, checked whenever a action changes, or when the signal aborts. */
+  const awaitActions = (isOver: () => boolean, signal: AbortSignal): Promise<void> =>
     new Promise((resolve) => {
       const check = (): void => {
         if (!signal.aborted && !isOver()) return;
@@ -155,7 +155,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     });
 
   /**
-   * Waits until the jobs that the plan depends on have ended and no other command is being sent to its node. Resolves
+   * Waits until the actions that the plan depends on have ended and no other command is being sent to its node. Resolves
    * with the reasons why it may not run; empty when it may run now.
    */
   const awaitTurn = async (
@@ -164,15 +164,17 @@ export const createRunner = (options: RunnerOptions): Runner => {
     asked: Asked,
     signal: AbortSignal,
   ): Promise<readonly string[]> => {
-    const earlier = running().filter((job) => job.id !== id);
+    const earlier = running().filter((action) => action.id !== id);
     const isSending = (): boolean =>
-      running().some((job) => job.id !== id && job.plan.target.node === plan.target.node && !isCalm(job));
+      running().some(
+        (action) => action.id !== id && action.plan.target.node === plan.target.node && !isIdleAction(action),
+      );
     for (;;) {
-      // When several plans waited for the same job, the first one may be sending by now. The others wait for it rather
+      // When several plans waited for the same action, the first one may be sending by now. The others wait for it rather
       // than being refused.
       if (isSending() && !signal.aborted) {
         update(id, { phase: 'waiting', words: 'waits for another command on this node' });
-        await awaitJobs(() => !isSending(), signal);
+        await awaitActions(() => !isSending(), signal);
       }
       const { against, behind } = recheck(plan, asked, stillRunning(earlier));
       if (against.length > 0 || signal.aborted) return against;
@@ -184,7 +186,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
         phase: 'waiting',
         words: `waits until ${sentenceList(behind.map(actionName))} ${behind.length === 1 ? 'ends' : 'end'}`,
       });
-      await awaitJobs(() => !behind.some((turn) => jobs.has(turn.id)), signal);
+      await awaitActions(() => !behind.some((turn) => actions.has(turn.id)), signal);
     }
   };
 
@@ -202,7 +204,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     commandLines: plan.commandLines,
     quorum: plan.quorum,
     ...(reason === undefined || reason.trim() === '' ? {} : { reason }),
-    ...(part === undefined ? {} : { operation: part.operation, step: `step ${part.step} of ${part.of}` }),
+    ...(part === undefined ? {} : { rollout: part.rollout, step: `step ${part.step} of ${part.of}` }),
   });
 
   /** The units' runs before the command, for comparison with those after it. */
@@ -267,26 +269,26 @@ export const createRunner = (options: RunnerOptions): Runner => {
     return result.lost === undefined ? { ...end, exitCode: 0 } : end;
   };
 
-  const closeJob = (job: Job, end: End): Job => {
-    const done: Job = {
-      ...(jobs.get(job.id)?.job ?? job),
+  const closeJob = (action: Action, end: End): Action => {
+    const done: Action = {
+      ...(actions.get(action.id)?.action ?? action),
       phase: 'done',
       endedAtMs: clock.now(),
       outcome: end.outcome,
       words: end.words,
       ...(end.said && { words: `${end.words}: ${end.said}`, wordsToKeep: end.words }),
       ...(end.brief === undefined ? {} : { brief: end.brief }),
-      ...(sentIds.has(job.id) ? {} : { isUnsent: true }),
+      ...(sentIds.has(action.id) ? {} : { isUnsent: true }),
     };
-    jobs.delete(job.id);
+    actions.delete(action.id);
     report(done);
     return done;
   };
 
-  const execute = async (plan: Plan, asked: Asked): Promise<Job> => {
+  const execute = async (plan: Plan, asked: Asked): Promise<Action> => {
     const id = newId();
     const begunMs = clock.monotonic();
-    const job: Job = {
+    const action: Action = {
       id,
       plan,
       part: asked.part,
@@ -304,29 +306,29 @@ export const createRunner = (options: RunnerOptions): Runner => {
       now = recheck(plan, asked, earlier);
     }
     if (now.against.length > 0) {
-      return closeJob(job, { outcome: 'refused', words: now.against.join('; ') });
+      return closeJob(action, { outcome: 'refused', words: now.against.join('; ') });
     }
     if (link === undefined) {
-      return closeJob(job, { outcome: 'refused', words: `no ssh to ${plan.target.node}` });
+      return closeJob(action, { outcome: 'refused', words: `no ssh to ${plan.target.node}` });
     }
     const abort = new AbortController();
-    jobs.set(id, { job, abort });
-    if (now.behind.length === 0) report(job);
+    actions.set(id, { action, abort });
+    if (now.behind.length === 0) report(action);
     else {
       const against = await awaitTurn(id, plan, asked, abort.signal);
-      if (abort.signal.aborted) return closeJob(job, { outcome: 'cancelled', words: TAKEN_BACK });
-      if (against.length > 0) return closeJob(job, { outcome: 'refused', words: against.join('; ') });
+      if (abort.signal.aborted) return closeJob(action, { outcome: 'cancelled', words: TAKEN_BACK });
+      if (against.length > 0) return closeJob(action, { outcome: 'refused', words: against.join('; ') });
     }
 
     const objections = (): readonly string[] => recheck(plan, asked, stillRunning(earlier)).against;
     const needsSudo = plan.commands.some(([first]) => first === 'sudo');
     const secret = needsSudo ? await options.password?.inputFor(link, abort.signal) : undefined;
-    if (secret?.ok === false) return closeJob(job, { outcome: 'refused', words: secret.words });
+    if (secret?.ok === false) return closeJob(action, { outcome: 'refused', words: secret.words });
     await options.askObstacles?.(plan);
     const compare = await beginComparison(options, plan, link, abort.signal);
     // The answers took time, above all that of the operator.
     const against = objections();
-    if (against.length > 0) return closeJob(job, { outcome: 'refused', words: against.join('; ') });
+    if (against.length > 0) return closeJob(action, { outcome: 'refused', words: against.join('; ') });
 
     const { takesAlong, starts, expectedMs } = plan;
     const intent: AuditRecord = {
@@ -338,13 +340,13 @@ export const createRunner = (options: RunnerOptions): Runner => {
       before: runsBefore(plan),
     };
     const claim = await claimTurn(options, { intent, plan, objections });
-    if (!claim.ok) return closeJob(job, { outcome: 'refused', words: claim.words });
+    if (!claim.ok) return closeJob(action, { outcome: 'refused', words: claim.words });
     const end: End = abort.signal.aborted
       ? { outcome: 'cancelled', words: 'nothing was sent' }
       : await runCommands(id, plan, link, abort.signal, secret?.input, compare);
     if (end.outcome === 'failed') options.password?.doubt(plan.target.node);
 
-    const { runs } = jobs.get(id)?.job ?? job;
+    const { runs } = actions.get(id)?.action ?? action;
     const kept = await audit.write({
       phase: 'outcome',
       ...record(id, plan, asked),
@@ -356,8 +358,8 @@ export const createRunner = (options: RunnerOptions): Runner => {
       ...(runs === undefined ? {} : { runs: Object.fromEntries(runs) }),
     });
     await claim.end(end);
-    if (kept.ok) return closeJob(job, end);
-    return closeJob(job, { ...end, words: `${end.words} (not in the audit: ${kept.problem})` });
+    if (kept.ok) return closeJob(action, end);
+    return closeJob(action, { ...end, words: `${end.words} (not in the audit: ${kept.problem})` });
   };
 
   return {
@@ -367,10 +369,10 @@ export const createRunner = (options: RunnerOptions): Runner => {
       executing.add(done);
       return done;
     },
-    cancel: (id) => jobs.get(id)?.abort.abort(),
+    cancel: (id) => actions.get(id)?.abort.abort(),
     running,
     close: async () => {
-      for (const { abort } of jobs.values()) abort.abort();
+      for (const { abort } of actions.values()) abort.abort();
       const ended = await Promise.all(executing);
       return ended.filter(({ outcome, isUnsent }) => outcome === 'cancelled' && isUnsent !== true);
     },

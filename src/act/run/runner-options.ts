@@ -1,7 +1,7 @@
 /** The dependencies of the action runner, and its timeouts. */
 
 import type { Clock } from '../../lib/clock.ts';
-import type { Job, Plan } from '../../model/action.ts';
+import type { Action, Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
@@ -36,8 +36,8 @@ export type RunnerOptions = {
   /** Calls back after new facts; returns the unsubscriber. */
   readonly subscribe: (listener: () => void) => () => void;
   /** Requests a poll of this node now. */
-  readonly nudge: (node: NodeName) => void;
-  readonly onJob: (job: Job) => void;
+  readonly pollNow: (node: NodeName) => void;
+  readonly onAction: (action: Action) => void;
   /** How long these services must stay healthy, ms: as many polls as it takes to detect a failure, at least two. */
   readonly stableMs: (services: readonly ServiceName[]) => number;
   /** Shortest timeout for a recovery, default 30 s; a slow service gets more. */

@@ -6,7 +6,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { formatElapsed } from '../../model/text/durations.ts';
-import type { ShellWay } from '../../observe/ssh/types.ts';
+import type { ShellRoute } from '../../observe/ssh/types.ts';
 import type { ShellRecord } from '../audit/model.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import { type Gate, gateObjections } from './policy.ts';
@@ -36,7 +36,7 @@ export type Shells = {
 
 export type ShellsOptions = Gate & {
   /** Undefined when ssh is off in the configuration. */
-  readonly wayTo: ((node: NodeName) => ShellWay) | undefined;
+  readonly wayTo: ((node: NodeName) => ShellRoute) | undefined;
   readonly audit: Pick<Audit, 'write'>;
   readonly cluster: string;
   readonly clock: Clock;
@@ -55,7 +55,7 @@ export const createShells = (options: ShellsOptions): Shells => {
     node: NodeName,
     end: ChildEnd,
     tookMs: number,
-    way: Extract<ShellWay, { readonly ok: true }>,
+    way: Extract<ShellRoute, { readonly ok: true }>,
   ): Promise<Ended> => {
     const after = `after ${formatElapsed(tookMs)}`;
     const name = `shell on ${node}`;

@@ -7,9 +7,9 @@ import type { NodeName } from '../../model/inventory.ts';
 import { isLinkUp, membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
 import type { ReadingRequest, ReadLine } from '../../model/reading.ts';
 import { allNodes, listNodes } from '../../model/text/name-lists.ts';
-import { sparing } from '../../observe/ssh/spare.ts';
+import { lowPriority } from '../../observe/ssh/low-priority.ts';
 import type { Link } from '../../observe/ssh/types.ts';
-import { createMakeupQuestion } from '../../observe/systemd/makeup.ts';
+import { createManifestCollector } from '../../observe/systemd/manifest.ts';
 import { type FileText, readFile } from '../../observe/systemd/read-file.ts';
 
 const NODES_MAX = 10;
@@ -95,7 +95,7 @@ const comparison = async (specimens: readonly Reached[], whole: string): Promise
     const where = listNodes(nodes.map(({ node }) => node));
     return nodes.length === 0 ? [] : [note(`The account could not read ${titleOf(trait)} on ${where}.`)];
   });
-  const isPartial = specimens.some(({ makeup }) => makeup.isPartial);
+  const isPartial = specimens.some(({ manifest }) => manifest.isPartial);
   const same = traits.filter(({ groups, values }) => groups.length === 1 && !values.includes(undefined));
   const lines: ReadLine[] = [
     differing.length > 0
@@ -140,12 +140,12 @@ export const readDifferences = async (
     chosen.map(async (member): Promise<readonly Reached[]> => {
       const { node } = member;
       const direct = isLinkUp(cluster, node) ? linkTo(node) : undefined;
-      const link = direct && sparing(direct);
+      const link = direct && lowPriority(direct);
       const unit = own !== undefined && unitOn(cluster, node, own) ? own : unitNameAt(cluster, member);
       if (link === undefined || unit === undefined) return [];
-      const { units = [], kernel } = (await createMakeupQuestion(link)([unit])) ?? {};
+      const { units = [], kernel } = (await createManifestCollector(link)([unit])) ?? {};
       const enablement = unitOn(cluster, node, unit)?.unitFile;
-      return units.map((makeup) => ({ node, link, makeup, kernel, enablement }));
+      return units.map((manifest) => ({ node, link, manifest, kernel, enablement }));
     }),
   );
   const specimens = answers.flat();

@@ -10,7 +10,7 @@ import { plural } from '../../model/text/durations.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
 import { remoteCommand } from '../../model/text/shell-quote.ts';
-import { sparing } from '../../observe/ssh/spare.ts';
+import { lowPriority } from '../../observe/ssh/low-priority.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 
 const NODES_AT_ONCE = 32;
@@ -24,7 +24,7 @@ type Answer = { readonly end: string; readonly text: string };
 const ask = async (own: OwnCommand, link: Link | undefined): Promise<Answer> => {
   if (link === undefined) return { end: 'no ssh connection', text: '' };
   const maxBytes = MAX_KIB * 1024;
-  const ran = await sparing(link).run(ownWords(own), {
+  const ran = await lowPriority(link).run(ownWords(own), {
     timeoutMs: ownWaitMs(own),
     maxBytes,
     endsWhenFull: true,

@@ -5,7 +5,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { instancesOf, isLinkUp } from '../../model/lookup.ts';
 import type { ReadingRequest, ReadLine } from '../../model/reading.ts';
 import { allNodes, listNodes } from '../../model/text/name-lists.ts';
-import { sparing } from '../../observe/ssh/spare.ts';
+import { lowPriority } from '../../observe/ssh/low-priority.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { catCommand, readText } from '../../observe/systemd/read-file.ts';
 import { note, patchLines } from './differences.ts';
@@ -29,7 +29,7 @@ export const readUnitFile = async (
       return {
         node,
         unit,
-        ...(link && unit ? await readText(sparing(link), catCommand(unit)) : { problem: 'no answer' }),
+        ...(link && unit ? await readText(lowPriority(link), catCommand(unit)) : { problem: 'no answer' }),
       };
     }),
   );

@@ -3,7 +3,7 @@
  * line. Pure.
  */
 
-import type { ActionTarget, Job, JobOutcome, JobPhase } from '../../model/action.ts';
+import type { Action, ActionOutcome, ActionPhase, ActionTarget } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
 import { formatClock, formatElapsed } from '../../model/text/durations.ts';
@@ -15,7 +15,7 @@ import { jsonLine, printedLine } from '../output.ts';
  * little data for a plan; `stopped`: a signal came before anything ran.
  */
 export type ActOutcome =
-  | JobOutcome
+  | ActionOutcome
   | 'incomplete'
   | 'could-run'
   | 'unconfirmed'
@@ -30,7 +30,7 @@ export type ActEnd = {
   /** Since the action began, ms; absent when none did. */
   readonly afterMs?: number;
   /** How each target ended, in the order in which they ended. */
-  readonly jobs: readonly Job[];
+  readonly actions: readonly Action[];
 };
 
 /** One line of the plan. Of several lines of the same kind only the first has a label. */
@@ -39,7 +39,7 @@ export type PlanEntry = { readonly label: string; readonly text: string };
 export type ActWriter = {
   /** `fields`: the plan as data, for JSON. */
   readonly plan: (title: string, fields: object, entries: readonly PlanEntry[], atMs: number) => string;
-  readonly change: (job: Job, atMs: number) => string;
+  readonly change: (action: Action, atMs: number) => string;
   /** What a rollout waits for before it goes on. */
   readonly waits: (words: string, atMs: number) => string;
   readonly end: (end: ActEnd, atMs: number) => string;
@@ -59,13 +59,13 @@ const LABEL_WIDTH = 'also restarts'.length;
 const PHASE_WIDTH = 'not-healthy'.length;
 
 /** The job's outcome, or its phase until there is one. */
-const jobState = ({ phase, outcome }: Job): JobPhase | JobOutcome => outcome ?? phase;
+const actionState = ({ phase, outcome }: Action): ActionPhase | ActionOutcome => outcome ?? phase;
 
 /**
  * A new key means a new line. While the action is tracked its stage counts, not its text, which may hold a countdown.
  */
-export const changeKey = (job: Job): string =>
-  `${jobState(job)} ${(job.phase === 'watching' ? job.stage : undefined) ?? job.words}`;
+export const changeKey = (action: Action): string =>
+  `${actionState(action)} ${(action.phase === 'watching' ? action.stage : undefined) ?? action.words}`;
 
 /** Lines for people: `09:41:07  chainfire@node02  watching     active, health not green yet`. */
 export const textWriter = (options: ActWriterOptions): ActWriter => {
@@ -87,7 +87,7 @@ export const textWriter = (options: ActWriterOptions): ActWriter => {
         line(title),
         ...entries.map(({ label, text }) => `  ${label.padEnd(LABEL_WIDTH)}  ${line(text)}`),
       ].join(''),
-    change: (job, atMs) => row(atMs, targetName(job.plan.target), jobState(job), job.words),
+    change: (action, atMs) => row(atMs, targetName(action.plan.target), actionState(action), action.words),
     waits: (words, atMs) => row(atMs, '-', 'waiting', words),
     end: ({ outcome, words, afterMs }) => {
       const after = afterMs === undefined ? '' : ` after ${formatElapsed(afterMs)}`;
@@ -96,7 +96,7 @@ export const textWriter = (options: ActWriterOptions): ActWriter => {
   };
 };
 
-const jobJson = ({ id, plan, outcome, words, startedAtMs, endedAtMs, runs }: Job) => ({
+const actionJson = ({ id, plan, outcome, words, startedAtMs, endedAtMs, runs }: Action) => ({
   id,
   target: targetName(plan.target),
   node: plan.target.node,
@@ -112,23 +112,23 @@ export const jsonWriter = ({ verb, title: about }: ActWriterOptions): ActWriter 
     jsonLine(atMs, { kind, verb, ...more });
   return {
     plan: (_title, fields, _entries, atMs) => line('plan', atMs, { about, ...fields }),
-    change: (job, atMs) =>
+    change: (action, atMs) =>
       line('change', atMs, {
-        target: targetName(job.plan.target),
-        node: job.plan.target.node,
-        id: job.id,
-        state: jobState(job),
-        words: job.words,
+        target: targetName(action.plan.target),
+        node: action.plan.target.node,
+        id: action.id,
+        state: actionState(action),
+        words: action.words,
       }),
     waits: (words, atMs) => line('change', atMs, { state: 'waiting', words }),
-    end: ({ outcome, words, exitCode, afterMs, jobs }, atMs) =>
+    end: ({ outcome, words, exitCode, afterMs, actions }, atMs) =>
       line('end', atMs, {
         about,
         outcome,
         exitCode,
         words,
         afterMs: afterMs === undefined ? undefined : Math.round(afterMs),
-        jobs: jobs.map(jobJson),
+        actions: actions.map(actionJson),
       }),
   };
 };

@@ -3,7 +3,7 @@ import type { App } from '../../app/app.ts';
 import { asksRights } from '../../app/polling.ts';
 import { isLookedAt } from '../../diagnose/wait/state.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
-import type { Job } from '../../model/action.ts';
+import type { Action } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -35,7 +35,7 @@ type Order = NamedTargets &
 
 /** A text that is replaced sooner than this gets no line. */
 const LASTING_MS = 400;
-/** After this time the action is tried without knowing the account's rights, or the node's vitals. */
+/** After this time the action is tried without knowing the account's rights, or the node's process stats. */
 const ANSWER_MS = 10_000;
 const NAMED = 3;
 
@@ -72,12 +72,12 @@ const untilSeen = async (
     return missingText(store.getState());
   // The plan can object to missing rights only once they are known, even if all other data came earlier.
   const has =
-    (answer: 'rights' | 'vitals') =>
+    (answer: 'rights' | 'processStats') =>
     ({ facts }: AppState): boolean =>
       needed.every((node) => facts.links.get(node)?.state !== 'up' || facts[answer].has(node));
   if (asksRights(config())) await untilState(store, has('rights'), ANSWER_MS, stopped);
-  // Only the vitals tell of a suspended process.
-  if (verb === 'thaw') await untilState(store, has('vitals'), ANSWER_MS, stopped);
+  // Only the process stats tell of a suspended process.
+  if (verb === 'thaw') await untilState(store, has('processStats'), ANSWER_MS, stopped);
   // Only its next answer shows whether a replica of a busy primary keeps up.
   const isCompared = ({ cluster }: AppState): boolean =>
     ![...cluster.instances.values()].some(({ replica }) => replica?.standing === 'new' && replica.owes);
@@ -129,8 +129,8 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
     // A reader that has gone leaves a stream that takes no more.
     if (stdout.writable) stdout.write(line);
   };
-  const end = (how: Omit<ActEnd, 'jobs'> & Partial<Pick<ActEnd, 'jobs'>>): number => {
-    write(writer.end({ jobs: [], ...how }, clock.now()));
+  const end = (how: Omit<ActEnd, 'actions'> & Partial<Pick<ActEnd, 'actions'>>): number => {
+    write(writer.end({ actions: [], ...how }, clock.now()));
     return how.exitCode;
   };
   const nothing = (outcome: ActEnd['outcome'], code: number, words: string): number =>
@@ -186,7 +186,7 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
 
   const beganMs = clock.monotonic();
   const stopReporting = reportChanges(app, batch !== undefined, {
-    change: (job) => write(writer.change(job, clock.now())),
+    change: (action) => write(writer.change(action, clock.now())),
     waits: (words) => write(writer.waits(words, clock.now())),
   });
   const ended = await untilEnded(prepared, order, stopped);
@@ -210,36 +210,36 @@ const untilEnded = async (
   }
 };
 
-type Reporter = { readonly change: (job: Job) => void; readonly waits: (words: string) => void };
+type Reporter = { readonly change: (action: Action) => void; readonly waits: (words: string) => void };
 
 /**
  * Writes a line for each change of a job that lasts, and for its end if there are several jobs. Returns the function
  * that ends this.
  */
 const reportChanges = ({ store }: App, hasEnds: boolean, report: Reporter): (() => void) => {
-  type LastReport = { readonly phase: Job['phase']; readonly key: string };
+  type LastReport = { readonly phase: Action['phase']; readonly key: string };
   const lastReports = new Map<string, LastReport>();
   const waiting = new Map<string, NodeJS.Timeout>();
   let waits = '';
   let atGate: NodeJS.Timeout | undefined;
-  const say = (job: Job, key: string): void => {
-    lastReports.set(job.id, { phase: job.phase, key });
-    report.change(job);
+  const say = (action: Action, key: string): void => {
+    lastReports.set(action.id, { phase: action.phase, key });
+    report.change(action);
   };
-  const unsubscribe = store.subscribe(({ jobs, operations }: AppState) => {
+  const unsubscribe = store.subscribe(({ actions, rollouts }: AppState) => {
     // Oldest first, so that the end of one job is written before the start of the next.
-    for (const job of jobs.toReversed()) {
-      const key = changeKey(job);
-      const last = lastReports.get(job.id);
-      clearTimeout(waiting.get(job.id));
+    for (const action of actions.toReversed()) {
+      const key = changeKey(action);
+      const last = lastReports.get(action.id);
+      clearTimeout(waiting.get(action.id));
       // The end of a single job is the command's last line, which also has the result.
-      const isUntold = job.phase === 'audit' || (job.phase === 'done' && !hasEnds);
+      const isUntold = action.phase === 'audit' || (action.phase === 'done' && !hasEnds);
       if (isUntold || last?.key === key) continue;
-      if (last?.phase !== job.phase) say(job, key);
-      else waiting.set(job.id, setTimeout(say, LASTING_MS, job, key));
+      if (last?.phase !== action.phase) say(action, key);
+      else waiting.set(action.id, setTimeout(say, LASTING_MS, action, key));
     }
-    const [operation] = operations;
-    const words = operation?.state === 'gate' ? operation.words : '';
+    const [rollout] = rollouts;
+    const words = rollout?.state === 'gate' ? rollout.words : '';
     if (words === waits) return;
     waits = words;
     clearTimeout(atGate);

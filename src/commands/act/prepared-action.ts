@@ -1,23 +1,23 @@
 /** Prepares one action, or one verb over several targets, in a common shape that can be shown and run. */
 
 import { besideSentence, riskWords } from '../../act/plan/risk.ts';
-import { operationTitle } from '../../act/plan/rollout-text.ts';
+import { rolloutTitle } from '../../act/plan/rollout-text.ts';
 import type { Runner } from '../../act/run/run.ts';
 import type { App } from '../../app/app.ts';
-import type { ActionTarget, Job, JobOutcome, Plan, QuorumForecast } from '../../model/action.ts';
+import type { Action, ActionOutcome, ActionTarget, Plan, QuorumForecast } from '../../model/action.ts';
 import { actionTitle, targetName } from '../../model/actions/action-name.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
 import { pick } from '../../model/pick.ts';
-import type { Operation, OperationPlan, OperationRequest } from '../../model/rollout.ts';
+import type { Rollout, RolloutPlan, RolloutRequest } from '../../model/rollout.ts';
 import { entriesOf } from '../../views/confirm/confirm-entries.ts';
-import { operationEntries } from '../../views/confirm/operation-entries.ts';
+import { rolloutEntries } from '../../views/confirm/rollout-entries.ts';
 import { exitCode } from '../command.ts';
 import type { ActEnd, PlanEntry } from './output.ts';
 
 /** Wide enough that nothing is cut or wrapped, so that a command can be copied in one piece. */
 const COLUMNS = 1000;
 
-export type Ended = Pick<ActEnd, 'outcome' | 'words' | 'exitCode' | 'jobs'>;
+export type Ended = Pick<ActEnd, 'outcome' | 'words' | 'exitCode' | 'actions'>;
 
 export type PreparedAction = {
   readonly title: string;
@@ -35,7 +35,7 @@ export type PreparedAction = {
   readonly stop: () => void;
 };
 
-const exitOf = (outcome: JobOutcome | undefined): number => {
+const exitOf = (outcome: ActionOutcome | undefined): number => {
   switch (outcome) {
     case 'succeeded':
       return exitCode.ok;
@@ -60,7 +60,7 @@ const quorumJson = (forecast: QuorumForecast) =>
 const planFields = (plan: Plan): object => ({
   target: targetName(plan.target),
   ...pick(plan, 'verb', 'unit', 'units', 'commands', 'commandLines', 'takesAlong', 'leavesStopped', 'starts'),
-  pending: plan.pending.map((job) => pick(job, 'unit', 'id', 'type', 'state')),
+  pending: plan.pending.map((action) => pick(action, 'unit', 'id', 'type', 'state')),
   leftDown: plan.leftDown.map((left) => pick(left, 'unit', 'why')),
   skips: plan.skips?.map((skip) => pick(skip, 'unit', 'condition')),
   quorum: plan.quorum.map(quorumJson),
@@ -74,7 +74,12 @@ const cancelAll = (runner: Runner | undefined): void => {
   for (const { id } of runner?.running() ?? []) runner?.cancel(id);
 };
 
-const NO_SSH: Ended = { outcome: 'refused', words: 'there is no ssh', exitCode: exitCode.refused, jobs: [] };
+const NO_SSH: Ended = {
+  outcome: 'refused',
+  words: 'there is no ssh',
+  exitCode: exitCode.refused,
+  actions: [],
+};
 
 /** One action on one target. */
 export const preparedSingle = (app: App, verb: Verb, target: ActionTarget): PreparedAction => {
@@ -89,15 +94,15 @@ export const preparedSingle = (app: App, verb: Verb, target: ActionTarget): Prep
     risk: plan.risk === undefined ? '' : riskWords(plan.risk).sentence,
     run: async (reason) => {
       if (app.runner === undefined) return NO_SSH;
-      const job = await app.runner.execute(plan, { reason });
-      const { outcome = 'unknown', words } = job;
-      return { outcome, words, exitCode: exitOf(outcome), jobs: [job] };
+      const action = await app.runner.execute(plan, { reason });
+      const { outcome = 'unknown', words } = action;
+      return { outcome, words, exitCode: exitOf(outcome), actions: [action] };
     },
     stop: () => cancelAll(app.runner),
   };
 };
 
-const operationFields = (plan: OperationPlan): object => ({
+const rolloutFields = (plan: RolloutPlan): object => ({
   ...pick(
     plan,
     'verb',
@@ -118,51 +123,51 @@ const operationFields = (plan: OperationPlan): object => ({
   leftOut: plan.leftOut.map(({ target, why }) => ({ target: targetName(target), why })),
 });
 
-const jobsOf = ({ steps }: Operation): readonly Job[] =>
-  steps.flatMap((step) => (step.state === 'ended' ? [step.job] : []));
+const jobsOf = ({ steps }: Rollout): readonly Action[] =>
+  steps.flatMap((step) => (step.state === 'ended' ? [step.action] : []));
 
 /** The exit code of a rollout that stopped. A target that failed counts more than one whose outcome is unknown. */
-const stoppedExit = (jobs: readonly Job[], isAborted: boolean): number => {
-  const codes = jobs.map(({ outcome }) => exitOf(outcome)).filter((code) => code !== exitCode.ok);
+const stoppedExit = (actions: readonly Action[], isAborted: boolean): number => {
+  const codes = actions.map(({ outcome }) => exitOf(outcome)).filter((code) => code !== exitCode.ok);
   for (const code of [exitCode.notDone, exitCode.unknown]) if (codes.includes(code)) return code;
   if (isAborted) return exitCode.unknown;
   // Refused at or before the first step: nothing was sent. Refused later, or stopped at a gate: it is half done.
-  return jobs.some(({ outcome }) => outcome === 'succeeded') ? exitCode.notDone : exitCode.refused;
+  return actions.some(({ outcome }) => outcome === 'succeeded') ? exitCode.notDone : exitCode.refused;
 };
 
 /** One verb over several targets. */
-export const preparedRollout = (app: App, request: OperationRequest): PreparedAction => {
-  const plan = app.planOperation(request);
+export const preparedRollout = (app: App, request: RolloutRequest): PreparedAction => {
+  const plan = app.planRollout(request);
   const risk = plan.steps.find((step) => step.plan.risk !== undefined)?.plan.risk;
   const beside = [
     ...new Map(plan.steps.flatMap((step) => (step.plan.beside ?? []).map((one) => [one.id, one]))).values(),
   ];
   let isAborted = false;
   return {
-    title: operationTitle(plan),
-    entries: operationEntries({ plan }, app.store.getState(), 'full', COLUMNS),
-    fields: operationFields(plan),
+    title: rolloutTitle(plan),
+    entries: rolloutEntries({ plan }, app.store.getState(), 'full', COLUMNS),
+    fields: rolloutFields(plan),
     refusals: plan.refusals,
     beside: besideSentence(beside, risk, app.store.getState().cluster.atMs),
     typed: plan.typed,
     risk: risk === undefined ? '' : riskWords(risk).sentence,
     run: async (reason) => {
-      if (app.operations === undefined) return NO_SSH;
-      const operation = await app.operations.execute(plan, { reason });
-      const { state, words } = operation;
-      const jobs = jobsOf(operation);
+      if (app.rollouts === undefined) return NO_SSH;
+      const rollout = await app.rollouts.execute(plan, { reason });
+      const { state, words } = rollout;
+      const actions = jobsOf(rollout);
       return state === 'done'
-        ? { outcome: 'succeeded', words, exitCode: exitCode.ok, jobs }
+        ? { outcome: 'succeeded', words, exitCode: exitCode.ok, actions }
         : {
             outcome: isAborted ? 'cancelled' : 'incomplete',
             words,
-            exitCode: stoppedExit(jobs, isAborted),
-            jobs,
+            exitCode: stoppedExit(actions, isAborted),
+            actions,
           };
     },
     stop: () => {
       isAborted = true;
-      void app.operations?.close();
+      void app.rollouts?.close();
       cancelAll(app.runner);
     },
   };

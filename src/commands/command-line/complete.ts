@@ -13,7 +13,7 @@ import { allFlags, locateCommand, tokenise } from './parse.ts';
 const PLAIN_WORD = /^[\x21-\x7e]+$/u;
 const MAX_CANDIDATES = 2000;
 
-type Surroundings = Pick<CommandContext, 'env' | 'cwd' | 'home'>;
+type Environment = Pick<CommandContext, 'env' | 'cwd' | 'home'>;
 
 /**
  * `files`: the shell completes them by itself. `open`: no space is added after the word, because more may follow, as in
@@ -25,7 +25,7 @@ type Completion = { readonly kind: 'files' | 'words' | 'open'; readonly rows: re
 type TypedLine = {
   readonly name: CommandName;
   readonly flags: ReadonlyMap<string, string | undefined>;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
 };
 
 /** A tag as it is typed, `@storage`, and its nodes. */
@@ -51,7 +51,7 @@ export const unquoted = (word: string): string => {
 };
 
 /** The names in the configuration that the line selects. It is read only where a name may be typed. */
-const readNames = async ({ flags, surroundings: { env, cwd, home } }: TypedLine) => {
+const readNames = async ({ flags, environment: { env, cwd, home } }: TypedLine) => {
   const [{ loadConfig }, { builtinTopology }, { nodesTagged, tagText }] = await Promise.all([
     import('../../config/load.ts'),
     import('../../config/topology/builtin.ts'),
@@ -163,7 +163,7 @@ const offerCommands = (): Completion => words(COMMANDS.map((name) => [name, summ
 const offer = async (
   before: readonly string[],
   current: string,
-  surroundings: Surroundings,
+  environment: Environment,
 ): Promise<Completion> => {
   if (before.length === 0 && !current.startsWith('-')) return offerCommands();
   const { name, command, at } = await locateCommand(before);
@@ -175,7 +175,7 @@ const offer = async (
   const flags = new Map(
     tokens.flatMap((token) => (token.kind === 'option' ? [[token.name, token.value]] : [])),
   );
-  const line = { name, flags, surroundings };
+  const line = { name, flags, environment };
 
   const last = tokens.at(-1);
   const pending =
@@ -201,15 +201,12 @@ const offer = async (
  * The answer to `argv`, the words after `__complete`, in the form that the shell's function reads: a line with the kind,
  * then lines of a word, a tab and its description. Never rejects; empty after an error.
  */
-export const completionLines = async (
-  argv: readonly string[],
-  surroundings: Surroundings,
-): Promise<string> => {
+export const completionLines = async (argv: readonly string[], environment: Environment): Promise<string> => {
   try {
     const [shell, , ...raw] = argv;
     const typed = shell === 'bash' ? raw.map(unquoted) : raw;
     const current = typed.at(-1) ?? '';
-    const { kind, rows } = await offer(typed.slice(0, -1), current, surroundings);
+    const { kind, rows } = await offer(typed.slice(0, -1), current, environment);
     const lines = rows
       // Names may come from any file: only printable words without spaces are passed to the shell.
       .filter(([word]) => word.startsWith(current) && PLAIN_WORD.test(word))

@@ -11,7 +11,7 @@ import { createActsByHand, createJournals } from '../../app/journals.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
 import { serveUnitLists } from '../../app/unit-lists.ts';
-import { hintMarker, type Surroundings } from '../../config/paths.ts';
+import { type Environment, hintMarker } from '../../config/paths.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
 import { fitEngine } from '../../lib/engine.ts';
@@ -111,8 +111,8 @@ export const runConsole = async (
  * same time: for the one that creates the marker file. False if the file cannot be created, because the hint would
  * otherwise appear at every start. Never rejects.
  */
-const isFirstRun = async (surroundings: Surroundings): Promise<boolean> => {
-  const path = hintMarker(surroundings);
+const isFirstRun = async (environment: Environment): Promise<boolean> => {
+  const path = hintMarker(environment);
   try {
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     const marker = await open(path, 'wx', 0o600);

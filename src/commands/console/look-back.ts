@@ -3,7 +3,7 @@
  * and running actions go on behind it: they know only the store of now.
  */
 
-import { operationName, operationText } from '../../act/plan/rollout-text.ts';
+import { rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
 import type { App } from '../../app/app.ts';
 import type { Journals } from '../../app/journals.ts';
 import { beginningIn, beginningText } from '../../history/journals/beginning.ts';
@@ -12,8 +12,8 @@ import type { Clock } from '../../lib/clock.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { share } from '../../model/share.ts';
 import { formatClock } from '../../model/text/durations.ts';
+import { endedEntries } from '../../state/actions.ts';
 import type { Destination } from '../../state/events.ts';
-import { endedEntries } from '../../state/jobs.ts';
 import { pastOf, presentOf } from '../../state/past.ts';
 import type { ScreenStore } from '../../state/screen-store.ts';
 import type { Entry } from '../../state/state.ts';
@@ -27,9 +27,9 @@ const LOAD_AFTER_MS = 5000;
 const load = () => Promise.all([import('../../history/recording/reader.ts'), import('../replay/player.ts')]);
 
 const endText = (entry: Entry): string =>
-  entry.kind === 'job'
-    ? `${actionName(entry.job.plan)}: ${entry.job.words}`
-    : `${operationName(entry.operation.plan)}: ${operationText(entry.operation)}`;
+  entry.kind === 'action'
+    ? `${actionName(entry.action.plan)}: ${entry.action.words}`
+    : `${rolloutName(entry.rollout.plan)}: ${rolloutText(entry.rollout)}`;
 
 /** Returns the function that ends it. */
 export const lookBackOn = (

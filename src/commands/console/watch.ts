@@ -25,7 +25,7 @@ export const command = defineCommand({
       const { followFleet } = await import('./follow-fleet.ts');
       return runConsole(config, 'live', context, followFleet(load, context));
     }
-    if (!config.isUndescribed) return runConsole(config, 'live', context, (app) => followFiles(app, load));
+    if (!config.needsDiscovery) return runConsole(config, 'live', context, (app) => followFiles(app, load));
     const { showAsFound } = await import('../discover/find-services.ts');
     const { first, follow } = showAsFound(load, context);
     return runConsole(first(), 'live', context, follow);

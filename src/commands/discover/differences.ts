@@ -1,7 +1,7 @@
 /** Compares what was found on the nodes with the topology in use. Pure. */
 
 import type { DraftService } from '../../config/discovery/draft.ts';
-import type { Found } from '../../config/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../config/discovery/write-files.ts';
 import type { Config } from '../../config/types.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { dependenciesOf, isMinor, portsOf, stepByName } from '../../model/topology/graph.ts';
@@ -12,7 +12,7 @@ import type { Service } from '../../model/topology.ts';
 /** New services, services on other nodes, ports that nobody listens on any more, and connections that nobody described. */
 export const differences = (
   { topology, inventory }: Pick<Config, 'topology' | 'inventory'>,
-  { draft, nodes }: Found,
+  { draft, nodes }: DiscoveryResult,
 ): readonly string[] => {
   const asked = new Set(nodes.map(({ node }) => node));
   /** What was found may be one of several units of a service, or all instances of a template. */

@@ -4,7 +4,7 @@ import type { App } from '../../app/app.ts';
 import { type Discovered, describe, isAsking, NOTHING_YET } from '../../config/discovery/describe.ts';
 import { type DiscoverOptions, discover, hasUnits } from '../../config/discovery/discover.ts';
 import { remember } from '../../config/discovery/memory-file.ts';
-import type { Found } from '../../config/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../config/discovery/write-files.ts';
 import { keepIdentity } from '../../config/identity.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { builtinTopology } from '../../config/topology/builtin.ts';
@@ -14,9 +14,9 @@ import type { NodeName } from '../../model/inventory.ts';
 import { formatProblems } from '../../model/problem.ts';
 import { plural } from '../../model/text/durations.ts';
 import { createProber, type Prober } from '../../observe/checks/prober.ts';
-import type { KnownWays } from '../../observe/checks/ways.ts';
+import type { KnownRoutes } from '../../observe/checks/routes.ts';
 import type { Links } from '../../observe/ssh/control.ts';
-import { isCalmSince } from '../../observe/systemd/calm.ts';
+import { hasNoSignalSince } from '../../observe/systemd/signal-feed.ts';
 import type { CommandContext } from '../command.ts';
 import { type Follow, followFiles, type LoadWith } from '../console/watch-files.ts';
 import { openLinks, untilState } from '../live.ts';
@@ -43,7 +43,7 @@ const settingsOf = ({ tls, credentials }: Config) => ({ tls, credentials });
 type Cluster = {
   readonly config: () => Config;
   readonly links: Links | undefined;
-  readonly knownWays?: KnownWays;
+  readonly knownRoutes?: KnownRoutes;
 };
 
 /** Yields what was found so far. Ends without anything when no node can be asked. */
@@ -51,13 +51,13 @@ async function* findServices(
   cluster: Cluster,
   options: Pick<DiscoverOptions, 'rounds' | 'watchMs' | 'isCalmFor'>,
   { clock, random, stopped }: Pick<CommandContext, 'clock' | 'random' | 'stopped'>,
-): AsyncGenerator<Found> {
-  const { knownWays } = cluster;
+): AsyncGenerator<DiscoveryResult> {
+  const { knownRoutes } = cluster;
   const link = (node: NodeName) => cluster.links?.link(node);
   const open = () => {
     const settings = settingsOf(cluster.config());
     const { timeoutMs } = cluster.config().poll;
-    return { settings, prober: createProber({ ...settings, timeoutMs, clock, random, link, knownWays }) };
+    return { settings, prober: createProber({ ...settings, timeoutMs, clock, random, link, knownRoutes }) };
   };
   let latest = open();
   const probers = [latest.prober];
@@ -87,15 +87,18 @@ async function* findServices(
 }
 
 /** With what earlier runs saw and this one cannot. */
-const withRemembered = (found: Found, config: Config, context: CommandContext): Found => {
+const withRemembered = (found: DiscoveryResult, config: Config, context: CommandContext): DiscoveryResult => {
   keepIdentity(config);
   return remember(found, context, context.clock.now(), config.inventory.id);
 };
 
 /** What is known after all rounds; undefined when no node could be asked. */
-export const findAll = async (config: Config, context: CommandContext): Promise<Found | undefined> => {
+export const findAll = async (
+  config: Config,
+  context: CommandContext,
+): Promise<DiscoveryResult | undefined> => {
   const links = openLinks(config, context);
-  let last: Found | undefined;
+  let last: DiscoveryResult | undefined;
   let count = 0;
   try {
     for await (const found of findServices(
@@ -120,7 +123,7 @@ export const findAll = async (config: Config, context: CommandContext): Promise<
 const builtinUnits = (): ReadonlySet<string> => new Set(builtinTopology().services.map(({ unit }) => unit));
 
 /** Whether the built-in topology describes these nodes. `isComplete`: more than the first answer was waited for. */
-export const isBuiltin = (found: Found, isComplete = true): boolean =>
+export const isBuiltin = (found: DiscoveryResult, isComplete = true): boolean =>
   hasUnits(found, builtinUnits(), isComplete);
 
 /** What was found in the end, or at the first whole answer if that `isEnough`; undefined when no node could be asked. */
@@ -128,9 +131,9 @@ export const search = async (
   config: Config,
   links: Links | undefined,
   context: CommandContext,
-  isEnough?: (found: Found) => Promise<boolean>,
-): Promise<Found | 'builtin' | undefined> => {
-  let last: Found | undefined;
+  isEnough?: (found: DiscoveryResult) => Promise<boolean>,
+): Promise<DiscoveryResult | 'builtin' | undefined> => {
+  let last: DiscoveryResult | undefined;
   let asks = isEnough;
   for await (const found of findServices(
     { config: () => config, links },
@@ -168,7 +171,7 @@ export const showAsFound = (
 ): { readonly first: () => Config; readonly follow: Follow } => {
   let discovered: Discovered | undefined = NOTHING_YET;
   const reload = (found?: string): LoadedConfig => load(found, discovered);
-  const show = (app: App, found: Found): void => {
+  const show = (app: App, found: DiscoveryResult): void => {
     try {
       discovered = describe(found);
       app.reload(reload(), `${plural(found.draft.services.length, 'service')} found`);
@@ -183,7 +186,7 @@ export const showAsFound = (
   /** The questions to the nodes leave at once. */
   const begin = (app: App) => {
     const isCalmFor = (node: NodeName, ms: number) =>
-      isCalmSince(app.calm(node), context.clock.monotonic() - ms);
+      hasNoSignalSince(app.signalFeed(node), context.clock.monotonic() - ms);
     const rest = findServices(
       app,
       { rounds: ROUNDS.console, watchMs: WATCH_MS, isCalmFor },

@@ -16,8 +16,8 @@ import type { NodeRights, NodeUnits } from '../../model/observation.ts';
 import { plural } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
-import { createNodeAsker } from '../../observe/poll/ask-node.ts';
-import { isAboutFault } from '../../observe/poll/questions.ts';
+import { isAboutFault } from '../../observe/poll/collectors.ts';
+import { createNodeCollector } from '../../observe/poll/node-collector.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
 import { BusClient } from '../../observe/systemd/bus-client.ts';
@@ -179,11 +179,11 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
   const { link, clock, signal, node, config } = look;
   const startedMs = clock.monotonic();
   const also = asksRights(config) ? ['rights'] : [];
-  const asker = createNodeAsker(
+  const nodeCollector = createNodeCollector(
     { node, link, clock, topology: config.topology, sudo: config.ssh.sudo },
     { also },
   );
-  const seen = await asker.look({ signal, timeoutMs: config.ssh.connectTimeoutMs + ASK_MS });
+  const seen = await nodeCollector.look({ signal, timeoutMs: config.ssh.connectTimeoutMs + ASK_MS });
   if (!seen.ok) {
     const { kind, detail, remedy } = seen.failure;
     return [
@@ -199,7 +199,7 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
   const systemd = systemdFinding(seen.snapshot, clock.monotonic() - startedMs);
   let facts = emptyFacts([], [node], clock.now());
   const tookMs = new Map<string, number>();
-  for (const { name, ask } of asker.questions.filter((one) => !isAboutFault(one))) {
+  for (const { name, ask } of nodeCollector.collectors.filter((one) => !isAboutFault(one))) {
     const askedMs = clock.monotonic();
     const answer = await ask(signal);
     tookMs.set(name, clock.monotonic() - askedMs);
@@ -215,6 +215,9 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
     await journalFinding(look),
     config.ssh.follow
       ? await signalsFinding(look)
-      : ok('signals', `not followed: ssh.follow is false, ${plural(asker.units.length, 'unit')} by polling`),
+      : ok(
+          'signals',
+          `not followed: ssh.follow is false, ${plural(nodeCollector.units.length, 'unit')} by polling`,
+        ),
   ];
 };

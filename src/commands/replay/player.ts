@@ -122,7 +122,7 @@ export const createPlayer = ({ open, store, clock, speed, sayOlder, toNow }: Pla
     }
     // The last moment of this time also knows how what was done in it has ended.
     const last = signal.aborted ? undefined : await recording.at(events[0]?.atMs ?? nowMs + LATER_MS);
-    const acts = actsOf([], last?.jobs ?? [], last?.operations ?? []).filter(({ atMs }) => atMs > nowMs);
+    const acts = actsOf([], last?.actions ?? [], last?.rollouts ?? []).filter(({ atMs }) => atMs > nowMs);
     if (!signal.aborted && isHeld()) store.dispatch({ kind: 'later', events, acts });
   };
   /** What was shown last before a time in which nothing was recorded may have been wrong a moment later. */

@@ -38,7 +38,7 @@ const findStart = async ({ text, ofDayMs }: TimeOfDay, recording: Recording): Pr
 
 /** The operator's own settings for the screen, with the cluster of the recording. */
 const configOf = (own: Config, { topology, inventory }: Moment): Config => {
-  const { prometheus: _, isFleet: _isFleet, isUndescribed: _isUndescribed, ...config } = own;
+  const { prometheus: _, isFleet: _isFleet, needsDiscovery: _needsDiscovery, ...config } = own;
   return {
     ...config,
     topology,

@@ -10,7 +10,7 @@ import type { Span } from '../../history/incident/tracker.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
-import { nodeAskers } from '../../observe/poll/ask-node.ts';
+import { nodeCollectors } from '../../observe/poll/node-collector.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { askSudoActs } from '../../observe/systemd/journal-query.ts';
 import type { Unrecorded } from '../../views/report/journal-blocks.ts';
@@ -39,11 +39,11 @@ const askNodes = async <Answer>(
   const links = openLinks(config, context);
   const queue = new PQueue({ concurrency: AT_ONCE });
   const { clock, stopped: signal } = context;
-  const askers = nodeAskers(config, links?.link, { clock, also: [] });
+  const collectorsOfNodes = nodeCollectors(config, links?.link, { clock, also: [] });
   const askNode = async (node: ClusterNode): Promise<Answer | undefined> => {
-    const asker = askers.find((one) => one.node === node);
-    const seen = await asker?.look({ timeoutMs: LOGIN_MS, signal });
-    return asker && seen?.ok ? ask(asker.link, node, seen.snapshot) : undefined;
+    const nodeCollector = collectorsOfNodes.find((one) => one.node === node);
+    const seen = await nodeCollector?.look({ timeoutMs: LOGIN_MS, signal });
+    return nodeCollector && seen?.ok ? ask(nodeCollector.link, node, seen.snapshot) : undefined;
   };
   try {
     return await Promise.all(

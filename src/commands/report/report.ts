@@ -16,10 +16,10 @@ import { openRecording, type Recording } from '../../history/recording/reader.ts
 import { troublesIn } from '../../history/recording/troubles.ts';
 import { localZone } from '../../lib/clock.ts';
 import { codeOf, reasonIn } from '../../lib/error-code.ts';
-import type { Job } from '../../model/action.ts';
+import type { Action } from '../../model/action.ts';
 import type { Evidence } from '../../model/cause.ts';
 import { hasSubject } from '../../model/cause.ts';
-import type { Operation } from '../../model/rollout.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
 import { toHtml, toMarkdown } from '../../views/report/document.ts';
 import type { Unrecorded } from '../../views/report/journal-blocks.ts';
@@ -53,13 +53,14 @@ const tell = async (
   audit: readonly AuditEntry[],
 ): Promise<Told | undefined> => {
   const { add, incident } = createIncident();
-  const jobs = new Map<string, Job>();
-  const operations = new Map<string, Operation>();
+  const actions = new Map<string, Action>();
+  const rollouts = new Map<string, Rollout>();
   const range = { fromMs: span.fromMs - AROUND_MS, toMs: (span.toMs ?? recording.toMs) + AFTER_MS };
   for await (const moment of recording.moments(range)) {
     add(moment);
-    for (const job of moment.jobs) if (isWithin(job.startedAtMs, span)) jobs.set(job.id, job);
-    for (const one of moment.operations) if (isWithin(one.startedAtMs, span)) operations.set(one.id, one);
+    for (const action of moment.actions)
+      if (isWithin(action.startedAtMs, span)) actions.set(action.id, action);
+    for (const one of moment.rollouts) if (isWithin(one.startedAtMs, span)) rollouts.set(one.id, one);
   }
   const found = incident(span);
   if (found === undefined) return undefined;
@@ -75,8 +76,8 @@ const tell = async (
     incident: found,
     acts: actsOf(
       audit.filter(({ atMs }) => isWithin(atMs, span)),
-      [...jobs.values()],
-      [...operations.values()],
+      [...actions.values()],
+      [...rollouts.values()],
     ),
     evidence: worst === undefined ? [] : evidenceIn(worst, found.causes[0]),
     screens: [

@@ -16,10 +16,10 @@ import type {
   ServiceState,
 } from '../../model/cluster.ts';
 import { wayOf } from '../../model/lookup.ts';
+import { activeMaintenance } from '../../model/maintenance.ts';
+import type { Maintenance } from '../../model/maintenance-schema.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { pick } from '../../model/pick.ts';
-import { plannedWork } from '../../model/planned.ts';
-import type { PlannedWork } from '../../model/planned-work.ts';
 
 const capabilityJson = (capability: CapabilityState) => ({
   ...pick(capability, 'id', 'title', 'state', 'because'),
@@ -49,7 +49,7 @@ const causeJson = (cause: RootCause, cluster: Cluster) => ({
   ...cause.details,
 });
 
-export const workJson = (work: PlannedWork) => ({
+export const workJson = (work: Maintenance) => ({
   target: subjectName(work.target),
   ...pick(work, 'by', 'reason', 'untilMs'),
 });
@@ -152,7 +152,7 @@ export const statusJson = (cluster: Cluster): string => {
     capabilities: cluster.capabilities.map(capabilityJson),
     path: pathJson(cluster),
     causes: cluster.causes.map((cause) => causeJson(cause, cluster)),
-    planned: plannedWork(cluster).map(workJson),
+    planned: activeMaintenance(cluster).map(workJson),
     contradictions: cluster.contradictions.map((one) => pick(one, 'id', 'kind', 'words', 'instances')),
     services: [...cluster.services.values()].map(serviceJson),
     instances: [...cluster.instances.values()].map(instanceJson),

@@ -5,7 +5,7 @@ import { longestEvidence } from '../../diagnose/causes/engine/evidence.ts';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
 import { questionsAbout } from '../../diagnose/clues/questions.ts';
 import { driftLine, findDrift } from '../../diagnose/drift.ts';
-import { inquiredOf } from '../../diagnose/health/findings.ts';
+import { unitDiagnosticsOf } from '../../diagnose/health/findings.ts';
 import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
 import {
@@ -19,7 +19,7 @@ import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { RootCause } from '../../model/cause.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
 import { instancesAmong, isStandby, wayOf } from '../../model/lookup.ts';
-import { workLines } from '../../model/planned.ts';
+import { workLines } from '../../model/maintenance.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
@@ -75,7 +75,7 @@ const askedLines = (cluster: Cluster, { subjects, explains }: RootCause): readon
     ...explains.flatMap((id) => cluster.instances.get(id) ?? []),
   ];
   const asked =
-    instance === undefined || !inquiredOf(instance, cluster)?.sockets
+    instance === undefined || !unitDiagnosticsOf(instance, cluster)?.sockets
       ? []
       : questionsAbout(instance, cluster);
   const rows = asked.map(([question, answer]) => [`      ${question}`, answer]);

@@ -39,7 +39,7 @@ export const command = defineCommand({
       // The rest of the program loads while ssh logs in.
       void links?.preflight({ interactive: false, write: () => {}, signal: context.stopped });
       await links?.underWay();
-      const cluster = written.isUndescribed
+      const cluster = written.needsDiscovery
         ? await (await import('./undescribed.ts')).pollUndescribed(written, links, context, poll)
         : await poll(written);
       context.stdout.write(

@@ -5,7 +5,7 @@
 import type { OnceOptions } from '../../app/poll-once.ts';
 import { type Discovered, describe, NOTHING_YET } from '../../config/discovery/describe.ts';
 import { recall } from '../../config/discovery/recall.ts';
-import type { Found } from '../../config/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../config/discovery/write-files.ts';
 import type { Config } from '../../config/types.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Links } from '../../observe/ssh/control.ts';
@@ -35,7 +35,7 @@ export const pollUndescribed = async (
     nodes: nodesOf(written).map(({ name }) => name),
     link: (node) => links?.link(node),
     settings: [nodesOf(written), written.inventory.id, ignoredUnits, [...(credentials?.keys() ?? [])]],
-    surroundings: context,
+    environment: context,
     hasSecrets: (credentials?.size ?? 0) > 0,
     nowMs: context.clock.now(),
     signal: context.stopped,
@@ -44,7 +44,7 @@ export const pollUndescribed = async (
   if (discovered !== undefined) await isWell(discovered, holds);
   if (well !== undefined) return well;
   forget();
-  const isEnough = async (found: Found): Promise<boolean> => {
+  const isEnough = async (found: DiscoveryResult): Promise<boolean> => {
     if ((await holds) || !(await isWell(describe(found)))) return false;
     await keep(found);
     return true;

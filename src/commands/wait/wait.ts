@@ -125,9 +125,9 @@ export const command = defineCommand({
     const beganMs = clock.monotonic();
     // Nodes that nothing describes may not be powered on yet.
     const config = await searchConfig(context, AbortSignal.any([stopped, AbortSignal.timeout(timeoutMs)]));
-    const searchMs = config.isUndescribed ? clock.monotonic() - beganMs : 0;
+    const searchMs = config.needsDiscovery ? clock.monotonic() - beganMs : 0;
     // A time limit of 0 means a single look.
-    const hasSearchFailed = config.isUndescribed && config.topology.services.length === 0;
+    const hasSearchFailed = config.needsDiscovery && config.topology.services.length === 0;
     const leftMs = hasSearchFailed ? 0 : Math.max(0, Math.round(timeoutMs - searchMs));
     const named = readGoal(word, config);
     if (named.leftOut.length > 0) {

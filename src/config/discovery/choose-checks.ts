@@ -209,10 +209,10 @@ const unansweredChecks = (
   });
 
 /** How a port can be reached: as all checks of its node are, or over ssh, at an address that the check has to name. */
-type Way = Pick<WrittenCheck, 'host'>;
-const USUAL: Way = {};
-const FROM_NODE: readonly Way[] = [{ host: LOOPBACK }, { host: '{address}' }];
-export const WAYS: readonly Way[] = [USUAL, ...FROM_NODE];
+type Route = Pick<WrittenCheck, 'host'>;
+const USUAL: Route = {};
+const FROM_NODE: readonly Route[] = [{ host: LOOPBACK }, { host: '{address}' }];
+export const WAYS: readonly Route[] = [USUAL, ...FROM_NODE];
 
 export type AskedNode = Pick<ClusterNode, 'via'> & { readonly node: NodeName; readonly host: string };
 
@@ -340,7 +340,7 @@ export const chooseChecks = async (
     .filter((port) => usual.has(port) || !peerPorts.includes(port))
     .toSorted((a, b) => Number(usual.has(b)) - Number(usual.has(a)));
 
-  const ways = new Map<number, Way>();
+  const ways = new Map<number, Route>();
   for (const port of (own.length > 0 ? own : open).slice(
     0,
     known?.balances ? BALANCER_PORTS_ASKED : PORTS_ASKED,

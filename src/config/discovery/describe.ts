@@ -9,7 +9,7 @@ import type { NodeEntry } from '../schema.ts';
 import { type LoadedTopology, loadTopology } from '../topology/load.ts';
 import type { NodeFindings } from './draft.ts';
 import { isCandidate, isNotable } from './intent.ts';
-import { type Found, gapsIn, modelNode, nodeEntries, topologyText } from './write-files.ts';
+import { type DiscoveryResult, gapsIn, modelNode, nodeEntries, topologyText } from './write-files.ts';
 
 export type Discovered = { readonly topology: Topology; readonly nodes: readonly NodeEntry[] };
 
@@ -31,7 +31,7 @@ export const NOTHING_YET: Discovered = {
   nodes: [],
 };
 
-export const isAsking = ({ draft, checks }: Found): boolean =>
+export const isAsking = ({ draft, checks }: DiscoveryResult): boolean =>
   draft.services.some((service) => modelNode(service) !== undefined && !checks.has(service.name));
 
 /** Most rounds of a search lead to the text of the round before. */
@@ -47,7 +47,7 @@ const loadText = (text: string): LoadedTopology => {
 };
 
 /** Throws if what was found makes no valid topology: that is a mistake of this program. */
-export const describe = (found: Found): Discovered => {
+export const describe = (found: DiscoveryResult): Discovered => {
   if (found.draft.services.length === 0)
     return { ...NOTHING_YET, nodes: nodeEntries({ ...found, draft: { ...found.draft, minor: [] } }) };
   const loaded = loadText(topologyText(found, UNNAMED));
@@ -75,8 +75,8 @@ const SERVICES_MAX = 1000;
  */
 export const withoutOddNodes = (
   nodes: readonly NodeFindings[],
-  conclude: (nodes: readonly NodeFindings[]) => Found,
-): Found => {
+  conclude: (nodes: readonly NodeFindings[]) => DiscoveryResult,
+): DiscoveryResult => {
   const odd = new Map<NodeName, string>();
   for (const { node, units } of nodes)
     if (units.filter((unit) => isCandidate(unit) || isNotable(unit)).length > SERVICES_MAX)
@@ -88,7 +88,7 @@ export const withoutOddNodes = (
       return found;
     });
   const rest = (): readonly NodeFindings[] => nodes.filter(({ node }) => !odd.has(node));
-  const withGaps = ({ draft, ...found }: Found): Found => {
+  const withGaps = ({ draft, ...found }: DiscoveryResult): DiscoveryResult => {
     const gaps = [...odd].map(([node, why]) => `the services of ${node}: ${why}`);
     return { ...found, draft: { ...draft, gaps: [...gaps, ...draft.gaps] } };
   };

@@ -30,7 +30,7 @@ import {
   unitsQuestion,
   userUnitsQuestion,
 } from './node-answers.ts';
-import { type Found, modelNode, portsInstead } from './write-files.ts';
+import { type DiscoveryResult, modelNode, portsInstead } from './write-files.ts';
 
 type Place = Pick<ClusterNode, 'name' | 'address' | 'via'>;
 
@@ -89,7 +89,7 @@ export const answerOf = async <T>(
 };
 
 /** What makes a different topology; the number of connections does not. */
-const shapeOf = ({ draft: { services, minor = [] }, checks, silent }: Found) => [
+const shapeOf = ({ draft: { services, minor = [] }, checks, silent }: DiscoveryResult) => [
   minor.map(({ name, nodes }) => [name, nodes]),
   silent,
   [...checks],
@@ -114,7 +114,7 @@ const firstOf = (asking: readonly Promise<NodeFindings | undefined>[]): Promise<
  * Yields what is known so far, each time that it makes a different topology; the first time, when only one node has
  * answered, and without services. Nodes that do not answer are asked again. Ends at once when none can be asked.
  */
-export async function* discover(options: DiscoverOptions): AsyncGenerator<Found> {
+export async function* discover(options: DiscoverOptions): AsyncGenerator<DiscoveryResult> {
   const { link, prober, signal, rounds, watchMs } = options;
   const checks = new Map<string, readonly ChosenCheck[]>();
   /** The ports for which the checks of a service were chosen. */
@@ -152,13 +152,13 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
     });
   const silentBeside = (nodes: readonly NodeFindings[]): readonly Place[] =>
     options.nodes().filter(({ name }) => !nodes.some(({ node }) => node === name));
-  const conclude = (nodes: readonly NodeFindings[]): Found => ({
+  const conclude = (nodes: readonly NodeFindings[]): DiscoveryResult => ({
     draft: withTold(draftOf(nodes, names, groupsIn(memberships)), memberships),
     checks: new Map(checks),
     nodes,
     silent: silentBeside(nodes),
   });
-  const known = (): Found => withoutOddNodes(present(), conclude);
+  const known = (): DiscoveryResult => withoutOddNodes(present(), conclude);
   const look = async (findings: NodeFindings, round: number): Promise<void> => {
     const { node, sockets } = findings;
     if (sockets === undefined) {
@@ -367,7 +367,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Found>
  * Most may be dead then, and it is enough that each of the others has most of the units.
  */
 export const hasUnits = (
-  { nodes, silent }: Found,
+  { nodes, silent }: DiscoveryResult,
   wanted: ReadonlySet<UnitName>,
   isComplete: boolean,
 ): boolean => {

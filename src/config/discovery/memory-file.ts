@@ -2,17 +2,22 @@
 
 import { join } from 'node:path';
 import { tryRead } from '../../lib/try-read.ts';
-import { memoryDirectory, type Surroundings } from '../paths.ts';
+import { type Environment, memoryDirectory } from '../paths.ts';
 import { NO_OTHERS, readSafeText, saveState } from '../safe-file.ts';
 import { describe, isAsking } from './describe.ts';
 import { memorySchema, withMemory } from './memory.ts';
-import type { Found } from './write-files.ts';
+import type { DiscoveryResult } from './write-files.ts';
 
 const MAX_KIB = 16 * 1024;
 
 /** Adds what is remembered of this cluster to what was found, and saves both once the ports have been asked. */
-export const remember = (now: Found, surroundings: Surroundings, nowMs: number, clusterId = ''): Found => {
-  const file = join(memoryDirectory(surroundings), `${clusterId}.json`);
+export const remember = (
+  now: DiscoveryResult,
+  environment: Environment,
+  nowMs: number,
+  clusterId = '',
+): DiscoveryResult => {
+  const file = join(memoryDirectory(environment), `${clusterId}.json`);
   const read = readSafeText(file, NO_OTHERS, MAX_KIB);
   const recalled = tryRead(() => {
     const both = withMemory(

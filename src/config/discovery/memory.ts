@@ -16,7 +16,7 @@ import type { ChosenCheck } from './choose-checks.ts';
 import type { DraftService } from './draft.ts';
 import { isDaemon } from './intent.ts';
 import { untoldUnit } from './node-answers.ts';
-import type { Found } from './write-files.ts';
+import type { DiscoveryResult } from './write-files.ts';
 
 /** `seenMs`: when a node told it last. */
 const serviceSchema = z.object({
@@ -73,7 +73,11 @@ export const isHarmless = <Check extends { readonly kind: string }>(
  * The node does not answer, or the unit is still enabled there, but looks as if it had no work. Or its manager is still
  * there, and has stopped it: systemd then forgets the unit.
  */
-const isHiddenOn = ({ nodes, silent }: Found, { unit, manager }: Remembered, node: string): boolean =>
+const isHiddenOn = (
+  { nodes, silent }: DiscoveryResult,
+  { unit, manager }: Remembered,
+  node: string,
+): boolean =>
   silent.some(({ name }) => name === node) ||
   nodes.some(
     (one) =>
@@ -86,7 +90,7 @@ const isHiddenOn = ({ nodes, silent }: Found, { unit, manager }: Remembered, nod
   );
 
 /** The services that are hidden on all their nodes, as yet without those. */
-const hidden = (found: Found, before: Iterable<Remembered>): readonly DraftService[] =>
+const hidden = (found: DiscoveryResult, before: Iterable<Remembered>): readonly DraftService[] =>
   [...before].flatMap((old) => {
     const { id, name, unit, program, description, manager, nodes } = old;
     const untold = untoldUnit(unit, description);
@@ -102,22 +106,22 @@ const hidden = (found: Found, before: Iterable<Remembered>): readonly DraftServi
     };
   });
 
-const runsOn = ({ nodes }: Found, { unit, ports }: DraftService, node: string): boolean =>
+const runsOn = ({ nodes }: DiscoveryResult, { unit, ports }: DraftService, node: string): boolean =>
   (ports.get(node)?.length ?? 0) > 0 ||
   nodes.some(
     (one) => one.node === node && one.units.some((here) => here.unit === unit.unit && isRunning(here)),
   );
 
 /** No member listens, although each node can tell that. A unit may be active all the same. */
-const isDeaf = ({ nodes }: Found, { ports }: DraftService): boolean =>
+const hasNoListener = ({ nodes }: DiscoveryResult, { ports }: DraftService): boolean =>
   [...ports].every(
     ([node, own]) => own.length === 0 && nodes.some((one) => one.node === node && one.sockets?.listeners),
   );
 
-const withPorts = (found: Found, service: DraftService, old: Remembered): DraftService['ports'] => {
+const withPorts = (found: DiscoveryResult, service: DraftService, old: Remembered): DraftService['ports'] => {
   const unseen = old.nodes.filter(({ node }) =>
     service.ports.has(node)
-      ? !runsOn(found, service, node) || isDeaf(found, service)
+      ? !runsOn(found, service, node) || hasNoListener(found, service)
       : isHiddenOn(found, old, node),
   );
   // The checks are those of the first node, so what is seen now comes first.
@@ -144,10 +148,10 @@ const withChecks = (now: readonly ChosenCheck[], { known }: DraftService, checks
 
 /** What was found, with what `memory` adds to it, and the memory for the next time. */
 export const withMemory = (
-  found: Found,
+  found: DiscoveryResult,
   memory: Memory | undefined,
   nowMs: number,
-): { readonly found: Found; readonly memory: Memory } => {
+): { readonly found: DiscoveryResult; readonly memory: Memory } => {
   const before = recent(memory, nowMs);
   const all = [...found.draft.services, ...hidden(found, before.values())];
   const names = new Map(all.map(({ id, name }) => [id, name]));
@@ -169,7 +173,7 @@ export const withMemory = (
     const isWhole = running === ports.size && running > 1;
     const peerPorts = isWhole || service.peerPorts.length > 0 ? service.peerPorts : (old?.peerPorts ?? []);
     const chosen = checks.get(name) ?? [];
-    const isDown = running === 0 || isDeaf(found, service);
+    const isDown = running === 0 || hasNoListener(found, service);
     const kept = old?.checks.filter(({ check }) => isDown || isLostPage(check, chosen)) ?? [];
     if (kept.length > 0 || (old !== undefined && running === 0))
       checks.set(name, withChecks(chosen, service, kept));

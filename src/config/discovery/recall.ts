@@ -13,7 +13,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { CheckSpec } from '../../model/topology.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
-import { memoryDirectory, type Surroundings } from '../paths.ts';
+import { type Environment, memoryDirectory } from '../paths.ts';
 import { NO_OTHERS, readSafeText, saveState } from '../safe-file.ts';
 import { portSchema } from '../topology/fields.ts';
 import { allSoftware } from '../topology/known.ts';
@@ -24,7 +24,7 @@ import { type Discovered, UNNAMED } from './describe.ts';
 import { answerOf, OTHERS_MS } from './discover.ts';
 import { isHarmless } from './memory.ts';
 import { fingerprintQuestion, parseFingerprint } from './node-answers.ts';
-import { type Found, gapsIn, nodeEntries, topologyText } from './write-files.ts';
+import { type DiscoveryResult, gapsIn, nodeEntries, topologyText } from './write-files.ts';
 
 /** A program may get a better health page without a new unit or port. */
 const KEPT_MS = 3_600_000;
@@ -66,7 +66,7 @@ export type Recall = {
   /** Resolves with true if the nodes have the units and ports of `discovered`. Never rejects. */
   readonly holds: Promise<boolean>;
   /** To be called with what a search has found on a healthy cluster. */
-  readonly keep: (found: Found) => Promise<void>;
+  readonly keep: (found: DiscoveryResult) => Promise<void>;
   readonly forget: () => void;
 };
 
@@ -75,7 +75,7 @@ type RecallOptions = {
   readonly link: (node: NodeName) => Link | undefined;
   /** All else that a search depends on, as JSON. */
   readonly settings: unknown;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   /** Some checks send one. A secret goes only to a port that is known to be the same as before. */
   readonly hasSecrets: boolean;
   readonly nowMs: number;
@@ -84,9 +84,9 @@ type RecallOptions = {
 
 /** Asks each node one short question, and waits for the answers only if it `hasSecrets`. Never rejects. */
 export const recall = async (options: RecallOptions): Promise<Recall> => {
-  const { nodes, link, settings, surroundings, hasSecrets, nowMs, signal } = options;
+  const { nodes, link, settings, environment, hasSecrets, nowMs, signal } = options;
   const name = hashOf([nodes, settings, allSoftware()]).slice(0, 32);
-  const file = join(memoryDirectory(surroundings), `${name}.healthy.json`);
+  const file = join(memoryDirectory(environment), `${name}.healthy.json`);
   const answers = nodes.map((node) => answerOf(link(node), fingerprintQuestion, parseFingerprint, signal));
   const hash = Promise.all(answers).then((all) => (all.includes(undefined) ? undefined : hashOf(all)));
   const read = readSafeText(file, NO_OTHERS);

@@ -15,7 +15,7 @@ import type { Draft, DraftService, MinorUnit, NodeFindings } from './draft.ts';
 import { isCandidate } from './intent.ts';
 import { type FoundNeed, needsIn } from './needs.ts';
 
-export type Found = {
+export type DiscoveryResult = {
   readonly draft: Draft;
   /** By service; absent until its ports have been asked. */
   readonly checks: ReadonlyMap<string, readonly ChosenCheck[]>;
@@ -153,7 +153,7 @@ const serviceLines = (
   service: DraftService,
   { requires, wants }: Ties,
   needs: readonly FoundNeed[],
-  { draft, checks }: Found,
+  { draft, checks }: DiscoveryResult,
 ): readonly string[] => {
   const { name, unit, known } = service;
   const chosen = checks.get(name) ?? [];
@@ -210,10 +210,10 @@ const serviceLines = (
 };
 
 /** The text of the topology. A service that others need comes before them. */
-export const topologyText = (found: Found, name: string): string => {
+export const topologyText = (found: DiscoveryResult, name: string): string => {
   const { draft, nodes } = found;
   const head = [
-    `# Found on ${nodes.map(({ node }) => node).join(', ')}. Please correct what is wrong; docs/topology.md explains each key.`,
+    `# DiscoveryResult on ${nodes.map(({ node }) => node).join(', ')}. Please correct what is wrong; docs/topology.md explains each key.`,
     ...gapsIn(found).map((gap) => `# Not found: ${gap}.`),
     `name: ${inlineYaml(name)}`,
     '# To name what users do: capabilities: [{ id: login, title: Logins }], and capabilities: [login] inside an impact.',
@@ -234,7 +234,7 @@ export const topologyText = (found: Found, name: string): string => {
 export const portsInstead = (
   service: DraftService,
   node: NodeName,
-  checks: Found['checks'],
+  checks: DiscoveryResult['checks'],
 ): ReadonlyMap<number, number> | undefined => {
   const [documented, own] = [documentedPorts(service), service.ports.get(node) ?? []];
   const lacking = documented.filter((port) => !own.includes(port));
@@ -258,7 +258,7 @@ export const portsInstead = (
 const isLost = (
   service: DraftService,
   { node, sockets, units }: NodeFindings,
-  checks: Found['checks'],
+  checks: DiscoveryResult['checks'],
 ): boolean =>
   sockets !== undefined &&
   service.answering?.includes(node) !== true &&
@@ -278,7 +278,7 @@ const lostServices = ({
   draft,
   nodes,
   checks,
-}: Found): readonly { readonly name: string; readonly node: NodeName }[] =>
+}: DiscoveryResult): readonly { readonly name: string; readonly node: NodeName }[] =>
   nodes.flatMap((findings) =>
     draft.services
       .filter((service) => service.ports.has(findings.node) && isLost(service, findings, checks))
@@ -286,7 +286,7 @@ const lostServices = ({
   );
 
 /** What could not be found out, and why: the most important first. */
-export const gapsIn = (found: Found): readonly string[] => {
+export const gapsIn = (found: DiscoveryResult): readonly string[] => {
   const untrusted = found.draft.services.flatMap(({ name }) =>
     found.checks.get(name)?.some(({ isUntrusted }) => isUntrusted) ? [name] : [],
   );
@@ -306,7 +306,7 @@ export const gapsIn = (found: Found): readonly string[] => {
 const mayMoveTo = (
   { name, unit, known }: DraftService,
   { units }: NodeFindings,
-  checks: Found['checks'],
+  checks: DiscoveryResult['checks'],
 ): boolean => {
   const own = unit.manager === undefined ? [] : MANAGERS[unit.manager].units;
   const votes = known?.quorum || checks.get(name)?.some(({ isVoter, check }) => isVoter || tellsRole(check));
@@ -314,7 +314,7 @@ const mayMoveTo = (
 };
 
 /** The nodes with their services, and the ports that differ from the documented ones. A silent node has only those that are remembered. */
-export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly NodeEntry[] => {
+export const nodeEntries = ({ draft, nodes, silent, checks }: DiscoveryResult): readonly NodeEntry[] => {
   const named = (name: NodeName, address: string): NodeEntry =>
     address === name ? { name } : { name, address };
   const untold = silent.map(({ name, address }): NodeFindings => ({ node: name, address, units: [] }));
@@ -336,7 +336,7 @@ export const nodeEntries = ({ draft, nodes, silent, checks }: Found): readonly N
 
 /** The text of the configuration that goes with the topology file `topology`. The nodes keep their `written` settings. */
 export const configurationText = (
-  found: Found,
+  found: DiscoveryResult,
   topology: string,
   written: readonly NodeEntry[] = [],
 ): string => {

@@ -12,7 +12,7 @@ import type { UnitDefinition } from './units.ts';
 export type ExitFault = Extract<Fault, { kind: 'exits' }>;
 
 /** What a program can find out about the world around it. */
-export type Surroundings = {
+export type Environment = {
   readonly topology: Topology;
   readonly rafts: ReadonlyMap<ServiceName, Raft>;
   /** The nodes that vote for a service, bootstrap node first. */
@@ -35,7 +35,7 @@ const serviceOf = (topology: Topology, name: ServiceName | undefined): Service |
   topology.services.find((service) => service.name === name);
 
 /** Why a step cannot do its work yet; undefined when it can. */
-const heldBy = (step: Step, node: NodeName, world: Surroundings): string | undefined => {
+const heldBy = (step: Step, node: NodeName, world: Environment): string | undefined => {
   const service = serviceOf(world.topology, step.service);
   if (service === undefined) {
     const sick = world.servicesOf(node).find((name) => !world.healthy(node, name));
@@ -52,7 +52,7 @@ const heldBy = (step: Step, node: NodeName, world: Surroundings): string | undef
     : undefined;
 };
 
-const finishStep = (step: Step, node: NodeName, world: Surroundings): string => {
+const finishStep = (step: Step, node: NodeName, world: Environment): string => {
   const service = serviceOf(world.topology, step.service);
   const raft = service === undefined ? undefined : world.rafts.get(service.name);
   if (service === undefined) return 'all services healthy, cluster ready';
@@ -69,7 +69,7 @@ const daemonStep = (
   startedAtMs: number,
   nowMs: number,
   node: NodeName,
-  world: Surroundings,
+  world: Environment,
 ): ProcessStep => {
   const factor = world.slowFactor(node, unit.name) * (1 - START_SPREAD + 2 * START_SPREAD * world.random());
   return { kind: 'ready', atMs: Math.max(nowMs, startedAtMs + Math.round(unit.startMs * factor)) };
@@ -81,7 +81,7 @@ const stepStep = (
   startedAtMs: number,
   nowMs: number,
   node: NodeName,
-  world: Surroundings,
+  world: Environment,
 ): ProcessStep => {
   const doneAtMs = startedAtMs + unit.startMs;
   if (nowMs < doneAtMs) return { kind: 'again', atMs: doneAtMs };
@@ -98,7 +98,7 @@ export const nextStep = (
   startedAtMs: number,
   nowMs: number,
   node: NodeName,
-  world: Surroundings,
+  world: Environment,
 ): ProcessStep => {
   const fault = world.exitFault(node, unit.name);
   if (fault !== undefined) {

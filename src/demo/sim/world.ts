@@ -8,7 +8,7 @@ import type { CheckSpec, ServiceName, Topology, UnitName } from '../../model/top
 import { type HealthAnswer, healthAnswer, type InstanceView } from './health.ts';
 import type { JobType } from './jobs.ts';
 import { Manager, type RequestReply } from './manager.ts';
-import { ExitFaults, nextStep, type Surroundings } from './programs.ts';
+import { type Environment, ExitFaults, nextStep } from './programs.ts';
 import { Raft } from './raft.ts';
 import { type CertificateState, CONTROL_NODES, type Fault, type Scenario } from './scenarios.ts';
 import { controlServices, type UnitEdit, unitDefinitions } from './units.ts';
@@ -61,7 +61,7 @@ export class World {
   readonly #rafts: ReadonlyMap<ServiceName, Raft>;
   readonly #random: () => number;
   readonly #unitOf: ReadonlyMap<ServiceName, UnitName>;
-  readonly #surroundings: Surroundings;
+  readonly #environment: Environment;
   readonly #exitFaults = new ExitFaults();
   readonly #otherFaults: Fault[] = [];
   #pending: Scenario['timeline'];
@@ -96,7 +96,7 @@ export class World {
         .filter((service) => service.quorum !== undefined)
         .map((service) => [service.name, new Raft(service.name, options.random)]),
     );
-    this.#surroundings = this.#makeSurroundings();
+    this.#environment = this.#makeEnvironment();
     this.#pending = [...options.scenario.timeline].sort((a, b) => a.atMs - b.atMs);
     // The days of uptime are simulated too, so that every timestamp and job id comes from an event.
     this.advance(0);
@@ -302,7 +302,7 @@ export class World {
     node.manager = new Manager({
       definitions: definitions.map((unit) => ({ ...unit, ...node.unitFiles.get(unit.name) })),
       programs: {
-        next: (unit, startedAtMs, nowMs) => nextStep(unit, startedAtMs, nowMs, node.name, this.#surroundings),
+        next: (unit, startedAtMs, nowMs) => nextStep(unit, startedAtMs, nowMs, node.name, this.#environment),
       },
       random: this.#random,
       bootAtMs: this.#nowMs,
@@ -379,7 +379,7 @@ export class World {
     }
   }
 
-  #makeSurroundings(): Surroundings {
+  #makeEnvironment(): Environment {
     return {
       topology: this.topology,
       rafts: this.#rafts,

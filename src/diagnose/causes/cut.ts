@@ -5,7 +5,7 @@ import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { inquiredOf, isOpenAt, onlyComplains, unreachedBy } from '../health/findings.ts';
+import { isOpenAt, onlyComplains, unitDiagnosticsOf, unreachedBy } from '../health/findings.ts';
 import { byHand, tryRestart } from '../next-steps/proposal.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseDraft, type CauseRule, oncePerCluster, RANK, ruleRoot } from './parts/rule.ts';
@@ -44,9 +44,9 @@ const cutsAmong = (flows: readonly Flow[]): readonly Cut[] => {
   return [{ node, flows: own, isOfService: isOneService(own) && !isBothWays }, ...cutsAmong(rest)];
 };
 
-const isHostSilent = ({ facts: { vitals } }: JudgedCluster, from: NodeName, to: NodeName): boolean =>
-  (vitals.get(from)?.unanswered ?? []).some(
-    (one) => one.isHostSilent && vitals.get(to)?.addresses.includes(one.host),
+const isHostSilent = ({ facts: { processStats } }: JudgedCluster, from: NodeName, to: NodeName): boolean =>
+  (processStats.get(from)?.unanswered ?? []).some(
+    (one) => one.isHostSilent && processStats.get(to)?.addresses.includes(one.host),
   );
 
 const cutsIn = oncePerCluster((cluster) =>
@@ -82,7 +82,7 @@ const draftCut = (cut: Cut, cluster: JudgedCluster): CauseDraft => {
   const sinceMs = earliestSince(silent);
   const changed = pollBefore(sinceMs, cluster.options);
   const common = { sinceMs, roots: [cutRoot(cut)] };
-  const isFiltered = flows.every(({ to, port }) => isOpenAt(inquiredOf(to, cluster), port));
+  const isFiltered = flows.every(({ to, port }) => isOpenAt(unitDiagnosticsOf(to, cluster), port));
   if (isOfService)
     return {
       ...common,

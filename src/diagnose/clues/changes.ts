@@ -111,13 +111,13 @@ const touching = (
   untilMs: number,
 ): readonly Change[] => {
   const { facts } = cluster;
-  const makeup = facts.makeup.get(node)?.units.filter(({ unit }) => units.includes(unit)) ?? [];
-  const paths = makeup.flatMap(({ parts }) => parts.map(({ path }) => path));
+  const manifest = facts.manifest.get(node)?.units.filter(({ unit }) => units.includes(unit)) ?? [];
+  const paths = manifest.flatMap(({ parts }) => parts.map(({ path }) => path));
   const isNamed = namesOneOf(units);
   const isOwn = (change: Change): boolean => {
     if (isNamed(change)) return true;
     if (change.kind === 'package') {
-      return change.name === 'NixOS' || makeup.some((unit) => unit.package?.name === change.name);
+      return change.name === 'NixOS' || manifest.some((unit) => unit.package?.name === change.name);
     }
     // A program that was moved away is often found under a longer name.
     const text = subjectText(change);

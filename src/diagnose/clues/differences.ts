@@ -65,19 +65,19 @@ export const differencesOf = (
     );
     const specimen = (member: InstanceState): readonly Specimen[] => {
       const { node } = member;
-      const answer = cluster.facts.makeup.get(node);
+      const answer = cluster.facts.manifest.get(node);
       if (answer === undefined || answer.atMs < onsetMs) return [];
       const { units, kernel } = answer;
       // The instances of a template have another name on each node.
-      const [makeup] = [unit, unitNameAt(cluster, member)].flatMap((name) =>
+      const [manifest] = [unit, unitNameAt(cluster, member)].flatMap((name) =>
         units.filter((one) => one.unit === name),
       );
-      if (makeup === undefined) return [];
-      const now = unitOn(cluster, node, makeup.unit);
+      if (manifest === undefined) return [];
+      const now = unitOn(cluster, node, manifest.unit);
       // A later run has started with the program that is on disk.
-      const isSameRun = makeup.invocation === now?.invocation;
-      const parts = isSameRun ? makeup.parts : makeup.parts.map(({ isNewer: _, ...part }) => part);
-      return [{ node, makeup: { ...makeup, parts }, kernel, enablement: now?.unitFile }];
+      const isSameRun = manifest.invocation === now?.invocation;
+      const parts = isSameRun ? manifest.parts : manifest.parts.map(({ isNewer: _, ...part }) => part);
+      return [{ node, manifest: { ...manifest, parts }, kernel, enablement: now?.unitFile }];
     };
     const [odd, sound] = [failing.flatMap(specimen), working.flatMap(specimen)];
     if (odd.length === 0 || sound.length === 0) return [];

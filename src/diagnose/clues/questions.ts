@@ -1,10 +1,10 @@
 /** Lists what the node of a failing instance was asked, and what it has answered. Pure. */
 
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import type { Connection, Inquired, Socket, Use } from '../../model/inquiry.ts';
+import type { Connection, Socket, UnitDiagnostics, Use } from '../../model/diagnostics.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { isUp } from '../../model/unit.ts';
-import { hostNameOf, inquiredOf, needsInquiry } from '../health/findings.ts';
+import { hostNameOf, needsDiagnostics, unitDiagnosticsOf } from '../health/findings.ts';
 
 const UNTOLD = 'could not ask';
 
@@ -26,7 +26,7 @@ const holdersText = (sockets: readonly Socket[]): string =>
 const amountText = (use: Use | undefined): string =>
   use === undefined ? UNTOLD : `${use.used} of ${use.limit}`;
 
-const triesText = (tries: Inquired['tries']): string =>
+const triesText = (tries: UnitDiagnostics['tries']): string =>
   tries.map(({ node, port, end }) => `${node}:${port} ${END[end]}`).join(', ') || 'not asked';
 
 /** Pairs of a question and its answer; none for an instance that is well, or that was stopped. */
@@ -35,30 +35,30 @@ export const questionsAbout = (
   cluster: Cluster,
 ): readonly (readonly [string, string])[] => {
   const { node, unit } = instance;
-  const inquired = inquiredOf(instance, cluster);
-  if (inquired === undefined) return needsInquiry(instance) ? [['its ports', 'not asked']] : [];
-  const { sockets, tries } = inquired;
+  const unitDiagnostics = unitDiagnosticsOf(instance, cluster);
+  if (unitDiagnostics === undefined) return needsDiagnostics(instance) ? [['its ports', 'not asked']] : [];
+  const { sockets, tries } = unitDiagnostics;
   const holders = sockets === undefined ? UNTOLD : holdersText(sockets);
-  const told = cluster.facts.vitals.get(node);
-  const vitals = told?.isRefused ? undefined : told;
+  const told = cluster.facts.processStats.get(node);
+  const processStats = told?.isRefused ? undefined : told;
   if (!isUp(unit)) return [['its ports', holders]];
-  const isSuspended = vitals?.processes.some(
+  const isSuspended = processStats?.processes.some(
     (one) => one.invocation === unit?.invocation && one.fault === 'suspended',
   );
   const state = unit?.isFrozen ? 'frozen' : isSuspended ? 'suspended' : 'not frozen, not suspended';
-  const names = (cluster.facts.inquiry.get(node)?.names ?? []).map(
+  const names = (cluster.facts.diagnostics.get(node)?.names ?? []).map(
     (one) => `${hostNameOf(cluster, one.node)} ${one.resolves ? 'resolves' : 'does not resolve'}`,
   );
-  const { roundTripMs } = vitals ?? {};
+  const { roundTripMs } = processStats ?? {};
   const trip = roundTripMs === undefined ? 'not seen to be slow' : `${formatLatency(roundTripMs)} or more`;
   return [
     ['its ports', holders],
     ['to itself', triesText(tries.filter((one) => one.node === node))],
     ['to others', triesText(tries.filter((one) => one.node !== node))],
     ['names', names.join(', ') || 'not asked'],
-    ['process', vitals === undefined ? UNTOLD : state],
-    ['open files', amountText(inquired.files)],
-    ['tasks', amountText(inquired.tasks)],
-    ['round trip', vitals === undefined ? UNTOLD : trip],
+    ['process', processStats === undefined ? UNTOLD : state],
+    ['open files', amountText(unitDiagnostics.files)],
+    ['tasks', amountText(unitDiagnostics.tasks)],
+    ['round trip', processStats === undefined ? UNTOLD : trip],
   ];
 };

@@ -1,12 +1,12 @@
 /** Turns what a unit is made of into traits, which can be compared from node to node. Pure. */
 
 import type { NodeName } from '../../model/inventory.ts';
-import type { Part, UnitMakeup } from '../../model/makeup.ts';
+import type { Part, UnitManifest } from '../../model/manifest.ts';
 
 /** One unit on one node. */
 export type Specimen = {
   readonly node: NodeName;
-  readonly makeup: UnitMakeup;
+  readonly manifest: UnitManifest;
   readonly kernel: string | undefined;
   /** `UnitFileState`. */
   readonly enablement: string | undefined;
@@ -53,17 +53,17 @@ const nameOf = ({ role, path }: Part): string => {
 
 const fileTraits = (specimens: readonly Specimen[]): readonly Trait[] => {
   const files = specimens.map(
-    ({ makeup, node }) => new Map(makeup.parts.map((part) => [keyOf(part, node), part])),
+    ({ manifest, node }) => new Map(manifest.parts.map((part) => [keyOf(part, node), part])),
   );
   return [...new Map(files.flatMap((parts) => [...parts]))].map(([key, { role, path }]) => ({
     kind: role,
     name: nameOf({ role, path }),
     paths: files.map((parts) => parts.get(key)?.path),
-    values: specimens.map(({ makeup }, index) => {
+    values: specimens.map(({ manifest }, index) => {
       const part = files[index]?.get(key);
-      if (role === 'program') return makeup.isProgramMissing ? ABSENT : part?.hash;
+      if (role === 'program') return manifest.isProgramMissing ? ABSENT : part?.hash;
       if (part !== undefined) return part.hash;
-      return role === 'configuration' && makeup.isPartial ? undefined : ABSENT;
+      return role === 'configuration' && manifest.isPartial ? undefined : ABSENT;
     }),
   }));
 };
@@ -76,9 +76,12 @@ export const traitsOf = (specimens: readonly Specimen[]): readonly Trait[] => {
   });
   return [
     ...fileTraits(specimens),
-    trait('package', ({ makeup }) => makeup.package && `${makeup.package.name} ${makeup.package.version}`),
-    trait('running', ({ makeup }) =>
-      makeup.parts.some(({ role, isNewer }) => role === 'program' && isNewer)
+    trait(
+      'package',
+      ({ manifest }) => manifest.package && `${manifest.package.name} ${manifest.package.version}`,
+    ),
+    trait('running', ({ manifest }) =>
+      manifest.parts.some(({ role, isNewer }) => role === 'program' && isNewer)
         ? REPLACED
         : 'runs no old program',
     ),

@@ -9,7 +9,7 @@ import { INACTIVE, raftRole } from '../../model/votes.ts';
 
 type Failure = Extract<ProbeResult, { readonly ok: false }>['failure'];
 
-export type Reading = {
+export type AnswerVerdict = {
   /** What is wrong, or a remark about a healthy service; usually undefined. */
   readonly reason?: ReasonOf<'answer' | 'no-field'>;
   readonly brokenLinks: readonly ServiceName[];
@@ -98,7 +98,7 @@ const roleWord = ({ roles }: BodyField, said: string): string | undefined => {
 const readFields = (
   fields: readonly BodyField[],
   json: Readonly<Record<string, JsonScalar>>,
-): Omit<Reading, 'reason'> & { readonly flaws: readonly AnswerFlaw[]; readonly missing?: string } => {
+): Omit<AnswerVerdict, 'reason'> & { readonly flaws: readonly AnswerFlaw[]; readonly missing?: string } => {
   const flaws: AnswerFlaw[] = [];
   const brokenLinks: ServiceName[] = [];
   let missing: string | undefined;
@@ -181,7 +181,7 @@ const readFields = (
 
 const NO_FIELDS = readFields([], {});
 
-const readAnew = (spec: CheckSpec, result: ProbeResult): Reading => {
+const readAnew = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
   const { answer } = result;
   const values = valuesOf(answer);
   const { flaws, missing, brokenLinks, raft, clusterSize } =
@@ -206,13 +206,13 @@ const readAnew = (spec: CheckSpec, result: ProbeResult): Reading => {
 };
 
 /** Each result is read four times on its way to the screen, and most have the very answer of the one before. */
-const readings = new WeakMap<Answer, { readonly spec: CheckSpec; readonly reading: Reading }>();
+const readings = new WeakMap<Answer, { readonly spec: CheckSpec; readonly reading: AnswerVerdict }>();
 
 /**
  * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
  * says why.
  */
-export const readAnswer = (spec: CheckSpec, result: ProbeResult): Reading => {
+export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
   if (!result.ok || result.answer.kind !== 'http') return readAnew(spec, result);
   const known = readings.get(result.answer);
   if (known?.spec === spec) return known.reading;

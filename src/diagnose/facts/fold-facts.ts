@@ -227,9 +227,13 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
       case 'link': {
         set('links', node, retried(next.links.get(node), observation.link));
         // Nobody would tell when these connections work again.
-        const vitals = observation.link.state === 'up' ? undefined : next.vitals.get(node);
-        if (vitals?.unanswered.length || vitals?.roundTripMs)
-          set('vitals', node, { processes: vitals.processes, addresses: vitals.addresses, unanswered: [] });
+        const processStats = observation.link.state === 'up' ? undefined : next.processStats.get(node);
+        if (processStats?.unanswered.length || processStats?.roundTripMs)
+          set('processStats', node, {
+            processes: processStats.processes,
+            addresses: processStats.addresses,
+            unanswered: [],
+          });
         break;
       }
       case 'conditions': {
@@ -261,7 +265,7 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
       const calm = withoutStoppedSeries(next.units.get(node), next.pushed.get(node)?.logs);
       if (calm !== undefined) set('units', node, calm);
     }
-    const marked = withSuspended(next.units.get(node), next.vitals.get(node));
+    const marked = withSuspended(next.units.get(node), next.processStats.get(node));
     if (marked !== undefined) set('units', node, marked);
   }
   return next;

@@ -1,14 +1,14 @@
 /** Adds to systemd's facts of a unit what only the kernel knows: that a signal has stopped its main process. Pure. */
 
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
-import type { Vitals } from '../../model/vitals.ts';
+import type { ProcessStats } from '../../model/process-stats.ts';
 
 /** Undefined if the snapshot says so already. */
 export const withSuspended = (
   snapshot: NodeUnits | undefined,
-  vitals: Vitals | undefined,
+  processStats: ProcessStats | undefined,
 ): NodeUnits | undefined => {
-  const stopped = vitals?.processes.filter(({ fault }) => fault === 'suspended') ?? [];
+  const stopped = processStats?.processes.filter(({ fault }) => fault === 'suspended') ?? [];
   const isSuspended = ({ unit, invocation }: UnitFacts): true | undefined =>
     stopped.some((one) => one.unit === unit && one.invocation === invocation) || undefined;
   const isRight = (unit: UnitFacts): boolean => unit.isSuspended === isSuspended(unit);

@@ -2,7 +2,7 @@
 
 import type { RootCause } from '../../model/cause.ts';
 import type { Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
-import { plannedLast } from '../../model/planned.ts';
+import { maintenanceLast } from '../../model/maintenance.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { listNodes, onNodes } from '../../model/text/name-lists.ts';
 import { mainServices, serviceTitle } from '../../model/topology/graph.ts';
@@ -18,9 +18,9 @@ import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText, shortText } from '../reasons/text.ts';
 import { causeList, causeSummary } from './cause-line.ts';
 import { likelyRoot } from './likely-root.ts';
+import { besidePlanned } from './maintenance.ts';
 import { failedUnits, unreadNodes, withoutSshd } from './nodes.ts';
 import { slowNote, sshNote } from './our-side.ts';
-import { besidePlanned } from './planned.ts';
 import type { HeadlineCandidate } from './ranking.ts';
 import { isAside, rankHeadlines, worded } from './ranking.ts';
 import { bringUp } from './starting-up.ts';
@@ -91,7 +91,7 @@ const hostNote = ({ nodes }: JudgedCluster): string | undefined => {
 
 /** Such nodes would not tell of a suspended process or of a cut between them. */
 const refusalNote = ({ nodes, facts }: JudgedCluster): string | undefined => {
-  const names = [...nodes.keys()].filter((name) => facts.vitals.get(name)?.isRefused);
+  const names = [...nodes.keys()].filter((name) => facts.processStats.get(name)?.isRefused);
   if (names.length === 0) return undefined;
   return `processes not checked on ${onNodes(names, nodes.size)} · refused: update the command filter`;
 };
@@ -237,7 +237,7 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
     const impact = top.withoutData === true ? [] : usersTexts(topology, cluster, top.causes);
     const told = isAside(top, topology) ? 'Whether users notice is not known.' : top.users;
     const users = impact.length > 0 || told === undefined ? impact : [told];
-    const all = plannedLast(faultsOf(ranked, found));
+    const all = maintenanceLast(faultsOf(ranked, found));
     const present = all.filter((cause) => !ruleFor(cause).isPaused && !cause.isPlanned);
     const root = top.causes.length > 0 && present.length > 0 ? likelyRoot(present, cluster) : undefined;
     const faults = root === undefined ? all : [...new Set([root, ...all])];

@@ -1,7 +1,7 @@
 /** Reads the answers to the second question. Each finding tells two causes apart that look the same to a check. Pure. */
 
 import type { CheckFacts, InstanceState, JudgedCluster } from '../../model/cluster.ts';
-import type { Inquired, Socket } from '../../model/inquiry.ts';
+import type { Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import { isLinkUp, membersOf, nodeByName } from '../../model/lookup.ts';
 import type { Finding } from '../../model/reason.ts';
 import { dependenciesOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
@@ -16,15 +16,18 @@ const failingChecks = ({ checks }: InstanceState, { facts }: JudgedCluster): rea
   checks.flatMap(({ id, verdict }) => (verdict === 'ok' ? [] : (facts.checks.get(id) ?? [])));
 
 /** systemd does not tell what is wrong with it, or its unit fails. */
-export const needsInquiry = ({ verdict, unit }: InstanceState): boolean =>
+export const needsDiagnostics = ({ verdict, unit }: InstanceState): boolean =>
   unit !== undefined &&
   (isFailing(unit) || (isUp(unit) && ['down', 'degraded', 'blocked'].includes(verdict)));
 
 /** The answer about its present fault. One about another run, or from before its checks began to fail, does not count. */
-export const inquiredOf = (instance: InstanceState, cluster: JudgedCluster): Inquired | undefined => {
+export const unitDiagnosticsOf = (
+  instance: InstanceState,
+  cluster: JudgedCluster,
+): UnitDiagnostics | undefined => {
   const { node, service, unit } = instance;
-  const found = cluster.facts.inquiry.get(node)?.instances.find((one) => one.service === service);
-  if (found === undefined || !needsInquiry(instance) || !isLinkUp(cluster, node)) return undefined;
+  const found = cluster.facts.diagnostics.get(node)?.instances.find((one) => one.service === service);
+  if (found === undefined || !needsDiagnostics(instance) || !isLinkUp(cluster, node)) return undefined;
   const began = failingChecks(instance, cluster).flatMap(({ firstFailure }) => firstFailure?.atMs ?? []);
   const isSameRun = found.invocation === (isUp(unit) ? unit?.invocation : undefined);
   return isSameRun && (began.length === 0 || Math.min(...began) <= found.atMs) ? found : undefined;
@@ -56,39 +59,39 @@ export const onlyComplains = (instance: InstanceState): boolean =>
 
 const isLoopback = ({ address = '' }: Socket): boolean => address.startsWith('127.') || address === '::1';
 
-const socketsAt = (inquired: Inquired | undefined, port: number): readonly Socket[] =>
-  inquired?.sockets?.filter((one) => one.port === port) ?? [];
+const socketsAt = (unitDiagnostics: UnitDiagnostics | undefined, port: number): readonly Socket[] =>
+  unitDiagnostics?.sockets?.filter((one) => one.port === port) ?? [];
 
 /**
  * The kernel would accept a connection to this port, whatever the process does. So one that gets no answer has not
  * arrived. A server that hangs has connections waiting.
  */
-export const isOpenAt = (inquired: Inquired | undefined, port: number): boolean => {
-  const outer = socketsAt(inquired, port).filter((one) => one.protocol === 'tcp' && !isLoopback(one));
+export const isOpenAt = (unitDiagnostics: UnitDiagnostics | undefined, port: number): boolean => {
+  const outer = socketsAt(unitDiagnostics, port).filter((one) => one.protocol === 'tcp' && !isLoopback(one));
   return outer.length > 0 && outer.every(({ waiting }) => waiting === 0);
 };
 
 const portFinding = (
-  inquired: Inquired,
+  unitDiagnostics: UnitDiagnostics,
   { target, last, failuresInRow }: CheckFacts,
 ): Finding | undefined => {
   // The first failure may be that of a connection that was kept.
   if (last?.ok !== false || last.fromNode !== undefined || failuresInRow < 2) return undefined;
   const { port, spec } = target;
   const { kind } = last.failure;
-  const sockets = socketsAt(inquired, port);
+  const sockets = socketsAt(unitDiagnostics, port);
   if ((kind === 'refused' || kind === 'only-local') && sockets.length > 0 && sockets.every(isLoopback))
     return { kind: 'loopback-only', port };
-  if (kind === 'refused' && inquired.otherPort !== undefined)
-    return { kind: 'other-port', port, other: inquired.otherPort };
+  if (kind === 'refused' && unitDiagnostics.otherPort !== undefined)
+    return { kind: 'other-port', port, other: unitDiagnostics.otherPort };
   // Over UDP, a server that gives no answer looks like a filter.
   const isLost = ['timeout', 'unreachable', 'only-old'].includes(kind) && spec.kind !== 'dns';
   const isDropped = kind === 'only-local' || (isLost && last.phases.connectMs === undefined);
-  return isDropped && isOpenAt(inquired, port) ? { kind: 'filtered', port } : undefined;
+  return isDropped && isOpenAt(unitDiagnostics, port) ? { kind: 'filtered', port } : undefined;
 };
 
 /** Two services may share a port on different addresses, and systemd holds the port of a socket unit. */
-export const heldPort = ({ sockets = [] }: Inquired, topology: Topology): Finding | undefined => {
+export const heldPort = ({ sockets = [] }: UnitDiagnostics, topology: Topology): Finding | undefined => {
   const { port, unit, uid } =
     sockets.find(
       (one) =>
@@ -103,34 +106,37 @@ export const heldPort = ({ sockets = [] }: Inquired, topology: Topology): Findin
 
 /** Many sites use addresses only. So a name is missed only if another node resolves it. */
 const missingName = (instance: InstanceState, cluster: JudgedCluster): Finding | undefined => {
-  const { inquiry } = cluster.facts;
+  const { diagnostics } = cluster.facts;
   const partners = partnersOf(instance, cluster);
-  const missed = inquiry
+  const missed = diagnostics
     .get(instance.node)
     ?.names.find(
       ({ node, resolves }) =>
         !resolves &&
         partners.some((one) => one.node === node) &&
-        [...inquiry.values()].some(({ names }) => names.some((one) => one.node === node && one.resolves)),
+        [...diagnostics.values()].some(({ names }) => names.some((one) => one.node === node && one.resolves)),
     );
   return missed && { kind: 'no-name', node: missed.node };
 };
 
 export const findingOf = (instance: InstanceState, cluster: JudgedCluster): Finding | undefined => {
-  const inquired = inquiredOf(instance, cluster);
-  if (inquired === undefined) return undefined;
-  if (!isUp(instance.unit)) return heldPort(inquired, cluster.topology);
-  const { tasks } = inquired;
+  const unitDiagnostics = unitDiagnosticsOf(instance, cluster);
+  if (unitDiagnostics === undefined) return undefined;
+  if (!isUp(instance.unit)) return heldPort(unitDiagnostics, cluster.topology);
+  const { tasks } = unitDiagnostics;
   if (tasks !== undefined && tasks.used >= tasks.limit) return { kind: 'no-tasks', limit: tasks.limit };
-  const [ofPort] = failingChecks(instance, cluster).flatMap((check) => portFinding(inquired, check) ?? []);
+  const [ofPort] = failingChecks(instance, cluster).flatMap(
+    (check) => portFinding(unitDiagnostics, check) ?? [],
+  );
   return ofPort ?? (onlyComplains(instance) ? missingName(instance, cluster) : undefined);
 };
 
-const gotThrough = ({ end }: Inquired['tries'][number]): boolean => end === 'accepted' || end === 'refused';
+const gotThrough = ({ end }: UnitDiagnostics['tries'][number]): boolean =>
+  end === 'accepted' || end === 'refused';
 
 /** The tries of all nodes to a port of one. */
 export const triesTo = ({ facts }: JudgedCluster, node: string, port: number) =>
-  [...facts.inquiry].flatMap(([from, { instances }]) =>
+  [...facts.diagnostics].flatMap(([from, { instances }]) =>
     instances
       .flatMap(({ tries }) => tries)
       .flatMap((one) => (one.node === node && one.port === port ? { from, isThrough: gotThrough(one) } : [])),
@@ -138,11 +144,13 @@ export const triesTo = ({ facts }: JudgedCluster, node: string, port: number) =>
 
 /** A checked port is often open to this host only. So its silence means little, unless something else agrees. */
 const shouldConnect = (from: string, to: string, port: number, cluster: JudgedCluster): boolean => {
-  const { vitals } = cluster.facts;
+  const { processStats } = cluster.facts;
   return (
     triesTo(cluster, to, port).some((one) => one.from !== to && one.isThrough) ||
     triesTo(cluster, to, SSH_PORT).some((one) => one.from === from && !one.isThrough) ||
-    (vitals.get(from)?.unanswered ?? []).some(({ host }) => vitals.get(to)?.addresses.includes(host))
+    (processStats.get(from)?.unanswered ?? []).some(({ host }) =>
+      processStats.get(to)?.addresses.includes(host),
+    )
   );
 };
 
@@ -151,9 +159,9 @@ export const unreachedBy = (
   instance: InstanceState,
   cluster: JudgedCluster,
 ): readonly { readonly to: InstanceState; readonly port: number }[] => {
-  const tries = onlyComplains(instance) ? inquiredOf(instance, cluster)?.tries : undefined;
+  const tries = onlyComplains(instance) ? unitDiagnosticsOf(instance, cluster)?.tries : undefined;
   if (tries === undefined) return [];
-  const all = cluster.facts.inquiry.get(instance.node)?.instances.flatMap((one) => one.tries) ?? [];
+  const all = cluster.facts.diagnostics.get(instance.node)?.instances.flatMap((one) => one.tries) ?? [];
   const reached = all.flatMap((one) => (gotThrough(one) && one.port !== SSH_PORT ? one.node : []));
   return partnersOf(instance, cluster).flatMap((to) => {
     const tried = tries.find(({ node, service }) => node === to.node && service === to.service);

@@ -14,9 +14,9 @@ import type {
 import type { HostFault } from '../../model/host.ts';
 import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
+import type { ProcessFault } from '../../model/process-stats.ts';
 import type { Power, Reason } from '../../model/reason.ts';
 import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
-import type { ProcessFault } from '../../model/vitals.ts';
 import type { CheckReading } from './check-verdict.ts';
 import type { FailedUnits } from './failed-steps.ts';
 

@@ -30,10 +30,10 @@ import { reasonCell } from '../reasons/text.ts';
 import { type CheckReading, judgeCheck } from './check-verdict.ts';
 import { faultyStep, heldStep } from './failed-steps.ts';
 import { type InstanceInput, joinChecks, plain, type Words } from './judge-input.ts';
+import { judgeProcess, withProcessStats } from './process-stats.ts';
 import { isUnreachable } from './reachability.ts';
 import { awaitingFirstPoll, comingUp, provenStart } from './startup-grace.ts';
 import { contradiction, judgeUnit, stopping } from './unit-verdict.ts';
-import { judgeProcess, withVitals } from './vitals.ts';
 
 const unitDown = ({ state }: CheckReading): CheckReading => ({
   status: 'silent',
@@ -391,7 +391,7 @@ const judgeInstance = (input: InstanceInput): InstanceReading => {
   const words =
     isOpen && isOnlySilent(input, readings, unit)
       ? plain('unknown', { kind: 'asked-again' })
-      : withVitals(input, forWantOfDisk(input, found, unit), unit);
+      : withProcessStats(input, forWantOfDisk(input, found, unit), unit);
   const isOk = words.verdict === 'ok';
   const latencyMs = latencyOf(facts);
   const notAfterMs = certificateEnd(facts);

@@ -3,7 +3,7 @@
 import type { Change } from '../../model/change.ts';
 import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import { changesOn } from '../../model/lookup.ts';
-import type { Part, UnitMakeup } from '../../model/makeup.ts';
+import type { Part, UnitManifest } from '../../model/manifest.ts';
 import type { Reason, ReasonOf } from '../../model/reason.ts';
 import { hasFailedToStart, isDisabled, isUp, wasKilled } from '../../model/unit.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
@@ -17,18 +17,18 @@ type Member = Pick<InstanceState, 'service' | 'node' | 'verdict' | 'reason' | 'u
 /** Changes of one file on two nodes within this time are taken for one deployment, ms. */
 const TOGETHER_MS = 600_000;
 
-const makeupOf = (facts: ClusterFacts, { node, unit }: Member): UnitMakeup | undefined =>
-  facts.makeup.get(node)?.units.find((one) => one.unit === unit?.unit);
+const manifestOf = (facts: ClusterFacts, { node, unit }: Member): UnitManifest | undefined =>
+  facts.manifest.get(node)?.units.find((one) => one.unit === unit?.unit);
 
 /** What was said of its program holds only for the run that it was said of. */
-const ofThisRun = (facts: ClusterFacts, member: Member): UnitMakeup | undefined => {
-  const makeup = makeupOf(facts, member);
-  return makeup?.invocation === member.unit?.invocation ? makeup : undefined;
+const ofThisRun = (facts: ClusterFacts, member: Member): UnitManifest | undefined => {
+  const manifest = manifestOf(facts, member);
+  return manifest?.invocation === member.unit?.invocation ? manifest : undefined;
 };
 
 /** When the part was last written on the member's node, by our clock. */
 const changedAt = (facts: ClusterFacts, member: Member, { path, role }: Part): number | undefined => {
-  const from = role === 'program' ? makeupOf(facts, member)?.package?.name : undefined;
+  const from = role === 'program' ? manifestOf(facts, member)?.package?.name : undefined;
   const isOfPart = (change: Change): boolean =>
     change.kind === 'package' ? change.name === from : change.kind === 'file' && change.path === path;
   return changesOn(facts, member.node).findLast(isOfPart)?.atMs;
@@ -45,7 +45,7 @@ const isUntried = (facts: ClusterFacts, member: Member, part: Part): boolean | u
 
 /** Both have this part: by its hash, by the version of its package or, lacking these, by when it was written. */
 const isShared = (facts: ClusterFacts, one: Member, other: Member, part: Part): boolean => {
-  const [ours, theirs] = [makeupOf(facts, one), makeupOf(facts, other)];
+  const [ours, theirs] = [manifestOf(facts, one), manifestOf(facts, other)];
   const same = theirs?.parts.find(({ path }) => path === part.path);
   if (same === undefined) return false;
   if (part.hash !== undefined && same.hash !== undefined) return part.hash === same.hash;
@@ -60,7 +60,7 @@ export const failedStarts = (facts: ClusterFacts, members: readonly Member[]): r
   members.filter(({ service, node, unit, reason }) => {
     if (unit === undefined || !hasFailedToStart(unit) || wasKilled(unit) || reason?.kind === 'host')
       return false;
-    const isHeld = facts.inquiry
+    const isHeld = facts.diagnostics
       .get(node)
       ?.instances.some(
         ({ service: asked, sockets = [] }) =>
@@ -96,7 +96,7 @@ export const nextStartFault = (
 
 /** The members of one service, the healthy ones with their warnings. */
 export const withNextStart = <T extends Member>(members: readonly T[], facts: ClusterFacts): readonly T[] => {
-  if (facts.makeup.size === 0 && !members.some(({ unit }) => unit && isDisabled(unit))) return members;
+  if (facts.manifest.size === 0 && !members.some(({ unit }) => unit && isDisabled(unit))) return members;
   const known = members.flatMap(({ unit }) => unit ?? []);
   // Where all are disabled, something like Pacemaker starts them.
   const isManaged = (known.length > 1 && known.every(isDisabled)) || known.some(({ manager }) => manager);

@@ -16,6 +16,7 @@ import {
 } from './host-faults.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import { awaitsFirstPoll, isAnswering, isSnapshotDue, powerOf } from './power.ts';
+import { slowLinks, unheardByNode, unheardServices } from './process-stats.ts';
 import {
   answering,
   hasSilence,
@@ -25,7 +26,6 @@ import {
   type Responses,
   responsesOf,
 } from './reachability.ts';
-import { slowLinks, unheardByNode, unheardServices } from './vitals.ts';
 
 export const NO_CONTEXT: NodeContext = {
   reachable: true,
@@ -63,8 +63,8 @@ export const contextJudge = (
     return found;
   };
   const clockMs = commonClockMs(facts.hosts.values(), nowMs);
-  const unheard = unheardByNode(facts.vitals);
-  const slow = slowLinks(facts.vitals);
+  const unheard = unheardByNode(facts.processStats);
+  const slow = slowLinks(facts.processStats);
   function* others(at: number): Generator<Responses> {
     for (const other of byNode.keys()) if (other !== at) yield responsesAt(other);
   }
@@ -117,8 +117,8 @@ export const contextJudge = (
         ...shutdownFaultsOf(host, nowMs),
         ...clockFaultsOf(host, clockMs, nowMs),
       ],
-      processes: facts.vitals.get(name)?.processes ?? [],
-      displaced: (facts.inquiry.get(name)?.instances ?? []).flatMap((one) =>
+      processes: facts.processStats.get(name)?.processes ?? [],
+      displaced: (facts.diagnostics.get(name)?.instances ?? []).flatMap((one) =>
         heldPort(one, topology) ? one.service : [],
       ),
       unheard: unheardServices(node, services, unheard.get(name)),

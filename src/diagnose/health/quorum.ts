@@ -73,7 +73,7 @@ const isSettled = (voters: readonly Member[]): boolean => settledForMs(voters) >
 /** `outside`: how many members are not in the inventory; each of them may vote. */
 type Size = { readonly expected: number; readonly needed: number; readonly outside: number };
 
-type Surroundings = {
+type Environment = {
   /** See `hasBootGrace`. */
   readonly hasGrace: boolean;
   /** The search could not read all nodes, so there may be more members. */
@@ -84,7 +84,7 @@ type Surroundings = {
 
 /** A group at one judgement. `members`: those with a vote. `watchedMs`: how long this process has been polling. */
 type Group = Size &
-  Omit<Surroundings, 'hasGrace'> & {
+  Omit<Environment, 'hasGrace'> & {
     readonly service: Service;
     readonly members: readonly Member[];
     readonly previous: QuorumState | undefined;
@@ -310,13 +310,13 @@ export const judgeQuorum = (
   readings: readonly Member[],
   previous: QuorumState | undefined,
   watchedMs: number,
-  { hasGrace, ...surroundings }: Surroundings,
+  { hasGrace, ...environment }: Environment,
 ): QuorumState => {
   const instances = withRoles(service, readings);
   const members = instances.filter(isVoter);
   const voteless = instances.filter((member) => !isVoter(member));
   const size = sizeOf(service, members, voteless, previous);
-  const group = { service, members, previous, watchedMs, ...surroundings, ...size };
+  const group = { service, members, previous, watchedMs, ...environment, ...size };
   const { expected, needed } = group;
   const voters = members.filter(isVoting);
   const unledSinceMs = unledSince(group);

@@ -26,8 +26,8 @@ const checksThatDiffer = (before: ClusterFacts, facts: ClusterFacts, found: Set<
   for (const other of others) found.add(other.target.node);
 };
 
-const tellsOfNetwork = ({ vitals }: ClusterFacts): boolean =>
-  [...vitals.values()].some(
+const tellsOfNetwork = ({ processStats }: ClusterFacts): boolean =>
+  [...processStats.values()].some(
     ({ unanswered, roundTripMs }) => unanswered.length > 0 || roundTripMs !== undefined,
   );
 
@@ -39,7 +39,8 @@ export const nodesWithNewFacts = (
 ): ReadonlySet<NodeName> => {
   const found = new Set<NodeName>();
   // What one node says of its connections is about the others.
-  const isOfOthers = before.vitals !== facts.vitals && (tellsOfNetwork(before) || tellsOfNetwork(facts));
+  const isOfOthers =
+    before.processStats !== facts.processStats && (tellsOfNetwork(before) || tellsOfNetwork(facts));
   if (before.startedAtMs !== facts.startedAtMs || isOfOthers) return new Set(nodes.map(({ name }) => name));
   if (before.checks !== facts.checks) checksThatDiffer(before, facts, found);
   const compare = <T>(old: ReadonlyMap<NodeName, T>, now: ReadonlyMap<NodeName, T>): void => {

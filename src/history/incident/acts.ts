@@ -2,13 +2,13 @@
 import { type AuditEntry, personOf } from '../../act/audit/model.ts';
 import { ruleFor } from '../../diagnose/causes/rules.ts';
 import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
-import type { Job } from '../../model/action.ts';
+import type { Action } from '../../model/action.ts';
 import { targetName, unitLabel, verbPhrase, withoutRemedy } from '../../model/actions/action-name.ts';
 import { isVerb, type VerbSpec, verbs } from '../../model/actions/verbs.ts';
 import { nodeSubject, type Subject, subjectName, subjectNode } from '../../model/cause.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';
-import type { Operation } from '../../model/rollout.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { stepByName } from '../../model/topology/graph.ts';
@@ -91,7 +91,7 @@ const whatOf = (
 };
 
 const ofAudit = (entry: AuditEntry): Act => {
-  const { id, atMs, user, verb, target, targets, node, reason = '', operation, end } = entry;
+  const { id, atMs, user, verb, target, targets, node, reason = '', rollout, end } = entry;
   return {
     id,
     atMs,
@@ -100,12 +100,12 @@ const ofAudit = (entry: AuditEntry): Act => {
     why: reason,
     node,
     ...effectOf(verb),
-    ...(operation === undefined ? {} : { partOf: operation }),
+    ...(rollout === undefined ? {} : { partOf: rollout }),
     ...(end === undefined ? {} : endOf(end.atMs, end.outcome, end.words)),
   };
 };
 
-const ofJob = ({
+const ofAction = ({
   id,
   startedAtMs,
   from = '',
@@ -114,7 +114,7 @@ const ofJob = ({
   endedAtMs,
   outcome = 'unknown',
   words,
-}: Job): Act => ({
+}: Action): Act => ({
   id,
   atMs: startedAtMs,
   who: from,
@@ -122,11 +122,11 @@ const ofJob = ({
   why: '',
   node: plan.target.node,
   ...effectOf(plan.verb),
-  ...(part && { partOf: part.operation }),
+  ...(part && { partOf: part.rollout }),
   ...(endedAtMs === undefined ? {} : endOf(endedAtMs, outcome, words)),
 });
 
-const ofOperation = ({ id, startedAtMs, plan, endedAtMs, state, words }: Operation): Act => ({
+const ofRollout = ({ id, startedAtMs, plan, endedAtMs, state, words }: Rollout): Act => ({
   id,
   atMs: startedAtMs,
   who: '',
@@ -145,14 +145,14 @@ const ofOperation = ({ id, startedAtMs, plan, endedAtMs, state, words }: Operati
 /** Oldest first. An action that both know is told by the audit, which has the reason. */
 export const actsOf = (
   audit: readonly AuditEntry[],
-  jobs: readonly Job[],
-  operations: readonly Operation[],
+  actions: readonly Action[],
+  rollouts: readonly Rollout[],
 ): readonly Act[] => {
   const audited = new Set(audit.map(({ id }) => id));
   return [
     ...audit.map(ofAudit),
-    ...operations.filter(({ id }) => !audited.has(id)).map(ofOperation),
-    ...jobs.filter(({ id, isUnsent }) => !audited.has(id) && isUnsent !== true).map(ofJob),
+    ...rollouts.filter(({ id }) => !audited.has(id)).map(ofRollout),
+    ...actions.filter(({ id, isUnsent }) => !audited.has(id) && isUnsent !== true).map(ofAction),
   ].toSorted((one, other) => one.atMs - other.atMs);
 };
 

@@ -3,8 +3,8 @@
 import * as z from 'zod';
 import { emptyFacts } from '../../diagnose/facts/fold-facts.ts';
 import { judge } from '../../diagnose/judge.ts';
-import type { Job } from '../../model/action.ts';
-import { jobSchema } from '../../model/action.ts';
+import type { Action } from '../../model/action.ts';
+import { actionSchema } from '../../model/action.ts';
 import type { CheckFacts, Cluster, ClusterEvent, ClusterFacts, OwnLag } from '../../model/cluster.ts';
 import type { CheckTarget, Inventory } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
@@ -15,16 +15,16 @@ import { FORMAT, VERSION } from './format.ts';
 import { knownSubjects, RESULTS, type Recorded } from './moment.ts';
 import { createObservationReader, type Observed } from './observations.ts';
 import { changed, checked, cleaned, cleanerOf, parsed, Unreadable } from './parse.ts';
-import { withOperations } from './rollouts.ts';
+import { withRollouts } from './rollouts.ts';
 import {
   eventSchema,
   factsSchema,
   type Memory,
   memorySchema,
-  operationSchema,
+  rolloutSchema,
   type WrittenCheck,
   type WrittenFacts,
-  type WrittenOperation,
+  type WrittenRollout,
 } from './schema/facts.ts';
 import { inventorySchema, lagSchema, optionsSchema, topologySchema } from './schema/topology.ts';
 import { zoneSchema } from './schema/zone.ts';
@@ -42,8 +42,8 @@ export const startSchema = z.object({
   facts: factsSchema,
   memory: memorySchema,
   events: z.array(eventSchema),
-  jobs: z.array(jobSchema),
-  operations: z.array(operationSchema),
+  actions: z.array(actionSchema),
+  rollouts: z.array(rolloutSchema),
 });
 
 /** Most of a file is such lists: the schema of an array would take longer than everything else. */
@@ -182,8 +182,8 @@ const begin = (header: z.infer<typeof headerSchema>, line: string): Begin => {
       timeZone: zoneIn(header),
       cluster: remembered(start.memory, blank),
       events: eventsOf(start.events),
-      jobs: start.jobs,
-      operations: withOperations([], start.operations.toReversed(), start.jobs),
+      actions: start.actions,
+      rollouts: withRollouts([], start.rollouts.toReversed(), start.actions),
     },
     raw: subjectsIn(value, targets),
   };
@@ -193,8 +193,8 @@ const begin = (header: z.infer<typeof headerSchema>, line: string): Begin => {
 export type Written = Observed & {
   readonly atMs: number;
   readonly changes: readonly ClusterEvent[];
-  readonly jobs: readonly Job[];
-  readonly operations: readonly WrittenOperation[];
+  readonly actions: readonly Action[];
+  readonly rollouts: readonly WrittenRollout[];
   /** Null: this process keeps up again. Undefined: as before. */
   readonly lag: OwnLag | null | undefined;
 };
@@ -229,8 +229,8 @@ export const openFile = ([first = '', second = '']: readonly string[]): OpenedFi
     ...observed,
     atMs: t,
     changes: e.length === 0 ? [] : eventsOf(checked(z.array(eventSchema), clean(e))),
-    jobs: j.length === 0 ? [] : checked(z.array(jobSchema), clean(j)),
-    operations: p.length === 0 ? [] : checked(z.array(operationSchema), clean(p)),
+    actions: j.length === 0 ? [] : checked(z.array(actionSchema), clean(j)),
+    rollouts: p.length === 0 ? [] : checked(z.array(rolloutSchema), clean(p)),
     lag: l,
   });
 

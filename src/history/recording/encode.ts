@@ -7,7 +7,7 @@ import { readAnswer } from '../../diagnose/facts/answer.ts';
 import { tellsOfRestart } from '../../diagnose/facts/crash-series.ts';
 import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import { mayExplain } from '../../diagnose/logs/error-line.ts';
-import type { Job } from '../../model/action.ts';
+import type { Action } from '../../model/action.ts';
 import type {
   CheckFacts,
   Cluster,
@@ -23,7 +23,7 @@ import { share } from '../../model/share.ts';
 import { deltaOf } from './delta.ts';
 import { FORMAT, VERSION } from './format.ts';
 import { expectedMonotonicMs, knownSubjects, RESULTS, type Recorded, subjectOf } from './moment.ts';
-import { writtenOperation } from './rollouts.ts';
+import { writtenRollout } from './rollouts.ts';
 import type { Memory, WrittenCheck } from './schema/facts.ts';
 import { writtenZone } from './zone.ts';
 
@@ -121,8 +121,8 @@ const createMemory = () => {
 };
 
 const EVENTS_KEPT = 100;
-const JOBS_KEPT = 20;
-const OPERATIONS_KEPT = 5;
+const ACTIONS_KEPT = 20;
+const ROLLOUTS_KEPT = 5;
 /** Of a check that has always passed in time, no more results are needed; any other keeps its history. */
 const PASSES_KEPT = 4;
 
@@ -227,16 +227,19 @@ const repeatedUnits = (before: NodeUnits, snapshot: NodeUnits): number | undefin
   return deltaOf(before, { ...snapshot, ...known, units }) === undefined ? aheadUs : undefined;
 };
 
-const withoutOutput = ({ wordsToKeep, ...job }: Job): Job => ({ ...job, words: wordsToKeep ?? job.words });
+const withoutOutput = ({ wordsToKeep, ...action }: Action): Action => ({
+  ...action,
+  words: wordsToKeep ?? action.words,
+});
 
 /** True if the job has changed in more than the seconds in its text. */
-const isNews = (job: Job, written: Job | undefined): boolean =>
+const isNews = (action: Action, written: Action | undefined): boolean =>
   written === undefined ||
-  (job !== written &&
-    (job.stage === undefined ||
-      job.stage !== written.stage ||
-      job.phase !== written.phase ||
-      job.outcome !== written.outcome));
+  (action !== written &&
+    (action.stage === undefined ||
+      action.stage !== written.stage ||
+      action.phase !== written.phase ||
+      action.outcome !== written.outcome));
 
 /** True if the clock was set back: the order of all observations then matters. */
 const wasSetBack = ({ checks, units }: ClusterFacts, observations: readonly Observation[]): boolean =>
@@ -254,8 +257,8 @@ export type Begun = { readonly encoder: Encoder; readonly lines: string };
 
 /** Begins a file with everything that is known, so that it can be read without the files before it. */
 export const beginFile = (state: Recorded): Begun => {
-  const { topology, inventory, options, facts, cluster, events, jobs, nowMs, timeZone } = state;
-  const operations = state.operations.slice(0, OPERATIONS_KEPT);
+  const { topology, inventory, options, facts, cluster, events, actions, nowMs, timeZone } = state;
+  const rollouts = state.rollouts.slice(0, ROLLOUTS_KEPT);
   /** The place of each check, its result that was last written in full, and in which moment that was. */
   const checks = new Map(
     [...facts.checks.values()].map(({ target, last }, place) => [
@@ -269,8 +272,8 @@ export const beginFile = (state: Recorded): Begun => {
     checks: [...facts.checks].map(([id, { last }]) => ({ id, last })),
     units: facts.units,
   });
-  const written = new Map(jobs.map((job) => [job.id, job]));
-  const writtenOperations = new Map(operations.map((one) => [one.id, one]));
+  const written = new Map(actions.map((action) => [action.id, action]));
+  const writtenRollouts = new Map(rollouts.map((one) => [one.id, one]));
   const memoryOf = createMemory();
   let memory = memoryOf(cluster);
   let { lag } = options;
@@ -336,10 +339,10 @@ export const beginFile = (state: Recorded): Begun => {
         facts: factsOf(facts),
         memory,
         events: events.slice(0, EVENTS_KEPT),
-        jobs: jobs
-          .filter(({ part }, place) => place < JOBS_KEPT || writtenOperations.has(part?.operation ?? ''))
+        actions: actions
+          .filter(({ part }, place) => place < ACTIONS_KEPT || writtenRollouts.has(part?.rollout ?? ''))
           .map(withoutOutput),
-        operations: operations.map((one) => writtenOperation(one, false)),
+        rollouts: rollouts.map((one) => writtenRollout(one, false)),
       },
     ]
       .map((line) => `${json(line)}\n`)
@@ -348,11 +351,11 @@ export const beginFile = (state: Recorded): Begun => {
       moment: (observations, before, after) => {
         const lastSeq = before.events[0]?.seq ?? 0;
         const fresh = after.events === before.events ? [] : after.events.filter(({ seq }) => seq > lastSeq);
-        const news = after.jobs.filter((job) => isNews(job, written.get(job.id)));
-        for (const job of news) written.set(job.id, job);
-        const rollouts = after.operations.filter((one) => writtenOperations.get(one.id) !== one);
-        const progress = rollouts.map((one) => writtenOperation(one, writtenOperations.has(one.id)));
-        for (const one of rollouts) writtenOperations.set(one.id, one);
+        const news = after.actions.filter((action) => isNews(action, written.get(action.id)));
+        for (const action of news) written.set(action.id, action);
+        const rollouts = after.rollouts.filter((one) => writtenRollouts.get(one.id) !== one);
+        const progress = rollouts.map((one) => writtenRollout(one, writtenRollouts.has(one.id)));
+        for (const one of rollouts) writtenRollouts.set(one.id, one);
         const hasLag = after.options.lag !== lag;
         lag = after.options.lag;
         const forgotten = memory;

@@ -5,7 +5,7 @@
 
 export const FORMAT = 'plasmatop recording';
 /** Increased whenever an older reader would misread a new file. */
-export const VERSION = 2;
+export const VERSION = 3;
 
 /** A jump to a moment reads one file up to there; each file begins with everything that is known. */
 export const FILE_MS = 300_000;

@@ -1,10 +1,10 @@
 /** What a recording holds of one moment, and what the judgement of the next moment needs from it. */
 
-import type { Job } from '../../model/action.ts';
+import type { Action } from '../../model/action.ts';
 import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions } from '../../model/cluster.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import type { Observation } from '../../model/observation.ts';
-import type { Operation } from '../../model/rollout.ts';
+import type { Rollout } from '../../model/rollout.ts';
 import type { TimeZone } from '../../model/text/time-zone.ts';
 import type { Topology } from '../../model/topology.ts';
 
@@ -18,9 +18,9 @@ export type Recorded = {
   /** Newest first. */
   readonly events: readonly ClusterEvent[];
   /** Newest first. */
-  readonly jobs: readonly Job[];
+  readonly actions: readonly Action[];
   /** Newest first. */
-  readonly operations: readonly Operation[];
+  readonly rollouts: readonly Rollout[];
   readonly nowMs: number;
   readonly timeZone: TimeZone;
 };

@@ -6,17 +6,17 @@ import type { ClusterFacts, JudgeOptions } from '../../model/cluster.ts';
 import type { Observation } from '../../model/observation.ts';
 import { openFile, timeIn, type Written } from './decode.ts';
 import type { Moment, Recorded } from './moment.ts';
-import { withOperations } from './rollouts.ts';
+import { withRollouts } from './rollouts.ts';
 
-const JOBS_KEPT = 200;
+const ACTIONS_KEPT = 200;
 const EVENTS_KEPT = 1000;
 
-const withJobs = (known: Recorded['jobs'], news: Recorded['jobs']): Recorded['jobs'] =>
+const withActions = (known: Recorded['actions'], news: Recorded['actions']): Recorded['actions'] =>
   news.length === 0
     ? known
-    : [...news, ...known.filter(({ id }) => !news.some((job) => job.id === id))]
+    : [...news, ...known.filter(({ id }) => !news.some((action) => action.id === id))]
         .toSorted((one, other) => other.startedAtMs - one.startedAtMs)
-        .slice(0, JOBS_KEPT);
+        .slice(0, ACTIONS_KEPT);
 
 const withLag = (options: JudgeOptions, lag: Written['lag']): JudgeOptions => {
   if (lag === undefined) return options;
@@ -38,7 +38,7 @@ const factsAfter = (before: ClusterFacts, moments: readonly Written[]): ClusterF
 
 /** The state with everything of these moments, before the last one is judged. */
 const advance = (state: Recorded, moments: readonly Written[]): Recorded => {
-  const jobs = moments.reduce((known, one) => withJobs(known, one.jobs), state.jobs);
+  const actions = moments.reduce((known, one) => withActions(known, one.actions), state.actions);
   const changes = moments.toReversed().flatMap((one) => one.changes);
   return {
     ...state,
@@ -46,8 +46,8 @@ const advance = (state: Recorded, moments: readonly Written[]): Recorded => {
     facts: factsAfter(state.facts, moments),
     options: moments.reduce((options, { lag }) => withLag(options, lag), state.options),
     events: changes.length === 0 ? state.events : [...changes, ...state.events].slice(0, EVENTS_KEPT),
-    jobs,
-    operations: moments.reduce((known, one) => withOperations(known, one.operations, jobs), state.operations),
+    actions,
+    rollouts: moments.reduce((known, one) => withRollouts(known, one.rollouts, actions), state.rollouts),
   };
 };
 

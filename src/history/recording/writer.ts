@@ -197,8 +197,8 @@ export const createRecorder = (options: RecorderOptions): Recorder => {
       file.waiting += file.encoder.moment(observations, before, after);
       const hasNews =
         after.events !== before.events ||
-        after.jobs !== before.jobs ||
-        after.operations !== before.operations;
+        after.actions !== before.actions ||
+        after.rollouts !== before.rollouts;
       const nowMs = clock.monotonic();
       if (hasNews || nowMs - file.writtenMs >= COLLECT_MS) handOn(file, nowMs);
       if (file.gzip.writableLength > WAITING_CHARS) stop('the disk is too slow');

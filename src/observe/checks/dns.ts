@@ -11,7 +11,7 @@ import type { Check, DnsAnswer } from '../../model/checks/kinds.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import type { Phases, ProbeResult } from '../../model/observation.ts';
 import { failureOf, overdueFailure, type ProbeFailure, probeFailure, readOrFail } from './failure.ts';
-import { type Reaching, reach, reachTcp, type Way } from './reach.ts';
+import { type Reaching, type Route, reach, reachTcp } from './reach.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 /** `decode` also returns `rcode`, which its published type lacks. */
@@ -87,7 +87,7 @@ export const probeDns = (
     readonly timeoutMs: number;
     readonly clock: Clock;
     readonly random: () => number;
-    readonly way?: Way;
+    readonly route?: Route;
   },
   signal: AbortSignal,
 ): Promise<ProbeResult> =>
@@ -125,11 +125,11 @@ export const probeDns = (
       readOrFail(() => readDnsAnswer(message, id, spec), message.length > SHORT_BYTES);
 
     /** Over TCP, each message follows its length in two bytes. */
-    const askOverTcp = (way: Way): Reaching =>
+    const askOverTcp = (route: Route): Reaching =>
       reachTcp({
         host: target.host,
         port: target.port,
-        way,
+        route,
         onResolved: () => {},
         onReached: (socket) => {
           let received = Buffer.alloc(0);
@@ -179,7 +179,7 @@ export const probeDns = (
         onReached: end,
         onFailed: (error) => end({ failure: failureOf(error) }),
       });
-    const reaching = options.way === undefined ? askOverUdp() : askOverTcp(options.way);
+    const reaching = options.route === undefined ? askOverUdp() : askOverTcp(options.route);
 
     const endDeadline = startDeadline(timeoutMs, signal, (why) => {
       if (why === 'timeout' && unrelatedReplies > 0) {

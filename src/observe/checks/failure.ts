@@ -11,7 +11,7 @@ export type ProbeFailure = { readonly kind: ProbeFailureKind; readonly detail: s
 export const TLS_MATERIAL_CODE = 'PLASMATOP_TLS_MATERIAL';
 
 /** Code of plasmatop's own error for a check that ssh does not carry to the node. */
-export const NO_WAY_CODE = 'PLASMATOP_NO_WAY';
+export const NO_ROUTE_CODE = 'PLASMATOP_NO_ROUTE';
 
 const DETAIL_CHARS = 200;
 
@@ -56,7 +56,7 @@ const CODES: Readonly<Record<string, Entry>> = {
   EMFILE: ['unreachable', 'not sent: this host has no file descriptors left (EMFILE), raise ulimit -n'],
   ENFILE: ['unreachable', 'not sent: this host has no file descriptors left (ENFILE)'],
 
-  [NO_WAY_CODE]: ['ssh'],
+  [NO_ROUTE_CODE]: ['ssh'],
 
   ENOTFOUND: ['dns'],
   EAI_AGAIN: ['dns'],

@@ -18,7 +18,7 @@ import type { Certificate } from '../../model/observation.ts';
 import type { CheckSpec, ServiceName } from '../../model/topology.ts';
 import { readCertificate } from './certificate.ts';
 import { failureOf, type Stage, TLS_MATERIAL_CODE } from './failure.ts';
-import { type Reaching, reachTcp, type Way } from './reach.ts';
+import { type Reaching, type Route, reachTcp } from './reach.ts';
 
 /** TLS settings for the probes. All texts are PEM. */
 export type ProbeTls = {
@@ -109,11 +109,11 @@ export type DiallerOptions = {
   readonly tls: ProbeTls;
   readonly credentials?: ReadonlyMap<ServiceName, Credentials>;
   readonly clock: Clock;
-  readonly wayTo: (target: CheckTarget) => Way | undefined;
+  readonly routeTo: (target: CheckTarget) => Route | undefined;
 };
 
 /** All connections that present the same share one SecureContext. */
-export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions): Dialler => {
+export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptions): Dialler => {
   const { insecure } = tls;
   const sessions = new Map<string, Session>();
   const contexts = {
@@ -283,7 +283,7 @@ export const createDialler = ({ tls, credentials, clock, wayTo }: DiallerOptions
     connection.reaching = reachTcp({
       host: target.host,
       port: target.port,
-      way: wayTo(target),
+      route: routeTo(target),
       onResolved: () => {
         connection.dnsMs = lap();
         connection.stage = 'connect';

@@ -1,6 +1,6 @@
 /** Writes a search for the root entry of a directory server, and reads its result (RFC 4511). */
 import { HAS_ROOT_ENTRY } from '../../model/checks/kinds.ts';
-import { type Refusal, readError, type Talk } from './talk.ts';
+import { type Handshake, type Refusal, readError } from './handshake.ts';
 
 const FILTER = Buffer.from('objectClass');
 
@@ -66,7 +66,7 @@ const ldapError = (received: Buffer): Refusal | undefined => {
   return { text: told || (busy ?? `LDAP result ${number}`), isForAll: busy !== undefined };
 };
 
-export const talk = (): Talk => ({
+export const handshake = (): Handshake => ({
   request: ldapRequest,
   isWhole: isWholeSearch,
   read: readError(ldapError, HAS_ROOT_ENTRY),

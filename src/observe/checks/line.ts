@@ -1,7 +1,7 @@
 /** Sends the lines of a check, and finds its values at the beginnings of the lines of the answer. */
 import type { Check } from '../../model/checks/kinds.ts';
+import { type Handshake, readText } from './handshake.ts';
 import { hasOwnPattern } from './http-answer.ts';
-import { readText, type Talk } from './talk.ts';
 
 const SEPARATOR = /^[:=\s]\s*/u;
 
@@ -16,7 +16,7 @@ const lineValues = (text: string, names: readonly string[]): Readonly<Record<str
   );
 };
 
-export const talk = (spec: Check<'line'>): Talk => ({
+export const handshake = (spec: Check<'line'>): Handshake => ({
   request: Buffer.from(spec.send.map((one) => `${one}\r\n`).join('')),
   hasOwnPattern: hasOwnPattern(spec),
   read: (received) => {

@@ -3,7 +3,7 @@
  * primary. A driver would do far more, and knows neither our deadlines nor ssh.
  */
 import type { Check } from '../../model/checks/kinds.ts';
-import { readText, type Talk } from './talk.ts';
+import { type Handshake, readText } from './handshake.ts';
 
 type Value = string | number | boolean | null;
 
@@ -119,7 +119,7 @@ const readHello = (received: Buffer): Readonly<Record<string, Value>> => {
   return { state, ...(state !== 'primary' && { primary: 'none' }), ...(voters > 0 && { voters }), ...hello };
 };
 
-export const talk = (spec: Check<'mongodb'>): Talk => ({
+export const handshake = (spec: Check<'mongodb'>): Handshake => ({
   request: helloRequest,
   isWhole: isWholeMessage,
   read: (received) => {

@@ -1,6 +1,6 @@
 /** Writes the first message of a session with a broker of MQTT 3.1.1, and reads the answer. No password is ever sent. */
 import { ANSWERS_LOGINS } from '../../model/checks/kinds.ts';
-import { type Refusal, readError, type Talk } from './talk.ts';
+import { type Handshake, type Refusal, readError } from './handshake.ts';
 
 /** No name: the broker invents one, so that two consoles do not end each other's session. It forgets the session. */
 const CONNECT = Buffer.from([0x10, 12, 0, 4, ...Buffer.from('MQTT'), 4, 2, 0, 10, 0, 0]);
@@ -19,7 +19,7 @@ const mqttError = (received: Buffer): Refusal | undefined => {
   return received[3] === UNAVAILABLE ? { text: 'server unavailable', isForAll: true } : undefined;
 };
 
-export const talk = (): Talk => ({
+export const handshake = (): Handshake => ({
   request: mqttRequest,
   isWhole: isWholeConnack,
   read: readError(mqttError, ANSWERS_LOGINS),

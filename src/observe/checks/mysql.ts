@@ -3,7 +3,7 @@
  * without a login, the server refuses everything from the host that made them.
  */
 import { type Check, LOGGED_IN } from '../../model/checks/kinds.ts';
-import { type Refusal, readText, refusal, type Talk } from './talk.ts';
+import { type Handshake, type Refusal, readText, refusal } from './handshake.ts';
 
 /** Each message has its length in three bytes, its number, and the rest. */
 const message = (number: number, body: Buffer): Buffer => {
@@ -139,7 +139,7 @@ const mysqlValues = (received: Buffer): ReadonlyMap<string, string> => {
   return new Map([...values, ['role', role] as const].filter(([name]) => !name.startsWith('wsrep_')));
 };
 
-export const talk = (spec: Check<'mysql'>): Talk => {
+export const handshake = (spec: Check<'mysql'>): Handshake => {
   const names = spec.fields.map(({ name }) => name.toLowerCase());
   return {
     request: mysqlLogin(spec.kind),

@@ -1,6 +1,6 @@
 /** Writes the first message of a login to PostgreSQL, and reads the answer. No password is ever sent. */
 import { ASKS_FOR_PASSWORD } from '../../model/checks/kinds.ts';
-import { type Refusal, readError, type Talk } from './talk.ts';
+import { type Handshake, type Refusal, readError } from './handshake.ts';
 
 /** Version 3.0 of the protocol. */
 const VERSION = Buffer.from([0, 3, 0, 0]);
@@ -50,7 +50,7 @@ const loginError = (received: Buffer): Refusal | undefined => {
   return { text: field('M') ?? 'an error without a message', isForAll: FOR_ALL.test(field('C') ?? '') };
 };
 
-export const talk = (): Talk => ({
+export const handshake = (): Handshake => ({
   request: loginRequest,
   isWhole: isWholeLogin,
   read: readError(loginError, ASKS_FOR_PASSWORD),

@@ -14,13 +14,13 @@ import type { ProbeResult } from '../../model/observation.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { failureOf } from './failure.ts';
+import type { Handshake } from './handshake.ts';
 import type { HttpProbe } from './http.ts';
 import type { Credentials, ProbeTls } from './http-connect.ts';
-import type { Way } from './reach.ts';
-import type { Talk } from './talk.ts';
+import type { Route } from './reach.ts';
+import { createRoutes, type KnownRoutes } from './routes.ts';
 import { startStopwatch } from './timing.ts';
 import type { TlsProbe } from './tls.ts';
-import { createWays, type KnownWays } from './ways.ts';
 
 export type ProberOptions = {
   readonly tls: ProbeTls;
@@ -31,9 +31,9 @@ export type ProberOptions = {
   /** In [0, 1). */
   readonly random: () => number;
   /** The ssh connection of a node; undefined without ssh. */
-  readonly link?: (node: NodeName) => (Way & Pick<Link, 'runLine' | 'spareChannels'>) | undefined;
+  readonly link?: (node: NodeName) => (Route & Pick<Link, 'runLine' | 'spareChannels'>) | undefined;
   /** Given when it is to outlive this prober. */
-  readonly knownWays?: KnownWays;
+  readonly knownRoutes?: KnownRoutes;
 };
 
 export type Prober = {
@@ -48,7 +48,7 @@ export type Prober = {
 };
 
 /** The kinds that speak a protocol of their own over one TCP connection. */
-const TALKS = {
+const PROTOCOLS = {
   ldap: () => import('./ldap.ts'),
   line: () => import('./line.ts'),
   mariadb: () => import('./mysql.ts'),
@@ -58,16 +58,16 @@ const TALKS = {
   postgresql: () => import('./postgresql.ts'),
 };
 
-export type TalkingCheck = Check<keyof typeof TALKS>;
+export type HandshakeCheck = Check<keyof typeof PROTOCOLS>;
 
 /** What this check says, and how it reads the answer. */
-export const loadTalk = async (check: TalkingCheck): Promise<Talk> => {
-  const { talk } = await TALKS[check.kind]();
+export const loadHandshake = async (check: HandshakeCheck): Promise<Handshake> => {
+  const { handshake } = await PROTOCOLS[check.kind]();
   // The compiler does not see that the module is the one of this check.
-  return talk(check as never);
+  return handshake(check as never);
 };
 
-const NO_SSH: Way = {
+const NO_SSH: Route = {
   state: () => ({ state: 'none' }),
   isIndirect: async () => false,
   forward: async () => ({
@@ -83,7 +83,7 @@ const NO_SSH: Way = {
 /** Opens and loads nothing yet. */
 export const createProber = (options: ProberOptions): Prober => {
   const { clock, random } = options;
-  const wayTo = ({ via, node }: CheckTarget): Way | undefined =>
+  const routeTo = ({ via, node }: CheckTarget): Route | undefined =>
     via === 'ssh' ? (options.link?.(node) ?? NO_SSH) : undefined;
   let http: Promise<HttpProbe> | undefined;
   let tls: Promise<TlsProbe> | undefined;
@@ -100,11 +100,16 @@ export const createProber = (options: ProberOptions): Prober => {
       case 'http':
       case 'https':
       case 'grpc':
-        http ??= import('./http.ts').then(({ createHttpProbe }) => createHttpProbe({ ...options, wayTo }));
+        http ??= import('./http.ts').then(({ createHttpProbe }) => createHttpProbe({ ...options, routeTo }));
         return (await http).probe(target, spec, signal);
       case 'dns':
         dns ??= import('./dns.ts');
-        return (await dns).probeDns(target, spec, { timeoutMs, clock, random, way: wayTo(target) }, signal);
+        return (await dns).probeDns(
+          target,
+          spec,
+          { timeoutMs, clock, random, route: routeTo(target) },
+          signal,
+        );
       case 'command': {
         const { probeCommand } = await import('./command.ts');
         const queue = commands.get(target.node) ?? new PQueue();
@@ -115,15 +120,15 @@ export const createProber = (options: ProberOptions): Prober => {
       }
       default: {
         if (spec.kind === 'tcp' && spec.tls) {
-          tls ??= import('./tls.ts').then(({ createTlsProbe }) => createTlsProbe({ ...options, wayTo }));
+          tls ??= import('./tls.ts').then(({ createTlsProbe }) => createTlsProbe({ ...options, routeTo }));
           return (await tls)(target, timeoutMs, signal);
         }
         tcp ??= import('./tcp.ts');
-        const [{ probeTcp }, talk] = await Promise.all([
+        const [{ probeTcp }, handshake] = await Promise.all([
           tcp,
-          spec.kind === 'tcp' ? undefined : loadTalk(spec),
+          spec.kind === 'tcp' ? undefined : loadHandshake(spec),
         ]);
-        return probeTcp(target, { timeoutMs, clock, way: wayTo(target), talk }, signal);
+        return probeTcp(target, { timeoutMs, clock, route: routeTo(target), handshake }, signal);
       }
     }
   };
@@ -146,9 +151,9 @@ export const createProber = (options: ProberOptions): Prober => {
       };
     }
   };
-  const byWay = createWays({
+  const byWay = createRoutes({
     link: ({ node }) => options.link?.(node),
-    known: options.knownWays ?? new WeakMap(),
+    known: options.knownRoutes ?? new WeakMap(),
   });
 
   return {

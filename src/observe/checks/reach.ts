@@ -5,7 +5,7 @@ import { codeOf } from '../../lib/error-code.ts';
 import { afterServed } from '../../lib/served.ts';
 import type { SshFailure } from '../../model/observation.ts';
 import type { Link } from '../ssh/types.ts';
-import { NO_WAY_CODE } from './failure.ts';
+import { NO_ROUTE_CODE } from './failure.ts';
 
 /** After this silence the next address is tried too. The silent one may still answer: a slow link is not a dead one. */
 const NEXT_ADDRESS_MS = 250;
@@ -95,7 +95,7 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
 };
 
 /** The ssh connection of a node, for ports that only the node can reach. */
-export type Way = Pick<Link, 'forward' | 'state' | 'isIndirect'>;
+export type Route = Pick<Link, 'forward' | 'state' | 'isIndirect'>;
 
 type TcpSteps = Omit<Steps<Socket>, 'attempt'> & { readonly port: number };
 
@@ -110,16 +110,16 @@ const CODE_OF: Readonly<Partial<Record<SshFailure['kind'], string>>> = {
  * a dead jump host, which says nothing of the node behind it.
  */
 const errorOf = ({ kind, detail, remedy, atJump }: SshFailure): Error => {
-  const code = (atJump ? undefined : CODE_OF[kind]) ?? NO_WAY_CODE;
-  const words = code === NO_WAY_CODE && remedy !== '' ? `${detail} – ${remedy}` : detail;
+  const code = (atJump ? undefined : CODE_OF[kind]) ?? NO_ROUTE_CODE;
+  const words = code === NO_ROUTE_CODE && remedy !== '' ? `${detail} – ${remedy}` : detail;
   return Object.assign(new Error(words), { code });
 };
 
 const CONNECTING = errorOf({ kind: 'busy', detail: 'ssh is still connecting', remedy: '' });
 
-const reachFromNode = (way: Way, { host, port, onReached, onFailed }: TcpSteps): Reaching => {
+const reachFromNode = (route: Route, { host, port, onReached, onFailed }: TcpSteps): Reaching => {
   const stopping = new AbortController();
-  void way.forward({ host, port }, stopping.signal).then((forwarded) => {
+  void route.forward({ host, port }, stopping.signal).then((forwarded) => {
     if (stopping.signal.aborted) {
       if (forwarded.ok) forwarded.socket.destroy();
     } else if (forwarded.ok) onReached(forwarded.socket);
@@ -127,13 +127,13 @@ const reachFromNode = (way: Way, { host, port, onReached, onFailed }: TcpSteps):
   });
   return {
     stop: () => stopping.abort(),
-    refusal: () => (way.state().state === 'up' ? undefined : CONNECTING),
+    refusal: () => (route.state().state === 'up' ? undefined : CONNECTING),
   };
 };
 
-/** Opens a TCP connection to the first address that accepts one; with `way`, from the node and not from this host. */
-export const reachTcp = ({ way, ...steps }: TcpSteps & { readonly way?: Way }): Reaching =>
-  way === undefined ? reachFromHere(steps) : reachFromNode(way, steps);
+/** Opens a TCP connection to the first address that accepts one; with `route`, from the node and not from this host. */
+export const reachTcp = ({ route, ...steps }: TcpSteps & { readonly route?: Route }): Reaching =>
+  route === undefined ? reachFromHere(steps) : reachFromNode(route, steps);
 
 const reachFromHere = ({ port, ...steps }: TcpSteps): Reaching =>
   reach({

@@ -12,8 +12,8 @@ import {
   readOrFail,
   type Stage,
 } from './failure.ts';
-import { reachTcp, type Way } from './reach.ts';
-import type { Talk } from './talk.ts';
+import type { Handshake } from './handshake.ts';
+import { type Route, reachTcp } from './reach.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 const ANSWER_MAX_BYTES = 65_536;
@@ -23,8 +23,8 @@ const PIECES_MAX = 1000;
 type Options = {
   readonly timeoutMs: number;
   readonly clock: Clock;
-  readonly way?: Way | undefined;
-  readonly talk?: Talk;
+  readonly route?: Route | undefined;
+  readonly handshake?: Handshake;
 };
 
 const closedEarly = (): ProbeFailure =>
@@ -33,7 +33,7 @@ const closedEarly = (): ProbeFailure =>
 /** Sends the request and collects the answer. */
 const converse = (
   socket: Socket,
-  { request, replies, isWhole }: Talk,
+  { request, replies, isWhole }: Handshake,
   onFirstByte: () => void,
   onOver: (received: Buffer, failure?: ProbeFailure) => void,
 ): void => {
@@ -69,7 +69,7 @@ const converse = (
 /** Connects to the target's host and port, and closes the connection in the end; never rejects. */
 export const probeTcp = (
   target: CheckTarget,
-  { timeoutMs, clock, way, talk }: Options,
+  { timeoutMs, clock, route, handshake }: Options,
   signal: AbortSignal,
 ): Promise<ProbeResult> =>
   new Promise((resolve) => {
@@ -105,7 +105,7 @@ export const probeTcp = (
     const reaching = reachTcp({
       host: target.host,
       port: target.port,
-      way,
+      route,
       onResolved: () => {
         resolvedMs = watch.now();
         stage = 'connect';
@@ -113,7 +113,7 @@ export const probeTcp = (
       onReached: (reached) => {
         connectedMs = watch.now();
         socket = reached;
-        if (talk === undefined) {
+        if (handshake === undefined) {
           end({});
           return;
         }
@@ -122,12 +122,12 @@ export const probeTcp = (
           firstByteMs = watch.now();
           stage = 'body';
         };
-        converse(reached, talk, onFirstByte, (received, failure) =>
+        converse(reached, handshake, onFirstByte, (received, failure) =>
           end(
             failure === undefined
               ? readOrFail(
-                  () => talk.read(received),
-                  talk.hasOwnPattern === true || received.length > SHORT_BYTES,
+                  () => handshake.read(received),
+                  handshake.hasOwnPattern === true || received.length > SHORT_BYTES,
                 )
               : { failure },
           ),

@@ -9,7 +9,7 @@ import {
   FIRST_CONTACT_SPACING_MS,
   finish,
   firstSchedule,
-  nudge,
+  pollNow,
   type Schedule,
   towardsStep,
 } from './schedule.ts';
@@ -52,7 +52,7 @@ export type Poller = {
   /** The largest delay among tasks whose last run succeeded, ms; normally 0. */
   readonly behindMs: () => number;
   /** Runs these tasks now. */
-  readonly nudge: (ids: Iterable<string>) => void;
+  readonly pollNow: (ids: Iterable<string>) => void;
 };
 
 /** A task is late only after two intervals: one for the wait with its jitter, and one for the run itself. */
@@ -213,13 +213,13 @@ export const createPoller = (options: PollerOptions): Poller => {
       }
       return behindMs;
     },
-    nudge: (ids) => {
+    pollNow: (ids) => {
       const nowMs = clock.monotonic();
       let position = 0;
       for (const id of ids) {
         const entry = entries.get(id);
         if (entry === undefined) continue;
-        entry.schedule = nudge(entry.schedule, nowMs + position * FIRST_CONTACT_SPACING_MS);
+        entry.schedule = pollNow(entry.schedule, nowMs + position * FIRST_CONTACT_SPACING_MS);
         entry.mayYield = false;
         position += 1;
         arm(entry);

@@ -83,7 +83,7 @@ export const finish = (schedule: Schedule, ok: boolean, nowMs: number, random: n
  * Makes the task due at `dueMs` at the latest; if it is running, it runs again afterwards. The backoff begins anew, because
  * the earlier failures say nothing about what has changed since.
  */
-export const nudge = (schedule: Schedule, dueMs: number): Schedule => ({
+export const pollNow = (schedule: Schedule, dueMs: number): Schedule => ({
   ...schedule,
   failuresInRow: 0,
   ...(schedule.runningSinceMs === undefined ? { dueMs: Math.min(schedule.dueMs, dueMs) } : { again: true }),

@@ -10,7 +10,7 @@ import type { Master } from './master.ts';
 import { createRoom, FEW_SESSIONS, type Room, type Use } from './room.ts';
 import { type OpenProcess, openProcess } from './run.ts';
 import { createSharedShell, type SharedShell } from './shared-shell.ts';
-import type { Link, OpenEnd, ShellWay } from './types.ts';
+import type { Link, OpenEnd, ShellRoute } from './types.ts';
 import { waitAtMost } from './wait.ts';
 
 /** When a master dies, its end may be noticed a moment after that of its command. */
@@ -30,7 +30,7 @@ export type Connection = Master & {
   readonly sharedShell: SharedShell;
   readonly room: Room;
   readonly open: Link['open'];
-  readonly shell: () => ShellWay;
+  readonly shell: () => ShellRoute;
   readonly forward: (to: Destination, signal: AbortSignal) => Promise<Forwarded>;
   /** Why the master has ended; undefined if it is still alive a moment after one of its commands has ended. */
   readonly death: () => Promise<SshFailure | undefined>;

@@ -20,7 +20,7 @@ import { createLocalLink, type LocalLink } from './local.ts';
 import type { Login, LoginDeps, Person } from './login.ts';
 import { type LoginResult, testLogin } from './login-test.ts';
 import { guardConnections, sweepConnections } from './sweep.ts';
-import type { Link, ShellWay } from './types.ts';
+import type { Link, ShellRoute } from './types.ts';
 import { waitAtMost } from './wait.ts';
 
 /** With the default `MaxStartups 10:30:100`, a bastion starts to drop connections beyond ten at once. */
@@ -72,7 +72,7 @@ export type Preflight = {
 export type Links = {
   /** Undefined for a node without ssh. */
   readonly link: (node: NodeName) => Link | undefined;
-  readonly shell: (node: NodeName) => ShellWay;
+  readonly shell: (node: NodeName) => ShellRoute;
   readonly states: () => ReadonlyMap<NodeName, LinkState>;
   /** Every login was refused, and none is tried again without a person. */
   readonly hasGivenUp: () => boolean;

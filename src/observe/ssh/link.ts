@@ -12,7 +12,7 @@ import { CANCELLED, CLOSING, NO_MASTER } from './connection.ts';
 import { createLogin, type Login, type LoginDeps } from './login.ts';
 import { runProcess } from './run.ts';
 import { createNoiseFilter } from './said.ts';
-import type { Link, RunOptions, RunResult, ShellWay } from './types.ts';
+import type { Link, RunOptions, RunResult, ShellRoute } from './types.ts';
 import { waitAtMost } from './wait.ts';
 
 /** After this many commands in a row without an answer, the connection is closed. */
@@ -28,7 +28,7 @@ const NOTED_CHARS = 500;
 
 export type ManagedLink = Link & {
   /** The command for a login over the current connection. It uses one of the sessions that the node's sshd allows. */
-  readonly shell: () => ShellWay;
+  readonly shell: () => ShellRoute;
   readonly login: Login;
   readonly close: () => Promise<void>;
 };
@@ -264,7 +264,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     return login.connection()?.forward(to, signal) ?? { ok: false, failure: NO_MASTER };
   };
 
-  const shell = (): ShellWay => {
+  const shell = (): ShellRoute => {
     const connection = login.connection();
     if (connection !== undefined) return connection.shell();
     const state = login.state();

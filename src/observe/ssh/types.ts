@@ -66,7 +66,7 @@ export type Opened =
   | { readonly ok: false; readonly failure: SshFailure };
 
 /** The command for a shell on the node over its connection, to run on the operator's own terminal. */
-export type ShellWay =
+export type ShellRoute =
   | {
       readonly ok: true;
       readonly words: readonly [string, ...string[]];

@@ -5,10 +5,10 @@ import { pause } from '../../lib/pause.ts';
 import type { HostFacts } from '../../model/host.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { Link } from '../ssh/types.ts';
-import { type Calm, isCalmSince } from './calm.ts';
 import { type Hanging, hangingAfter, planDisks, QUESTION_S, unanswered } from './disk-questions.ts';
 import { hostCommand, lateQuestions, MARK, mountsToAsk, parseHost, within } from './host.ts';
 import { linesOf } from './show.ts';
+import { hasNoSignalSince, type SignalFeed } from './signal-feed.ts';
 
 const TIMEOUT_MS = 5000;
 const QUESTION_MS = QUESTION_S * 1000;
@@ -67,7 +67,7 @@ type AskHost = (
  * Remembers how the `df` of the node wants to be asked, what hangs, and what its systemd has said. Undefined if the node
  * could not be asked.
  */
-export const createHostQuestion = (calm?: () => Calm | undefined): AskHost => {
+export const createHostCollector = (signalFeed?: () => SignalFeed | undefined): AskHost => {
   let ofSystemd: Pick<HostFacts, 'failedUnits' | 'softReboots'> = {};
   let systemdAskedMs = Number.NEGATIVE_INFINITY;
   let isBusybox = false;
@@ -85,7 +85,7 @@ export const createHostQuestion = (calm?: () => Calm | undefined): AskHost => {
     const atMs = clock.now();
     const timeoutMs = TIMEOUT_MS + plan.ask.length * QUESTION_MS;
     const askedMs = clock.monotonic();
-    const isKnown = isCalmSince(calm?.(), systemdAskedMs);
+    const isKnown = hasNoSignalSince(signalFeed?.(), systemdAskedMs);
     const ran = await link.runLine(hostCommand(plan.ask, !isKnown), { timeoutMs, signal, isShared: true });
     if (!ran.ok) return undefined;
     const late = lateQuestions(ran.stdout, plan.ask);

@@ -194,7 +194,7 @@ export const parseNodeChanges = (
 };
 
 /** Undefined if the node could not be asked, or refuses. */
-export const createChangesQuestion = (link: Link, clock: Clock) => {
+export const createChangesCollector = (link: Link, clock: Clock) => {
   let aheadMs = 0;
   let rpm = { stamp: '', stdout: '' };
   let restsUntilMs = 0;

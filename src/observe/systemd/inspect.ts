@@ -1,10 +1,10 @@
 /** Asks a node on which ports it listens, and what some of its units have logged last. */
 
-import type { Socket } from '../../model/inquiry.ts';
+import type { Socket } from '../../model/diagnostics.ts';
 import type { LogLine } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
-import { socketsIn } from './inquiry.ts';
+import { socketsIn } from './diagnostics.ts';
 import { unitOption } from './journal.ts';
 import { JOURNAL_FIELDS, parseJournalLine } from './journal-line.ts';
 import { type JournalQuery, queryJournal } from './journal-query.ts';

@@ -59,7 +59,7 @@ type Reader = Reading & {
   readonly bind: () => void;
 };
 
-const NO_WAY: LogSource = {
+const NO_ROUTE: LogSource = {
   state: 'failed',
   detail: 'the configuration has no ssh to it',
   remedy: 'it goes on by itself when it has again',
@@ -203,7 +203,7 @@ export const createLogSessions = ({
       reading = undefined;
       bound = { over, maySudo };
       if (over === undefined) {
-        reportSource(NO_WAY);
+        reportSource(NO_ROUTE);
         return;
       }
       reportSource({ state: 'opening' });

@@ -5,10 +5,10 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { FeedName, FeedState, LinkState, Observation, UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
-import type { Calm } from './calm.ts';
 import type { Feed } from './feed.ts';
 import { journalFeed } from './journal.ts';
 import type { SeenLines } from './journal-intake.ts';
+import type { SignalFeed } from './signal-feed.ts';
 
 export type NodeFeedsOptions = {
   readonly nodes: readonly { readonly link: Link; readonly units: readonly UnitName[] }[];
@@ -38,7 +38,7 @@ export type NodeFeeds = {
   /** Must be called when a node has new units or aliases: journalctl looks for those that fit a pattern only when it starts. */
   readonly onNewUnits: (node: NodeName) => void;
   /** Undefined while the node's signals do not come. */
-  readonly calm: (node: NodeName) => Calm | undefined;
+  readonly signalFeed: (node: NodeName) => SignalFeed | undefined;
   /** Opens all feeds whose connection is up; before this call none is open. */
   readonly start: () => void;
   readonly close: () => void;
@@ -51,7 +51,7 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
   const nodes = options.nodes.filter(({ units }) => units.length > 0);
   const feeds = new Map<NodeName, readonly Feed[]>();
   const journals = new Map<NodeName, Feed>();
-  const calms = new Map<NodeName, Calm | undefined>();
+  const signalFeeds = new Map<NodeName, SignalFeed | undefined>();
   let closed = false;
   const report = (node: NodeName, link: LinkState): void => {
     for (const feed of feeds.get(node) ?? []) feed.onLink(link);
@@ -97,14 +97,14 @@ export const createNodeFeeds = (options: NodeFeedsOptions): NodeFeeds => {
         onMoved: (moved) => options.onMoved(node, moved),
         takeSnapshot: () => options.takeSnapshot(node),
         onReloaded: () => options.onReloaded(node),
-        onCalm: (calm) => calms.set(node, calm),
+        onSignalFeed: (signalFeed) => signalFeeds.set(node, signalFeed),
       });
       add(link, feed);
     }
   };
   return {
     onLink: report,
-    calm: (node) => calms.get(node),
+    signalFeed: (node) => signalFeeds.get(node),
     onNewUnits: (node) =>
       nodes.filter(({ link }) => link.node === node && journals.has(node) && !closed).forEach(addJournal),
     start: () => {

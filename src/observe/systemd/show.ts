@@ -1,6 +1,6 @@
 /** Asks `systemctl show` and parses its output. Invalid or incomplete text gives fewer facts, never wrong ones. */
 import { managerByDropIns } from '../../model/managers.ts';
-import type { SshFailure, Trigger, UnitFacts } from '../../model/observation.ts';
+import type { SshFailure, TriggerUnit, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
@@ -168,7 +168,7 @@ const counter = (value = ''): number | undefined => (/^\d{1,19}$/u.test(value) &
 const TRIGGER = /^[\w:.\\@-]+\.(?:timer|socket|path)$/u;
 
 /** What triggers a unit, by name; the state of each is asked separately. */
-const triggersOf = (value = ''): readonly Trigger[] | undefined => {
+const triggersOf = (value = ''): readonly TriggerUnit[] | undefined => {
   const names = value.split(' ').filter((name) => TRIGGER.test(name));
   return names.length === 0 ? undefined : names.map((unit) => ({ unit }));
 };

@@ -9,9 +9,9 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { BusClient, BusRefusal } from './bus-client.ts';
-import type { Calm } from './calm.ts';
 import { DbusError } from './dbus/message.ts';
 import { createFeed, type Feed, type FeedSession, type FeedTrouble } from './feed.ts';
+import type { SignalFeed } from './signal-feed.ts';
 import { isReloaded, UnitSignals } from './unit-signals.ts';
 
 /** systemd sends the properties of a unit in two signals in a row; this delay combines them. */
@@ -45,7 +45,7 @@ export type BusOptions = {
   /** systemd has reloaded its unit files. */
   readonly onReloaded: () => void;
   /** Called with what tells that nothing happens, while the feed is live, and with undefined when it has ended. */
-  readonly onCalm?: (calm: Calm | undefined) => void;
+  readonly onSignalFeed?: (signalFeed: SignalFeed | undefined) => void;
 };
 
 const troubleOf = (error: unknown): FeedTrouble => {
@@ -123,7 +123,7 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
       isLive = true;
       signalledMs = clock.monotonic();
       pingTimer ??= setInterval(ping, PING_MS);
-      options.onCalm?.({ sinceMs: () => signalledMs, confirm: ping });
+      options.onSignalFeed?.({ sinceMs: () => signalledMs, confirm: ping });
       live();
       // Changes between the last snapshot and the subscription were not signalled.
       options.takeSnapshot();
@@ -163,7 +163,7 @@ const readBus = ({ command, live, fail }: FeedSession, options: BusOptions): (()
     for (const timer of [handshake, drainTimer, pollTimer, paceTimer, pingTimer]) clearTimeout(timer);
     endPatience?.();
     pong?.resolve(false);
-    options.onCalm?.(undefined);
+    options.onSignalFeed?.(undefined);
   };
 };
 

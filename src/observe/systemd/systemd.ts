@@ -24,7 +24,7 @@ import { parseTriggers, triggerNames, triggersCommand, withTriggers } from './tr
 import { askUserUnits } from './user-units.ts';
 
 /** A boot has a few hundred jobs; more than this is not a real queue. */
-const JOBS_KEPT = 1000;
+const ACTIONS_KEPT = 1000;
 const JOB = /^ *(\d{1,10}) +(\S{1,255}\.[a-z]+) +([a-z-]{1,32}) +(waiting|running) *$/u;
 const COUNT = /^(\d{1,10}) jobs? listed\.$/u;
 const NONE = /^No jobs (?:running|listed)\.$/u;
@@ -38,7 +38,7 @@ export const parseJobs = (lines: readonly string[]): readonly QueuedJob[] | unde
   let stated: number | undefined;
   for (const line of lines) {
     const [, id, unit, type, state] = JOB.exec(line) ?? [];
-    if (id !== undefined && unit !== undefined && type !== undefined && jobs.length < JOBS_KEPT) {
+    if (id !== undefined && unit !== undefined && type !== undefined && jobs.length < ACTIONS_KEPT) {
       const isRunning = state === 'running';
       const name = sanitiseLine(unit, 256);
       jobs.push({ id: Number(id), unit: name, type, state: isRunning ? 'running' : 'waiting' });

@@ -1,5 +1,5 @@
 /** Asks for the timers, sockets and paths that start other units: whether they are active, and when a timer elapses. */
-import type { Trigger, UnitFacts } from '../../model/observation.ts';
+import type { TriggerUnit, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { blocksIn, linesOf, parseProperties, showProperties, spanMs } from './show.ts';
@@ -34,7 +34,7 @@ const everyOf = (line: string): readonly number[] => {
 export const triggersCommand = (triggers: readonly UnitName[]): string[] =>
   showProperties(PROPERTIES, triggers);
 
-const triggerOf = (lines: readonly string[]): Trigger | undefined => {
+const triggerOf = (lines: readonly string[]): TriggerUnit | undefined => {
   const properties = parseProperties(lines);
   const [unit, active] = [properties.get('Id'), properties.get('ActiveState')];
   if (!unit || !active) return undefined;
@@ -52,13 +52,13 @@ const triggerOf = (lines: readonly string[]): Trigger | undefined => {
 };
 
 /** Parses the answer to `triggersCommand`. */
-export const parseTriggers = (text: string): readonly Trigger[] =>
+export const parseTriggers = (text: string): readonly TriggerUnit[] =>
   blocksIn(linesOf(text)).flatMap((lines) => triggerOf(lines) ?? []);
 
 /** The names of the triggers of these units, all or those for which `isWanted` holds. */
 export const triggerNames = (
   units: readonly UnitFacts[],
-  isWanted: (trigger: Trigger) => boolean = () => true,
+  isWanted: (trigger: TriggerUnit) => boolean = () => true,
 ): readonly UnitName[] => [
   ...new Set(units.flatMap(({ triggers = [] }) => triggers.filter(isWanted).map(({ unit }) => unit))),
 ];
@@ -66,7 +66,7 @@ export const triggerNames = (
 /** The units with what is known of their triggers. */
 export const withTriggers = (
   units: readonly UnitFacts[],
-  known: readonly Trigger[],
+  known: readonly TriggerUnit[],
 ): readonly UnitFacts[] => {
   const byName = new Map(known.map((trigger) => [trigger.unit, trigger]));
   return units.map((unit) =>

@@ -100,7 +100,7 @@ type KnownMemory = { readonly state: string; readonly askedMs: number; readonly 
 const stateOf = ({ invocation, active, result }: UnitFacts): string => `${invocation} ${active} ${result}`;
 
 /** How much memory units have, and how much they may have. */
-export const createMemoryQuestion = (link: Link, clock: Pick<Clock, 'monotonic'>): UnitDetail => {
+export const createMemoryCollector = (link: Link, clock: Pick<Clock, 'monotonic'>): UnitDetail => {
   const known = new Map<UnitName, KnownMemory>();
   const isDue = (facts: UnitFacts): boolean => {
     const before = known.get(facts.unit);
@@ -166,7 +166,7 @@ const hasOtherFault = ({ unit, result, exitHow, exitCode }: UnitFacts): boolean 
 const runOf = ({ invocation, result }: UnitFacts): string => `${invocation} ${result}`;
 
 /** Which other command of a unit has failed where its main process has not, such as one of `ExecStartPre=`. */
-export const createCommandQuestion = (link: Link): UnitDetail => {
+export const createCommandCollector = (link: Link): UnitDetail => {
   const known = new Map<UnitName, { readonly run: string; readonly failed: FailedCommand | undefined }>();
   return {
     ask: async (units, signal) => {

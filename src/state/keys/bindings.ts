@@ -7,8 +7,8 @@ import { unitSet } from '../../model/topology/service-units.ts';
 import { isUnfolded, matrixRows } from '../boot.ts';
 import { planOf, questionOf } from '../dialog.ts';
 import type { Command } from '../events.ts';
-import { selectedOperation } from '../operations.ts';
-import { selectedGroup, selectedJob, selectedRow } from '../rows.ts';
+import { selectedRollout } from '../rollouts.ts';
+import { selectedAction, selectedGroup, selectedRow } from '../rows.ts';
 import { type AppState, searchesHelp, topFrame } from '../state.ts';
 import { unitToWatch } from '../unit-commands.ts';
 import type { Binding, Scope } from './binding.ts';
@@ -84,7 +84,7 @@ export const hiddenBy = (nearer: readonly Binding[], binding: Binding): boolean 
   nearer.some((near) => binding.chords.every((chord) => near.chords.includes(chord)));
 
 /** Commands that change no node, but the actions of this console, or prepare one. */
-const ACTS_HERE: readonly Command[] = ['cancel-job', 'hold-operation', 'mark'];
+const ACTS_HERE: readonly Command[] = ['cancel-action', 'hold-rollout', 'mark'];
 
 /**
  * True when the binding may act now, otherwise the reason. This is the only read-only check among the keys;
@@ -125,9 +125,9 @@ const toggleTitle = (state: AppState, { title }: Binding): string => {
 export const titleOf = (state: AppState, binding: Binding): string => {
   if (binding.command === 'give-reason' && state.ui.dialog?.kind === 'work') return 'save';
   if (binding.command === 'cancel' && isRefused(state)) return 'close';
-  if (binding.command === 'cancel-job' && selectedOperation(state) !== undefined) return 'end';
-  if (binding.command === 'cancel-job' && selectedJob(state)?.phase === 'waiting') return 'cancel';
-  if (binding.command === 'hold-operation' && selectedOperation(state)?.asked === 'pause') return 'continue';
+  if (binding.command === 'cancel-action' && selectedRollout(state) !== undefined) return 'end';
+  if (binding.command === 'cancel-action' && selectedAction(state)?.phase === 'waiting') return 'cancel';
+  if (binding.command === 'hold-rollout' && selectedRollout(state)?.asked === 'pause') return 'continue';
   if (binding.command === 'now' && state.mode.source === 'past' && state.now === undefined) return 'end';
   if (binding.command === 'pause' && state.held !== undefined) return 'continue';
   if (binding.command === 'logs-follow' && state.logs?.held !== undefined) return 'follow';

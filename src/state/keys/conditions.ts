@@ -2,7 +2,7 @@
 
 import { nodeEligibility } from '../../act/plan/eligibility.ts';
 import { hasProvedStep } from '../../act/plan/fix-steps.ts';
-import { operationName } from '../../act/plan/rollout-text.ts';
+import { rolloutName } from '../../act/plan/rollout-text.ts';
 import { deadUnits } from '../../diagnose/health/units-to-start.ts';
 import type { ActionTarget, Verb } from '../../model/action.ts';
 import { actionName } from '../../model/actions/action-name.ts';
@@ -13,16 +13,16 @@ import { isTagged } from '../../model/inventory.ts';
 import { isConnected, isMute, needsPerson, nodeByName } from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
+import { runningEntries } from '../actions.ts';
 import { bootOf } from '../boot.ts';
 import { askedOf, isAnswerable } from '../dialog.ts';
-import { runningEntries } from '../jobs.ts';
 import { canMark } from '../marks.ts';
-import { hasEnded, markedFor, restOfCutOff, selectedOperation, severalOf } from '../operations.ts';
 import type { ResolvedTarget } from '../resolve-target.ts';
 import { resolveShellNode, resolveTarget } from '../resolve-target.ts';
+import { hasEnded, markedFor, restOfCutOff, selectedRollout, severalOf } from '../rollouts.ts';
 import {
+  selectedAction,
   selectedGroup,
-  selectedJob,
   selectedQueued,
   selectedRow,
   selectedStep,
@@ -131,11 +131,11 @@ export const needsTimeline = (state: AppState): true | string => {
 export const needsMarkable = (state: AppState): true | string =>
   canMark(state) ? true : 'choose a service or a node first';
 
-export const needsRunningOperation = (state: AppState): true | string => {
-  const operation = selectedOperation(state);
-  if (operation === undefined) return 'only an action on several nodes can be paused';
-  if (hasEnded(operation)) return 'this has ended';
-  return operation.asked === 'abort' ? 'it ends after the present step' : true;
+export const needsRunningRollout = (state: AppState): true | string => {
+  const rollout = selectedRollout(state);
+  if (rollout === undefined) return 'only an action on several nodes can be paused';
+  if (hasEnded(rollout)) return 'this has ended';
+  return rollout.asked === 'abort' ? 'it ends after the present step' : true;
 };
 
 /** The verb `cancel` can name a unit of the topology only. */
@@ -148,12 +148,12 @@ export const needsQueuedJob = (state: AppState): true | string => {
   return verbBarred(node, state.facts.rights.get(node), 'cancel') ?? true;
 };
 
-export const needsRunningJob = (state: AppState): true | string => {
-  if (selectedOperation(state) !== undefined) return needsRunningOperation(state);
-  const job = selectedJob(state);
-  if (job === undefined) return 'no action is selected';
-  if (job.outcome !== undefined) return 'this action has ended';
-  return job.from === undefined ? true : 'another console sent this action';
+export const needsRunningAction = (state: AppState): true | string => {
+  if (selectedRollout(state) !== undefined) return needsRunningRollout(state);
+  const action = selectedAction(state);
+  if (action === undefined) return 'no action is selected';
+  if (action.outcome !== undefined) return 'this action has ended';
+  return action.from === undefined ? true : 'another console sent this action';
 };
 
 /** A shell uses the existing ssh connection. */
@@ -179,8 +179,8 @@ export const needsShell = (state: AppState): true | string => {
 export const hasRefusedLogin = ({ mode, cluster }: AppState): boolean =>
   mode.source !== 'past' && [...cluster.nodes.values()].some(({ link }) => needsPerson(link));
 
-export const needsJob = (state: AppState): true | string =>
-  selectedJob(state) === undefined ? 'no action is selected' : true;
+export const needsAction = (state: AppState): true | string =>
+  selectedAction(state) === undefined ? 'no action is selected' : true;
 
 export const needsTags = ({ inventory }: AppState): true | string =>
   isTagged(inventory) ? true : 'no node has a tag: add tags or groups to the configuration';
@@ -202,12 +202,12 @@ export const needsConfigFile = ({ mode }: AppState): true | string => {
 };
 
 /** After quitting, the outcome of a running action would not be seen. */
-export const needsNoRunningJob = (state: AppState): true | string => {
+export const needsNoRunningAction = (state: AppState): true | string => {
   // What ran in the past is not waited for, but what runs now behind it.
   const [entry] = state.mode.source === 'past' ? (state.now?.running ?? []) : runningEntries(state);
   if (entry === undefined) return true;
-  const name = entry.kind === 'job' ? actionName(entry.job.plan) : operationName(entry.operation.plan);
-  return entry.kind === 'job' && entry.job.phase === 'waiting'
+  const name = entry.kind === 'action' ? actionName(entry.action.plan) : rolloutName(entry.rollout.plan);
+  return entry.kind === 'action' && entry.action.phase === 'waiting'
     ? `${name} is waiting and was not sent; Ctrl-C quits without it`
     : `${name} is still running; Ctrl-C quits anyway`;
 };

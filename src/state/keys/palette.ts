@@ -8,11 +8,11 @@ import { refOf } from '../../model/resource-ref.ts';
 import { parseClock } from '../../model/text/clock-time.ts';
 import { type Hit, search } from '../../model/text/fuzzy.ts';
 import type { AppEvent, Choice, Command } from '../events.ts';
-import { severalOf, singleTarget } from '../operations.ts';
 import { withUi } from '../outcome.ts';
 import { isOwnKey, ownOf, ownTargets, ownText } from '../own-commands.ts';
 import { withDetailOf } from '../palette.ts';
 import { resolveShellNode } from '../resolve-target.ts';
+import { severalOf, singleTarget } from '../rollouts.ts';
 import { selectedSubject } from '../rows.ts';
 import type { AppState, ResourceId } from '../state.ts';
 import { subjectOf } from '../subjects.ts';
@@ -46,7 +46,7 @@ export type PaletteHit = Hit<PaletteEntry>;
 
 /** Commands that move a cursor or step through the views, and those of the palette itself, are not listed. */
 const isMove = (command: Command): boolean =>
-  !isOwnKey(command) && /^(?:move|page|half-page|column|change)-(?!job)|^palette|-view$/u.test(command);
+  !isOwnKey(command) && /^(?:move|page|half-page|column|change)-|^palette|-view$/u.test(command);
 
 /** "chainfire on node02", "node02", "level 1"; undefined for rows without a name. */
 const subjectLabel = (id: ResourceId | undefined): string | undefined => {

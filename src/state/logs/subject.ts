@@ -9,7 +9,7 @@ import { topologyAt } from '../../model/topology/same-unit.ts';
 import { unitNames, unitsThere } from '../../model/topology/service-units.ts';
 import type { Step, UnitName } from '../../model/topology.ts';
 import { realNames } from '../../model/unit.ts';
-import { jobRowId, selectedRow, selectedSubject } from '../rows.ts';
+import { actionRowId, selectedRow, selectedSubject } from '../rows.ts';
 import { type AppState, shown, topFrame } from '../state.ts';
 import { targetOf } from '../subjects.ts';
 import type { LogSubject } from './state.ts';
@@ -74,20 +74,20 @@ export const searchSubject = ({ inventory: { nodes } }: AppState, text: string):
 });
 
 /** The log of the selected action: the runs that it started where they are known, otherwise the logs of its units. */
-const jobSubject = (state: AppState): LogSubject | undefined => {
-  const job = state.jobs.find((other) => jobRowId(other) === selectedRow(state));
-  if (job === undefined) return undefined;
-  const { node } = job.plan.target;
+const actionSubject = (state: AppState): LogSubject | undefined => {
+  const action = state.actions.find((other) => actionRowId(other) === selectedRow(state));
+  if (action === undefined) return undefined;
+  const { node } = action.plan.target;
   const on = state.inventory.nodes.filter(({ name }) => name === node);
-  const began = [...(job.runs ?? [])].filter(([, id]) => RUN_ID.test(id));
+  const began = [...(action.runs ?? [])].filter(([, id]) => RUN_ID.test(id));
   const units =
     began.length > 0
       ? began.map(([unit]) => unit)
-      : job.plan.target.kind === 'node'
+      : action.plan.target.kind === 'node'
         ? on.flatMap((one) => watchedUnits(state.topology, one))
-        : [...new Set([job.plan.unit, ...job.plan.units])];
+        : [...new Set([action.plan.unit, ...action.plan.units])];
   const names =
-    units.length > 2 ? `${job.plan.verb} of ${node}` : `${units.map(unitLabel).join(', ')} on ${node}`;
+    units.length > 2 ? `${action.plan.verb} of ${node}` : `${units.map(unitLabel).join(', ')} on ${node}`;
   const all = subject(state, names, on, () => units);
   const runs = began.map(([, id]) => id);
   return { ...all, parts: all.parts.map((part) => ({ ...part, runs })), isOfRun: runs.length > 0 };
@@ -107,7 +107,7 @@ export const logSubjectOf = (state: AppState): LogSubject | string => {
 
 const rowSubject = (state: AppState): LogSubject | undefined => {
   const { topology, inventory } = state;
-  if (topFrame(state.ui).view === 'jobs') return jobSubject(state);
+  if (topFrame(state.ui).view === 'actions') return actionSubject(state);
   const id = selectedSubject(state);
   const target = targetOf(id);
   const on = inventory.nodes.filter(({ name }) => name === target?.node);

@@ -1,18 +1,18 @@
 /** Decides what a confirmation shows at a given size: its entries, their page, and what it asks for. */
 
 import { riskWords } from '../../act/plan/risk.ts';
-import { operationTitle } from '../../act/plan/rollout-text.ts';
+import { rolloutTitle } from '../../act/plan/rollout-text.ts';
 import type { Size } from '../../hooks/screen/layout.ts';
 import { actionTitle } from '../../model/actions/action-name.ts';
-import { workNames } from '../../model/planned.ts';
+import { workNames } from '../../model/maintenance.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { isPlain, questionOf } from '../../state/dialog.ts';
-import { workRequest } from '../../state/planned.ts';
-import type { AppState, Dialog, SteerDialog, Why, WorkDialog } from '../../state/state.ts';
+import { maintenanceRequest } from '../../state/maintenance.ts';
+import type { AppState, Dialog, MaintenanceDialog, SteerDialog, Why } from '../../state/state.ts';
 import { width, wrap } from '../text.ts';
 import { entriesOf } from './confirm-entries.ts';
 import { type Detail, type Entry, inReadingOrder, isAskedFor, LABEL_COLUMNS, NARROW } from './entry.ts';
-import { operationEntries } from './operation-entries.ts';
+import { rolloutEntries } from './rollout-entries.ts';
 
 type EntryPage = {
   readonly rows: readonly Entry[];
@@ -139,8 +139,8 @@ const STEERS: Readonly<
   },
 };
 
-const workEntries = (dialog: WorkDialog): readonly Entry[] => {
-  const { works, forMs } = workRequest(dialog);
+const workEntries = (dialog: MaintenanceDialog): readonly Entry[] => {
+  const { works, forMs } = maintenanceRequest(dialog);
   if (forMs === undefined) return [{ label: 'then', text: 'its faults page again', tone: 'plain' }];
   const what = works.every(({ runs }) => runs) ? 'this failure, not the next one' : 'its faults';
   return [
@@ -157,8 +157,8 @@ export const dialogTitle = (dialog: Dialog): string => {
   switch (dialog.kind) {
     case 'confirm':
       return actionTitle(dialog.plan);
-    case 'operation':
-      return operationTitle(dialog.plan);
+    case 'rollout':
+      return rolloutTitle(dialog.plan);
     case 'shell':
       return `Shell on ${dialog.node}`;
     case 'work':
@@ -179,8 +179,8 @@ export const dialogEntries = (
   switch (dialog.kind) {
     case 'confirm':
       return entriesOf(dialog, state, detail, columns);
-    case 'operation':
-      return operationEntries(dialog, state, detail, columns);
+    case 'rollout':
+      return rolloutEntries(dialog, state, detail, columns);
     case 'shell':
       return [{ label: 'opens', text: `a login on ${dialog.node}; exit or Ctrl-D returns`, tone: 'plain' }];
     case 'work':

@@ -3,7 +3,7 @@ import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { StepState } from '../../model/cluster.ts';
 import { loadFault, skipAdvice } from '../../model/load-faults.ts';
-import type { NodeUnits, Trigger, UnitFacts } from '../../model/observation.ts';
+import type { NodeUnits, TriggerUnit, UnitFacts } from '../../model/observation.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { isUserUnit, systemctlText, userUnit } from '../../model/topology/service-units.ts';
 import { hasFailed, isArmed, isChosenAtBoot, isIdle, skippedBy, wasDropped } from '../../model/unit.ts';
@@ -81,7 +81,7 @@ const ago = (atMs: number | undefined, { monotonicMs, atMs: seenMs }: NodeUnits,
     : `${formatAge(Math.abs(monotonicMs + nowMs - seenMs - atMs))}`;
 
 /** "shop-backup.timer", "last 3 h ago", "next Fri 2026-12-25 02:00:00 UTC". */
-export const triggerItems = (trigger: Trigger, snapshot: NodeUnits, nowMs: number): readonly string[] => {
+export const triggerItems = (trigger: TriggerUnit, snapshot: NodeUnits, nowMs: number): readonly string[] => {
   const { active = '', lastMs, nextMs, nextDate } = trigger;
   const [last, next] = [ago(lastMs, snapshot, nowMs), ago(nextMs, snapshot, nowMs)];
   return [

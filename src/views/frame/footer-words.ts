@@ -4,8 +4,8 @@ import { cutOffText, leftText } from '../../act/audit/cut-off.ts';
 import type { Binding } from '../../state/keys/binding.ts';
 import { availability, isRefused, keyLabel, liveBindings, titleOf } from '../../state/keys/bindings.ts';
 import { chordLabel } from '../../state/keys/chords.ts';
-import { unreadCutOff } from '../../state/operations.ts';
 import { isOwnKey } from '../../state/own-commands.ts';
+import { unreadCutOff } from '../../state/rollouts.ts';
 import { type AppState, searchesHelp } from '../../state/state.ts';
 import { width } from '../text.ts';
 

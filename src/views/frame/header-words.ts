@@ -7,7 +7,7 @@ import { oldAfterMs } from '../../diagnose/health/old-answers.ts';
 import { usersBrief } from '../../diagnose/impact/user-impact.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { CauseParts, Cluster, Headline } from '../../model/cluster.ts';
-import { workLines } from '../../model/planned.ts';
+import { workLines } from '../../model/maintenance.ts';
 import { formatAge, formatClock, formatDateTime } from '../../model/text/durations.ts';
 import { anySignalEveryMs } from '../../model/topology/check-schedule.ts';
 import { driftOf, firstCluesOf } from '../../state/derived.ts';

@@ -3,12 +3,12 @@ import { Box } from 'ink';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
+import { openEntries } from '../../state/actions.ts';
 import type { Command } from '../../state/events.ts';
-import { openEntries } from '../../state/jobs.ts';
 import { keyLabel } from '../../state/keys/bindings.ts';
 import type { ConfigStatus, Present } from '../../state/state.ts';
+import { hasActionStatus, summarize } from '../actions/action-list.ts';
 import { configStatusText } from '../config-words.ts';
-import { hasJobStatus, summarize } from '../jobs/job-list.ts';
 import { Row, Rule, Stack } from '../parts/boxes.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { Glyph } from '../parts/status.tsx';
@@ -20,22 +20,22 @@ import { cutOffSentence } from './footer-words.ts';
 const MARGINS = { full: 7, compact: 3 } as const;
 
 /** Takes the place of the lower rule. The words get rows of their own if they do not fit beside the action. */
-export const JobStatus = () => {
+export const ActionStatus = () => {
   const state = useAppState();
   const { columns, compact } = useViewport();
   const backKey = useKeyLabel('back');
-  const jobsKey = useKeyLabel('view-jobs');
+  const actionsKey = useKeyLabel('view-actions');
   const [entry, ...others] = openEntries(state);
-  if (entry === undefined || !hasJobStatus(state)) return null;
+  if (entry === undefined || !hasActionStatus(state)) return null;
 
   const { verdict, name, progress, tone, isEnded, words: all } = summarize(entry, state.nowMs);
-  // The command is not repeated: it was in the question, and is in the jobs view.
-  const words = entry.kind === 'job' && entry.job.phase === 'running' ? 'command running' : all;
+  // The command is not repeated: it was in the question, and is in the actions view.
+  const words = entry.kind === 'action' && entry.action.phase === 'running' ? 'command running' : all;
   const more = others.length > 0 && `+${others.length} more`;
   const canDismiss = isEnded && state.ui.stack.length === 1;
   const hints = compact
     ? []
-    : [more, canDismiss && backKey && `${backKey} dismisses`, jobsKey && `${jobsKey} jobs`];
+    : [more, canDismiss && backKey && `${backKey} dismisses`, actionsKey && `${actionsKey} actions`];
   const oneRow = [name, progress, words, ...hints].filter(Boolean).join('  ');
   const fits = width(oneRow) + MARGINS[compact ? 'compact' : 'full'] <= columns;
 
@@ -53,7 +53,7 @@ export const JobStatus = () => {
     <Box gap={2}>
       {more && <Label tone="faint">{more}</Label>}
       {canDismiss && <KeyHint command="back">dismisses</KeyHint>}
-      <KeyHint command="view-jobs">jobs</KeyHint>
+      <KeyHint command="view-actions">actions</KeyHint>
     </Box>
   );
   return (
@@ -140,12 +140,12 @@ export const StatusLines = () => {
   const { compact } = useViewport();
   const greeting = useGreeting();
   const { config, now } = state;
-  if (config === undefined && now === undefined && !hasJobStatus(state))
+  if (config === undefined && now === undefined && !hasActionStatus(state))
     return !compact && <Rule>{greeting.length > 0 && <Greeting keys={greeting} />}</Rule>;
   return (
     <>
       {config !== undefined && <ConfigLine status={config} />}
-      <JobStatus />
+      <ActionStatus />
       {now !== undefined && <PresentLine {...now} />}
     </>
   );

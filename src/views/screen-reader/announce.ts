@@ -1,6 +1,6 @@
 /** Computes what a screen reader says after a change: the effect of the last key, then cluster changes, worst first. */
 
-import { operationName, operationText } from '../../act/plan/rollout-text.ts';
+import { rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
 import { rowLine } from '../../diagnose/logs/text.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import type { ClusterEvent, Verdict } from '../../model/cluster.ts';
@@ -88,21 +88,21 @@ const cutOffChanges = (before: AppState, after: AppState): readonly string[] => 
 
 /** The progress of actions and rollouts, and how they end. */
 const jobChanges = (before: AppState, after: AppState): readonly string[] => [
-  ...after.jobs.flatMap((job) => {
-    const known = before.jobs.find(({ id }) => id === job.id);
-    return known?.phase === job.phase && known.outcome === job.outcome
+  ...after.actions.flatMap((action) => {
+    const known = before.actions.find(({ id }) => id === action.id);
+    return known?.phase === action.phase && known.outcome === action.outcome
       ? []
       : [
           screenReaderLine(
-            `${actionName(job.plan)}: ${job.outcome === undefined ? job.phase : `${job.outcome}, ${job.words}`}`,
+            `${actionName(action.plan)}: ${action.outcome === undefined ? action.phase : `${action.outcome}, ${action.words}`}`,
           ),
         ];
   }),
-  ...after.operations.flatMap((operation) => {
-    const known = before.operations.find(({ id }) => id === operation.id);
-    return known?.state === operation.state
+  ...after.rollouts.flatMap((rollout) => {
+    const known = before.rollouts.find(({ id }) => id === rollout.id);
+    return known?.state === rollout.state
       ? []
-      : [screenReaderLine(`${operationName(operation.plan)}: ${operationText(operation)}`)];
+      : [screenReaderLine(`${rolloutName(rollout.plan)}: ${rolloutText(rollout)}`)];
   }),
 ];
 

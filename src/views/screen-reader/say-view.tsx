@@ -1,7 +1,7 @@
 /** Renders a view, its rows or a question as lines for a screen reader. */
 
 import type { ReactNode } from 'react';
-import { operationName } from '../../act/plan/rollout-text.ts';
+import { rolloutName } from '../../act/plan/rollout-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Size } from '../../hooks/screen/layout.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
@@ -11,8 +11,8 @@ import type { Command } from '../../state/events.ts';
 import { availability, liveBindings, titleOf } from '../../state/keys/bindings.ts';
 import { chordLabel } from '../../state/keys/chords.ts';
 import { paletteHits, paletteIndex } from '../../state/keys/palette.ts';
-import { selectedOperation } from '../../state/operations.ts';
 import { replaceTop, withUi } from '../../state/outcome.ts';
+import { selectedRollout } from '../../state/rollouts.ts';
 import { rowText } from '../../state/row-text.ts';
 import { instanceOfSubject, rowIds, selectedRow, selectedSubject } from '../../state/rows.ts';
 import { type AppState, type Dialog, scrolls, shown, showsHelpCard, topFrame } from '../../state/state.ts';
@@ -37,18 +37,18 @@ const spoken = (node: ReactNode, state: AppState, size: Partial<Size> = {}): rea
 const sayLines = (lines: readonly string[]): readonly string[] =>
   lines.map((line) => asciiOnly(screenReaderLine(line), true)).filter((line) => line !== '');
 
-const jobText = (state: AppState, id: string | undefined): string | undefined => {
-  const job = state.jobs.find((one) => `job:${one.id}` === id);
-  if (job !== undefined) return `${actionName(job.plan)}, ${job.words}`;
-  const operation = selectedOperation(state);
-  return operation && `${operationName(operation.plan)}, ${operation.words}`;
+const actionRowText = (state: AppState, id: string | undefined): string | undefined => {
+  const action = state.actions.find((one) => `action:${one.id}` === id);
+  if (action !== undefined) return `${actionName(action.plan)}, ${action.words}`;
+  const rollout = selectedRollout(state);
+  return rollout && `${rolloutName(rollout.plan)}, ${rollout.words}`;
 };
 
 const selectedText = (state: AppState): string => {
   const { view, column } = topFrame(state.ui);
   const id = selectedRow(state);
   if (refOf(id)?.kind === 'summary') return 'the rest is ok';
-  const own = view === 'jobs' ? jobText(state, id) : undefined;
+  const own = view === 'actions' ? actionRowText(state, id) : undefined;
   // In the nodes view, the cursor may be on one of the row's services.
   const cell =
     view === 'nodes' && column !== undefined && refOf(id)?.kind === 'node' ? cellText(state) : undefined;

@@ -8,7 +8,7 @@ import { planAction } from '../../../src/act/plan/plan.ts';
 import { createRunner, type Runner } from '../../../src/act/run/run.ts';
 import type { RunnerOptions } from '../../../src/act/run/runner-options.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
-import type { ActionRequest, Job, Plan } from '../../../src/model/action.ts';
+import type { Action, ActionRequest, Plan } from '../../../src/model/action.ts';
 import type { InstanceId } from '../../../src/model/inventory.ts';
 import type { UnitFacts } from '../../../src/model/observation.ts';
 import { createLinks } from '../../../src/observe/ssh/control.ts';
@@ -37,7 +37,7 @@ export type Bench = {
   readonly world: World;
   readonly runner: Runner;
   readonly auditFile: string;
-  readonly jobs: Job[];
+  readonly actions: Action[];
   readonly planOf: (request: ActionRequest) => Plan;
   readonly plan: (instance?: InstanceId) => Plan;
   /** Polls every 20 ms while `on` is set. Instances in `down` refuse the connection. */
@@ -87,14 +87,14 @@ export const bench = async (
     ...rest
   } = changes;
   const world = healthyWorld(inventory, Date.now());
-  const jobs: Job[] = [];
+  const actions: Action[] = [];
   const due: (() => void)[] = [];
   const later: Poller['later'] = (change) => void due.push(change);
   const poller: Poller = { down: [], invocation: 'before', active: 'active', on: true, units, later };
   let watched = 0;
   const poll = (): void => {
     if (!poller.on) return;
-    watched = due.length > 0 && jobs.at(-1)?.phase === 'watching' ? watched + 1 : 0;
+    watched = due.length > 0 && actions.at(-1)?.phase === 'watching' ? watched + 1 : 0;
     if (watched > 0 && watched % POLLS_PER_STATE === 0) due.shift()?.();
     world.poll(Date.now(), poller.down);
     if (!looks) return;
@@ -116,8 +116,8 @@ export const bench = async (
     readOnly: false,
     cluster: world.cluster,
     subscribe: world.subscribe,
-    nudge: () => {},
-    onJob: (job) => jobs.push(job),
+    pollNow: () => {},
+    onAction: (action) => actions.push(action),
     stableMs: () => 60,
     minWatchMs: 20_000,
     minCommandMs: 20_000,
@@ -133,7 +133,7 @@ export const bench = async (
     world,
     runner,
     auditFile,
-    jobs,
+    actions,
     poller,
     // With the documented start times, a test that waits for a timeout would take too long.
     planOf: (request) => ({

@@ -110,8 +110,8 @@ it('fail with the exit code, and a reboot fails if the node has no new boot', as
     commands: [['timeout', '-k', '2', '0.3', 'x']],
   });
   server.handle((_command, channel) => answer(channel, 0));
-  const job = await runner.execute({ ...plan, own: { ...own, reboots: true } });
-  expect(job).toMatchObject({
+  const action = await runner.execute({ ...plan, own: { ...own, reboots: true } });
+  expect(action).toMatchObject({
     outcome: 'timeout',
     words: expect.stringContaining('not back with a new boot'),
   });
@@ -149,21 +149,23 @@ it('do not call a service healthy that stays down', async () => {
     units: { 'fiberlb.service': { active: 'failed', sub: 'failed' } },
   });
   const target = { kind: 'instance', service: 'fiberlb', node: 'node02' } as const;
-  const job = await runner.execute(planOf({ verb: 'run', own: { ...OWN, services: ['fiberlb'] }, target }));
-  expect(job.words).toBe('exit 0; still down: fiberlb');
+  const action = await runner.execute(
+    planOf({ verb: 'run', own: { ...OWN, services: ['fiberlb'] }, target }),
+  );
+  expect(action.words).toBe('exit 0; still down: fiberlb');
 });
 
 it('an opened unit need not run, even if it must on other nodes', () => {
   const loaded = load('nodes: [a]\ntopology: plasmacloud');
   if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
   const { topology } = withUnit(loaded.config, { unit: 'cron.service', nodes: ['a'] });
-  const services = topology.services.map((one) => ({ ...one, job: false }));
+  const services = topology.services.map((one) => ({ ...one, action: false }));
   const next = withUnit(
     { ...loaded.config, topology: { ...topology, services } },
     { unit: 'cron.service', nodes: ['a'] },
   );
   const here = next.topology.services.filter(({ name }) => next.inventory.nodes[0]?.services.includes(name));
-  expect(here.filter(({ unit }) => unit === 'cron.service')).toMatchObject([{ job: true }]);
+  expect(here.filter(({ unit }) => unit === 'cron.service')).toMatchObject([{ action: true }]);
 });
 
 it.each([
@@ -192,13 +194,13 @@ it.each([0, 3])(
   async (exitCode) => {
     const { server, runner, planOf, audited } = await bench();
     server.handle((_command, channel) => answer(channel, exitCode, 'hunter2\n'));
-    const job = await runner.execute(
+    const action = await runner.execute(
       planOf({ verb: 'run', own: OWN, target: { kind: 'node', node: 'node02' } }),
     );
-    expect(job.words).toMatch(/: hunter2$/u);
+    expect(action.words).toMatch(/: hunter2$/u);
 
     const before = sampleStore('healthy').getState();
-    const after = { ...before, jobs: [job] };
+    const after = { ...before, actions: [action] };
     const files = {
       head: beginFile(after).lines,
       moment: beginFile(before).encoder.moment([], before, after),

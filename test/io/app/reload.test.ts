@@ -137,9 +137,9 @@ it('reports a missing configuration file instead of searching for another one', 
   mkdirSync(join(directory, 'plasmatop'));
   writeFileSync(join(directory, 'plasmatop', 'plasmatop.yaml'), 'nodes: [elsewhere]\n');
   rmSync(file);
-  const surroundings = { env: { XDG_CONFIG_HOME: directory }, cwd: directory, home: directory };
-  expect(loadConfig(surroundings)).toMatchObject({ ok: true, config: { cluster: 'plasmacloud' } });
-  const again = loadConfig({ ...surroundings, found: file });
+  const environment = { env: { XDG_CONFIG_HOME: directory }, cwd: directory, home: directory };
+  expect(loadConfig(environment)).toMatchObject({ ok: true, config: { cluster: 'plasmacloud' } });
+  const again = loadConfig({ ...environment, found: file });
   expect(again).toMatchObject({ ok: false, problems: [{ file, message: 'cannot be read: no such file' }] });
   expect(load('nodes: [node02]\n', file)).toMatchObject({ ok: true });
 });

@@ -14,20 +14,20 @@ import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
 import { LISTENERS_COMMAND } from '../../../src/observe/poll/quiet-ports.ts';
 import { LOOK_COMMAND } from '../../../src/observe/systemd/ask-host.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../../../src/observe/systemd/changes.ts';
+import { diagnosticsCommand } from '../../../src/observe/systemd/diagnostics.ts';
 import { planDisks, usualQuestions } from '../../../src/observe/systemd/disk-questions.ts';
 import { hostCommand } from '../../../src/observe/systemd/host.ts';
-import { inquiryCommand } from '../../../src/observe/systemd/inquiry.ts';
 import { journalCommand } from '../../../src/observe/systemd/journal.ts';
 import { accountsCommand, queryCommand } from '../../../src/observe/systemd/journal-query.ts';
 import { literalPattern, searchCommand } from '../../../src/observe/systemd/journal-search.ts';
-import { createMakeupQuestion } from '../../../src/observe/systemd/makeup.ts';
+import { createManifestCollector } from '../../../src/observe/systemd/manifest.ts';
+import { PROCESSES_COMMAND, processStatsCommand } from '../../../src/observe/systemd/process-stats.ts';
 import { catCommand } from '../../../src/observe/systemd/read-file.ts';
 import { relationsCommand } from '../../../src/observe/systemd/relations.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
 import { RSS_COMMAND, UNIT_LIST_COMMAND } from '../../../src/observe/systemd/unit-list.ts';
 import { LINKS_COMMAND } from '../../../src/observe/systemd/unit-settings.ts';
-import { PROCESSES_COMMAND, vitalsCommand } from '../../../src/observe/systemd/vitals.ts';
 
 const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
 const filter = /^```sh\n(#!\/bin\/sh\n[\s\S]*?)^```$/m.exec(page)?.[1] ?? '';
@@ -124,13 +124,13 @@ describe('the forced command', () => {
     ['its ports', LISTENERS_COMMAND, /ran ss -n -t state listening/],
     [
       'the second question',
-      inquiryCommand(units, [process.pid], ['localhost']),
+      diagnosticsCommand(units, [process.pid], ['localhost']),
       /TasksMax[\s\S]*ran ss[\s\S]*STREAM/,
     ],
     ['its processes', remoteCommand(PROCESSES_COMMAND), /ran ps -e/],
     [
       'what its kernel knows',
-      vitalsCommand([process.pid]),
+      processStatsCommand([process.pid]),
       /State:[\s\S]*open files[\s\S]*fd:\d[\s\S]*ran ss/,
     ],
     ['the bridge', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],
@@ -148,7 +148,7 @@ describe('the forced command', () => {
     const shown =
       unit('a.service', `/bin/sh ${at('id')} --config=${at('app.conf')} ${at('rm')}`) +
       unit('b.service', at('gone'));
-    const ask = createMakeupQuestion({
+    const ask = createManifestCollector({
       runLine: async (line) => {
         const { code, said, errors } = await sent(line);
         const stdout = said.replace(/^ran systemctl.*\n/mu, shown);

@@ -173,11 +173,11 @@ describe.skipIf(inject('whyNoLab') !== '')('the quorum', () => {
     expect(Math.min(...votes.map(({ led }) => led))).toBeGreaterThanOrEqual(2);
     expect(Math.min(...votes.map(({ active }) => active))).toBe(2);
 
-    await expect.poll(() => at.audit().at(-1)?.phase).toBe('operation-end');
+    await expect.poll(() => at.audit().at(-1)?.phase).toBe('rollout-end');
     expect(at.audit().map(({ phase }) => phase)).toEqual([
-      'operation-begin',
+      'rollout-begin',
       ...Array.from({ length: 3 }, () => ['intent', 'outcome']).flat(),
-      'operation-end',
+      'rollout-end',
     ]);
     expect(at.audit().at(-2)).toMatchObject({ target: 'chainfire@node01', outcome: 'succeeded' });
     // The other consoles show the restart, too.

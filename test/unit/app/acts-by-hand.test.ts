@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { App } from '../../../src/app/app.ts';
 import { createActsByHand } from '../../../src/app/journals.ts';
-import type { Job } from '../../../src/model/action.ts';
+import type { Action } from '../../../src/model/action.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';
 import { createAppStore } from '../../../src/state/store.ts';
@@ -57,8 +57,8 @@ it('asks when the events are opened, and while they are open after each change o
 
   const command = ['sudo', '-n', 'systemctl', 'restart', '--', 'novanet.service'];
   const plan = { verb: 'restart', target: { kind: 'node', node: 'node02' }, commands: [command] };
-  const job = { id: 'own', plan, phase: 'watching', words: '', startedAtMs: START } as unknown as Job;
-  store.dispatch({ kind: 'job', job });
+  const action = { id: 'own', plan, phase: 'watching', words: '', startedAtMs: START } as unknown as Action;
+  store.dispatch({ kind: 'action', action });
   log.unshift(sudoLine('bob', 'systemctl start iam', START + 1));
   log.unshift(sudoLine('carol', 'systemctl restart -- novanet.service', START + 2));
   for (let poll = 0; poll < 3; poll += 1)

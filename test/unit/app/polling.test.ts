@@ -6,9 +6,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type PollTaskOptions, pollTasks } from '../../../src/app/polling.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
-import { createNodeAsker, type NodeAsker } from '../../../src/observe/poll/ask-node.ts';
+import type { AskedNode } from '../../../src/observe/poll/collectors.ts';
+import { createNodeCollector, type NodeCollector } from '../../../src/observe/poll/node-collector.ts';
 import type { PollTask } from '../../../src/observe/poll/poller.ts';
-import type { AskedNode } from '../../../src/observe/poll/questions.ts';
 import {
   type Answers,
   fail,
@@ -46,7 +46,7 @@ const pollingOf = (
     observe: () => {},
     isAwaited: () => false,
     cluster: () => judged(world),
-    nudge: () => {},
+    pollNow: () => {},
     onNewUnits: () => {},
     onResponse: () => {},
     ...others,
@@ -82,15 +82,15 @@ it.each([
 it('lets a command rest during an action, unless its unit moves', async () => {
   let nowMs = 0;
   const nudged: boolean[] = [];
-  const { all, nudgeNode, checkMoved } = pollingOf(withCommand('1h'), [true], {
+  const { all, pollNode, checkMoved } = pollingOf(withCommand('1h'), [true], {
     clock: { ...systemClock, monotonic: () => nowMs },
-    nudge: (ids) => nudged.push(ids.includes('iam@node01#own')),
+    pollNow: (ids) => nudged.push(ids.includes('iam@node01#own')),
   });
   await all.find(({ id }) => id === 'iam@node01#own')?.run(new AbortController().signal);
-  nudgeNode('node01');
+  pollNode('node01');
   checkMoved('node01', new Set(['iam.service']));
   nowMs = 2000;
-  nudgeNode('node01');
+  pollNode('node01');
   expect(nudged).toEqual([false, true, true]);
 });
 
@@ -176,22 +176,22 @@ it('polls failing checks at once when systemd answers for the first time', async
   const asked = { node: inventory.nodes[1], link, topology: only, clock: systemClock };
   const task = tasksOf([], [], {
     cluster: () => cluster,
-    nodes: [createNodeAsker(asked as unknown as AskedNode, { also: [] })],
-    nudge: (ids) => nudged.push([...ids]),
+    nodes: [createNodeCollector(asked as unknown as AskedNode, { also: [] })],
+    pollNow: (ids) => nudged.push([...ids]),
   }).find(({ id }) => id === 'node02#units');
   for (let polls = 0; polls < 2; polls += 1) await task?.run(new AbortController().signal);
-  expect(nudged).toEqual([['node02#vitals'], ['iam@node02#health']]);
+  expect(nudged).toEqual([['node02#processStats'], ['iam@node02#health']]);
 });
 
 it('asks about a fault once the snapshot is judged, and at three later ones if no answer comes', async () => {
   let world = worldOf(3);
   const snapshot = looked(world, 'node02', []).facts.units.get('node02');
-  const questions = [{ name: 'why', dueAt: ['fault'], ask: async () => undefined }];
+  const collectors = [{ name: 'why', dueAt: ['fault'], ask: async () => undefined }];
   const look = async () => ({ ok: true, snapshot });
-  const asker = {
+  const nodeCollector = {
     node: { name: 'node02' },
     units: [],
-    questions,
+    collectors,
     look,
     askMemory: look,
     confirm: async () => undefined,
@@ -199,8 +199,8 @@ it('asks about a fault once the snapshot is judged, and at three later ones if n
   const nudged: string[] = [];
   const { all, askAt, askAboutFaults } = pollingOf([], [], {
     cluster: () => judged(world),
-    nodes: [asker as unknown as NodeAsker],
-    nudge: (ids) => nudged.push(...ids.filter((id) => id === 'node02#why')),
+    nodes: [nodeCollector as unknown as NodeCollector],
+    pollNow: (ids) => nudged.push(...ids.filter((id) => id === 'node02#why')),
   });
   const run = (name: string) =>
     all.find(({ id }) => id === `node02#${name}`)?.run(new AbortController().signal);
@@ -233,7 +233,7 @@ it.each([
     const tasks = tasksOf([], [], {
       cluster: () => cluster,
       prober: { probe: async () => fail(START, 'refused'), close: async () => {} },
-      nudge: (ids) => {
+      pollNow: (ids) => {
         for (const id of ids) nudged.add(id.replace(/^(?:.*@)?(node\d+)#.*$/u, '$1'));
       },
       onResponse: (node) => told.push(node),

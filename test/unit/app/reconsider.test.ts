@@ -36,7 +36,7 @@ it.each([
   onTestFinished(
     reconsider(store, {
       plan: (request) => planAction({ ...request, ...planning() }),
-      planOperation: (request) => planSeveral({ ...request, ...planning() }),
+      planRollout: (request) => planSeveral({ ...request, ...planning() }),
     }),
   );
   link(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
@@ -68,7 +68,7 @@ it('asks for the name once the settings of the unit turn out to be a hazard', as
   onTestFinished(
     reconsider(store, {
       plan: (request) => planAction({ ...request, ...planning() }),
-      planOperation: (request) => planSeveral({ ...request, ...planning() }),
+      planRollout: (request) => planSeveral({ ...request, ...planning() }),
     }),
   );
   for (const key of ['l', 'l', 'r']) press(store, [key]);

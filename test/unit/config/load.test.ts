@@ -480,8 +480,8 @@ describe('what was found on the nodes', () => {
 
   it('describes the nodes of a file that does not, and leaves them their settings', () => {
     write('plasmatop.yaml', 'nodes: [{ name: a, ssh: ops@a }, b]');
-    const { isUndescribed, topology, inventory } = good({ discovered });
-    expect({ isUndescribed, name: topology.name }).toEqual({ isUndescribed: true, name: 'shop' });
+    const { needsDiscovery, topology, inventory } = good({ discovered });
+    expect({ needsDiscovery, name: topology.name }).toEqual({ needsDiscovery: true, name: 'shop' });
     expect(inventory.nodes).toMatchObject([
       { name: 'a', ssh: 'ops@a', services: ['web'], ports: new Map([[80, 8080]]) },
       { name: 'b', services: [] },
@@ -494,8 +494,11 @@ describe('what was found on the nodes', () => {
     'nodes: [a]\nservices: { iam: { slow: 1s } }',
   ])('gives way to what the file says: %s', (text) => {
     write('plasmatop.yaml', text);
-    const { isUndescribed, topology } = good({ discovered });
-    expect({ isUndescribed, name: topology.name }).toEqual({ isUndescribed: undefined, name: 'plasmacloud' });
+    const { needsDiscovery, topology } = good({ discovered });
+    expect({ needsDiscovery, name: topology.name }).toEqual({
+      needsDiscovery: undefined,
+      name: 'plasmacloud',
+    });
   });
 });
 

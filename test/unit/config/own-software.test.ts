@@ -6,7 +6,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { describe as describeCluster } from '../../../src/config/discovery/describe.ts';
 import { draftOf } from '../../../src/config/discovery/draft.ts';
-import { configurationText, type Found } from '../../../src/config/discovery/write-files.ts';
+import { configurationText, type DiscoveryResult } from '../../../src/config/discovery/write-files.ts';
 import { type LoadOptions, loadConfig } from '../../../src/config/load.ts';
 import { knownSoftware, learnSoftware } from '../../../src/config/topology/known.ts';
 import { formatProblems } from '../../../src/model/problem.ts';
@@ -85,7 +85,7 @@ describe('known software of the operator', () => {
 });
 
 describe('a configuration for found services', () => {
-  const found = (): Found => {
+  const found = (): DiscoveryResult => {
     const check = { id: 'ask', kind: 'command', port: 0, run: ['true'] } as const;
     return {
       draft: draftOf(shop()),
@@ -100,7 +100,7 @@ describe('a configuration for found services', () => {
       'plasmatop.yaml',
       'topology: found\nnodes: [node01]\nservices: { etcd: { fall: 5 }, later: { fall: 3 } }',
     );
-    expect(load({}).isUndescribed).toBe(true);
+    expect(load({}).needsDiscovery).toBe(true);
     const { services } = load({ discovered: describeCluster(found()) }).topology;
     expect(services.find(({ name }) => name === 'etcd')?.checks).toMatchObject([
       { fall: 5, intervalMs: 10_000 },

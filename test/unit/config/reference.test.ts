@@ -40,7 +40,7 @@ const loaded = (text: string): Config => {
   const result = loadConfig({ env: {}, cwd: directory, home: directory, file });
   if (!result.ok) throw new Error(formatProblems(result.problems));
   // That nothing is said of the services is kept beside the values.
-  const { isUndescribed: _isUndescribed, ...config } = result.config;
+  const { needsDiscovery: _needsDiscovery, ...config } = result.config;
   return config;
 };
 

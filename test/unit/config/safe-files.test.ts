@@ -24,8 +24,8 @@ const write = (name: string, text: string): string => {
   writeFileSync(at(name), text, { mode: 0o600 });
   return at(name);
 };
-const surroundings = () => ({ env: {}, cwd: at('here'), home: at('home') });
-const load = (more: Partial<LoadOptions> = {}) => loadConfig({ ...surroundings(), ...more });
+const environment = () => ({ env: {}, cwd: at('here'), home: at('home') });
+const load = (more: Partial<LoadOptions> = {}) => loadConfig({ ...environment(), ...more });
 const said = (more: Partial<LoadOptions> = {}): string => {
   const loaded = load(more);
   return loaded.ok ? 'taken' : formatProblems(loaded.problems);
@@ -138,7 +138,7 @@ describe('a configuration that is only found in the current folder', () => {
   const trust = (): void => {
     const loaded = load({ isTrusting: true });
     if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
-    expect(recordTrust(at('here/plasmatop.yaml'), loaded.trust, surroundings())).toBeUndefined();
+    expect(recordTrust(at('here/plasmatop.yaml'), loaded.trust, environment())).toBeUndefined();
   };
   beforeEach(() => {
     write('here/ssh_config', 'Port 22');

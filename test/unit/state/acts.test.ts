@@ -31,8 +31,8 @@ test('each act has one row, in the order of time, with who did it and how it end
     cluster,
     sudo: true,
   });
-  const job = { id: 'own', plan, phase: 'watching', words: '', startedAtMs: NOW_MS - 1 } as const;
-  store.dispatch({ kind: 'job', job });
+  const action = { id: 'own', plan, phase: 'watching', words: '', startedAtMs: NOW_MS - 1 } as const;
+  store.dispatch({ kind: 'action', action });
   store.dispatch({
     kind: 'earlier-acts',
     acts: [

@@ -94,7 +94,7 @@ it('the impact view has no tab without capabilities and a request, unless it is 
     return visibleViews({ ...state, topology: { ...state.topology, capabilities: [], flow: [] } });
   };
   expect(visibleViews(store.getState())).toContain('impact');
-  expect(bare()).toEqual(['tree', 'nodes', 'events', 'jobs', 'units']);
+  expect(bare()).toEqual(['tree', 'nodes', 'events', 'actions', 'units']);
   press(store, ['6']);
   expect(bare()).toContain('impact');
 });

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Job } from '../../../src/model/action.ts';
+import type { Action } from '../../../src/model/action.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import { expectedTargets } from '../../../src/model/topology/graph.ts';
+import { openEntries } from '../../../src/state/actions.ts';
 import type { Command, Effect } from '../../../src/state/events.ts';
-import { openEntries } from '../../../src/state/jobs.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { EVENTS_KEPT, reduce } from '../../../src/state/reduce.ts';
 import { rowIds, selectedRow } from '../../../src/state/rows.ts';
@@ -38,7 +38,7 @@ const observing = (
   store.dispatch({ kind: 'observed', observations, nowMs: atMs });
 };
 
-const jobOf = (store: AppStore, change: Partial<Job>): Job => {
+const jobOf = (store: AppStore, change: Partial<Action>): Action => {
   const { cluster } = store.getState();
   const plan = planRestart({
     cluster,
@@ -108,7 +108,7 @@ describe('the cursor', () => {
     'view-tree',
     'view-nodes',
     'view-events',
-    'view-jobs',
+    'view-actions',
     'help',
     'only-broken',
     'next-problem',
@@ -297,21 +297,21 @@ describe('actions', () => {
   it('stay on the screen until the operator has acknowledged their outcome', () => {
     const store = sampleStore('healthy');
     const told = (): readonly string[] =>
-      openEntries(store.getState()).flatMap((entry) => (entry.kind === 'job' ? entry.job.words : []));
-    store.dispatch({ kind: 'job', job: jobOf(store, {}) });
-    commands(store, 'back', 'view-jobs', 'view-tree');
+      openEntries(store.getState()).flatMap((entry) => (entry.kind === 'action' ? entry.action.words : []));
+    store.dispatch({ kind: 'action', action: jobOf(store, {}) });
+    commands(store, 'back', 'view-actions', 'view-tree');
     expect(told()).toEqual(['running']);
     const ended = jobOf(store, { phase: 'done', outcome: 'succeeded', words: 'recovered in 6 s' });
-    store.dispatch({ kind: 'job', job: ended });
+    store.dispatch({ kind: 'action', action: ended });
     store.dispatch({ kind: 'tick', nowMs: NOW_MS + 3_600_000 });
     commands(store, 'open', 'back', 'move-down');
     expect(told()).toEqual(['recovered in 6 s']);
     commands(store, 'only-broken', 'back');
     expect(told()).toEqual([]);
     expect(store.getState().ui.onlyBroken).toBe(true);
-    store.dispatch({ kind: 'job', job: { ...ended, id: '8' } });
+    store.dispatch({ kind: 'action', action: { ...ended, id: '8' } });
     expect(told()).toEqual(['recovered in 6 s']);
-    commands(store, 'view-jobs');
+    commands(store, 'view-actions');
     expect(told()).toEqual([]);
   });
 
@@ -319,12 +319,12 @@ describe('actions', () => {
     const store = sampleStore('healthy');
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
-    store.dispatch({ kind: 'job', job: jobOf(store, {}) });
+    store.dispatch({ kind: 'action', action: jobOf(store, {}) });
     press(store, ['4', 'c']);
     expect(effects).toEqual([]);
     sayYes(store);
-    expect(effects).toEqual([{ kind: 'cancel-job', id: '7' }]);
-    store.dispatch({ kind: 'job', job: jobOf(store, { outcome: 'cancelled', phase: 'done' }) });
+    expect(effects).toEqual([{ kind: 'cancel-action', id: '7' }]);
+    store.dispatch({ kind: 'action', action: jobOf(store, { outcome: 'cancelled', phase: 'done' }) });
     press(store, ['c']);
     expect(effects).toHaveLength(1);
     expect(store.getState().ui.notice?.text).toContain('has ended');

@@ -28,7 +28,7 @@ const COMMANDS: readonly Command[] = [
     'view-tree',
     'view-nodes',
     'view-events',
-    'view-jobs',
+    'view-actions',
     'view-first-boot',
     'view-impact',
     'next-steps',

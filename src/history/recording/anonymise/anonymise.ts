@@ -1,7 +1,7 @@
 /** Copies the lines of a recording without what tells whose cluster it was. The copy is judged as the original. Pure. */
 import type * as z from 'zod';
 import { diffEvents } from '../../../diagnose/events.ts';
-import { jobSchema } from '../../../model/action.ts';
+import { actionSchema } from '../../../model/action.ts';
 import type { ClusterEvent } from '../../../model/cluster.ts';
 import type { Inventory } from '../../../model/inventory.ts';
 import type { Observation } from '../../../model/observation.ts';
@@ -14,7 +14,7 @@ import { FORMAT, VERSION } from '../format.ts';
 import { subjectOf } from '../moment.ts';
 import { changed, checked, cleaned, cleanerOf, parsed, Unreadable } from '../parse.ts';
 import { momentsOf } from '../play.ts';
-import { eventSchema, memorySchema, operationSchema } from '../schema/facts.ts';
+import { eventSchema, memorySchema, rolloutSchema } from '../schema/facts.ts';
 import { type Replace, scrub } from './scrub.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -28,13 +28,13 @@ const copyOf = (schema: z.ZodType, value: unknown, replace: Replace): unknown =>
 };
 
 /** What was said of an action may name anything; what came of it is told by its other fields. */
-const copyOfJob = (job: unknown, replace: Replace): unknown => {
-  const copy = copyOf(jobSchema, job, replace) as Fields;
+const copyOfAction = (action: unknown, replace: Replace): unknown => {
+  const copy = copyOf(actionSchema, action, replace) as Fields;
   return { ...copy, words: copy.outcome ?? copy.phase };
 };
 
-const copyOfOperation = (operation: unknown, replace: Replace): unknown => {
-  const copy = copyOf(operationSchema, operation, replace) as Fields;
+const copyOfRollout = (rollout: unknown, replace: Replace): unknown => {
+  const copy = copyOf(rolloutSchema, rollout, replace) as Fields;
   return { ...copy, words: copy.state };
 };
 
@@ -79,8 +79,8 @@ const momentCopier = (
       ...(m !== undefined && { m: remember(m, clean) }),
       ...(l !== undefined && { l }),
       ...(e.length > 0 && { e: e.map((event) => copyOf(eventSchema, clean(event), replace) as Event) }),
-      ...(j.length > 0 && { j: j.map((job) => copyOfJob(clean(job), replace)) }),
-      ...(p.length > 0 && { p: p.map((one) => copyOfOperation(clean(one), replace)) }),
+      ...(j.length > 0 && { j: j.map((action) => copyOfAction(clean(action), replace)) }),
+      ...(p.length > 0 && { p: p.map((one) => copyOfRollout(clean(one), replace)) }),
     };
   };
 };
@@ -157,8 +157,8 @@ export const createAnonymiser = (replace: Replace): Anonymiser => {
         {
           ...startCopy,
           events: startCopy.events.map(retold),
-          jobs: listIn(start, 'jobs').map((job) => copyOfJob(job, replace)),
-          operations: listIn(start, 'operations').map((one) => copyOfOperation(one, replace)),
+          actions: listIn(start, 'actions').map((action) => copyOfAction(action, replace)),
+          rollouts: listIn(start, 'rollouts').map((one) => copyOfRollout(one, replace)),
         },
       ].map((one) => JSON.stringify(one));
       const { moments, ...end } = readable(rest, copyMoment);

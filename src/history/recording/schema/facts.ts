@@ -17,7 +17,7 @@ import {
   snapshotSchema,
   wallSchema,
 } from '../../../model/observation.ts';
-import { operationPlanSchema, operationStateSchema, roleSchema } from '../../../model/rollout.ts';
+import { roleSchema, rolloutPlanSchema, rolloutStateSchema } from '../../../model/rollout.ts';
 import * as say from '../../../model/schema.ts';
 import { targetSchema } from '../../../model/target.ts';
 
@@ -194,11 +194,11 @@ export type WrittenCheck = z.infer<typeof checkFactsSchema>;
 export type Memory = z.infer<typeof memorySchema>;
 
 /** What a rollout has in common with its actions is written only there. */
-export const operationSchema = z.object({
+export const rolloutSchema = z.object({
   id: say.id,
   /** Absent if it was written before. */
-  plan: operationPlanSchema.optional(),
-  state: operationStateSchema,
+  plan: rolloutPlanSchema.optional(),
+  state: rolloutStateSchema,
   asked: z.enum(['pause', 'abort']).optional(),
   steps: z.array(
     z.object({
@@ -206,7 +206,7 @@ export const operationSchema = z.object({
       place: number,
       role: roleSchema,
       state: z.enum(['waiting', 'running', 'ended', 'skipped']),
-      job: say.id.optional(),
+      action: say.id.optional(),
       note: say.unsaid.optional(),
     }),
   ),
@@ -215,4 +215,4 @@ export const operationSchema = z.object({
   words: say.unsaid,
 });
 
-export type WrittenOperation = z.infer<typeof operationSchema>;
+export type WrittenRollout = z.infer<typeof rolloutSchema>;

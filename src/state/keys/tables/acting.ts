@@ -1,8 +1,8 @@
 /** Keys that change the cluster, after a confirmation. */
 
 import { MAIN_VIEWS } from '../../main-views.ts';
-import { verbAtBoot } from '../../operations.ts';
-import { workDialog } from '../../planned.ts';
+import { maintenanceDialog } from '../../maintenance.ts';
+import { verbAtBoot } from '../../rollouts.ts';
 import { type Binding, LISTS } from '../binding.ts';
 import { needsCutOff, needsFix, needsOwnStep, needsShell, needsTarget } from '../conditions.ts';
 
@@ -183,7 +183,7 @@ export const SELDOM_KEYS: readonly Binding[] = [
     short: 'planned',
     help: 'Plan work on the selected node or service, or acknowledge its failure: it pages nobody for an hour. Where work is planned, end it. Asks first.',
     risk: true,
-    enabled: (state) => workDialog(state) !== undefined || 'choose a service or a node first',
+    enabled: (state) => maintenanceDialog(state) !== undefined || 'choose a service or a node first',
   },
   {
     chords: ['C'],

@@ -4,7 +4,7 @@ import type { Binding } from '../binding.ts';
 import {
   hasRefusedLogin,
   needsConfigFile,
-  needsNoRunningJob,
+  needsNoRunningAction,
   needsPast,
   needsRecording,
 } from '../conditions.ts';
@@ -196,7 +196,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
     scopes: ['view'],
     title: 'quit',
     help: 'Quit from the home view, unless an action is running.',
-    enabled: needsNoRunningJob,
+    enabled: needsNoRunningAction,
   },
   {
     chords: ['ctrl-c'],

@@ -1,6 +1,6 @@
 /** The keys of questions, of the palette and of text inputs. They are the same on every console. */
 import { reasonGiven } from '../../dialog.ts';
-import { reloadInstead } from '../../operations.ts';
+import { reloadInstead } from '../../rollouts.ts';
 import type { Binding } from '../binding.ts';
 import { confirmable, textIsNoYes } from '../conditions.ts';
 

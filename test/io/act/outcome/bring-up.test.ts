@@ -51,7 +51,7 @@ describe('the plan of a bring-up', () => {
 
 describe('a bring-up', () => {
   it('ends when every unit is active and every service is healthy', async () => {
-    const { server, runner, planOf, poller, jobs, audited } = await halfDead();
+    const { server, runner, planOf, poller, actions, audited } = await halfDead();
     server.handle((_command, channel) => {
       poller.units = all({ ...DEAD, job: 3 });
       answer(channel, 0);
@@ -65,13 +65,13 @@ describe('a bring-up', () => {
         poller.down = [];
       });
     });
-    const job = await runner.execute(planOf(bringUp));
-    expect(job).toMatchObject({
+    const action = await runner.execute(planOf(bringUp));
+    expect(action).toMatchObject({
       outcome: 'succeeded',
       words: expect.stringMatching(/^brought back flaredb, iam and 1 step in \d+ s$/u),
     });
-    expect([...(job.runs ?? [])]).toEqual(ALL.map((unit) => [unit, 'after']));
-    const said = jobs.map(({ words }) => words);
+    expect([...(action.runs ?? [])]).toEqual(ALL.map((unit) => [unit, 'after']));
+    const said = actions.map(({ words }) => words);
     expect(said).toContain('0 of 3 are back; flaredb queued by systemd');
     expect(said.some((words) => words.startsWith('2 of 3 are back; iam active, '))).toBe(true);
     expect(audited()).toMatchObject([

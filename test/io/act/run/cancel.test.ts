@@ -19,8 +19,8 @@ describe('cancel', () => {
       poller.units = { [IAM]: { active: 'inactive', sub: 'dead', job: 0 } };
       return answer(channel, 0);
     });
-    const job = await runner.execute(planOf(request));
-    expect(job).toMatchObject({ outcome: 'succeeded', words: 'cancelled: job of iam, job 812' });
+    const action = await runner.execute(planOf(request));
+    expect(action).toMatchObject({ outcome: 'succeeded', words: 'cancelled: job of iam, job 812' });
     expect(server.commands()).toEqual([`systemctl show -p Job -- ${IAM}`, 'sudo -n systemctl cancel -- 812']);
     expect(audited()).toMatchObject([
       { phase: 'intent', verb: 'cancel', target: 'iam@node02' },

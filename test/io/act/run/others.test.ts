@@ -88,8 +88,8 @@ describe('two concurrent restarts from two hosts', () => {
     // Both dialogs are open, and both operators confirm.
     const [one, other] = [alice.plan('chainfire@node01'), bob.plan('chainfire@node02')];
     expect([one.risk, other.risk]).toEqual([undefined, undefined]);
-    const jobs = [alice.runner.execute(one), bob.runner.execute(other)];
-    const refused = await Promise.race(jobs);
+    const actions = [alice.runner.execute(one), bob.runner.execute(other)];
+    const refused = await Promise.race(actions);
     expect(refused).toMatchObject({ outcome: 'refused' });
     expect(refused.words).toMatch(
       /^(?:alice on jump1|bob on jump2) has been restarting chainfire@node0[12] for \d+ s, and this would break a quorum now: wait until it ends, or check the plan again$/u,
@@ -98,7 +98,10 @@ describe('two concurrent restarts from two hosts', () => {
     // The refused restart is not audited.
     await waitFor(() => expect([alice.audited().length, bob.audited().length].toSorted()).toEqual([0, 1]));
     for (const channel of [...alice.restarts, ...bob.restarts]) answer(channel, 1, '', 'Job failed');
-    expect((await Promise.all(jobs)).map(({ outcome }) => outcome).toSorted()).toEqual(['failed', 'refused']);
+    expect((await Promise.all(actions)).map(({ outcome }) => outcome).toSorted()).toEqual([
+      'failed',
+      'refused',
+    ]);
     // The notes are removed when the restarts have ended.
     expect(readdirSync(shm)).toEqual([]);
   });
@@ -126,18 +129,18 @@ it('allows only one of two restarts through a shared audit file when the node re
     desk(undefined, ALICE, 'alice', auditFile),
     desk(undefined, BOB, 'bob', auditFile),
   ]);
-  const jobs = [
+  const actions = [
     alice.runner.execute(alice.plan('chainfire@node01')),
     bob.runner.execute(bob.plan('chainfire@node02')),
   ];
-  const refused = await Promise.race(jobs);
+  const refused = await Promise.race(actions);
   expect(refused).toMatchObject({
     outcome: 'refused',
     words: expect.stringMatching(/^tester.* has been restarting chainfire@node0[12] for /u),
   });
   await waitFor(() => expect(alice.restarts.length + bob.restarts.length).toBe(1));
   for (const channel of [...alice.restarts, ...bob.restarts]) answer(channel, 1, '', 'Job failed');
-  await Promise.all(jobs);
+  await Promise.all(actions);
   expect(alice.audited().map(({ phase }) => phase)).toEqual(['intent', 'outcome']);
 });
 
@@ -151,7 +154,7 @@ describe('a note on a node', () => {
 
   it('shows who is acting and since when, even when the clocks of the hosts differ', () => {
     const [found] = read(note(990, RESTART));
-    expect(found?.job).toMatchObject({
+    expect(found?.action).toMatchObject({
       from: 'bob on jump2',
       startedAtMs: NOW - 50_000,
       plan: {
@@ -172,7 +175,7 @@ describe('a note on a node', () => {
     ).toEqual([]);
     expect(read(note(990, RESTART.replace('for=40', 'for=x')))).toEqual([]);
     const [found] = read(note(990, RESTART.replace('user=bob', 'user=%1b%5b2Jbob%0a')));
-    expect(found?.job.from).toBe('·bob on jump2');
+    expect(found?.action.from).toBe('·bob on jump2');
     expect(readNotes('sh: flock: not found', topology, 'jump1', NOW)).toEqual([]);
   });
 });

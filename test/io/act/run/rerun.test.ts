@@ -29,7 +29,7 @@ const failedBench = (changes: Parameters<typeof bench>[0] = {}) =>
 
 describe('a rerun that works', () => {
   it('resets the failed state, restarts the step, tracks the new run and audits every command', async () => {
-    const { server, runner, planOf, poller, audited, jobs } = await failedBench();
+    const { server, runner, planOf, poller, audited, actions } = await failedBench();
     server.handle((command, channel) => {
       answer(channel, 0);
       if (command !== RESTART) return;
@@ -41,12 +41,12 @@ describe('a rerun that works', () => {
         poller.units = { [STEP]: DONE };
       });
     });
-    const job = await runner.execute(planOf(rerun));
-    expect(job).toMatchObject({ outcome: 'succeeded', words: 'done in 3 s, exit 0' });
-    expect(job.runs).toEqual(new Map([[STEP, 'after']]));
+    const action = await runner.execute(planOf(rerun));
+    expect(action).toMatchObject({ outcome: 'succeeded', words: 'done in 3 s, exit 0' });
+    expect(action.runs).toEqual(new Map([[STEP, 'after']]));
     expect(server.commands()).toEqual([RESET, RESTART]);
     // The text also has the elapsed time; the stage does not change with it.
-    const stages = jobs.map(({ stage }) => stage);
+    const stages = actions.map(({ stage }) => stage);
     expect(stages).toContain('queued by systemd');
     expect(stages).toContain('runs');
     expect(audited()).toMatchObject([
@@ -59,7 +59,7 @@ describe('a rerun that works', () => {
         commands: [RESET.split(' '), RESTART.split(' ')],
         commandLines: [`ssh node02 -- ${RESET}`, `ssh node02 -- ${RESTART}`],
       },
-      { phase: 'outcome', id: job.id, outcome: 'succeeded', words: job.words, exitCode: 0 },
+      { phase: 'outcome', id: action.id, outcome: 'succeeded', words: action.words, exitCode: 0 },
     ]);
   });
 
@@ -231,21 +231,21 @@ describe('a rerun that loses its connection', () => {
   it('has an unknown outcome when no new run starts', async () => {
     const { server, runner, planOf } = await failedBench({ minCommandMs: 3000 });
     server.handle(() => server.drop());
-    const job = await runner.execute(planOf(rerun));
-    expect(job.outcome).toBe('unknown');
-    expect(job.words).toMatch(/; no sign that it was run again$/u);
+    const action = await runner.execute(planOf(rerun));
+    expect(action.outcome).toBe('unknown');
+    expect(action.words).toMatch(/; no sign that it was run again$/u);
   });
 });
 
 it('stops watching a rerun that is cancelled, and says that systemd continues', async () => {
-  const { server, runner, planOf, poller, jobs } = await failedBench();
+  const { server, runner, planOf, poller, actions } = await failedBench();
   server.handle((_command, channel) => {
     poller.units = { [STEP]: step({ active: 'activating', sub: 'start', invocation: 'after' }) };
     answer(channel, 0);
   });
   const running = runner.execute(planOf(rerun));
-  await waitFor(() => expect(jobs.at(-1)?.words).toMatch(/^runs/u));
-  for (const job of runner.running()) runner.cancel(job.id);
+  await waitFor(() => expect(actions.at(-1)?.words).toMatch(/^runs/u));
+  for (const action of runner.running()) runner.cancel(action.id);
   expect(await running).toMatchObject({
     outcome: 'cancelled',
     words: expect.stringContaining('systemd continues'),

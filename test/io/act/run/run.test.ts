@@ -15,7 +15,7 @@ const RESTART = [
 
 describe('a restart that works', () => {
   it('is audited, runs, waits until the instance stays healthy, and is audited again', async () => {
-    const { server, runner, plan, poller, audited, jobs } = await bench();
+    const { server, runner, plan, poller, audited, actions } = await bench();
     let auditedBefore: unknown[] = [];
     server.handle((_command, channel) => {
       auditedBefore = audited().map((record) => record.phase);
@@ -26,8 +26,8 @@ describe('a restart that works', () => {
         poller.down = [];
       });
     });
-    const job = await runner.execute(plan());
-    expect(job).toMatchObject({
+    const action = await runner.execute(plan());
+    expect(action).toMatchObject({
       phase: 'done',
       outcome: 'succeeded',
       words: expect.stringMatching(/^recovered in /u),
@@ -37,22 +37,22 @@ describe('a restart that works', () => {
     expect(audited()).toMatchObject([
       {
         phase: 'intent',
-        id: job.id,
+        id: action.id,
         cluster: 'test',
         node: 'node02',
         unit: 'fiberlb.service',
         user: { name: 'tester' },
       },
-      { phase: 'outcome', id: job.id, outcome: 'succeeded', words: job.words, exitCode: 0 },
+      { phase: 'outcome', id: action.id, outcome: 'succeeded', words: action.words, exitCode: 0 },
     ]);
-    expect([...new Set(jobs.map((one) => one.phase))]).toEqual(['audit', 'running', 'watching', 'done']);
+    expect([...new Set(actions.map((one) => one.phase))]).toEqual(['audit', 'running', 'watching', 'done']);
     expect(runner.running()).toEqual([]);
   });
 
   it('requests polls while the instance is not healthy', async () => {
     const asked: string[] = [];
     const { server, runner, plan, poller } = await bench({
-      nudge: (node) => asked.push(node),
+      pollNow: (node) => asked.push(node),
       minWatchMs: 20_000,
     });
     server.handle((_command, channel) => {
@@ -76,12 +76,12 @@ it('succeeds for one of two leaders, and reports that there are still two', asyn
     poller.units = { 'chainfire.service': { invocation: 'after' } };
     answer(channel, 0);
   });
-  const job = await runner.execute(plan('chainfire@node02'));
-  expect(job).toMatchObject({
+  const action = await runner.execute(plan('chainfire@node02'));
+  expect(action).toMatchObject({
     outcome: 'succeeded',
     words: expect.stringMatching(/^recovered in .*; two leaders still: node01, node02$/u),
   });
-  expect(audited().at(-1)).toMatchObject({ outcome: 'succeeded', words: job.words });
+  expect(audited().at(-1)).toMatchObject({ outcome: 'succeeded', words: action.words });
 });
 
 it('uses only the health check when there is no systemd data', async () => {
@@ -112,8 +112,8 @@ describe('a restart without a recovery', () => {
       poller.invocation = 'after';
       answer(channel, 0);
     });
-    const job = await runner.execute(plan());
-    expect(job).toMatchObject({ outcome: 'not-healthy', words: expect.stringContaining('refused') });
+    const action = await runner.execute(plan());
+    expect(action).toMatchObject({ outcome: 'not-healthy', words: expect.stringContaining('refused') });
     expect(audited().at(-1)).toMatchObject({ outcome: 'not-healthy', exitCode: 0 });
   });
 
@@ -156,8 +156,11 @@ describe('a command that fails', () => {
   it('is reported with the message of sudo and a remedy', async () => {
     const { server, runner, plan, audited } = await bench();
     server.handle((_command, channel) => answer(channel, 1, '', 'sudo: a password is required\n'));
-    const job = await runner.execute(plan());
-    expect(job).toMatchObject({ outcome: 'failed', words: expect.stringContaining('allow it in sudoers') });
+    const action = await runner.execute(plan());
+    expect(action).toMatchObject({
+      outcome: 'failed',
+      words: expect.stringContaining('allow it in sudoers'),
+    });
     expect(audited().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', exitCode: 1 });
   });
 
@@ -214,14 +217,14 @@ describe('a restart whose command does not return', () => {
 
 describe('a confirmed action', () => {
   it('is refused when the console is read-only', async () => {
-    const { server, runner, plan, audited, jobs } = await bench({ readOnly: true });
-    const job = await runner.execute(plan());
-    expect(job).toMatchObject({
+    const { server, runner, plan, audited, actions } = await bench({ readOnly: true });
+    const action = await runner.execute(plan());
+    expect(action).toMatchObject({
       phase: 'done',
       outcome: 'refused',
       words: expect.stringContaining('read-only'),
     });
-    expect(jobs).toEqual([job]);
+    expect(actions).toEqual([action]);
     expect(server.commands()).toEqual([]);
     expect(audited()).toEqual([]);
   });
@@ -360,10 +363,10 @@ describe('a confirmed action', () => {
 describe('an action that follows a watched one', () => {
   const watched = async () => {
     const tools = await bench();
-    const { runner, plan, poller, jobs } = tools;
+    const { runner, plan, poller, actions } = tools;
     poller.down = ['fiberlb@node02'];
     const first = runner.execute(plan());
-    await waitFor(() => expect(jobs.at(-1)?.phase).toBe('watching'));
+    await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
     const second = runner.execute(plan());
     await waitFor(() => expect(runner.running()).toHaveLength(2));
     expect(runner.running()[1]).toMatchObject({
@@ -412,10 +415,10 @@ describe('an action that follows a watched one', () => {
     ['the console is read-only by then', 'read-only', 'read-only'],
   ])('is refused when its turn comes and %s', async (_, change, words) => {
     let isReadOnly = false;
-    const { server, runner, plan, poller, jobs, audited } = await bench({ isReadOnly: () => isReadOnly });
+    const { server, runner, plan, poller, actions, audited } = await bench({ isReadOnly: () => isReadOnly });
     poller.down = ['fiberlb@node02'];
     const first = runner.execute(plan());
-    await waitFor(() => expect(jobs.at(-1)?.phase).toBe('watching'));
+    await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
     const second = runner.execute(plan());
     await waitFor(() => expect(runner.running()).toHaveLength(2));
     if (change === 'read-only') isReadOnly = true;
@@ -429,10 +432,10 @@ describe('an action that follows a watched one', () => {
   });
 
   it('runs in turn with another queued action, and neither is refused', async () => {
-    const { server, runner, plan, planOf, poller, jobs } = await bench();
+    const { server, runner, plan, planOf, poller, actions } = await bench();
     poller.down = ['fiberlb@node02', 'novanet@node02'];
     const whole = runner.execute(planOf({ verb: 'restart', target: { kind: 'node', node: 'node02' } }));
-    await waitFor(() => expect(jobs.at(-1)?.phase).toBe('watching'));
+    await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
     const others = [runner.execute(plan()), runner.execute(plan('novanet@node02'))];
     await waitFor(() =>
       expect(
@@ -456,10 +459,10 @@ describe('an action that follows a watched one', () => {
   });
 
   it('is sent at once when it concerns another service of the node', async () => {
-    const { server, runner, plan, poller, jobs } = await bench();
+    const { server, runner, plan, poller, actions } = await bench();
     poller.down = ['fiberlb@node02'];
     const first = runner.execute(plan());
-    await waitFor(() => expect(jobs.at(-1)?.phase).toBe('watching'));
+    await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
     const other = runner.execute(plan('novanet@node02'));
     await waitFor(() => expect(server.commands()).toHaveLength(4));
     await runner.close();
@@ -473,7 +476,7 @@ describe('cancelling an action', () => {
     server.handle(() => {});
     const running = runner.execute(plan());
     await waitFor(() => expect(server.commands()).toEqual(RESTART));
-    for (const job of runner.running()) runner.cancel(job.id);
+    for (const action of runner.running()) runner.cancel(action.id);
     expect(await running).toMatchObject({
       outcome: 'cancelled',
       words: expect.stringContaining('systemd continues'),
@@ -492,12 +495,12 @@ describe('cancelling an action', () => {
   });
 
   it('ends the watch for its recovery', async () => {
-    const { runner, plan, jobs } = await bench({ minWatchMs: 20_000 });
+    const { runner, plan, actions } = await bench({ minWatchMs: 20_000 });
     const running = runner.execute(plan());
-    await waitFor(() => expect(jobs.at(-1)?.phase).toBe('watching'));
-    for (const job of runner.running()) runner.cancel(job.id);
+    await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
+    for (const action of runner.running()) runner.cancel(action.id);
     expect(await running).toMatchObject({ outcome: 'cancelled' });
-    runner.cancel('no such job');
+    runner.cancel('no such action');
   });
 });
 
@@ -511,6 +514,6 @@ it('reports in the outcome text that the outcome could not be audited', async ()
   });
   expect(await runner.execute(plan())).toMatchObject({
     outcome: 'succeeded',
-    words: expect.stringMatching(/^recovered in .*\(not in the audit: .*illegal operation on a directory/u),
+    words: expect.stringMatching(/^recovered in .*\(not in the audit: .*illegal rollout on a directory/u),
   });
 });

@@ -24,7 +24,7 @@ const all = (changes: Partial<UnitFacts>): Record<string, Partial<UnitFacts>> =>
 
 describe('a stop', () => {
   it('ends when the unit and its dependents are down, and names the dependents', async () => {
-    const { server, runner, planOf, poller, audited, jobs } = await bench();
+    const { server, runner, planOf, poller, audited, actions } = await bench();
     server.handle((_command, channel) => {
       poller.units = { [IAM]: { active: 'deactivating', sub: 'stop-sigterm' }, [SETUP]: DEAD };
       poller.down = ['iam@node02'];
@@ -33,16 +33,16 @@ describe('a stop', () => {
         poller.units = { [IAM]: DEAD, [SETUP]: DEAD };
       });
     });
-    const job = await runner.execute(planOf(on('stop', 'iam')));
-    expect(job.outcome).toBe('succeeded');
-    expect(job.words).toMatch(/^stopped in (?:<1|\d+) s; iam-initial-setup stopped with it$/);
-    expect(jobs.map(({ words }) => words)).toContainEqual(
+    const action = await runner.execute(planOf(on('stop', 'iam')));
+    expect(action.outcome).toBe('succeeded');
+    expect(action.words).toMatch(/^stopped in (?:<1|\d+) s; iam-initial-setup stopped with it$/);
+    expect(actions.map(({ words }) => words)).toContainEqual(
       expect.stringContaining('iam is deactivating (stop-sigterm)'),
     );
     expect(server.commands()).toEqual([`sudo -n systemctl stop -- ${IAM}`]);
     expect(audited()).toMatchObject([
       { phase: 'intent', verb: 'stop', target: 'iam@node02', unit: IAM, units: [IAM] },
-      { phase: 'outcome', outcome: 'succeeded', units: [IAM], words: job.words, exitCode: 0 },
+      { phase: 'outcome', outcome: 'succeeded', units: [IAM], words: action.words, exitCode: 0 },
     ]);
   });
 
@@ -129,9 +129,9 @@ describe('a stop', () => {
         poller.units = { ...steps, 'flaredb-cluster-join.service': DEAD };
       });
     });
-    const job = await runner.execute(planOf(whole('stop')));
-    expect(job).toMatchObject({ outcome: 'succeeded' });
-    expect(job.words).toMatch(/; 3 steps stopped with it$/);
+    const action = await runner.execute(planOf(whole('stop')));
+    expect(action).toMatchObject({ outcome: 'succeeded' });
+    expect(action.words).toMatch(/; 3 steps stopped with it$/);
     expect(server.commands()).toEqual([`sudo -n systemctl stop -- ${services.join(' ')}`]);
   });
 
@@ -159,7 +159,7 @@ describe('a start', () => {
   const START = `sudo -n systemctl start -- ${IAM}`;
 
   it('ends when the instance is healthy and stable, not when it is active', async () => {
-    const { server, runner, planOf, poller, jobs } = await bench({ units: { [IAM]: DEAD } });
+    const { server, runner, planOf, poller, actions } = await bench({ units: { [IAM]: DEAD } });
     poller.down = ['iam@node02'];
     server.handle((_command, channel) => {
       poller.units = { [IAM]: UP };
@@ -168,11 +168,11 @@ describe('a start', () => {
         poller.down = [];
       });
     });
-    const job = await runner.execute(planOf(on('start', 'iam')));
-    expect(job).toMatchObject({ outcome: 'succeeded' });
-    expect(job.words).toMatch(/^up in .*: active after .*, healthy .* later$/);
-    expect(job.runs).toEqual(new Map([[IAM, 'after']]));
-    expect(jobs.map(({ words }) => words)).toContainEqual(expect.stringMatching(/^active, /));
+    const action = await runner.execute(planOf(on('start', 'iam')));
+    expect(action).toMatchObject({ outcome: 'succeeded' });
+    expect(action.words).toMatch(/^up in .*: active after .*, healthy .* later$/);
+    expect(action.runs).toEqual(new Map([[IAM, 'after']]));
+    expect(actions.map(({ words }) => words)).toContainEqual(expect.stringMatching(/^active, /));
     expect(server.commands()).toEqual([RESET, START]);
   });
 
@@ -289,10 +289,10 @@ describe('a restart of a node', () => {
         poller.units = { ...all(UP), ...Object.fromEntries(steps.map((unit) => [unit, UP])) };
       });
     });
-    const job = await runner.execute(planOf(whole('restart')));
-    expect(job).toMatchObject({ outcome: 'succeeded' });
-    expect(job.words).toMatch(/^restarted chainfire, flaredb, .* and 3 steps in \d+ s$/);
-    expect(job.runs?.size).toBe(services.length + 3);
+    const action = await runner.execute(planOf(whole('restart')));
+    expect(action).toMatchObject({ outcome: 'succeeded' });
+    expect(action.words).toMatch(/^restarted chainfire, flaredb, .* and 3 steps in \d+ s$/);
+    expect(action.runs?.size).toBe(services.length + 3);
   });
 
   it('is reported as not healthy when a service has not restarted', async () => {

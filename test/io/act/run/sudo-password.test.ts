@@ -32,7 +32,7 @@ const asking = async (...answers: (string | undefined)[]) => {
 };
 
 it('asks once, and gives the password only to the input of sudo', async () => {
-  const { runner, planOf, server, audited, jobs, questions } = await asking('secret');
+  const { runner, planOf, server, audited, actions, questions } = await asking('secret');
   const plan = planOf(restart);
   expect(plan.commandLines.at(-1)).toBe('ssh -t node02 -- sudo systemctl restart -- fiberlb.service');
   for (let times = 0; times < 2; times += 1) {
@@ -45,7 +45,7 @@ it('asks once, and gives the password only to the input of sudo', async () => {
   ];
   expect(server.commands()).toEqual([`${LEAD} -v`, ...both, ...both]);
   expect(audited()[0]).toMatchObject({ commands: both.map((command) => command.split(' ')) });
-  expect(JSON.stringify([audited(), jobs, server.commands()])).not.toContain('secret');
+  expect(JSON.stringify([audited(), actions, server.commands()])).not.toContain('secret');
 });
 
 it('tries a wrong password once, sends nothing else, and asks again at the next action', async () => {

@@ -1,7 +1,7 @@
 /** Finds a cluster in answers that change while it is asked. */
 import { expect, it } from 'vitest';
 import { discover } from '../../../../src/config/discovery/discover.ts';
-import type { Found } from '../../../../src/config/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../../../src/config/discovery/write-files.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
@@ -51,7 +51,7 @@ it('finds what a load balancer checks also if it has checked nothing before the 
     prober,
     signal,
     rounds: 6,
-  }) as AsyncGenerator<Found>)
+  }) as AsyncGenerator<DiscoveryResult>)
     needs.push([...(draft.services.find(({ name }) => name === 'haproxy')?.needs.keys() ?? [])]);
   await prober.close();
   expect(needs[1]).toEqual([]);

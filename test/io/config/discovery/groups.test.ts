@@ -8,7 +8,7 @@ import { discover } from '../../../../src/config/discovery/discover.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
 import { groupUnits } from '../../../../src/config/discovery/group-units.ts';
 import { askGroup, groupsIn, type Said } from '../../../../src/config/discovery/groups.ts';
-import { type Found, topologyText } from '../../../../src/config/discovery/write-files.ts';
+import { type DiscoveryResult, topologyText } from '../../../../src/config/discovery/write-files.ts';
 import { knownSoftware } from '../../../../src/config/topology/known.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
@@ -55,7 +55,7 @@ const follow = (
   port: number,
   nodes: readonly string[],
   rounds: number,
-): AsyncGenerator<Found> => {
+): AsyncGenerator<DiscoveryResult> => {
   const link = linkOf(unit, port);
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs: 5000, clock: systemClock, random: () => 0.5, link: () => link },
@@ -72,20 +72,20 @@ const follow = (
 };
 
 /** What is found in the end. */
-const search = async (unit: string, port: number, nodes: readonly string[]): Promise<Found> => {
-  let last: Found | undefined;
+const search = async (unit: string, port: number, nodes: readonly string[]): Promise<DiscoveryResult> => {
+  let last: DiscoveryResult | undefined;
   for await (const found of follow(unit, port, nodes, 1)) last = found;
   if (last === undefined) throw new Error('nothing was found');
   return last;
 };
 
-const placesOf = (found: Found): Readonly<Record<string, string>> => {
+const placesOf = (found: DiscoveryResult): Readonly<Record<string, string>> => {
   const { nodes } = describe(found);
   return Object.fromEntries(nodes.map(({ name, services }) => [name, services?.join(' ') ?? '']));
 };
 
 /** The configuration that is written for it. */
-const configOf = (found: Found): Parameters<typeof differences>[0] => {
+const configOf = (found: DiscoveryResult): Parameters<typeof differences>[0] => {
   const { topology, nodes } = describe(found);
   const inventory = nodes.map(({ name, services = [] }) => ({
     ...{ name, address: name, services, ports: new Map(), tags: [] },
@@ -147,7 +147,7 @@ it('tells two groups apart also if one of them was silent at first', async () =>
 
 it('takes the replica sets of a MongoDB for a service each, and those of one set for one', async () => {
   const answer = Buffer.from(recorded('mongodb-primary').base64, 'base64').toString('latin1');
-  const found = async (...sets: readonly string[]): Promise<Found> => {
+  const found = async (...sets: readonly string[]): Promise<DiscoveryResult> => {
     let port = 0;
     for (const [index, set] of sets.entries()) {
       const text = Buffer.from(answer.replace('shop\0', `${set}\0`), 'latin1');

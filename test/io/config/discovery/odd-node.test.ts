@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { describe } from '../../../../src/config/discovery/describe.ts';
 import { discover } from '../../../../src/config/discovery/discover.ts';
-import { type Found, modelNode } from '../../../../src/config/discovery/write-files.ts';
+import { type DiscoveryResult, modelNode } from '../../../../src/config/discovery/write-files.ts';
 import type { Prober } from '../../../../src/observe/checks/prober.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
 
@@ -53,9 +53,9 @@ const search = async (odd: Host) => {
     }) as unknown as Link;
   const nodes = () => ['a', 'b', 'c'].map((name) => ({ name, address: name }));
   const { signal } = new AbortController();
-  const all: Found[] = [];
+  const all: DiscoveryResult[] = [];
   for await (const one of discover({ nodes, link, prober, signal, rounds: 2 })) all.push(one);
-  const found = all.at(-1) as Found;
+  const found = all.at(-1) as DiscoveryResult;
   const { topology, nodes: entries } = describe(found);
   const placed = entries.filter(({ services }) => services?.includes('etcd')).map(({ name }) => name);
   const ports = topology.services.flatMap(({ checks }) => checks.map(({ port }) => port));

@@ -7,12 +7,12 @@ import type { ChosenCheck } from '../../../../src/config/discovery/choose-checks
 import { describe } from '../../../../src/config/discovery/describe.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
 import { recall } from '../../../../src/config/discovery/recall.ts';
-import type { Found } from '../../../../src/config/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../../../src/config/discovery/write-files.ts';
 import { linksTo } from '../../../helpers/open-links.ts';
 import { answer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { shop } from '../../../unit/config/discovery/shop.ts';
 
-const found = (more: Partial<ChosenCheck> = {}): Found => {
+const found = (more: Partial<ChosenCheck> = {}): DiscoveryResult => {
   const nodes = shop();
   const draft = draftOf(nodes);
   const checks = draft.services.map(({ name, ports }): [string, ChosenCheck[]] => {
@@ -49,7 +49,7 @@ const cluster = async () => {
   const begin = (changes = {}) =>
     recall({
       ...{ nodes: ['node01'], link: links.link, settings: 'usual', hasSecrets: false, nowMs: 0 },
-      surroundings: { env: { XDG_STATE_HOME: home }, cwd: home, home },
+      environment: { env: { XDG_STATE_HOME: home }, cwd: home, home },
       signal: new AbortController().signal,
       ...changes,
     });

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { discover } from '../../../../src/config/discovery/discover.ts';
-import type { Found } from '../../../../src/config/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../../../src/config/discovery/write-files.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
@@ -78,7 +78,7 @@ it('finds what starts, appears or moves later, and removes nothing that is down'
   /** The checked ports of each service, once they are these. */
   const until = async (wanted: Readonly<Record<string, readonly number[]>>): Promise<void> => {
     for (;;) {
-      const { value, done } = (await search.next()) as IteratorResult<Found, undefined>;
+      const { value, done } = (await search.next()) as IteratorResult<DiscoveryResult, undefined>;
       if (done === true || value === undefined) throw new Error('the search has ended');
       const ports = value.draft.services.map(({ name }) => [
         name,

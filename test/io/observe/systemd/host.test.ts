@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { usedUpDisks } from '../../../../src/diagnose/health/host-faults.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { createHostQuestion } from '../../../../src/observe/systemd/ask-host.ts';
+import { createHostCollector } from '../../../../src/observe/systemd/ask-host.ts';
 import { parseHost } from '../../../../src/observe/systemd/host.ts';
 import { toolOrSkip, toolPath } from '../../../helpers/tool.ts';
 
@@ -167,7 +167,7 @@ describe('a question to a real shell', () => {
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
   /** `path`: where commands are looked for first. */
-  const ask = (folders: readonly string[], path = directory, question = createHostQuestion()) => {
+  const ask = (folders: readonly string[], path = directory, question = createHostCollector()) => {
     const env = { PATH: `${path}:${process.env.PATH}` };
     const runLine = (line: string) =>
       new Promise((resolve) => {
@@ -197,7 +197,7 @@ describe('a question to a real shell', () => {
       const plain = join(directory, 'plain');
       symlinkSync('/dev/shm', linked);
       mkdirSync(plain);
-      const question = createHostQuestion();
+      const question = createHostCollector();
       await ask([], bin, question);
       asked.length = 0;
       const { fileSystems = [], linkedFolders } =

@@ -8,8 +8,8 @@ import { type Clock, systemClock } from '../../../../src/lib/clock.ts';
 import type { FeedState, Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import type { UnitName } from '../../../../src/model/topology.ts';
 import { createLinks } from '../../../../src/observe/ssh/control.ts';
-import type { Calm } from '../../../../src/observe/systemd/calm.ts';
 import { encodeMessage, MESSAGE_TYPE } from '../../../../src/observe/systemd/dbus/message.ts';
+import type { SignalFeed } from '../../../../src/observe/systemd/signal-feed.ts';
 import { busFeed } from '../../../../src/observe/systemd/signals.ts';
 import { answer, type Exec, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
@@ -29,7 +29,7 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
   const units = new Map(UNITS.map((unit) => [unit, facts(unit)]));
   const moved: string[] = [];
   let looks = 0;
-  let calm: Calm | undefined;
+  let signalFeed: SignalFeed | undefined;
   const links = createLinks({
     nodes: [{ name: node, target: node }],
     ssh: { configFile, options: [], connectTimeoutMs: 3000, maxChannels: 1 },
@@ -52,8 +52,8 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
       looks += 1;
     },
     onReloaded: () => {},
-    onCalm: (now) => {
-      calm = now;
+    onSignalFeed: (now) => {
+      signalFeed = now;
     },
   });
   onTestFinished(async () => {
@@ -70,7 +70,7 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
       if (last?.state !== state) throw new Error(`the feed is ${JSON.stringify(last)}`);
       return last;
     }, 60_000);
-  return { feed, observed, units, moved, reaches, looks: () => looks, calm: () => calm };
+  return { feed, observed, units, moved, reaches, looks: () => looks, signalFeed: () => signalFeed };
 };
 
 describe('the bus feed of a demo node', () => {
@@ -187,12 +187,12 @@ describe('the bus feed of a hostile node', () => {
     );
   });
 
-  it('that falls silent confirms no calm, and fails', async () => {
-    const { reaches, calm } = await from((_command, channel) => channel.write(greeting()));
+  it('that falls silent confirms nothing, and fails', async () => {
+    const { reaches, signalFeed } = await from((_command, channel) => channel.write(greeting()));
     await reaches('live');
-    expect(await calm()?.confirm()).toBe(false);
+    expect(await signalFeed()?.confirm()).toBe(false);
     expect(await reaches('failed')).toMatchObject({ detail: 'the system bus does not answer' });
-    expect(calm()).toBeUndefined();
+    expect(signalFeed()).toBeUndefined();
   });
 
   it('that sends endless signals gives few observations a second, the newest state among them', async () => {

@@ -46,7 +46,7 @@ it.skipIf(inject('whyNoLab') !== '')(
     const question = await asked(screen, 'B', 'Run reboot on 3 nodes');
     expect(question).toMatch(/etcd now 3\/3 · during 2\/3 holds/);
     await sayYes(screen);
-    const end = () => at.audit().find(({ phase }) => phase === 'operation-end');
+    const end = () => at.audit().find(({ phase }) => phase === 'rollout-end');
     await expect.poll(end, { timeout: 240_000, interval: 500 }).toBeDefined();
     const endMs = Date.now();
     rmSync(writing);

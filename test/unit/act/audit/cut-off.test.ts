@@ -20,7 +20,7 @@ const record = (id: string, phase: string, fields: object = {}): string =>
     ...fields,
   });
 const begin = (fields: object = {}): string =>
-  record('rollout', 'operation-begin', { target: 'iam on 3 nodes', targets: ALL, batch: 2, ...fields });
+  record('rollout', 'rollout-begin', { target: 'iam on 3 nodes', targets: ALL, batch: 2, ...fields });
 const step = (target: string, outcome?: string): readonly string[] => [
   record(target, 'intent', { target }),
   ...(outcome === undefined ? [] : [record(target, 'outcome', { target, outcome })]),
@@ -36,8 +36,7 @@ it('names what a killed console has left, also the step that is not seen to have
 });
 
 it('tells a console that was closed from an operator who ended the rollout', () => {
-  const end = (fields: object): string =>
-    record('rollout', 'operation-end', { outcome: 'stopped', ...fields });
+  const end = (fields: object): string => record('rollout', 'rollout-end', { outcome: 'stopped', ...fields });
   expect(found([begin({ pid: ALIVE }), end({ left: true })])?.left).toEqual(ALL);
   expect(found([begin(), end({})])).toBeUndefined();
 });
@@ -52,7 +51,7 @@ it('says nothing of one that still runs, is of other nodes or another cluster, o
 it('is over when the rest was done one by one, or a later rollout has taken it over', () => {
   expect(found([begin(), ...ALL.flatMap((target) => step(target, 'succeeded'))])).toBeUndefined();
   expect(found([begin(), begin({ id: 'later', pid: ALIVE })])).toBeUndefined();
-  const refused = record('later', 'operation-end', { outcome: 'stopped' });
+  const refused = record('later', 'rollout-end', { outcome: 'stopped' });
   expect(found([begin(), begin({ id: 'later', pid: ALIVE }), refused])?.left).toEqual(ALL);
   expect(found([begin(), begin({ id: 'later', pid: ALIVE, verb: 'start' })])?.left).toEqual(ALL);
 });

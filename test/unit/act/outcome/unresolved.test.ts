@@ -114,7 +114,7 @@ describe('an unresolved action', () => {
     ['cancelled before anything was sent', { end: end('cancelled', 'nothing was sent') }, false],
     ['looked up already', { end: end('unknown', 'cannot tell', true) }, false],
     ['another cluster', { cluster: 'other' }, false],
-    ['no units, as of an operation', { units: [] }, false],
+    ['no units, as of a rollout', { units: [] }, false],
     ['too old', { atMs: LATER - 3_600_001 }, false],
   ])('is distinguished from other entries: %s', (_what, changes, is) => {
     expect(isUnresolved(entryOf(changes), HERE, LATER)).toBe(is);

@@ -19,15 +19,15 @@ const watching = () => {
   const abort = new AbortController();
   cleanups.push(() => abort.abort());
   const greens: boolean[] = [];
-  let nudges = 0;
+  let polls = 0;
   let ended: WatchEnd<RecoveryStatus> | 'cancelled' | undefined;
   const watched = { instance: 'fiberlb@node01', node: 'node01', unit: 'fiberlb.service' } as const;
   const end = watchRecovery({
     status: (sinceMs) => recoveryStatusOf(world.cluster(), { ...watched, sinceMs }),
     sinceMs: time.wallMs,
     subscribe: world.subscribe,
-    nudge: () => {
-      nudges += 1;
+    pollNow: () => {
+      polls += 1;
     },
     clock: { now: () => time.wallMs, monotonic: () => time.monotonicMs, served: () => time.monotonicMs },
     stableMs: STABLE_MS,
@@ -42,7 +42,7 @@ const watching = () => {
   return {
     end,
     greens,
-    nudges: () => nudges,
+    polls: () => polls,
     /** Lets time pass without a poll. */
     pass: (ms: number) => {
       time.wallMs += ms;
@@ -87,12 +87,12 @@ it('starts over when the clock is set back: earlier polls do not confirm the rec
 });
 
 it('requests the confirming poll instead of waiting for the next regular one', async () => {
-  const { end, poll, pass, greens, nudges } = watching();
+  const { end, poll, pass, greens, polls } = watching();
   poll();
   expect(greens.at(-1)).toBe(true);
-  const before = nudges();
+  const before = polls();
   pass(STABLE_MS);
-  await waitFor(() => expect(nudges()).toBeGreaterThan(before));
+  await waitFor(() => expect(polls()).toBeGreaterThan(before));
   poll();
   expect(await end).toMatchObject({ kind: 'recovered' });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { refusalsFor } from '../../../../src/act/plan/guard.ts';
-import type { Job } from '../../../../src/model/action.ts';
+import type { Action } from '../../../../src/model/action.ts';
 import { type Inventory, instanceId } from '../../../../src/model/inventory.ts';
 import type { NodeRights, ProbeResult } from '../../../../src/model/observation.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
@@ -10,7 +10,7 @@ const NOW = 1_800_000_000_000;
 
 const refusals = (
   world: World,
-  changes: { service?: string; node?: string; running?: readonly Job[]; rights?: NodeRights } = {},
+  changes: { service?: string; node?: string; running?: readonly Action[]; rights?: NodeRights } = {},
 ) => {
   const { service = 'fiberlb', node = 'node02', running = [], rights } = changes;
   const { inventory } = world;
@@ -35,7 +35,7 @@ const refusals = (
   });
 };
 
-const jobOn = (world: World, phase: Job['phase'], isOver = phase === 'watching'): Job => ({
+const jobOn = (world: World, phase: Action['phase'], isOver = phase === 'watching'): Action => ({
   ...(isOver ? { isOver } : {}),
   id: '1',
   plan: planRestart({

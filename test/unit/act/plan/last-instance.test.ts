@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { riskWords } from '../../../../src/act/plan/risk.ts';
-import { planOperation } from '../../../../src/act/rollout/plan.ts';
+import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { parseShow } from '../../../../src/observe/systemd/show.ts';
@@ -76,7 +76,7 @@ describe('the last working instance', () => {
     expect(plan('restart', 'own', cluster({ own: starting }))).not.toHaveProperty('typed');
     const targets = ['node01', 'node02'].map((node) => ({ kind: 'instance', service: 'own', node }) as const);
     const request = { verb: 'restart', targets, name: 'own', batch: 1 } as const;
-    expect(planOperation({ ...planning(cluster({}, { own: failed })), ...request })).not.toHaveProperty(
+    expect(planRollout({ ...planning(cluster({}, { own: failed })), ...request })).not.toHaveProperty(
       'typed',
     );
   });

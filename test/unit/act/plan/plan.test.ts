@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { saferThan } from '../../../../src/diagnose/next-steps/alternatives.ts';
-import type { Job, Plan } from '../../../../src/model/action.ts';
+import type { Action, Plan } from '../../../../src/model/action.ts';
 import { verbCommands, verbs } from '../../../../src/model/actions/verbs.ts';
 import type { InstanceId, Inventory } from '../../../../src/model/inventory.ts';
 import { expectedMs } from '../../../../src/model/topology/graph.ts';
@@ -150,7 +150,7 @@ describe('the plan of a restart', () => {
   });
 
   describe('while another restart has not ended', () => {
-    const beside = (world: World, instance: InstanceId, other: InstanceId, phase: Job['phase']): Plan =>
+    const beside = (world: World, instance: InstanceId, other: InstanceId, phase: Action['phase']): Plan =>
       planRestart({
         cluster: world.cluster(),
         instance,

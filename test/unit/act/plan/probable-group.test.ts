@@ -32,7 +32,7 @@ const clusterOf = (nodes: number, { dead = [], hung = [], suspended }: Faults = 
       return looked(
         seen(world, [
           { kind: 'link', node, link: { state: 'up', sinceMs: 0 } },
-          { kind: 'vitals', node, answer: { processes, addresses: [], unanswered: [] } },
+          { kind: 'processStats', node, answer: { processes, addresses: [], unanswered: [] } },
         ]),
         node,
         units,

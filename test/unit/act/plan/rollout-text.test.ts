@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { operationTitle } from '../../../../src/act/plan/rollout-text.ts';
-import { planOperation } from '../../../../src/act/rollout/plan.ts';
+import { rolloutTitle } from '../../../../src/act/plan/rollout-text.ts';
+import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import { instanceTarget } from '../../../helpers/plan-restart.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
@@ -10,7 +10,7 @@ const title = (name: string, instances: readonly InstanceId[]): string => {
   const { topology, inventory, cluster, facts, options } = sampleStore('quorum-lost').getState();
   const targets = instances.map(instanceTarget);
   const known = { topology, inventory, cluster, facts, options, sudo: true };
-  return operationTitle(planOperation({ verb: 'stop', targets, name, batch: 1, ...known }));
+  return rolloutTitle(planRollout({ verb: 'stop', targets, name, batch: 1, ...known }));
 };
 
 it('the title of a rollout counts the targets that have a command to run, unless all have one', () => {

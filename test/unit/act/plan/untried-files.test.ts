@@ -25,7 +25,7 @@ const clusterOf = ({ nodes = 2, needs = '[]', askedOf = 'now' }: Setting = {}): 
     { path: '/usr/bin/lb', role: 'program' },
   ] as const;
   const answer = { atMs: START, units: [{ unit: 'lb.service', invocation: askedOf, parts }] };
-  return judged(seen(running, [{ kind: 'makeup', node: 'node01', answer }]));
+  return judged(seen(running, [{ kind: 'manifest', node: 'node01', answer }]));
 };
 
 const restart = (cluster: Cluster) => planRestart({ cluster, sudo: false, instance: 'lb@node01' });

@@ -1,7 +1,7 @@
 /** Tests the plans of start, stop, reset-failed and the verbs for a whole node: their effects and refusals. */
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import type { ActionTarget, Job, Plan, Verb } from '../../../../src/model/action.ts';
+import type { Action, ActionTarget, Plan, Verb } from '../../../../src/model/action.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { QueuedJob, UnitFacts } from '../../../../src/model/observation.ts';
 import { healthyWorld, inventoryOf, topology } from '../world.ts';
@@ -25,7 +25,7 @@ type Given = {
   readonly services?: readonly string[];
   readonly jobs?: readonly QueuedJob[];
   readonly isSeen?: boolean;
-  readonly running?: readonly Job[];
+  readonly running?: readonly Action[];
 };
 
 const plan = (verb: Verb, target: ActionTarget, given: Given = {}): Plan => {
@@ -375,7 +375,7 @@ describe('a systemd job that has not ended', () => {
 });
 
 describe('a running action on another node', () => {
-  const away = (verb: Verb): Job => ({
+  const away = (verb: Verb): Action => ({
     id: '1',
     plan: {
       ...plan(verb, on('chainfire'), verb === 'start' ? { units: { 'chainfire.service': DEAD } } : {}),

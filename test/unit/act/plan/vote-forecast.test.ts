@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import { planOperation } from '../../../../src/act/rollout/plan.ts';
+import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import type { WrittenCheck } from '../../../../src/config/topology/schema.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
@@ -60,7 +60,7 @@ const plan = (world: World, node = 'node02', verb: Verb = 'restart'): Plan =>
   planAction({ ...planning(world), verb, target: targetOn(node) });
 const rollout = (world: World) => {
   const targets = ['node01', 'node02', 'node03'].map(targetOn);
-  return planOperation({ ...planning(world), verb: 'restart', targets, name: 'db', batch: 1 });
+  return planRollout({ ...planning(world), verb: 'restart', targets, name: 'db', batch: 1 });
 };
 
 const SIZE = '$[?@.isLearner != true]';

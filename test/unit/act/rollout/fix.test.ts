@@ -4,11 +4,11 @@ import { describe, expect, it } from 'vitest';
 import { changedSince } from '../../../../src/act/plan/changed.ts';
 import { causesLeft } from '../../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import { operationText } from '../../../../src/act/plan/rollout-text.ts';
+import { rolloutText } from '../../../../src/act/plan/rollout-text.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
 import { fixActions, planSeveral } from '../../../../src/act/rollout/fix.ts';
-import { createOperations } from '../../../../src/act/rollout/run.ts';
-import type { Job, Plan } from '../../../../src/model/action.ts';
+import { createRollouts } from '../../../../src/act/rollout/run.ts';
+import type { Action, Plan } from '../../../../src/model/action.ts';
 import { actionName } from '../../../../src/model/actions/action-name.ts';
 import { unitOn } from '../../../../src/model/lookup.ts';
 import { isUp } from '../../../../src/model/unit.ts';
@@ -34,7 +34,7 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
     wait(seconds);
     for (const listener of [...listeners]) listener();
   };
-  const execute = async (shown: Plan): Promise<Job> => {
+  const execute = async (shown: Plan): Promise<Action> => {
     const { verb, target, units, starts, commands } = shown;
     const fresh = planAction({ verb, target, cluster: state(), sudo: false });
     expect([...fresh.refusals, ...changedSince(shown, fresh, 0)]).toEqual([]);
@@ -51,20 +51,20 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
     return { id: actionName(shown), plan: shown, phase: 'done', startedAtMs: 0, outcome, words: outcome };
   };
   const now = (): number => state().atMs;
-  const operations = createOperations({
+  const rollouts = createRollouts({
     clusterName: 'test',
     cluster: state,
     subscribe: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    nudge: (node) => void (node === plan.targets[0]?.node && pass(2)),
+    pollNow: (node) => void (node === plan.targets[0]?.node && pass(2)),
     clock: { now, monotonic: now, served: now },
     audit: { write: async () => ({ ok: true }) },
-    onOperation: (operation) => said.push(operationText(operation)),
+    onRollout: (rollout) => said.push(rolloutText(rollout)),
     runner: { objections: () => [], execute },
   });
-  return { typed: plan.typed, sent, beside, said, ...(await operations.execute(plan)) };
+  return { typed: plan.typed, sent, beside, said, ...(await rollouts.execute(plan)) };
 };
 
 const expectShownOrder = ({ plan, sent, beside, steps, words }: Awaited<ReturnType<typeof fix>>): void => {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { type OperationInput, planOperation, TARGETS_MAX } from '../../../../src/act/rollout/plan.ts';
+import { planRollout, type RolloutInput, TARGETS_MAX } from '../../../../src/act/rollout/plan.ts';
 import type { ActionTarget } from '../../../../src/model/action.ts';
 import { type InstanceId, instanceId } from '../../../../src/model/inventory.ts';
-import type { OperationPlan } from '../../../../src/model/rollout.ts';
-import { operationEntries } from '../../../../src/views/confirm/operation-entries.ts';
+import type { RolloutPlan } from '../../../../src/model/rollout.ts';
+import { rolloutEntries } from '../../../../src/views/confirm/rollout-entries.ts';
 import { instanceTarget } from '../../../helpers/plan-restart.ts';
 import { splitBrain } from '../../../helpers/split-brain.ts';
 import { healthyWorld, inventoryOf, topology, type World } from '../world.ts';
@@ -13,9 +13,9 @@ const NOW = 1_800_000_000_000;
 const planned = (
   world: World,
   instances: readonly InstanceId[],
-  changes: Partial<OperationInput> = {},
-): OperationPlan =>
-  planOperation({
+  changes: Partial<RolloutInput> = {},
+): RolloutPlan =>
+  planRollout({
     verb: 'restart',
     targets: instances.map(instanceTarget),
     name: `${instances.length} marked`,
@@ -25,7 +25,7 @@ const planned = (
     ...changes,
   });
 
-const nodes = (plan: OperationPlan): readonly string[] => plan.steps.map((step) => step.plan.target.node);
+const nodes = (plan: RolloutPlan): readonly string[] => plan.steps.map((step) => step.plan.target.node);
 const allOf = (world: World, service: string): readonly InstanceId[] =>
   world.inventory.nodes.map(({ name }) => instanceId(service, name));
 
@@ -82,7 +82,7 @@ describe('the order of a rollout', () => {
     expect(nodes(plan)).toEqual(['node03', 'node02', 'node01']);
     expect(plan.steps.map(({ role }) => role)).toEqual(['alone', 'follower', 'leader']);
     expect(plan.why).toBe('the isolated leader before the others, the leader last');
-    const said = operationEntries({ plan }, { topology, cluster, facts: world.facts() }, 'full', 100).map(
+    const said = rolloutEntries({ plan }, { topology, cluster, facts: world.facts() }, 'full', 100).map(
       ({ text }) => text,
     );
     expect(said).toContain('1 node03 isolated leader  2 node02 follower  3 node01 leader, last');
@@ -226,12 +226,12 @@ describe('the refusal of a rollout', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = planned(world, ['fiberlb@node02'], { name: 'fiberlb on 1 node' });
     const running = { id: '1', plan, state: 'gate', steps: [], startedAtMs: NOW, words: '' } as const;
-    expect(planned(world, ['chainfire@node02'], { operations: [running] }).refusals).toEqual([
+    expect(planned(world, ['chainfire@node02'], { rollouts: [running] }).refusals).toEqual([
       'restart fiberlb on 1 node is still running',
     ]);
-    expect(planned(world, ['chainfire@node01'], { operations: [running] }).refusals).toEqual([]);
+    expect(planned(world, ['chainfire@node01'], { rollouts: [running] }).refusals).toEqual([]);
     const ended = { ...running, state: 'done' } as const;
-    expect(planned(world, ['chainfire@node02'], { operations: [ended] }).refusals).toEqual([]);
+    expect(planned(world, ['chainfire@node02'], { rollouts: [ended] }).refusals).toEqual([]);
   });
 
   it('is due to no targets, or to more than the maximum', () => {

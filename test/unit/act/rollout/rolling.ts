@@ -2,11 +2,11 @@
 
 import type { AuditRecord } from '../../../../src/act/audit/model.ts';
 import type { AuditResult } from '../../../../src/act/audit-file/audit.ts';
-import { planOperation } from '../../../../src/act/rollout/plan.ts';
-import { createOperations, type Operations } from '../../../../src/act/rollout/run.ts';
-import type { Job, JobOutcome, Plan } from '../../../../src/model/action.ts';
+import { planRollout } from '../../../../src/act/rollout/plan.ts';
+import { createRollouts, type Rollouts } from '../../../../src/act/rollout/run.ts';
+import type { Action, ActionOutcome, Plan } from '../../../../src/model/action.ts';
 import { instanceId, type NodeName } from '../../../../src/model/inventory.ts';
-import type { Operation, OperationPlan, OperationRequest } from '../../../../src/model/rollout.ts';
+import type { Rollout, RolloutPlan, RolloutRequest } from '../../../../src/model/rollout.ts';
 import { healthyWorld, inventoryOf, type World } from '../world.ts';
 
 const START = 1_800_000_000_000;
@@ -14,16 +14,13 @@ const SNAPSHOT_MS = 2000;
 
 export type Rolling = {
   readonly world: World;
-  readonly operations: Operations;
-  readonly plan: (
-    batch?: number,
-    other?: Partial<Pick<OperationRequest, 'verb' | 'targets'>>,
-  ) => OperationPlan;
+  readonly rollouts: Rollouts;
+  readonly plan: (batch?: number, other?: Partial<Pick<RolloutRequest, 'verb' | 'targets'>>) => RolloutPlan;
   /** In the order in which they were restarted. */
   readonly restarted: NodeName[];
   readonly records: AuditRecord[];
   /** The reported states of the rollout, the newest last. */
-  readonly told: Operation[];
+  readonly told: Rollout[];
   /** Members that are down. */
   readonly down: Set<NodeName>;
   readonly leader: () => NodeName | undefined;
@@ -40,7 +37,7 @@ export type RollingOptions = {
   /** These members lead whenever they are up, whatever `elect` returns. */
   readonly rivals?: readonly NodeName[];
   /** How the restart of a member ends; `succeeded` by default. */
-  readonly outcome?: (node: NodeName) => JobOutcome;
+  readonly outcome?: (node: NodeName) => ActionOutcome;
   /** Called before each restart. */
   readonly onRestart?: (node: NodeName) => void;
   /** Called before each poll, except the first two. */
@@ -89,9 +86,9 @@ export const rolling = ({
 
   const restarted: NodeName[] = [];
   const records: AuditRecord[] = [];
-  const told: Operation[] = [];
-  const job = (plan: Plan, end: JobOutcome): Job => ({
-    id: `job ${plan.target.node}`,
+  const told: Rollout[] = [];
+  const action = (plan: Plan, end: ActionOutcome): Action => ({
+    id: `action ${plan.target.node}`,
     plan,
     phase: 'done',
     startedAtMs: nowMs,
@@ -101,11 +98,11 @@ export const rolling = ({
   });
   const breathe = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   let awaitsFirstPoll = false;
-  const operations = createOperations({
+  const rollouts = createRollouts({
     clusterName: 'test',
     cluster: world.cluster,
     subscribe: world.subscribe,
-    nudge: () => {
+    pollNow: () => {
       if (awaitsFirstPoll) return;
       awaitsFirstPoll = true;
       setImmediate(() => {
@@ -120,7 +117,7 @@ export const rolling = ({
         return audited(record);
       },
     },
-    onOperation: (operation) => told.push(operation),
+    onRollout: (rollout) => told.push(rollout),
     runner: {
       objections: () => refuses,
       execute: async (plan) => {
@@ -135,13 +132,13 @@ export const rolling = ({
         if (end === 'succeeded') down.delete(node);
         look();
         look();
-        return job(plan, end);
+        return action(plan, end);
       },
     },
   });
   begun = {
     world,
-    operations,
+    rollouts,
     restarted,
     records,
     told,
@@ -150,7 +147,7 @@ export const rolling = ({
     votes: () => up().length,
     look,
     plan: (batch = 1, other = {}) =>
-      planOperation({
+      planRollout({
         verb: 'restart',
         targets: names.map((node) => ({ kind: 'instance', service: 'chainfire', node })),
         name: `chainfire on ${nodes} nodes`,

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Operation } from '../../../../src/model/rollout.ts';
+import type { Rollout } from '../../../../src/model/rollout.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { type Rolling, rolling } from './rolling.ts';
 
 const states = ({ told }: Rolling): readonly string[] => told.map(({ state }) => state);
-const until = async (cluster: Rolling, holds: (operation: Operation) => boolean): Promise<Operation> => {
+const until = async (cluster: Rolling, holds: (rollout: Rollout) => boolean): Promise<Rollout> => {
   for (;;) {
     const found = cluster.told.findLast(holds);
     if (found !== undefined) return found;
@@ -16,11 +16,11 @@ const until = async (cluster: Rolling, holds: (operation: Operation) => boolean)
 describe('a rolling restart', () => {
   it('restarts one member after the other, the leader last, and says how long it took', async () => {
     const cluster = rolling({ nodes: 3 });
-    const ended = await cluster.operations.execute(cluster.plan());
+    const ended = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
     expect(ended.state).toBe('done');
     expect(ended.words).toMatch(/^3 of 3 done in 0:\d\d$/u);
-    expect(cluster.operations.running()).toEqual([]);
+    expect(cluster.rollouts.running()).toEqual([]);
   });
 
   it('checks who leads before each step, and reports where the leader moved', async () => {
@@ -33,7 +33,7 @@ describe('a rolling restart', () => {
         return before !== undefined && up.includes(before) ? before : up[0];
       },
     });
-    const ended = await cluster.operations.execute(cluster.plan());
+    const ended = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node01', 'node03']);
     const last = ended.steps[2];
     expect(last).toMatchObject({ role: 'leader', note: 'leader moved to node01' });
@@ -45,7 +45,7 @@ describe('a rolling restart', () => {
       nodes: 3,
       outcome: (node) => (node === 'node03' ? 'not-healthy' : 'succeeded'),
     });
-    const ended = await cluster.operations.execute(cluster.plan());
+    const ended = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node03']);
     expect(ended.state).toBe('stopped');
     expect(ended.words).toBe(
@@ -56,7 +56,7 @@ describe('a rolling restart', () => {
 
   it('continues in a group that has two leaders throughout', async () => {
     const cluster = rolling({ nodes: 3, rivals: ['node01', 'node03'] });
-    const ended = await cluster.operations.execute(cluster.plan());
+    const ended = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.world.cluster().instances.get('chainfire@node03')?.split).toBe('two-leaders');
     expect(ended.words).toMatch(/^3 of 3 done in /u);
     expect([...cluster.restarted].toSorted()).toEqual(['node01', 'node02', 'node03']);
@@ -76,7 +76,7 @@ describe('a rolling restart', () => {
       },
       onRestart: (node) => node === 'node03' && atSecond.push(flapping.votes()),
     });
-    const ended = await flapping.operations.execute(flapping.plan());
+    const ended = await flapping.rollouts.execute(flapping.plan());
     expect(atSecond).toEqual([3]);
     expect(ended.state).toBe('done');
     expect(states(flapping)).toContain('gate');
@@ -91,7 +91,7 @@ describe('a rolling restart', () => {
         if (looks === 4) down.add('node02');
       },
     });
-    const ended = await cluster.operations.execute(cluster.plan());
+    const ended = await cluster.rollouts.execute(cluster.plan());
     expect(ended.words).toBe(
       'stopped after 2 m of waiting for quorum 3/3: chainfire has 2; done node02; not started node03, node01 (leader)',
     );
@@ -100,7 +100,7 @@ describe('a rolling restart', () => {
 
   it('runs nothing and writes no record when its first step would be refused', async () => {
     const cluster = rolling({ nodes: 3, refuses: ['read-only: nothing is changed from this console'] });
-    const ended = await cluster.operations.execute(cluster.plan());
+    const ended = await cluster.rollouts.execute(cluster.plan());
     expect(ended).toMatchObject({
       state: 'stopped',
       words: 'nothing ran: read-only: nothing is changed from this console',
@@ -111,12 +111,12 @@ describe('a rolling restart', () => {
 
   it('writes its own audit records before and after its steps', async () => {
     const cluster = rolling({ nodes: 3 });
-    const ended = await cluster.operations.execute(cluster.plan());
+    const ended = await cluster.rollouts.execute(cluster.plan());
     const common = { id: ended.id, verb: 'restart', target: 'chainfire on 3 nodes', batch: 1 };
     const targets = ['chainfire@node02', 'chainfire@node03', 'chainfire@node01'];
     expect(cluster.records).toMatchObject([
-      { phase: 'operation-begin', ...common, targets },
-      { phase: 'operation-end', ...common, targets, outcome: 'done', words: ended.words },
+      { phase: 'rollout-begin', ...common, targets },
+      { phase: 'rollout-end', ...common, targets, outcome: 'done', words: ended.words },
     ]);
   });
 });
@@ -126,11 +126,11 @@ describe('the end of a rollout that cannot be audited', () => {
     const cluster = rolling({
       nodes: 3,
       audited: ({ phase }) =>
-        phase === 'operation-end'
+        phase === 'rollout-end'
           ? { ok: false, problem: 'the disk is full', remedy: 'free it' }
           : { ok: true },
     });
-    const ended = await cluster.operations.execute(cluster.plan());
+    const ended = await cluster.rollouts.execute(cluster.plan());
     expect(ended.words).toMatch(/^3 of 3 done in .* \(not in the audit: the disk is full\)$/u);
     expect(cluster.told.at(-1)).toEqual(ended);
   });
@@ -143,9 +143,9 @@ describe('a running rollout', () => {
   const services = ['chainfire', 'flaredb', 'iam', 'fiberlb'];
 
   it('drops steps of the current batch that wait for their node when it is aborted', async () => {
-    const cluster = rolling({ nodes: 3, services, onRestart: () => cluster.operations.abort(id()) });
-    const id = (): string => cluster.operations.running()[0]?.id ?? '';
-    const ended = await cluster.operations.execute(cluster.plan(2, onOneNode));
+    const cluster = rolling({ nodes: 3, services, onRestart: () => cluster.rollouts.abort(id()) });
+    const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
+    const ended = await cluster.rollouts.execute(cluster.plan(2, onOneNode));
     expect(cluster.restarted).toEqual(['node01']);
     expect(ended).toMatchObject({
       state: 'stopped',
@@ -157,13 +157,13 @@ describe('a running rollout', () => {
     const cluster = rolling({
       nodes: 3,
       services,
-      onRestart: () => cluster.restarted.length === 0 && cluster.operations.pause(id()),
+      onRestart: () => cluster.restarted.length === 0 && cluster.rollouts.pause(id()),
     });
-    const id = (): string => cluster.operations.running()[0]?.id ?? '';
-    const done = cluster.operations.execute(cluster.plan(2, onOneNode));
+    const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
+    const done = cluster.rollouts.execute(cluster.plan(2, onOneNode));
     await until(cluster, ({ state, endedAtMs }) => state === 'paused' || endedAtMs !== undefined);
     expect(cluster.restarted).toEqual(['node01']);
-    cluster.operations.resume(id());
+    cluster.rollouts.resume(id());
     expect(await done).toMatchObject({ state: 'done' });
     expect(cluster.restarted).toEqual(['node01', 'node01']);
   });
@@ -171,23 +171,23 @@ describe('a running rollout', () => {
   it('pauses after the present step, and continues when resumed', async () => {
     const cluster = rolling({
       nodes: 3,
-      onRestart: (node) => node === 'node02' && cluster.operations.pause(id()),
+      onRestart: (node) => node === 'node02' && cluster.rollouts.pause(id()),
     });
-    const id = (): string => cluster.operations.running()[0]?.id ?? '';
-    const done = cluster.operations.execute(cluster.plan());
+    const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
+    const done = cluster.rollouts.execute(cluster.plan());
     const paused = await until(cluster, ({ state }) => state === 'paused');
     expect(paused).toMatchObject({ words: 'paused; node03 next', asked: 'pause' });
     for (let looks = 0; looks < 5; looks += 1) cluster.look();
     expect(cluster.restarted).toEqual(['node02']);
-    cluster.operations.resume(id());
+    cluster.rollouts.resume(id());
     expect(await done).toMatchObject({ state: 'done' });
     expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
   });
 
   it('ends after the present step when it is aborted', async () => {
-    const cluster = rolling({ nodes: 3, onRestart: () => cluster.operations.abort(id()) });
-    const id = (): string => cluster.operations.running()[0]?.id ?? '';
-    const ended = await cluster.operations.execute(cluster.plan());
+    const cluster = rolling({ nodes: 3, onRestart: () => cluster.rollouts.abort(id()) });
+    const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
+    const ended = await cluster.rollouts.execute(cluster.plan());
     expect(ended).toMatchObject({
       state: 'stopped',
       words: 'aborted; done node02; not started node03, node01 (leader)',
@@ -196,18 +196,18 @@ describe('a running rollout', () => {
   });
 
   it('ends when the console closes during a pause, and ignores a pause in its last step', async () => {
-    const cluster = rolling({ nodes: 3, onRestart: () => cluster.operations.pause(id()) });
-    const id = (): string => cluster.operations.running()[0]?.id ?? '';
-    const done = cluster.operations.execute(cluster.plan());
+    const cluster = rolling({ nodes: 3, onRestart: () => cluster.rollouts.pause(id()) });
+    const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
+    const done = cluster.rollouts.execute(cluster.plan());
     await until(cluster, ({ state }) => state === 'paused');
-    await cluster.operations.close();
+    await cluster.rollouts.close();
     expect((await done).words).toMatch(/^aborted; done node02/u);
 
     const last = rolling({
       nodes: 3,
-      onRestart: (node) => node === 'node01' && last.operations.pause(last.operations.running()[0]?.id ?? ''),
+      onRestart: (node) => node === 'node01' && last.rollouts.pause(last.rollouts.running()[0]?.id ?? ''),
     });
-    expect(await last.operations.execute(last.plan())).toMatchObject({ state: 'done' });
+    expect(await last.rollouts.execute(last.plan())).toMatchObject({ state: 'done' });
   });
 });
 
@@ -251,7 +251,7 @@ describe('a rolling restart of any group', () => {
           });
           const plan = cluster.plan();
           fc.pre(plan.typed === undefined && plan.refusals.length === 0);
-          const ended = await cluster.operations.execute(plan);
+          const ended = await cluster.rollouts.execute(plan);
           expect(['done', 'stopped']).toContain(ended.state);
         },
       ),

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { AuditRecord } from '../../../../src/act/audit/model.ts';
 import type { AuditResult } from '../../../../src/act/audit-file/audit.ts';
 import { type ChildEnd, createShells, type ShellsOptions } from '../../../../src/act/run/shell.ts';
-import type { ShellWay } from '../../../../src/observe/ssh/types.ts';
+import type { ShellRoute } from '../../../../src/observe/ssh/types.ts';
 
-const way: ShellWay = { ok: true, words: ['ssh', '-tt', '--', 'node02'], lost: async () => undefined };
+const way: ShellRoute = { ok: true, words: ['ssh', '-tt', '--', 'node02'], lost: async () => undefined };
 
 /** Creates shells that list their audit records and child processes in order. */
 const bench = (change: Partial<ShellsOptions> = {}, end: ChildEnd = { kind: 'exited', code: 0 }) => {
@@ -82,7 +82,7 @@ describe('a shell', () => {
     expect((await open()).text).toMatch(/ended \(0\).*not in the audit: the disk is full/);
   });
 
-  it.each<[string, ChildEnd, ShellWay, RegExp]>([
+  it.each<[string, ChildEnd, ShellRoute, RegExp]>([
     [
       'its connection',
       { kind: 'exited', code: 255 },

@@ -1,10 +1,10 @@
-/** An operator who comes late: what the audit tells, and how the jobs view shows it. */
+/** An operator who comes late: what the audit tells, and how the actions view shows it. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { earlierActs, earlierTrouble } from '../../../../src/commands/console/earlier.ts';
-import { JobsView } from '../../../../src/views/jobs/jobs-view.tsx';
+import { ActionsView } from '../../../../src/views/actions/actions-view.tsx';
 import { textOf } from '../../../helpers/mount.tsx';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 
@@ -36,7 +36,7 @@ const written = (id: string, time: string, outcome: string, more: object = {}): 
   return [intent, end].map((record) => `${JSON.stringify({ ...record, ...more })}\n`).join('');
 };
 
-test('sees in the jobs view what was done in the last hours, by whom, and whether it worked', async () => {
+test('sees in the actions view what was done in the last hours, by whom, and whether it worked', async () => {
   const file = join(directory, 'audit.jsonl');
   const old = new Date(NOON - 13 * 3_600_000).toISOString();
   const records = [
@@ -44,7 +44,7 @@ test('sees in the jobs view what was done in the last hours, by whom, and whethe
     written('first', '09:10', 'failed'),
     written('other', '09:20', 'succeeded', { cluster: 'test' }),
     written('second', '09:30', 'succeeded'),
-    written('step', '09:40', 'succeeded', { operation: 'rollout' }),
+    written('step', '09:40', 'succeeded', { rollout: 'rollout' }),
     written('own', '12:10', 'succeeded'),
   ];
   writeFileSync(file, records.join(''));
@@ -54,7 +54,7 @@ test('sees in the jobs view what was done in the last hours, by whom, and whethe
   const store = sampleStore('healthy');
   store.dispatch({ kind: 'earlier-acts', acts });
   const shown = (columns: number, rows = 10): readonly string[] => {
-    const text = textOf(<JobsView />, store.getState(), { columns, rows });
+    const text = textOf(<ActionsView />, store.getState(), { columns, rows });
     return text
       .trimEnd()
       .split('\n')

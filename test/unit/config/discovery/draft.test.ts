@@ -3,7 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { describe as describeCluster } from '../../../../src/config/discovery/describe.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
 import { parseSockets, parseUnits, parseUserUnits } from '../../../../src/config/discovery/node-answers.ts';
-import { type Found, nodeEntries, topologyText } from '../../../../src/config/discovery/write-files.ts';
+import {
+  type DiscoveryResult,
+  nodeEntries,
+  topologyText,
+} from '../../../../src/config/discovery/write-files.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { shop } from './shop.ts';
 
@@ -117,7 +121,7 @@ describe('the services of a cluster that nobody described', () => {
         ['nginx', 8080],
         ['patroni', 8008],
       ].map(([name, port]) => [name, [{ check: { id: 'port', kind: 'tcp', port }, source: '' }]] as const),
-    ) as Found['checks'];
+    ) as DiscoveryResult['checks'];
     const servicesWith = (change: (text: string) => string) =>
       nodeEntries({
         ...found(shop((text, node) => (node === 'node02' ? change(text) : text))),

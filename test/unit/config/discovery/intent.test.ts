@@ -8,7 +8,7 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import { describe as describeCluster } from '../../../../src/config/discovery/describe.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
 import { parseUnits } from '../../../../src/config/discovery/node-answers.ts';
-import type { Found } from '../../../../src/config/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../../../src/config/discovery/write-files.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { mainServices } from '../../../../src/model/topology/graph.ts';
 import { treeRowsOf } from '../../../../src/state/rows.ts';
@@ -20,7 +20,7 @@ const answer = readFileSync(
   'utf8',
 );
 
-const topologyOf = (text = answer, checks: Found['checks'] = new Map()) => {
+const topologyOf = (text = answer, checks: DiscoveryResult['checks'] = new Map()) => {
   const nodes = [{ node: 'node01', address: 'node01', units: parseUnits(text) ?? [] }];
   return describeCluster({ draft: draftOf(nodes), nodes, checks, silent: [] }).topology;
 };

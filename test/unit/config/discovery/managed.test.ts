@@ -4,7 +4,7 @@ import { describe } from '../../../../src/config/discovery/describe.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
 import { type Memory, withMemory } from '../../../../src/config/discovery/memory.ts';
 import { parseUnits } from '../../../../src/config/discovery/node-answers.ts';
-import type { Found } from '../../../../src/config/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../../../src/config/discovery/write-files.ts';
 
 const block = (name: string, ...lines: readonly string[]): string =>
   [`Id=${name}.service`, 'LoadState=loaded', 'ActiveState=active', 'Type=simple', ...lines, ''].join('\n');
@@ -17,7 +17,7 @@ const held = (name: string): string =>
   );
 
 /** Pacemaker runs on ash and birch, and `onAsh` beside it. */
-const found = (onAsh: readonly string[], manager = 'pacemaker'): Found => {
+const found = (onAsh: readonly string[], manager = 'pacemaker'): DiscoveryResult => {
   const blocks = { ash: [enabled(manager), ...onAsh], birch: [enabled(manager)], cedar: [enabled('mail')] };
   const nodes = Object.entries(blocks).map(([node, own]) => ({
     node,
@@ -27,7 +27,7 @@ const found = (onAsh: readonly string[], manager = 'pacemaker'): Found => {
   return { draft: draftOf(nodes), nodes, checks: new Map(), silent: [] };
 };
 
-const nodesOf = (service: string, now: Found, memory?: Memory): readonly string[] =>
+const nodesOf = (service: string, now: DiscoveryResult, memory?: Memory): readonly string[] =>
   describe(withMemory(now, memory, 0).found).nodes.flatMap(({ name, services }) =>
     services?.includes(service) ? [name] : [],
   );

@@ -8,13 +8,13 @@ import { describe } from '../../../../src/config/discovery/describe.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
 import { type Memory, memorySchema, withMemory } from '../../../../src/config/discovery/memory.ts';
 import { remember } from '../../../../src/config/discovery/memory-file.ts';
-import type { Found } from '../../../../src/config/discovery/write-files.ts';
+import type { DiscoveryResult } from '../../../../src/config/discovery/write-files.ts';
 import { shop } from './shop.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
 /** Each service has a check of its first port. */
-const found = (change?: Parameters<typeof shop>[0], silent: readonly string[] = []): Found => {
+const found = (change?: Parameters<typeof shop>[0], silent: readonly string[] = []): DiscoveryResult => {
   const all = shop(change);
   const nodes = all.filter(({ node }) => !silent.includes(node));
   const draft = draftOf(nodes);
@@ -49,7 +49,7 @@ const stopped = (unit: string) => (text: string) =>
 const seenOnce = () => {
   const home = mkdtempSync(join(tmpdir(), 'pt-memory-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
-  const run = (now: Found, atMs = 0, clusterId = 'shop') => {
+  const run = (now: DiscoveryResult, atMs = 0, clusterId = 'shop') => {
     const { topology, nodes } = describe(
       remember(now, { env: { XDG_STATE_HOME: home }, cwd: home, home }, atMs, clusterId),
     );

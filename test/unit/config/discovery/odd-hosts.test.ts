@@ -8,7 +8,11 @@ import {
   parseSockets,
   parseUnits,
 } from '../../../../src/config/discovery/node-answers.ts';
-import { configurationText, type Found, nodeEntries } from '../../../../src/config/discovery/write-files.ts';
+import {
+  configurationText,
+  type DiscoveryResult,
+  nodeEntries,
+} from '../../../../src/config/discovery/write-files.ts';
 
 type Properties = Readonly<Record<string, string | number>>;
 
@@ -144,11 +148,14 @@ describe('a closed connection', () => {
 });
 
 describe('a service with other ports on other nodes', () => {
-  const chosen = (...ports: readonly number[]): Found['checks'] =>
+  const chosen = (...ports: readonly number[]): DiscoveryResult['checks'] =>
     new Map([
       ['web', ports.map((port) => ({ check: { id: `port-${port}`, kind: 'tcp', port }, source: '' }))],
     ]);
-  const found = (checks: Found['checks'], ...ports: readonly (readonly number[])[]): Found => {
+  const found = (
+    checks: DiscoveryResult['checks'],
+    ...ports: readonly (readonly number[])[]
+  ): DiscoveryResult => {
     const nodes = ports.map((own, index) => host(index + 1, { web: {} }, listens('web', ...own)));
     return { draft: draftOf(nodes), nodes, checks, silent: [] };
   };

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { questionsAbout } from '../../../../src/diagnose/clues/questions.ts';
 import { nextSteps } from '../../../../src/diagnose/clues/steps.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
-import type { Connection, Inquired, Inquiry, Socket } from '../../../../src/model/inquiry.ts';
+import type { Connection, Diagnostics, Socket, UnitDiagnostics } from '../../../../src/model/diagnostics.ts';
 import type { ProbeFailureKind, UnitFacts } from '../../../../src/model/observation.ts';
 import { noServer, shop } from '../shop.ts';
 import { type Answers, fail, judged, looked, rounds, seen, unit, type World, worldOf } from '../world.ts';
@@ -34,12 +34,17 @@ const failing =
   ({ instance }, atMs) =>
     instance === id ? fail(atMs, kind) : undefined;
 
-const told = (world: World, one: Partial<Inquired>, names: Inquiry['names'] = [], node = 'node02'): World => {
+const told = (
+  world: World,
+  one: Partial<UnitDiagnostics>,
+  names: Diagnostics['names'] = [],
+  node = 'node02',
+): World => {
   const instances = [{ service: 'nginx', atMs: world.nowMs, invocation: 'a1', tries: [], ...one }];
-  return seen(world, [{ kind: 'inquiry', node, answer: { instances, names } }]);
+  return seen(world, [{ kind: 'diagnostics', node, answer: { instances, names } }]);
 };
 
-const at = (more: Partial<Socket> = {}): Partial<Inquired> => ({
+const at = (more: Partial<Socket> = {}): Partial<UnitDiagnostics> => ({
   sockets: [{ port: 8080, protocol: 'tcp', waiting: 0, uid: 0, unit: 'nginx.service', ...more }],
 });
 
@@ -112,12 +117,12 @@ test('a name is missed only if another node resolves it', () => {
 });
 
 test('a slow link explains the timeouts of its node', () => {
-  const vitals = NODES.map((node) => ({
-    kind: 'vitals' as const,
+  const processStats = NODES.map((node) => ({
+    kind: 'processStats' as const,
     node,
     answer: { processes: [], addresses: [], unanswered: [], ...(node === 'node02' && { roundTripMs: 1000 }) },
   }));
-  expect(story(seen(silent, vitals)).slice(1)).toEqual(['measure the link to node02: ping, mtr']);
+  expect(story(seen(silent, processStats)).slice(1)).toEqual(['measure the link to node02: ping, mtr']);
 });
 
 test('a filtered port comes before the two leaders that follow from it', () => {
@@ -163,10 +168,10 @@ test('a refusal, where it listens on another port', () => {
 });
 
 test('a slow link does not explain the same service on another node', () => {
-  const vitals = NODES.map((node) => ({
-    kind: 'vitals' as const,
+  const processStats = NODES.map((node) => ({
+    kind: 'processStats' as const,
     node,
     answer: { processes: [], addresses: [], unanswered: [], ...(node === 'node03' && { roundTripMs: 1000 }) },
   }));
-  expect(story(seen(silent, vitals))).toContain('restart nginx on node02');
+  expect(story(seen(silent, processStats))).toContain('restart nginx on node02');
 });

@@ -28,7 +28,7 @@ const clusterOf = (changes: readonly Change[], nodes = NODES, times: Partial<Uni
   const broken = rounds(well, 3, silentOn(...NODES.map((node) => `iam@${node}`)));
   const answer = changes.map((change) => ({ ...change, atMs: well.nowMs + 2000 + change.atMs }));
   const parts = [{ path: '/usr/bin/authd', role: 'program' }] as const;
-  const makeup = {
+  const manifest = {
     atMs: broken.nowMs,
     units: [{ unit: 'iam.service', parts, package: { name: 'auth', version: '2' } }],
   };
@@ -37,7 +37,7 @@ const clusterOf = (changes: readonly Change[], nodes = NODES, times: Partial<Uni
       NODES.reduce((world, node) => looked(world, node, [failed], 9_000_000), broken),
       nodes.flatMap((node) => [
         { kind: 'changes', node, answer: { atMs: broken.nowMs, hasJournal: true, changes: answer } } as const,
-        { kind: 'makeup', node, answer: makeup } as const,
+        { kind: 'manifest', node, answer: manifest } as const,
       ]),
     ),
   );

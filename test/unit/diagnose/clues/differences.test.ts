@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { differenceText } from '../../../../src/diagnose/clues/differences.ts';
 import { unitOn } from '../../../../src/model/lookup.ts';
-import type { Part, UnitMakeup } from '../../../../src/model/makeup.ts';
+import type { Part, UnitManifest } from '../../../../src/model/manifest.ts';
 import { failed, NOW_MS, sampleStore } from '../../../helpers/sample-cluster.ts';
 
-type Made = (Partial<UnitMakeup> & { atMs?: number }) | undefined;
+type Made = (Partial<UnitManifest> & { atMs?: number }) | undefined;
 
-/** The clue when fiberlb fails on node03. A node without a makeup has not answered. */
+/** The clue when fiberlb fails on node03. A node without a manifest has not answered. */
 const clue = (...made: readonly Made[]): string | undefined => {
   const store = sampleStore('healthy');
   const checks = [...store.getState().facts.checks.keys()].filter((id) => id.startsWith('fiberlb@node03'));
@@ -25,7 +25,7 @@ const clue = (...made: readonly Made[]): string | undefined => {
       atMs: one?.atMs ?? NOW_MS + 4,
       units: [{ unit: 'fiberlb.service', invocation, parts: [], ...one }],
     };
-    return one ? [{ kind: 'makeup', node, answer } as const] : [];
+    return one ? [{ kind: 'manifest', node, answer } as const] : [];
   });
   store.dispatch({ kind: 'observed', nowMs: NOW_MS + 4, observations });
   const { cluster } = store.getState();

@@ -6,7 +6,7 @@ import { startWarning } from '../../../../src/diagnose/next-steps/start-warnings
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import type { Change } from '../../../../src/model/change.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
-import type { UnitMakeup } from '../../../../src/model/makeup.ts';
+import type { UnitManifest } from '../../../../src/model/manifest.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { topologyOf } from '../shop.ts';
 import { activeFor, judged, looked, nodeName, START, seen, unit, worldOf } from '../world.ts';
@@ -15,19 +15,19 @@ const topology = topologyOf(
   '{ name: x, services: [{ name: web, unit: web.service, impact: [{ severity: lost, text: No pages }] }] }',
 );
 
-type Node = { unit?: Partial<UnitFacts>; makeup?: Partial<UnitMakeup>; changes?: readonly Change[] };
+type Node = { unit?: Partial<UnitFacts>; manifest?: Partial<UnitManifest>; changes?: readonly Change[] };
 
 const clusterOf = (...nodes: readonly Node[]): Cluster =>
   judged(
     nodes.reduce(
-      (world, { unit: facts, makeup, changes = [] }, index) => {
+      (world, { unit: facts, manifest, changes = [] }, index) => {
         const node = nodeName(index + 1);
         return seen(looked(world, node, [unit('web', activeFor(600_000, 0, facts))]), [
           { kind: 'link', node, link: { state: 'up', sinceMs: START } },
           {
-            kind: 'makeup',
+            kind: 'manifest',
             node,
-            answer: { atMs: START, units: [{ unit: 'web.service', parts: [], ...makeup }] },
+            answer: { atMs: START, units: [{ unit: 'web.service', parts: [], ...manifest }] },
           },
           { kind: 'changes', node, answer: { atMs: START, hasJournal: true, changes } },
         ]);
@@ -48,20 +48,20 @@ const restart = (cluster: Cluster) =>
 const failed = { active: 'failed', sub: 'failed', result: 'exit-code' };
 const program = (hash?: string) => ({ parts: [{ path: '/bin/web', role: 'program' as const, hash }] });
 const inOpt: Node = {
-  makeup: { parts: [{ path: '/opt/web.conf', role: 'configuration', changedMs: START - 9000 }] },
+  manifest: { parts: [{ path: '/opt/web.conf', role: 'configuration', changedMs: START - 9000 }] },
 };
 const edited = (agoMs: number, hash?: string): Node => ({
-  makeup: { parts: [{ path: '/etc/web.conf', role: 'configuration', hash }] },
+  manifest: { parts: [{ path: '/etc/web.conf', role: 'configuration', hash }] },
   changes: [{ kind: 'file', path: '/etc/web.conf', atMs: START - agoMs }],
 });
 
 describe('a file with which a peer fails to start', () => {
   const replaced = {
-    makeup: { parts: program('a1').parts.map((part) => ({ ...part, isNewer: true as const })) },
+    manifest: { parts: program('a1').parts.map((part) => ({ ...part, isNewer: true as const })) },
   };
 
   test('is a warning in the row, under the cause and in the question, and a yes is not enough', () => {
-    const cluster = clusterOf(replaced, { unit: failed, makeup: program('a1') });
+    const cluster = clusterOf(replaced, { unit: failed, manifest: program('a1') });
     const warning = 'will not start again: node02 fails with the same new web';
     expect(rowOf(cluster)).toBe(warning);
     expect(cluster.causes.flatMap((cause) => cluesOf(cause, cluster))).toContainEqual({
@@ -69,9 +69,11 @@ describe('a file with which a peer fails to start', () => {
       text: `web on node01 ${warning}`,
     });
     expect(startWarning([restart(cluster)], cluster)).toBe(`web on node01: ${warning}`);
-    expect(restart(clusterOf(replaced, { unit: failed, makeup: program('a1') }, replaced)).typed).toBe('web');
+    expect(restart(clusterOf(replaced, { unit: failed, manifest: program('a1') }, replaced)).typed).toBe(
+      'web',
+    );
     expect(
-      restart(clusterOf(replaced, { unit: failed, makeup: program('b2') }, replaced)).typed,
+      restart(clusterOf(replaced, { unit: failed, manifest: program('b2') }, replaced)).typed,
     ).toBeUndefined();
   });
 
@@ -83,7 +85,7 @@ describe('a file with which a peer fails to start', () => {
       false,
     ],
     ['no hash, and the same time', [edited(9000), { ...edited(20_000), unit: failed }], true],
-    ['a file that only the makeup dates', [inOpt, { ...inOpt, unit: failed }], true],
+    ['a file that only the manifest dates', [inOpt, { ...inOpt, unit: failed }], true],
     ['no hash, and another time', [edited(9000), { ...edited(900_000), unit: failed }], false],
     ['a process that is newer', [edited(900_000, 'a1'), { ...edited(9000, 'a1'), unit: failed }], false],
     [
@@ -97,11 +99,11 @@ describe('a file with which a peer fails to start', () => {
 });
 
 test('a program that is gone is a note in the header', () => {
-  const { headline } = clusterOf({ makeup: { ...program(), isProgramMissing: true } }, {});
+  const { headline } = clusterOf({ manifest: { ...program(), isProgramMissing: true } }, {});
   expect(headline.cause).toBe('web on node01 · will not start again: /bin/web is gone');
   const asked = seen(looked(worldOf(1, undefined, topology), 'node01', [unit('web', { invocation: 'a' })]), [
     {
-      kind: 'makeup',
+      kind: 'manifest',
       node: 'node01',
       answer: {
         atMs: START,

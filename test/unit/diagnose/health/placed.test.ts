@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
 import { fixActions } from '../../../../src/act/rollout/fix.ts';
-import { planOperation } from '../../../../src/act/rollout/plan.ts';
+import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import { diffEvents } from '../../../../src/diagnose/events.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import type { Verb } from '../../../../src/model/actions/verbs.ts';
@@ -161,7 +161,7 @@ describe.each([
   test('is restarted only where it runs, and only with its name', () => {
     const cluster = judgedAfter(site, [OFF, runs, OFF]);
     const targets = NODES.map((node) => target(node));
-    const rollout = planOperation({
+    const rollout = planRollout({
       cluster,
       sudo: false,
       verb: 'restart',

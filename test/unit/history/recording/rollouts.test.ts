@@ -13,27 +13,27 @@ test('a rollout is recorded with each of its steps, also across files', async ()
     nodes: 3,
     outcome: (node) => (node === 'node03' ? 'not-healthy' : 'succeeded'),
   });
-  await cluster.operations.execute(cluster.plan());
+  await cluster.rollouts.execute(cluster.plan());
   const files: string[] = [];
   const shown: AppState[] = [];
   let state = stateOf(worldOf());
   let { encoder, lines } = beginFile(state);
-  for (const [index, operation] of cluster.told.entries()) {
+  for (const [index, rollout] of cluster.told.entries()) {
     if (index === 3) {
       files.push(lines);
       ({ encoder, lines } = beginFile(state));
     }
     const before = state;
-    const jobs = operation.steps.flatMap((step) => (step.state === 'ended' ? [step.job] : []));
-    for (const job of jobs) state = reduce(state, { kind: 'job', job }).state;
-    state = reduce(state, { kind: 'operation', operation }).state;
+    const actions = rollout.steps.flatMap((step) => (step.state === 'ended' ? [step.action] : []));
+    for (const action of actions) state = reduce(state, { kind: 'action', action }).state;
+    state = reduce(state, { kind: 'rollout', rollout }).state;
     state = reduce(state, { kind: 'tick', nowMs: before.nowMs + 1000 }).state;
     lines += encoder.moment([], before, state);
     shown.push(state);
   }
   files.push(lines);
   expect(cluster.told.length).toBeGreaterThan(5);
-  expect(shown.at(-1)?.operations[0]?.words).toMatch(/^stopped: node03/u);
+  expect(shown.at(-1)?.rollouts[0]?.words).toMatch(/^stopped: node03/u);
   const moments = files.flatMap((file) => [...momentsOf(linesOf(file))]);
-  expect(moments.map(({ operations }) => operations)).toEqual(shown.map(({ operations }) => operations));
+  expect(moments.map(({ rollouts }) => rollouts)).toEqual(shown.map(({ rollouts }) => rollouts));
 });

@@ -6,7 +6,7 @@ import { emptyFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
 import { plainInventory } from '../../../../src/diagnose/what-if/all-well.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import { asActs } from '../../../../src/history/incident/acts.ts';
-import type { Job, Plan } from '../../../../src/model/action.ts';
+import type { Action, Plan } from '../../../../src/model/action.ts';
 import type { Inventory } from '../../../../src/model/inventory.ts';
 import { expectedTargets, watchedUnits } from '../../../../src/model/topology/graph.ts';
 import { topologyAt } from '../../../../src/model/topology/same-unit.ts';
@@ -81,7 +81,7 @@ const healthy = (answers: Answers = roles): World => {
   return rounds(asked, 3, answers);
 };
 
-const planOn = (node: string, service: string, running: readonly Job[] = [], world = healthy()): Plan =>
+const planOn = (node: string, service: string, running: readonly Action[] = [], world = healthy()): Plan =>
   planAction({
     verb: 'restart',
     target: { kind: 'instance', service, node },
@@ -126,7 +126,7 @@ describe('two clusters whose members run as the same unit', () => {
   });
 
   it('do not wait for each other', () => {
-    const job = (node: string, service: string): Job => ({
+    const job = (node: string, service: string): Action => ({
       ...{
         id: '1',
         plan: { ...planOn(node, service), takesAlong: [] },

@@ -94,7 +94,7 @@ describe('the poller', () => {
     const poller = poll([healthy, nudged, failing, ...others].map(({ task }) => task));
     poller.start();
     await vi.advanceTimersByTimeAsync(2500);
-    poller.nudge(['nudged']);
+    poller.pollNow(['nudged']);
     await vi.advanceTimersByTimeAsync(100);
     expect([healthy, nudged, failing].map(({ seen }) => seen.runs)).toEqual([1, 2, 3]);
     expect(poller.behindMs()).toBe(600);
@@ -141,7 +141,7 @@ describe('the poller', () => {
     poller.start();
     for (let i = 0; i < 40; i += 1) {
       await vi.advanceTimersByTimeAsync(250);
-      poller.nudge(['slow']);
+      poller.pollNow(['slow']);
     }
     expect(slow.seen.runs).toBe(3);
     expect(slow.seen.most).toBe(1);
@@ -187,18 +187,18 @@ describe('the poller', () => {
     const poller = poll([one.task, two.task]);
     poller.start();
     await vi.advanceTimersByTimeAsync(100);
-    poller.nudge(['two', 'nobody']);
+    poller.pollNow(['two', 'nobody']);
     await vi.advanceTimersByTimeAsync(0);
     expect([one.seen.runs, two.seen.runs]).toEqual([1, 2]);
   });
 
-  it('runs a task without an interval once for each nudge, also if it fails', async () => {
+  it('runs a task without an interval once for each request, also if it fails', async () => {
     const { task, seen } = counted('a', () => false);
     const poller = poll([{ ...task, intervalMs: Infinity }]);
     poller.start();
     await vi.advanceTimersByTimeAsync(60_000);
     expect(seen.runs).toBe(0);
-    poller.nudge(['a']);
+    poller.pollNow(['a']);
     await vi.advanceTimersByTimeAsync(60_000);
     expect(seen.runs).toBe(1);
   });
@@ -209,7 +209,7 @@ describe('the poller', () => {
     const poller = poll([task]);
     poller.start();
     await vi.advanceTimersByTimeAsync(10);
-    poller.nudge(['a']);
+    poller.pollNow(['a']);
     await vi.advanceTimersByTimeAsync(10);
     expect(seen.runs).toBe(1);
     end?.(true);
@@ -239,7 +239,7 @@ describe('the poller', () => {
     await poller.stop();
     expect(aborted).toBe(true);
     poller.start();
-    poller.nudge(['a']);
+    poller.pollNow(['a']);
     await vi.advanceTimersByTimeAsync(10_000);
     expect(runs).toBe(1);
     expect(vi.getTimerCount()).toBe(0);
@@ -267,7 +267,7 @@ it('brings tasks into step, and no pause is longer than the jitter allows', asyn
   const poller = poll(tasks, { inStep: true, clock: { ...systemClock, monotonic: () => performance.now() } });
   poller.start();
   for (const { id } of tasks) {
-    poller.nudge([id]);
+    poller.pollNow([id]);
     await vi.advanceTimersByTimeAsync(10);
   }
   await vi.advanceTimersByTimeAsync(10_000);

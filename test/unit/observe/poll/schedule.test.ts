@@ -7,7 +7,7 @@ import {
   FIRST_CONTACT_SPACING_MS,
   finish,
   firstSchedule,
-  nudge,
+  pollNow,
 } from '../../../../src/observe/poll/schedule.ts';
 
 const interval = fc.integer({ min: 100, max: 60_000 });
@@ -86,7 +86,7 @@ describe('a schedule', () => {
   });
 
   it('runs once more at once if it was nudged during a run', () => {
-    const nudged = nudge(begin(firstSchedule(2000, 0, 0), 0), 100);
+    const nudged = pollNow(begin(firstSchedule(2000, 0, 0), 0), 100);
     const again = finish(nudged, true, 300, 0.5);
     expect(again.dueMs).toBe(300);
     expect(finish(begin(again, 300), true, 310, 0.5).dueMs).toBe(2300);
@@ -97,14 +97,14 @@ describe('a schedule', () => {
     for (let i = 0; i < 20; i += 1)
       schedule = finish(begin(schedule, schedule.dueMs), false, schedule.dueMs, 0.5);
     const nowMs = schedule.dueMs - 10_000;
-    const nudged = begin(nudge(schedule, nowMs), nowMs);
+    const nudged = begin(pollNow(schedule, nowMs), nowMs);
     expect(finish(nudged, false, nowMs, 0.5).dueMs).toBe(nowMs + 2000);
   });
 
   it('keeps its limits through any sequence of events', () => {
     const step = fc.record({
       waitMs: fc.nat(20_000),
-      event: fc.constantFrom('begin' as const, 'ok' as const, 'fail' as const, 'nudge' as const),
+      event: fc.constantFrom('begin' as const, 'ok' as const, 'fail' as const, 'pollNow' as const),
       random: unit,
     });
     fc.assert(
@@ -114,7 +114,7 @@ describe('a schedule', () => {
         for (const { waitMs, event, random } of steps) {
           nowMs += waitMs;
           const before = schedule;
-          if (event === 'nudge') schedule = nudge(schedule, nowMs);
+          if (event === 'pollNow') schedule = pollNow(schedule, nowMs);
           else if (event === 'begin')
             schedule = schedule.runningSinceMs === undefined ? begin(schedule, nowMs) : schedule;
           else if (schedule.runningSinceMs !== undefined) {
@@ -126,7 +126,7 @@ describe('a schedule', () => {
             );
             if (event === 'ok') expect(schedule.failuresInRow).toBe(0);
           }
-          if (event === 'nudge' && before.runningSinceMs === undefined) {
+          if (event === 'pollNow' && before.runningSinceMs === undefined) {
             expect(schedule.dueMs).toBeLessThanOrEqual(nowMs);
           }
         }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { sparing } from '../../../../src/observe/ssh/spare.ts';
+import { lowPriority } from '../../../../src/observe/ssh/low-priority.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
 
 it('lets all questions to a node share its spare channels, the urgent one first', async () => {
@@ -11,7 +11,7 @@ it('lets all questions to a node share its spare channels, the urgent one first'
   };
   const link = { runLine, spareChannels: () => 1 } as unknown as Link;
   await Promise.all(
-    [0, 0, 1].map((priority, at) => sparing(link, priority).runLine(`${at}`, { timeoutMs: 1 })),
+    [0, 0, 1].map((priority, at) => lowPriority(link, priority).runLine(`${at}`, { timeoutMs: 1 })),
   );
   expect(seen).toEqual(['0', 'end', '2', 'end', '1', 'end']);
 });

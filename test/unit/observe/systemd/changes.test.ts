@@ -8,7 +8,7 @@ import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
 import {
   type ChangesAnswer,
-  createChangesQuestion,
+  createChangesCollector,
   parseNodeChanges,
 } from '../../../../src/observe/systemd/changes.ts';
 import { askSudoActs } from '../../../../src/observe/systemd/journal-query.ts';
@@ -107,7 +107,7 @@ it('keeps its files when find is killed, and tells a busy node from one without 
   let [files, journal, monotonicMs]: [object, object, number] = [ran(real.files), ran(''), 0];
   const link = { state: () => ({ state: 'up' }), runLine: async () => files, run: async () => journal };
   const clock = { ...systemClock, now: () => nowMs, monotonic: () => (monotonicMs += 5000) };
-  const question = createChangesQuestion(link as unknown as Link, clock);
+  const question = createChangesCollector(link as unknown as Link, clock);
   const ask = () => question([], new AbortController().signal);
   const whole = await ask();
   files = ran(`${real.files.split('\n', 3).join('\n')}\n`, 137);

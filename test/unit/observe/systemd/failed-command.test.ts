@@ -6,7 +6,7 @@ import type { UnitFacts } from '../../../../src/model/observation.ts';
 import type { Service } from '../../../../src/model/topology.ts';
 import { endOf } from '../../../../src/model/unit.ts';
 import type { Link } from '../../../../src/observe/ssh/types.ts';
-import { createCommandQuestion } from '../../../../src/observe/systemd/unit-details.ts';
+import { createCommandCollector } from '../../../../src/observe/systemd/unit-details.ts';
 
 const { signal } = new AbortController();
 const TIMES = 'start_time=[Thu 2026-12-24 14:41:50 UTC] ; stop_time=[Thu 2026-12-24 14:41:52 UTC] ; pid=103';
@@ -34,7 +34,7 @@ const asking = () => {
     asked.push(names.join(' '));
     return { ok: true, exitCode: 0, stdout: names.map((name) => `${TOLD[name]}\nId=${name}\n`).join('\n') };
   };
-  const commands = createCommandQuestion({ run } as unknown as Link);
+  const commands = createCommandCollector({ run } as unknown as Link);
   return {
     asked,
     /** How each unit ended, in words. */

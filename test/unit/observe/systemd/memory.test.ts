@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
-import { createMemoryQuestion } from '../../../../src/observe/systemd/unit-details.ts';
+import { createMemoryCollector } from '../../../../src/observe/systemd/unit-details.ts';
 
 const { signal } = new AbortController();
 const MIB = 1024 ** 2;
@@ -21,7 +21,7 @@ const asking = (blocks: Readonly<Record<string, string>>) => {
     const stdout = names.map((name) => `${blocks[name] ?? ''}Id=${name}\n`).join('\n');
     return { ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 };
   };
-  const memory = createMemoryQuestion({ node: 'node01', run } as unknown as Link, {
+  const memory = createMemoryCollector({ node: 'node01', run } as unknown as Link, {
     monotonic: () => now.at,
   });
   return {

@@ -108,8 +108,8 @@ const consoleOf = (from: Situation, mode: Partial<Mode>) => {
     const known = { topology, inventory, cluster, facts, options, sudo: true };
     if (effect.kind === 'plan') {
       dispatch({ kind: 'planned', plan: planAction({ ...effect.request, ...known }) });
-    } else if (effect.kind === 'plan-operation') {
-      dispatch({ kind: 'planned-operation', plan: planSeveral({ ...effect.request, ...known }) });
+    } else if (effect.kind === 'plan-rollout') {
+      dispatch({ kind: 'planned-rollout', plan: planSeveral({ ...effect.request, ...known }) });
     } else if (['shell', 'page', 'suspend', 'log-in'].includes(effect.kind)) dispatch({ kind: 'returned' });
   };
   const dispatch = (event: AppEvent): void => {
@@ -188,9 +188,9 @@ const typed = fc.array(
 
 const ACTING: readonly Effect['kind'][] = [
   'run-plan',
-  'run-operation',
-  'steer-operation',
-  'cancel-job',
+  'run-rollout',
+  'steer-rollout',
+  'cancel-action',
   'shell',
 ];
 
@@ -216,7 +216,7 @@ describe('any keys, in any order', () => {
         for (const { effect, asked, by, closed } of done) {
           if (effect.kind === 'shell') {
             expect(asked).toMatchObject({ kind: 'shell', node: effect.node });
-          } else if (effect.kind === 'run-plan' || effect.kind === 'run-operation') {
+          } else if (effect.kind === 'run-plan' || effect.kind === 'run-rollout') {
             ran += 1;
             if (asked === undefined || isPlain(asked)) throw new Error('nothing was asked');
             expect(effect.plan).toBe(asked.plan);
@@ -267,7 +267,7 @@ describe('any keys, in any order', () => {
       targets: [{ kind: 'instance', service: 'chainfire', node: 'node01' }],
       ...(states.get('healthy') ?? sampleStore('healthy').getState()),
     });
-    const operation = {
+    const rollout = {
       id: '1',
       plan,
       state: 'paused',
@@ -280,7 +280,7 @@ describe('any keys, in any order', () => {
     fc.assert(
       fc.property(situation, fc.boolean(), fc.boolean(), typed, (from, needsReason, isSudden, parts) => {
         const { done, target } = consoleOf(from, { needsReason });
-        target.dispatch({ kind: 'operation', operation });
+        target.dispatch({ kind: 'rollout', rollout });
         if (isSudden) target.dispatch({ kind: 'returned', isSudden });
         const decoder = createDecoder();
         let nowMs = 0;
@@ -301,7 +301,7 @@ describe('any keys, in any order', () => {
         // Pausing a rollout needs no confirmation and sends nothing to a node.
         const sent = done.filter(
           ({ effect }) =>
-            ACTING.includes(effect.kind) && !(effect.kind === 'steer-operation' && effect.how === 'pause'),
+            ACTING.includes(effect.kind) && !(effect.kind === 'steer-rollout' && effect.how === 'pause'),
         );
         expect(sent).toEqual([]);
       }),

@@ -93,12 +93,12 @@ describe('the check of configured keys', () => {
   });
 
   it('refuses a key that replaces another command, or is replaced, in a single view', () => {
-    expect(faults({ pause: ['P'] })).toEqual(['pause: P is the key of hold-operation, too, in jobs']);
+    expect(faults({ pause: ['P'] })).toEqual(['pause: P is the key of hold-rollout, too, in actions']);
     expect(faults({ 'tree-mode': ['p'] })).toEqual(['tree-mode: p is the key of pause, too, in tree']);
   });
 
   it('accepts overlaps of the default keys, and keys that other commands have given up', () => {
-    expect(faults({ 'logs-follow': ['f', 'P'], pause: ['P'], 'hold-operation': ['H'] })).toEqual([]);
+    expect(faults({ 'logs-follow': ['f', 'P'], pause: ['P'], 'hold-rollout': ['H'] })).toEqual([]);
     expect(faults({ 'move-up': ['up'], 'next-problem': ['k'] })).toEqual([]);
     expect(faults({ stop: [], 'next-problem': ['x'] })).toEqual([]);
   });

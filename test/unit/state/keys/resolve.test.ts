@@ -30,14 +30,14 @@ describe('resolve', () => {
     press(store, ['l', 'l', 'r']);
     const plan = askedPlan(store);
     press(store, ['esc']);
-    const job = { id: '1', plan, phase: 'running', startedAtMs: 0, words: 'runs' } as const;
-    store.dispatch({ kind: 'job', job });
+    const action = { id: '1', plan, phase: 'running', startedAtMs: 0, words: 'runs' } as const;
+    store.dispatch({ kind: 'action', action });
     expect(resolve(store.getState(), 'q')).toMatchObject({
       kind: 'refused',
       reason: 'restart chainfire@node01 is still running; Ctrl-C quits anyway',
     });
     expect(resolve(store.getState(), 'ctrl-c')).toEqual({ kind: 'command', command: 'quit' });
-    store.dispatch({ kind: 'job', job: { ...job, phase: 'done', outcome: 'succeeded' } });
+    store.dispatch({ kind: 'action', action: { ...action, phase: 'done', outcome: 'succeeded' } });
     expect(resolve(store.getState(), 'q')).toEqual({ kind: 'command', command: 'quit' });
   });
 

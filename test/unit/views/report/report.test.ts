@@ -175,7 +175,7 @@ describe('an incident report', () => {
     const atMs = BROKE_MS - 1000;
     const rollout = { ...restart('chainfire on 2 nodes', atMs - 4000), node: '' };
     const steps = ['node02', 'node03'].map((node) => ({
-      ...{ ...restart(`chainfire@${node}`, atMs), node, operation: rollout.id },
+      ...{ ...restart(`chainfire@${node}`, atMs), node, rollout: rollout.id },
     }));
     const stops = ['node02', 'node03'].map((node) => ({
       atMs: BROKE_MS,
@@ -348,7 +348,7 @@ describe('an incident report', () => {
     const acts = actsOf(
       [
         { ...rollout, targets },
-        { ...step, operation: rollout.id },
+        { ...step, rollout: rollout.id },
       ],
       [],
       [],

@@ -1,0 +1,88 @@
+/** Keeps planned work in the audit, so that every console with that file sees it. Pure. */
+
+import type { ActionTarget } from '../../model/action.ts';
+import type { Inventory } from '../../model/inventory.ts';
+import { nodeByName } from '../../model/lookup.ts';
+import { DEFAULT_MAINTENANCE_MS, MAX_MAINTENANCE_MS } from '../../model/maintenance.ts';
+import type { Maintenance } from '../../model/maintenance-schema.ts';
+import type { AnswerObservation } from '../../model/observation.ts';
+import { partsOf } from '../../model/resource-ref.ts';
+import { stepByName } from '../../model/topology/graph.ts';
+import type { Topology } from '../../model/topology.ts';
+import { type AuditEntry, isOfCluster, personOf } from './model.ts';
+
+type Described = { readonly topology: Topology; readonly inventory: Inventory };
+
+const targetOf = ({ target, node }: AuditEntry, topology: Topology): ActionTarget => {
+  if (target === node) return { kind: 'node', node };
+  const { name } = partsOf(target);
+  return stepByName(topology, name)
+    ? { kind: 'step', step: name, node }
+    : { kind: 'instance', service: name, node };
+};
+
+/** A stop without an end is no longer under way after this time: its console has died. */
+const STOPPING_MS = 300_000;
+const STARTS = ['start', 'restart', 'rerun', 'bring-up'];
+
+/** Takes what was started out of the stops before it. */
+const endStops = (works: Map<string, Maintenance>, { target, node, units, starts }: AuditEntry): void => {
+  for (const [key, work] of works) {
+    if (work.stoppedMs === undefined || work.target.node !== node) continue;
+    const left = [...(work.runs ?? [])].filter(([unit]) => !units.includes(unit) && !starts.includes(unit));
+    if (left.length === 0 || key === `stop ${target}`) works.delete(key);
+    else works.set(key, { ...work, runs: new Map(left) });
+  }
+};
+
+/** The work that nobody has ended, also if it has run out. A stop counts as planned work. `entries`: oldest first. */
+export const workIn = (
+  entries: readonly AuditEntry[],
+  { topology, inventory }: Described,
+): readonly Maintenance[] => {
+  const works = new Map<string, Maintenance>();
+  for (const entry of entries) {
+    const { verb, target, targets, user, reason, atMs, before, cause, end } = entry;
+    // Each step of a rollout has its own entry.
+    if (!isOfCluster(entry, inventory) || targets !== undefined) continue;
+    // Work silences faults, so it needs proof that it is about this very machine. An entry without ids has none.
+    const node = nodeByName(inventory, entry.node);
+    if (node !== undefined && node.id !== entry.nodeId) continue;
+    if (end !== undefined && end.outcome !== 'succeeded') continue;
+    if (end !== undefined && STARTS.includes(verb)) endStops(works, entry);
+    const isStop = verb === 'stop' && before.size > 0;
+    if (verb === 'end-work') for (const key of [target, `stop ${target}`]) works.delete(key);
+    if (verb !== 'plan-work' && !isStop) continue;
+    // A stop does not shorten the work that it is part of.
+    works.set(isStop ? `stop ${target}` : target, {
+      target: targetOf(entry, topology),
+      by: personOf(user),
+      reason: reason ?? (isStop ? 'stopped' : undefined),
+      untilMs: Math.min(
+        entry.untilMs ?? atMs + (end ? DEFAULT_MAINTENANCE_MS : STOPPING_MS),
+        atMs + MAX_MAINTENANCE_MS,
+      ),
+      ...(before.size > 0 && { runs: before }),
+      ...(isStop && { stoppedMs: end?.atMs ?? atMs }),
+      ...(cause && { cause }),
+    });
+  }
+  return [...works.values()];
+};
+
+/** The work that has not run out, as facts of its nodes. `known`: nodes that had some, and may have none now. */
+export const maintenanceObservations = (
+  works: readonly Maintenance[],
+  nowMs: number,
+  known: Iterable<string> = [],
+): readonly AnswerObservation<'planned'>[] => {
+  const byNode = Map.groupBy(
+    works.filter(({ untilMs }) => untilMs > nowMs),
+    ({ target }) => target.node,
+  );
+  return [...new Set([...byNode.keys(), ...known])].map((node) => ({
+    kind: 'planned',
+    node,
+    answer: byNode.get(node) ?? [],
+  }));
+};

@@ -1,0 +1,48 @@
+/** The second question: what a node finds out about its failing instances when it is asked to look for itself. */
+import * as z from 'zod';
+import * as say from './schema.ts';
+
+const connectionSchema = z.enum(['accepted', 'refused', 'silent', 'no-route']);
+/** How an attempt to connect has ended. */
+export type Connection = say.Shape<typeof connectionSchema>;
+
+const socketSchema = z.object({
+  port: z.number(),
+  protocol: z.enum(['tcp', 'udp']),
+  /** Absent if it listens on all addresses. */
+  address: say.host.optional(),
+  /** Connections, or bytes, that its process has not taken yet. */
+  waiting: z.number(),
+  uid: z.number(),
+  /** The unit that has opened it, if `ss` tells. */
+  unit: say.unit.optional(),
+});
+export type Socket = say.Shape<typeof socketSchema>;
+
+const useSchema = z.object({ used: z.number(), limit: z.number() });
+export type Use = say.Shape<typeof useSchema>;
+
+/** What is absent could not be asked. */
+const unitDiagnosticsSchema = z.object({
+  service: say.service,
+  /** When it was asked, by our clock. */
+  atMs: z.number(),
+  /** The run that it is about; absent if the unit was failing. */
+  invocation: say.id.optional(),
+  /** Whatever listens on its ports. */
+  sockets: z.array(socketSchema).optional(),
+  /** A port on which its unit listens, if nothing does on its own. */
+  otherPort: z.number().optional(),
+  tasks: useSchema.optional(),
+  files: useSchema.optional(),
+  /** From the node to its own ports, to its peers, and to what it needs. */
+  tries: z.array(z.object({ service: say.service, node: say.node, port: z.number(), end: connectionSchema })),
+});
+export type UnitDiagnostics = say.Shape<typeof unitDiagnosticsSchema>;
+
+export const diagnosticsSchema = z.object({
+  instances: z.array(unitDiagnosticsSchema),
+  /** Whether the names of other nodes resolve there. */
+  names: z.array(z.object({ node: say.node, resolves: z.boolean() })),
+});
+export type Diagnostics = say.Shape<typeof diagnosticsSchema>;

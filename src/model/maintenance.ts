@@ -1,0 +1,130 @@
+/** Decides what planned work covers, and words it. It changes no verdict, no vote and no impact. */
+
+import type { ActionTarget } from './action.ts';
+import { targetName } from './actions/action-name.ts';
+import { instanceSubject, isSameSubject, type RootCause, type Subject } from './cause.ts';
+import type { JudgedCluster } from './cluster.ts';
+import type { NodeName } from './inventory.ts';
+import { subjectUnit, subjectUnitName, unitOn } from './lookup.ts';
+import type { Maintenance, MaintenanceRequest } from './maintenance-schema.ts';
+import type { UnitFacts } from './observation.ts';
+import { formatDateTime } from './text/durations.ts';
+import { listNames } from './text/name-lists.ts';
+import type { TimeZone } from './text/time-zone.ts';
+import { isMinor, serviceByName } from './topology/graph.ts';
+import type { UnitName } from './topology.ts';
+import { hasFailed, isFailing, isIdle, isUp, wasDropped } from './unit.ts';
+
+export const DEFAULT_MAINTENANCE_MS = 3_600_000;
+export const MAX_MAINTENANCE_MS = 7 * 24 * DEFAULT_MAINTENANCE_MS;
+
+type Observed = Pick<JudgedCluster, 'facts' | 'atMs'>;
+
+/** It has not been started since this run. systemd forgets the run of a stopped unit that nothing refers to. */
+const isDownSince = (unit: UnitFacts | undefined, run: string | undefined): boolean =>
+  unit !== undefined &&
+  run !== undefined &&
+  !isUp(unit) &&
+  (unit.invocation ? unit.invocation === run : isIdle(unit) && !wasDropped(unit));
+
+/** How far a time of a node may be off on our clock. */
+const SLACK_MS = 1000;
+
+/** The unit is down as the work has left it. After a stop, it has neither started nor failed. */
+const holdsDown = (cluster: Observed, { target, runs, stoppedMs }: Maintenance, name: UnitName): boolean => {
+  const unit = unitOn(cluster, target.node, name);
+  if (!isDownSince(unit, runs?.get(name))) return false;
+  if (stoppedMs === undefined) return true;
+  const { atMs = 0, monotonicMs } = cluster.facts.units.get(target.node) ?? {};
+  const isLater = (ms: number | undefined): boolean | undefined =>
+    ms && monotonicMs ? atMs - (monotonicMs - ms) > stoppedMs + SLACK_MS : undefined;
+  return !isLater(unit?.inactiveExitMs) && (!hasFailed(unit) || isLater(unit?.inactiveEnterMs) === false);
+};
+
+const workOn = (cluster: Observed, node: NodeName): readonly Maintenance[] =>
+  (cluster.facts.planned.get(node) ?? []).filter(
+    (work) =>
+      work.untilMs > cluster.atMs &&
+      (work.runs === undefined || [...work.runs.keys()].some((unit) => holdsDown(cluster, work, unit))),
+  );
+
+type Caused = JudgedCluster & { readonly causes?: readonly RootCause[] };
+
+const causeKind = ({ causes }: Caused, subject: Subject): string | undefined =>
+  causes?.find(({ subjects }) => subjects.some((one) => isSameSubject(one, subject)))?.kind;
+
+/** The work that holds now. */
+export const activeMaintenance = (cluster: Observed): readonly Maintenance[] =>
+  [...cluster.facts.planned.keys()].flatMap((node) => workOn(cluster, node));
+
+/** The stop or the acknowledged failure because of which this unit is down. */
+export const maintenanceOnUnit = (
+  cluster: Observed,
+  node: NodeName,
+  unit: UnitName,
+): Maintenance | undefined => workOn(cluster, node).find((work) => holdsDown(cluster, work, unit));
+
+/** The work that covers the subject. A fault of a group as a whole is never planned. */
+export const maintenanceFor = (cluster: Caused, subject: Subject, kind?: string): Maintenance | undefined =>
+  subject.kind === 'service'
+    ? undefined
+    : (workOn(cluster, subject.node).find(
+        ({ target, runs, cause }) =>
+          runs === undefined &&
+          (target.kind === 'node' || isSameSubject(target, subject)) &&
+          (cause === undefined || cause === (kind ?? causeKind(cluster, subject))),
+      ) ?? maintenanceOnUnit(cluster, subject.node, subjectUnitName(cluster, subject) ?? ''));
+
+const isPlanned = (
+  { kind, verdict, subjects, services, explains }: RootCause,
+  cluster: JudgedCluster,
+): boolean => {
+  const isJob =
+    services.length > 0 && services.every((name) => isMinor(serviceByName(cluster.topology, name)));
+  return (
+    subjects.length > 0 &&
+    (verdict !== 'down' || (isJob && explains.length === 0)) &&
+    subjects.every((subject) => maintenanceFor(cluster, subject, kind)) &&
+    // What only waits for it is part of the work. What has broken beside it is not.
+    explains
+      .flatMap((id) => cluster.instances.get(id) ?? [])
+      .filter(({ verdict, unit }) => verdict === 'down' || (unit !== undefined && isFailing(unit)))
+      .every((instance) => maintenanceFor(cluster, instanceSubject(instance)))
+  );
+};
+
+/** The causes, with those last that planned work covers in full. One that costs a quorum or a service is never covered. */
+export const withMaintenance = (causes: readonly RootCause[], cluster: JudgedCluster): readonly RootCause[] =>
+  maintenanceLast(causes.map((cause) => (isPlanned(cause, cluster) ? { ...cause, isPlanned: true } : cause)));
+
+export const maintenanceLast = (causes: readonly RootCause[]): readonly RootCause[] =>
+  causes.toSorted((a, b) => Number(a.isPlanned ?? false) - Number(b.isPlanned ?? false));
+
+/** Work on a unit that has failed is about that failure, and work on another fault about its kind: the next one pages. */
+export const workAt = (cluster: Caused, target: ActionTarget): MaintenanceRequest['works'][number] => {
+  const unit = subjectUnit(cluster, target);
+  const cause = target.kind === 'node' ? undefined : causeKind(cluster, target);
+  return unit?.invocation && hasFailed(unit)
+    ? { target, runs: new Map([[unit.unit, unit.invocation]]) }
+    : { target, ...(cause && { cause }) };
+};
+
+export const workNames = (works: MaintenanceRequest['works']): string =>
+  listNames(works.map(({ target }) => targetName(target)));
+
+/** "by mara: kernel". */
+export const workOwner = ({ by, reason }: Maintenance): string => `by ${by}${reason ? `: ${reason}` : ''}`;
+
+const DAY_MS = 86_400_000;
+
+/** "planned until 14:30 by mara: kernel". */
+export const workText = (work: Maintenance, nowMs: number, zone: TimeZone): string => {
+  const until = formatDateTime(work.untilMs, zone).slice(work.untilMs - nowMs < DAY_MS ? 11 : 0, 16);
+  return `planned until ${until} ${workOwner(work)}`;
+};
+
+/** "node02 · planned until 14:30 by mara: kernel". Targets with the same words share a line. */
+export const workLines = (cluster: Observed, zone: TimeZone): readonly string[] =>
+  [...Map.groupBy(activeMaintenance(cluster), (work) => workText(work, cluster.atMs, zone))].map(
+    ([text, works]) => `${workNames(works)} · ${text}`,
+  );

@@ -1,0 +1,288 @@
+/** Lists what a node is asked beside the snapshot of its units. The console repeats each question; a command asks it once. */
+
+import type { Clock } from '../../lib/clock.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { ClusterNode } from '../../model/inventory.ts';
+import { instanceAt } from '../../model/lookup.ts';
+import type { NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
+import { APART_MS } from '../../model/series.ts';
+import { dataFolders, portsOf, serviceByUnit, watchedUnits } from '../../model/topology/graph.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
+import { asWatched, isFailing, isLooping, isStartDone, realNames, skippedBy } from '../../model/unit.ts';
+import { lowPriority } from '../ssh/low-priority.ts';
+import type { Link } from '../ssh/types.ts';
+import { createHostCollector } from '../systemd/ask-host.ts';
+import { createChangesCollector } from '../systemd/changes.ts';
+import { askConditions } from '../systemd/conditions.ts';
+import { createDiagnosticsCollector } from '../systemd/diagnostics.ts';
+import { readLastLines } from '../systemd/journal.ts';
+import { askLogSamples } from '../systemd/log-samples.ts';
+import { createManifestCollector } from '../systemd/manifest.ts';
+import { createProcessStatsCollector } from '../systemd/process-stats.ts';
+import { askRelations, knownUnits } from '../systemd/relations.ts';
+import { askNodeRights } from '../systemd/rights.ts';
+import type { SignalFeed } from '../systemd/signal-feed.ts';
+import { askUnitSettings } from '../systemd/unit-settings.ts';
+
+/** A node with an ssh connection, and what its questions may use. */
+export type AskedNode = {
+  readonly node: ClusterNode;
+  readonly link: Link;
+  readonly topology: Topology;
+  /** Commands may be run with `sudo -n`. */
+  readonly sudo: boolean;
+  readonly clock: Clock;
+  /** A command asks, and no feed of the journal has used sudo before. */
+  readonly isOnce?: true;
+  /** The IP addresses of all nodes, as far as they have told them. */
+  readonly addresses?: Set<string>;
+  /** The newest judgement, if there is one. */
+  readonly cluster?: () => Cluster | undefined;
+  /** The feed of its signals, while they come. */
+  readonly signalFeed?: () => SignalFeed | undefined;
+};
+
+/**
+ * What an open console sees happen on a node. `new-units`: a pattern fits a unit that the node did not have before.
+ * `events`: the operator opens that view.
+ * `fault`: there is a new cause on it, or on a peer. A command asks the questions of that trigger only then.
+ */
+export type Trigger = 'login' | 'boot' | 'reload' | 'new-units' | 'failed-action' | 'fault' | 'events';
+
+/**
+ * `snapshot`: the newest one; undefined before the first. Resolves with undefined if there is nothing to ask, or no
+ * answer.
+ */
+type Ask = (snapshot: NodeUnits | undefined, signal: AbortSignal) => Promise<Observation | undefined>;
+
+export type Collector = {
+  readonly name: string;
+  /** How often the console asks, ms. Absent if it asks only at `dueAt`, or gets the same from a feed. */
+  readonly everyMs?: number;
+  /** On these triggers the console asks at once. */
+  readonly dueAt?: readonly Trigger[];
+  /** Whether a new snapshot makes the console ask at once. */
+  readonly isDue?: (now: NodeUnits, before: NodeUnits | undefined, asked: AskedNode) => boolean;
+  /** While this holds, the console asks again and again: nothing else would tell of a repair. */
+  readonly againWhile?: (cluster: Cluster, node: ClusterNode) => boolean;
+  /** The answer is different every time, and can wait for the next tick of the clock. */
+  readonly isRoutine?: true;
+  /** Without its answer, a ping does not prove that the node can still run a command. */
+  readonly isSignOfLife?: true;
+  /** It may call sudo, which logs every call. So it is left out unless the caller names it. */
+  readonly usesSudo?: true;
+  /** Called once for each node, so that the question can remember what it has learnt there. */
+  readonly begin: (asked: AskedNode) => Ask;
+};
+
+export const isAboutFault = ({ dueAt = [] }: Pick<Collector, 'dueAt'>): boolean => dueAt.includes('fault');
+
+/** The units that are down because systemd skipped their start. A step with an unmet condition is done, not down. */
+const skippedUnits = (topology: Topology, snapshot: NodeUnits | undefined): readonly UnitName[] =>
+  (snapshot?.units ?? [])
+    .filter((facts) => skippedBy(facts) !== undefined)
+    .filter((facts) => serviceByUnit(topology, facts.unit) !== undefined || !isStartDone(facts))
+    .map(({ unit }) => unit);
+
+const relations: Collector = {
+  name: 'relations',
+  // Dependencies change only when an administrator edits unit files, and systemd then signals a reload.
+  everyMs: 300_000,
+  dueAt: ['login', 'reload', 'new-units'],
+  begin:
+    ({ node, link, topology }) =>
+    async (snapshot, signal) => {
+      const units = watchedUnits(topology, node, snapshot);
+      const answer = await askRelations(link, units, knownUnits(topology), signal);
+      return answer && { kind: 'relations', node: node.name, answer };
+    },
+};
+
+const unitSettings: Collector = {
+  name: 'unit-settings',
+  // A plan asks first. This only keeps its answer true, because the next steps depend on it.
+  everyMs: 300_000,
+  dueAt: ['reload', 'boot'],
+  againWhile: ({ facts }, { name }) => facts.unitSettings.get(name)?.length === 0,
+  begin:
+    ({ node, link, topology, cluster }) =>
+    async (snapshot, signal) => {
+      const before = cluster?.()?.facts.unitSettings.get(node.name);
+      if (before === undefined) return undefined;
+      const watched = watchedUnits(topology, node, snapshot);
+      const answer = await askUnitSettings(link, { watched, installed: [], before, snapshot, signal });
+      return answer.length === 0 ? undefined : { kind: 'unitSettings', node: node.name, answer };
+    },
+};
+
+const conditions: Collector = {
+  name: 'conditions',
+  // Nothing tells when a condition is met, such as a file that now exists.
+  everyMs: 10_000,
+  isDue: (now, before, { topology }) =>
+    skippedUnits(topology, now).some((unit) => !skippedUnits(topology, before).includes(unit)),
+  begin:
+    ({ node, link, topology }) =>
+    async (snapshot, signal) => {
+      const asked = skippedUnits(topology, snapshot);
+      const unmet = asked.length === 0 ? undefined : await askConditions(link, asked, signal);
+      return unmet && { kind: 'conditions', node: node.name, asked, unmet };
+    },
+};
+
+/** Disks and memory change slowly, and a question costs the node more than a look at its units. */
+const HOST_MS = 12_000;
+
+const host: Collector = {
+  name: 'host',
+  everyMs: HOST_MS,
+  dueAt: ['reload'],
+  // It changes when the first unit fails, and when the last one is mended. The host's answer says which.
+  isDue: (now, before) => now.systemState !== before?.systemState,
+  isRoutine: true,
+  begin: ({ node, link, topology, clock, signalFeed }) => {
+    const ask = createHostCollector(signalFeed);
+    return async (_, signal) => {
+      const host = await ask(link, dataFolders(topology, node), clock, signal);
+      return host && { kind: 'host', node: node.name, host };
+    };
+  },
+};
+
+const processStats: Collector = {
+  name: 'processStats',
+  // Nothing tells when a process is stopped by a signal, and a program waits for a connection only for seconds.
+  everyMs: 4000,
+  isSignOfLife: true,
+  isDue: (_, before) => before === undefined,
+  begin: ({ node, link, topology, clock, addresses = new Set(), cluster }) => {
+    const ask = createProcessStatsCollector(link, new Set(topology.services.flatMap(portsOf)), addresses);
+    return async (snapshot, signal) => {
+      const isSought = [...(cluster?.()?.facts.processStats.values() ?? [])].some(
+        (one) => one.unanswered.length > 0,
+      );
+      const answer = snapshot && (await ask(snapshot.units, clock.monotonic(), signal, isSought));
+      return answer && { kind: 'processStats', node: node.name, answer };
+    };
+  },
+};
+
+const hasCauseOn = ({ causes }: Cluster, node: string): boolean =>
+  causes.some(({ nodes }) => nodes.includes(node));
+
+const manifest: Collector = {
+  name: 'manifest',
+  dueAt: ['fault', 'reload'],
+  againWhile: (cluster, { name: node }) =>
+    cluster.topology.services.some(
+      ({ name }) => instanceAt(cluster, { service: name, node })?.reason?.kind === 'next-start',
+    ) ||
+    (cluster.facts.manifest.get(node)?.units.some(({ isProgramMissing }) => isProgramMissing) === true &&
+      hasCauseOn(cluster, node)),
+  begin: ({ node, link, topology, clock }) => {
+    const ask = createManifestCollector(lowPriority(link), clock);
+    return async (snapshot, signal) => {
+      const answer = snapshot && (await ask(watchedUnits(topology, node, snapshot), signal));
+      return answer && { kind: 'manifest', node: node.name, answer };
+    };
+  },
+};
+
+const diagnostics: Collector = {
+  name: 'diagnostics',
+  // This often it decides whether to ask. While all is well, nothing is sent.
+  everyMs: 4000,
+  dueAt: ['fault'],
+  isDue: (now, before) => now.units.some(isFailing) && before?.units.some(isFailing) !== true,
+  begin: ({ node, link, clock, cluster }) => {
+    // Its answer can change the cause, so it goes first.
+    const ask = createDiagnosticsCollector(lowPriority(link, 1), node.name, clock);
+    return async (_, signal) => {
+      const now = cluster?.();
+      const answer = now && (await ask(now, signal));
+      return answer && { kind: 'diagnostics', node: node.name, answer };
+    };
+  },
+};
+
+const rights: Collector = {
+  name: 'rights',
+  // Rights may be granted or withdrawn at any time, and a failed action may mean that they were.
+  everyMs: 300_000,
+  dueAt: ['login', 'new-units', 'failed-action'],
+  usesSudo: true,
+  begin:
+    ({ node, link, topology, sudo, clock }) =>
+    async (snapshot, signal) => {
+      const atMs = clock.now();
+      const found = await askNodeRights(link, topology, watchedUnits(topology, node, snapshot), sudo, signal);
+      return { kind: 'rights', node: node.name, answer: { atMs, ...found } };
+    },
+};
+
+const logSamples: Collector = {
+  name: 'log-samples',
+  dueAt: ['fault'],
+  usesSudo: true,
+  begin: ({ node, link, sudo, clock, cluster, isOnce }) => {
+    // sudo logs each try, and may send a mail about each refusal.
+    let isRefused = false;
+    return async (snapshot, signal) => {
+      const now = cluster?.();
+      if (now === undefined || snapshot === undefined) return undefined;
+      const usesSudo = sudo && !isRefused && (!isOnce || hasCauseOn(now, node.name));
+      const onUnreadable = (lacksRight: boolean): void => {
+        isRefused ||= usesSudo && lacksRight;
+      };
+      const how = { sudo: usesSudo, signal, atMs: clock.now(), onUnreadable };
+      const answer = await askLogSamples(lowPriority(link), now, snapshot, how);
+      return answer && { kind: 'logSamples', node: node.name, answer };
+    };
+  },
+};
+
+const changes: Collector = {
+  name: 'changes',
+  // The node remembers, so it is enough to ask when somebody wants to know.
+  dueAt: ['fault', 'boot', 'reload', 'events'],
+  begin: ({ node, link, topology, clock }) => {
+    const ask = createChangesCollector(lowPriority(link), clock);
+    return async (snapshot, signal) => {
+      const answer = snapshot && (await ask(watchedUnits(topology, node, snapshot), signal));
+      return answer && { kind: 'changes', node: node.name, answer };
+    };
+  },
+};
+
+/** The last lines of the failing units may say why they fail. */
+const log: Collector = {
+  name: 'log',
+  usesSudo: true,
+  begin:
+    ({ node, link, sudo }) =>
+    async (snapshot, signal) => {
+      const hasJustCrashed = (unit: UnitFacts): boolean =>
+        isLooping(unit) && (snapshot?.monotonicMs ?? 0) - (unit.activeExitMs ?? 0) < APART_MS;
+      const units = (snapshot?.units ?? [])
+        .filter((one) => isFailing(one) || hasJustCrashed(one))
+        .map(({ unit }) => unit);
+      const read =
+        units.length === 0 ? [] : await readLastLines(link, realNames(snapshot, units), sudo, signal);
+      const lines = read.map((line) => asWatched(snapshot, line));
+      return lines.length === 0 ? undefined : { kind: 'log', node: node.name, lines, dropped: 0 };
+    },
+};
+
+export const COLLECTORS: readonly Collector[] = [
+  relations,
+  unitSettings,
+  conditions,
+  host,
+  processStats,
+  rights,
+  diagnostics,
+  logSamples,
+  manifest,
+  changes,
+  log,
+];

@@ -1,0 +1,207 @@
+/** Asks one node for snapshots of its units, and the listed questions. The console and the commands share it. */
+
+import type { Cluster } from '../../model/cluster.ts';
+import { type Inventory, instanceId, type NodeName } from '../../model/inventory.ts';
+import type { NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
+import { watchedUnits } from '../../model/topology/graph.ts';
+import { isUserUnit } from '../../model/topology/service-units.ts';
+import type { Topology, UnitName } from '../../model/topology.ts';
+import { ranOutOfMemory } from '../../model/unit.ts';
+import type { Links } from '../ssh/control.ts';
+import { waitAtMost } from '../ssh/wait.ts';
+import { instancesIn } from '../systemd/instances.ts';
+import { hasNoSignalSince, type SignalFeed } from '../systemd/signal-feed.ts';
+import { type SnapshotResult, takeSnapshot } from '../systemd/systemd.ts';
+import { triggerNames } from '../systemd/triggers.ts';
+import { createCommandCollector, createMemoryCollector } from '../systemd/unit-details.ts';
+import { createUsageMeter } from '../systemd/usage.ts';
+import { type AskedNode, COLLECTORS, type Collector, isAboutFault } from './collectors.ts';
+
+/** No signal tells of the use of CPU and memory. So a snapshot is taken this often, however calm the node is. */
+const SNAPSHOT_MAX_AGE_MS = 30_000;
+/** A ping that takes longer may never be answered. */
+const PONG_WAIT_MS = 500;
+
+type NodeCollectorOptions = {
+  /** The names of the questions that may call sudo and are wanted. All other questions are always asked. */
+  readonly also: readonly string[];
+  /** The newest judgement, if there is one. */
+  readonly cluster?: () => Cluster | undefined;
+};
+
+/** A question to one node. `ask` resolves with undefined while the node is not connected, too. */
+type BoundCollector = Omit<Collector, 'begin'> & {
+  readonly ask: (signal: AbortSignal) => Promise<Observation | undefined>;
+};
+
+type LookOptions = {
+  readonly signal: AbortSignal;
+  readonly timeoutMs?: number;
+};
+
+export type NodeCollector = AskedNode & {
+  /** Its units, and patterns for those that only the node knows. */
+  readonly units: readonly UnitName[];
+  /** Takes a snapshot, which names the limit of a killed unit and the command of a failed one. It waits for the login. */
+  readonly look: (options: LookOptions) => Promise<SnapshotResult>;
+  /**
+   * The last snapshot as of now, if systemd has signalled nothing since and answers a ping. Undefined when it takes a
+   * `look`.
+   */
+  readonly confirm: (signal: AbortSignal) => Promise<SnapshotResult | undefined>;
+  /**
+   * Asks for the memory of the units that are judged not to do their work. Later snapshots have it. Resolves with the
+   * last snapshot and this added; with undefined if all units are well.
+   */
+  readonly askMemory: (signal: AbortSignal) => Promise<NodeUnits | undefined>;
+  readonly collectors: readonly BoundCollector[];
+};
+
+export const createNodeCollector = (
+  asked: AskedNode,
+  { also, cluster }: NodeCollectorOptions,
+): NodeCollector => {
+  const { node, link, topology, clock } = asked;
+  const units = watchedUnits(topology, node);
+  const memory = createMemoryCollector(link, clock);
+  const commands = createCommandCollector(link);
+  const metered = createUsageMeter();
+  let last: NodeUnits | undefined;
+  let lookedMs = Number.NEGATIVE_INFINITY;
+  /** No signal tells of an edited unit file either, but the question about the host does. */
+  const changedFiles = (): string => `${cluster?.()?.facts.hosts.get(node.name)?.now.changedUnits ?? ''}`;
+  let filesThen = '';
+  // The units of the account have a bus of their own.
+  const signalFeed = units.some(isUserUnit) ? undefined : asked.signalFeed;
+  const stillHolds = (): boolean =>
+    hasNoSignalSince(signalFeed?.(), lookedMs) &&
+    clock.monotonic() - lookedMs < SNAPSHOT_MAX_AGE_MS &&
+    changedFiles() === filesThen;
+
+  /** Units with a fault of their own. One that waits for others is as well as it can be. */
+  const unwellUnits = (): readonly UnitName[] =>
+    topology.services.flatMap(({ name, unit }) => {
+      const instance = cluster?.()?.instances.get(instanceId(name, node.name));
+      const isUnwell = ['degraded', 'late', 'down'].includes(instance?.verdict ?? '');
+      // Of several units, the worst one.
+      return isUnwell ? [instance?.unit?.unit ?? unit] : [];
+    });
+
+  const completed = (snapshot: NodeUnits): NodeUnits => {
+    const unwell = unwellUnits();
+    const complete = (facts: UnitFacts): UnitFacts =>
+      commands.complete(
+        ranOutOfMemory(facts) || unwell.includes(facts.unit) ? memory.complete(facts) : facts,
+      );
+    return { ...snapshot, units: snapshot.units.map(complete) };
+  };
+
+  const take: NodeCollector['look'] = async (options) => {
+    const known = last?.units ?? [];
+    const [askedAtMs, askedMs] = [clock.now(), clock.monotonic()];
+    lookedMs = Number.NEGATIVE_INFINITY;
+    filesThen = changedFiles();
+    const seen = await takeSnapshot(link, units, {
+      ...options,
+      clock,
+      triggers: triggerNames(known.filter(({ unit }) => !isUserUnit(unit))),
+      instances: instancesIn(known, units),
+    });
+    if (!seen.ok) return seen;
+    const snapshot = metered(seen.snapshot);
+    last = snapshot;
+    lookedMs = askedMs + snapshot.atMs - askedAtMs;
+    const { signal } = options;
+    await Promise.all([
+      memory.ask(last.units.filter(ranOutOfMemory), signal),
+      commands.ask(last.units, signal),
+    ]);
+    return { ok: true, snapshot: completed(snapshot) };
+  };
+  /** The first snapshot tells most, so no other question comes between its parts. */
+  let firstLook: Promise<unknown> | undefined;
+
+  return {
+    ...asked,
+    units,
+    look: (options) => {
+      const seen = take(options);
+      firstLook ??= seen.catch(() => {});
+      return seen;
+    },
+    confirm: async (signal) => {
+      const [atMs, sinceMs] = [clock.now(), clock.monotonic() - lookedMs];
+      const asking = stillHolds() ? signalFeed?.()?.confirm() : undefined;
+      const pong = asking && (await waitAtMost(asking, PONG_WAIT_MS, signal));
+      if (pong?.kind !== 'value' || !pong.value || !stillHolds() || last === undefined) return undefined;
+      const monotonicMs = last.monotonicMs && Math.round(last.monotonicMs + sinceMs);
+      return { ok: true, snapshot: completed({ ...last, atMs, monotonicMs }) };
+    },
+    askMemory: async (signal) => {
+      const names = unwellUnits();
+      const unwell = last?.units.filter(({ unit }) => names.includes(unit)) ?? [];
+      if (unwell.length === 0) return undefined;
+      await memory.ask(unwell, signal);
+      return last && completed(last);
+    },
+    collectors: COLLECTORS.filter(({ name, usesSudo }) => !usesSudo || also.includes(name)).map(
+      ({ begin, ...collector }): BoundCollector => {
+        const ask = begin({ ...asked, cluster });
+        return {
+          ...collector,
+          ask: async (signal) => {
+            if (link.state().state === 'up') await firstLook;
+            const answer = link.state().state === 'up' ? await ask(last, signal) : undefined;
+            if (answer === undefined && collector.isSignOfLife) lookedMs = Number.NEGATIVE_INFINITY;
+            return answer;
+          },
+        };
+      },
+    ),
+  };
+};
+
+/** One for each node that has a link. */
+export const nodeCollectors = (
+  {
+    topology,
+    inventory,
+    ssh,
+  }: { readonly topology: Topology; readonly inventory: Inventory; readonly ssh: Pick<AskedNode, 'sudo'> },
+  linkTo: Links['link'] | undefined,
+  options: NodeCollectorOptions &
+    Pick<AskedNode, 'clock' | 'isOnce'> & {
+      readonly signalFeed?: (node: NodeName) => SignalFeed | undefined;
+    },
+): readonly NodeCollector[] => {
+  const { clock, isOnce } = options;
+  const addresses = new Set(inventory.nodes.map(({ address }) => address));
+  return inventory.nodes.flatMap((node) => {
+    const link = linkTo?.(node.name);
+    const signalFeed = () => options.signalFeed?.(node.name);
+    return link
+      ? [
+          createNodeCollector(
+            { node, link, topology, sudo: ssh.sudo, clock, isOnce, addresses, signalFeed },
+            options,
+          ),
+        ]
+      : [];
+  });
+};
+
+/** Asks every question once, after a `look`: those about a fault, or else all others. */
+export const askOnce = async (
+  nodeCollector: NodeCollector,
+  signal: AbortSignal,
+  hasFault = false,
+): Promise<Observation[]> => {
+  const collectors = nodeCollector.collectors.filter((collector) => isAboutFault(collector) === hasFault);
+  const ask = (some: readonly BoundCollector[]) =>
+    Promise.all(some.map((collector) => collector.ask(signal)));
+  if (hasFault) return (await ask(collectors)).filter((answer) => answer !== undefined);
+  const polled = await ask(collectors.filter(({ everyMs }) => everyMs !== undefined));
+  // What stands in for a feed does not wait for a free session, and sshd may allow only one.
+  const fed = await ask(collectors.filter(({ everyMs }) => everyMs === undefined));
+  return [...polled, ...fed].filter((answer) => answer !== undefined);
+};

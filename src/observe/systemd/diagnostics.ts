@@ -1,0 +1,260 @@
+/** Asks a node the second question about its failing instances. It needs no rights, and knows no program by its name. */
+import { isIP } from 'node:net';
+import { sampleNodesOf } from '../../diagnose/clues/sample-nodes.ts';
+import {
+  findingOf,
+  hostNameOf,
+  needsDiagnostics,
+  partnersOf,
+  SSH_PORT,
+  unitDiagnosticsOf,
+  unreachedBy,
+} from '../../diagnose/health/findings.ts';
+import type { Clock } from '../../lib/clock.ts';
+import { kindOf } from '../../model/checks/kinds.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import type { Diagnostics, Socket, UnitDiagnostics, Use } from '../../model/diagnostics.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instanceAt, nodeByName } from '../../model/lookup.ts';
+import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { isUserUnit } from '../../model/topology/service-units.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { isFailing, isUp } from '../../model/unit.ts';
+import type { Link } from '../ssh/types.ts';
+import { openFilesIn, processCommands, tryEndpoints } from './process-stats.ts';
+import { linesOf, textsAfter } from './show.ts';
+
+const TIMEOUT_MS = 8000;
+const INSTANCES_ASKED = 16;
+const ENDPOINTS_TRIED = 24;
+const NAMES_ASKED = 4;
+const SOCKETS_KEPT = 8;
+/** The first answer may have come before the fault had its full effect. */
+const AGAIN_MS = 10_000;
+/** For an instance that fails in one run after the other. */
+const MOST_ASKS = 6;
+const UNASKED = { runs: 0, times: 0 };
+const NEXT = 'plasmatop:next';
+
+/** `localhost` goes first: a node that does not resolve it cannot be asked about names. */
+export const diagnosticsCommand = (
+  units: readonly UnitName[],
+  pids: readonly number[],
+  names: readonly string[],
+): string =>
+  remoteSequence([
+    ...(units.length === 0 ? [] : [['systemctl', 'show', '-p', 'Id,TasksCurrent,TasksMax', '--', ...units]]),
+    ...processCommands(pids),
+    ['ss', '-n', '-l', '-t', '-u', '-e'],
+    ...(names.length === 0 ? [] : ['localhost', ...names]).flatMap((name) => [
+      ['echo', NEXT],
+      killedAfter(1, 'getent', 'ahosts', name),
+    ]),
+  ]);
+
+/** Reads the output of `ss -n -l -t -u -e`. */
+export const socketsIn = (lines: readonly string[]): readonly Socket[] => {
+  const rows = lines.map((line) => line.slice(0, 600).split(/ +/u));
+  return rows.flatMap(([protocol, , waiting = '', , local = '', ...rest]): Socket[] => {
+    if ((protocol !== 'tcp' && protocol !== 'udp') || !/^\d{1,10}$/u.test(waiting)) return [];
+    const at = local.lastIndexOf(':');
+    const [address = ''] = local
+      .slice(0, at)
+      .replaceAll(/\[|\]|::ffff:/gu, '')
+      .split('%');
+    const isOne = isIP(address) !== 0 && address !== '0.0.0.0' && address !== '::';
+    const field = (name: string) => rest.find((word) => word.startsWith(name))?.slice(name.length);
+    const unit = field('cgroup:')
+      ?.split('/')
+      .findLast((part) => /^[\w@:\\.-]+$/u.test(part) && /\.(?:service|scope|socket)$/u.test(part));
+    return [
+      {
+        port: Number(local.slice(at + 1)),
+        protocol,
+        waiting: Number(waiting),
+        uid: Number(/^\d{1,10}$/u.exec(field('uid:') ?? '')?.[0] ?? 0),
+        ...(isOne && { address }),
+        ...(unit !== undefined && { unit }),
+      },
+    ];
+  });
+};
+
+/** Undefined without a limit, or if systemd does not count them. */
+const tasksIn = (text: string, unit: UnitName): Use | undefined => {
+  const block = text.split('\n\n').find((one) => linesOf(one).includes(`Id=${unit}`)) ?? '';
+  const [used, limit] = [/^TasksCurrent=(\d{1,9})$/mu, /^TasksMax=(\d{1,9})$/mu].map(
+    (pattern) => pattern.exec(block)?.[1],
+  );
+  return used === undefined || limit === undefined ? undefined : { used: Number(used), limit: Number(limit) };
+};
+
+/** Those of its checks first. A check with a host of its own may be about another machine. */
+const portsOn = ({ service, node }: InstanceState, { topology, inventory }: Cluster) => {
+  const { checks = [], ports = [] } = serviceByName(topology, service) ?? {};
+  const checked = checks.flatMap((spec) => {
+    const { protocol } = kindOf(spec);
+    return protocol && [undefined, '127.0.0.1', '{address}'].includes(spec.host)
+      ? {
+          port: spec.port,
+          // A name server needs its port for both.
+          protocol: spec.kind === 'dns' ? undefined : protocol,
+          isOuter: protocol === 'tcp' && spec.host !== '127.0.0.1',
+        }
+      : [];
+  });
+  return [
+    ...checked,
+    ...ports.map((one) => ({ port: one.port, protocol: one.protocol, isOuter: false })),
+  ].map((one) => ({
+    ...one,
+    port: nodeByName(inventory, node)?.ports.get(one.port) ?? one.port,
+  }));
+};
+
+/** The address by which this host knows a node may be that of a tunnel, which means nothing on the nodes. */
+const addressOf = (node: NodeName, { inventory, facts }: Cluster): string | undefined => {
+  const own = facts.processStats.get(node)?.addresses.filter((one) => isIP(one) !== 0) ?? [];
+  const { address = '' } = nodeByName(inventory, node) ?? {};
+  return own.includes(address) ? address : isIP(address) === 0 && own.length === 1 ? own[0] : undefined;
+};
+
+/** One port of the instance itself, and one of each partner with that of its sshd. */
+const endpointsOf = (instance: InstanceState, cluster: Cluster) =>
+  (isUp(instance.unit) ? [instance, ...partnersOf(instance, cluster)] : []).flatMap((to) => {
+    const host = addressOf(to.node, cluster);
+    const { port } = portsOn(to, cluster).find((one) => one.isOuter) ?? {};
+    const ports = host && port ? [port, ...(to === instance ? [] : [SSH_PORT])] : [];
+    return ports.map((one) => ({ service: to.service, node: to.node, port: one, path: `${host}/${one}` }));
+  });
+
+const earlierEnd = (instance: InstanceState, to: { node: NodeName; port: number }, cluster: Cluster) =>
+  unitDiagnosticsOf(instance, cluster)?.tries.find(({ node, port }) => node === to.node && port === to.port)
+    ?.end;
+
+type DiagnosticsRequest = {
+  readonly cluster: Cluster;
+  readonly atMs: number;
+  readonly signal: AbortSignal;
+  /** It has been asked about twice in its present run. */
+  readonly isSettled: (instance: InstanceState) => boolean;
+};
+
+/** Undefined if the node has not answered. */
+const askDiagnostics = async (
+  link: Link,
+  failing: readonly InstanceState[],
+  named: readonly NodeName[],
+  { cluster, atMs, signal, isSettled }: DiagnosticsRequest,
+): Promise<Diagnostics | undefined> => {
+  const running = failing.flatMap(({ unit }) => (unit && isUp(unit) ? unit : []));
+  const command = diagnosticsCommand(
+    running.flatMap(({ unit }) => (isUserUnit(unit) ? [] : unit)),
+    running.flatMap(({ mainPid }) => mainPid || []),
+    named.map((node) => hostNameOf(cluster, node)),
+  );
+  // A server logs each connection that says nothing, and MySQL blocks a host after a hundred of them.
+  const isToTry = (one: InstanceState, end = ''): boolean =>
+    !isSettled(one) || ['silent', 'no-route'].includes(end);
+  const paths = new Set(
+    failing.flatMap((one) =>
+      endpointsOf(one, cluster).flatMap((to) => (isToTry(one, earlierEnd(one, to, cluster)) ? to.path : [])),
+    ),
+  );
+  const [ran, ends] = await Promise.all([
+    link.runLine(command, { timeoutMs: TIMEOUT_MS, signal }),
+    paths.size === 0 ? undefined : tryEndpoints(link, [...paths].slice(0, ENDPOINTS_TRIED), signal),
+  ]);
+  if (!ran.ok) return undefined;
+  const text = ran.stdout;
+  const lines = linesOf(text);
+  const [canResolve, ...resolved] = textsAfter(NEXT, lines).map((one) => one.trim() !== '');
+  const sockets = lines.some((line) => line.startsWith('Netid ')) ? socketsIn(lines) : undefined;
+  const files = openFilesIn(lines);
+  return {
+    names: canResolve ? named.map((node, at) => ({ node, resolves: resolved[at] === true })) : [],
+    instances: failing.map((instance): UnitDiagnostics => {
+      const { service, unit } = instance;
+      const ports = portsOn(instance, cluster);
+      const isOwn = (socket: Socket): boolean =>
+        ports.some(
+          ({ port, protocol = socket.protocol }) => port === socket.port && protocol === socket.protocol,
+        );
+      const atPorts = sockets?.filter(isOwn);
+      const other = unit && sockets?.find((one) => one.protocol === 'tcp' && one.unit === unit.unit);
+      return {
+        service,
+        atMs,
+        invocation: isUp(unit) ? unit?.invocation : undefined,
+        sockets: atPorts?.slice(0, SOCKETS_KEPT),
+        ...(other && atPorts?.length === 0 && { otherPort: other.port }),
+        tasks: unit && tasksIn(text, unit.id ?? unit.unit),
+        files: files(unit?.mainPid ?? 0),
+        tries: endpointsOf(instance, cluster).flatMap(({ path, ...to }) => {
+          const end = ends?.get(path) ?? earlierEnd(instance, to, cluster);
+          return end === undefined ? [] : { ...to, end };
+        }),
+      };
+    }),
+  };
+};
+
+/**
+ * Asks about each new fault, and once more a little later. After that it asks only while an answer is taken for the
+ * cause, because nothing else would tell when that is mended. Nodes without a fault are asked only whether they resolve
+ * the same names. Resolves with what still holds; with undefined if the node has never been asked.
+ */
+export const createDiagnosticsCollector = (link: Link, node: NodeName, clock: Clock) => {
+  let answer: Diagnostics | undefined;
+  let askedMs = Number.NEGATIVE_INFINITY;
+  let failures = 0;
+  /** For each instance and name: about how many runs it was asked, and how often about the last one. */
+  let asks = new Map<string, typeof UNASKED>();
+  return async (cluster: Cluster, signal: AbortSignal): Promise<Diagnostics | undefined> => {
+    const isExplained = (one: InstanceState | undefined): boolean =>
+      one !== undefined && (findingOf(one, cluster) !== undefined || unreachedBy(one, cluster).length > 0);
+    const isAsked =
+      // A unit that fails has no cause while something else answers at its port.
+      cluster.facts.units.get(node)?.units.some(isFailing) ||
+      sampleNodesOf(cluster.causes, cluster).has(node) ||
+      // A finding can move the node into a cause that has enough sample nodes without it.
+      answer?.instances.some(({ service }) => isExplained(instanceAt(cluster, { service, node })));
+    const all = isAsked ? [...cluster.instances.values()].filter(needsDiagnostics) : [];
+    const failing = all.filter((one) => one.node === node).slice(0, INSTANCES_ASKED);
+    const partners = [...failing, ...all]
+      .slice(0, INSTANCES_ASKED)
+      .flatMap((one) => (isUp(one.unit) ? partnersOf(one, cluster) : []));
+    const named = [...new Set(partners.map((one) => one.node))]
+      .filter((other) => other !== node && /^[a-z\d][\w.-]*$/iu.test(hostNameOf(cluster, other)))
+      .slice(0, NAMES_ASKED);
+    const topics = [...failing.map(({ id }) => id), ...named];
+    const asksOf = (topic: string) => asks.get(topic) ?? UNASKED;
+    asks = new Map(topics.map((topic) => [topic, asksOf(topic)]));
+    const isRested = clock.monotonic() - askedMs >= AGAIN_MS;
+    const isNew = (one: InstanceState): boolean => unitDiagnosticsOf(one, cluster) === undefined;
+    const isSettled = (one: InstanceState): boolean => !isNew(one) && asksOf(one.id).times >= 2;
+    const isDue = (one: InstanceState): boolean =>
+      isNew(one) ? asksOf(one.id).runs < MOST_ASKS : isRested && (!isSettled(one) || isExplained(one));
+    const isWanted = failing.some(isDue) || named.some((other) => asksOf(other).times === 0);
+    if (isWanted && (failures < 2 || isRested)) {
+      const fresh = await askDiagnostics(link, failing, named, {
+        cluster,
+        atMs: clock.now(),
+        signal,
+        isSettled,
+      });
+      askedMs = clock.monotonic();
+      failures = fresh === undefined ? failures + 1 : 0;
+      answer = fresh ?? answer;
+      const begun = new Set<string>(failing.filter(isNew).map(({ id }) => id));
+      for (const [topic, { runs, times }] of fresh === undefined ? [] : asks)
+        asks.set(topic, begun.has(topic) ? { runs: runs + 1, times: 1 } : { runs, times: times + 1 });
+    }
+    answer &&= {
+      instances: answer.instances.filter(({ service }) => failing.some((one) => one.service === service)),
+      names: answer.names.filter((one) => named.includes(one.node)),
+    };
+    return answer;
+  };
+};

@@ -1,0 +1,19 @@
+/**
+ * Says when a node need not be asked. systemd signals each change of a unit or a job, so its last answer holds as long as
+ * it signals nothing. A `systemctl` costs the node about fifty times as much as a ping on the bus.
+ */
+
+/** A live feed of systemd's signals. */
+export type SignalFeed = {
+  /** When the last signal came, about any unit, or when the feed began; monotonic ms. */
+  readonly sinceMs: () => number;
+  /** Resolves with true when systemd has answered a ping: no signal from before is still on its way. Never rejects. */
+  readonly confirm: () => Promise<boolean>;
+};
+
+/** What starts goes on changing for a moment, and the use of CPU takes two snapshots. */
+const SETTLE_MS = 1500;
+
+/** Whether systemd would answer as it did to a question of `askedMs`, monotonic. Never without a feed. */
+export const hasNoSignalSince = (signalFeed: SignalFeed | undefined, askedMs: number): boolean =>
+  signalFeed !== undefined && askedMs > signalFeed.sinceMs() + SETTLE_MS;

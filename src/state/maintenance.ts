@@ -1,0 +1,61 @@
+/** The key for planned work: what it is about, what its question asks for, and the notice when work runs out. */
+
+import type { ActionTarget } from '../model/action.ts';
+import { instanceSubject, isSameSubject } from '../model/cause.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { instancesOf } from '../model/lookup.ts';
+import {
+  activeMaintenance,
+  DEFAULT_MAINTENANCE_MS,
+  MAX_MAINTENANCE_MS,
+  maintenanceFor,
+  workAt,
+  workNames,
+} from '../model/maintenance.ts';
+import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
+import { refOf } from '../model/resource-ref.ts';
+import { parseDuration } from '../model/text/clock-time.ts';
+import { selectedSubject } from './rows.ts';
+import type { AppState, MaintenanceDialog } from './state.ts';
+
+const selectedTargets = (state: AppState): readonly ActionTarget[] => {
+  const ref = refOf(selectedSubject(state));
+  if (ref?.kind === 'service') return instancesOf(state.cluster, ref.service).map(instanceSubject);
+  return ref?.kind === 'node' || ref?.kind === 'instance' || ref?.kind === 'step' ? [ref] : [];
+};
+
+/** Plans work on the selected row, or ends it. Of a service with faults, only those are meant. */
+export const maintenanceDialog = (state: AppState): MaintenanceDialog | undefined => {
+  const { cluster } = state;
+  const all = selectedTargets(state);
+  if (all.length === 0) return undefined;
+  const faulty = cluster.causes
+    .flatMap(({ subjects }) => all.filter((target) => subjects.some((one) => isSameSubject(one, target))))
+    .filter((target) => !maintenanceFor(cluster, target));
+  const planned = activeMaintenance(cluster).filter(({ target }) =>
+    all.some((one) => isSameSubject(one, target)),
+  );
+  const ends = planned.length > 0 && faulty.length === 0;
+  const works = ends ? planned : (faulty.length > 0 ? faulty : all).map((target) => workAt(cluster, target));
+  return { kind: 'work', works, ends, why: { text: '', given: false } };
+};
+
+/** The typed text is the reason. It may begin with a duration: "2h kernel". */
+export const maintenanceRequest = ({ works, ends, why }: MaintenanceDialog): MaintenanceRequest => {
+  const words = (why?.text ?? '').trim().split(' ');
+  const typedMs = ends ? undefined : parseDuration(words[0] ?? '');
+  const reason =
+    words
+      .slice(typedMs ? 1 : 0)
+      .join(' ')
+      .trim() || undefined;
+  return ends
+    ? { works, reason }
+    : { works, reason, forMs: Math.min(typedMs || DEFAULT_MAINTENANCE_MS, MAX_MAINTENANCE_MS) };
+};
+
+/** Undefined unless work has run out between the two. */
+export const runOutNotice = (before: Cluster, now: Cluster): string | undefined => {
+  const over = activeMaintenance(before).filter(({ untilMs }) => untilMs <= now.atMs);
+  return over.length === 0 ? undefined : `planned work has run out, faults page again: ${workNames(over)}`;
+};

@@ -1,0 +1,138 @@
+/** Handles rollouts on the screen: the targets that a key would cover, and rollouts that run or have ended. */
+
+import { type CutOffRollout, serviceLeft } from '../act/audit/cut-off.ts';
+import { FITS, isOffered } from '../act/plan/eligibility.ts';
+import { rolloutName } from '../act/plan/rollout-text.ts';
+import type { Action, ActionTarget, Plan, Verb } from '../model/action.ts';
+import { verbs } from '../model/actions/verbs.ts';
+import { partsOf } from '../model/resource-ref.ts';
+import type { Rollout, RolloutRequest, RolloutStep } from '../model/rollout.ts';
+import { plural } from '../model/text/durations.ts';
+import { serviceByName, stepByName } from '../model/topology/graph.ts';
+import { unitIn } from '../model/unit.ts';
+import { isPlain } from './dialog.ts';
+import type { Effect } from './events.ts';
+import { markedTargets } from './marks.ts';
+import { type Outcome, withoutEffects, withUi } from './outcome.ts';
+import { resolveTarget, selected } from './resolve-target.ts';
+import { rolloutRowId, selectedRow } from './rows.ts';
+import type { AppState } from './state.ts';
+import { subjectOf } from './subjects.ts';
+
+/** Services and nodes can be marked. A rerun and a bring-up apply to the selected row only. */
+const usesMarks = (verb: Verb): boolean => verb === 'restart' || verbs[verb].fits !== undefined;
+
+/** The marked targets, for verbs that use marks. */
+export const markedFor = (state: AppState, verb: Verb): readonly ActionTarget[] =>
+  usesMarks(verb) ? markedTargets(state) : [];
+
+/** The one target of the verb: the marked one, or else what the selected row offers; undefined if there is none. */
+export const singleTarget = (state: AppState, verb: Verb): ActionTarget | undefined => {
+  const resolved = resolveTarget(state, verb);
+  return markedFor(state, verb)[0] ?? ('target' in resolved ? resolved.target : undefined);
+};
+
+const ONE_AT_A_TIME = 1;
+
+/** The rollout that the verb would start: over the marks, otherwise over the instances that the selected row covers. */
+export const severalOf = (state: AppState, verb: Verb): RolloutRequest | undefined => {
+  if (!usesMarks(verb)) return undefined;
+  const { batch = ONE_AT_A_TIME } = state.mode;
+  const marked = markedFor(state, verb);
+  if (marked.length > 1) {
+    return { verb, targets: marked, name: `${marked.length} marked`, batch };
+  }
+  const resolved = marked.length === 0 ? resolveTarget(state, verb) : undefined;
+  if (resolved?.kind !== 'several' || resolved.of === undefined) return undefined;
+  const { service, nodes } = resolved.of;
+  return {
+    verb,
+    targets: nodes.map((node) => ({ kind: 'instance', service, node })),
+    name: `${service} on ${nodes.length} nodes`,
+    batch,
+  };
+};
+
+/** Enable if something selected is disabled, so that nodes that differ end up enabled. */
+export const verbAtBoot = (state: AppState): Verb => {
+  const targets = severalOf(state, 'enable')?.targets ?? [singleTarget(state, 'enable') ?? []].flat();
+  return targets.some((target) => selected(state, 'enable', FITS.disabled, target).kind !== 'none')
+    ? 'enable'
+    : 'disable';
+};
+
+/** Plans a reload in place of the restart that the open question is about; undefined unless all its units can reload. */
+export const reloadInstead = ({ ui: { dialog }, facts }: AppState): Effect | undefined => {
+  if (dialog === undefined || isPlain(dialog) || dialog.plan.verb !== 'restart') return undefined;
+  const plans = dialog.kind === 'confirm' ? [dialog.plan] : dialog.plan.steps.map(({ plan }) => plan);
+  const canReload = ({ target, units }: Plan): boolean =>
+    target.kind === 'instance' &&
+    units.every((unit) => isOffered('reload', unitIn(facts.units.get(target.node), unit)));
+  if (plans.length === 0 || !plans.every(canReload)) return undefined;
+  if (dialog.kind === 'confirm')
+    return { kind: 'plan', request: { verb: 'reload', target: dialog.plan.target } };
+  const { targets, name, batch } = dialog.plan;
+  return { kind: 'plan-rollout', request: { verb: 'reload', targets, name, batch } };
+};
+
+/** The rollout that was cut off, until the operator has closed the line about it. */
+export const unreadCutOff = ({ cutOff, ui }: AppState): CutOffRollout | undefined =>
+  cutOff === undefined || ui.noted.has(cutOff.id) ? undefined : cutOff;
+
+/** A rollout over what is left of the one that was cut off, or why there is none. */
+export const restOfCutOff = ({ cutOff, topology }: AppState): RolloutRequest | string => {
+  if (cutOff === undefined) return 'no rolling action was cut off';
+  const { verb, batch, left } = cutOff;
+  const targets: ActionTarget[] = [];
+  for (const target of left) {
+    const { name, node } = partsOf(target);
+    if (node === '') targets.push({ kind: 'node', node: name });
+    else if (serviceByName(topology, name) !== undefined)
+      targets.push({ kind: 'instance', service: name, node });
+    else if (stepByName(topology, name) !== undefined) targets.push({ kind: 'step', step: name, node });
+    else return `${name} has not been found on the nodes`;
+  }
+  const service = serviceLeft(cutOff);
+  const name =
+    service === undefined ? plural(left.length, 'target') : `${service} on ${plural(left.length, 'node')}`;
+  return { verb, targets, name, batch };
+};
+
+export const selectedRollout = (state: AppState): Rollout | undefined => {
+  const id = selectedRow(state);
+  return state.rollouts.find((rollout) => rolloutRowId(rollout) === id);
+};
+
+/** The action of a step that runs or has ended. */
+export const actionOfStep = (
+  { actions }: AppState,
+  { id }: Rollout,
+  step: RolloutStep,
+): Action | undefined =>
+  step.state === 'ended'
+    ? step.action
+    : actions.find(
+        ({ part, plan }) => part?.rollout === id && subjectOf(plan.target) === subjectOf(step.plan.target),
+      );
+
+export const hasEnded = ({ endedAtMs }: Rollout): boolean => endedAtMs !== undefined;
+
+/** Pauses the selected rollout before its next batch. If it is paused, asks first, because resuming sends commands. */
+export const holdRollout = (state: AppState): Outcome => {
+  const rollout = selectedRollout(state);
+  if (rollout === undefined || hasEnded(rollout)) return withoutEffects(state);
+  const { id, plan, asked } = rollout;
+  return asked === 'pause'
+    ? withoutEffects(withUi(state, { dialog: { kind: 'steer', how: 'resume', id, name: rolloutName(plan) } }))
+    : { state, effects: [{ kind: 'steer-rollout', id, how: 'pause' }] };
+};
+
+export const withRollout = (state: AppState, rollout: Rollout, kept: number): AppState => {
+  const isKnown = state.rollouts.some(({ id }) => id === rollout.id);
+  return {
+    ...state,
+    rollouts: isKnown
+      ? state.rollouts.map((other) => (other.id === rollout.id ? rollout : other))
+      : [rollout, ...state.rollouts].slice(0, kept),
+  };
+};

@@ -1,0 +1,80 @@
+/** Asks this machine's kernel, over a real sshd, about processes that are really stuck. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { statSync } from 'node:fs';
+import { connect } from 'node:net';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { createProcessStatsCollector } from '../../../../src/observe/systemd/process-stats.ts';
+import { linksTo } from '../../../helpers/open-links.ts';
+import { startSshd } from '../../../helpers/sshd.ts';
+import { toolOrSkip } from '../../../helpers/tool.ts';
+import { unit } from '../../../unit/diagnose/world.ts';
+
+const SERVER = `const server = require('net').createServer((socket) => socket.on('error', () => {}))
+  .listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => console.log(String(server.address().port)))`;
+
+const watchServer = async () => {
+  const child = spawn(process.execPath, ['-e', SERVER], { stdio: ['ignore', 'pipe', 'ignore'] });
+  const ended = once(child, 'exit');
+  onTestFinished(async () => {
+    child.kill('SIGKILL');
+    await ended;
+  });
+  const port = Number(String(await once(child.stdout, 'data')));
+  const sshd = await startSshd();
+  onTestFinished(sshd.close);
+  const { link } = linksTo(sshd.configFile);
+  const lines = vi.spyOn(link, 'runLine');
+  const ask = createProcessStatsCollector(link, new Set([port]), new Set(['127.0.0.1']));
+  const units = [unit('api', { mainPid: child.pid, invocation: 'a1' })];
+  const listsSockets = () => lines.mock.lastCall?.[0].includes('syn-sent');
+  return { child, port, listsSockets, processStats: () => ask(units, 0, new AbortController().signal) };
+};
+
+const canRun = ['sshd', 'ss', 'prlimit'].every((name) => toolOrSkip(name) === undefined);
+
+it.runIf(canRun)(
+  'finds a suspended process, and the connections that wait for it, until it goes on',
+  async () => {
+    const { child, port, processStats, listsSockets } = await watchServer();
+    await expect.poll(processStats).toMatchObject({ processes: [], unanswered: [] });
+    // From here on, only the kernel's count of retries leads to the sockets.
+    await expect.poll(() => processStats().then(listsSockets)).toBe(false);
+
+    child.kill('SIGSTOP');
+    // Once its queue is full, the kernel drops first packets as a firewall does.
+    const clients = Array.from({ length: 4 }, () => connect(port, '127.0.0.1').on('error', () => {}));
+    onTestFinished(() => {
+      for (const client of clients) client.destroy();
+    });
+    const stuck = {
+      processes: [{ unit: 'api.service', invocation: 'a1', fault: 'suspended' }],
+      unanswered: [{ host: '127.0.0.1', port }],
+    };
+    await expect.poll(processStats).toMatchObject(stuck);
+    // The client has given up, and the endpoint is as silent as before.
+    for (const client of clients) client.destroy();
+    expect(await processStats()).toMatchObject(stuck);
+
+    child.kill('SIGCONT');
+    await expect.poll(processStats).toMatchObject({ processes: [], unanswered: [] });
+  },
+);
+
+it.runIf(canRun && statSync('/proc/self/fd').size > 0)(
+  'finds a process that can open no more files',
+  async () => {
+    const { child, processStats } = await watchServer();
+    execFileSync('prlimit', ['--pid', String(child.pid), '--nofile=8:']);
+    await expect
+      .poll(processStats)
+      .toMatchObject({ processes: [{ unit: 'api.service', fault: 'no-files', limit: 8 }] });
+  },
+);
+
+it.runIf(canRun)('tells that the filter of a node refuses the question', async () => {
+  const sshd = await startSshd('ForceCommand exit 126');
+  onTestFinished(sshd.close);
+  const ask = createProcessStatsCollector(linksTo(sshd.configFile).link, new Set(), new Set());
+  await expect.poll(() => ask([], 0, new AbortController().signal)).toMatchObject({ isRefused: true });
+});

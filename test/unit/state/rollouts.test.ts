@@ -1,0 +1,151 @@
+import { describe, expect, it } from 'vitest';
+import type { Rollout, RolloutPlan } from '../../../src/model/rollout.ts';
+import { availability, BINDINGS } from '../../../src/state/keys/bindings.ts';
+import { press } from '../../../src/state/keys/resolve.ts';
+import type { AppStore } from '../../../src/state/store.ts';
+import { withPlanner } from '../../helpers/planner.ts';
+import { sampleStore } from '../../helpers/sample-cluster.ts';
+import { sayYes } from '../../helpers/say-yes.ts';
+
+const asked = (store: AppStore): RolloutPlan | undefined => {
+  const { dialog } = store.getState().ui;
+  return dialog?.kind === 'rollout' ? dialog.plan : undefined;
+};
+const nodes = (plan: RolloutPlan | undefined): readonly string[] =>
+  plan?.targets.map(({ node }) => node) ?? [];
+const marks = (store: AppStore): readonly string[] => [...store.getState().ui.marks];
+
+const begun = (store: AppStore, change: Partial<Rollout> = {}): Rollout => {
+  withPlanner(store);
+  press(store, ['r']);
+  const plan = asked(store);
+  if (plan === undefined) throw new Error('no rollout is asked about');
+  press(store, ['esc']);
+  const steps = plan.steps.map((step) => ({ ...step, state: 'waiting' }) as const);
+  const rollout: Rollout = {
+    id: 'o1',
+    plan,
+    state: 'gate',
+    steps,
+    startedAtMs: 0,
+    words: 'w',
+    ...change,
+  };
+  store.dispatch({ kind: 'rollout', rollout });
+  return rollout;
+};
+
+describe('a verb on a service row', () => {
+  it('applies to all nodes of the service while all are healthy', () => {
+    const store = sampleStore('healthy');
+    withPlanner(store);
+    press(store, ['r']);
+    expect(asked(store)).toMatchObject({ verb: 'restart', name: 'chainfire on 3 nodes', batch: 1 });
+    expect(nodes(asked(store))).toEqual(['node01', 'node02', 'node03']);
+  });
+
+  it('applies to the nodes that are down when there are several', () => {
+    const store = sampleStore('quorum-lost');
+    withPlanner(store);
+    press(store, ['r']);
+    expect(nodes(asked(store))).toEqual(['node02', 'node03']);
+  });
+});
+
+describe('marks', () => {
+  it('select the targets of the next action, across services and nodes', () => {
+    const store = sampleStore('healthy');
+    withPlanner(store);
+    press(store, ['2', 'l', ' ', 'l', 'j', ' ']);
+    expect(marks(store)).toEqual(['chainfire@node01', 'flaredb@node02']);
+    press(store, ['r']);
+    expect(asked(store)).toMatchObject({ name: '2 marked' });
+    expect(asked(store)?.refusals).toEqual([]);
+  });
+
+  it('are set on all instances of a row, and removed again', () => {
+    const store = sampleStore('healthy');
+    press(store, [' ']);
+    expect(marks(store)).toEqual(['chainfire@node01', 'chainfire@node02', 'chainfire@node03']);
+    press(store, ['l', 'l', ' ']);
+    expect(marks(store)).toEqual(['chainfire@node02', 'chainfire@node03']);
+    press(store, ['h', ' ']);
+    expect(marks(store)).toHaveLength(3);
+    press(store, [' ']);
+    expect(marks(store)).toEqual([]);
+  });
+
+  it('select a single target, wherever the cursor is', () => {
+    const store = sampleStore('healthy');
+    withPlanner(store);
+    press(store, ['l', 'l', ' ', 'j', 'r']);
+    expect(store.getState().ui.dialog).toMatchObject({
+      kind: 'confirm',
+      plan: { target: { service: 'chainfire', node: 'node01' } },
+    });
+  });
+
+  it('are ignored by verbs with a single target, which apply to the selected row', () => {
+    const store = sampleStore('quorum-lost');
+    const effects = withPlanner(store);
+    press(store, ['2', 'l', ' ', 'j']);
+    for (const verb of ['rerun', 'bring-up'] as const) {
+      store.dispatch({ kind: 'command', command: verb });
+      expect(effects.at(-1)).toMatchObject({ kind: 'plan', request: { verb, target: { node: 'node02' } } });
+      store.dispatch({ kind: 'command', command: 'cancel' });
+    }
+  });
+
+  it('are removed by esc, and when their action is confirmed', () => {
+    const store = sampleStore('healthy');
+    const effects = withPlanner(store);
+    press(store, [' ', 'esc']);
+    expect(marks(store)).toEqual([]);
+    press(store, [' ', 'r']);
+    expect(marks(store)).toHaveLength(3);
+    sayYes(store);
+    expect(effects.at(-1)).toMatchObject({ kind: 'run-rollout', plan: { name: '3 marked' } });
+    expect(marks(store)).toEqual([]);
+  });
+});
+
+describe('a running rollout', () => {
+  it('is paused, resumed and aborted from the actions view', () => {
+    const store = sampleStore('healthy');
+    const rollout = begun(store);
+    const steered: string[] = [];
+    store.onEffect((effect) => effect.kind === 'steer-rollout' && steered.push(effect.how));
+    press(store, ['4', 'P']);
+    store.dispatch({ kind: 'rollout', rollout: { ...rollout, asked: 'pause', state: 'paused' } });
+    press(store, ['P']);
+    // Resuming sends commands, so a letter alone is not enough.
+    expect(steered).toEqual(['pause']);
+    sayYes(store);
+    press(store, ['c']);
+    expect(steered).toEqual(['pause', 'resume']);
+    sayYes(store);
+    expect(steered).toEqual(['pause', 'resume', 'abort']);
+    store.dispatch({ kind: 'rollout', rollout: { ...rollout, state: 'done', endedAtMs: 1 } });
+    press(store, ['c', 'P']);
+    expect(steered).toHaveLength(3);
+  });
+
+  it('prevents quitting the console with q', () => {
+    const store = sampleStore('healthy');
+    const rollout = begun(store);
+    const quit = BINDINGS.find(({ command, chords }) => command === 'quit' && chords.includes('q'));
+    if (quit === undefined) throw new Error('no q');
+    expect(availability(store.getState(), quit)).toBe(
+      'restart chainfire on 3 nodes is still running; Ctrl-C quits anyway',
+    );
+    store.dispatch({ kind: 'rollout', rollout: { ...rollout, state: 'done', endedAtMs: 1 } });
+    expect(availability(store.getState(), quit)).toBe(true);
+  });
+});
+
+it('uses the configured batch size', () => {
+  const store = sampleStore('healthy', { batch: 2 });
+  withPlanner(store);
+  press(store, ['r']);
+  expect(asked(store)).toMatchObject({ name: 'chainfire on 3 nodes', batch: 2 });
+});

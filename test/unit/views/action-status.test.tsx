@@ -1,0 +1,58 @@
+/** Tests the report on the newest action at the bottom of the screen. */
+import { expect, it } from 'vitest';
+import type { Action } from '../../../src/model/action.ts';
+import { hasActionStatus } from '../../../src/views/actions/action-list.ts';
+import { ActionStatus } from '../../../src/views/frame/status-lines.tsx';
+import { textOf } from '../../helpers/mount.tsx';
+import { askedPlan, withPlanner } from '../../helpers/planner.ts';
+import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
+
+const storeWith = (change: Partial<Action>) => {
+  const store = sampleStore('healthy');
+  withPlanner(store);
+  for (const command of ['view-nodes', 'column-right', 'restart'] as const)
+    store.dispatch({ kind: 'command', command });
+  const plan = askedPlan(store);
+  for (const command of ['cancel', 'view-tree'] as const) store.dispatch({ kind: 'command', command });
+  const action: Action = {
+    id: '1',
+    plan,
+    phase: 'running',
+    startedAtMs: NOW_MS - 24_000,
+    words: 'ssh',
+    ...change,
+  };
+  store.dispatch({ kind: 'action', action });
+  return store;
+};
+
+it('has the words in the rule if they fit whole, and below it otherwise', () => {
+  const state = storeWith({}).getState();
+  expect(textOf(<ActionStatus />, state)).toBe(
+    '─ ◌ restart chainfire@node01  0:24 of about 0:30  command running ── 4 actions ─',
+  );
+  for (let columns = 73; columns < 80; columns += 1)
+    expect(textOf(<ActionStatus />, state, { columns })).toMatch(/0:30\s[^…]*command running/u);
+});
+
+it('gives a long outcome three rows, and two on a small terminal', () => {
+  const words = 'no leader '.repeat(40).trim();
+  const state = storeWith({ phase: 'done', outcome: 'failed', endedAtMs: NOW_MS, words }).getState();
+  const row = expect.stringMatching(/^ {3}(?:no|leader) /u);
+  expect(textOf(<ActionStatus />, state).split('\n')).toEqual([
+    expect.stringMatching(/^─ ✖ restart chainfire@node01 ─+ esc dismisses {2}4 actions ─$/u),
+    row,
+    row,
+    row,
+  ]);
+  const small = textOf(<ActionStatus />, state, { columns: 40, compact: true });
+  expect(small.split('\n')).toEqual([' ✖ restart chainfire@node01', row, row]);
+});
+
+it('is left to the actions view while that is open', () => {
+  const store = storeWith({});
+  expect(hasActionStatus(store.getState())).toBe(true);
+  store.dispatch({ kind: 'command', command: 'view-actions' });
+  expect(hasActionStatus(store.getState())).toBe(false);
+  expect(textOf(<ActionStatus />, store.getState())).toBe('');
+});
