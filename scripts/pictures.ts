@@ -93,7 +93,7 @@ const PICTURES: Readonly<Record<string, Picture>> = {
       await session.until(/Type chainfire to go on|Ctrl-Y yes/);
     },
   },
-  jobs: {
+  actions: {
     title: 'The actions view after the restart of two nodes',
     args: scenario('quorum-loss'),
     columns: 100,
