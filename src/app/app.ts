@@ -27,9 +27,10 @@ import { createInbox } from '../observe/poll/inbox.ts';
 import { createLinks, type LinkNode, type Links } from '../observe/ssh/control.ts';
 import { createSeenLines, type SeenLines } from '../observe/systemd/journal-intake.ts';
 import { createLogSessions } from '../observe/systemd/log-sessions.ts';
-import type { Effect } from '../state/events.ts';
+import { type EffectHandlers, runEffect } from '../state/events.ts';
 import type { AppState, ConfigStatus, Mode, Reloaded } from '../state/state.ts';
 import { type AppStore, createAppStore, dispatchObserved } from '../state/store.ts';
+import { type ConsoleEffectKind, effectHandlers } from './effects.ts';
 import type { AskNodes } from './obstacles.ts';
 import { createLoadMeter } from './own-load.ts';
 import { type ClusterSession, createSession } from './session.ts';
@@ -70,6 +71,8 @@ export type App = {
   readonly planRollout: (request: RolloutRequest) => RolloutPlan;
   /** Undefined when ssh is off. */
   readonly rollouts: Rollouts | undefined;
+  /** Hands over the handlers that only a console has. Until then, their effects do nothing. */
+  readonly attachConsole: (handlers: EffectHandlers<ConsoleEffectKind>) => void;
   readonly start: () => void;
   /** The configuration in use. */
   readonly config: () => Config;
@@ -180,19 +183,17 @@ export const createApp = (options: AppOptions): App => {
     deliver: (update) => store.dispatch({ kind: 'logs', update }),
   });
 
-  const runEffect = (effect: Effect): void => {
-    switch (effect.kind) {
-      case 'open-logs':
-        logs.open(effect.request);
-        return;
-      case 'close-logs':
-        logs.close();
-        return;
-      default:
-        session.runEffect(effect);
-    }
-  };
-  const unsubscribe = store.onEffect(runEffect);
+  let consoleEffects: EffectHandlers<ConsoleEffectKind> | undefined;
+  const handlers = effectHandlers({
+    store,
+    clock,
+    logs,
+    config: () => config,
+    session: () => session,
+    links: () => links,
+    consoleEffects: () => consoleEffects,
+  });
+  const unsubscribe = store.onEffect((effect) => runEffect(handlers, effect));
   let ticking: NodeJS.Timeout | undefined;
   let watchesUnresolved = false;
   /** Parts of earlier configurations that are still shutting down. */
@@ -296,6 +297,9 @@ export const createApp = (options: AppOptions): App => {
     planRollout: (request) => session.planRollout(request),
     get rollouts() {
       return session.rollouts;
+    },
+    attachConsole: (attached) => {
+      consoleEffects = attached;
     },
     start: () => {
       // A recording brings its own moments, and its nodes may not be ours.

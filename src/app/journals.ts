@@ -125,15 +125,11 @@ export const createJournals = ({
     askReady();
     await queue.onIdle();
   };
-  const unlisten = store.onEffect(({ kind }) => {
-    if (kind === 'read-journals') void read();
-  });
 
   return {
     read,
     close: () => {
       closing.abort();
-      unlisten();
       unsubscribe?.();
       queue.clear();
     },

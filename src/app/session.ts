@@ -34,8 +34,7 @@ import { waitAtMost } from '../observe/ssh/wait.ts';
 import { inspectUnits } from '../observe/systemd/inspect.ts';
 import type { SeenLines } from '../observe/systemd/journal-intake.ts';
 import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.ts';
-import type { Effect } from '../state/events.ts';
-import { isWanted } from '../state/reading.ts';
+import type { EffectOf } from '../state/events.ts';
 import type { AppStore } from '../state/store.ts';
 import { readMaintenance, writeMaintenance } from './maintenance.ts';
 import {
@@ -46,10 +45,8 @@ import {
   createAskStarts,
 } from './obstacles.ts';
 import { asksRights, pollTasks } from './polling.ts';
-import { readPage } from './readings/read.ts';
 import { createRecent } from './recent.ts';
 import { reconsider } from './reconsider.ts';
-import { saveLogs } from './save-logs.ts';
 
 /**
  * How long to wait at the end for the audit to record the running actions, and then for the copies in the system log.
@@ -92,8 +89,13 @@ export type ClusterSession = {
   readonly shells: Shells;
   /** Must be called for each new state of a node's connection. */
   readonly onLink: (node: NodeName, link: LinkState) => void;
-  /** Runs the store's effects that concern the cluster. */
-  readonly runEffect: (effect: Effect) => void;
+  /** Plans the action, and opens its confirmation. */
+  readonly showPlan: (request: ActionRequest) => void;
+  readonly showRollout: (request: RolloutRequest | FixRequest) => void;
+  /** Writes a maintenance, or its end, to the audit, and reads it back as a fact. A failure becomes a notice. */
+  readonly recordMaintenance: (request: EffectOf<'plan-work'>['request']) => Promise<void>;
+  /** Runs the collectors whose data only the events view shows. */
+  readonly collectEvents: () => void;
   readonly start: () => void;
   readonly signalFeed: NodeFeeds['signalFeed'];
   /** The poller's delay. */
@@ -272,11 +274,13 @@ export const createSession = ({
   });
   const recentOf = (planned: Plan | RolloutPlan, plans: readonly Plan[]): readonly string[] =>
     recent.of(plans, (words) => store.dispatch({ kind: 'recent', plan: planned, recent: words }));
-  const showPlan = (planned: Plan): void => {
+  const showPlan = (request: ActionRequest): void => {
+    const planned = plan(request);
     store.dispatch({ kind: 'planned', plan: planned, recent: recentOf(planned, [planned]) });
     void askObstacles([planned]);
   };
-  const showRollout = (planned: RolloutPlan): void => {
+  const showRollout = (request: RolloutRequest | FixRequest): void => {
+    const planned = planAll(request);
     const plans = planned.steps.map((step) => step.plan);
     store.dispatch({ kind: 'planned-rollout', plan: planned, recent: recentOf(planned, plans) });
     void askObstacles(plans);
@@ -287,82 +291,6 @@ export const createSession = ({
     const tell = (text: string) => store.dispatch({ kind: 'notice', text, tone: 'bad' });
     const observations = await readMaintenance(config, clock.now(), tell, facts().planned.keys());
     if (stopWatchingMaintenance !== undefined) for (const one of observations) observe(one);
-  };
-
-  const runEffect = (effect: Effect): void => {
-    switch (effect.kind) {
-      case 'plan':
-        showPlan(plan(effect.request));
-        return;
-      case 'run-plan':
-        if (runner) void runner.execute(effect.plan, reasonIn(effect));
-        else store.dispatch({ kind: 'notice', text: 'ssh is off in the configuration', tone: 'refused' });
-        return;
-      case 'plan-rollout':
-        showRollout(planAll(effect.request));
-        return;
-      case 'run-rollout':
-        if (rollouts) void rollouts.execute(effect.plan, reasonIn(effect));
-        else store.dispatch({ kind: 'notice', text: 'ssh is off in the configuration', tone: 'refused' });
-        return;
-      case 'steer-rollout':
-        rollouts?.[effect.how](effect.id);
-        return;
-      case 'plan-work':
-        void writeMaintenance(effect.request, {
-          gate,
-          audit,
-          cluster: inventory.cluster,
-          nowMs: clock.now(),
-        }).then((text) =>
-          text === undefined ? observeMaintenance() : store.dispatch({ kind: 'notice', text, tone: 'bad' }),
-        );
-        return;
-      case 'cancel-action':
-        runner?.cancel(effect.id);
-        return;
-      case 'save-logs': {
-        const { session, title, rows } = effect;
-        const { directory } = config.logs;
-        void saveLogs({ directory, title, rows, nowMs: clock.now() }).then((words) =>
-          store.dispatch({ kind: 'logs-saved', session, words }),
-        );
-        return;
-      }
-      case 'read': {
-        const { request } = effect;
-        // Nodes that still wait for their turn are not asked for a page that is closed.
-        const whileOpen: typeof link = (node) =>
-          isWanted(store.getState(), request) ? link(node) : undefined;
-        void readPage(request, cluster(), whileOpen).then((lines) =>
-          store.dispatch({ kind: 'read', reading: { request, lines } }),
-        );
-        return;
-      }
-      case 'open-logs':
-      case 'close-logs':
-        // Handled in app.ts, because open journals outlive a session.
-        return;
-      case 'read-journals':
-        for (const { name } of config.inventory.nodes) tasks.askAt(name, 'events');
-        return;
-      case 'travel':
-      case 'reload':
-      case 'watch-node':
-      case 'watch-unit':
-        // Handled where the recording, the configuration files and Prometheus are read.
-        return;
-      case 'quit':
-      case 'suspend':
-      case 'copy':
-      case 'shell':
-      case 'log-in':
-      case 'page':
-        // Handled where the terminal is controlled.
-        return;
-      default:
-        effect satisfies never;
-    }
   };
 
   return {
@@ -380,7 +308,21 @@ export const createSession = ({
       // So have the checks that go over ssh.
       tasks.checkFailing(node);
     },
-    runEffect,
+    showPlan,
+    showRollout,
+    recordMaintenance: async (request) => {
+      const text = await writeMaintenance(request, {
+        gate,
+        audit,
+        cluster: inventory.cluster,
+        nowMs: clock.now(),
+      });
+      if (text === undefined) await observeMaintenance();
+      else store.dispatch({ kind: 'notice', text, tone: 'bad' });
+    },
+    collectEvents: () => {
+      for (const { name } of inventory.nodes) tasks.askAt(name, 'events');
+    },
     start: () => {
       stopAsking = subscribe(tasks.askAboutFaults);
       if (config.needsDiscovery && topology.services.length === 0)
@@ -456,9 +398,6 @@ const withGate = <T extends object>(gate: Gate, options: T): T & Gate =>
     readOnly: { get: () => gate.readOnly, enumerable: true },
     needsReason: { get: () => gate.needsReason, enumerable: true },
   }) as T & Gate;
-
-/** The operator's reason, if one was given. */
-const reasonIn = ({ reason }: { readonly reason?: string }) => (reason === undefined ? {} : { reason });
 
 /** Opens the audit file at the first action, because watching must not need a writable disk. */
 const lazyAudit = (

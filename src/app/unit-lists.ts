@@ -5,7 +5,7 @@ import type { NodeName } from '../model/inventory.ts';
 import { unitOn } from '../model/lookup.ts';
 import type { UnitList } from '../model/unit-list.ts';
 import { askUnitList } from '../observe/systemd/unit-list.ts';
-import type { Effect } from '../state/events.ts';
+import type { EffectOf } from '../state/events.ts';
 import { availability, liveBindings } from '../state/keys/bindings.ts';
 import { selectedUnit } from '../state/rows.ts';
 import { type AppState, topFrame } from '../state/state.ts';
@@ -22,15 +22,15 @@ const MOST_OF_ALL = 100_000;
 const KEY_WAITS_MS = 15_000;
 
 type Answer = { readonly list: UnitList; readonly atMs: number; readonly dueMs: number };
-type Wish = Extract<Effect, { readonly kind: 'watch-unit' }>;
+type Wish = EffectOf<'watch-unit'>;
 
 const NOT_CONNECTED: Answer = { list: { units: [], lack: 'not connected' }, atMs: 0, dueMs: 0 };
 
-/** Returns the function that ends it. */
+/** `watchUnit` handles the effect `watch-unit`; `close` stops asking the nodes. */
 export const serveUnitLists = (
   app: Pick<App, 'store' | 'links' | 'watchUnit'>,
   clock: Clock,
-): (() => void) => {
+): { readonly watchUnit: (wish: Wish) => void; readonly close: () => void } => {
   const { store } = app;
   const queue = new PQueue({ concurrency: AT_ONCE });
   const answers = new Map<NodeName, Answer>();
@@ -118,20 +118,19 @@ export const serveUnitLists = (
       queueMicrotask(() => store.dispatch({ kind: 'unit-lists', lists: new Map() }));
     }
   });
-  const unlisten = store.onEffect((effect) => {
-    if (effect.kind !== 'watch-unit') return;
+  const watchUnit = (effect: Wish): void => {
     const isWaiting = app.watchUnit(effect) === 'waits';
     if (!isWaiting) waiting = { ...effect, untilMs: clock.monotonic() + KEY_WAITS_MS };
     else
       store.dispatch({ kind: 'refused', reason: `${effect.unit} is not watched yet: an action still runs` });
-  });
+  };
 
-  return () => {
+  const close = (): void => {
     unsubscribe();
-    unlisten();
     queue.clear();
     endVisit();
   };
+  return { watchUnit, close };
 };
 
 const hasUnits = ({ ui }: AppState): boolean => ui.stack.some(({ view }) => view === 'units');

@@ -7,7 +7,7 @@ import { awaitedQuiet } from '../state/dialog.ts';
 import { createDecoder, type Keys } from '../state/keys/decode.ts';
 import { paste, press } from '../state/keys/resolve.ts';
 import type { AppState } from '../state/state.ts';
-import type { AppStore } from '../state/store.ts';
+import type { StateStore } from '../state/store.ts';
 
 export type Keyboard = {
   /** Starts to read the terminal's keys in raw mode; pasted text arrives apart from them. */
@@ -17,7 +17,7 @@ export type Keyboard = {
 };
 
 type KeyboardOptions = {
-  readonly store: AppStore;
+  readonly store: StateStore;
   readonly stdin: NodeJS.ReadStream;
   readonly stdout: NodeJS.WritableStream;
   /** Resolves when the screen shows the store's current state. */
@@ -35,7 +35,7 @@ const ESC_MS = 20;
  * Tells the store when no key was pressed for as long as the store waits, counted from when the screen shows its state.
  * `onKey` is to be called at each key.
  */
-const createQuietDetector = (store: AppStore, drawn: () => Promise<void>) => {
+const createQuietDetector = (store: StateStore, drawn: () => Promise<void>) => {
   const timer = createQuietTimer();
   let awaited: unknown;
   let isDrawn = false;

@@ -2,21 +2,21 @@
 import { createContext, use, useSyncExternalStore } from 'react';
 import type { AppState } from '../state/state.ts';
 import { isStill } from '../state/still.ts';
-import type { AppStore } from '../state/store.ts';
+import type { StateStore } from '../state/store.ts';
 
-export const StoreContext = createContext<AppStore | undefined>(undefined);
+export const StoreContext = createContext<StateStore | undefined>(undefined);
 
 /** Throws without a `StoreContext` above. */
-export const useStore = (): AppStore => {
+export const useStore = (): StateStore => {
   const store = use(StoreContext);
   if (store === undefined) throw new Error('useStore needs a StoreContext above it');
   return store;
 };
 
-const drawn = new WeakMap<AppStore, AppState>();
+const drawn = new WeakMap<StateStore, AppState>();
 
 /** The newest state that is worth a frame. Without this, a calm screen would be rendered anew after each poll. */
-const worthAFrame = (store: AppStore): AppState => {
+const worthAFrame = (store: StateStore): AppState => {
   const [before, now] = [drawn.get(store), store.getState()];
   if (before === now || (before !== undefined && isStill(before, now))) return before;
   drawn.set(store, now);

@@ -307,3 +307,16 @@ export type Effect =
   | { readonly kind: 'reload' }
   /** Copies one line to the operator's clipboard (OSC 52). */
   | { readonly kind: 'copy'; readonly text: string };
+
+export type EffectOf<Kind extends Effect['kind']> = Extract<Effect, { readonly kind: Kind }>;
+
+/** One handler for each of these kinds of effect. Nobody waits for a handler: it answers by dispatching events. */
+export type EffectHandlers<Kinds extends Effect['kind'] = Effect['kind']> = {
+  readonly [Kind in Kinds]: (effect: EffectOf<Kind>) => void;
+};
+
+/** Calls the handler for the effect's kind, if there is one. */
+export const runEffect = <Kind extends Effect['kind']>(
+  handlers: Partial<EffectHandlers>,
+  effect: EffectOf<Kind> & { readonly kind: Kind },
+): void => handlers[effect.kind as Kind]?.(effect);

@@ -84,12 +84,16 @@ export const initialState = (init: AppInit): AppState => {
   };
 };
 
-export type AppStore = {
+/** What keys and drawing need of a store. */
+export type StateStore = {
   readonly getState: () => AppState;
   /** Applies the event, notifies subscribers, then calls the effect handlers, in that order. */
   readonly dispatch: (event: AppEvent) => void;
   /** Calls the listener after every change; returns a function that unsubscribes it. */
   readonly subscribe: (listener: (state: AppState, previous: AppState) => void) => () => void;
+};
+
+export type AppStore = StateStore & {
   /** Adds a handler, which may dispatch events; returns a function that removes it. */
   readonly onEffect: (handler: (effect: Effect) => void) => () => void;
 };

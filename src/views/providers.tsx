@@ -4,12 +4,12 @@ import type { PropsWithChildren } from 'react';
 import type { Theme } from '../hooks/screen/theme.ts';
 import { StoreContext } from '../hooks/use-store.ts';
 import { ThemeContext } from '../hooks/use-theme.ts';
-import type { AppStore } from '../state/store.ts';
+import type { StateStore } from '../state/store.ts';
 
 // Ink paints with chalk, which would guess the terminal's colours. The theme knows them, and asks for no others.
 chalk.level = 3;
 
-type Props = PropsWithChildren<{ readonly store: AppStore; readonly theme: Theme }>;
+type Props = PropsWithChildren<{ readonly store: StateStore; readonly theme: Theme }>;
 
 export const Providers = ({ store, theme, children }: Props) => (
   <StoreContext value={store}>

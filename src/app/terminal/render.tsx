@@ -4,7 +4,7 @@ import { render, useApp, useWindowSize } from 'ink';
 import { useLayoutEffect } from 'react';
 import { createTheme, type ThemeOptions } from '../../hooks/screen/theme.ts';
 import { useKeys } from '../../hooks/use-keys.ts';
-import type { AppStore } from '../../state/store.ts';
+import type { StateStore } from '../../state/store.ts';
 import { App } from '../../views/app.tsx';
 import { Providers } from '../../views/providers.tsx';
 import { renderLines } from '../../views/render-lines.tsx';
@@ -37,7 +37,7 @@ export type DrawnScreen = Screen & {
 };
 
 export type ScreenOptions = {
-  readonly store: AppStore;
+  readonly store: StateStore;
   readonly theme: ThemeOptions;
   readonly stdin: NodeJS.ReadStream;
   readonly stdout: NodeJS.WriteStream;

@@ -7,6 +7,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { ChildEnd } from '../../act/run/shell.ts';
 import type { AskPassword } from '../../act/run/sudo-password.ts';
 import { type App, createApp } from '../../app/app.ts';
+import type { TerminalEffectKind } from '../../app/effects.ts';
 import { createActsByHand, createJournals } from '../../app/journals.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
@@ -20,9 +21,10 @@ import { isUtf8 } from '../../model/appearance.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { needsPerson } from '../../model/lookup.ts';
 import { plural } from '../../model/text/durations.ts';
+import type { EffectHandlers } from '../../state/events.ts';
 import { createScreenStore } from '../../state/screen-store.ts';
 import type { Mode } from '../../state/state.ts';
-import type { AppStore } from '../../state/store.ts';
+import type { StateStore } from '../../state/store.ts';
 import { type CommandContext, exitCode } from '../command.ts';
 import { loadWithInk } from '../load-ink.ts';
 import { lookBackOn } from './look-back.ts';
@@ -183,29 +185,6 @@ const onTerminal = async (
     lender.close();
     screen.close();
   };
-  view.onEffect((effect) => {
-    switch (effect.kind) {
-      case 'quit':
-        close();
-        return;
-      case 'suspend':
-        void suspend(view, screen);
-        return;
-      case 'copy':
-        // OSC 52 sets the clipboard of the operator's own terminal, through any number of ssh hops.
-        stdout.write(`\u001b]52;c;${Buffer.from(effect.text).toString('base64')}\u0007`);
-        return;
-      case 'page':
-        void page(view, lender, effect, env.PAGER);
-        return;
-      default:
-    }
-  });
-  // Nothing that acts listens to the past.
-  app.store.onEffect((effect) => {
-    if (effect.kind === 'shell') void openShell(app, lender, effect);
-    if (effect.kind === 'log-in') void logIn(app, lender, context);
-  });
   stopped.addEventListener('abort', close, { once: true });
   // The signal, or a crash, may have come while the screen was loading.
   if (stopped.aborted || crash !== undefined) close();
@@ -214,29 +193,46 @@ const onTerminal = async (
 
   const journals = createJournals(app);
   const byHand = createActsByHand(app);
-  const endUnitLists = serveUnitLists(app, clock);
+  const unitLists = serveUnitLists(app, clock);
   const readOlder = (): Promise<void> => {
     byHand.read();
     return journals.read();
   };
+  const terminal: EffectHandlers<TerminalEffectKind> = {
+    quit: close,
+    suspend: () => suspend(view, screen),
+    // OSC 52 sets the clipboard of the operator's own terminal, through any number of ssh hops.
+    copy: ({ text }) => stdout.write(`\u001b]52;c;${Buffer.from(text).toString('base64')}\u0007`),
+    page: (effect) => page(view, lender, effect, env.PAGER),
+  };
+  app.attachConsole({
+    ...terminal,
+    shell: (effect) => openShell(app, lender, effect),
+    'log-in': () => logIn(app, lender, context),
+    'read-journals': journals.read,
+    'watch-unit': unitLists.watchUnit,
+    'watch-node': (effect) => following?.['watch-node']?.(effect),
+    reload: (effect) => following?.reload?.(effect),
+    travel: (effect) => (lookBack ?? following)?.travel?.(effect),
+  });
   const first = context.flags.view;
   if (first !== undefined) app.store.dispatch({ kind: 'command', command: `view-${first}` });
   fitEngine(app.store.getState().facts.checks.size);
   app.start();
   app.watchUnresolved();
   app.onConfigured((next) => screen.retheme(themeOf(next, context)));
-  const unfollow = follow?.(app);
+  const following = follow?.(app);
   // A replay travels by itself.
-  const endLook =
+  const lookBack =
     app.store.getState().mode.source === 'past'
       ? undefined
-      : lookBackOn(view, app, clock, { read: readOlder });
+      : lookBackOn(view, app, clock, { read: readOlder }, terminal);
   await screen.closed.catch(crashed);
-  unfollow?.();
-  endLook?.();
+  following?.stop();
+  lookBack?.stop();
   journals.close();
   byHand.close();
-  endUnitLists();
+  unitLists.close();
   stopped.removeEventListener('abort', close);
   takeCrashes(undefined);
   if (crash !== undefined) throw crash;
@@ -251,7 +247,7 @@ const isSudden = (ended: ChildEnd): boolean => ended.kind !== 'exited' || ended.
  * `isSudden`: the program in the foreground ended by itself or never started, so the operator may still be typing to
  * it.
  */
-const returnOnce = (store: App['store']): ((isSudden: boolean) => void) => {
+const returnOnce = (store: StateStore): ((isSudden: boolean) => void) => {
   let isBack = false;
   return (isSudden) => {
     if (!isBack) store.dispatch({ kind: 'returned', isSudden });
@@ -259,7 +255,7 @@ const returnOnce = (store: App['store']): ((isSudden: boolean) => void) => {
   };
 };
 
-const suspend = async (store: AppStore, screen: Screen): Promise<void> => {
+const suspend = async (store: StateStore, screen: Screen): Promise<void> => {
   const after = returnOnce(store);
   // A screen that cannot leave the terminal is already closing.
   const wasStopped = await screen.suspend(() => after(false)).catch(() => true);
@@ -306,7 +302,7 @@ const logIn = async (
 };
 
 const page = async (
-  store: AppStore,
+  store: StateStore,
   lender: ForegroundRunner,
   what: { readonly title: string; readonly text: string },
   pager: string | undefined,
@@ -327,7 +323,7 @@ const LEAVE = '\u001b[?25h\u001b[?1049l';
 
 /** Shows the beginning of the title until Ink has loaded. If loading fails, the terminal is restored. */
 const openDrawnScreen = async (
-  store: AppStore,
+  store: StateStore,
   theme: ThemeOptions,
   { stdin, stdout }: Pick<CommandContext, 'stdin' | 'stdout'>,
 ): Promise<Screen> => {

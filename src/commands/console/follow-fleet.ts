@@ -93,15 +93,15 @@ export const followFleet =
         found.leftOut.length === 0 ? '' : `, without ${sentenceList(found.leftOut)}: too many members`;
       app.reload(loaded, `${node} is watched directly now${without}`);
     };
-    const unlisten = store.onEffect((effect) => {
-      if (effect.kind === 'watch-node') void watch(effect.node);
-    });
-    const unfollow = followFiles(app, reload);
+    const files = followFiles(app, reload);
     void lookAgain();
-    return () => {
-      end.abort();
-      unlisten();
-      unfollow();
-      void client?.client.close();
+    return {
+      ...files,
+      'watch-node': ({ node }) => watch(node),
+      stop: () => {
+        end.abort();
+        files.stop();
+        void client?.client.close();
+      },
     };
   };

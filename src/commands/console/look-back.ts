@@ -5,6 +5,7 @@
 
 import { rolloutName, rolloutText } from '../../act/plan/rollout-text.ts';
 import type { App } from '../../app/app.ts';
+import type { TerminalEffectKind } from '../../app/effects.ts';
 import type { Journals } from '../../app/journals.ts';
 import { beginningIn, beginningText } from '../../history/journals/beginning.ts';
 import type { Endings } from '../../history/recording/spans.ts';
@@ -13,7 +14,7 @@ import { actionName } from '../../model/actions/action-name.ts';
 import { share } from '../../model/share.ts';
 import { formatClock } from '../../model/text/durations.ts';
 import { endedEntries } from '../../state/actions.ts';
-import type { Destination } from '../../state/events.ts';
+import { type Destination, type EffectHandlers, runEffect } from '../../state/events.ts';
 import { pastOf, presentOf } from '../../state/past.ts';
 import type { ScreenStore } from '../../state/screen-store.ts';
 import type { Entry } from '../../state/state.ts';
@@ -31,13 +32,14 @@ const endText = (entry: Entry): string =>
     ? `${actionName(entry.action.plan)}: ${entry.action.words}`
     : `${rolloutName(entry.rollout.plan)}: ${rolloutText(entry.rollout)}`;
 
-/** Returns the function that ends it. */
+/** `travel` handles that effect of the present store. `terminal`: the only handlers that the past shares with now. */
 export const lookBackOn = (
   screen: ScreenStore,
   { store, config }: Pick<App, 'store' | 'config'>,
   clock: Clock,
   journals: Pick<Journals, 'read'>,
-): (() => void) => {
+  terminal: Partial<EffectHandlers<TerminalEffectKind>>,
+): EffectHandlers<'travel'> & { readonly stop: () => void } => {
   const endings: Endings = new Map();
   /** Set while the past is shown, or looked for. */
   let leave: (() => void) | undefined;
@@ -93,7 +95,12 @@ export const lookBackOn = (
         end();
       },
     });
-    stop = player.stop;
+    // Nothing that acts listens to the past.
+    const unlisten = past.onEffect((effect) => runEffect({ ...terminal, travel: player.onTravel }, effect));
+    stop = () => {
+      unlisten();
+      player.stop();
+    };
     const slow = setTimeout(() => {
       store.dispatch({ kind: 'notice', text: 'searching the recording', tone: 'info' });
     }, SLOW_MS);
@@ -127,13 +134,14 @@ export const lookBackOn = (
     if (trouble !== undefined && !hasLookedBack) store.dispatch({ kind: 'earlier', trouble });
   };
 
-  const unlisten = store.onEffect((effect) => {
-    if (effect.kind === 'travel' && leave === undefined) void enter(effect.to);
-  });
   const early = setTimeout(() => void tellEarlier().catch(() => {}), LOAD_AFTER_MS).unref();
-  return () => {
-    clearTimeout(early);
-    unlisten();
-    leave?.();
+  return {
+    travel: ({ to }) => {
+      if (leave === undefined) void enter(to);
+    },
+    stop: () => {
+      clearTimeout(early);
+      leave?.();
+    },
   };
 };

@@ -3,14 +3,14 @@
 import type { Screen } from '../../app/terminal/render.tsx';
 import { createTerminalControl, drainStdin, releaseStdin } from '../../app/terminal/terminal-control.ts';
 import { createKeyboard } from '../../hooks/keyboard.ts';
-import type { AppStore } from '../../state/store.ts';
+import type { StateStore } from '../../state/store.ts';
 import { announce, sayHeadline } from '../../views/screen-reader/announce.ts';
 import { sayView } from '../../views/screen-reader/say-view.tsx';
 
 type Terminal = { readonly stdin: NodeJS.ReadStream; readonly stdout: NodeJS.WriteStream };
 
 type ScreenReaderOptions = Terminal & {
-  readonly store: AppStore;
+  readonly store: StateStore;
   /** False for a dumb terminal, which prints escape codes as text. */
   readonly hasCodes: boolean;
 };

@@ -8,7 +8,7 @@ import { eventSubject } from '../../state/rows.ts';
 import type { ConfigStatus } from '../../state/state.ts';
 import { keptText } from '../../views/config-words.ts';
 import { type CommandContext, exitCode } from '../command.ts';
-import type { Follow } from './watch-files.ts';
+import type { Follow, Following } from './watch-files.ts';
 
 /** A time, and the parts that there are. */
 const timedLine = (atMs: number, ...parts: readonly (string | undefined)[]): string =>
@@ -69,18 +69,18 @@ export const asStream = (
       lastHeadline = headline;
       write(headlineLine(cluster));
     });
-    let unfollow: (() => void) | undefined;
+    let following: Following | undefined;
     const unlisten = app.onConfigured(() => report('the changed configuration holds now'));
     const end = (): void => {
       unsubscribe();
       unlisten();
-      unfollow?.();
+      following?.stop();
       resolve(exitCode.ok);
     };
     if (stopped.aborted) end();
     else {
       stopped.addEventListener('abort', end, { once: true });
       app.start();
-      unfollow = follow?.(app);
+      following = follow?.(app);
     }
   });

@@ -1,7 +1,9 @@
 /** Reloads the configuration of a running app when its files change. */
+
 import type { App } from '../../app/app.ts';
 import type { LoadedConfig, LoadOptions } from '../../config/load.ts';
 import { watchFiles } from '../../lib/file-watch.ts';
+import type { EffectHandlers } from '../../state/events.ts';
 import type { Reloaded } from '../../state/state.ts';
 import { reloadedNotice } from '../../views/config-words.ts';
 
@@ -11,34 +13,32 @@ const WATCH_MS = 500;
 /** Reads the configuration, with what was found where it says nothing. */
 export type LoadWith = (found?: string, discovered?: LoadOptions['discovered']) => LoadedConfig;
 
-/**
- * Keeps the configuration of a running app up to date, until the returned function is called. `prepare` may be called
- * before the app runs, and changes nothing in it.
- */
-export type Follow = ((app: App) => () => void) & { readonly prepare?: (app: App) => void };
+/** The running source of a console's cluster, with handlers for the effects that this kind of source can answer. */
+export type Following = Partial<EffectHandlers<'reload' | 'watch-node' | 'travel'>> & {
+  readonly stop: () => void;
+};
 
 /**
- * Reloads the configuration when its files change, and at once when the operator asks for it, until the returned
- * function is called.
+ * Starts to keep a running app up to date: from its files, Prometheus, a search or a recording. `prepare` may be called
+ * before the app runs, and changes nothing in it.
  */
-export const followFiles = (app: App, load: (found?: string) => LoadedConfig): (() => void) => {
+export type Follow = ((app: App) => Following) & { readonly prepare?: (app: App) => void };
+
+/** Reloads the configuration when its files change, and at once when the operator asks for it. */
+export const followFiles = (app: App, load: (found?: string) => LoadedConfig): Following => {
   const reread = (): Reloaded => app.reload(load(app.config().file));
   // The files may have changed while ssh asked for a password.
   reread();
-  const unlisten = app.store.onEffect(({ kind }) => {
-    if (kind !== 'reload') return;
+  const reload = (): void => {
     const notice = reloadedNotice(reread(), app.store.getState());
     if (notice !== undefined) app.store.dispatch({ kind: 'notice', ...notice });
-  });
-  const unwatch = watchFiles({
+  };
+  const stop = watchFiles({
     files: () => app.config().files,
     everyMs: WATCH_MS,
     onChange: reread,
     // The mistake may be corrected in a file that only the bad configuration names.
     isUnsettled: () => app.store.getState().config?.kind === 'bad',
   });
-  return () => {
-    unlisten();
-    unwatch();
-  };
+  return { reload, stop };
 };

@@ -230,11 +230,12 @@ export const showAsFound = (
   };
   const follow = (app: App) => {
     void searchUntilFound(app);
-    const unfollow = followFiles(app, reload);
-    return () => {
+    const files = followFiles(app, reload);
+    const stop = (): void => {
       end.abort();
-      unfollow();
+      files.stop();
     };
+    return { ...files, stop };
   };
   const prepare = (app: App): void => {
     begun = begin(app);

@@ -11,7 +11,7 @@ import { subjectName } from '../../model/cause.ts';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { lastTimeOfDay } from '../../model/text/clock-time.ts';
 import { formatDateTime } from '../../model/text/durations.ts';
-import type { Destination } from '../../state/events.ts';
+import type { Destination, EffectHandlers } from '../../state/events.ts';
 import { NOTICE_MS } from '../../state/reduce.ts';
 import { eventSubject } from '../../state/rows.ts';
 import type { AppStore } from '../../state/store.ts';
@@ -39,6 +39,8 @@ export type Player = {
   readonly play: (recording: Recording, from: Moment, wantedMs: number) => void;
   /** Shows another moment, and stays there. */
   readonly travel: (to: Destination) => Promise<Arrival>;
+  /** Handles the effect `travel`: as `travel`, but it may also lead back to now. */
+  readonly onTravel: EffectHandlers['travel'];
   readonly stop: () => void;
 };
 
@@ -232,18 +234,15 @@ export const createPlayer = ({ open, store, clock, speed, sayOlder, toNow }: Pla
     }
   };
   const stopNotices = endNotices(store);
-  const unlisten = store.onEffect((effect) => {
-    if (effect.kind !== 'travel') return;
-    if (effect.to === 'now' && toNow !== undefined) toNow();
-    else
-      void travel(effect.to).then((arrival) => {
-        // After the last change, there is only now.
-        if (arrival === 'missing' && effect.to === 'change-after') toNow?.();
-      });
-  });
+  const onTravel: Player['onTravel'] = async ({ to }) => {
+    if (to === 'now' && toNow !== undefined) return toNow();
+    // After the last change, there is only now.
+    if ((await travel(to)) === 'missing' && to === 'change-after') toNow?.();
+  };
 
   return {
     travel,
+    onTravel,
     play: (recording, from, wantedMs) => {
       playFrom(recording, from, false);
       const [problem] = recording.problems;
@@ -251,7 +250,6 @@ export const createPlayer = ({ open, store, clock, speed, sayOlder, toNow }: Pla
       warnOfGap(from, wantedMs);
     },
     stop: () => {
-      unlisten();
       stopNotices();
       playing.abort();
     },

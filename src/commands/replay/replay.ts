@@ -131,7 +131,7 @@ export const command = defineCommand({
     return runConsole(configOf(own, first), 'past', context, ({ store }) => {
       const player = createPlayer({ open: async () => recording, store, clock, speed });
       player.play(recording, first, startMs);
-      return player.stop;
+      return { travel: player.onTravel, stop: player.stop };
     });
   },
 });

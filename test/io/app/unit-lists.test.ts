@@ -1,9 +1,11 @@
 /** Tests the view of all units over ssh: a key on a unit that nobody watches leads to the usual question. */
+
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
 import { createApp } from '../../../src/app/app.ts';
 import { serveUnitLists } from '../../../src/app/unit-lists.ts';
 import { systemClock as clock } from '../../../src/lib/clock.ts';
+import { runEffect } from '../../../src/state/events.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { selectedUnit } from '../../../src/state/rows.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
@@ -15,9 +17,10 @@ test('a key has the unit watched, and then plans its action', async () => {
   const config = { ...whole, inventory: { ...whole.inventory, nodes } };
   const app = createApp({ config, clock, random: Math.random, source: 'demo', runtimeDir: tmpdir() });
   const { store } = app;
-  const end = serveUnitLists(app, clock);
+  const unitLists = serveUnitLists(app, clock);
+  store.onEffect((effect) => runEffect({ 'watch-unit': unitLists.watchUnit }, effect));
   onTestFinished(async () => {
-    end();
+    unitLists.close();
     await app.stop();
   });
   app.start();

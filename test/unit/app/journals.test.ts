@@ -1,10 +1,12 @@
 /** Tests when the nodes are asked for their journals, and what is said of one that refuses. */
+
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { App } from '../../../src/app/app.ts';
 import { createJournals } from '../../../src/app/journals.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';
+import { runEffect } from '../../../src/state/events.ts';
 import { createAppStore } from '../../../src/state/store.ts';
 import { START, worldOf } from '../diagnose/world.ts';
 
@@ -44,7 +46,9 @@ const openConsole = () => {
     ]);
     store.dispatch({ kind: 'observed', observations, nowMs: START });
   };
-  return { store, asked, connect, journals: createJournals({ store, config, links }) };
+  const journals = createJournals({ store, config, links });
+  store.onEffect((effect) => runEffect({ 'read-journals': journals.read }, effect));
+  return { store, asked, connect, journals };
 };
 
 it('asks nobody before the events are opened, and each node once, when it is connected', async () => {

@@ -11,7 +11,7 @@ import { lastTroubleIn } from '../../../../src/history/recording/troubles.ts';
 import { createRecorder } from '../../../../src/history/recording/writer.ts';
 import type { Action } from '../../../../src/model/action.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
-import type { Effect } from '../../../../src/state/events.ts';
+import { type Effect, runEffect } from '../../../../src/state/events.ts';
 import { BINDINGS } from '../../../../src/state/keys/bindings.ts';
 import { press, resolve } from '../../../../src/state/keys/resolve.ts';
 import { createScreenStore } from '../../../../src/state/screen-store.ts';
@@ -45,7 +45,8 @@ const openConsole = () => {
   const effects: Effect[] = [];
   store.onEffect((effect) => effects.push(effect));
   const config = () => ({ record: { directory } }) as Config;
-  const end = lookBackOn(screen, { store, config }, clock, { read: async () => {} });
+  const { travel, stop } = lookBackOn(screen, { store, config }, clock, { read: async () => {} }, {});
+  store.onEffect((effect) => runEffect({ travel }, effect));
   return {
     ...{ store, screen, effects },
     /**
@@ -74,7 +75,7 @@ const openConsole = () => {
     },
     press: (key: string): void => press(screen, [key]),
     close: async () => {
-      end();
+      stop();
       await recorder.close();
     },
   };

@@ -23,11 +23,11 @@ const opened = () => {
     config: () => config,
     links: { link: () => ({ runLine: async () => ({ ok: false }) }) },
     reload: (loaded: LoadedConfig) => reloaded.push(loaded),
-    store: { onEffect: () => () => {}, getState: () => ({}) },
+    store: { getState: () => ({}) },
   } as unknown as App;
   const stopped = new AbortController().signal;
   const context = { clock: systemClock, random: Math.random, stopped } as unknown as CommandContext;
-  onTestFinished(showAsFound(() => bad, context).follow(app));
+  onTestFinished(showAsFound(() => bad, context).follow(app).stop);
   return { bad, reloaded };
 };
 

@@ -1,0 +1,86 @@
+/** The table of effects: what happens for each kind that the store emits. A kind without a row does not compile. */
+
+import type { Config } from '../config/types.ts';
+import type { Clock } from '../lib/clock.ts';
+import type { NodeName } from '../model/inventory.ts';
+import type { Links } from '../observe/ssh/control.ts';
+import type { createLogSessions } from '../observe/systemd/log-sessions.ts';
+import { type EffectHandlers, type EffectOf, runEffect } from '../state/events.ts';
+import { isWanted } from '../state/reading.ts';
+import type { AppStore } from '../state/store.ts';
+import { readPage } from './readings/read.ts';
+import { saveLogs } from './save-logs.ts';
+import type { ClusterSession } from './session.ts';
+
+/** The effects that only use the operator's terminal. They change no node, so a moment of the past has them, too. */
+export type TerminalEffectKind = 'quit' | 'suspend' | 'copy' | 'page';
+
+/** The effects that only a console can run: it has the terminal, the configuration files and the recording. */
+export type ConsoleEffectKind =
+  | TerminalEffectKind
+  | 'shell'
+  | 'log-in'
+  | 'travel'
+  | 'reload'
+  | 'watch-node'
+  | 'watch-unit'
+  | 'read-journals';
+
+/** The parts that are functions are replaced when the configuration changes, or a console opens. */
+type EffectParts = {
+  readonly store: AppStore;
+  readonly clock: Clock;
+  readonly logs: ReturnType<typeof createLogSessions>;
+  readonly config: () => Config;
+  readonly session: () => ClusterSession;
+  readonly links: () => Links | undefined;
+  readonly consoleEffects: () => EffectHandlers<ConsoleEffectKind> | undefined;
+};
+
+/** The handlers for the store of the present. The store of a past moment must never get them: some change nodes. */
+export const effectHandlers = (parts: EffectParts): EffectHandlers => {
+  const { store, clock, logs, config, session, links, consoleEffects } = parts;
+  const toConsole = (effect: EffectOf<ConsoleEffectKind>): void => runEffect(consoleEffects() ?? {}, effect);
+  const refuseWithoutSsh = (): void =>
+    store.dispatch({ kind: 'notice', text: 'ssh is off in the configuration', tone: 'refused' });
+  return {
+    plan: ({ request }) => session().showPlan(request),
+    'plan-rollout': ({ request }) => session().showRollout(request),
+    'run-plan': (effect) => session().runner?.execute(effect.plan, reasonIn(effect)) ?? refuseWithoutSsh(),
+    'run-rollout': (effect) =>
+      session().rollouts?.execute(effect.plan, reasonIn(effect)) ?? refuseWithoutSsh(),
+    'steer-rollout': ({ id, how }) => session().rollouts?.[how](id),
+    'cancel-action': ({ id }) => session().runner?.cancel(id),
+    'plan-work': ({ request }) => session().recordMaintenance(request),
+    'open-logs': ({ request }) => logs.open(request),
+    'close-logs': () => logs.close(),
+    'save-logs': async ({ session, title, rows }) => {
+      const words = await saveLogs({ directory: config().logs.directory, title, rows, nowMs: clock.now() });
+      store.dispatch({ kind: 'logs-saved', session, words });
+    },
+    read: async ({ request }) => {
+      // Nodes that still wait for their turn are not asked for a page that is closed.
+      const whileOpen = (node: NodeName) =>
+        isWanted(store.getState(), request) ? links()?.link(node) : undefined;
+      const lines = await readPage(request, store.getState().cluster, whileOpen);
+      store.dispatch({ kind: 'read', reading: { request, lines } });
+    },
+    'read-journals': (effect) => {
+      session().collectEvents();
+      toConsole(effect);
+    },
+    quit: toConsole,
+    suspend: toConsole,
+    copy: toConsole,
+    page: toConsole,
+    shell: toConsole,
+    'log-in': toConsole,
+    travel: toConsole,
+    reload: toConsole,
+    'watch-node': toConsole,
+    'watch-unit': toConsole,
+  };
+};
+
+/** The operator's reason, if one was given. */
+const reasonIn = ({ reason }: { readonly reason?: string }) => (reason === undefined ? {} : { reason });
