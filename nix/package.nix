@@ -39,6 +39,7 @@ buildNpmPackage {
       --add-flags "--max-semi-space-size=2 $out/lib/plasmatop/bin/plasmatop.js" \
       --suffix PATH : ${lib.makeBinPath [ openssh ]}
     install -Dm644 -t $out/share/doc/plasmatop/known known/*.yaml
+    install -Dm644 -t $out/share/doc/plasmatop/docs docs/*.schema.json
     installManPage man/plasmatop.1
     for shell in bash zsh fish; do
       $out/bin/plasmatop completion $shell > plasmatop.$shell

@@ -1,8 +1,8 @@
-/** Writes docs/plasmatop.schema.json and docs/topology.schema.json, which `plasmatop schema` prints; a test fails when they are stale. */
+/** Writes docs/plasmatop.schema.json and docs/topology.schema.json; a test fails when they are stale. */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { fileSchemas } from '../src/config/json-schema.ts';
+import { fileSchemas } from './file-schemas.ts';
 
 const pathOf = (relative: string): string => fileURLToPath(new URL(`../${relative}`, import.meta.url));
 

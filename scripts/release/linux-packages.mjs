@@ -35,7 +35,7 @@ const filesOf = (zshFolder) => {
     [`usr/share/zsh/${zshFolder}/_plasmatop`]: printed('completion', 'zsh'),
     'usr/share/fish/vendor_completions.d/plasmatop.fish': printed('completion', 'fish'),
     [`${doc}/examples/plasmatop.yaml`]: EXAMPLE,
-    [`${doc}/examples/plasmatop.schema.json`]: printed('schema'),
+    [`${doc}/examples/plasmatop.schema.json`]: readFileSync(join(root, 'docs', 'plasmatop.schema.json')),
   };
 };
 

@@ -62,7 +62,13 @@ export type HelpSection = {
 /** The parser, the help, the man page, docs/commands.md and completion are made from it. */
 type CommandSpec<Own extends Flags, Word> = {
   /** Its arguments; absent if it takes none. `usage`: `TARGET…`, `[FILE]`. */
-  readonly words?: { readonly usage: string; readonly type: ValueType<Word>; readonly many?: true };
+  readonly words?: {
+    readonly usage: string;
+    /** The type of the first argument, if that is a subcommand. */
+    readonly first?: ValueType<Word>;
+    readonly type: ValueType<Word>;
+    readonly many?: true;
+  };
   readonly flags: Own;
   /** Flags of every command that this one does not take. */
   readonly without?: readonly (keyof typeof everywhere)[];

@@ -4,8 +4,7 @@ import { suggestName } from '../config/topology/names.ts';
 import type { Config } from '../config/types.ts';
 import type { ActionTarget } from '../model/action.ts';
 import { targetName, targetWord } from '../model/actions/action-name.ts';
-import type { Verb } from '../model/actions/verbs.ts';
-import { verbs } from '../model/actions/verbs.ts';
+import { commandFor, commandTargets, type Verb } from '../model/actions/verbs.ts';
 import type { Inventory, NodeName } from '../model/inventory.ts';
 import { nodesTagged, tagInWord, tagText } from '../model/inventory.ts';
 import { nodeByName } from '../model/lookup.ts';
@@ -89,38 +88,17 @@ export const placeUnit = (
   return words.length === 0 ? placed : [...new Set(named)];
 };
 
-/** For a target that the verb does not take. The remedy names the command that was probably meant. */
-const WRONG_KIND: Readonly<
-  Record<
-    ActionTarget['kind'],
-    { readonly label: string; readonly remedy: (name: string, node: string) => string }
-  >
-> = {
-  instance: {
-    label: 'a service',
-    remedy: (name, node) =>
-      `Name a node, as in ${node}. To restart ${name}: plasmatop restart ${name}@${node}`,
-  },
-  step: {
-    label: 'a first-boot step',
-    remedy: (name, node) => `Run the step again: plasmatop rerun ${name}@${node}`,
-  },
-  node: {
-    label: 'a whole node',
-    remedy: (_, node) =>
-      `Name a service on it: SERVICE@${node}. Or start all its services: plasmatop bring-up ${node}`,
-  },
-};
-
+/** Every verb takes a service. For a step or a node that it does not take, the remedy names what was probably meant. */
 const checkKind = (
   verb: Verb,
   kind: ActionTarget['kind'],
   name: string,
-  [node = '']: readonly NodeName[],
+  [node]: readonly NodeName[],
 ): void => {
-  const { label, remedy } = WRONG_KIND[kind];
-  if (!verbs[verb].targets.includes(kind))
-    throw refusal(`${verb} does not work on ${label}`, remedy(name, node));
+  if (commandTargets(verb).includes(kind)) return;
+  throw kind === 'step'
+    ? refusal(`${verb} does not work on a first-boot step`, `Run it again: plasmatop restart ${name}@${node}`)
+    : refusal(`${verb} does not work on a whole node`, `Name a service on it: SERVICE@${node}`);
 };
 
 /** Of a service with several units, an action is on those that need it, which may be others than the one in `word`. */
@@ -153,12 +131,10 @@ const readTarget = (
     throw refusal(`"${name}" is both a node and a service or step`, `For the service, write ${name}@NODE.`);
   }
   if (of === undefined) {
-    const takesNodes = node === undefined && verbs[verb].targets.includes('node');
-    const takesUnits = verbs[verb].targets.some((kind) => kind !== 'node');
-    const what = [...(takesUnits ? ['service', 'step'] : []), ...(takesNodes ? ['node'] : [])];
+    const takesNodes = node === undefined && commandTargets(verb).includes('node');
     throw refusal(
-      `no ${what.length === 0 ? 'service or step' : sentenceList(what, 'or')} is called "${name}"`,
-      suggestName(name, [...(takesUnits ? unitWords(topology) : []), ...(takesNodes ? known : [])]),
+      `no ${takesNodes ? 'service, step or node' : 'service or step'} is called "${name}"`,
+      suggestName(name, [...unitWords(topology), ...(takesNodes ? known : [])]),
     );
   }
   if (node !== undefined && only.length > 0)
@@ -187,10 +163,9 @@ export const readTargets = (
   const named = words.flatMap((word) => readTarget(verb, word, only, config));
   const [first, ...others] = new Map(named.map((target) => [targetName(target), target])).values();
   if (first === undefined) {
-    const example = verbs[verb].targets.includes('instance') ? 'chainfire@node02' : 'node02';
     throw refusal(
       `${verb} needs a target`,
-      `As in plasmatop ${verb} ${example}. See: plasmatop ${verb} --help`,
+      `As in ${commandFor(verb)} chainfire@node02. See: ${commandFor(verb)} --help`,
     );
   }
   const targets = [first, ...others] as const;

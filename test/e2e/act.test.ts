@@ -121,20 +121,20 @@ describe('an action from the command line', () => {
   });
 
   it('does not run when the guard refuses it, even with --yes', async () => {
-    const { exitCode, stdout } = await cluster.run('bring-up', 'node02', '--yes');
+    const { exitCode, stdout } = await cluster.run('start', 'node02', '--yes');
     expect(exitCode).toBe(2);
     expect(stdout).toMatch(/^ {2}refused +nothing is down on node02$/m);
     expect(stdout).toMatch(/\nrefused: bring-up node02: nothing is down on node02; nothing was sent$/);
-    expect(await cluster.run('bring-up', 'node02', '--dry-run')).toMatchObject({ exitCode: 2 });
+    expect(await cluster.run('start', 'node02', '--dry-run')).toMatchObject({ exitCode: 2 });
   });
 
   it.each([
     [['restart'], /restart needs a target/],
     [['restart', 'chainfir@node02'], /no service or step is called "chainfir"\n {2}did you mean chainfire\?/],
     [['restart', 'chainfire@node2'], /no node is called "node2"\n {2}did you mean node0\d\?/],
-    [['rerun', 'node02'], /does not work on a whole node/],
-    [['restart', 'iam-initial-setup@node02'], /plasmatop rerun iam-initial-setup@node02/],
-    [['bring-up', 'chainfire@node02'], /does not work on a service/],
+    [['systemctl', 'kill', 'node02'], /does not work on a whole node/],
+    [['restart', 'iam-initial-setup@node02', 'iam@node02'], /Use one command for each/],
+    [['systemctl'], /systemctl needs a verb/],
     [['restart', 'chainfire@node02', '--timeout', 'soon'], /--timeout soon is not a duration/],
   ])('is refused when its arguments are wrong: %j', async (words, said) => {
     const end = await cluster.run(...words, '--yes');
@@ -332,7 +332,7 @@ describe('a first-boot step', () => {
         ).toMatch(/exit-code|start-limit/),
       );
       await cluster.run('wait', '--for', 'flaredb-cluster-join@node03', '--timeout', '20s');
-      const end = await cluster.run('rerun', 'flaredb-cluster-join@node03', '--yes');
+      const end = await cluster.run('restart', 'flaredb-cluster-join@node03', '--yes');
       expect(end.stdout).toMatch(/ {2}runs +ssh .*systemctl restart --no-block -- flaredb-cluster-join/);
       expect(end.stdout).toMatch(/\nsucceeded after 0:\d\d: .*done in .*exit 0/);
       expect(end.exitCode).toBe(0);

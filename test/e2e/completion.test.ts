@@ -94,9 +94,9 @@ const CASES: readonly (readonly [typed: string, line: string])[] = [
   ['restart chainfire@Gam', 'restart chainfire@Gamma:1'],
   ['logs iam --node Gam', 'logs iam --node Gamma:1'],
   ['wait --for=hea', 'wait --for=healthy'],
-  ['--config other.yaml bring-up om', '--config other.yaml bring-up omega'],
-  ['--nodes one,two bring-up tw', '--nodes one,two bring-up two'],
-  ['--config tagged.yaml bring-up @ra', '--config tagged.yaml bring-up @rack-7'],
+  ['--config other.yaml start om', '--config other.yaml start omega'],
+  ['--nodes one,two start tw', '--nodes one,two start two'],
+  ['--config tagged.yaml start @ra', '--config tagged.yaml start @rack-7'],
   ['--config tagged.yaml restart chainfire@@sto', '--config tagged.yaml restart chainfire@@storage'],
   ['--config tagged.yaml logs iam --node @sto', '--config tagged.yaml logs iam --node @storage'],
   ['--config tagged.yaml status --nodes alpha,@sto', '--config tagged.yaml status --nodes alpha,@storage'],
@@ -129,7 +129,7 @@ describe.each(SHELLS)('$name', (shell) => {
     const session = await open(shell);
     try {
       session.press('plasmatop re', 'tab', 'tab');
-      await session.until((now) => now.includes('rerun') && now.includes('reset-failed'));
+      await session.until((now) => now.includes('restart') && now.includes('report'));
     } finally {
       session.dispose();
     }
@@ -138,9 +138,9 @@ describe.each(SHELLS)('$name', (shell) => {
   it.skipIf(shell.why !== undefined)('adds nothing without a match, and executes no node name', async () => {
     const session = await open(shell);
     try {
-      session.press('plasmatop --config hostile.yaml bring-up ', 'tab', 'x', 'tab', 'y');
-      const after = await session.until(/bring-up xy/u);
-      expect(after.trim()).toBe('> plasmatop --config hostile.yaml bring-up xy');
+      session.press('plasmatop --config hostile.yaml start ', 'tab', 'x', 'tab', 'y');
+      const after = await session.until(/start xy/u);
+      expect(after.trim()).toBe('> plasmatop --config hostile.yaml start xy');
       expect(existsSync(join(directory, 'pwned'))).toBe(false);
     } finally {
       session.dispose();

@@ -5,13 +5,15 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { VERBS, verbs } from '../../src/model/actions/verbs.ts';
+import { commandFor, verbs, VERBS as WITH_RERUN } from '../../src/model/actions/verbs.ts';
 import { waitFor } from '../helpers/wait-for.ts';
 import { type DemoCluster, type ProgramEnd, runProgram, startQuickCluster } from './demo-cluster.ts';
 import { repository } from './driver.ts';
 import { runInside } from './inside.ts';
 import { patient, type Variant, variantOf } from './variant.ts';
 
+/** On the command line a rerun is the restart of a step: see act.test.ts. */
+const VERBS = WITH_RERUN.filter((verb) => verb !== 'rerun');
 type Verb = (typeof VERBS)[number];
 
 /** Targets on which each verb has something to do while chainfire has failed on two nodes and no other verb has run. */
@@ -20,7 +22,6 @@ const WORDS: Readonly<Record<Verb, readonly [target: string, ...flags: string[]]
   stop: ['novanet@node02', '--confirm', 'novanet'],
   start: ['novanet@node01', '--yes'],
   'reset-failed': ['chainfire@node03', '--yes'],
-  rerun: ['chainfire@node02', '--yes'],
   reload: ['fiberlb@node02', '--yes'],
   'daemon-reload': ['fiberlb@node02', '--yes'],
   enable: ['fiberlb@node03', '--yes'],
@@ -33,8 +34,10 @@ const WORDS: Readonly<Record<Verb, readonly [target: string, ...flags: string[]]
 /** An order in which each verb leaves something to do for the next. */
 const ORDER: readonly Verb[] = [
   ...(['thaw', 'enable', 'disable', 'daemon-reload'] as const),
-  ...(['cancel', 'rerun', 'reset-failed', 'start', 'bring-up', 'restart', 'reload', 'stop', 'kill'] as const),
+  ...(['cancel', 'reset-failed', 'start', 'bring-up', 'restart', 'reload', 'stop', 'kill'] as const),
 ];
+
+const commandWords = (verb: Verb): readonly string[] => commandFor(verb).split(' ').slice(1);
 
 const TESTS_MS = 120_000;
 
@@ -78,7 +81,7 @@ describe('every verb', () => {
     return made;
   };
   const act = (verb: Verb, configFile: string, ...flags: readonly string[]): Promise<ProgramEnd> =>
-    runInside([verb, ...WORDS[verb], '--config', configFile, ...flags]);
+    runInside([...commandWords(verb), ...WORDS[verb], '--config', configFile, ...flags]);
 
   /** The systemctl commands that sudo has run on the nodes, for any account. */
   const acts = async (): Promise<readonly string[]> => {
@@ -153,6 +156,7 @@ describe('every verb', () => {
     'sends its own systemctl command when there is no fault, and writes two audit records',
     async () => {
       const { configFile, auditFile } = variant({});
+      await cluster.run('restart', 'chainfire@node02', '--yes');
       for (const verb of ORDER) {
         const { exitCode, stdout } = await act(verb, configFile);
         expect({ verb, exitCode, stdout }).toMatchObject({ exitCode: 0 });
@@ -216,7 +220,7 @@ describe('every verb that sudo does not allow', () => {
           if (verb === 'cancel' || verbs[verb].isUnasked) return;
           const target = verb === 'bring-up' ? 'node02' : 'fiberlb@node02';
           const { exitCode, stdout } = await runInside([
-            ...[verb, target, '--confirm', 'fiberlb', '--config', asked.configFile],
+            ...[...commandWords(verb), target, '--confirm', 'fiberlb', '--config', asked.configFile],
           ]);
           const command = `sudo -n systemctl ${verbs[verb].systemctl.join(' ')} -- `;
           expect({ verb, stdout }).toMatchObject({

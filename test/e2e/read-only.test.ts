@@ -24,7 +24,7 @@ import type { Config } from '../../src/config/types.ts';
 import { type Demo, startDemo } from '../../src/demo/start.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import type { ActionTarget } from '../../src/model/action.ts';
-import { isVerb, VERBS } from '../../src/model/actions/verbs.ts';
+import { isVerb, SYSTEMCTL_VERBS, VERBS } from '../../src/model/actions/verbs.ts';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';
 import { SHARED_SHELL } from '../../src/observe/ssh/shared-shell.ts';
 import { CHANGES_COMMAND } from '../../src/observe/systemd/changes.ts';
@@ -378,21 +378,20 @@ const TRIALS: Readonly<
 > = {
   status: [[], ['--json']],
   wait: [['--for', 'chainfire', '--timeout', '0']],
-  'prometheus-rules': [[]],
   explain: [['chainfire']],
   completion: [['bash'], ['zsh'], ['fish']],
-  schema: [[], ['topology']],
   trust: [[]],
   doctor: [[], ['--json']],
   discover: [['--out', '-']],
   logs: [['chainfire@node02']],
   audit: [[], ['--json', '--open']],
   report: [[]],
-  planned: [['list'], ['add', 'node02'], ['remove', 'node02']],
+  maintenance: [['list'], ['add', 'node02'], ['remove', 'node02']],
   restart: [
     ['chainfire@node02', ...YES, '--confirm', 'chainfire'],
     ['node03', ...YES],
     ['iam', '--node', 'node01', ...YES],
+    ['flaredb-cluster-join@node03', ...YES],
   ],
   start: [
     ['flaredb-cluster-join@node03', ...YES],
@@ -402,19 +401,7 @@ const TRIALS: Readonly<
     ['chainfire@node02', ...YES, '--confirm', 'chainfire'],
     ['node02', ...YES, '--confirm', 'node02'],
   ],
-  'reset-failed': [
-    ['flaredb-cluster-join@node03', ...YES],
-    ['node03', ...YES],
-  ],
-  rerun: [['flaredb-cluster-join@node03', ...YES]],
-  'bring-up': [['node03', ...YES]],
-  reload: [['fiberlb@node02', ...YES]],
-  'daemon-reload': [['fiberlb@node02', ...YES]],
-  enable: [['fiberlb@node02', ...YES]],
-  disable: [['fiberlb@node02', ...YES]],
-  kill: [['fiberlb@node02', ...YES]],
-  thaw: [['fiberlb@node02', ...YES]],
-  cancel: [['fiberlb@node02', ...YES]],
+  systemctl: SYSTEMCTL_VERBS.map((verb) => [verb, 'fiberlb@node02', ...YES]),
 };
 
 /** Each flag of a command, alone, with a valid value. */
@@ -463,14 +450,14 @@ describe('plasmatop in read-only mode', () => {
     isUntouched();
   });
 
-  it.each(VERBS)(
+  it.each(['restart', 'start', 'stop', 'systemctl'] as const)(
     'cannot be made to run %s by any flag when the configuration says readOnly',
     async (verb) => {
       const [words = []] = TRIALS[verb];
-      const [target = ''] = words;
+      const target = words.slice(0, words.indexOf('--yes'));
       for (const flag of await flagsOf(verb)) {
         const more = flag[0] === '--yes' ? [] : ['--yes'];
-        const { exitCode } = await runInside([verb, target, ...more, ...flag, '--config', readOnlyFile]);
+        const { exitCode } = await runInside([verb, ...target, ...more, ...flag, '--config', readOnlyFile]);
         // Some flags do not fit this target. They are then a usage error, and the action does not run either.
         expect({ flag, exitCode }).toMatchObject({ exitCode: expect.toBeOneOf([77, 64, 78]) as unknown });
       }

@@ -38,7 +38,7 @@ it('is made of what a console saw and of what was done', async () => {
     }
     // It is refused while the action before it is still watched, and where nothing is left to do.
     await waitFor(async () => {
-      for (const node of ['node02', 'node03']) await cluster.run('bring-up', node, '--yes');
+      for (const node of ['node02', 'node03']) await cluster.run('start', node, '--yes');
       expect(session.text()).toContain('All 9 services on 3 nodes are healthy');
     }, 120_000);
     session.press('q');

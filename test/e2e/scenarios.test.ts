@@ -91,7 +91,7 @@ describe('the demo scenario', () => {
       const { stdout, exitCode } = await cluster.run('restart', 'chainfire@node02', '--confirm', 'chainfire');
       expect(stdout).toMatch(/^failed .*systemd did not start it: ConditionPathExists=.* is not met$/mu);
       expect(exitCode).toBe(1);
-      const bringUp = await cluster.run('bring-up', 'node02', '--dry-run');
+      const bringUp = await cluster.run('start', 'node02', '--dry-run');
       expect(bringUp.stdout).toContain(
         'nothing to start on node02: chainfire has an unmet ConditionPathExists=/etc/chainfire/config.toml',
       );

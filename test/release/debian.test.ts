@@ -70,8 +70,8 @@ describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian 
     });
     session.press("source /usr/share/bash-completion/completions/plasmatop; PS1='> '; clear", 'enter');
     await session.until(/^>$/mu);
-    session.press('plasmatop reset', 'tab');
-    await session.until(/^> plasmatop reset-failed/mu);
+    session.press('plasmatop systemctl res', 'tab');
+    await session.until(/^> plasmatop systemctl reset-failed/mu);
     session.dispose();
   });
 

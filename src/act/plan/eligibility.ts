@@ -29,17 +29,17 @@ import {
   runsMainCommand,
 } from '../../model/unit.ts';
 
-const workInstead = (what: string): string => `${what} does its work and ends: rerun does it now`;
+const workInstead = (what: string): string => `${what} does its work and ends: a restart does it now`;
 
 const mayStart = (unit: UnitFacts, what: string, isStep: boolean): true | string => {
   if (isRecurring(unit)) return workInstead(what);
   if (isBetweenTries(unit) || (isInactive(unit) && awaitsAutoRestart(unit))) {
-    return `systemd will start ${what} again: rerun starts it now`;
+    return `systemd will start ${what} again: a restart starts it now`;
   }
   switch (phaseOf(unit)) {
     case 'running':
     case 'reloading':
-      return isStep ? `${what} has finished: rerun runs it again` : `${what} is already running`;
+      return isStep ? `${what} has finished: a restart runs it again` : `${what} is already running`;
     case 'starting':
       return `${what} is already starting`;
     case 'stopping':
@@ -59,7 +59,7 @@ const mayStop = (unit: UnitFacts, what: string): true | string => {
 const mayReset = (unit: UnitFacts, what: string): true | string => {
   if (hasFailed(unit)) return true;
   return isFailing(unit)
-    ? `${what} keeps failing, and systemd still tries it: rerun it`
+    ? `${what} keeps failing, and systemd still tries it: restart it`
     : `${what} has not failed`;
 };
 

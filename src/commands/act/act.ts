@@ -1,15 +1,30 @@
-/** `plasmatop restart …` and the other verbs: the command of each is made from its row in the table of verbs. */
+/** The commands that change a node: `plasmatop restart`, `start`, `stop` and `systemctl`. */
 import type { ActionTarget } from '../../model/action.ts';
-import { canRoll, VERBS, type Verb, verbs } from '../../model/actions/verbs.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { canRoll, commandTargets, SYSTEMCTL_VERBS, type Verb, verbs } from '../../model/actions/verbs.ts';
 import { canAsk, readHidden } from '../ask.ts';
-import { type Command, type CommandContext, defineCommand, exitCode, refusal } from '../command.ts';
-import { duration, jsonLines, nodes, onNode, type Row, text, wholeNumber } from '../command-line/flags.ts';
+import {
+  type Command,
+  type CommandContext,
+  defineCommand,
+  exitCode,
+  type HelpSection,
+  refusal,
+} from '../command.ts';
+import {
+  choice,
+  duration,
+  jsonLines,
+  nodes,
+  onNode,
+  type Row,
+  text,
+  wholeNumber,
+} from '../command-line/flags.ts';
 import { withApp } from '../live.ts';
 import { loadConfigFor } from '../load-config.ts';
 import { readTargets } from '../targets.ts';
 
-const ROLLING = sentenceList(VERBS.filter(canRoll));
+const ROLLING = 'restart and reload';
 
 const flags = {
   ...onNode,
@@ -76,12 +91,15 @@ export const chooseBatch = (
   return rolling || (rolls && !allAtOnce) ? Math.min(batch ?? 1, count) : count;
 };
 
-const act = async (verb: Verb, context: Context): Promise<number> => {
+const act = async (verb: Verb, words: readonly string[], context: Context): Promise<number> => {
   const { node = [], reason, timeout: timeoutMs, 'dry-run': isDryRun = false, yes, confirm } = context.flags;
   if (timeoutMs === 0)
     throw refusal('an action cannot be watched for no time', 'Leave out --timeout, or write 90s.');
   const config = await loadConfigFor(context);
-  const named = readTargets(verb, context.words, node, config);
+  const named = readTargets(verb, words, node, config);
+  const steps = named.targets.filter(({ kind }) => kind === 'step');
+  if (verb === 'restart' && steps.length > 0 && steps.length < named.targets.length)
+    throw refusal('steps cannot be restarted together with services or nodes', 'Use one command for each.');
   const batch = chooseBatch(verb, named.targets.length, context.flags);
   if (!config.ssh.enabled) {
     throw refusal(
@@ -106,24 +124,115 @@ const act = async (verb: Verb, context: Context): Promise<number> => {
   return withApp({ config, askPassword }, context, (app) => planAndRun(app, order, context));
 };
 
-export const verbCommand = (verb: Verb): Command => {
-  const { targets, examples } = verbs[verb];
-  const usage = targets.every((kind) => kind === 'node') ? 'NODE…' : 'TARGET…';
-  return defineCommand({
-    words: { usage, type: text('TARGET', 'targets'), many: true },
-    flags,
+const targetsSection = (kinds: readonly ActionTarget['kind'][]): HelpSection => ({
+  title: 'Targets',
+  rows: kinds.flatMap((kind) => TARGETS[kind]),
+  after:
+    'It shows what would run and its effects, and asks. The default is no. A dangerous action also needs a name: ' +
+    'type it, or give it with --confirm. --yes is not enough for it.',
+});
+
+const targetWords = { usage: 'TARGET…', type: text('TARGET', 'targets'), many: true } as const;
+
+const shared = { flags, exits: ACTION_EXITS, answersByExitCode: true } as const;
+
+/** `choices`: what the verb does for a target that needs something else; see act/plan/choose-verb.ts. */
+const verbCommand = (verb: Verb, choices: readonly Row[], examples: readonly Row[]): Command =>
+  defineCommand({
+    ...shared,
+    words: targetWords,
     sections: [
-      {
-        title: 'Targets',
-        rows: targets.flatMap((kind) => TARGETS[kind]),
-        after:
-          'It shows what would run and its effects, and asks. The default is no. A dangerous action also needs a name: ' +
-          'type it, or give it with --confirm. --yes is not enough for it.',
-      },
+      targetsSection(commandTargets(verb)),
+      ...(choices.length === 0 ? [] : [{ title: 'What it does for', rows: choices }]),
     ],
     examples,
-    exits: ACTION_EXITS,
-    answersByExitCode: true,
-    run: (context) => act(verb, context),
+    run: (context) => act(verb, context.words, context),
   });
+
+const SYSTEMCTL_HELP: Readonly<Record<(typeof SYSTEMCTL_VERBS)[number], string>> = {
+  reload: 'let a service read its configuration again',
+  'daemon-reload': 'let systemd read its unit files again; also for a NODE',
+  enable: 'let a service start at boot; it does not start now',
+  disable: 'keep a service from starting at boot; it does not stop',
+  kill: 'end all processes of a service with SIGKILL',
+  thaw: 'let a frozen or suspended service go on',
+  'reset-failed': 'clear the failed state of a service, a STEP or a NODE',
+  cancel: 'cancel the systemd job of a service or a STEP',
+};
+
+const FAILED_UNIT: Row = ['a failed unit', 'reset-failed first, which clears its start limit'];
+
+export const actionCommands = {
+  restart: verbCommand(
+    'restart',
+    [['a step, or the job of a timer', 'a rerun: runs it again, and watches it to its end'], FAILED_UNIT],
+    [
+      ['plasmatop restart chainfire@node02 --dry-run', 'show what would run, and its effects'],
+      ['plasmatop restart chainfire --rolling --reason "new certificate"', 'one node after the other'],
+      ['plasmatop restart flaredb-cluster-join@node03 --yes --timeout 5m', 'run a first-boot step again'],
+      [
+        `plasmatop restart iam@node02 -y --json | jq -r 'select(.kind == "end").words'`,
+        'from a script: no prompt, prints the result',
+      ],
+    ],
+  ),
+  start: verbCommand(
+    'start',
+    [
+      ['a service or step', 'also starts what it needs'],
+      [
+        'a node',
+        'a bring-up: starts its boot target. If a service has failed there, it starts the services by name',
+      ],
+      ['the job of a timer', 'a rerun: runs it now; also a unit that systemd waits to try again'],
+      FAILED_UNIT,
+    ],
+    [
+      ['plasmatop start iam@node02', 'one service on one node'],
+      ['plasmatop start node02 --dry-run', 'show which units of a node would start'],
+      ['plasmatop start node02 --yes --timeout 5m', 'start them; watch for up to five minutes'],
+    ],
+  ),
+  stop: verbCommand(
+    'stop',
+    [],
+    [
+      ['plasmatop stop fiberlb@node02 --dry-run', 'show what would stop with it'],
+      ['plasmatop stop chainfire@node02 --confirm chainfire', 'a stop that costs a vote, without a prompt'],
+    ],
+  ),
+  systemctl: defineCommand({
+    ...shared,
+    words: {
+      ...targetWords,
+      usage: 'VERB TARGET…',
+      first: choice('VERB', 'a verb of this command', SYSTEMCTL_VERBS, (verb) => SYSTEMCTL_HELP[verb]),
+    },
+    sections: [
+      {
+        title: 'Verbs',
+        rows: Object.entries(SYSTEMCTL_HELP),
+        after: 'restart, start and stop are commands of their own.',
+      },
+      targetsSection(['instance', 'step', 'node']),
+    ],
+    examples: [
+      ['plasmatop systemctl reload fiberlb --dry-run', 'show the order: one node at a time, until one fails'],
+      ['plasmatop systemctl daemon-reload node02 --yes', 'after a unit file has changed'],
+      ['plasmatop systemctl disable iam@node02 --dry-run', 'show what would run'],
+      ['plasmatop systemctl kill fiberlb@node02 --dry-run', 'show what it would cost'],
+      ['plasmatop systemctl reset-failed node03 --yes', 'everything that has failed on a node'],
+      [
+        'plasmatop systemctl cancel cluster-health-check@node02 --dry-run',
+        'show the job, and what waits behind it',
+      ],
+    ],
+    run: async (context) => {
+      const [word, ...targets] = context.words;
+      const verb = SYSTEMCTL_VERBS.find((one) => one === word);
+      if (verb === undefined)
+        throw refusal('systemctl needs a verb', `Choose one of: ${SYSTEMCTL_VERBS.join(', ')}.`);
+      return act(verb, targets, context);
+    },
+  }),
 };

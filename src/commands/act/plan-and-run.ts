@@ -1,4 +1,5 @@
 /** Runs an action from the command line. Plan, guard, audit and tracking are the console's. */
+import { chooseVerb } from '../../act/plan/choose-verb.ts';
 import type { App } from '../../app/app.ts';
 import { asksRights } from '../../app/polling.ts';
 import { isLookedAt } from '../../diagnose/wait/state.ts';
@@ -118,10 +119,15 @@ export const consentFor = (
 
 /** Starts the app, shows the plan, asks, runs the action and tracks it. Resolves with the exit code. */
 export const planAndRun = async (app: App, order: Order, context: CommandContext): Promise<number> => {
-  const { verb, targets, title, batch } = order;
+  const { verb: asked, targets, title, batch } = order;
   const config = app.config();
   const { clock, stdout, stderr, stopped } = context;
   const isJson = context.flags.json;
+  app.start();
+  const needed = targets.map(({ node }) => node);
+  const missing = await untilSeen(app, asked, needed, stopped);
+  const { verb, why } = chooseVerb(app.store.getState().cluster, asked, targets);
+
   const options = { verb, title, targets, utcOffsetMinutes, ascii: config.ui.ascii };
   const forPeople = textWriter(options);
   const writer: ActWriter = isJson ? jsonWriter(options) : forPeople;
@@ -136,9 +142,6 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
   const nothing = (outcome: ActEnd['outcome'], code: number, words: string): number =>
     end({ outcome, exitCode: code, words: `${words}; nothing was sent` });
 
-  app.start();
-  const needed = targets.map(({ node }) => node);
-  const missing = await untilSeen(app, verb, needed, stopped);
   if (stopped.aborted) return nothing('stopped', exitCode.unknown, 'stopped while checking the cluster');
   if (missing !== undefined) return nothing('unseen', exitCode.unknown, `no answer in time from ${missing}`);
 
@@ -151,8 +154,9 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
     batch === undefined
       ? preparedSingle(app, verb, targets[0])
       : preparedRollout(app, { verb, targets, name: title, batch });
+  const chosen = why === undefined ? [] : [{ label: asked, text: `as a ${verb}: ${why}` }];
   const planFor = (as: ActWriter): string =>
-    as.plan(prepared.title, prepared.fields, prepared.entries, clock.now());
+    as.plan(prepared.title, { asked, ...prepared.fields }, [...chosen, ...prepared.entries], clock.now());
   write(planFor(writer));
   if (prepared.refusals.length > 0) return nothing('refused', exitCode.refused, prepared.refusals.join('; '));
   if (order.isDryRun) {

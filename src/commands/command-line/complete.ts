@@ -4,10 +4,10 @@
  * typed.
  */
 import { join } from 'node:path';
-import { isVerb, verbs } from '../../model/actions/verbs.ts';
+import { commandTargets, isVerb } from '../../model/actions/verbs.ts';
 import type { CommandContext } from '../command.ts';
 import type { Row, ValueType } from './flags.ts';
-import { COMMANDS, type CommandName, summarise } from './list.ts';
+import { COMMANDS, summarise } from './list.ts';
 import { allFlags, locateCommand, tokenise } from './parse.ts';
 
 const PLAIN_WORD = /^[\x21-\x7e]+$/u;
@@ -23,7 +23,8 @@ type Completion = { readonly kind: 'files' | 'words' | 'open'; readonly rows: re
 
 /** The words before the cursor, taken apart as the parser would. */
 type TypedLine = {
-  readonly name: CommandName;
+  /** The command, or its subcommand. */
+  readonly name: string;
   readonly flags: ReadonlyMap<string, string | undefined>;
   readonly environment: Environment;
 };
@@ -145,7 +146,7 @@ const offerValues = async (
     case 'target':
     case 'targets': {
       const usable = offers === 'targets' ? tags : [];
-      const kinds = isVerb(line.name) ? verbs[line.name].targets : ['instance', 'step', 'node'];
+      const kinds = isVerb(line.name) ? commandTargets(line.name) : ['instance', 'step', 'node'];
       return words([
         ...(kinds.includes('instance') ? placedRows(services, current, 'service', usable) : []),
         ...(kinds.includes('step') ? placedRows(steps, current, 'first-boot step', usable) : []),
@@ -175,7 +176,8 @@ const offer = async (
   const flags = new Map(
     tokens.flatMap((token) => (token.kind === 'option' ? [[token.name, token.value]] : [])),
   );
-  const line = { name, flags, environment };
+  const [firstWord] = tokens.flatMap((token) => (token.kind === 'positional' ? [token.value] : []));
+  const line = { name: (command.words?.first && firstWord) ?? name, flags, environment };
 
   const last = tokens.at(-1);
   const pending =
@@ -193,8 +195,8 @@ const offer = async (
     return words(unused.map(([one, { help }]) => [`--${one}`, help]));
   }
   if (at === undefined && takesFlags) return offerCommands();
-  const isFull = !command.words?.many && tokens.some(({ kind }) => kind === 'positional');
-  return offerValues(isFull ? undefined : command.words?.type, current, line);
+  const { first, type, many } = command.words ?? {};
+  return offerValues(firstWord === undefined ? (first ?? type) : many && type, current, line);
 };
 
 /**

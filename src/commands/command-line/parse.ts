@@ -1,6 +1,7 @@
 /** Checks the command line strictly, has meow read it, and gives each value its type. Errors name the nearest known word. */
 import { parseArgs } from 'node:util';
 import { nearestName } from '../../config/topology/names.ts';
+import { commandFor, VERBS } from '../../model/actions/verbs.ts';
 import { type Command, type Refusal, refusal } from '../command.ts';
 import { everywhere, type Flag, type Flags, NotA, nodeWords, type ValueType } from './flags.ts';
 import { COMMANDS, type CommandName, isCommand, loadCommand } from './list.ts';
@@ -85,8 +86,19 @@ const unknown = (what: string, name: string, candidates: readonly string[], help
 /** Words that ask the program for something, although they are not its commands. */
 const NO_NODES = ['help', 'version'];
 
+/** Names that are no commands, and what to use in their place. */
+const REPLACED: ReadonlyMap<string, string> = new Map([
+  ...VERBS.map((verb) => [verb, commandFor(verb)] as const),
+  ['planned', 'plasmatop maintenance'],
+  ['prometheus-rules', 'plasmatop metrics --rules'],
+  ['schema', 'the files docs/plasmatop.schema.json and docs/topology.schema.json'],
+  ['init', 'plasmatop discover'],
+]);
+
 /** Refuses a first word that is more likely a command than a node. Names with digits or dots are those of nodes. */
 const refuseMistyped = (word: string): void => {
+  const instead = REPLACED.get(word);
+  if (instead !== undefined) throw refusal(`there is no command ${word}`, `Use ${instead}`);
   const near = NO_NODES.includes(word)
     ? `--${word}`
     : /^[a-z-]*$/iu.test(word) && nearestName(word, COMMANDS);
@@ -148,8 +160,6 @@ const read = async (
 export const parseCommandLine = async (argv: readonly string[]): Promise<Invocation> => {
   const { name, command, at } = await locateCommand(argv);
   const first = argv[at ?? -1];
-  if (first === 'init')
-    throw refusal('there is no command init', 'plasmatop discover writes a configuration.');
   const isNamed = first === name;
   if (first !== undefined && !isNamed) refuseMistyped(first);
   const flags = allFlags(command);
@@ -211,10 +221,12 @@ export const parseCommandLine = async (argv: readonly string[]): Promise<Invocat
     const nodes = [values.flags.nodes ?? [], words].flat().join(',');
     return { ...bare, flags: { ...values.flags, nodes } };
   }
-  const type = command.words?.type;
+  const { words: expected } = command;
   return {
     ...bare,
     flags: values.flags,
-    words: type ? values.words.map((word) => readValue(type, word)) : [],
+    words: expected
+      ? values.words.map((word, index) => readValue((index === 0 && expected.first) || expected.type, word))
+      : [],
   };
 };

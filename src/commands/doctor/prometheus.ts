@@ -59,7 +59,7 @@ export const prometheusFindings = async (
             'warning',
             'Prometheus',
             `without recording rules, each look costs it seconds of CPU time`,
-            'plasmatop prometheus-rules > plasmatop.rules.yaml, and load that file there',
+            'plasmatop metrics --rules > plasmatop.rules.yaml, and load that file there',
             tookMs,
           )
         : ok('Prometheus', `${prometheus.url}${looked.isRecorded ? ', with recording rules' : ''}`, tookMs),

@@ -1,6 +1,8 @@
 /** `plasmatop metrics`: serves what the console sees in Prometheus' text format, until stopped. */
 
 import type { App } from '../../app/app.ts';
+import { USUAL_NAMES } from '../../config/credentials.ts';
+import { recordingRules } from '../../observe/prometheus/questions.ts';
 import { defineCommand, exitCode, refusal } from '../command.ts';
 import { nodes } from '../command-line/flags.ts';
 import { untilAborted, withApp } from '../live.ts';
@@ -23,12 +25,14 @@ const healthOf = (app: App): Health => {
 export const command = defineCommand({
   flags: {
     listen: { type: listenAddress, help: `address to listen on (default ${authority(DEFAULT_LISTEN)})` },
+    rules: { help: 'print recording rules for a Prometheus, and serve nothing' },
     ...nodes,
   },
   examples: [
     ['plasmatop metrics', 'for Prometheus on this host'],
     ['plasmatop metrics --listen 0.0.0.0:9808', 'for every host that can reach this one'],
     ['plasmatop metrics --listen "[::1]:9808"', 'over IPv6'],
+    ['plasmatop metrics --rules > plasmatop.rules.yaml', 'for thousands of nodes; see docs/fleet.md'],
   ],
   exits: [
     ['64', 'wrong usage'],
@@ -38,6 +42,15 @@ export const command = defineCommand({
   ],
   run: async (context) => {
     const { clock, stdout, stderr, stopped } = context;
+    if (context.flags.rules) {
+      const {
+        prometheus = USUAL_NAMES,
+        topology,
+        cluster,
+      } = await loadConfigFor({ ...context, takesFleet: true });
+      stdout.write(recordingRules({ prometheus, topology, cluster }));
+      return exitCode.ok;
+    }
     const { listen: address = DEFAULT_LISTEN } = context.flags;
     // It may be started during an outage, and then waits for the nodes.
     const loaded = await loadConfigFor(context, stopped);

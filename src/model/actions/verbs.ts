@@ -58,10 +58,6 @@ export type VerbSpec = {
   readonly leavesDown?: true;
   /** The action starts its units, and ends only when they are healthy and stay so. */
   readonly needsHealth?: true;
-  /** What its command does, for `--help`. */
-  readonly summary: string;
-  /** Command lines for `--help`, and what each is for. A test runs them against the demo. */
-  readonly examples: readonly (readonly [line: string, why: string])[];
 };
 
 /**
@@ -80,15 +76,6 @@ const specs = {
     takesAlong: true,
     interrupts: true,
     needsHealth: true,
-    summary: 'restart a service or node and watch it recover',
-    examples: [
-      ['plasmatop restart chainfire@node02 --dry-run', 'show what would run, and its effects'],
-      ['plasmatop restart chainfire --rolling --reason "new certificate"', 'one node after the other'],
-      [
-        `plasmatop restart iam@node02 -y --json | jq -r 'select(.kind == "end").words'`,
-        'from a script: no questions, prints the result',
-      ],
-    ],
   },
   start: {
     targets: ['instance', 'step', 'node'],
@@ -101,11 +88,6 @@ const specs = {
     tracking: 'start',
     pullsIn: true,
     needsHealth: true,
-    summary: 'start a service or node and watch it',
-    examples: [
-      ['plasmatop start iam@node02', 'one service on one node'],
-      ['plasmatop start node02 --yes --timeout 5m', 'all services of a node; watch for up to five minutes'],
-    ],
   },
   /** The unit does not come back by itself. */
   stop: {
@@ -120,11 +102,6 @@ const specs = {
     takesAlong: true,
     interrupts: true,
     leavesDown: true,
-    summary: 'stop a service or node; it stays stopped',
-    examples: [
-      ['plasmatop stop fiberlb@node02 --dry-run', 'show what would stop with it'],
-      ['plasmatop stop chainfire@node02 --confirm chainfire', 'a stop that costs a vote, without a question'],
-    ],
   },
   'reset-failed': {
     targets: ['instance', 'step', 'node'],
@@ -136,11 +113,6 @@ const specs = {
     did: 'reset',
     done: 'failed state cleared',
     tracking: 'reset',
-    summary: 'clear the failed state of a service or step',
-    examples: [
-      ['plasmatop reset-failed flaredb-cluster-join@node03', 'one first-boot step'],
-      ['plasmatop reset-failed node03 --yes', 'everything that has failed on a node'],
-    ],
   },
   reload: {
     targets: ['instance'],
@@ -153,11 +125,6 @@ const specs = {
     tracking: 'reload',
     rolls: true,
     isUnasked: true,
-    summary: 'let a service read its configuration again',
-    examples: [
-      ['plasmatop reload fiberlb --dry-run', 'show the order: one node at a time, until one fails'],
-      ['plasmatop reload fiberlb@node02 --yes', 'on one node, without a question'],
-    ],
   },
   'daemon-reload': {
     targets: ['instance', 'node'],
@@ -170,11 +137,6 @@ const specs = {
     tracking: 'setting',
     namesNothing: true,
     isUnasked: true,
-    summary: 'let systemd read its unit files again',
-    examples: [
-      ['plasmatop daemon-reload node02 --yes', 'on one node'],
-      ['plasmatop daemon-reload iam --dry-run', 'on all nodes of a service'],
-    ],
   },
   enable: {
     targets: ['instance'],
@@ -186,10 +148,6 @@ const specs = {
     did: 'enabled',
     tracking: 'setting',
     isUnasked: true,
-    summary: 'let a service start at boot',
-    examples: [
-      ['plasmatop enable iam@node02 --dry-run', 'show what would run; it does not start the service'],
-    ],
   },
   disable: {
     targets: ['instance'],
@@ -201,10 +159,6 @@ const specs = {
     did: 'disabled',
     tracking: 'setting',
     isUnasked: true,
-    summary: 'keep a service from starting at boot',
-    examples: [
-      ['plasmatop disable iam@node02 --dry-run', 'show what would run; it does not stop the service'],
-    ],
   },
   /** Only `Restart=` brings the unit back, so the guard assumes that it stays down. */
   kill: {
@@ -220,8 +174,6 @@ const specs = {
     interrupts: true,
     leavesDown: true,
     isUnasked: true,
-    summary: 'end all processes of a service with SIGKILL',
-    examples: [['plasmatop kill fiberlb@node02 --dry-run', 'show what it would cost']],
   },
   thaw: {
     targets: ['instance'],
@@ -233,8 +185,6 @@ const specs = {
     did: 'thawed',
     tracking: 'setting',
     isUnasked: true,
-    summary: 'let a frozen or suspended service go on',
-    examples: [['plasmatop thaw iam@node02 --yes', 'without a question']],
   },
   /** Restarts what failed, after resetting its failed state. */
   rerun: {
@@ -249,11 +199,6 @@ const specs = {
     takesAlong: true,
     interrupts: true,
     needsHealth: true,
-    summary: 'run a failed first-boot step or service again',
-    examples: [
-      ['plasmatop rerun flaredb-cluster-join@node03', 'shows both commands and asks'],
-      ['plasmatop rerun flaredb-cluster-join@node03 --yes --timeout 5m', 'from a script'],
-    ],
   },
   /** One of the operator's own commands, which the request carries. It may do anything, so it counts as a restart. */
   run: {
@@ -267,8 +212,6 @@ const specs = {
     takesAlong: true,
     interrupts: true,
     needsHealth: true,
-    summary: '',
-    examples: [],
   },
   /** Starts everything on a node that is down and should run. */
   'bring-up': {
@@ -280,11 +223,6 @@ const specs = {
     did: 'brought up',
     tracking: 'bring-up',
     needsHealth: true,
-    summary: 'start all services that should run on a node',
-    examples: [
-      ['plasmatop bring-up node02 --dry-run', 'show which units would start'],
-      ['plasmatop bring-up node02 --yes', 'start them and watch until they are up'],
-    ],
   },
   /** Removes a unit's job from systemd's queue. What already runs for it goes on. */
   cancel: {
@@ -297,11 +235,6 @@ const specs = {
     done: 'job cancelled',
     tracking: 'cancel',
     namesJobs: true,
-    summary: 'cancel the systemd job of a service or step',
-    examples: [
-      ['plasmatop cancel cluster-health-check@node02 --dry-run', 'show the job, and what waits behind it'],
-      ['plasmatop cancel cluster-health-check@node02 --yes', 'without a question'],
-    ],
   },
 } as const satisfies Readonly<Record<string, VerbSpec>>;
 
@@ -317,8 +250,30 @@ export const isVerb = (word: string): word is Verb => Object.hasOwn(verbs, word)
 /** With the verb of own commands, for what is recorded. */
 export const ALL_VERBS: readonly Verb[] = Object.keys(verbs).filter(isVerb);
 
-/** The verbs of systemctl. Each has a key, a command and a rule for sudo. */
+/** The verbs of systemctl. Each has a key and a rule for sudo. */
 export const VERBS: readonly Exclude<Verb, 'run'>[] = ALL_VERBS.filter((verb) => verb !== 'run');
+
+/** The rarer verbs, which share the command `plasmatop systemctl`. */
+export const SYSTEMCTL_VERBS = [
+  'reload',
+  'daemon-reload',
+  'enable',
+  'disable',
+  'kill',
+  'thaw',
+  'reset-failed',
+  'cancel',
+] as const satisfies readonly Verb[];
+
+/** The command that does what the verb does: "plasmatop restart" for a rerun, "plasmatop systemctl kill". */
+export const commandFor = (verb: Verb): string => {
+  if (SYSTEMCTL_VERBS.some((one) => one === verb)) return `plasmatop systemctl ${verb}`;
+  return `plasmatop ${verb === 'rerun' ? 'restart' : verb === 'bring-up' ? 'start' : verb}`;
+};
+
+/** The kinds of targets that the verb takes on the command line, where the restart of a step is its rerun. */
+export const commandTargets = (verb: Verb): VerbSpec['targets'] =>
+  verb === 'restart' ? ['instance', 'step', 'node'] : verbs[verb].targets;
 
 /** Several targets can take turns, each when the one before is healthy. */
 export const canRoll = (verb: Verb): boolean => {

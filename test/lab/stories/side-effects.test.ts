@@ -71,7 +71,9 @@ describe.skipIf(inject('whyNoLab') !== '')('an action that reaches further', () 
       /keeper starts agent again[\s\S]*failed .* agent stopped, and was started again/,
     );
     expect(await run('restart', 'journal', '--dry-run')).toContain('refused: restart journal');
-    expect(await run('kill', 'lock', '--dry-run')).toContain('the node reboots when lock is killed');
+    expect((await at.run('systemctl', 'kill', `lock@${NODE}`, '--dry-run')).stdout).toContain(
+      'the node reboots when lock is killed',
+    );
   });
 
   it('says what a disable removes, and fails when the unit is gone', async () => {
@@ -85,7 +87,7 @@ describe.skipIf(inject('whyNoLab') !== '')('an action that reaches further', () 
       ['shop', 'mysql', 'api', 'worker'],
     );
     const disable = async (name: string, ...flags: string[]): Promise<string> =>
-      (await at.run('disable', `${name}@${NODE}`, ...flags)).stdout;
+      (await at.run('systemctl', 'disable', `${name}@${NODE}`, ...flags)).stdout;
 
     expect(await disable('api', '--yes')).toMatch(/worker is disabled too[\s\S]*unconfirmed/);
     expect(await disable('mysql', '--yes')).toMatch(/alias mysql.service is removed[\s\S]*unconfirmed/);

@@ -4,7 +4,7 @@ import { readTargets } from '../../../src/commands/targets.ts';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import type { Verb } from '../../../src/model/action.ts';
 import { targetName } from '../../../src/model/actions/action-name.ts';
-import { isVerb, VERBS, verbs } from '../../../src/model/actions/verbs.ts';
+import { commandTargets, isVerb, VERBS } from '../../../src/model/actions/verbs.ts';
 import type { ClusterNode } from '../../../src/model/inventory.ts';
 import { orRefusal } from '../../helpers/refusal.ts';
 import { poolTopology } from '../../helpers/worker-pool.ts';
@@ -103,22 +103,22 @@ describe('the target parser', () => {
     );
     expect(of('start', ['@r2'])).toMatch(/^no node has the tag "r2"/);
     expect(of('start', ['@storage'], ['node01'])).toBe('@storage already names nodes. Remove --node.');
-    expect(of('rerun', ['iam'], ['@none'])).toMatch(/^no node has the tag "none"/);
+    expect(of('restart', ['iam'], ['@none'])).toMatch(/^no node has the tag "none"/);
   });
 
   it('reads steps and nodes for the verbs that take them', () => {
-    expect(read('rerun', ['flaredb-cluster-join.service@node02'])).toMatchObject({
+    expect(read('restart', ['flaredb-cluster-join.service@node02'])).toMatchObject({
       targets: [{ kind: 'step', step: 'flaredb-cluster-join', node: 'node02' }],
     });
-    expect(named('rerun', ['iam-initial-setup'])).toMatch(/^iam-initial-setup on 2 nodes/);
-    expect(read('bring-up', ['node02'])).toMatchObject({ targets: [{ kind: 'node', node: 'node02' }] });
+    expect(named('restart', ['iam-initial-setup'])).toMatch(/^iam-initial-setup on 2 nodes/);
+    expect(read('start', ['node02'])).toMatchObject({ targets: [{ kind: 'node', node: 'node02' }] });
   });
 
   it('returns each target once, in the order of the arguments', () => {
     expect(named('restart', ['iam@node03', 'chainfire@node01', 'iam@node03'])).toBe(
       '2 targets: iam@node03 chainfire@node01',
     );
-    expect(named('bring-up', ['node03', 'node01'])).toBe('2 targets: node03 node01');
+    expect(named('start', ['node03', 'node01'])).toBe('2 targets: node03 node01');
   });
 
   it.each<[Verb, readonly string[], readonly string[], RegExp]>([
@@ -131,13 +131,11 @@ describe('the target parser', () => {
     ['restart', ['@node01'], [], /^no node has the tag "node01". Add tags/],
     ['restart', ['iam@node01@node02'], [], /no node is called "node01@node02"/],
     ['restart', ['iam@node01'], ['node03'], /already names its node/],
-    ['restart', ['flaredb-cluster-join@node01'], [], /plasmatop rerun flaredb-cluster-join@node01/],
-    ['rerun', ['node02'], [], /rerun does not work on a whole node/],
-    ['stop', ['iam-initial-setup@node01'], [], /plasmatop rerun iam-initial-setup@node01/],
-    ['bring-up', ['node02'], ['node02'], /node02 is already a node/],
-    ['bring-up', ['iam@node01'], [], /does not work on a service/],
-    ['bring-up', ['nod02'], [], /no node is called "nod02"\. did you mean node02\?/],
-    ['bring-up', [], [], /bring-up needs a target\. As in plasmatop bring-up node02/],
+    ['kill', ['node02'], [], /kill does not work on a whole node/],
+    ['stop', ['iam-initial-setup@node01'], [], /plasmatop restart iam-initial-setup@node01/],
+    ['start', ['node02'], ['node02'], /node02 is already a node/],
+    ['start', ['nod02'], [], /or node is called "nod02"\. did you mean node02\?/],
+    ['thaw', [], [], /thaw needs a target\. As in plasmatop systemctl thaw chainfire@node02/],
     ['restart', [], ['node01'], /restart needs a target\. As in plasmatop restart chainfire@node02/],
     ['restart', ['\u001b[2Jx'], [], /^no service, step or node is called "·x"/],
   ])('refuses %s %j with --node %j', (verb, words, nodes, said) => {
@@ -146,8 +144,8 @@ describe('the target parser', () => {
 
   it('refuses a name that is both a node and a service', () => {
     const twice = { ...config, inventory: { cluster: 'x', nodes: [node('iam')] } };
-    expect(read('rerun', ['iam'], [], twice)).toContain('is both a node and');
-    expect(read('rerun', ['iam@iam'], [], twice)).toMatchObject({ title: 'iam@iam' });
+    expect(read('restart', ['iam'], [], twice)).toContain('is both a node and');
+    expect(read('restart', ['iam@iam'], [], twice)).toMatchObject({ title: 'iam@iam' });
   });
 
   it('returns only targets that the verb accepts and the inventory has', () => {
@@ -166,7 +164,7 @@ describe('the target parser', () => {
         const found = read(verb, words);
         if (typeof found === 'string') return;
         for (const target of found.targets) {
-          expect(verbs[verb].targets).toContain(target.kind);
+          expect(commandTargets(verb)).toContain(target.kind);
           expect(config.inventory.nodes.map(({ name }) => name)).toContain(target.node);
         }
       }),

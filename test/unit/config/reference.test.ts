@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { fileSchemas } from '../../../scripts/file-schemas.ts';
 import {
   type ConfigKey,
   configBlocks,
   configurationReference,
 } from '../../../scripts/generate-configuration-reference.ts';
-import { fileSchemas } from '../../../src/config/json-schema.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { Config } from '../../../src/config/types.ts';

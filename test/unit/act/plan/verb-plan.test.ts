@@ -247,7 +247,7 @@ describe('a plan with nothing to do', () => {
       'start',
       step,
       { [JOIN]: { sub: 'exited' } },
-      'flaredb-cluster-join on node02 has finished: rerun runs it again',
+      'flaredb-cluster-join on node02 has finished: a restart runs it again',
     ],
     [
       'start',
@@ -268,7 +268,7 @@ describe('a plan with nothing to do', () => {
       'start',
       on('iam'),
       { 'iam.service': BETWEEN },
-      'systemd will start iam on node02 again: rerun starts it now',
+      'systemd will start iam on node02 again: a restart starts it now',
     ],
     [
       'start',
@@ -307,7 +307,7 @@ describe('a plan with nothing to do', () => {
       'reset-failed',
       on('iam'),
       { 'iam.service': BETWEEN },
-      'iam on node02 keeps failing, and systemd still tries it: rerun it',
+      'iam on node02 keeps failing, and systemd still tries it: restart it',
     ],
     ['reset-failed of a node', 'reset-failed', whole, {}, 'nothing has failed on node02'],
     [

@@ -6,6 +6,10 @@ import { commandsOf } from '../../../helpers/example-words.ts';
 
 const helpFor = async (name: CommandName): Promise<string> => commandHelp(name, await loadCommand(name));
 
+it('has at most 20 commands', () => {
+  expect(COMMANDS.length).toBeLessThanOrEqual(20);
+});
+
 describe('the help text', () => {
   it('shows eight commands, names the others, and fits 80×24 with a prompt', () => {
     const text = programHelp();
@@ -17,8 +21,8 @@ describe('the help text', () => {
   });
 
   it('lists the possible targets, scenarios and goals of a command', async () => {
-    expect(await helpFor('rerun')).toContain('STEP@NODE');
-    expect(await helpFor('bring-up')).not.toContain('STEP@NODE');
+    expect(await helpFor('restart')).toContain('STEP@NODE');
+    expect(await helpFor('stop')).not.toContain('STEP@NODE');
     expect(await helpFor('demo')).toContain('quorum-loss');
     expect(await helpFor('wait')).toContain('SERVICE@NODE');
   });

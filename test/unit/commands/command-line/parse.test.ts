@@ -83,8 +83,17 @@ describe('the command line parser', () => {
     expect(await refused('demo', '--scenari', 'x')).toContain('Did you mean --scenario?');
   });
 
-  it('points from init to discover', async () => {
-    expect(await refused('init', 'node01', '--yes')).toContain('plasmatop discover');
+  it.each([
+    ['init node01 --yes', 'plasmatop discover'],
+    ['rerun join@node01 --yes', 'plasmatop restart'],
+    ['--timeout 5m bring-up node01', 'plasmatop start'],
+    ['reset-failed node01', 'plasmatop systemctl reset-failed'],
+    ['kill --help', 'plasmatop systemctl kill'],
+    ['planned add node01 --for 1h', 'plasmatop maintenance'],
+    ['prometheus-rules', 'plasmatop metrics --rules'],
+    ['schema', 'docs/plasmatop.schema.json'],
+  ])('names what to use in place of %s', async (line, instead) => {
+    expect(await refused(...line.split(' '))).toContain(instead);
   });
 
   it('checks arguments that have a type', async () => {

@@ -36,15 +36,7 @@ const offered = async (...typed: string[]): Promise<readonly string[]> =>
 describe('a completion candidate', () => {
   it('is a command at first, even after flags', async () => {
     expect(await offered('')).toEqual(COMMANDS);
-    expect(await offered('re')).toEqual([
-      'replay',
-      'restart',
-      'reset-failed',
-      'reload',
-      'rerun',
-      'record',
-      'report',
-    ]);
+    expect(await offered('re')).toEqual(['restart', 'report', 'replay', 'record']);
     expect(await offered('--config', 'other.yaml', '--ascii', 'st')).toEqual(['status', 'start', 'stop']);
   });
 
@@ -77,22 +69,24 @@ describe('a completion candidate', () => {
   });
 
   it('is a target, with its nodes once only one target matches', async () => {
-    expect(await offered('restart', 'i')).toEqual(['iam', 'iam@alpha', 'iam@beta', 'iam@Gamma:1']);
+    expect(await offered('stop', 'i')).toEqual(['iam', 'iam@alpha', 'iam@beta', 'iam@Gamma:1']);
     expect(await offered('restart', 'chainfire@')).toEqual(['chainfire@alpha', 'chainfire@Gamma:1']);
-    expect(await offered('restart', 'f')).toEqual(['flaredb', 'flashdns', 'fiberlb']);
-    expect(await offered('restart', 'iam.')).toEqual(
+    expect(await offered('stop', 'f')).toEqual(['flaredb', 'flashdns', 'fiberlb']);
+    expect(await offered('stop', 'iam.')).toEqual(
       ['', '@alpha', '@beta', '@Gamma:1'].map((end) => `iam.service${end}`),
     );
     expect(await offered('restart', 'iam', 'al')).toEqual(['alpha']);
-    expect(await offered('bring-up', '')).toEqual(['alpha', 'beta', 'Gamma:1']);
-    expect(await offered('rerun', 'chainfire-cluster')).toContain('chainfire-cluster-join@alpha');
+    expect(await offered('systemctl', 're')).toEqual(['reload', 'reset-failed']);
+    expect(await offered('systemctl', 'daemon-reload', 'al')).toEqual(['alpha']);
+    expect(await offered('maintenance', '')).toEqual(['add', 'list', 'remove']);
+    expect(await offered('restart', 'chainfire-cluster')).toContain('chainfire-cluster-join@alpha');
     expect(await offered('explain', 'iam', '')).toEqual([]);
     expect(await offered('status', '')).toEqual(['alpha', 'beta', 'Gamma:1']);
   });
 
   it('is a tag only where a tag is accepted for its nodes', async () => {
     const from = ['--config', 'tagged.yaml'];
-    expect(await offered(...from, 'bring-up', '@')).toEqual(['@rack-1', '@storage', '@edge']);
+    expect(await offered(...from, 'start', '@')).toEqual(['@rack-1', '@storage', '@edge']);
     expect(await offered(...from, 'logs', '@s')).toEqual(['@storage']);
     expect(await offered(...from, 'logs', 'iam', '--node', '@')).toEqual(['@rack-1', '@storage', '@edge']);
     expect(await offered(...from, 'doctor', '--node=@e')).toEqual(['--node=@edge']);
@@ -112,20 +106,20 @@ describe('a completion candidate', () => {
       'chainfire@@storage',
     ]);
     expect(await offered(...from, 'restart', 'iam@@e')).toEqual(['iam@@edge']);
-    // rerun does not work on whole nodes, so a tag alone is not offered.
-    expect(await offered(...from, 'rerun', '@')).toEqual([]);
+    // kill does not work on whole nodes, so a tag alone is not offered.
+    expect(await offered(...from, 'systemctl', 'kill', '@')).toEqual([]);
     expect(await offered(...from, 'audit', '--node', '@')).toEqual([]);
     expect(await offered(...from, 'audit', '--target', 'iam@@')).toEqual([]);
     expect(await offered(...from, 'wait', '--for', 'iam@@')).toEqual([]);
   });
 
   it('comes from the configuration that the command would use', async () => {
-    expect(await offered('bring-up', '--config', 'other.yaml', '')).toEqual(['omega']);
-    expect(await offered('--config=other.yaml', 'bring-up', '')).toEqual(['omega']);
-    expect(await offered('bring-up', '--nodes', 'one,two', '')).toEqual(['one', 'two']);
+    expect(await offered('status', '--config', 'other.yaml', '')).toEqual(['omega']);
+    expect(await offered('--config=other.yaml', 'status', '')).toEqual(['omega']);
+    expect(await offered('status', '--nodes', 'one,two', '')).toEqual(['one', 'two']);
     // The errors of a configuration are reported when the command runs.
-    expect(await offered('bring-up', '--config', 'wrong.yaml', '')).toEqual([]);
-    expect(await offered('bring-up', '--config', '/dev/stdin', '')).toEqual([]);
+    expect(await offered('status', '--config', 'wrong.yaml', '')).toEqual([]);
+    expect(await offered('status', '--config', '/dev/stdin', '')).toEqual([]);
     expect(await offered('explain', '--config', 'wrong.yaml', 'chainfire')).toContain('chainfire');
   });
 });

@@ -1,7 +1,7 @@
 /** Converts the schemas of plasmatop.yaml and of topology files to JSON Schema, for editors and other tools. */
 import * as z from 'zod';
-import { configSchema } from './schema.ts';
-import { topologySchema } from './topology/schema.ts';
+import { configSchema } from '../src/config/schema.ts';
+import { topologySchema } from '../src/config/topology/schema.ts';
 
 export type JsonSchema = z.core.JSONSchema.BaseSchema;
 

@@ -1,4 +1,4 @@
-/** `plasmatop planned add|list|remove`: planned work, for scripts. */
+/** `plasmatop maintenance add|list|remove`: planned work, for scripts. */
 
 import { workIn } from '../act/audit/maintenance.ts';
 import { openAudit } from '../act/audit-file/audit.ts';
@@ -24,7 +24,7 @@ import { alignColumns } from '../model/text/columns.ts';
 import { formatAge } from '../model/text/durations.ts';
 import { readEntries, tellSkipped } from './audit.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
-import { duration, jsonLines, nodes, text } from './command-line/flags.ts';
+import { choice, duration, jsonLines, nodes, text } from './command-line/flags.ts';
 import { openLinks } from './live.ts';
 import { loadConfigFor } from './load-config.ts';
 import { workJson } from './status/json.ts';
@@ -104,14 +104,19 @@ const toRemove = async (
     const listed = all.filter(({ target }) => [targetName(target), targetWord(target)].includes(name));
     const meant = listed.length > 0 ? [] : readTargets('start', [name], [], config).targets;
     const named = [...listed, ...all.filter(({ target }) => meant.some((one) => isSameSubject(one, target)))];
-    if (named.length === 0) throw refusal(`no work is planned on ${name}`, 'See: plasmatop planned list');
+    if (named.length === 0) throw refusal(`no work is planned on ${name}`, 'See: plasmatop maintenance list');
     return named.map(({ target }) => ({ target }));
   });
   return { works };
 };
 
 export const command = defineCommand({
-  words: { usage: 'add|list|remove [TARGET…]', type: text('TARGET', 'targets'), many: true },
+  words: {
+    usage: 'add|list|remove [TARGET…]',
+    first: choice('SUBCOMMAND', 'a subcommand', ['add', 'list', 'remove']),
+    type: text('TARGET', 'targets'),
+    many: true,
+  },
   flags,
   sections: [
     {
@@ -126,11 +131,11 @@ export const command = defineCommand({
   ],
   examples: [
     [
-      'plasmatop planned add node02 --for 30m --reason kernel',
+      'plasmatop maintenance add node02 --for 30m --reason kernel',
       'faults of node02 page nobody for half an hour',
     ],
-    ['plasmatop planned remove node02', 'end that work'],
-    ['plasmatop planned list', 'what is planned, by whom, and until when'],
+    ['plasmatop maintenance remove node02', 'end that work'],
+    ['plasmatop maintenance list', 'what is planned, by whom, and until when'],
   ],
   exits: [
     ['0', 'done'],
@@ -142,8 +147,11 @@ export const command = defineCommand({
   ],
   run: async (context) => {
     const [what = 'list', ...names] = context.words;
-    if (what === 'list' ? names.length > 0 : !['add', 'remove'].includes(what) || names.length === 0)
-      throw refusal('planned takes add TARGET, remove TARGET or list', 'As in plasmatop planned add node02.');
+    if (what === 'list' ? names.length > 0 : names.length === 0)
+      throw refusal(
+        'maintenance takes add TARGET, remove TARGET or list',
+        'As in plasmatop maintenance add node02.',
+      );
     const config = await loadConfigFor(context);
     if (what === 'list') return list(config, context).then(() => exitCode.ok);
     const { reason } = context.flags;

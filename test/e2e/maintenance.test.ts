@@ -1,4 +1,4 @@
-/** `plasmatop planned`, with an audit file that several clusters share. No node is asked. */
+/** `plasmatop maintenance`, with an audit file that several clusters share. No node is asked. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ const clusters = () => {
       tags: [`rack${at}`],
     }));
     writeFileSync(file, JSON.stringify({ topology: 'plasmacloud', nodes, audit: { file: 'audit.jsonl' } }));
-    return (...words: string[]) => runInside(['planned', ...words, '--config', file]);
+    return (...words: string[]) => runInside(['maintenance', ...words, '--config', file]);
   };
   return { staging: cluster('192.0.2'), production: cluster('198.51.100') };
 };

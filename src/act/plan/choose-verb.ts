@@ -1,0 +1,48 @@
+/** Chooses the verb that the targets of `plasmatop restart` or `plasmatop start` need. Pure. */
+
+import type { ActionTarget, Verb } from '../../model/action.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { subjectUnit } from '../../model/lookup.ts';
+import { awaitsAutoRestart, hasFailed, isRecurring, unitIn } from '../../model/unit.ts';
+import { askGuard } from './steps.ts';
+
+/** `why`: a sentence for the plan; absent if the verb is the one that was asked for. */
+export type ChosenVerb = { readonly verb: Verb; readonly why?: string };
+
+const ONE_SHOT: ChosenVerb = { verb: 'rerun', why: 'it does its work and ends, so it is run again' };
+const RETRIED: ChosenVerb = { verb: 'rerun', why: 'systemd waits to try it again, so it is run at once' };
+const BRING_UP: ChosenVerb = {
+  verb: 'bring-up',
+  why: 'the boot target starts all that should run on the node, first-boot steps too',
+};
+
+/** The verb that suits the target better than the one that was asked for, if there is one. */
+const betterVerb = (cluster: Cluster, asked: Verb, target: ActionTarget): ChosenVerb | undefined => {
+  const unit = subjectUnit(cluster, target);
+  const isJob = unit !== undefined && isRecurring(unit);
+  if (asked === 'restart') return target.kind === 'step' || isJob ? ONE_SHOT : undefined;
+  if (asked !== 'start') return undefined;
+  if (target.kind === 'node') {
+    // The boot target leaves a failed service down. A start by name resets it first.
+    const { site, reach } = askGuard(cluster, { verb: 'start', target });
+    return reach.units.some((name) => hasFailed(unitIn(site.snapshot, name))) ? undefined : BRING_UP;
+  }
+  if (unit === undefined || !(isJob || awaitsAutoRestart(unit))) return undefined;
+  // A rerun restarts the units that require its own, and a start must interrupt nothing.
+  if (askGuard(cluster, { verb: 'rerun', target }).reach.takesAlong.length > 0) return undefined;
+  return isJob ? ONE_SHOT : RETRIED;
+};
+
+/**
+ * The verb for all of `targets`: a rollout has only one, so targets that differ keep the verb that was asked for. So
+ * does a target for which the guard allows only that verb, as when sudo lets the account start its units by name, but
+ * not the boot target. The targets never change: a start of one service does not become that of its node.
+ */
+export const chooseVerb = (cluster: Cluster, asked: Verb, targets: readonly ActionTarget[]): ChosenVerb => {
+  const [first, ...others] = targets.map((target) => {
+    const better = betterVerb(cluster, asked, target);
+    const isAllowed = (verb: Verb): boolean => askGuard(cluster, { verb, target }).refusals.length === 0;
+    return better && (isAllowed(better.verb) || !isAllowed(asked)) ? better : undefined;
+  });
+  return first && others.every((other) => other?.verb === first.verb) ? first : { verb: asked };
+};
