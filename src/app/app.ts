@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { rolloutName } from '../act/plan/rollout-text.ts';
 import type { Rollouts } from '../act/rollout/run.ts';
-import type { Gate } from '../act/run/policy.ts';
+import type { Policy } from '../act/run/policy.ts';
 import type { Runner } from '../act/run/run.ts';
 import type { Shells } from '../act/run/shell.ts';
 import { type AskPassword, createSudoPassword } from '../act/run/sudo-password.ts';
@@ -111,7 +111,7 @@ export const createApp = (options: AppOptions): App => {
   /** The problems of the files as they are now, if they are invalid. */
   let bad: ConfigStatus | undefined;
   const listeners = new Set<(config: Config) => void>();
-  const gate: Gate = {
+  const gate: Policy = {
     get readOnly() {
       return config.readOnly || pending?.readOnly === true;
     },
@@ -344,7 +344,7 @@ export const createApp = (options: AppOptions): App => {
   };
 };
 
-const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason = false }: Gate): Mode => ({
+const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason = false }: Policy): Mode => ({
   readOnly,
   source,
   needsReason,

@@ -1,7 +1,7 @@
 /** Reads from the nodes' journals what the console has not seen: what happened before, and what people did by hand. */
 
 import PQueue from 'p-queue';
-import { actsByHand } from '../act/audit/recent.ts';
+import { manualActs } from '../act/audit/recent.ts';
 import { readRecentAudit } from '../act/audit-file/read.ts';
 import type { JournalEvent } from '../diagnose/logs/model.ts';
 import type { SudoAct } from '../diagnose/logs/sudo-acts.ts';
@@ -171,7 +171,7 @@ export const createActsByHand = ({
     if (signal.aborted || seen.length === 0) return;
     found.set(name, seen);
     const { entries } = await readRecentAudit(audit.file).catch(() => ({ entries: [] }));
-    const byHand = actsByHand([...found.values()].flat(), [...entries, ...sentCommands(store.getState())]);
+    const byHand = manualActs([...found.values()].flat(), [...entries, ...sentCommands(store.getState())]);
     const state = store.getState();
     const acts = asActs(byHand, (node) => topologyAt(state, node));
     store.dispatch({ kind: 'acts-by-hand', acts });

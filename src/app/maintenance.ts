@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { maintenanceObservations, workIn } from '../act/audit/maintenance.ts';
 import type { Audit } from '../act/audit-file/audit.ts';
 import { readAuditSince } from '../act/audit-file/read.ts';
-import { type Gate, gateObjections } from '../act/run/policy.ts';
+import { type Policy, policyObjections } from '../act/run/policy.ts';
 import type { Config } from '../config/types.ts';
 import { targetName } from '../model/actions/action-name.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -26,7 +26,7 @@ export const readMaintenance = async (
 };
 
 type Writing = {
-  readonly gate: Gate;
+  readonly gate: Policy;
   readonly audit: Pick<Audit, 'write'>;
   readonly cluster: string;
   readonly nowMs: number;
@@ -37,7 +37,7 @@ export const writeMaintenance = async (
   { works, forMs, reason }: MaintenanceRequest,
   { gate, audit, cluster, nowMs }: Writing,
 ): Promise<string | undefined> => {
-  const [objection] = gateObjections(gate, reason);
+  const [objection] = policyObjections(gate, reason);
   if (objection !== undefined) return objection;
   for (const { target, runs, cause } of works) {
     const written = await audit.write({

@@ -10,7 +10,7 @@ import { planAction } from '../act/plan/plan.ts';
 import { planSeveral } from '../act/rollout/fix.ts';
 import { createRollouts, type Rollouts } from '../act/rollout/run.ts';
 import { createOthers } from '../act/run/others.ts';
-import type { Gate } from '../act/run/policy.ts';
+import type { Policy } from '../act/run/policy.ts';
 import { createRunner, type Runner } from '../act/run/run.ts';
 import type { RunnerOptions } from '../act/run/runner-options.ts';
 import { createShells, type Shells } from '../act/run/shell.ts';
@@ -64,7 +64,7 @@ const FEW_TASKS = 100;
 export type SessionOptions = {
   readonly config: Config;
   /** Read again before each action, because it may change during the session. */
-  readonly gate: Gate;
+  readonly gate: Policy;
   readonly store: AppStore;
   readonly inbox: Inbox;
   /** Undefined when ssh is off in the configuration. */
@@ -213,7 +213,7 @@ export const createSession = ({
   const runner =
     links &&
     createRunner(
-      withGate<Omit<RunnerOptions, keyof Gate>>(gate, {
+      withGate<Omit<RunnerOptions, keyof Policy>>(gate, {
         topology,
         inventory,
         links,
@@ -393,11 +393,11 @@ export const createSession = ({
 };
 
 /** Defines the policy's fields as getters instead of copying them, because the policy may change during a session. */
-const withGate = <T extends object>(gate: Gate, options: T): T & Gate =>
+const withGate = <T extends object>(gate: Policy, options: T): T & Policy =>
   Object.defineProperties(options, {
     readOnly: { get: () => gate.readOnly, enumerable: true },
     needsReason: { get: () => gate.needsReason, enumerable: true },
-  }) as T & Gate;
+  }) as T & Policy;
 
 /** Opens the audit file at the first action, because watching must not need a writable disk. */
 const lazyAudit = (

@@ -2,7 +2,7 @@
 
 import { workIn } from '../act/audit/maintenance.ts';
 import { openAudit } from '../act/audit-file/audit.ts';
-import { gateObjections } from '../act/run/policy.ts';
+import { policyObjections } from '../act/run/policy.ts';
 import { writeMaintenance } from '../app/maintenance.ts';
 import { pollOnce } from '../app/poll-once.ts';
 import { keepIdentity } from '../config/identity.ts';
@@ -156,7 +156,7 @@ export const command = defineCommand({
     if (what === 'list') return list(config, context).then(() => exitCode.ok);
     const { reason } = context.flags;
     const gate = { readOnly: config.readOnly, needsReason: config.audit.reason };
-    const [objection] = gateObjections(gate, reason);
+    const [objection] = policyObjections(gate, reason);
     if (objection !== undefined) throw refusal(objection, '', exitCode.noPermission);
     const request = { ...(await (what === 'add' ? toAdd : toRemove)(names, config, context)), reason };
     const audit = await openAudit(config.audit.file, undefined, {

@@ -11,7 +11,7 @@ import { nodeByName } from '../model/lookup.ts';
 import { plural, sentenceList } from '../model/text/durations.ts';
 import { serviceByName, serviceByUnit, stepByName } from '../model/topology/graph.ts';
 import { topologyAt } from '../model/topology/same-unit.ts';
-import { hasSeveral } from '../model/topology/service-units.ts';
+import { hasSeveralUnits } from '../model/topology/service-units.ts';
 import type { Service, Step, Topology } from '../model/topology.ts';
 import { refusal } from './command.ts';
 
@@ -105,7 +105,7 @@ const checkKind = (
 const refuseOneOfSeveral = (topology: Topology, word: string): void => {
   const unit = [word, word.slice(0, word.lastIndexOf('@'))].find((name) => serviceByUnit(topology, name));
   const service = unit === undefined ? undefined : serviceByUnit(topology, unit);
-  if (service === undefined || !hasSeveral(service)) return;
+  if (service === undefined || !hasSeveralUnits(service)) return;
   throw refusal(`${unit} is one of several units of ${service.name}`, `Name the service: ${service.name}`);
 };
 

@@ -7,7 +7,7 @@ import { unitLabel } from '../model/actions/action-name.ts';
 import type { ClusterNode, Inventory, NodeName } from '../model/inventory.ts';
 import type { UnitRelations } from '../model/observation.ts';
 import { onNodes } from '../model/text/name-lists.ts';
-import { closure, isMinor, watchedUnits } from '../model/topology/graph.ts';
+import { closure, isSystemOrJob, watchedUnits } from '../model/topology/graph.ts';
 import { topologyOn } from '../model/topology/same-unit.ts';
 import type { Topology, UnitName } from '../model/topology.ts';
 
@@ -143,7 +143,7 @@ const describedIn = (topology: Topology): ((one: Finding) => boolean) => {
     weak: units.some(({ wants }) => wants.length > 0),
     strong: units.some(({ requires }) => requires.length > 0),
   };
-  const minor = new Set(topology.services.filter(isMinor).map(({ unit }) => unit));
+  const minor = new Set(topology.services.filter(isSystemOrJob).map(({ unit }) => unit));
   return ({ kind, found, unit, on }) => {
     // Nobody writes down all ties of the operating system.
     if (kind === 'extra' && (minor.has(unit) || minor.has(on))) return false;

@@ -23,13 +23,13 @@ import { buildHeadline } from './headline/headline.ts';
 import { isStepCause } from './health/failed-steps.ts';
 import { takesNoWrites } from './health/host-faults.ts';
 import type { JudgeInput } from './health/judge-input.ts';
-import type { InstanceReading } from './health/judge-instance.ts';
+import type { JudgedInstance } from './health/judge-instance.ts';
 import { judgeUnits } from './health/judge-instance.ts';
 import { judgeServices } from './health/judge-services.ts';
 import { withNextStart } from './health/next-start.ts';
 import { contextJudge } from './health/node-contexts.ts';
 import { judgeNode } from './health/node-verdict.ts';
-import { withoutOldGreen } from './health/old-answers.ts';
+import { withoutStaleHealth } from './health/old-answers.ts';
 import { countVerdicts, judgeCluster, worst } from './health/rollup.ts';
 import { withSplit } from './health/split.ts';
 import { cacheFor, listed } from './health/verdict-cache.ts';
@@ -37,7 +37,7 @@ import { judgeCapabilities } from './impact/capabilities.ts';
 
 /** A start attempt keeps the time when the instance went down: in a crash loop, all attempts are one outage. */
 const downSince = (
-  { verdict }: InstanceReading,
+  { verdict }: JudgedInstance,
   before: InstanceState | undefined,
   nowMs: number,
 ): number | undefined => {
@@ -48,7 +48,7 @@ const downSince = (
 type GrowingState = { -readonly [K in keyof InstanceState]: InstanceState[K] };
 
 /** The state to show for a reading; the same object as before when it shows the same. */
-const toState = (reading: InstanceReading, { previous, nowMs }: JudgeInput): InstanceState => {
+const toState = (reading: JudgedInstance, { previous, nowMs }: JudgeInput): InstanceState => {
   const before = previous?.instances.get(reading.id);
   const next: GrowingState = {
     id: reading.id,
@@ -223,7 +223,7 @@ export const judge = (input: JudgeInput): Cluster => {
   };
   const present = findCauses(judged);
   // What is only supposed is no episode of a fault.
-  const { series, ...all } = input.isSupposed
+  const { series, ...all } = input.isHypothetical
     ? { ...present, series: [] }
     : withSeries(present, judged, previous?.series ?? []);
   const found = facts.planned.size === 0 ? all : { ...all, causes: withMaintenance(all.causes, judged) };
@@ -238,7 +238,7 @@ export const judge = (input: JudgeInput): Cluster => {
     contradictions: share(previous?.contradictions, findContradictions(judged)),
     headline: share(previous?.headline, buildHeadline(told, found)),
   };
-  const state = input.isSupposed ? excused : withoutOldGreen(excused);
+  const state = input.isHypothetical ? excused : withoutStaleHealth(excused);
   cache.keep(state, { contexts, readings, members, instances: caused, nodes: [...nodes.values()] });
   return state;
 };

@@ -100,9 +100,9 @@ export type Risk = say.Shape<typeof riskSchema>;
 
 const turnSchema = z.object({ ...requestSchema.shape, id: say.id });
 /** An action of this console that must end first. */
-export type Turn = say.Shape<typeof turnSchema>;
+export type AwaitedAction = say.Shape<typeof turnSchema>;
 
-const besideSchema = z.object({
+const foreignActionSchema = z.object({
   ...requestSchema.shape,
   /** Id of the action. */
   id: say.id,
@@ -111,7 +111,7 @@ const besideSchema = z.object({
   sinceMs: number,
 });
 /** An unfinished action of another console on the same units, or on votes that this action would take away too. */
-export type Beside = say.Shape<typeof besideSchema>;
+export type ForeignAction = say.Shape<typeof foreignActionSchema>;
 
 export const planSchema = z.object({
   ...requestSchema.shape,
@@ -164,7 +164,7 @@ export const planSchema = z.object({
    */
   behind: z.array(turnSchema).optional(),
   /** Unfinished actions of other consoles; absent if there are none. */
-  beside: z.array(besideSchema).optional(),
+  beside: z.array(foreignActionSchema).optional(),
 });
 export type Plan = say.Shape<typeof planSchema>;
 

@@ -49,7 +49,7 @@ export const hasSubject = ({ subjects }: Pick<RootCause, 'subjects'>, subject: S
   subjects.some((one) => isSameSubject(one, subject));
 
 /** Between two episodes of a fault, something is still the subject of its cause. */
-export const isRecurring = (
+export const hasRecurringCause = (
   { causes }: { readonly causes: readonly RootCause[] },
   subject: Subject,
 ): boolean => causes.some((cause) => cause.rhythm !== undefined && hasSubject(cause, subject));
@@ -60,13 +60,13 @@ export const causeId = ({ kind, subjects: [first] }: Pick<RootCause, 'kind' | 's
   `${kind}:${first ? subjectName(first) : ''}`;
 
 /** Something changed between the last good poll and the first bad one; times by our clock, ms. */
-export type Changed = { readonly fromMs: number; readonly toMs: number };
+export type ChangeInterval = { readonly fromMs: number; readonly toMs: number };
 
 /** How often it has happened, and when the first and the newest episode began. The first may not be known. */
-export type Rhythm = { readonly count: number; readonly firstMs?: number; readonly lastMs: number };
+export type Recurrence = { readonly count: number; readonly firstMs?: number; readonly lastMs: number };
 
 /** A tag that all nodes of a cause share. */
-export type Shared = {
+export type SharedTag = {
   readonly tag: string;
   /** Every node with this tag is affected. */
   readonly all: boolean;
@@ -99,10 +99,10 @@ export type RootCause<Details = object | undefined> = {
   /** It is older than our data. systemd or the certificate tells since when. */
   readonly isOlder?: true;
   /** When the first of its subjects changed. */
-  readonly changed: Changed;
-  readonly shared?: Shared;
+  readonly changed: ChangeInterval;
+  readonly shared?: SharedTag;
   /** Set if it comes again and again. It keeps its id between the episodes. */
-  readonly rhythm?: Rhythm;
+  readonly rhythm?: Recurrence;
   /** Its services lacked this one until a moment ago, and still recover. */
   readonly after?: ServiceName;
   /** Planned work covers all of it: it ranks last, has no steps and pages nobody. */

@@ -2,7 +2,7 @@
 
 import type { LatestAnswers } from './answers.ts';
 import type { CauseId, Contradiction, RootCause } from './cause.ts';
-import type { HostFault, HostReadings } from './host.ts';
+import type { HostFault, HostHistory } from './host.ts';
 import type { CheckId, CheckTarget, InstanceId, Inventory, NodeName } from './inventory.ts';
 import type {
   FeedName,
@@ -18,8 +18,8 @@ import type {
   UnmetConditions,
   WallReading,
 } from './observation.ts';
-import type { Power, Reason } from './reason.ts';
-import type { Series } from './series.ts';
+import type { PowerTransition, Reason } from './reason.ts';
+import type { FaultSeries } from './series.ts';
 import type { CapabilityId, ServiceName, Severity, Topology, UnitName } from './topology.ts';
 
 /** The load on this process, as measured by itself. */
@@ -108,7 +108,7 @@ export type ClusterFacts = LatestAnswers & {
   /** Checked before each start, and again and again where systemd has skipped one. */
   readonly conditions: ReadonlyMap<NodeName, UnmetConditions>;
   /** Disks, memory and load of each node; absent until it was asked. */
-  readonly hosts: ReadonlyMap<NodeName, HostReadings>;
+  readonly hosts: ReadonlyMap<NodeName, HostHistory>;
 };
 
 /** How often a check runs, and how many results in a row count. */
@@ -317,7 +317,7 @@ export type NodeState = {
   /** False if every check, or else ssh, times out or has no route, and while it refuses all connections. */
   readonly reachable: boolean;
   /** What the node seems to do; set only while it refuses all connections, ssh included. */
-  readonly power?: Power;
+  readonly power?: PowerTransition;
   /** When it became reachable; set only while its first systemd snapshot after that is awaited. */
   readonly wokeMs?: number;
   /** When it began to refuse as if it booted; kept until it is back or long silent. Never set by a single poll. */
@@ -346,7 +346,7 @@ export type CapabilityStatus = Severity | 'at-risk' | 'starting' | 'unknown';
 /**
  * What one more failure would take away: a quorum without a vote to spare, the last instance, or one side of a split.
  */
-export type Risk =
+export type RedundancyRisk =
   | { readonly kind: 'quorum' }
   | { readonly kind: 'last'; readonly node: NodeName }
   | { readonly kind: 'split' };
@@ -363,7 +363,7 @@ export type Wording = {
 
 export type CapabilityCause = Wording & {
   readonly service: ServiceName;
-  readonly risk?: Risk;
+  readonly risk?: RedundancyRisk;
 };
 
 export type CapabilityState = {
@@ -454,7 +454,7 @@ export type Cluster = JudgedCluster & {
   readonly causes: readonly RootCause[];
   readonly contradictions: readonly Contradiction[];
   /** The causes of the last minutes; absent if there were none. */
-  readonly series?: readonly Series[];
+  readonly series?: readonly FaultSeries[];
 };
 
 /** One line of the events view. */

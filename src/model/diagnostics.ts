@@ -20,7 +20,7 @@ const socketSchema = z.object({
 export type Socket = say.Shape<typeof socketSchema>;
 
 const useSchema = z.object({ used: z.number(), limit: z.number() });
-export type Use = say.Shape<typeof useSchema>;
+export type LimitUse = say.Shape<typeof useSchema>;
 
 /** What is absent could not be asked. */
 const unitDiagnosticsSchema = z.object({

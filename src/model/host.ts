@@ -70,9 +70,9 @@ export type HostSample = say.Shape<typeof hostSampleSchema>;
 
 const lackSchema = z.enum(['memory', 'cpu']);
 /** What everything on a host waits for. */
-export type Lack = say.Shape<typeof lackSchema>;
+export type ScarceResource = say.Shape<typeof lackSchema>;
 
-export const hostReadingsSchema = z.object({
+export const hostHistorySchema = z.object({
   now: hostSchema,
   /** The used share of all cores since the answer before, in percent. */
   cpu: maybe,
@@ -85,7 +85,7 @@ export const hostReadingsSchema = z.object({
   /** The samples of the last hour, oldest first. A minute without an answer has none. */
   hour: z.array(hostSampleSchema),
 });
-export type HostReadings = say.Shape<typeof hostReadingsSchema>;
+export type HostHistory = say.Shape<typeof hostHistorySchema>;
 
 /** What the services of a node lack. `filling`: it will be full after `ms`, if it goes on like this. */
 export type DiskFault = {

@@ -118,7 +118,10 @@ export const membersOf = (cluster: WithInstances, service: ServiceName): readonl
 };
 
 /** The way of the last checks; undefined before the first. A check with its own `host` says nothing of the others. */
-export const wayOf = (node: NodeName, { checks }: Pick<ClusterFacts, 'checks'>): ClusterNode['via'] => {
+export const checkRouteOf = (
+  node: NodeName,
+  { checks }: Pick<ClusterFacts, 'checks'>,
+): ClusterNode['via'] => {
   for (const { target, last } of checks.values())
     if (target.node === node && target.spec.host === undefined && last !== undefined)
       return last.fromNode === undefined ? 'direct' : 'ssh';
@@ -136,11 +139,12 @@ export const needsPerson = (link: LinkState | undefined): boolean =>
   link?.state === 'failed' && ['auth', 'asks', 'expired', 'host-key-unknown'].includes(link.failure.kind);
 
 /** ssh works, but systemd does not answer over it: in rescue mode it has stopped everything, also its own bus. */
-export const isMute = (link: LinkState | undefined): boolean =>
+export const isSystemdSilent = (link: LinkState | undefined): boolean =>
   link?.state === 'failed' && link.failure.kind === 'no-systemd';
 
 /** Commands reach the node, whether or not its systemd answers. */
-export const isConnected = (link: LinkState | undefined): boolean => link?.state === 'up' || isMute(link);
+export const isConnected = (link: LinkState | undefined): boolean =>
+  link?.state === 'up' || isSystemdSilent(link);
 
 /** What a node has listed, and then the files of its units that lie elsewhere. */
 export const changesOn = ({ changes, manifest }: ClusterFacts, node: NodeName): readonly Change[] => [

@@ -11,7 +11,7 @@ import type { UnitFacts } from './observation.ts';
 import { formatDateTime } from './text/durations.ts';
 import { listNames } from './text/name-lists.ts';
 import type { TimeZone } from './text/time-zone.ts';
-import { isMinor, serviceByName } from './topology/graph.ts';
+import { isSystemOrJob, serviceByName } from './topology/graph.ts';
 import type { UnitName } from './topology.ts';
 import { hasFailed, isFailing, isIdle, isUp, wasDropped } from './unit.ts';
 
@@ -80,7 +80,7 @@ const isPlanned = (
   cluster: JudgedCluster,
 ): boolean => {
   const isJob =
-    services.length > 0 && services.every((name) => isMinor(serviceByName(cluster.topology, name)));
+    services.length > 0 && services.every((name) => isSystemOrJob(serviceByName(cluster.topology, name)));
   return (
     subjects.length > 0 &&
     (verdict !== 'down' || (isJob && explains.length === 0)) &&

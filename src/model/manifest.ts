@@ -12,7 +12,7 @@ const partSchema = z.object({
   /** The file has changed since the main process of this run started. */
   isNewer: z.literal(true).optional(),
 });
-export type Part = say.Shape<typeof partSchema>;
+export type ManifestPart = say.Shape<typeof partSchema>;
 
 const unitManifestSchema = z.object({
   unit: say.unit,

@@ -4,7 +4,7 @@
  * equal texts are equal values.
  */
 import type { BodyField } from './checks/check-kind.ts';
-import type { DiskFault, HostFault, Lack, SlowLinkFault } from './host.ts';
+import type { DiskFault, HostFault, ScarceResource, SlowLinkFault } from './host.ts';
 import type { NodeName } from './inventory.ts';
 import type { ManagerName, ProbeFailureKind, UnitEnd } from './observation.ts';
 import type { ProcessFault } from './process-stats.ts';
@@ -24,7 +24,7 @@ export type AnswerFlaw =
   | { readonly kind: 'no-leader'; readonly term?: number };
 
 /** What a host seems to do while it refuses all connections, ssh included. */
-export type Power = 'stopping' | 'booting';
+export type PowerTransition = 'stopping' | 'booting';
 
 export type TlsFailure = Extract<ProbeFailureKind, `tls-${string}`>;
 
@@ -37,7 +37,7 @@ export type SkippedBy = 'condition' | 'assertion';
 export type UnitNoteKind = 'reload-failed' | 'changed-on-disk' | 'disabled' | 'unreadable' | 'until-logout';
 
 /** How long a start has taken, and its documented time, ms. */
-export type Start = { readonly elapsedMs: number; readonly documentedMs: number };
+export type StartProgress = { readonly elapsedMs: number; readonly documentedMs: number };
 
 /** It starts after other units; `unit` is set if it is known which one. */
 export type Waiting = { readonly kind: 'waiting'; readonly unit?: UnitName };
@@ -102,7 +102,7 @@ export type UnitReason =
       readonly nextTryMs?: number;
       readonly waits?: Waiting;
       readonly crashes?: { readonly count: number; readonly withinMs?: number };
-      readonly start?: Start;
+      readonly start?: StartProgress;
     }
   /** A first-boot step failed; `tries` includes the first attempt. */
   | { readonly kind: 'step-failed'; readonly final: boolean; readonly end: UnitEnd; readonly tries: number }
@@ -127,7 +127,7 @@ export type UnitReason =
   | { readonly kind: 'overrun' }
   | Waiting
   /** `start`: how long the start has taken. `because`: what the checks report meanwhile. */
-  | { readonly kind: 'starting'; readonly start?: Start; readonly because?: Reason }
+  | { readonly kind: 'starting'; readonly start?: StartProgress; readonly because?: Reason }
   | { readonly kind: 'just-active' }
   /** systemd's `ActiveState`, for a service without checks. */
   | { readonly kind: 'active-state'; readonly state: string }
@@ -142,7 +142,7 @@ export type UnitReason =
  * A fault on our side: this host, the network or the configuration keeps checks from telling anything about a service.
  * Each has one row in `diagnose/reasons/our-side.ts`.
  */
-export type EndFault =
+export type OurSideFault =
   | 'name'
   | 'route'
   | 'ssh'
@@ -157,7 +157,7 @@ export type EndFault =
 /** Reasons of an instance. */
 export type InstanceReason =
   /** Its checks fail because of a fault on our side, so nothing is known about it. */
-  | { readonly kind: 'this-end'; readonly fault: EndFault; readonly because: Reason | undefined }
+  | { readonly kind: 'this-end'; readonly fault: OurSideFault; readonly because: Reason | undefined }
   /** `checks` of `total` have a problem; `first` describes the first of them. */
   | {
       readonly kind: 'checks';
@@ -183,7 +183,7 @@ export type InstanceReason =
   | { readonly kind: 'unheard'; readonly from: readonly NodeName[]; readonly port: number }
   /** It fails on a node that cannot store its data. */
   | { readonly kind: 'host'; readonly fault: DiskFault }
-  | { readonly kind: 'node-unreachable'; readonly power?: Power }
+  | { readonly kind: 'node-unreachable'; readonly power?: PowerTransition }
   /**
    * It stopped answering. It is not known yet whether the node or the network is the reason, so it is checked again.
    */
@@ -255,7 +255,7 @@ export type ServiceReason =
 
 /** Reasons of a node. */
 export type NodeReason =
-  | { readonly kind: 'node-dark'; readonly instances: number; readonly power?: Power }
+  | { readonly kind: 'node-dark'; readonly instances: number; readonly power?: PowerTransition }
   | { readonly kind: 'node-idle' }
   /** No service is known to run there, and ssh has not told whether one does. */
   | { readonly kind: 'node-unread' }
@@ -273,7 +273,7 @@ export type NodeReason =
     };
 
 /** What the second question has found. */
-export type Finding =
+export type DiagnosticFinding =
   /** Its node would accept connections, and none arrives. `from`: the nodes that try in vain. */
   | { readonly kind: 'filtered'; readonly port: number; readonly from?: readonly NodeName[] }
   | { readonly kind: 'loopback-only'; readonly port: number }
@@ -291,19 +291,19 @@ export type CauseReason =
    * ssh works, but no check is answered: on all nodes (`everywhere`) or on some. `lacks`: the nodes themselves tell why
    * they answer late.
    */
-  | { readonly kind: 'bad-path'; readonly everywhere: boolean; readonly lacks?: Lack }
+  | { readonly kind: 'bad-path'; readonly everywhere: boolean; readonly lacks?: ScarceResource }
   /** A certificate fault of whole nodes. `sameOn`: how many of them show the same certificate. */
   | { readonly kind: 'node-certificate'; readonly failure: TlsFailure; readonly sameOn?: number }
   /** Services that cannot be checked because of a fault on our side: where their checks go, and what they report. */
   | {
       readonly kind: 'end-fault';
-      readonly fault: EndFault;
+      readonly fault: OurSideFault;
       readonly hosts: readonly string[];
       readonly ports: readonly number[];
       readonly because: Reason | undefined;
     }
   | SlowLinkFault
-  | Finding
+  | DiagnosticFinding
   | { readonly kind: 'cut-off'; readonly from: readonly NodeName[] }
   /** It works between two episodes. `why`: what the last one said. */
   | { readonly kind: 'recurs'; readonly why: string }

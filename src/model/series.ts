@@ -1,5 +1,5 @@
 /** A fault that comes again and again. */
-import type { Rhythm, Subject } from './cause.ts';
+import type { Recurrence, Subject } from './cause.ts';
 import type { NodeName } from './inventory.ts';
 import type { ServiceName } from './topology.ts';
 
@@ -16,7 +16,7 @@ const LEAST_QUIET_MS = 30_000;
 const USUAL_QUIET_MS = 150_000;
 
 /** The usual time between two episodes, ms; undefined if it is not known. */
-export const everyMsOf = ({ count, firstMs, lastMs }: Rhythm): number | undefined =>
+export const everyMsOf = ({ count, firstMs, lastMs }: Recurrence): number | undefined =>
   firstMs === undefined || count < 2 ? undefined : (lastMs - firstMs) / (count - 1);
 
 /** A series is over when it has missed two episodes. */
@@ -24,7 +24,7 @@ export const quietMsOf = (everyMs: number | undefined): number =>
   everyMs === undefined ? USUAL_QUIET_MS : Math.max(LEAST_QUIET_MS, 2 * everyMs);
 
 /** What is remembered of a cause, to know it when it comes again. Times by our clock, ms. */
-export type Series = Rhythm & {
+export type FaultSeries = Recurrence & {
   /** That of its cause. */
   readonly kind: string;
   readonly subjects: readonly Subject[];

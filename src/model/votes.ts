@@ -34,13 +34,13 @@ export const isVoter = ({ voteless }: Member): boolean => voteless !== true;
 export const isVoting = ({ raft }: Member): boolean => raft !== undefined && !isVotelessRole(raft);
 
 /** It has a vote, and leads or follows a leader. */
-export const isLed = ({ raft }: Member): boolean => raft === 'leader' || raft === 'follower';
+export const leadsOrFollows = ({ raft }: Member): boolean => raft === 'leader' || raft === 'follower';
 
 /**
  * The members whose votes a group has. Beside enough members that lead or follow, a candidate is cut off from them or
  * has never joined. Otherwise there is an election, in which all that answer may take part.
  */
 export const votesAmong = <T extends Member>(members: readonly T[], needed: number): readonly T[] => {
-  const led = members.filter(isLed);
+  const led = members.filter(leadsOrFollows);
   return led.length >= needed ? led : members.filter(isVoting);
 };

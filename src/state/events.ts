@@ -10,7 +10,7 @@ import type { ClusterEvent, JudgeOptions, OwnLoad } from '../model/cluster.ts';
 import type { Inventory, NodeName } from '../model/inventory.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import type { Observation } from '../model/observation.ts';
-import type { Reading, ReadingRequest } from '../model/reading.ts';
+import type { RemotePage, RemotePageRequest } from '../model/remote-page.ts';
 import type { FixRequest, Rollout, RolloutPlan, RolloutRequest } from '../model/rollout.ts';
 import type { Topology } from '../model/topology.ts';
 import type { UnitLists } from '../model/unit-list.ts';
@@ -202,7 +202,7 @@ export type AppEvent =
   /** Lines for the logs view, and the status of their nodes. */
   | { readonly kind: 'logs'; readonly update: LogBatches }
   /** The answer to the effect `read`. */
-  | { readonly kind: 'read'; readonly reading: Reading }
+  | { readonly kind: 'read'; readonly reading: RemotePage }
   /** The result of the effect `save-logs`. */
   | { readonly kind: 'logs-saved'; readonly session: number; readonly words: string }
   /** A new configuration applies from now on. */
@@ -289,7 +289,7 @@ export type Effect =
   | { readonly kind: 'open-logs'; readonly request: LogRequest }
   | { readonly kind: 'close-logs' }
   /** Reads the lines of a page from the nodes; answered with the event `read`. */
-  | { readonly kind: 'read'; readonly request: ReadingRequest }
+  | { readonly kind: 'read'; readonly request: RemotePageRequest }
   /** Writes the rows to a new file; answered with the event `logs-saved`. */
   | {
       readonly kind: 'save-logs';

@@ -1,7 +1,7 @@
 /** Computes what instances and nodes use, and sorts by it. What is not counted is undefined, never 0. Pure. */
 import { sampleOf } from '../diagnose/facts/host-samples.ts';
 import type { InstanceState } from '../model/cluster.ts';
-import type { HostReadings } from '../model/host.ts';
+import type { HostHistory } from '../model/host.ts';
 import type { InstanceId, NodeName } from '../model/inventory.ts';
 import { unitsOf } from '../model/topology/service-units.ts';
 import { elapsedOnNode, freshPoll, isRunning, isUp } from '../model/unit.ts';
@@ -50,7 +50,7 @@ export const instanceFiguresOf = oncePer(shownCluster, (state): ReadonlyMap<Inst
 /** An older answer says nothing about the present. */
 export const HOST_FRESH_MS = 60_000;
 
-export const freshHost = (state: AppState, node: NodeName): HostReadings | undefined => {
+export const freshHost = (state: AppState, node: NodeName): HostHistory | undefined => {
   const { facts, nowMs } = shown(state);
   const readings = facts.hosts.get(node);
   return readings !== undefined && nowMs - readings.now.atMs <= HOST_FRESH_MS ? readings : undefined;

@@ -3,7 +3,7 @@
 import type { ActionTarget } from '../model/action.ts';
 import { type InstanceId, instanceId } from '../model/inventory.ts';
 import { refOf } from '../model/resource-ref.ts';
-import { isMinor, serviceByName } from '../model/topology/graph.ts';
+import { isSystemOrJob, serviceByName } from '../model/topology/graph.ts';
 import { withUi } from './outcome.ts';
 import { selectedSubject } from './rows.ts';
 import { type AppState, topFrame } from './state.ts';
@@ -14,7 +14,8 @@ const belowSelected = (state: AppState): readonly InstanceId[] => {
   return placed(state)
     .filter(([name, node]) => {
       if (ref?.kind === 'service') return name === ref.service;
-      if (ref?.kind === 'node') return node === ref.node && !isMinor(serviceByName(state.topology, name));
+      if (ref?.kind === 'node')
+        return node === ref.node && !isSystemOrJob(serviceByName(state.topology, name));
       return ref?.kind === 'instance' && name === ref.service && node === ref.node;
     })
     .map(([name, node]) => instanceId(name, node));

@@ -1,6 +1,6 @@
 /** Opens the page whose lines are read from the nodes on demand. */
 
-import type { ReadingKind, ReadingRequest } from '../model/reading.ts';
+import type { RemotePageKind, RemotePageRequest } from '../model/remote-page.ts';
 import { type Outcome, withoutEffects } from './outcome.ts';
 import { selectedSubject } from './rows.ts';
 import { push } from './stack.ts';
@@ -19,18 +19,18 @@ export const needsPlaceToRead = (state: AppState): true | string => {
   return typeof place === 'string' ? place : true;
 };
 
-export const openReading = (state: AppState, kind: ReadingKind): Outcome => {
+export const openReading = (state: AppState, kind: RemotePageKind): Outcome => {
   const place = placeToRead(state);
   if (typeof place === 'string') return withoutEffects(state);
   const request = { kind, service: place.service, node: place.kind === 'instance' ? place.node : undefined };
   return showReading(state, request);
 };
 
-export const showReading = (state: AppState, request: ReadingRequest): Outcome => ({
+export const showReading = (state: AppState, request: RemotePageRequest): Outcome => ({
   state: { ...push(state, frameOf('reading', selectedSubject(state))), reading: { request } },
   effects: [{ kind: 'read', request }],
 });
 
 /** False once its page is closed or replaced. */
-export const isWanted = ({ reading, ui }: AppState, request: ReadingRequest): boolean =>
+export const isWanted = ({ reading, ui }: AppState, request: RemotePageRequest): boolean =>
   reading?.request === request && ui.stack.some(({ view }) => view === 'reading');

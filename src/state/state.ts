@@ -12,7 +12,7 @@ import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions, Verdict } from 
 import type { InstanceId, Inventory, NodeName } from '../model/inventory.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import type { Problem } from '../model/problem.ts';
-import type { Reading } from '../model/reading.ts';
+import type { RemotePage } from '../model/remote-page.ts';
 import type { Rollout, RolloutPlan } from '../model/rollout.ts';
 import type { TimeZone } from '../model/text/time-zone.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
@@ -235,7 +235,7 @@ export type AppState = Shown & {
   /** What the nodes have told since the units view was opened. */
   readonly unitLists?: UnitLists;
   /** The page that was last read from the nodes. */
-  readonly reading?: Reading;
+  readonly reading?: RemotePage;
   readonly ui: Ui;
   readonly mode: Mode;
   readonly config: ConfigStatus | undefined;

@@ -1,7 +1,7 @@
 /** Names what is measured of a host, and gives its present value and its curve as text. */
 import { minuteOf, sampleOf } from '../diagnose/facts/host-samples.ts';
 import type { Theme } from '../hooks/screen/theme.ts';
-import type { HostReadings, HostSample } from '../model/host.ts';
+import type { HostHistory, HostSample } from '../model/host.ts';
 import type { NodeName } from '../model/inventory.ts';
 import { freshHost } from '../state/figures.ts';
 import type { AppState } from '../state/state.ts';
@@ -43,7 +43,7 @@ type Drawn = { readonly curve: string; readonly highest: string };
 
 /** Undefined if nothing is known of the whole hour. */
 export const drawHour = (
-  { hour }: HostReadings,
+  { hour }: HostHistory,
   { key, text, top }: Measure,
   columns: number,
   nowMs: number,

@@ -10,7 +10,7 @@ import { logLinesOn } from '../model/lookup.ts';
 import type { FeedState, LogLine } from '../model/observation.ts';
 import { formatAge, formatClock } from '../model/text/durations.ts';
 import { serviceByName } from '../model/topology/graph.ts';
-import { hasSeveral, unitsOf } from '../model/topology/service-units.ts';
+import { hasSeveralUnits, unitsOf } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
 import { type AppState, shown } from '../state/state.ts';
 
@@ -30,7 +30,7 @@ export const instanceLog = (
   { service: name, node, unit }: Pick<InstanceState, 'service' | 'node' | 'unit'>,
 ): readonly LogLine[] => {
   const service = serviceByName(state.topology, name);
-  if (service === undefined || !hasSeveral(service)) return unit ? logOf(state, node, unit.unit) : [];
+  if (service === undefined || !hasSeveralUnits(service)) return unit ? logOf(state, node, unit.unit) : [];
   return unitsOf(service, shown(state).facts.units.get(node))
     .flatMap((one) => logOf(state, node, one.unit))
     .toSorted((one, other) => one.atMs - other.atMs)

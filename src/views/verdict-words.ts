@@ -5,7 +5,7 @@ import type { Action, ActionOutcome } from '../model/action.ts';
 import { isPowerless } from '../model/actions/permissions.ts';
 import type { CapabilityStatus, Cluster, InstanceState, PushedEvents, Verdict } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
-import { isMute } from '../model/lookup.ts';
+import { isSystemdSilent } from '../model/lookup.ts';
 import type { LinkState, NodeRights } from '../model/observation.ts';
 import type { Rollout } from '../model/rollout.ts';
 
@@ -65,7 +65,7 @@ export const linkLabel = (
       if (pushed?.feeds.bus?.state === 'failed') return ['polled', 'unknown'];
       return pushed?.feeds.journal?.state === 'failed' ? ['no log', 'unknown'] : ['ssh up', 'plain'];
     case 'failed':
-      return [isMute(link) ? 'no data' : 'ssh fails', 'degraded'];
+      return [isSystemdSilent(link) ? 'no data' : 'ssh fails', 'degraded'];
     default:
       return link satisfies never;
   }

@@ -150,7 +150,7 @@ const whatText = (node: NodeName, [first, ...more]: readonly string[]): string =
 };
 
 /** Without the commands that consoles sent. */
-export const actsByHand = (acts: readonly SudoAct[], sent: readonly SentAct[]): readonly SudoAct[] =>
+export const manualActs = (acts: readonly SudoAct[], sent: readonly SentAct[]): readonly SudoAct[] =>
   acts.filter((act) => !isSent(act, sent) && !isPreparation(act, acts));
 
 /** "alice restarted chainfire@node02 40 s ago, with sudo on the node", newest first. */
@@ -160,7 +160,7 @@ export const recentSudoActs = (
   plans: readonly Plan[],
   nowMs: number,
 ): readonly RecentAct[] =>
-  actsByHand(acts, sent)
+  manualActs(acts, sent)
     .filter(({ atMs }) => nowMs - atMs <= RECENT_MS && atMs - nowMs <= AHEAD_MS)
     .flatMap((act) => {
       const about = plans.map((plan) => aboutOf(act, plan)).find((units) => units !== undefined);

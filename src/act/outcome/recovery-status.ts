@@ -1,6 +1,6 @@
 /** Decides whether an instance has recovered, judged only by polls newer than the command. Pure. */
 
-import { byItself } from '../../diagnose/health/split.ts';
+import { ownVerdict } from '../../diagnose/health/split.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
@@ -63,7 +63,7 @@ export const recoveryStatusOf = (cluster: Cluster, watched: Recovering): Recover
   const areChecksNew = polls.every((atMs) => atMs >= watched.sinceMs);
   // The verdict changes only after `fall` failures in a row; until then it may rest on polls from before the command.
   const failed = newest.find((known) => (known?.failuresInRow ?? 0) > 0)?.last;
-  const isOk = instance !== undefined && byItself(instance) === 'ok';
+  const isOk = instance !== undefined && ownVerdict(instance) === 'ok';
   const isHealthy = isOk && failed === undefined;
 
   const why = (inWords: (reason: Reason | undefined) => string): string => {

@@ -3,7 +3,7 @@
  * all its work fails.
  */
 
-import { isError, tellingLine } from '../../diagnose/logs/error-line.ts';
+import { isError, mostRelevantLine } from '../../diagnose/logs/error-line.ts';
 import { templateOf } from '../../diagnose/logs/new-lines.ts';
 import { pause } from '../../lib/pause.ts';
 import type { Plan, Verb } from '../../model/action.ts';
@@ -19,7 +19,7 @@ import { isUp } from '../../model/unit.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import type { Inspection } from '../../observe/systemd/inspect.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
-import { CANCELLED, type End } from './tracking.ts';
+import { type ActionEnd, CANCELLED } from './tracking.ts';
 
 /** Programs that ask for any port get one from here on, and another one at each start. */
 const FIRST_EPHEMERAL_PORT = 32_768;
@@ -77,7 +77,7 @@ export const regressionOf = (
   const lasting = errors.filter(
     ({ text, atMs }) => atMs > lookedMs && (!earlier || seen.has(templateOf(text))),
   );
-  const line = tellingLine(lasting, undefined);
+  const line = mostRelevantLine(lasting, undefined);
   return line === undefined
     ? undefined
     : {
@@ -94,7 +94,7 @@ const leaderships = ({ instances }: Cluster, { target, units, takesAlong }: Plan
   ).length;
 
 /** Turns the success of an action into its final result. Never rejects. */
-export type Comparison = (success: End, say: (words: string) => void) => Promise<End>;
+export type Comparison = (success: ActionEnd, say: (words: string) => void) => Promise<ActionEnd>;
 
 /** Looks at the running units of a restart or a reload before its command. Undefined if there is nothing to compare. */
 export const beginComparison = async (

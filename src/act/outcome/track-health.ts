@@ -21,9 +21,9 @@ import {
 } from './outcome-text.ts';
 import { recoveryStatusOf } from './recovery-status.ts';
 import {
+  type ActionEnd,
   CANCELLED,
   currentSnapshot,
-  type End,
   lostText,
   noSign,
   reportRuns,
@@ -39,7 +39,7 @@ export const trackHealth = async (
   tracked: Tracking,
   fromMs: number,
   activeMs: number,
-): Promise<End> => {
+): Promise<ActionEnd> => {
   const { plan, sent, lost, before, say } = tracked;
   const { target, unit, verb } = plan;
   const did = verb === 'start' || verb === 'reload' ? verbs[verb].did : 'restarted';
@@ -128,7 +128,7 @@ export const trackGroup = async (
   options: RunnerOptions,
   tracked: Tracking,
   { units, again = false, ...words }: Group,
-): Promise<End> => {
+): Promise<ActionEnd> => {
   const { plan, sent, before, lost, say } = tracked;
   const { cluster } = options;
   const topology = topologyAt(options, plan.target.node);

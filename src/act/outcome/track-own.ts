@@ -7,10 +7,10 @@ import { isRunning } from '../../model/unit.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { watchRecovery } from './await-facts.ts';
 import { bringUpStatus, unitsSummary } from './bring-up.ts';
-import { CANCELLED, type End, sourceOf, type Tracking } from './tracking.ts';
+import { type ActionEnd, CANCELLED, sourceOf, type Tracking } from './tracking.ts';
 import { factsIn } from './unit-run.ts';
 
-export const trackOwn = async (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+export const trackOwn = async (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const { plan, sent, returned, before, lost, said, say } = tracked;
   const { target, own } = plan;
   if (own === undefined) return { outcome: 'unknown', words: 'no command was given' };

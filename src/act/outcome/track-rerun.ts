@@ -27,8 +27,8 @@ import { awaitFacts } from './await-facts.ts';
 import { doneText, noRunText, runFailedText } from './outcome-text.ts';
 import { trackHealth } from './track-health.ts';
 import {
+  type ActionEnd,
   CANCELLED,
-  type End,
   lostText,
   noSign,
   reportRuns,
@@ -160,7 +160,7 @@ const tookMs = (unit: UnitFacts, oursMs: number): number => {
 };
 
 /** Ends when a step is done, or when an instance is healthy. */
-export const trackRerun = async (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+export const trackRerun = async (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const { plan, sent, before, lost } = tracked;
   const { topology, inventory, clock } = options;
   const end = await trackRun(options, tracked);

@@ -31,9 +31,9 @@ import { trackGroup, trackHealth } from './track-health.ts';
 import { trackOwn } from './track-own.ts';
 import { trackRerun } from './track-rerun.ts';
 import {
+  type ActionEnd,
   CANCELLED,
   currentSnapshot,
-  type End,
   lostText,
   noSign,
   sinceMs,
@@ -53,16 +53,16 @@ type Goal = {
    * The result, when the units have reached it or the time is over. `units`: undefined without a current snapshot.
    * `seen`: as the last such snapshot had them.
    */
-  readonly end: (units: readonly UnitFacts[] | undefined, seen: readonly UnitFacts[]) => End;
+  readonly end: (units: readonly UnitFacts[] | undefined, seen: readonly UnitFacts[]) => ActionEnd;
 };
 
 /** Waits until the plan's units, and those that they take along, have reached the goal. */
-const awaitGoal = async (options: RunnerOptions, tracked: Tracking, goal: Goal): Promise<End> => {
+const awaitGoal = async (options: RunnerOptions, tracked: Tracking, goal: Goal): Promise<ActionEnd> => {
   const { plan, sent, lost, say } = tracked;
   const { clock } = options;
   const fromMs = clock.served();
   let seen: readonly UnitFacts[] = [];
-  const end = await awaitFacts<End>(sourceOf(options, tracked), sinceMs(tracked), (_, since) => {
+  const end = await awaitFacts<ActionEnd>(sourceOf(options, tracked), sinceMs(tracked), (_, since) => {
     const snapshot = currentSnapshot(options.cluster().facts.units.get(plan.target.node), since, plan.units);
     const units =
       snapshot && [...plan.units, ...plan.takesAlong].flatMap((name) => factsIn(snapshot, name) ?? []);
@@ -84,7 +84,7 @@ const stateText = ({ unit, active, sub }: UnitFacts): string => `${unitLabel(uni
 const hasStopped = (unit: UnitFacts): boolean => isDownForGood(unit) || isOnCall(unit) || isMissing(unit);
 
 /** Also reports the units that failed while they stopped. */
-const trackStop = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+const trackStop = (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const { plan, sent, returned, before, lost } = tracked;
   const timeoutMs = commandMs(options, plan.expectedMs);
   const hasChanged = ({ unit, active }: UnitFacts): boolean => active !== factsIn(before, unit)?.active;
@@ -119,7 +119,7 @@ const trackStop = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
   return awaitGoal(options, tracked, { isReached, waitsFor: stateText, timeoutMs, end });
 };
 
-const trackReset = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+const trackReset = (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const { plan, lost } = tracked;
   return awaitGoal(options, tracked, {
     isReached: (unit) => !isFailing(unit),
@@ -140,7 +140,7 @@ const trackReset = (options: RunnerOptions, tracked: Tracking): Promise<End> => 
   });
 };
 
-const trackCancel = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+const trackCancel = (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const { plan, lost } = tracked;
   const job = plan.pending.find(({ unit }) => unit === plan.unit);
   const what = job === undefined ? 'the job' : pendingText({ ...job, state: undefined });
@@ -169,7 +169,7 @@ const trackState = (
   hasWorked: Goal['isReached'],
   still: string,
   done: (units: readonly UnitFacts[]) => string,
-): Promise<End> => {
+): Promise<ActionEnd> => {
   const { plan, lost } = tracked;
   const isReached = (unit: UnitFacts): boolean => !plan.units.includes(unit.unit) || hasWorked(unit);
   const waitsFor = ({ unit }: UnitFacts): string => `${unitLabel(unit)} ${still}`;
@@ -191,7 +191,7 @@ const trackState = (
   });
 };
 
-const trackSetting = async (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+const trackSetting = async (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const setting = SETTINGS[tracked.plan.verb];
   if (setting === undefined) return { outcome: 'unknown', words: 'outcome not known' };
   const end = await trackState(options, tracked, setting.isReached, setting.still, () => setting.done);
@@ -204,7 +204,7 @@ const trackSetting = async (options: RunnerOptions, tracked: Tracking): Promise<
 };
 
 /** A kill has worked when the run is over, whether or not systemd begins another. */
-const trackKill = (options: RunnerOptions, tracked: Tracking): Promise<End> =>
+const trackKill = (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> =>
   trackState(
     options,
     tracked,
@@ -221,7 +221,7 @@ const trackKill = (options: RunnerOptions, tracked: Tracking): Promise<End> =>
   );
 
 /** The exit code is not enough: `ExecReload=` often only sends a signal, of which the service may die. */
-const trackReload = async (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+const trackReload = async (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const { plan, before, returned } = tracked;
   const end = await trackHealth(options, tracked, sinceMs(tracked), returned.monotonicMs);
   if (end.outcome !== 'succeeded') return end;
@@ -240,7 +240,7 @@ const restartedGroup = ({ units, takesAlong }: Plan) =>
   ({ units: [...units, ...takesAlong], again: true, done: 'restarted', not: 'not back' }) as const;
 
 /** Tracks a start or restart: an instance by its health, a step by its run, several units by both. */
-const trackStart = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+const trackStart = (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const { plan, returned } = tracked;
   const { target, units, starts, verb } = plan;
   const started = { units: [...units, ...starts], done: 'started', not: 'not up' };
@@ -254,7 +254,7 @@ const trackStart = (options: RunnerOptions, tracked: Tracking): Promise<End> => 
 };
 
 /** Never rejects; ends early as cancelled when the signal aborts. */
-export const track = (options: RunnerOptions, tracked: Tracking): Promise<End> => {
+export const track = (options: RunnerOptions, tracked: Tracking): Promise<ActionEnd> => {
   const { plan } = tracked;
   const { tracking } = verbs[plan.verb];
   switch (tracking) {

@@ -5,7 +5,7 @@ import type { ActionOutcome, Plan } from '../../model/action.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
-import { type Lost, STOPPED_WATCHING } from '../run/send.ts';
+import { type LostResult, STOPPED_WATCHING } from '../run/send.ts';
 import type { FactsSource } from './await-facts.ts';
 import { factsIn, isNewRun } from './unit-run.ts';
 
@@ -15,7 +15,7 @@ import { factsIn, isNewRun } from './unit-run.ts';
  */
 export type Moment = { readonly wallMs: number; readonly monotonicMs: number };
 
-export type End = {
+export type ActionEnd = {
   readonly outcome: ActionOutcome;
   readonly words: string;
   /** `words` without details. */
@@ -34,7 +34,7 @@ export type Tracking = {
   /** The node's systemd snapshot from before the command. */
   readonly before: NodeUnits | undefined;
   /** Why the command's result is not known; absent when the command succeeded. */
-  readonly lost: Lost | undefined;
+  readonly lost: LostResult | undefined;
   /** The last line that an own command printed. */
   readonly said?: string | undefined;
   readonly signal: AbortSignal;
@@ -43,7 +43,7 @@ export type Tracking = {
   readonly onRuns: (runs: ReadonlyMap<UnitName, string>) => void;
 };
 
-export const CANCELLED: End = { outcome: 'cancelled', words: STOPPED_WATCHING, isLeft: true };
+export const CANCELLED: ActionEnd = { outcome: 'cancelled', words: STOPPED_WATCHING, isLeft: true };
 
 export const sourceOf = (options: RunnerOptions, { plan, signal }: Tracking): FactsSource => ({
   subscribe: options.subscribe,
@@ -84,10 +84,10 @@ export const reportRuns = (options: RunnerOptions, tracked: Tracking, units: rea
 };
 
 /** Prefix of every progress text once the command's result can no longer be learned. */
-export const lostText = (lost: Lost | undefined): string =>
+export const lostText = (lost: LostResult | undefined): string =>
   lost === undefined ? '' : `connection lost (${lost.why}), it may be running: checking; `;
 
-export const noSign = ({ why, timedOut }: Lost, what: string): End => ({
+export const noSign = ({ why, timedOut }: LostResult, what: string): ActionEnd => ({
   outcome: timedOut ? 'timeout' : 'unknown',
   words: `${why}; no sign that ${what}`,
 });

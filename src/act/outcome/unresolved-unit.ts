@@ -36,7 +36,7 @@ export type UnitOutcome =
 /** Another action on the same cluster. `isRunning`: its console still watches it. */
 export type ConcurrentAction = { readonly entry: AuditEntry; readonly isRunning: boolean };
 
-export type LookUp = {
+export type UnresolvedAction = {
   readonly entry: AuditEntry;
   readonly snapshot: NodeUnits;
   readonly topology: Topology;
@@ -47,7 +47,7 @@ export type LookUp = {
  * Converts a time of the node's monotonic clock to ms since the command; undefined when the node's clock is not known.
  */
 export const sinceSent = (
-  { entry, snapshot }: Pick<LookUp, 'entry' | 'snapshot'>,
+  { entry, snapshot }: Pick<UnresolvedAction, 'entry' | 'snapshot'>,
   atMs: number | undefined,
 ): number | undefined =>
   atMs === undefined || atMs === 0 || snapshot.monotonicMs === undefined
@@ -72,7 +72,7 @@ type Effect = {
  * result is not known.
  */
 const byAnother = (
-  { entry, concurrent }: LookUp,
+  { entry, concurrent }: UnresolvedAction,
   { unit, run, afterMs }: Effect,
 ): UnitOutcome | undefined => {
   const isAlike = ({ verb }: AuditEntry): boolean =>
@@ -100,7 +100,7 @@ const byAnother = (
 };
 
 /** The result for a unit without a new run: systemd may have stopped it and then skipped or cancelled its start. */
-const withoutRun = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
+const withoutRun = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   const stoppedMs = sinceSent(seen, unit.inactiveEnterMs);
   const triedMs = sinceSent(seen, unit.conditionMs);
   const isSince = (ms: number | undefined): boolean => ms !== undefined && ms >= -SLACK_MS;
@@ -118,7 +118,7 @@ const withoutRun = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
 };
 
 /** The result for a unit that should have got a new run. */
-export const runOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
+export const runOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   const { entry, topology } = seen;
   const name = unitLabel(unit.unit);
   const before = entry.before.get(unit.unit);
@@ -157,12 +157,12 @@ export const runOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
 };
 
 /** The unit has a run, and it is not the one from before the command. */
-const isOtherRun = ({ entry }: LookUp, { unit, invocation = '' }: UnitFacts): boolean => {
+const isOtherRun = ({ entry }: UnresolvedAction, { unit, invocation = '' }: UnitFacts): boolean => {
   const before = entry.before.get(unit) ?? '';
   return before !== '' && invocation !== '' && invocation !== before;
 };
 
-export const stopOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
+export const stopOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   const { entry } = seen;
   const name = unitLabel(unit.unit);
   if (hasJob(unit)) return { kind: 'open', why: `systemd still has a job for ${name}` };
@@ -188,7 +188,7 @@ export const stopOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
     : { kind: 'unclear', why: `${name} was started again` };
 };
 
-export const resetOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
+export const resetOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   const name = unitLabel(unit.unit);
   if (!isFailing(unit)) {
     // A new start also clears the failed state.
@@ -200,7 +200,7 @@ export const resetOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
 };
 
 /** systemd keeps no time of a reload. */
-export const reloadOutcome = (_: LookUp, unit: UnitFacts): UnitOutcome => {
+export const reloadOutcome = (_: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   const name = unitLabel(unit.unit);
   if (hasJob(unit)) return { kind: 'open', why: `systemd still has a job for ${name}` };
   return unit.hasFailedReload
@@ -209,12 +209,12 @@ export const reloadOutcome = (_: LookUp, unit: UnitFacts): UnitOutcome => {
 };
 
 /** A killed unit counts as failed, which is what was asked for. */
-export const killOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
+export const killOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   const outcome = stopOutcome(seen, unit);
   return outcome.kind === 'failed' && wasKilled(unit) ? { kind: 'done' } : outcome;
 };
 
-export const settingOutcome = ({ entry: { verb } }: LookUp, unit: UnitFacts): UnitOutcome => {
+export const settingOutcome = ({ entry: { verb } }: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   if (!isVerb(verb) || !SETTINGS[verb]?.isReached(unit)) return { kind: 'same' };
   const why = SETTINGS[verb].harm?.(unit);
   if (why !== undefined) return { kind: 'failed', why };
@@ -223,7 +223,7 @@ export const settingOutcome = ({ entry: { verb } }: LookUp, unit: UnitFacts): Un
 };
 
 /** Which job it was is not known any more: a job may also have ended by itself. */
-export const cancelOutcome = (seen: LookUp, unit: UnitFacts): UnitOutcome => {
+export const cancelOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   const name = unitLabel(unit.unit);
   if (hasJob(unit)) return { kind: 'unclear', why: `systemd has a job for ${name}` };
   return isOtherRun(seen, unit)

@@ -21,13 +21,13 @@ import {
   type ConcurrentAction,
   cancelOutcome,
   killOutcome,
-  type LookUp,
   reloadOutcome,
   resetOutcome,
   runOutcome,
   settingOutcome,
   sinceSent,
   stopOutcome,
+  type UnresolvedAction,
 } from './unresolved-unit.ts';
 
 /** Older actions are not looked up: the present runs say nothing about them any more. */
@@ -39,7 +39,7 @@ const FOREIGN_MS = 600_000;
 const HEALTH_MS = 30_000;
 const SEARCH_MS = 60_000;
 
-export type Finding =
+export type Resolution =
   /** More data is needed. */
   | { readonly kind: 'looking'; readonly words: string }
   /** The console that sent the action still watches it. */
@@ -51,7 +51,7 @@ export type Finding =
       readonly runs: ReadonlyMap<UnitName, string>;
     };
 
-export type FindingContext = {
+export type ResolutionContext = {
   readonly topology: Topology;
   readonly cluster: Cluster;
   readonly nowMs: number;
@@ -95,7 +95,7 @@ const OUTCOMES = {
   cancel: cancelOutcome,
 } as const;
 
-const elsewhere = (entry: AuditEntry, { nowMs, host, isRunning }: FindingContext): string | undefined => {
+const elsewhere = (entry: AuditEntry, { nowMs, host, isRunning }: ResolutionContext): string | undefined => {
   const { writer, end } = entry;
   if (end !== undefined || writer === undefined) return undefined;
   const who = `(pid ${writer.pid}, ${personOf(entry.user)})`;
@@ -106,7 +106,7 @@ const elsewhere = (entry: AuditEntry, { nowMs, host, isRunning }: FindingContext
 };
 
 /** Other actions on the cluster, each with whether it may still be running. */
-const concurrentActionsOf = ({ id }: AuditEntry, context: FindingContext): readonly ConcurrentAction[] =>
+const concurrentActionsOf = ({ id }: AuditEntry, context: ResolutionContext): readonly ConcurrentAction[] =>
   context.entries
     .filter((other) => other.id !== id && isOfCluster(other, context.cluster.inventory))
     .map((other) => ({ entry: other, isRunning: elsewhere(other, context) !== undefined }));
@@ -120,7 +120,7 @@ type Unrecovered = { readonly why: string; readonly unseen: boolean };
 const unhealthy = (
   entry: AuditEntry,
   units: readonly UnitName[],
-  { topology, cluster, sinceMs }: FindingContext,
+  { topology, cluster, sinceMs }: ResolutionContext,
 ): Unrecovered | undefined => {
   for (const unit of units) {
     const service = serviceByUnit(topology, unit);
@@ -143,10 +143,10 @@ const found = (
   outcome: ActionOutcome,
   words: string,
   runs: ReadonlyMap<UnitName, string> = new Map(),
-): Finding => ({ kind: 'found', outcome, words, runs });
+): Resolution => ({ kind: 'found', outcome, words, runs });
 
 /** What is known now about an unresolved action. */
-export const findingOf = (entry: AuditEntry, context: FindingContext): Finding => {
+export const resolutionOf = (entry: AuditEntry, context: ResolutionContext): Resolution => {
   const { topology, cluster, nowMs, sinceMs } = context;
   const away = elsewhere(entry, context);
   if (away !== undefined) return { kind: 'elsewhere', words: away };
@@ -175,7 +175,12 @@ export const findingOf = (entry: AuditEntry, context: FindingContext): Finding =
   if (isSearching && nowMs - sinceMs < SEARCH_MS)
     return { kind: 'looking', words: 'it may have run: checking once the services are found' };
   if (units.length === 0) return found('unknown', `outcome not known: ${entry.node} has none of its units`);
-  const seen: LookUp = { entry, snapshot, topology, concurrent: concurrentActionsOf(entry, context) };
+  const seen: UnresolvedAction = {
+    entry,
+    snapshot,
+    topology,
+    concurrent: concurrentActionsOf(entry, context),
+  };
   const outcomes = units.map((unit) => [unit.unit, OUTCOMES[tracking](seen, unit)] as const);
   const runs = new Map(
     outcomes.flatMap(([unit, one]) =>

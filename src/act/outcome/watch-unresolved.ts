@@ -17,7 +17,7 @@ import { type AuditEntry, type AuditRecord, isSameWriter, personOf, type Writer 
 import type { Audit } from '../audit-file/audit.ts';
 import { readRecentAudit } from '../audit-file/read.ts';
 import { recordedPlan } from '../plan/recorded-plan.ts';
-import { type Finding, findingOf, isUnresolved, isUnseen } from './unresolved.ts';
+import { isUnresolved, isUnseen, type Resolution, resolutionOf } from './unresolved.ts';
 
 export type UnresolvedOptions = {
   readonly file: string;
@@ -58,7 +58,11 @@ const OUTCOMES: Readonly<Record<ActionOutcome, true>> = {
 const isOutcome = (word: string): word is ActionOutcome => Object.hasOwn(OUTCOMES, word);
 
 /** The job of an audit entry; undefined when the entry is not an action with a verb. */
-const jobOf = (entry: AuditEntry, topology: Topology, finding: Finding | undefined): Action | undefined => {
+const jobOf = (
+  entry: AuditEntry,
+  topology: Topology,
+  finding: Resolution | undefined,
+): Action | undefined => {
   if (!isVerb(entry.verb)) return undefined;
   const { user, end } = entry;
   const lead = {
@@ -79,7 +83,7 @@ const jobOf = (entry: AuditEntry, topology: Topology, finding: Finding | undefin
 const recordOf = (
   entry: AuditEntry,
   verb: Verb,
-  found: Extract<Finding, { readonly kind: 'found' }>,
+  found: Extract<Resolution, { readonly kind: 'found' }>,
   nowMs: number,
 ): AuditRecord => ({
   phase: 'outcome',
@@ -125,7 +129,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     onAction(action);
   };
 
-  const recordEnd = async (entry: AuditEntry, found: Extract<Finding, { readonly kind: 'found' }>) => {
+  const recordEnd = async (entry: AuditEntry, found: Extract<Resolution, { readonly kind: 'found' }>) => {
     if (settling.has(entry.id) || !isVerb(entry.verb)) return;
     settling.add(entry.id);
     const record = recordOf(entry, entry.verb, found, clock.now());
@@ -161,7 +165,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
         continue;
       }
       if (sinceMs === undefined) shown.set(entry.id, nowMs);
-      const finding = findingOf(entry, {
+      const finding = resolutionOf(entry, {
         topology: topologyAt(options, entry.node),
         cluster: options.cluster(),
         nowMs,

@@ -9,7 +9,7 @@ import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
-import { instanceAt, isMute } from '../../model/lookup.ts';
+import { instanceAt, isSystemdSilent } from '../../model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import {
   closure,
@@ -36,7 +36,7 @@ import {
 import { isOffered } from './eligibility.ts';
 
 /** An action, with what is known of the node on which it would run. */
-export type Site = ActionRequest & {
+export type ActionContext = ActionRequest & {
   readonly cluster: Cluster;
   /** The cluster's topology as it holds on that node. */
   readonly topology: Topology;
@@ -48,14 +48,17 @@ export type Site = ActionRequest & {
 
 /** The newest systemd data of a unit. For the name of a service, that is the unit which tells how the service is. */
 export const newestFacts = (
-  { cluster, topology, target, snapshot }: Site,
+  { cluster, topology, target, snapshot }: ActionContext,
   name: UnitName,
 ): UnitFacts | undefined => {
   const service = serviceByUnit(topology, name)?.name ?? '';
   return unitIn(snapshot, name) ?? instanceAt(cluster, { service, node: target.node })?.unit;
 };
 
-export type Reach = Pick<Plan, 'units' | 'takesAlong' | 'leavesStopped' | 'starts' | 'leftDown' | 'pending'>;
+export type AffectedUnits = Pick<
+  Plan,
+  'units' | 'takesAlong' | 'leavesStopped' | 'starts' | 'leftDown' | 'pending'
+>;
 
 const isStopped = (unit: UnitFacts | undefined): boolean => unit !== undefined && isDownForGood(unit);
 
@@ -63,7 +66,7 @@ const isStopped = (unit: UnitFacts | undefined): boolean => unit !== undefined &
 const isWaiting = (unit: UnitFacts | undefined): boolean => unit !== undefined && isOnCall(unit);
 
 /** Leaves out the units of services that the node does not run. */
-const onNode = ({ topology, known }: Site, names: readonly UnitName[]): UnitName[] => {
+const onNode = ({ topology, known }: ActionContext, names: readonly UnitName[]): UnitName[] => {
   const runs = known?.services ?? [];
   return names.filter((name) => {
     const service = serviceByUnit(topology, name)?.name ?? stepByName(topology, name)?.service;
@@ -123,7 +126,11 @@ const remembered = (verb: Verb, units: readonly UnitName[], factsOf: FactsOf): r
 };
 
 /** The units of a service: of several, those that the verb is for, or all if it is for none of them. */
-const namedOfService = ({ topology, snapshot, verb }: Site, name: string, factsOf: FactsOf): Named => {
+const namedOfService = (
+  { topology, snapshot, verb }: ActionContext,
+  name: string,
+  factsOf: FactsOf,
+): Named => {
   const service = serviceByName(topology, name);
   const there = service === undefined ? [`${name}.service`] : unitsThere(unitNames(service), snapshot);
   const all = remembered(verb, there, factsOf);
@@ -134,7 +141,7 @@ const namedOfService = ({ topology, snapshot, verb }: Site, name: string, factsO
   return { units: chosen.length === 0 ? units : chosen, leftDown: [] };
 };
 
-const namedBy = (input: Site, factsOf: FactsOf): Named => {
+const namedBy = (input: ActionContext, factsOf: FactsOf): Named => {
   const { topology, target, verb, known, snapshot } = input;
   const own = topology.services.filter(
     ({ name }) => input.own?.services.includes(name) && known?.services.includes(name),
@@ -162,7 +169,11 @@ const namedBy = (input: Site, factsOf: FactsOf): Named => {
  * The units that systemd starts along with `units` through Requires= and Wants=, because they are down and not starting
  * yet.
  */
-export const pulledIn = (input: Site, units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
+export const pulledIn = (
+  input: ActionContext,
+  units: readonly UnitName[],
+  factsOf: FactsOf,
+): readonly UnitName[] => {
   const { topology, known, snapshot } = input;
   const found = closure(units, (name) => {
     const { requires = [], wants = [] } = ownerOfUnit(topology, name) ?? {};
@@ -174,7 +185,7 @@ export const pulledIn = (input: Site, units: readonly UnitName[], factsOf: Facts
 };
 
 /** The units that require any of `units`, nearest first. */
-const dependants = (input: Site, units: readonly UnitName[]): readonly UnitName[] => {
+const dependants = (input: ActionContext, units: readonly UnitName[]): readonly UnitName[] => {
   const isThere = (unit: UnitName): boolean => onNode(input, [unit]).length > 0;
   const all = units.flatMap((unit) => requiredBy(input.topology, unit, isThere));
   return unitsThere([...new Set(all)], input.snapshot).filter((name) => {
@@ -198,13 +209,13 @@ const pendingOf = (snapshot: NodeUnits | undefined, units: readonly UnitName[]):
 
 /** What a bring-up starts, and what it leaves down. */
 const deadBefore = (
-  { cluster: { facts }, topology, verb, known, snapshot }: Site,
+  { cluster: { facts }, topology, verb, known, snapshot }: ActionContext,
   factsOf: FactsOf,
   { leftDown }: Named,
-): Pick<Reach, 'starts' | 'leftDown'> => {
+): Pick<AffectedUnits, 'starts' | 'leftDown'> => {
   if (verb !== 'bring-up' || known === undefined) return { starts: [], leftDown };
   // While systemd does not answer, the snapshot does not say what is down.
-  if (!isMute(facts.links.get(known.name)))
+  if (!isSystemdSilent(facts.links.get(known.name)))
     return snapshot === undefined
       ? { starts: [], leftDown }
       : deadUnits(topology, known, snapshot, facts.conditions.get(known.name));
@@ -218,7 +229,7 @@ const deadBefore = (
 };
 
 /** The units whose queued starts end with the start of `units`, because they require them. */
-const startsBehind = (input: Site, units: readonly UnitName[]): readonly UnitName[] => {
+const startsBehind = (input: ActionContext, units: readonly UnitName[]): readonly UnitName[] => {
   const jobs = input.snapshot?.jobs ?? [];
   const isStarting = (name: UnitName): boolean =>
     jobs.some(({ unit, type }) => unit === name && type === 'start');
@@ -226,7 +237,7 @@ const startsBehind = (input: Site, units: readonly UnitName[]): readonly UnitNam
 };
 
 /** Uses the newest snapshot of the node; without one, every unit counts as up. */
-export const reachOf = (input: Site): Reach => {
+export const affectedUnitsOf = (input: ActionContext): AffectedUnits => {
   const { snapshot, verb } = input;
   const spec = verbs[verb];
   const factsOf: FactsOf = (name) => unitIn(snapshot, name);

@@ -6,7 +6,7 @@ import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { besideSentence, isHigherRisk, riskWords } from './risk.ts';
+import { foreignActionsSentence, isHigherRisk, riskWords } from './risk.ts';
 
 /** Concurrent actions that the operator was not shown, and the higher risk that they cause. */
 const concurrencyText = (fresh: Plan, shown: Plan, nowMs: number): readonly string[] => {
@@ -16,7 +16,7 @@ const concurrencyText = (fresh: Plan, shown: Plan, nowMs: number): readonly stri
   const relevant =
     worse === undefined ? newActions.filter(({ target }) => target.node === fresh.target.node) : newActions;
   if (relevant.length > 0)
-    return [`${besideSentence(relevant, worse, nowMs)}: wait until it ends, or check the plan again`];
+    return [`${foreignActionsSentence(relevant, worse, nowMs)}: wait until it ends, or check the plan again`];
   if (worse === undefined) return [];
   const away = fresh.quorum.find(({ breaks }) => breaks)?.away ?? [];
   const why =

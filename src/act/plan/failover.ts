@@ -7,7 +7,7 @@ import { membersOf } from '../../model/lookup.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import { isDownForGood, isUp } from '../../model/unit.ts';
-import type { Reach, Site } from './affected-units.ts';
+import type { ActionContext, AffectedUnits } from './affected-units.ts';
 
 /** A group that needs a majority acknowledges only what a majority has, and elects no leader that lacks it. */
 const isAsync = (service: Service): boolean => {
@@ -19,7 +19,7 @@ const isAsync = (service: Service): boolean => {
 const mayRun = ({ unit }: InstanceState): boolean => unit === undefined || !isDownForGood(unit);
 
 /** One sentence for each service whose primary the action may interrupt, unless all its replicas are proved current. */
-export const failoverHazards = (input: Site & Reach): readonly string[] => {
+export const failoverHazards = (input: ActionContext & AffectedUnits): readonly string[] => {
   const { cluster, topology, verb, target, units, takesAlong } = input;
   if (!verbs[verb].interrupts) return [];
   const interrupted = topology.services.filter(

@@ -3,7 +3,12 @@
 import { isRefusing } from '../../diagnose/health/check-verdict.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { isWorse, judgeEffects } from '../../diagnose/impact/capabilities.ts';
-import { forUsers, notYet, ownWords, usersLines } from '../../diagnose/impact/user-impact.ts';
+import {
+  forUsers,
+  noImpactYetText,
+  topologyLossText,
+  usersLines,
+} from '../../diagnose/impact/user-impact.ts';
 import type { CapabilityChange, Consequences } from '../../diagnose/what-if/model.ts';
 import { doubtText, isWorsened, newEffects } from '../../diagnose/what-if/sentence.ts';
 import { isOut, type UnitsOut, whileOut } from '../../diagnose/what-if/what-if.ts';
@@ -15,14 +20,14 @@ import { membersOf } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { isSameService, topologyAt } from '../../model/topology/same-unit.ts';
-import { hasSeveral, hasUnit, unitNames } from '../../model/topology/service-units.ts';
+import { hasSeveralUnits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
 import { freshPoll, isActivating, isOutOfService, isStopping, unitIn } from '../../model/unit.ts';
 import { isVoter } from '../../model/votes.ts';
 import { bothRisks } from './risk.ts';
 import { countedMembers, doubtAbout, holdsVote, remainingMembers } from './vote-forecast.ts';
 
-export type Scope = {
+export type ForecastScope = {
   readonly cluster: Cluster;
   /** Actions that have not ended yet. */
   readonly running: readonly Action[];
@@ -38,24 +43,29 @@ const interrupts = ({ plan }: Pick<Action, 'plan'>): readonly UnitName[] =>
  * Unfinished actions on other nodes. Snapshots may not show their effect yet, so the units that they interrupt count as
  * down.
  */
-const elsewhere = ({ running, node }: Scope): readonly Action[] =>
+const elsewhere = ({ running, node }: ForecastScope): readonly Action[] =>
   running.filter(({ phase, plan }) => phase !== 'done' && plan.target.node !== node);
 
 /** The unit is stopping or starting: its last good poll, and the vote in it, are from before that. */
 const isMoving = (unit: UnitFacts): boolean => isStopping(unit) || isActivating(unit);
 
 /** On another node, the units of a service may have other names, and the same unit may be another service. */
-const isAmong = (scope: Scope, units: readonly UnitName[], name: UnitName, node: NodeName): boolean => {
+const isAmong = (
+  scope: ForecastScope,
+  units: readonly UnitName[],
+  name: UnitName,
+  node: NodeName,
+): boolean => {
   if (units.includes(name)) return isSameService(scope.cluster, name, scope.node, node);
   const service = serviceByUnit(topologyAt(scope.cluster, node), name);
-  return service !== undefined && hasSeveral(service) && units.some((unit) => hasUnit(service, unit));
+  return service !== undefined && hasSeveralUnits(service) && units.some((unit) => hasUnit(service, unit));
 };
 
 /**
  * Units that are down on other nodes: interrupted by unfinished actions or, for `units`, shown by systemd as starting
  * or stopping for any other reason.
  */
-const outElsewhere = (scope: Scope, units: readonly UnitName[]): UnitsOut => {
+const outElsewhere = (scope: ForecastScope, units: readonly UnitName[]): UnitsOut => {
   const out = new Map<NodeName, readonly UnitName[]>();
   const add = (node: NodeName, names: readonly UnitName[]): void => {
     if (names.length > 0) out.set(node, [...(out.get(node) ?? []), ...names]);
@@ -74,13 +84,18 @@ const outElsewhere = (scope: Scope, units: readonly UnitName[]): UnitsOut => {
   return out;
 };
 
-const outOf = (scope: Scope, units: readonly UnitName[]): UnitsOut => {
+const outOf = (scope: ForecastScope, units: readonly UnitName[]): UnitsOut => {
   const gone = scope.gone.flatMap((plan) => interrupts({ plan }));
   return new Map([...outElsewhere(scope, units), [scope.node, [...units, ...gone]]]);
 };
 
 /** The service's quorum now, during the action and after it. */
-const forecast = (scope: Scope, service: Service, spec: VerbSpec, found: Consequences): QuorumForecast[] => {
+const forecast = (
+  scope: ForecastScope,
+  service: Service,
+  spec: VerbSpec,
+  found: Consequences,
+): QuorumForecast[] => {
   const known = scope.cluster.services.get(service.name)?.quorum;
   if (known === undefined) return [];
   const { expected, needed } = known;
@@ -114,7 +129,7 @@ const forecast = (scope: Scope, service: Service, spec: VerbSpec, found: Consequ
   ];
 };
 
-export type Meanwhile = Pick<Plan, 'quorum' | 'users' | 'risk'>;
+export type ActionCosts = Pick<Plan, 'quorum' | 'users' | 'risk'>;
 
 /** Users have less of it than now, even if only redundancy is lost. */
 const isLess = ({ before, during }: CapabilityChange): boolean =>
@@ -147,11 +162,11 @@ const usersOf = (spec: VerbSpec, found: Consequences): readonly string[] => {
   const line =
     isFelt && !found.capabilities.some(isWorsened)
       ? undefined
-      : usersLines(topology, states, unreachable.length === 0, ownWords(during, capabilities))[0];
+      : usersLines(topology, states, unreachable.length === 0, topologyLossText(during, capabilities))[0];
   const doubt = doubtText(topology, found);
   // The question takes an empty list for "no new user impact".
   if (line === undefined) return said.length > 0 || doubt === undefined ? said : [doubt];
-  return [isFelt || doubt !== undefined ? line : notYet(line), ...said];
+  return [isFelt || doubt !== undefined ? line : noImpactYetText(line), ...said];
 };
 
 const isTaken = ({ before, during }: CapabilityChange): boolean =>
@@ -167,7 +182,7 @@ const isSeenWorking = (cluster: Cluster, service: ServiceName): boolean =>
  * topology where that says what users lose.
  */
 const lastInstances = (
-  { cluster }: Scope,
+  { cluster }: ForecastScope,
   spec: VerbSpec,
   { touched, gone, during }: Consequences,
 ): readonly ServiceName[] =>
@@ -181,7 +196,7 @@ const lastInstances = (
   });
 
 /** A unit of the operating system that is not known to be down. */
-const isLiveSystemUnit = ({ cluster, node }: Scope, unit: UnitName): boolean => {
+const isLiveSystemUnit = ({ cluster, node }: ForecastScope, unit: UnitName): boolean => {
   const facts = unitIn(cluster.facts.units.get(node), unit);
   const { system = false } = serviceByUnit(topologyAt(cluster, node), unit) ?? {};
   return system && (facts === undefined || !isOutOfService(facts));
@@ -189,7 +204,7 @@ const isLiveSystemUnit = ({ cluster, node }: Scope, unit: UnitName): boolean => 
 
 /** Why the action needs a typed confirmation; undefined when Enter is enough. */
 const riskOf = (
-  scope: Scope,
+  scope: ForecastScope,
   spec: VerbSpec,
   quorum: readonly QuorumForecast[],
   found: Consequences,
@@ -226,7 +241,11 @@ const riskOf = (
 /**
  * Forecasts votes, effects on users and the risk while `units` are down on the node or, for a start, once they are up.
  */
-export const meanwhile = (scope: Scope, spec: VerbSpec, units: readonly UnitName[]): Meanwhile => {
+export const forecastCosts = (
+  scope: ForecastScope,
+  spec: VerbSpec,
+  units: readonly UnitName[],
+): ActionCosts => {
   if (units.length === 0) return { quorum: [], users: [] };
   const found = whileOut(scope.cluster, outOf(scope, spec.interrupts ? units : []));
   const quorum = topologyAt(scope.cluster, scope.node)
@@ -243,7 +262,7 @@ export const meanwhile = (scope: Scope, spec: VerbSpec, units: readonly UnitName
 };
 
 /** The costs of an action, made worse by the units that stay down. */
-export const withStopped = (costs: Meanwhile, stopped: Meanwhile): Meanwhile => {
+export const withStopped = (costs: ActionCosts, stopped: ActionCosts): ActionCosts => {
   const risks = [costs.risk, stopped.risk].flatMap((risk) => risk ?? []);
   return {
     quorum: [...new Map([...costs.quorum, ...stopped.quorum].map((one) => [one.service, one])).values()],

@@ -10,20 +10,20 @@ import { rightsRefusals } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { type ClusterNode, type NodeName, THIS_HOST } from '../../model/inventory.ts';
 import { loadFault } from '../../model/load-faults.ts';
-import { isConnected, isMute } from '../../model/lookup.ts';
+import { isConnected, isSystemdSilent } from '../../model/lookup.ts';
 import type { LinkState, NodeRights, SshFailure } from '../../model/observation.ts';
 import type { LoadFaultKind } from '../../model/reason.ts';
 import { closure, requirementsOf, serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { isPattern } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { isFailing, isInactive, isMasked, isMissing, isUnloaded, lacksManager } from '../../model/unit.ts';
-import type { Reach, Site } from './affected-units.ts';
+import type { ActionContext, AffectedUnits } from './affected-units.ts';
 import { newestFacts } from './affected-units.ts';
 import { eligibility, nodeEligibility } from './eligibility.ts';
 import { isIdleAction } from './turn.ts';
 
-type GuardInput = Site &
-  Reach & {
+type GuardInput = ActionContext &
+  AffectedUnits & {
     /** The commands that would run on the node. */
     readonly commands: readonly (readonly string[])[];
     /** The rights of the account on the node; undefined when they are not known. */
@@ -55,7 +55,7 @@ const verbRefusals = (input: GuardInput): string[] => {
   }
   // A restart of one service needs no data: it applies in every state.
   if (verb === 'restart' && target.kind !== 'node') return [];
-  const isBlind = verb === 'bring-up' && isMute(input.cluster.nodes.get(target.node)?.link);
+  const isBlind = verb === 'bring-up' && isSystemdSilent(input.cluster.nodes.get(target.node)?.link);
   if (snapshot === undefined && !isBlind) return [`no data from systemd on ${target.node} yet`];
   if (target.kind === 'node') {
     // Units that the verb does not apply to are left out, so a node is refused only if there is nothing at all to do.
@@ -76,7 +76,7 @@ const noData = (node: NodeName, { detail, remedy }: SshFailure): string =>
 
 const linkRefusal = ({ verb }: GuardInput, node: NodeName, link: LinkState): string[] => {
   // A start of the boot target needs no data, and is what brings systemd's bus back.
-  if (verb === 'bring-up' && isMute(link)) return [];
+  if (verb === 'bring-up' && isSystemdSilent(link)) return [];
   switch (link.state) {
     case 'up':
       return [];
@@ -86,7 +86,7 @@ const linkRefusal = ({ verb }: GuardInput, node: NodeName, link: LinkState): str
       // This is a new attempt; the failure of the previous one is the useful reason.
       return link.after === undefined ? [`ssh to ${node} is still connecting`] : [noSsh(node, link.after)];
     case 'failed':
-      return [isMute(link) ? noData(node, link.failure) : noSsh(node, link.failure)];
+      return [isSystemdSilent(link) ? noData(node, link.failure) : noSsh(node, link.failure)];
     default:
       return link satisfies never;
   }

@@ -4,7 +4,7 @@
  */
 
 import type { Action, Risk } from '../../model/action.ts';
-import type { Reach, Site } from './affected-units.ts';
+import type { ActionContext, AffectedUnits } from './affected-units.ts';
 import { failoverHazards } from './failover.ts';
 import { managedHazards } from './managed.ts';
 import { oldAnswerHazards } from './old-answers.ts';
@@ -13,7 +13,7 @@ import { sideEffectsOf } from './side-effects.ts';
 import { untriedFileHazards } from './untried-files.ts';
 
 /** An action with the units that it affects, and the actions that have not ended yet. */
-type HazardInput = Site & Reach & { readonly running?: readonly Action[] };
+type HazardInput = ActionContext & AffectedUnits & { readonly running?: readonly Action[] };
 
 /** The risk of a plan that has hazards and no higher risk. */
 export const HAZARD: Risk = { kind: 'hazard' };

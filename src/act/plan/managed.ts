@@ -8,9 +8,9 @@ import { MANAGER_NAMES, MANAGERS, runsManager } from '../../model/managers.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isArmed, isDisabled, isDownForGood, isInactive, isStatic, isUp } from '../../model/unit.ts';
-import { newestFacts, pulledIn, type Reach, type Site } from './affected-units.ts';
+import { type ActionContext, type AffectedUnits, newestFacts, pulledIn } from './affected-units.ts';
 
-type ManagedInput = Site & Reach;
+type ManagedInput = ActionContext & AffectedUnits;
 
 const unitHazard = (
   { cluster, topology, target, verb, own }: ManagedInput,

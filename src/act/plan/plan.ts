@@ -1,9 +1,9 @@
 /** Plans an action before the operator is asked: its commands, the units it affects and what it costs. Pure. */
 
 import { staysDownFor } from '../../diagnose/next-steps/start-warnings.ts';
-import type { Action, ActionRequest, Beside, PendingJob, Plan, Skipped } from '../../model/action.ts';
+import type { Action, ActionRequest, ForeignAction, PendingJob, Plan, Skipped } from '../../model/action.ts';
 import { targetWord } from '../../model/actions/action-name.ts';
-import { ownWords } from '../../model/actions/own-command.ts';
+import { ownCommandWords } from '../../model/actions/own-command.ts';
 import { clearable } from '../../model/actions/permissions.ts';
 import { RESUME, verbCommands, verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -14,8 +14,8 @@ import { isSameService, topologyOn } from '../../model/topology/same-unit.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isDisabled } from '../../model/unit.ts';
-import { newestFacts, reachOf, type Site } from './affected-units.ts';
-import { meanwhile, type Scope, withStopped } from './forecast.ts';
+import { type ActionContext, affectedUnitsOf, newestFacts } from './affected-units.ts';
+import { type ForecastScope, forecastCosts, withStopped } from './forecast.ts';
 import { refusalsFor } from './guard.ts';
 import { HAZARD, hazardsOf } from './hazards.ts';
 import { sideEffectsOf } from './side-effects.ts';
@@ -37,7 +37,11 @@ export type PlanInput = ActionRequest & {
 /**
  * Unfinished actions of other consoles that affect the same units on this node or interrupt the same service elsewhere.
  */
-const besideOf = (input: PlanInput, interrupts: boolean, units: readonly UnitName[]): readonly Beside[] => {
+const besideOf = (
+  input: PlanInput,
+  interrupts: boolean,
+  units: readonly UnitName[],
+): readonly ForeignAction[] => {
   const { running = [], target } = input;
   return running.flatMap(({ id, from, plan, phase, startedAtMs }) => {
     if (from === undefined || phase === 'done') return [];
@@ -80,8 +84,16 @@ export const guardedAction = (request: PlanInput) => {
   const spec = verbs[verb];
   const known = nodeByName(cluster.inventory, node);
   const topology = topologyOn(cluster.topology, known);
-  const site: Site = { verb, target, own, cluster, topology, known, snapshot: cluster.facts.units.get(node) };
-  const { reach, stops, effects, refusals: bySystemd } = sideEffectsOf(site, reachOf(site));
+  const site: ActionContext = {
+    verb,
+    target,
+    own,
+    cluster,
+    topology,
+    known,
+    snapshot: cluster.facts.units.get(node),
+  };
+  const { reach, stops, effects, refusals: bySystemd } = sideEffectsOf(site, affectedUnitsOf(site));
   const { units, takesAlong, starts } = reach;
   const about = [...units, ...takesAlong, ...starts];
   const comesBack = spec.needsHealth ? about : [];
@@ -97,7 +109,7 @@ export const guardedAction = (request: PlanInput) => {
     verb === 'thaw' &&
     units.every((unit) => newestFacts(site, unit)?.isSuspended && !newestFacts(site, unit)?.isFrozen);
   const commands = own
-    ? [ownWords(own)]
+    ? [ownCommandWords(own)]
     : verbCommands(isResumed ? RESUME : spec, {
         names,
         cleared: clearable(rights, limited),
@@ -125,13 +137,13 @@ export const planAction = (request: PlanInput): Plan => {
   const { costs, behind } = turnOf(request, { verb, target, ...reach }, (beside) => {
     // Nothing is known of what such a node is for.
     if (reboots && out.length === 0) return { quorum: [], users: [], risk: { kind: 'system' } };
-    const scope: Scope = { cluster, gone, node, running: beside };
-    const costs = meanwhile(scope, spec, out);
+    const scope: ForecastScope = { cluster, gone, node, running: beside };
+    const costs = forecastCosts(scope, spec, out);
     // What systemd does not start again is as good as stopped.
     const failing = spec.needsHealth ? out.filter(staysDown) : [];
     const stopped = spec.interrupts ? [...skips.map(({ unit }) => unit), ...failing] : [];
     const asStop = { ...spec, interrupts: true, leavesDown: true } as const;
-    return withStopped(costs, meanwhile(scope, asStop, [...stopped, ...stops]));
+    return withStopped(costs, forecastCosts(scope, asStop, [...stopped, ...stops]));
   });
   const hazards = hazardsOf({ ...site, ...reach, running: request.running });
   const { risk = hazards.length > 0 ? HAZARD : undefined, ...rest } = costs;

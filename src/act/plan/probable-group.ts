@@ -10,7 +10,7 @@ import { membersOf } from '../../model/lookup.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import { PEER_PORT, type Service, type UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
-import type { Reach, Site } from './affected-units.ts';
+import type { ActionContext, AffectedUnits } from './affected-units.ts';
 
 /** The port on which the members of a probable group talk; undefined for other services, and for a known group. */
 export const peerPortOf = ({ quorum, ports }: Service): number | undefined =>
@@ -18,7 +18,7 @@ export const peerPortOf = ({ quorum, ports }: Service): number | undefined =>
 
 /** The action interrupts a member that runs, while another is missing or no majority would be left. */
 export const probableGroupHazards = (
-  input: Site & Reach & { readonly running?: readonly Action[] },
+  input: ActionContext & AffectedUnits & { readonly running?: readonly Action[] },
 ): readonly string[] => {
   const { cluster, topology, verb, target, running = [] } = input;
   if (!verbs[verb].interrupts) return [];

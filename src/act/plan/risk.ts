@@ -1,7 +1,7 @@
 /** Names and ranks the risks for which an action needs a typed word, and says what other consoles add to them. Pure. */
 
 import { inSentence } from '../../diagnose/impact/user-impact.ts';
-import type { Beside, Plan, Risk } from '../../model/action.ts';
+import type { ForeignAction, Plan, Risk } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { formatAge, sentenceList } from '../../model/text/durations.ts';
@@ -72,11 +72,11 @@ export const bothRisks = (one: Risk, other: Risk): Risk => {
 };
 
 /** "alice on jump2 has been restarting chainfire@node01 for 12 s". */
-const besideText = ({ from, verb, target, sinceMs }: Beside, nowMs: number): string =>
+const besideText = ({ from, verb, target, sinceMs }: ForeignAction, nowMs: number): string =>
   `${from} has been ${verbs[verb].doing} ${targetName(target)} for ${formatAge(Math.max(0, nowMs - sinceMs))}`;
 
 /** The concurrent actions on the targets of these plans, each once. */
-export const besideAll = (plans: readonly Plan[], nowMs: number): readonly string[] => [
+export const foreignActionTexts = (plans: readonly Plan[], nowMs: number): readonly string[] => [
   ...new Map(
     plans.flatMap(({ beside = [] }) => beside.map((one) => [one.id, besideText(one, nowMs)] as const)),
   ).values(),
@@ -86,7 +86,11 @@ export const besideAll = (plans: readonly Plan[], nowMs: number): readonly strin
  * "alice has been restarting chainfire@node01 for 12 s, and this would break a quorum now"; empty without a concurrent
  * action.
  */
-export const besideSentence = (actions: readonly Beside[], risk: Risk | undefined, nowMs: number): string => {
+export const foreignActionsSentence = (
+  actions: readonly ForeignAction[],
+  risk: Risk | undefined,
+  nowMs: number,
+): string => {
   const who = sentenceList(actions.map((one) => besideText(one, nowMs)));
   return who === '' || risk === undefined ? who : `${who}, and this would ${riskWords(risk).would} now`;
 };

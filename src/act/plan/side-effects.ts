@@ -6,7 +6,7 @@
 import type { Verb } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import { isMute } from '../../model/lookup.ts';
+import { isSystemdSilent } from '../../model/lookup.ts';
 import type { UnitSettings } from '../../model/observation.ts';
 import {
   type JobType,
@@ -20,9 +20,9 @@ import { serviceByUnit } from '../../model/topology/graph.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { asWatched, isDownForGood, isOnCall, realNames, unitIn } from '../../model/unit.ts';
-import type { Reach, Site } from './affected-units.ts';
+import type { ActionContext, AffectedUnits } from './affected-units.ts';
 
-type Input = Site & Reach;
+type Input = ActionContext & AffectedUnits;
 
 /** An `effect` is foreseen, and only shown. A `hazard` needs the name. `refusal`: systemd would refuse. */
 type Finding = readonly [kind: 'effect' | 'hazard' | 'refusal', sentence: string];
@@ -250,7 +250,7 @@ const findingsOf = (input: Input): { jobs: readonly UnitJob[]; findings: readonl
   const { verb, cluster, target } = input;
   const read = cluster.facts.unitSettings.get(target.node);
   // Without its bus systemd tells nothing, and a bring-up is what brings the bus back.
-  const isBlind = verb === 'bring-up' && isMute(cluster.facts.links.get(target.node));
+  const isBlind = verb === 'bring-up' && isSystemdSilent(cluster.facts.links.get(target.node));
   if (read === undefined || isBlind || !needsSettings(verb)) return { jobs: [], findings: [] };
   const all = asOfNow(input, read);
   const type = JOB_OF[verb];
@@ -290,7 +290,7 @@ const findingsOf = (input: Input): { jobs: readonly UnitJob[]; findings: readonl
  * - `reach`: the plan's units, with the watched ones that go along although the topology does not say so.
  * - `stops`: watched units that an action leaves stopped although it is no stop.
  */
-export const sideEffectsOf = (site: Site, reach: Reach) => {
+export const sideEffectsOf = (site: ActionContext, reach: AffectedUnits) => {
   const { jobs, findings } = findingsOf({ ...site, ...reach });
   const sentences = (wanted: Finding[0]): readonly string[] => [
     ...new Set(findings.flatMap(([kind, sentence]) => (kind === wanted ? [sentence] : []))),

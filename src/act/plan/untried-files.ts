@@ -7,7 +7,7 @@ import { membersOf, unitOn } from '../../model/lookup.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
-import type { Reach, Site } from './affected-units.ts';
+import type { ActionContext, AffectedUnits } from './affected-units.ts';
 
 type Restart = Pick<Plan, 'verb' | 'target' | 'units' | 'takesAlong'>;
 
@@ -27,7 +27,7 @@ export const untriedFiles = (
   );
 
 /** A restart tries such files at the users' cost, unless another instance works and nothing on the node needs this one. */
-export const untriedFileHazards = (input: Site & Reach): readonly string[] => {
+export const untriedFileHazards = (input: ActionContext & AffectedUnits): readonly string[] => {
   const { cluster, topology, known, target, takesAlong } = input;
   return untriedFiles(cluster, input).flatMap(({ unit }) => {
     const service = serviceByUnit(topology, unit);

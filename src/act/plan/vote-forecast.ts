@@ -8,7 +8,7 @@ import { membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import type { CheckSpec, Service } from '../../model/topology.ts';
 import { isRunning } from '../../model/unit.ts';
-import { isLed, isVoter, isVoting } from '../../model/votes.ts';
+import { isVoter, isVoting, leadsOrFollows } from '../../model/votes.ts';
 
 const membersWithRoles = (cluster: Cluster, service: Service): readonly InstanceState[] =>
   withRoles(service, membersOf(cluster, service.name));
@@ -19,7 +19,7 @@ const membersWithRoles = (cluster: Cluster, service: Service): readonly Instance
  */
 export const countedMembers = (cluster: Cluster, service: Service): readonly InstanceState[] => {
   const members = membersWithRoles(cluster, service);
-  return members.filter(members.some(isLed) ? isLed : isVoting);
+  return members.filter(members.some(leadsOrFollows) ? leadsOrFollows : isVoting);
 };
 
 /** Those of the counted members that still answer in the state `during`. */
@@ -44,13 +44,13 @@ export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): b
   if (own === undefined || quorum === undefined) return undefined;
   // Who leads or follows has a majority behind it. If too few are seen to, members that run and tell no role may vote.
   const mayVote = (member: InstanceState): boolean =>
-    isLed(member) || (isVoter(member) && member.raft === undefined && isRunning(member.unit));
-  const led = members.filter(isLed).length;
+    leadsOrFollows(member) || (isVoter(member) && member.raft === undefined && isRunning(member.unit));
+  const led = members.filter(leadsOrFollows).length;
   const isHidden = led > 0 && led < quorum.needed && members.filter(mayVote).length >= quorum.needed;
   if (isHidden && mayVote(own)) return undefined;
   // Where only health tells, a healthy member of a group without a quorum is what a candidate is elsewhere.
   const isAssumed = cluster.instances.get(own.id)?.raft === undefined;
-  if (isLed(own)) return !isAssumed || quorum.standing !== 'lost';
+  if (leadsOrFollows(own)) return !isAssumed || quorum.standing !== 'lost';
   // An election is under way, and needs it.
   if (isVoting(own)) return quorum.standing === 'held' && led < quorum.needed;
   return isVoter(own) && own.verdict === 'unknown' ? undefined : false;

@@ -19,7 +19,7 @@ import { isUp } from '../../model/unit.ts';
 import { consideredSteps, unconsidered, whyUnproved, whyUnprovedNow } from '../plan/fix-steps.ts';
 import { planAction } from '../plan/plan.ts';
 import { actionsFor, askGuard, betweenTries, plannedSteps, whenUp, withUnits } from '../plan/steps.ts';
-import { afterMending, highestRisk, worstOf } from './forecast.ts';
+import { highestRisk, withRestoredVotes, worstOf } from './forecast.ts';
 import { type Baseline, baselineOf } from './health-gate.ts';
 import { inOrder, roleOf } from './order.ts';
 import { gateMsOf, type Planning, planRollout, TARGETS_MAX, unfinishedRollout } from './plan.ts';
@@ -80,7 +80,7 @@ const planFix = (input: Planning): RolloutPlan => {
     const before = [...steps];
     for (const plan of stage) {
       const role = roleOf(cluster, plan.target);
-      steps.push({ plan: afterMending(cluster.topology, plan, before), role, stage: index + 1 });
+      steps.push({ plan: withRestoredVotes(cluster.topology, plan, before), role, stage: index + 1 });
     }
   }
   const plans = steps.map(({ plan }) => plan);
@@ -172,7 +172,7 @@ export const dueStep = (cluster: Cluster, steps: readonly RolloutStep[]): Plan |
 };
 
 /** Nothing is down or on its way, and nothing asks for one of these steps. A warning may be left. */
-export const isOver = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
+export const hasOutageEnded = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
   cluster.oldMs === undefined &&
   !isRecovering(cluster) &&
   [...cluster.instances.values(), ...cluster.services.values()].every(

@@ -37,7 +37,7 @@ const mended = (forecast: QuorumForecast, votes: number): QuorumForecast => {
  * Adjusts a plan to the votes that earlier batches restore. If it then keeps the quorum, it needs no typed
  * confirmation. Should it break the quorum after all, the step's guard refuses it when its turn comes.
  */
-export const afterMending = (topology: Topology, plan: Plan, before: readonly PlannedStep[]): Plan => {
+export const withRestoredVotes = (topology: Topology, plan: Plan, before: readonly PlannedStep[]): Plan => {
   const { typed: _, risk, ...plain } = plan;
   // No restored vote removes a hazard.
   const rest = plan.hazards === undefined ? plain : { ...plan, risk: HAZARD };

@@ -11,7 +11,7 @@ import type { PlannedStep, Rollout, RolloutPlan, RolloutRequest } from '../../mo
 import { staysDown } from '../../model/unit.ts';
 import { type PlanInput, planAction } from '../plan/plan.ts';
 import { rolloutName } from '../plan/rollout-text.ts';
-import { afterMending, highestRisk, together, worstOf } from './forecast.ts';
+import { highestRisk, together, withRestoredVotes, worstOf } from './forecast.ts';
 import { inOrder, orderSummary, roleOf } from './order.ts';
 
 export type Planning = Omit<PlanInput, 'verb' | 'target'> & {
@@ -138,7 +138,10 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
               one.target,
               side.map((step) => step.plan),
             );
-      side.push({ plan: afterMending(cluster.topology, planned, steps), role: roleOf(cluster, one.target) });
+      side.push({
+        plan: withRestoredVotes(cluster.topology, planned, steps),
+        role: roleOf(cluster, one.target),
+      });
     }
     steps.push(...together(side));
   }

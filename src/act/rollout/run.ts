@@ -15,8 +15,8 @@ import type { RolloutRecord } from '../audit/model.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
 import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
-import type { Asked, Runner } from '../run/run.ts';
-import { dueStep, fixBaseline, isOver, isRecovering, whyNotNow } from './fix.ts';
+import type { ExecuteOptions, Runner } from '../run/run.ts';
+import { dueStep, fixBaseline, hasOutageEnded, isRecovering, whyNotNow } from './fix.ts';
 import { type Baseline, baselineOf, type Gate, gateStatus } from './health-gate.ts';
 import { inOrder, roleOf } from './order.ts';
 import { createProgress, type Progress } from './progress.ts';
@@ -113,7 +113,7 @@ export type RolloutsOptions = {
   readonly onRollout: (rollout: Rollout) => void;
 };
 
-type RolloutAsked = Pick<Asked, 'reason'>;
+type RolloutAsked = Pick<ExecuteOptions, 'reason'>;
 
 export type Rollouts = {
   /** Runs the rollout to its end; never rejects. `reason`: given by the operator, stored in each audit record. */
@@ -306,7 +306,7 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
       const due = dueStep(cluster, steps);
       if (due !== undefined) return { kind: 'end', end: due };
       if (isBusy) return { kind: 'open', isIdle: true };
-      if (isOver(cluster, steps)) return { kind: 'end', end: 'over' };
+      if (hasOutageEnded(cluster, steps)) return { kind: 'end', end: 'over' };
       progress.say('gate', RECOVERING);
       const nowMs = clock.served();
       if (isRecovering(cluster)) recoveringMs = nowMs;

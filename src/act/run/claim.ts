@@ -13,7 +13,7 @@ import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { AuditRecord } from '../audit/model.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
-import type { End } from '../outcome/tracking.ts';
+import type { ActionEnd } from '../outcome/tracking.ts';
 import { endedUnseen } from '../outcome/unresolved.ts';
 import type { Lease } from './leases.ts';
 import type { RunnerOptions } from './runner-options.ts';
@@ -59,7 +59,7 @@ export type Claiming = {
 
 export type Claim =
   /** The intent record is in the audit. `end` takes back the announcement. */
-  | { readonly ok: true; readonly end: (end: End) => Promise<void> }
+  | { readonly ok: true; readonly end: (end: ActionEnd) => Promise<void> }
   /** Nothing may be sent. */
   | { readonly ok: false; readonly words: string };
 

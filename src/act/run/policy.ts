@@ -3,14 +3,14 @@
  * nowhere else.
  */
 
-export type Gate = {
+export type Policy = {
   readonly readOnly: boolean;
   /** `audit.reason` is set: the operator must give a reason. */
   readonly needsReason?: boolean;
 };
 
 /** Why nothing at all may be changed; empty when this policy allows it. */
-export const gateObjections = ({ readOnly, needsReason }: Gate, reason = ''): readonly string[] => {
+export const policyObjections = ({ readOnly, needsReason }: Policy, reason = ''): readonly string[] => {
   if (readOnly) return ['read-only: nothing is changed from this console'];
   return needsReason === true && reason.trim() === '' ? ['a reason must be given: audit.reason is set'] : [];
 };

@@ -3,7 +3,7 @@
  * it.
  */
 
-import type { Action, Plan, RolloutPart, Turn } from '../../model/action.ts';
+import type { Action, AwaitedAction, Plan, RolloutPart } from '../../model/action.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
 import { ownWaitMs } from '../../model/actions/own-command.ts';
 import { isHandedOver, verbs } from '../../model/actions/verbs.ts';
@@ -14,13 +14,13 @@ import type { Link } from '../../observe/ssh/types.ts';
 import type { AuditRecord } from '../audit/model.ts';
 import { beginComparison, type Comparison } from '../outcome/regression.ts';
 import { track } from '../outcome/track.ts';
-import type { End, Moment } from '../outcome/tracking.ts';
+import type { ActionEnd, Moment } from '../outcome/tracking.ts';
 import { factsIn } from '../outcome/unit-run.ts';
 import { changedSince } from '../plan/changed.ts';
 import { planAction } from '../plan/plan.ts';
 import { isIdleAction } from '../plan/turn.ts';
 import { claimTurn } from './claim.ts';
-import { gateObjections } from './policy.ts';
+import { policyObjections } from './policy.ts';
 import { commandMs, type RunnerOptions } from './runner-options.ts';
 import { sendCommands } from './send.ts';
 
@@ -52,13 +52,13 @@ const jobChanged = async (
 };
 
 /** The operator's reason, and the rollout that the action belongs to. */
-export type Asked = { readonly reason?: string; readonly part?: RolloutPart };
+export type ExecuteOptions = { readonly reason?: string; readonly part?: RolloutPart };
 
 export type Runner = {
   /** Runs the plan to its end; never rejects. The action holds the result. */
-  readonly execute: (plan: Plan, asked?: Asked) => Promise<Action>;
+  readonly execute: (plan: Plan, asked?: ExecuteOptions) => Promise<Action>;
   /** Why the plan would be refused now; empty when it would run. */
-  readonly objections: (plan: Plan, asked: Asked) => readonly string[];
+  readonly objections: (plan: Plan, asked: ExecuteOptions) => readonly string[];
   /** Stops sending and watching; what was sent goes on under systemd. */
   readonly cancel: (id: string) => void;
   /** The unfinished actions. */
@@ -124,10 +124,10 @@ export const createRunner = (options: RunnerOptions): Runner => {
    */
   const recheck = (
     plan: Plan,
-    { reason }: Asked,
+    { reason }: ExecuteOptions,
     before: readonly Action[],
-  ): { readonly against: readonly string[]; readonly behind: readonly Turn[] } => {
-    const gate = gateObjections(options, reason);
+  ): { readonly against: readonly string[]; readonly behind: readonly AwaitedAction[] } => {
+    const gate = policyObjections(options, reason);
     if (gate.length > 0) return { against: gate, behind: [] };
     const fresh = planAction({
       verb: plan.verb,
@@ -161,7 +161,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
   const awaitTurn = async (
     id: string,
     plan: Plan,
-    asked: Asked,
+    asked: ExecuteOptions,
     signal: AbortSignal,
   ): Promise<readonly string[]> => {
     const earlier = running().filter((action) => action.id !== id);
@@ -190,7 +190,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     }
   };
 
-  const record = (id: string, plan: Plan, { reason, part }: Asked) => ({
+  const record = (id: string, plan: Plan, { reason, part }: ExecuteOptions) => ({
     ts: new Date(clock.now()).toISOString(),
     id,
     cluster: inventory.cluster,
@@ -226,7 +226,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     signal: AbortSignal,
     input: string | undefined,
     compare: Comparison | undefined,
-  ): Promise<End> => {
+  ): Promise<ActionEnd> => {
     const { node } = plan.target;
     const before = options.cluster().facts.units.get(node);
     const rights = options.cluster().facts.rights.get(node);
@@ -269,7 +269,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     return result.lost === undefined ? { ...end, exitCode: 0 } : end;
   };
 
-  const closeJob = (action: Action, end: End): Action => {
+  const closeJob = (action: Action, end: ActionEnd): Action => {
     const done: Action = {
       ...(actions.get(action.id)?.action ?? action),
       phase: 'done',
@@ -285,7 +285,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     return done;
   };
 
-  const execute = async (plan: Plan, asked: Asked): Promise<Action> => {
+  const execute = async (plan: Plan, asked: ExecuteOptions): Promise<Action> => {
     const id = newId();
     const begunMs = clock.monotonic();
     const action: Action = {
@@ -301,7 +301,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     const link = options.links.link(plan.target.node);
     if (now.against.length > 0) {
       // The effects of another console's action can be visible before its note is, and it may be over by now.
-      if (gateObjections(options, asked.reason).length === 0) await options.others?.refresh();
+      if (policyObjections(options, asked.reason).length === 0) await options.others?.refresh();
       earlier = running();
       now = recheck(plan, asked, earlier);
     }
@@ -341,7 +341,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     };
     const claim = await claimTurn(options, { intent, plan, objections });
     if (!claim.ok) return closeJob(action, { outcome: 'refused', words: claim.words });
-    const end: End = abort.signal.aborted
+    const end: ActionEnd = abort.signal.aborted
       ? { outcome: 'cancelled', words: 'nothing was sent' }
       : await runCommands(id, plan, link, abort.signal, secret?.input, compare);
     if (end.outcome === 'failed') options.password?.doubt(plan.target.node);

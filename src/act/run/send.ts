@@ -8,11 +8,11 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Link, RunResult } from '../../observe/ssh/types.ts';
 import { failureSummary } from '../outcome/outcome-text.ts';
 
-export type Lost = { readonly why: string; readonly timedOut: boolean };
+export type LostResult = { readonly why: string; readonly timedOut: boolean };
 
 export type Sent =
   /** All commands succeeded; or the last one was sent, and `lost` says why its result is not known. */
-  | { readonly kind: 'sent'; readonly lost?: Lost; readonly said?: string }
+  | { readonly kind: 'sent'; readonly lost?: LostResult; readonly said?: string }
   | {
       readonly kind: 'ended';
       readonly outcome: 'failed' | 'cancelled';
@@ -95,7 +95,7 @@ export const sendCommands = async (
     if (!ran.sent) {
       return { kind: 'ended', outcome: 'failed', words: `${nothing}: ${failureText(ran.failure)}` };
     }
-    const lost: Lost = { why: ran.failure.detail, timedOut: ran.failure.kind === 'timeout' };
+    const lost: LostResult = { why: ran.failure.detail, timedOut: ran.failure.kind === 'timeout' };
     if (isLast) return { kind: 'sent', lost };
     // The command that matters was not sent. If systemd starts the unit by itself, this action did not cause it.
     const unsent = verbOf(plan.commands.at(-1) ?? []);

@@ -9,7 +9,7 @@ import { formatElapsed } from '../../model/text/durations.ts';
 import type { ShellRoute } from '../../observe/ssh/types.ts';
 import type { ShellRecord } from '../audit/model.ts';
 import type { Audit } from '../audit-file/audit.ts';
-import { type Gate, gateObjections } from './policy.ts';
+import { type Policy, policyObjections } from './policy.ts';
 
 /** How a program that ran on the console's own terminal ended. */
 export type ChildEnd =
@@ -34,7 +34,7 @@ export type Shells = {
   readonly settled: () => Promise<void>;
 };
 
-export type ShellsOptions = Gate & {
+export type ShellsOptions = Policy & {
   /** Undefined when ssh is off in the configuration. */
   readonly wayTo: ((node: NodeName) => ShellRoute) | undefined;
   readonly audit: Pick<Audit, 'write'>;
@@ -78,7 +78,7 @@ export const createShells = (options: ShellsOptions): Shells => {
   };
 
   const openOne: Shells['open'] = async (node, run, reason) => {
-    const [against] = gateObjections(options, reason);
+    const [against] = policyObjections(options, reason);
     if (against !== undefined) return refused(against);
     if (wayTo === undefined) return refused('ssh is off in the configuration');
     const way = wayTo(node);

@@ -1,11 +1,11 @@
 /** Compares the nodes of a service now, and gives the files that differ as unified diffs. */
 
 import { structuredPatch } from 'diff';
-import { ABSENT, type Specimen, type Trait, traitsOf } from '../../diagnose/clues/traits.ts';
+import { ABSENT, type Trait, traitsOf, type UnitOnNode } from '../../diagnose/clues/traits.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isLinkUp, membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
-import type { ReadingRequest, ReadLine } from '../../model/reading.ts';
+import type { ReadLine, RemotePageRequest } from '../../model/remote-page.ts';
 import { allNodes, listNodes } from '../../model/text/name-lists.ts';
 import { lowPriority } from '../../observe/ssh/low-priority.ts';
 import type { Link } from '../../observe/ssh/types.ts';
@@ -18,7 +18,7 @@ const LINE_CHARS = 400;
 /** The time that a diff takes grows with the square of this. */
 const EDITS_MAX = 400;
 
-type Reached = Specimen & { readonly link: Link };
+type Reached = UnitOnNode & { readonly link: Link };
 /** The nodes that have the same value of a trait, and the first of them. */
 type Group = {
   readonly nodes: string;
@@ -121,7 +121,7 @@ const comparison = async (specimens: readonly Reached[], whole: string): Promise
 };
 
 export const readDifferences = async (
-  request: ReadingRequest,
+  request: RemotePageRequest,
   cluster: Cluster,
   linkTo: (node: NodeName) => Link | undefined,
 ): Promise<readonly ReadLine[]> => {

@@ -1,11 +1,11 @@
 /** Runs one of the operator's own commands that changes nothing. Nodes with the same output and end are shown once. */
 
 import PQueue from 'p-queue';
-import { type OwnCommand, ownExitText, ownWaitMs, ownWords } from '../../model/actions/own-command.ts';
+import { type OwnCommand, ownCommandWords, ownExitText, ownWaitMs } from '../../model/actions/own-command.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isLinkUp } from '../../model/lookup.ts';
-import type { ReadingRequest, ReadLine } from '../../model/reading.ts';
+import type { ReadLine, RemotePageRequest } from '../../model/remote-page.ts';
 import { plural } from '../../model/text/durations.ts';
 import { nodeRanges } from '../../model/text/name-lists.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
@@ -24,7 +24,7 @@ type Answer = { readonly end: string; readonly text: string };
 const ask = async (own: OwnCommand, link: Link | undefined): Promise<Answer> => {
   if (link === undefined) return { end: 'no ssh connection', text: '' };
   const maxBytes = MAX_KIB * 1024;
-  const ran = await lowPriority(link).run(ownWords(own), {
+  const ran = await lowPriority(link).run(ownCommandWords(own), {
     timeoutMs: ownWaitMs(own),
     maxBytes,
     endsWhenFull: true,
@@ -37,7 +37,7 @@ const ask = async (own: OwnCommand, link: Link | undefined): Promise<Answer> => 
 };
 
 export const readOutput = async (
-  { run }: ReadingRequest,
+  { run }: RemotePageRequest,
   cluster: Cluster,
   linkTo: (node: NodeName) => Link | undefined,
 ): Promise<readonly ReadLine[]> => {

@@ -2,19 +2,19 @@
 
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { ReadingKind, ReadingRequest, ReadLine } from '../../model/reading.ts';
+import type { ReadLine, RemotePageKind, RemotePageRequest } from '../../model/remote-page.ts';
 import type { Link } from '../../observe/ssh/types.ts';
 import { readDifferences } from './differences.ts';
 import { readOutput } from './output.ts';
 import { readUnitFile } from './unit-file.ts';
 
 type Reader = (
-  request: ReadingRequest,
+  request: RemotePageRequest,
   cluster: Cluster,
   link: (node: NodeName) => Link | undefined,
 ) => Promise<readonly ReadLine[]>;
 
-const READERS: Readonly<Record<ReadingKind, Reader>> = {
+const READERS: Readonly<Record<RemotePageKind, Reader>> = {
   differences: readDifferences,
   'unit-file': readUnitFile,
   output: readOutput,

@@ -3,7 +3,7 @@
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesOf, isLinkUp } from '../../model/lookup.ts';
-import type { ReadingRequest, ReadLine } from '../../model/reading.ts';
+import type { ReadLine, RemotePageRequest } from '../../model/remote-page.ts';
 import { allNodes, listNodes } from '../../model/text/name-lists.ts';
 import { lowPriority } from '../../observe/ssh/low-priority.ts';
 import type { Link } from '../../observe/ssh/types.ts';
@@ -18,7 +18,7 @@ const where = (some: readonly { readonly node: NodeName }[]): string =>
   listNodes(some.map(({ node }) => node));
 
 export const readUnitFile = async (
-  request: ReadingRequest,
+  request: RemotePageRequest,
   cluster: Cluster,
   linkTo: (node: NodeName) => Link | undefined,
 ): Promise<readonly ReadLine[]> => {

@@ -11,7 +11,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { isSure } from '../../model/topology/check-schedule.ts';
+import { hasEnoughResults } from '../../model/topology/check-schedule.ts';
 import type { AppState } from '../../state/state.ts';
 import { askToGoOn, canAsk } from '../ask.ts';
 import { type CommandContext, exitCode } from '../command.ts';
@@ -48,7 +48,7 @@ const missingText = ({ facts, inventory, options }: AppState): string => {
         ssh !== undefined && !facts.units.has(name) && sshFailureOf(facts.links.get(name)) === undefined,
     )
     .map(({ name }) => name);
-  const open = [...facts.checks.values()].filter((known) => !isSure(known, options));
+  const open = [...facts.checks.values()].filter((known) => !hasEnoughResults(known, options));
   const named = withoutData.length > NAMED ? plural(withoutData.length, 'node') : sentenceList(withoutData);
   return sentenceList([
     ...(withoutData.length === 0 ? [] : [`the systemd of ${named}`]),

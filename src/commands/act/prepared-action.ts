@@ -1,6 +1,6 @@
 /** Prepares one action, or one verb over several targets, in a common shape that can be shown and run. */
 
-import { besideSentence, riskWords } from '../../act/plan/risk.ts';
+import { foreignActionsSentence, riskWords } from '../../act/plan/risk.ts';
 import { rolloutTitle } from '../../act/plan/rollout-text.ts';
 import type { Runner } from '../../act/run/run.ts';
 import type { App } from '../../app/app.ts';
@@ -89,7 +89,7 @@ export const preparedSingle = (app: App, verb: Verb, target: ActionTarget): Prep
     entries: entriesOf({ kind: 'confirm', plan, typed: '' }, app.store.getState(), 'full', COLUMNS),
     fields: planFields(plan),
     refusals: plan.refusals,
-    beside: besideSentence(plan.beside ?? [], plan.risk, app.store.getState().cluster.atMs),
+    beside: foreignActionsSentence(plan.beside ?? [], plan.risk, app.store.getState().cluster.atMs),
     typed: plan.typed,
     risk: plan.risk === undefined ? '' : riskWords(plan.risk).sentence,
     run: async (reason) => {
@@ -148,7 +148,7 @@ export const preparedRollout = (app: App, request: RolloutRequest): PreparedActi
     entries: rolloutEntries({ plan }, app.store.getState(), 'full', COLUMNS),
     fields: rolloutFields(plan),
     refusals: plan.refusals,
-    beside: besideSentence(beside, risk, app.store.getState().cluster.atMs),
+    beside: foreignActionsSentence(beside, risk, app.store.getState().cluster.atMs),
     typed: plan.typed,
     risk: risk === undefined ? '' : riskWords(risk).sentence,
     run: async (reason) => {

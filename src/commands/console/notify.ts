@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import type { App } from '../../app/app.ts';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
 import type { Config } from '../../config/types.ts';
-import { type Alert, NOTHING_TOLD, nextAlert } from '../../diagnose/headline/alert.ts';
+import { type Alert, NO_ALERTS, nextAlert } from '../../diagnose/headline/alert.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { CommandContext } from '../command.ts';
 
@@ -50,7 +50,7 @@ const runCommand = async (
 
 /** Returns the function that ends it. */
 export const notifyOn = ({ store, config }: App, { env, stdout, stopped }: CommandContext): (() => void) => {
-  let told = NOTHING_TOLD;
+  let told = NO_ALERTS;
   return store.subscribe(({ cluster, inventory }, before) => {
     if (cluster === before.cluster) return;
     const next = nextAlert(told, cluster);

@@ -4,7 +4,7 @@ import type { DraftService } from '../../config/discovery/draft.ts';
 import type { DiscoveryResult } from '../../config/discovery/write-files.ts';
 import type { Config } from '../../config/types.ts';
 import { sentenceList } from '../../model/text/durations.ts';
-import { dependenciesOf, isMinor, portsOf, stepByName } from '../../model/topology/graph.ts';
+import { dependenciesOf, isSystemOrJob, portsOf, stepByName } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import { fits, hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
@@ -69,7 +69,7 @@ export const differences = (
     return services.length === 0 ? [added(found)] : services.flatMap((service) => changesOf(service, found));
   });
   const missing = topology.services.filter(
-    (service) => !isMinor(service) && !draft.services.some((found) => isOf(service, found)),
+    (service) => !isSystemOrJob(service) && !draft.services.some((found) => isOf(service, found)),
   );
   return [...changes, ...missing.map(({ name, unit }) => `gone: ${name} (${unit}) runs on no node`)];
 };

@@ -1,7 +1,7 @@
 /** Reads from the nodes' journals what happened while nobody recorded, and what people did there with sudo. */
 import PQueue from 'p-queue';
 import type { AuditEntry } from '../../act/audit/model.ts';
-import { actsByHand } from '../../act/audit/recent.ts';
+import { manualActs } from '../../act/audit/recent.ts';
 import { askJournal } from '../../app/journals.ts';
 import type { Config } from '../../config/types.ts';
 import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
@@ -119,7 +119,7 @@ export const withActsByHand = async (
   const nodes = told.flatMap(({ incident, acts }) => nodesToAsk(incident.causes, acts));
   const fromMs = Math.min(...told.map(({ incident }) => troubledIn(incident).fromMs)) - AROUND_MS;
   const logged = await readSudoLogs(config, nodes, fromMs, context);
-  const byHand = asActs(actsByHand(logged, audit), (node) => topologyAt(config, node));
+  const byHand = asActs(manualActs(logged, audit), (node) => topologyAt(config, node));
   return told.map((one) => {
     const own = byHand.filter(({ atMs }) => isWithin(atMs, troubledIn(one.incident)));
     return { ...one, acts: [...one.acts, ...own].toSorted((a, b) => a.atMs - b.atMs) };

@@ -15,7 +15,7 @@ import type {
   QuorumState,
   ServiceState,
 } from '../../model/cluster.ts';
-import { wayOf } from '../../model/lookup.ts';
+import { checkRouteOf } from '../../model/lookup.ts';
 import { activeMaintenance } from '../../model/maintenance.ts';
 import type { Maintenance } from '../../model/maintenance-schema.ts';
 import type { UnitFacts } from '../../model/observation.ts';
@@ -133,7 +133,7 @@ const nodeJson = (node: NodeState, { facts }: Cluster) => {
         'failedUnits',
       ),
     },
-    via: wayOf(node.name, facts),
+    via: checkRouteOf(node.name, facts),
   };
 };
 

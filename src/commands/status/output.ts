@@ -3,7 +3,7 @@
 import { plannedSteps } from '../../act/plan/steps.ts';
 import { longestEvidence } from '../../diagnose/causes/engine/evidence.ts';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
-import { questionsAbout } from '../../diagnose/clues/questions.ts';
+import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
 import { driftLine, findDrift } from '../../diagnose/drift.ts';
 import { unitDiagnosticsOf } from '../../diagnose/health/findings.ts';
 import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
@@ -18,7 +18,7 @@ import {
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { RootCause } from '../../model/cause.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
-import { instancesAmong, isStandby, wayOf } from '../../model/lookup.ts';
+import { checkRouteOf, instancesAmong, isStandby } from '../../model/lookup.ts';
 import { workLines } from '../../model/maintenance.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
@@ -77,7 +77,7 @@ const askedLines = (cluster: Cluster, { subjects, explains }: RootCause): readon
   const asked =
     instance === undefined || !unitDiagnosticsOf(instance, cluster)?.sockets
       ? []
-      : questionsAbout(instance, cluster);
+      : diagnosticsRows(instance, cluster);
   const rows = asked.map(([question, answer]) => [`      ${question}`, answer]);
   return rows.length === 0 ? [] : [`    asked about ${instance?.id}`, ...alignColumns(rows)];
 };
@@ -174,7 +174,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
         : [],
   );
   const carried = inventory.nodes.filter(
-    ({ name, via }) => via === undefined && wayOf(name, facts) === 'ssh',
+    ({ name, via }) => via === undefined && checkRouteOf(name, facts) === 'ssh',
   );
   const { relations } = facts;
   const drift = findDrift({ topology, inventory, relations }).map((one) => `  ${driftLine(one)}`);

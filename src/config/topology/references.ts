@@ -4,7 +4,7 @@ import type { BodyField } from '../../model/checks/check-kind.ts';
 import { comparedWith, fieldsOf } from '../../model/checks/kinds.ts';
 import {
   fits,
-  hasSeveral,
+  hasSeveralUnits,
   hasUnit,
   isPattern,
   isUserUnit,
@@ -284,7 +284,7 @@ const checkCycles = (topology: Topology, report: Report): void => {
   // systemd breaks by dropping a job.
   const others = (of: Unit, names: readonly UnitName[]): UnitName[] =>
     // The units of one service may need each other.
-    names.filter((name) => !hasSeveral(of) || !hasUnit(of, name)).map(ownerOf);
+    names.filter((name) => !hasSeveralUnits(of) || !hasUnit(of, name)).map(ownerOf);
   const edges = (namesOf: (unit: Unit) => readonly UnitName[]): Map<UnitName, UnitName[]> => {
     const found = new Map<UnitName, UnitName[]>();
     for (const { unit } of all)

@@ -8,10 +8,10 @@ import type { TlsFailure } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { certificateKey } from '../facts/answer.ts';
-import { byHand } from '../next-steps/proposal.ts';
+import { manualStep } from '../next-steps/proposal.ts';
 import { draftInstances } from './parts/instances.ts';
 import { type CauseRule, RANK } from './parts/rule.ts';
-import { carryOn, instancesHeadline, placeText } from './parts/sentences.ts';
+import { instancesHeadline, otherNodesText, placeText } from './parts/sentences.ts';
 
 type CertificateDetails = {
   /** How many certificates are concerned. */
@@ -110,7 +110,7 @@ export const certificate: CauseRule<CertificateDetails> = {
     return {
       rank: isDecisive ? RANK.doubtful : RANK.partlyDown,
       sentence: [`${what}: ${count} there cannot be trusted.`, `${what}.`],
-      users: carryOn(cluster),
+      users: otherNodesText(cluster),
     };
   },
 
@@ -120,6 +120,6 @@ export const certificate: CauseRule<CertificateDetails> = {
     const verb = failureIn(cause) === 'tls-expired' ? 'renew' : 'replace';
     const what = cause.details.certificates === 1 ? 'certificate' : 'certificates';
     const whose = own.length === 0 ? listNodes(cause.nodes) : cause.where;
-    return [byHand(cause, cluster, `${verb} the ${what} of ${whose}`, [...own, ...explained])];
+    return [manualStep(cause, cluster, `${verb} the ${what} of ${whose}`, [...own, ...explained])];
   },
 };

@@ -5,8 +5,8 @@ import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instancesAmong } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { isOpenAt, onlyComplains, unitDiagnosticsOf, unreachedBy } from '../health/findings.ts';
-import { byHand, tryRestart } from '../next-steps/proposal.ts';
+import { isOpenAt, mayLackPartner, unitDiagnosticsOf, unreachedBy } from '../health/findings.ts';
+import { manualStep, tryRestart } from '../next-steps/proposal.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseDraft, type CauseRule, oncePerCluster, RANK, ruleRoot } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
@@ -119,7 +119,7 @@ export const cut: CauseRule = {
     },
     unexplained: (instance, cluster) => {
       const found = cutsIn(cluster).find((one) => waitsOn(one, instance.node));
-      return found && onlyComplains(instance) ? cutRoot(found) : undefined;
+      return found && mayLackPartner(instance) ? cutRoot(found) : undefined;
     },
   },
 
@@ -145,7 +145,7 @@ export const cut: CauseRule = {
     const subjects = instancesAmong(cluster, cause.subjects);
     const explained = cause.explains.flatMap((id) => cluster.instances.get(id) ?? []);
     return [
-      byHand(cause, cluster, `check firewall and routes ${ends}`, [...explained, ...subjects]),
+      manualStep(cause, cluster, `check firewall and routes ${ends}`, [...explained, ...subjects]),
       // A server that hangs with a full queue looks the same, until its node has been asked.
       ...tryRestart(
         cause,
@@ -169,7 +169,7 @@ export const slowLink: CauseRule = {
 
   claims: {
     unexplained: (instance, cluster) =>
-      slowFault(instance.node, cluster) && onlyComplains(instance) ? slowRoot(instance.node) : undefined,
+      slowFault(instance.node, cluster) && mayLackPartner(instance) ? slowRoot(instance.node) : undefined,
   },
 
   find: (cluster) =>
@@ -199,7 +199,7 @@ export const slowLink: CauseRule = {
   }),
 
   steps: (cause, cluster) => [
-    byHand(
+    manualStep(
       cause,
       cluster,
       `measure the link to ${listNodes(cause.nodes)}: ping, mtr`,

@@ -9,7 +9,7 @@ import { hardClosure } from '../../model/topology/graph.ts';
 import { exitedWithError, isUp } from '../../model/unit.ts';
 import { takesNoWrites } from '../health/host-faults.ts';
 import { diskObstacle } from '../next-steps/obstacles.ts';
-import { byHand } from '../next-steps/proposal.ts';
+import { manualStep } from '../next-steps/proposal.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseDraft, type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
 import { instancesHeadline, placeText } from './parts/sentences.ts';
@@ -101,6 +101,6 @@ export const disk: CauseRule = {
   steps: (cause, cluster) => {
     const explained = cause.explains.flatMap((id) => cluster.instances.get(id) ?? []);
     const words = `${diskObstacle(cause.reason)?.first}: ${listNodes(cause.nodes)}`;
-    return [byHand(cause, cluster, words, [...instancesAmong(cluster, cause.subjects), ...explained])];
+    return [manualStep(cause, cluster, words, [...instancesAmong(cluster, cause.subjects), ...explained])];
   },
 };

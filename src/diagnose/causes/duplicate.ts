@@ -3,7 +3,7 @@
 import { instancesAmong } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
-import { byHand } from '../next-steps/proposal.ts';
+import { manualStep } from '../next-steps/proposal.ts';
 import { type CauseRule, RANK } from './parts/rule.ts';
 
 export const duplicate: CauseRule = {
@@ -16,7 +16,7 @@ export const duplicate: CauseRule = {
   }),
   // Only a person can tell which copy has the right data.
   steps: (cause, cluster) => [
-    byHand(
+    manualStep(
       cause,
       cluster,
       `stop the copy of ${sentenceList(cause.services)} that should not run`,

@@ -7,7 +7,7 @@ import { instanceAt, isSymptomStep, subjectStep, unitOn } from '../../model/look
 import { onNodes } from '../../model/text/name-lists.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseRule, RANK, type Root, rootAt } from './parts/rule.ts';
-import { membersGoOn, placedService, stillHealthy } from './parts/sentences.ts';
+import { memberLossText, noImpactText, placedService } from './parts/sentences.ts';
 import { dateChange, earliestBeforeStart, earliestSince, pollBefore, stoppedAt } from './parts/timing.ts';
 import { readFailedLogs, rerunFailed } from './unit-down.ts';
 
@@ -79,7 +79,7 @@ export const failedStep: CauseRule = {
       return {
         rank: RANK.unmet,
         sentence: [`${lacks}: ${step.name} ${onceText(step)}.`, `${failure}.`],
-        users: membersGoOn(service, cluster),
+        users: memberLossText(service, cluster),
       };
     }
     const [held] = heldBy(cluster, node, step);
@@ -87,7 +87,7 @@ export const failedStep: CauseRule = {
     return {
       rank: RANK.warning,
       sentence: [...(effect === undefined ? [] : [`${failure}, ${effect}.`]), `${failure}.`],
-      users: stillHealthy(service, cluster),
+      users: noImpactText(service, cluster),
     };
   },
 

@@ -2,16 +2,16 @@
 
 import { instanceSubject } from '../../model/cause.ts';
 import { instancesAmong } from '../../model/lookup.ts';
-import type { Finding } from '../../model/reason.ts';
+import type { DiagnosticFinding } from '../../model/reason.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isActivating } from '../../model/unit.ts';
 import { findingOf } from '../health/findings.ts';
-import { byHand, firstOf, onUnit } from '../next-steps/proposal.ts';
+import { actionStep, firstAndOthers, manualStep } from '../next-steps/proposal.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseRule, instanceRoot } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 
-const remedyOf = (found: Finding, where: string, who: string): string => {
+const remedyOf = (found: DiagnosticFinding, where: string, who: string): string => {
   switch (found.kind) {
     case 'filtered':
       return `check the firewall of ${where} for port ${found.port}`;
@@ -30,7 +30,7 @@ const remedyOf = (found: Finding, where: string, who: string): string => {
   }
 };
 
-const ruleOf = (kind: Finding['kind']): CauseRule => ({
+const ruleOf = (kind: DiagnosticFinding['kind']): CauseRule => ({
   kind,
   fault: (instance, cluster) => {
     const reason = findingOf(instance, cluster);
@@ -47,15 +47,15 @@ const ruleOf = (kind: Finding['kind']): CauseRule => ({
     const instances = instancesAmong(cluster, cause.subjects);
     const found = instances[0] && findingOf(instances[0], cluster);
     if (found === undefined) return [];
-    const mend = byHand(
+    const mend = manualStep(
       cause,
       cluster,
-      remedyOf(found, listNodes(cause.nodes), firstOf(instances)),
+      remedyOf(found, listNodes(cause.nodes), firstAndOthers(instances)),
       instances,
     );
     // systemd may have given up.
     const reruns = (kind === 'port-held' ? instances : []).flatMap((one) =>
-      isActivating(one.unit) ? [] : (onUnit(cause, cluster, 'rerun', instanceSubject(one)) ?? []),
+      isActivating(one.unit) ? [] : (actionStep(cause, cluster, 'rerun', instanceSubject(one)) ?? []),
     );
     return reruns.length === 0 ? [mend] : [{ ...mend, place: mend.place - 0.01, brings: [] }, ...reruns];
   },

@@ -7,10 +7,10 @@ import type { ServiceName } from '../../model/topology.ts';
 import { isVoting } from '../../model/votes.ts';
 import { concurrentLeadersOf, splitIn } from '../health/split.ts';
 import { CUT_FIRST, findCut, LONE_LEADER, loneLeader } from '../next-steps/alternatives.ts';
-import { byHand, tryRestart } from '../next-steps/proposal.ts';
+import { manualStep, tryRestart } from '../next-steps/proposal.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseHeadline, type CauseRule, oncePerCluster, RANK, type Root } from './parts/rule.ts';
-import { inForce, placedService } from './parts/sentences.ts';
+import { placedService, remainingServiceText } from './parts/sentences.ts';
 import { checkBefore } from './parts/timing.ts';
 
 const groupHeadline = (
@@ -22,7 +22,7 @@ const groupHeadline = (
     service && {
       rank: RANK.degraded,
       sentence: `${service.title} is degraded: ${reasonText(service.reason)}.`,
-      users: inForce(service, cluster),
+      users: remainingServiceText(service, cluster),
     }
   );
 };
@@ -100,7 +100,7 @@ export const split: CauseRule = {
     const leaders = nodes.flatMap((node) => instanceAt(cluster, { service, node }) ?? []);
     const lone = loneLeader(service, cluster);
     return [
-      { ...byHand({ ...cause, nodes }, cluster, findCut(nodes), leaders), why: CUT_FIRST },
+      { ...manualStep({ ...cause, nodes }, cluster, findCut(nodes), leaders), why: CUT_FIRST },
       ...tryRestart(cause, cluster, lone ? [lone] : []).map((one) => ({
         ...one,
         why: LONE_LEADER,

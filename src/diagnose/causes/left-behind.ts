@@ -12,7 +12,7 @@ import { onNodes } from '../../model/text/name-lists.ts';
 import type { Service, ServiceName, Step, UnitName } from '../../model/topology.ts';
 import { isIdle } from '../../model/unit.ts';
 import { type CauseRule, oncePerCluster, RANK, ruleRoot } from './parts/rule.ts';
-import { inForce, placedService, stillHealthy, withoutSuffix } from './parts/sentences.ts';
+import { noImpactText, placedService, remainingServiceText, withoutSuffix } from './parts/sentences.ts';
 import { earliestSince, pollBefore } from './parts/timing.ts';
 
 /** Everything that was left behind on one node. */
@@ -143,7 +143,10 @@ export const leftBehind: CauseRule = {
         `${who} not restarted${then}.`,
         `${who} not restarted.`,
       ],
-      users: harmless || service === undefined ? stillHealthy(service, cluster) : inForce(service, cluster),
+      users:
+        harmless || service === undefined
+          ? noImpactText(service, cluster)
+          : remainingServiceText(service, cluster),
     };
   },
 };

@@ -6,7 +6,7 @@
 import { nodeSubject } from '../../model/cause.ts';
 import { kindOf } from '../../model/checks/kinds.ts';
 import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
-import type { Lack } from '../../model/host.ts';
+import type { ScarceResource } from '../../model/host.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import { isOverdue } from '../../model/lookup.ts';
 import { formatAge, formatLatency, plural } from '../../model/text/durations.ts';
@@ -16,7 +16,7 @@ import { elapsedOnNode } from '../../model/unit.ts';
 import { isOverloaded } from '../health/host-faults.ts';
 import type { Proposal } from '../next-steps/proposal.ts';
 import { type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
-import { OTHERS_MAY_SEE, othersGoOn, placeFirst } from './parts/sentences.ts';
+import { capitalPlaceText, nodeLossText, OTHERS_MAY_SEE } from './parts/sentences.ts';
 import { nodeChange, unhealthySince } from './parts/timing.ts';
 
 type PathDetails = {
@@ -45,7 +45,7 @@ const hasNoCpu = (node: NodeName, { facts, atMs }: JudgedCluster): boolean =>
   isOverloaded(facts.hosts.get(node), atMs);
 
 /** What explains the silence of these nodes as well as a slow link would, if all of them lack it. */
-const commonLack = (nodes: readonly NodeName[], cluster: JudgedCluster): Lack | undefined => {
+const commonLack = (nodes: readonly NodeName[], cluster: JudgedCluster): ScarceResource | undefined => {
   if (nodes.every((node) => hasNoMemory(node, cluster))) return 'memory';
   return nodes.every((node) => hasNoMemory(node, cluster) || hasNoCpu(node, cluster)) ? 'cpu' : undefined;
 };
@@ -132,7 +132,7 @@ export const networkPath: CauseRule<PathDetails> = {
 
   headline: (cause, cluster, isDecisive) => {
     const { nodes, details } = cause;
-    const who = `${placeFirst(cause, cluster)} ${nodes.length === 1 ? 'answers' : 'answer'} ssh`;
+    const who = `${capitalPlaceText(cause, cluster)} ${nodes.length === 1 ? 'answers' : 'answer'} ssh`;
     const checks = `${nodes.length === 1 ? 'its' : 'their'} ${plural(details.overdue.checks, 'check')}`;
     return {
       rank: isDecisive ? RANK.doubtful : RANK.unreachable,
@@ -142,7 +142,7 @@ export const networkPath: CauseRule<PathDetails> = {
             `${who}, but none of ${checks} within ${formatLatency(details.overdue.withinMs)}.`,
             `${who}, but no check.`,
           ],
-      users: details.fault === undefined ? othersGoOn(cluster) : OTHERS_MAY_SEE,
+      users: details.fault === undefined ? nodeLossText(cluster) : OTHERS_MAY_SEE,
     };
   },
 

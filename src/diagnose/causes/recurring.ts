@@ -1,7 +1,7 @@
 /** A fault that comes again and again, between two of its episodes. `engine/series.ts` finds it. */
 
 import { instancesAmong } from '../../model/lookup.ts';
-import { byHand, readLog } from '../next-steps/proposal.ts';
+import { manualStep, readLog } from '../next-steps/proposal.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { type CauseRule, RANK } from './parts/rule.ts';
 
@@ -19,6 +19,6 @@ export const recurring: CauseRule = {
   steps: (cause, cluster) => {
     const instances = instancesAmong(cluster, cause.subjects);
     const words = instances.length > 0 ? readLog(instances) : `look for what comes and goes: ${cause.where}`;
-    return [byHand(cause, cluster, words, [])];
+    return [manualStep(cause, cluster, words, [])];
   },
 };

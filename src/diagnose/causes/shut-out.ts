@@ -2,7 +2,7 @@
 
 import { instancesAmong } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
-import { byHand } from '../next-steps/proposal.ts';
+import { manualStep } from '../next-steps/proposal.ts';
 import type { CauseRule } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 
@@ -25,6 +25,6 @@ export const shutOut: CauseRule = {
     // A server at its limit would not take the connection from its own node either.
     const isLocal = cause.reason?.kind === 'shut-out' && cause.reason.failure === 'only-local';
     const other = isLocal ? 'the address on which it listens' : "the server's limit of files or connections";
-    return [byHand(cause, cluster, `${firewall}, and ${other}`, instances)];
+    return [manualStep(cause, cluster, `${firewall}, and ${other}`, instances)];
   },
 };

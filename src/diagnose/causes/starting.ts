@@ -1,7 +1,7 @@
 /** Causes where a service is still starting. Neither is a headline: `headline/starting-up.ts` tells the progress. */
 
 import { instancesAmong } from '../../model/lookup.ts';
-import { byHand, readLog } from '../next-steps/proposal.ts';
+import { manualStep, readLog } from '../next-steps/proposal.ts';
 import type { CauseRule } from './parts/rule.ts';
 
 /** Its start takes much longer than it should. */
@@ -13,7 +13,7 @@ export const late: CauseRule = {
   headline: () => undefined,
   steps: (cause, cluster) => {
     const instances = instancesAmong(cluster, cause.subjects);
-    return [byHand(cause, cluster, readLog(instances), instances)];
+    return [manualStep(cause, cluster, readLog(instances), instances)];
   },
 };
 

@@ -2,7 +2,7 @@
 
 import { instanceSubject } from '../../model/cause.ts';
 import { instancesAmong } from '../../model/lookup.ts';
-import { onUnit } from '../next-steps/proposal.ts';
+import { actionStep } from '../next-steps/proposal.ts';
 import type { CauseRule } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 
@@ -17,6 +17,6 @@ export const stuckProcess: CauseRule = {
   steps: (cause, cluster) =>
     instancesAmong(cluster, cause.subjects).flatMap((instance) => {
       const verb = instance.unit?.isFrozen || instance.unit?.isSuspended ? 'thaw' : 'restart';
-      return onUnit(cause, cluster, verb, instanceSubject(instance)) ?? [];
+      return actionStep(cause, cluster, verb, instanceSubject(instance)) ?? [];
     }),
 };

@@ -3,20 +3,20 @@
 import { instanceSubject, nodeSubject, type RootCause } from '../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { isLinkUp, sshFailureOf } from '../../model/lookup.ts';
-import type { EndFault, ReasonOf } from '../../model/reason.ts';
+import type { OurSideFault, ReasonOf } from '../../model/reason.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { dependentsOf, isHard } from '../../model/topology/graph.ts';
-import { END_FAULTS, endFaultOf } from '../reasons/our-side.ts';
+import { OUR_SIDE_FAULTS, ourSideFaultOf } from '../reasons/our-side.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
 import { OTHERS_MAY_SEE, placedService } from './parts/sentences.ts';
 import { earliestSince, instanceChange } from './parts/timing.ts';
 
-const faultRoot = (fault: EndFault): Root => ruleRoot('this-end', fault);
+const faultRoot = (fault: OurSideFault): Root => ruleRoot('this-end', fault);
 
 /** The checks hang because ssh does, so its server is named and not theirs. */
-const isSshdSilent = (fault: EndFault, nodes: readonly string[], { facts }: JudgedCluster): boolean =>
+const isSshdSilent = (fault: OurSideFault, nodes: readonly string[], { facts }: JudgedCluster): boolean =>
   fault === 'ssh' &&
   nodes.every((node) => {
     const failure = sshFailureOf(facts.links.get(node));
@@ -30,7 +30,7 @@ const NO_SSHD = {
 } as const;
 
 const faultReason = (
-  fault: EndFault,
+  fault: OurSideFault,
   instances: readonly InstanceState[],
   { facts }: JudgedCluster,
 ): ReasonOf<'end-fault'> => {
@@ -60,12 +60,12 @@ const witnessText = ({ services: [name = '', ...others] }: RootCause, cluster: J
   return `${sentenceList([...titles])}, ${which} healthy: no known outage.`;
 };
 
-export const thisEnd: CauseRule<{ readonly fault: EndFault }> = {
+export const thisEnd: CauseRule<{ readonly fault: OurSideFault }> = {
   kind: 'this-end',
 
   claims: {
     instance: ({ reason }) => {
-      const fault = endFaultOf(reason);
+      const fault = ourSideFaultOf(reason);
       return fault && faultRoot(fault);
     },
   },
@@ -73,7 +73,7 @@ export const thisEnd: CauseRule<{ readonly fault: EndFault }> = {
   // One cause for each kind of fault on our side.
   find: (cluster, { rootOf }) => {
     const unknown = [...cluster.instances.values()].filter(({ verdict }) => verdict === 'unknown');
-    return [...Map.groupBy(unknown, ({ reason }) => endFaultOf(reason))].flatMap(([fault, all]) => {
+    return [...Map.groupBy(unknown, ({ reason }) => ourSideFaultOf(reason))].flatMap(([fault, all]) => {
       if (fault === undefined) return [];
       const root = faultRoot(fault);
       // A rule before this one may have claimed some.
@@ -100,7 +100,7 @@ export const thisEnd: CauseRule<{ readonly fault: EndFault }> = {
     const { nodes, subjects, explains, services, reason, details } = cause;
     const { hosts = [], ports = [], because } = reason?.kind === 'end-fault' ? reason : {};
     const count = services.length === 1 ? subjects.length : explains.length;
-    const sentences = END_FAULTS[details.fault].sentences({
+    const sentences = OUR_SIDE_FAULTS[details.fault].sentences({
       hosts,
       ports,
       said: reasonText(because),
@@ -113,12 +113,12 @@ export const thisEnd: CauseRule<{ readonly fault: EndFault }> = {
 
   // A single step, however many services cannot be checked. It changes nothing on a node.
   steps: ({ id, nodes, services, details: { fault } }, cluster) => {
-    const unchecked = [...cluster.instances.values()].filter((one) => endFaultOf(one.reason) === fault);
+    const unchecked = [...cluster.instances.values()].filter((one) => ourSideFaultOf(one.reason) === fault);
     const [check] = unchecked.flatMap(({ checks }) =>
       checks.flatMap((one) => cluster.facts.checks.get(one.id) ?? []),
     );
     const where = onNodes(nodes, cluster.nodes.size);
-    const [words, why] = END_FAULTS[fault].remedy({
+    const [words, why] = OUR_SIDE_FAULTS[fault].remedy({
       where,
       whose: services.length === 1 ? (services[0] ?? '') : where,
       host: check?.target.host ?? '',

@@ -3,10 +3,16 @@
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import { instanceSubject, type RootCause } from '../../model/cause.ts';
 import type { Cluster, InstanceState, JudgedCluster } from '../../model/cluster.ts';
-import { instancesAmong, isMute } from '../../model/lookup.ts';
+import { instancesAmong, isSystemdSilent } from '../../model/lookup.ts';
 import { namedFault } from '../facts/answer.ts';
 import { withObstacles } from '../next-steps/obstacles.ts';
-import { byHand, byHandOn, firstOf, type Proposal, tryRestart } from '../next-steps/proposal.ts';
+import {
+  firstAndOthers,
+  manualStep,
+  manualStepOn,
+  type Proposal,
+  tryRestart,
+} from '../next-steps/proposal.ts';
 import { readRunningLogs, unanimous } from './parts/instances.ts';
 import type { CauseRule } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
@@ -20,7 +26,7 @@ const remedySteps = (
   [...Map.groupBy(all, ({ reason }) => namedFault(reason)?.remedy)].flatMap(([remedy, instances]) => {
     if (remedy === undefined) return withObstacles(cluster, tryRestart(cause, cluster, instances));
     const nodes = instances.map(({ node }) => node);
-    return byHand({ ...cause, nodes }, cluster, `${remedy}: ${firstOf(instances)}`, instances);
+    return manualStep({ ...cause, nodes }, cluster, `${remedy}: ${firstAndOthers(instances)}`, instances);
   });
 
 const restartSteps = (cause: RootCause, cluster: Cluster): readonly Proposal[] => {
@@ -29,7 +35,7 @@ const restartSteps = (cause: RootCause, cluster: Cluster): readonly Proposal[] =
   // Only its log tells whether a job hangs or has much to do.
   return instances
     .map(instanceSubject)
-    .map((job) => byHandOn(cause, cluster, job, `stop ${targetPhrase(job)} if its log says nothing new`));
+    .map((job) => manualStepOn(cause, cluster, job, `stop ${targetPhrase(job)} if its log says nothing new`));
 };
 
 export const slow: CauseRule = {
@@ -44,7 +50,7 @@ export const slow: CauseRule = {
 /** In rescue mode systemd has stopped everything, itself included: each service only refuses its connections. */
 const muteSystemd = ({ node }: InstanceState, { nodes }: JudgedCluster): string | undefined => {
   const link = nodes.get(node)?.link;
-  return link?.state === 'failed' && isMute(link) ? link.failure.detail : undefined;
+  return link?.state === 'failed' && isSystemdSilent(link) ? link.failure.detail : undefined;
 };
 
 export const unhealthy: CauseRule = {

@@ -11,7 +11,7 @@ import { errorLine, gaveUp } from '../logs/error-line.ts';
 import { knownLine } from '../logs/known-errors.ts';
 import { newLinesOn } from '../logs/new-lines.ts';
 import { knownFailure, missingUnit, withObstacles } from '../next-steps/obstacles.ts';
-import { byHandOn, onUnit, type Proposal } from '../next-steps/proposal.ts';
+import { actionStep, manualStepOn, type Proposal } from '../next-steps/proposal.ts';
 import { commonLine, unanimous } from './parts/instances.ts';
 import type { CauseDraft, CauseRule } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
@@ -27,7 +27,7 @@ const meetCondition = (cause: RootCause, cluster: Cluster, subject: Subject): Pr
   const unmet = unit && unmetNow(unit, cluster.facts.conditions.get(subject.node));
   return unmet === undefined
     ? undefined
-    : byHandOn(cause, cluster, subject, `${targetPhrase(subject)}: meet ${unmet}`);
+    : manualStepOn(cause, cluster, subject, `${targetPhrase(subject)}: meet ${unmet}`);
 };
 
 /** A start of a stopped service or of what triggers it, unless systemd would skip it. */
@@ -36,8 +36,8 @@ const startAlone = (cause: RootCause, cluster: Cluster, subject: Subject): Propo
   const unit = subjectUnit(cluster, subject);
   const [trigger] = unit?.triggers ?? [];
   if (trigger !== undefined)
-    return byHandOn(cause, cluster, subject, `start ${trigger.unit} on ${subject.node}`);
-  const restart = onUnit(cause, cluster, 'restart', subject);
+    return manualStepOn(cause, cluster, subject, `start ${trigger.unit} on ${subject.node}`);
+  const restart = actionStep(cause, cluster, 'restart', subject);
   const by = unit && skippedBy(unit);
   return restart && by
     ? { ...restart, why: `its ${SKIP_SETTING[by]} was not met; systemd checks it again at each start` }
@@ -46,7 +46,7 @@ const startAlone = (cause: RootCause, cluster: Cluster, subject: Subject): Propo
 
 /** Somebody may have mended the file, and systemd still has the old one. */
 const readChangedFile = (cause: RootCause, cluster: Cluster, subject: Subject): Proposal | undefined => {
-  const step = onUnit(cause, cluster, 'daemon-reload', subject);
+  const step = actionStep(cause, cluster, 'daemon-reload', subject);
   return step && { ...step, why: 'its unit file has changed on disk' };
 };
 
@@ -55,7 +55,8 @@ export const rerunFailed = (cause: RootCause, cluster: Cluster): readonly Propos
   withObstacles(
     cluster,
     cause.subjects.flatMap(
-      (subject) => meetCondition(cause, cluster, subject) ?? onUnit(cause, cluster, 'rerun', subject) ?? [],
+      (subject) =>
+        meetCondition(cause, cluster, subject) ?? actionStep(cause, cluster, 'rerun', subject) ?? [],
     ),
   );
 
@@ -94,7 +95,7 @@ export const noUnit: CauseRule = {
       const unit = instanceAt(cluster, subject)?.unit;
       if (unit?.needsReload) return readChangedFile(cause, cluster, subject) ?? [];
       const remedy = (unit && loadFault(unit)?.remedy) ?? 'fix it';
-      return [byHandOn(cause, cluster, subject, `unit of ${targetPhrase(subject)}: ${remedy}`)];
+      return [manualStepOn(cause, cluster, subject, `unit of ${targetPhrase(subject)}: ${remedy}`)];
     }),
 };
 

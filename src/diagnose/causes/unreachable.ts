@@ -7,9 +7,9 @@ import { instanceAt, isOutOfReach, nodeByName } from '../../model/lookup.ts';
 import type { Reason } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNodes, onNodes } from '../../model/text/name-lists.ts';
-import { byHand } from '../next-steps/proposal.ts';
+import { manualStep } from '../next-steps/proposal.ts';
 import { type CauseDraft, type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
-import { OTHERS_MAY_SEE, othersGoOn, placeFirst, tightestQuorum } from './parts/sentences.ts';
+import { capitalPlaceText, nodeLossText, OTHERS_MAY_SEE, tightestQuorum } from './parts/sentences.ts';
 import { earliestSince, nodeChange } from './parts/timing.ts';
 
 const nodeRoot = (node: NodeName): Root => ruleRoot('node', node);
@@ -82,7 +82,7 @@ export const unreachable: CauseRule = {
     const hidden = [...cluster.instances.values()].filter((one) => isOutOfReach(cluster, one.node)).length;
     const tightest = tightestQuorum(cluster);
     const holds = tightest === undefined ? '' : ` Quorum holds, ${tightest.votes} of ${tightest.expected}.`;
-    const gone = `${placeFirst(cause, cluster)} ${areUnreachable(cause)}`;
+    const gone = `${capitalPlaceText(cause, cluster)} ${areUnreachable(cause)}`;
     // It was gone before its services could be found, and it may have been the only one to run some.
     if (hidden === 0 && cluster.topology.isFound)
       return {
@@ -97,7 +97,7 @@ export const unreachable: CauseRule = {
         ...(hidden === 0 ? [] : [`${gone}: ${plural(hidden, 'instance')} unknown.${holds}`]),
         `${gone}.${holds}`,
       ],
-      users: othersGoOn(cluster),
+      users: nodeLossText(cluster),
     };
   },
 
@@ -106,7 +106,7 @@ export const unreachable: CauseRule = {
 
   steps: (cause, cluster) => {
     const hidden = cause.nodes.flatMap((node) => instancesOn(cluster, node));
-    return [byHand(cause, cluster, `check power and network of ${listNodes(cause.nodes)}`, hidden)];
+    return [manualStep(cause, cluster, `check power and network of ${listNodes(cause.nodes)}`, hidden)];
   },
 };
 
@@ -124,13 +124,13 @@ export const booting: CauseRule = {
   headline: (cause, cluster) => {
     const { nodes } = cause;
     const isAll = nodes.length === cluster.nodes.size;
-    const who = isAll && nodes.length > 1 ? `All ${nodes.length} nodes` : placeFirst(cause, cluster);
+    const who = isAll && nodes.length > 1 ? `All ${nodes.length} nodes` : capitalPlaceText(cause, cluster);
     const isStopping = nodes.every((node) => cluster.nodes.get(node)?.power === 'stopping');
     const sentence = isStopping
       ? `${who} ${nodes.length === 1 ? 'shuts' : 'shut'} down.`
       : [`${who} may be booting: no data from systemd yet.`, `${who} may be booting.`];
     return isAll
       ? { rank: RANK.allUnreachable, sentence, withoutData: true }
-      : { rank: RANK.unreachable, sentence, users: othersGoOn(cluster) };
+      : { rank: RANK.unreachable, sentence, users: nodeLossText(cluster) };
   },
 };

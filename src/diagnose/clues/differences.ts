@@ -5,7 +5,7 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isRunning } from '../../model/unit.ts';
-import { ABSENT, REPLACED, type Specimen, type Trait, traitsOf } from './traits.ts';
+import { ABSENT, REPLACED, type Trait, traitsOf, type UnitOnNode } from './traits.ts';
 
 /** The nodes of one side, as the subject of a sentence. */
 type Side = { readonly name: string; readonly count: number };
@@ -63,7 +63,7 @@ export const differencesOf = (
       ({ node, verdict, because, unit: facts }) =>
         verdict === 'ok' || (!cause.nodes.includes(node) && because === cause.id && isRunning(facts)),
     );
-    const specimen = (member: InstanceState): readonly Specimen[] => {
+    const specimen = (member: InstanceState): readonly UnitOnNode[] => {
       const { node } = member;
       const answer = cluster.facts.manifest.get(node);
       if (answer === undefined || answer.atMs < onsetMs) return [];
@@ -82,7 +82,7 @@ export const differencesOf = (
     const [odd, sound] = [failing.flatMap(specimen), working.flatMap(specimen)];
     if (odd.length === 0 || sound.length === 0) return [];
     const areAllCompared = odd.length + sound.length === members.length;
-    const sideOf = (some: readonly Specimen[]): Side => ({
+    const sideOf = (some: readonly UnitOnNode[]): Side => ({
       name: listNodes(some.map(({ node }) => node)),
       count: some.length,
     });

@@ -1,10 +1,10 @@
 /** Turns what a unit is made of into traits, which can be compared from node to node. Pure. */
 
 import type { NodeName } from '../../model/inventory.ts';
-import type { Part, UnitManifest } from '../../model/manifest.ts';
+import type { ManifestPart, UnitManifest } from '../../model/manifest.ts';
 
 /** One unit on one node. */
-export type Specimen = {
+export type UnitOnNode = {
   readonly node: NodeName;
   readonly manifest: UnitManifest;
   readonly kernel: string | undefined;
@@ -39,19 +39,19 @@ export type Trait = {
 };
 
 /** The same file may have the name of its node in its path, or a hash of Nix. */
-const keyOf = ({ role, path }: Part, node: NodeName): string =>
+const keyOf = ({ role, path }: ManifestPart, node: NodeName): string =>
   role === 'unit' || role === 'program'
     ? role
     : `${role} ${path.replace(/^\/nix\/store\/\w{32}-/u, '').replaceAll(node, '*')}`;
 
 /** "etcd" would not tell that /etc/default/etcd is meant. */
-const nameOf = ({ role, path }: Part): string => {
+const nameOf = ({ role, path }: ManifestPart): string => {
   const name = path.slice(path.lastIndexOf('/') + 1);
   if (role === 'program') return `the program ${name}`;
   return name.includes('.') ? name : path;
 };
 
-const fileTraits = (specimens: readonly Specimen[]): readonly Trait[] => {
+const fileTraits = (specimens: readonly UnitOnNode[]): readonly Trait[] => {
   const files = specimens.map(
     ({ manifest, node }) => new Map(manifest.parts.map((part) => [keyOf(part, node), part])),
   );
@@ -68,8 +68,8 @@ const fileTraits = (specimens: readonly Specimen[]): readonly Trait[] => {
   }));
 };
 
-export const traitsOf = (specimens: readonly Specimen[]): readonly Trait[] => {
-  const trait = (kind: Trait['kind'], read: (one: Specimen) => string | undefined): Trait => ({
+export const traitsOf = (specimens: readonly UnitOnNode[]): readonly Trait[] => {
+  const trait = (kind: Trait['kind'], read: (one: UnitOnNode) => string | undefined): Trait => ({
     kind,
     name: kind,
     values: specimens.map(read),

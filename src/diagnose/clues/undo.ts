@@ -4,7 +4,7 @@ import type { RootCause } from '../../model/cause.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instancesAmong } from '../../model/lookup.ts';
 import { ruleFor } from '../causes/rules.ts';
-import { byHand, firstOf, type Proposal } from '../next-steps/proposal.ts';
+import { firstAndOthers, manualStep, type Proposal } from '../next-steps/proposal.ts';
 import { undoText } from './changes.ts';
 import { differencesOf } from './differences.ts';
 
@@ -28,7 +28,7 @@ export const withUndo = (
     first.lastResort || first.isVague || ruleFor(cause).isPaused || cause.reason?.kind === 'other-port';
   const remedy = isGuess ? remedyOf(cause, cluster) : undefined;
   if (remedy === undefined) return steps;
-  const step = byHand(cause, cluster, `${remedy}: ${firstOf(instances)}`, instances);
+  const step = manualStep(cause, cluster, `${remedy}: ${firstAndOthers(instances)}`, instances);
   const place = Math.min(...steps.map((one) => one.place)) - 0.01;
   return [{ ...step, id: `undo ${step.id}`, place, brings: [] }, ...steps];
 };

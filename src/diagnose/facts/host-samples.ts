@@ -1,5 +1,5 @@
 /** Remembers what a host lacks, and what it has used in the last hour, in one small sample per minute. Pure. */
-import type { FileSystem, HostFacts, HostReadings, HostSample, Lack } from '../../model/host.ts';
+import type { FileSystem, HostFacts, HostHistory, HostSample, ScarceResource } from '../../model/host.ts';
 
 export const MINUTES_KEPT = 60;
 const MINUTE_MS = 60_000;
@@ -85,7 +85,7 @@ const BUSY_PERCENT = 90;
 const CLEARLY = 1.5;
 
 /** `by`: how far the limits are exceeded. */
-const LACKS: Readonly<Record<Lack, (host: HostFacts, by: number) => boolean>> = {
+const LACKS: Readonly<Record<ScarceResource, (host: HostFacts, by: number) => boolean>> = {
   memory: ({ memoryKib, pressure }, by) => {
     if (memoryKib === undefined) return false;
     const left = memoryKib.available / memoryKib.total / by;
@@ -95,10 +95,10 @@ const LACKS: Readonly<Record<Lack, (host: HostFacts, by: number) => boolean>> = 
   cpu: ({ pressure }, by) => (pressure?.cpu ?? 0) * by >= BUSY_PERCENT,
 };
 
-const lacksOf = (now: HostFacts, before: readonly Lack[] = []): readonly Lack[] =>
+const lacksOf = (now: HostFacts, before: readonly ScarceResource[] = []): readonly ScarceResource[] =>
   (['memory', 'cpu'] as const).filter((lack) => LACKS[lack](now, before.includes(lack) ? CLEARLY : 1));
 
-export const isFresh = ({ now }: Pick<HostReadings, 'now'>, nowMs: number): boolean =>
+export const isFresh = ({ now }: Pick<HostHistory, 'now'>, nowMs: number): boolean =>
   nowMs - now.atMs <= FRESH_MS;
 
 /** Undefined at the first answer, and after a reboot. */
@@ -108,7 +108,7 @@ const cpuBetween = ({ cpuTicks: before }: HostFacts, { cpuTicks: now }: HostFact
     : undefined;
 
 /** The readings after the next one. When the old one is too old, one from half that time takes its place. */
-export const withReading = (known: HostReadings | undefined, now: HostFacts): HostReadings => {
+export const withReading = (known: HostHistory | undefined, now: HostFacts): HostHistory => {
   const hour = withSample(known?.hour ?? [], now);
   const lacks = lacksOf(now, known && isFresh(known, now.atMs) ? known.lacks : []);
   const cpu = known && isFresh(known, now.atMs) ? cpuBetween(known.now, now) : undefined;

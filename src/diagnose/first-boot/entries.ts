@@ -7,7 +7,7 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatElapsed, formatTook, plural } from '../../model/text/durations.ts';
 import { isStep, stepByName } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
-import { hasSeveral, hasUnit } from '../../model/topology/service-units.ts';
+import { hasSeveralUnits, hasUnit } from '../../model/topology/service-units.ts';
 import {
   isActiveAtOnce,
   type Service,
@@ -44,16 +44,16 @@ type BootUnit = {
 };
 
 /** A boot entry before its dependencies are evaluated. */
-export type Reading = Omit<BootEntry, 'expected' | 'waitsFor'> & {
+export type RawBootEntry = Omit<BootEntry, 'expected' | 'waitsFor'> & {
   /** Units after it do not wait for its port. */
   readonly isActiveAtOnce: boolean;
   /** systemd has a job to start it. Without one, nothing starts it. */
   readonly isQueued: boolean;
 };
 
-export type NodeReading = {
+export type RawNodeBoot = {
   readonly over: boolean;
-  readonly readings: readonly Reading[];
+  readonly readings: readonly RawBootEntry[];
   /** When the first unit of the boot started, on the node's clock. */
   readonly begunMs: number | undefined;
 };
@@ -224,7 +224,7 @@ const readUnit = (
   of: Service | Step,
   unit: UnitFacts,
   context: BootContext,
-): Reading => {
+): RawBootEntry => {
   const { snapshot, over, begunMs, nowMs } = context;
   const startingMs = elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs);
   const state = stateOf(unit, of, startingMs, context);
@@ -253,7 +253,7 @@ const readUnit = (
   };
 };
 
-const unseen = ({ unit, name, inChain, of }: BootUnit): Reading => ({
+const unseen = ({ unit, name, inChain, of }: BootUnit): RawBootEntry => ({
   unit,
   name,
   inChain,
@@ -264,7 +264,7 @@ const unseen = ({ unit, name, inChain, of }: BootUnit): Reading => ({
   isQueued: true,
 });
 
-const target = (boot: BootUnit, isDone: boolean, atMs: number | undefined, words: string): Reading => ({
+const target = (boot: BootUnit, isDone: boolean, atMs: number | undefined, words: string): RawBootEntry => ({
   ...unseen(boot),
   state: isDone ? 'done' : 'waiting',
   beginMs: isDone ? atMs : undefined,
@@ -273,7 +273,7 @@ const target = (boot: BootUnit, isDone: boolean, atMs: number | undefined, words
 });
 
 /** The last entry, `ready`, is done when all others are done and systemd has nothing else to start. */
-const readReady = (boot: BootUnit, readings: readonly Reading[], over: boolean): Reading => {
+const readReady = (boot: BootUnit, readings: readonly RawBootEntry[], over: boolean): RawBootEntry => {
   const isAll = readings.every((reading) => reading.state === 'done');
   const ends = readings.flatMap((reading) => reading.endMs ?? reading.beginMs ?? []);
   const endMs = ends.length === 0 ? undefined : Math.max(...ends);
@@ -284,7 +284,7 @@ const readReady = (boot: BootUnit, readings: readonly Reading[], over: boolean):
  * Reads one node's snapshot. Timers' jobs, and steps that do not exist on the node, are left out; the state of targets
  * is derived from the units around them. Without a snapshot everything is unknown.
  */
-export const readNode = (cluster: Cluster, node: ClusterNode): NodeReading => {
+export const readNode = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
   const topology = topologyOn(cluster.topology, node);
   const snapshot = cluster.facts.units.get(node.name);
   const boots = bootUnits(topology, node);
@@ -304,7 +304,7 @@ export const readNode = (cluster: Cluster, node: ClusterNode): NodeReading => {
     },
   };
   const { ready } = topology.firstBoot;
-  const readings = boots.flatMap((boot): Reading[] => {
+  const readings = boots.flatMap((boot): RawBootEntry[] => {
     if (boot.unit === ready.unit) return [];
     // All units of the boot are ordered after the targets at the start of the chain.
     if (boot.of === undefined) {
@@ -312,7 +312,7 @@ export const readNode = (cluster: Cluster, node: ClusterNode): NodeReading => {
       return [target(boot, isReached, begunMs === undefined ? undefined : 0, 'waits for the network')];
     }
     // Of several units, the one that tells how the whole is.
-    const unit = hasSeveral(boot.of)
+    const unit = hasSeveralUnits(boot.of)
       ? cluster.instances.get(instanceId(boot.of.name, node.name))?.unit
       : facts.get(boot.unit);
     if (unit === undefined) return [unseen(boot)];

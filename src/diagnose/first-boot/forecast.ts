@@ -5,7 +5,7 @@
 
 import { isStep, ownerOfUnit, serviceByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
-import type { Reading } from './entries.ts';
+import type { RawBootEntry } from './entries.ts';
 import type { BootEntry, BootState } from './model.ts';
 
 /** The time of a unit without a documented one, and the time left for a unit that has used up its documented one. */
@@ -22,7 +22,7 @@ export type Forecast = {
    * The entry that currently holds this one up, at the start of its longest path; the entry itself when it waits for no
    * other.
    */
-  readonly holder: Reading;
+  readonly holder: RawBootEntry;
 };
 
 type Edges = {
@@ -32,7 +32,7 @@ type Edges = {
   readonly needs: readonly UnitName[];
 };
 
-const edgesOf = (topology: Topology, reading: Reading, all: readonly Reading[]): Edges => {
+const edgesOf = (topology: Topology, reading: RawBootEntry, all: readonly RawBootEntry[]): Edges => {
   const { steps, ready } = topology.firstBoot;
   if (reading.unit === ready.unit) {
     return { after: [], needs: all.map((one) => one.unit).filter((unit) => unit !== ready.unit) };
@@ -48,7 +48,7 @@ const edgesOf = (topology: Topology, reading: Reading, all: readonly Reading[]):
   };
 };
 
-const ownMs = (reading: Reading): number => {
+const ownMs = (reading: RawBootEntry): number => {
   switch (reading.state) {
     case 'done':
       return 0;
@@ -72,7 +72,10 @@ const later = (one: Forecast | undefined, other: Forecast, when: When): Forecast
   one === undefined || other[when] > one[when] ? other : one;
 
 /** The forecast of every entry of one node. Always ends: a dependency that closes a cycle is not followed. */
-export const forecastOf = (topology: Topology, readings: readonly Reading[]): Map<UnitName, Forecast> => {
+export const forecastOf = (
+  topology: Topology,
+  readings: readonly RawBootEntry[],
+): Map<UnitName, Forecast> => {
   const byUnit = new Map(readings.map((reading) => [reading.unit, reading]));
   const found = new Map<UnitName, Forecast>();
   const entered = new Set<UnitName>();
@@ -87,7 +90,7 @@ export const forecastOf = (topology: Topology, readings: readonly Reading[]): Ma
     return worst;
   };
 
-  const visit = (reading: Reading): Forecast | undefined => {
+  const visit = (reading: RawBootEntry): Forecast | undefined => {
     const known = found.get(reading.unit);
     if (known !== undefined || entered.has(reading.unit)) return known;
     entered.add(reading.unit);
@@ -96,7 +99,7 @@ export const forecastOf = (topology: Topology, readings: readonly Reading[]): Ma
     return forecast;
   };
 
-  const forecastFor = (reading: Reading): Forecast => {
+  const forecastFor = (reading: RawBootEntry): Forecast => {
     if (reading.state === 'done') return { beginsInMs: 0, endsInMs: 0, releasesInMs: 0, holder: reading };
     const { after, needs } = edgesOf(topology, reading, readings);
     const hasBegun = reading.state === 'starting' || reading.state === 'late' || reading.state === 'failed';
@@ -124,7 +127,7 @@ const isOpen = (state: BootState): boolean => state === 'waiting' || state === '
 
 /** `elapsedMs` is the time since the node's boot began; undefined when not known. */
 export const buildEntries = (
-  readings: readonly Reading[],
+  readings: readonly RawBootEntry[],
   forecasts: ReadonlyMap<UnitName, Forecast>,
   elapsedMs: number | undefined,
 ): BootEntry[] =>

@@ -7,7 +7,7 @@ import type { ServiceName } from '../../model/topology.ts';
 export type Sample = { readonly labels: Readonly<Record<string, string>>; readonly value: number };
 
 /** What is asked. The answers to those that end in `List` name each node, or only count them if there are too many. */
-export type QuestionName =
+export type QueryName =
   /** How many nodes Prometheus scrapes, by group. */
   | 'nodes'
   /** Nodes whose exporter does not answer. */
@@ -28,7 +28,7 @@ export type QuestionName =
   /** Probes without a result: they take longer than a scrape may, or their exporter does not answer. */
   | 'silentProbeList';
 
-export type Answers = Readonly<Record<QuestionName, readonly Sample[]>> & {
+export type Answers = Readonly<Record<QueryName, readonly Sample[]>> & {
   /** The lists only count: their samples have no label for the node, and their values are numbers of nodes. */
   readonly isCounted: boolean;
   /** Probes that succeed, of nodes whose exporter does not answer. */

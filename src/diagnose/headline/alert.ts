@@ -12,7 +12,7 @@ export type Alert = {
 };
 
 /** What was told, and when. */
-export type Told = {
+export type AlertState = {
   readonly grade: Grade;
   /** The cause that was told last. */
   readonly about?: string;
@@ -34,7 +34,7 @@ const AGAIN_MS = 60_000;
 const SETTLES_MS = 5000;
 
 /** When it began to be unwell. What comes and goes within a minute is one fault. */
-const unwellSince = ({ unwellSinceMs = Number.NaN }: Told, atMs: number): number =>
+const unwellSince = ({ unwellSinceMs = Number.NaN }: AlertState, atMs: number): number =>
   atMs >= unwellSinceMs && atMs - unwellSinceMs < AGAIN_MS ? unwellSinceMs : atMs;
 
 const GRADES: Readonly<Record<Verdict, Grade | undefined>> = {
@@ -48,10 +48,10 @@ const GRADES: Readonly<Record<Verdict, Grade | undefined>> = {
   unknown: undefined,
 };
 
-export const NOTHING_TOLD: Told = { grade: 'well', atMs: new Map() };
+export const NO_ALERTS: AlertState = { grade: 'well', atMs: new Map() };
 
 /** A cause as bad as the cluster that began well after the last alert: whoever knows of that one expects nothing new. */
-const newcomer = ({ grade, atMs }: Told, causes: readonly RootCause[]): RootCause | undefined =>
+const newcomer = ({ grade, atMs }: AlertState, causes: readonly RootCause[]): RootCause | undefined =>
   causes.find(
     ({ id, verdict, sinceMs, isPlanned }) =>
       !isPlanned &&
@@ -61,23 +61,23 @@ const newcomer = ({ grade, atMs }: Told, causes: readonly RootCause[]): RootCaus
   );
 
 /** An outage that is over counts only as long as its causes may not be told again. */
-const remembered = ({ grade, atMs }: Told, isWell: boolean, nowMs: number): Told['atMs'] =>
+const remembered = ({ grade, atMs }: AlertState, isWell: boolean, nowMs: number): AlertState['atMs'] =>
   isWell || grade === 'well' ? new Map([...atMs].filter(([, ms]) => nowMs - ms < AGAIN_MS)) : atMs;
 
 /** The alert for the present state, if there is one, and what has been told by then. */
-export const nextAlert = (told: Told, cluster: Cluster): Next => {
+export const nextAlert = (told: AlertState, cluster: Cluster): Next => {
   const { headline, causes } = cluster;
   if (headline.unplanned === undefined) return alertFor(told, cluster);
   // A fault that somebody has acknowledged is not over, so nothing is told. It is news again when the work ends.
-  if (told.grade === 'well' || causes.some(({ id }) => id === told.about)) return { told: NOTHING_TOLD };
+  if (told.grade === 'well' || causes.some(({ id }) => id === told.about)) return { told: NO_ALERTS };
   if (headline.unplanned === 'unknown') return { told };
   const sentence = `Only planned work is left. ${headline.sentence}`;
   return alertFor(told, { ...cluster, verdict: 'ok', causes: [], headline: { ...headline, sentence } });
 };
 
-type Next = { readonly told: Told; readonly alert?: Alert };
+type Next = { readonly told: AlertState; readonly alert?: Alert };
 
-const alertFor = (told: Told, { verdict, headline, causes, atMs }: Cluster): Next => {
+const alertFor = (told: AlertState, { verdict, headline, causes, atMs }: Cluster): Next => {
   const grade = GRADES[verdict];
   if (grade === undefined) return { told };
   const isWell = grade === 'well';

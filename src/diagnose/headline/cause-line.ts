@@ -1,13 +1,13 @@
 /** Builds the lines about causes below the headline: where, why, since when, and which came first. */
 
-import type { Changed, RootCause } from '../../model/cause.ts';
+import type { ChangeInterval, RootCause } from '../../model/cause.ts';
 import type { CauseParts } from '../../model/cluster.ts';
 import { formatAge } from '../../model/text/durations.ts';
 import { causeText } from '../reasons/cause-text.ts';
 import { joined } from '../reasons/row.ts';
 
 /** How long `one` changed before `other`, from the middle of both intervals, ms; undefined unless it certainly did. */
-const leadMs = (one: Changed, other: Changed): number | undefined =>
+const leadMs = (one: ChangeInterval, other: ChangeInterval): number | undefined =>
   one.toMs >= other.fromMs ? undefined : (other.fromMs + other.toMs - one.fromMs - one.toMs) / 2;
 
 /** The same for the next of several others. */

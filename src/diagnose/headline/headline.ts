@@ -9,7 +9,7 @@ import { mainServices, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isLoaded, isMissing } from '../../model/unit.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
-import { toldBy } from '../causes/parts/sentences.ts';
+import { soleCheckReason } from '../causes/parts/sentences.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { lagText } from '../facts/own-lag.ts';
 import { usersTexts } from '../impact/user-impact.ts';
@@ -194,7 +194,7 @@ const recoveringLine = (topology: Topology, { causes }: HeadlineCandidate): read
   const isStarting = causes.every((cause) => ruleFor(cause).isUnderWay);
   const does = `${titles.length === 1 ? 'is' : 'are'} ${isStarting ? 'starting' : 'recovering'}`;
   const [cause, ...more] = causes;
-  const why = isStarting || more.length > 0 ? '' : shortText(toldBy(cause?.reason));
+  const why = isStarting || more.length > 0 ? '' : shortText(soleCheckReason(cause?.reason));
   const back = `${titleOf(after)} is back, and`;
   return [
     ...(why === '' ? [] : [`${back} ${sentenceList(titles)} ${does}: ${why}.`]),

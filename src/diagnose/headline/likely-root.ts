@@ -3,7 +3,7 @@
 import type { RootCause } from '../../model/cause.ts';
 import type { JudgedCluster } from '../../model/cluster.ts';
 import { instancesAmong } from '../../model/lookup.ts';
-import { isMinor, serviceByName } from '../../model/topology/graph.ts';
+import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { isRecurring } from '../../model/unit.ts';
 import { networkBehind } from '../causes/engine/network.ts';
 import { ruleFor } from '../causes/rules.ts';
@@ -30,7 +30,7 @@ const mayExplain = (cause: RootCause, effect: RootCause, cluster: JudgedCluster)
   // No server waits for the job of a timer. One that needs a unit of the operating system says so.
   !instancesAmong(cluster, cause.subjects).some(
     ({ service, unit }) =>
-      isMinor(serviceByName(cluster.topology, service)) || (unit !== undefined && isRecurring(unit)),
+      isSystemOrJob(serviceByName(cluster.topology, service)) || (unit !== undefined && isRecurring(unit)),
   ) &&
   // A disk that no service keeps its data on harms only its own node.
   (cause.reason?.kind !== 'host' ||

@@ -3,7 +3,7 @@
 import { instanceSubject, nodeSubject } from '../../model/cause.ts';
 import type { Headline, JudgedCluster, NodeState } from '../../model/cluster.ts';
 import { activeMaintenance, maintenanceFor } from '../../model/maintenance.ts';
-import { isMinor, serviceByName } from '../../model/topology/graph.ts';
+import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
 import { failedUnits, withoutSshd } from './nodes.ts';
 
@@ -11,7 +11,7 @@ const hasLoss = ({ topology, services, capabilities }: JudgedCluster): boolean =
   capabilities.some(({ state }) => state === 'lost') ||
   [...services.values()].some(
     ({ name, verdict }) =>
-      (verdict === 'down' || verdict === 'blocked') && !isMinor(serviceByName(topology, name)),
+      (verdict === 'down' || verdict === 'blocked') && !isSystemOrJob(serviceByName(topology, name)),
   );
 
 export const besidePlanned = (headline: Headline, cluster: JudgedCluster, found: FoundCauses): Headline => {

@@ -8,7 +8,7 @@ import { sshFailureOf } from '../../model/lookup.ts';
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
-import { endFaultOf } from '../reasons/our-side.ts';
+import { ourSideFaultOf } from '../reasons/our-side.ts';
 
 const SSH_WORDS: Readonly<Record<SshFailureKind, string>> = {
   'host-key-changed': 'its key changed',
@@ -39,7 +39,7 @@ export const sshWords = (failure: SshFailure): string =>
 
 /** Undefined unless everything that answers is slow. Shown before any other text. */
 export const slowNote = (instances: readonly InstanceState[]): string | undefined => {
-  const slow = instances.filter(({ reason }) => endFaultOf(reason) === 'slow');
+  const slow = instances.filter(({ reason }) => ourSideFaultOf(reason) === 'slow');
   const mostMs = Math.max(0, ...slow.map(({ latencyMs = 0 }) => latencyMs));
   return slow.length === 0
     ? undefined

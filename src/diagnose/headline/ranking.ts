@@ -10,13 +10,13 @@ import type {
 } from '../../model/cluster.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
-import { isMinor, needsOf, serviceByName } from '../../model/topology/graph.ts';
+import { isSystemOrJob, needsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter, isVoting } from '../../model/votes.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
 import { commonReason } from '../causes/parts/instances.ts';
 import { type CauseHeadline, RANK } from '../causes/parts/rule.ts';
-import { type PlacedService, placedService, toldBy } from '../causes/parts/sentences.ts';
+import { type PlacedService, placedService, soleCheckReason } from '../causes/parts/sentences.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { isRefusing, saysItRefuses } from '../health/check-verdict.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
@@ -62,7 +62,7 @@ const twoLeaders = (title: string, nodes: readonly string[]): CauseHeadline => (
 const allDown = (service: PlacedService, [cause, ...others]: readonly RootCause[]): CauseHeadline => {
   const { name, title, members } = service;
   const refusing = members.filter(saysItRefuses);
-  const told = toldBy(commonReason(refusing));
+  const told = soleCheckReason(commonReason(refusing));
   // The others may be well, as the replicas of a primary that takes no changes.
   if (told !== undefined) {
     const where = onNodes(
@@ -151,7 +151,7 @@ export const isAside = ({ causes }: HeadlineCandidate, topology: Topology): bool
   causes.every(
     ({ subjects, explains }) =>
       explains.length === 0 &&
-      subjects.every((one) => one.kind === 'instance' && isMinor(serviceByName(topology, one.service))),
+      subjects.every((one) => one.kind === 'instance' && isSystemOrJob(serviceByName(topology, one.service))),
   );
 
 /** The most urgent first, then the highest cost for users, then the worst rank, then what the fewest others need. */

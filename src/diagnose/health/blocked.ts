@@ -5,13 +5,13 @@ import type { DependencyOrder } from '../../model/topology/dependency-order.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import { hasFailedToStart, isFailing, isIdle, isStopping, wasKilled } from '../../model/unit.ts';
 import type { JudgeInput } from './judge-input.ts';
-import type { InstanceReading } from './judge-instance.ts';
+import type { JudgedInstance } from './judge-instance.ts';
 
 /** The verdicts so far: every dependency of a service is judged before it. */
 export type VerdictsSoFar = {
   readonly service: (name: ServiceName) => ServiceState | undefined;
   /** The instance of that service on the same node. */
-  readonly neighbour: (name: ServiceName) => InstanceReading | undefined;
+  readonly neighbour: (name: ServiceName) => JudgedInstance | undefined;
 };
 
 const OWN_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
@@ -34,14 +34,14 @@ export const showsOwnFault = ({ reason }: Pick<InstanceState, 'reason'>): boolea
   OWN_FAULTS.has(reason?.kind);
 
 /** While both are starting, the verdict `starting` is enough. */
-const isInTheWay = ({ verdict }: InstanceReading, { waiting }: InstanceReading): boolean =>
+const isInTheWay = ({ verdict }: JudgedInstance, { waiting }: JudgedInstance): boolean =>
   verdict === 'down' || verdict === 'late' || verdict === 'blocked' || (verdict === 'starting' && !waiting);
 
 /**
  * A dependency whose checks time out, though systemd reports it as active, does not explain a unit that systemd itself
  * reports as failed.
  */
-const isBeside = (dependency: InstanceReading, { unit }: InstanceReading): boolean =>
+const isBeside = (dependency: JudgedInstance, { unit }: JudgedInstance): boolean =>
   dependency.overdue && unit !== undefined && isFailing(unit);
 
 /** The whole service is out of work: no node can use it. */
@@ -63,11 +63,11 @@ export const isServing = (service: ServiceState | undefined): boolean =>
 export const needsLostQuorum = ({ needs }: DependencyOrder, serviceOf: VerdictsSoFar['service']): boolean =>
   needs.some((name) => serviceOf(name)?.quorum?.standing === 'lost');
 
-const servesNobody = (service: ServiceState, reading: InstanceReading): boolean =>
+const servesNobody = (service: ServiceState, reading: JudgedInstance): boolean =>
   isGone(service) || (!reading.waiting && isUnready(service));
 
 const blockerIn = (
-  reading: InstanceReading,
+  reading: JudgedInstance,
   dependency: ServiceName,
   judged: VerdictsSoFar,
 ): Blocker | undefined => {
@@ -103,7 +103,7 @@ export const lackOf = (
 
 /** The services that it needs and that may explain what has happened to its unit; guesses last. */
 const suspects = (
-  { verdict, unit }: InstanceReading,
+  { verdict, unit }: JudgedInstance,
   { needs, guesses }: DependencyOrder,
 ): readonly ServiceName[] => {
   const all = [...needs, ...guesses];
@@ -115,7 +115,7 @@ const suspects = (
 
 /** The instance on the same node, if this one uses it and it does not work. */
 const blockerHere = (
-  reading: InstanceReading,
+  reading: JudgedInstance,
   name: ServiceName,
   judged: VerdictsSoFar,
 ): Blocker | undefined => {
@@ -131,7 +131,7 @@ const blockerHere = (
  * then anywhere, then what its own answer reports as disconnected. Wants= alone explains nothing. Undefined: the instance is healthy, or is a cause itself.
  */
 export const blockerOf = (
-  reading: InstanceReading,
+  reading: JudgedInstance,
   dependencyOrder: DependencyOrder,
   judged: VerdictsSoFar,
 ): Blocker | undefined => {
@@ -169,7 +169,7 @@ export const blockerOf = (
 
 /** A hard dependency on the same node that is down although this instance is healthy; undefined: no contradiction. */
 export const ignoredDependency = (
-  reading: InstanceReading,
+  reading: JudgedInstance,
   dependencyOrder: DependencyOrder,
   judged: VerdictsSoFar,
 ): ServiceName | undefined =>

@@ -22,7 +22,7 @@ import { failureReason, isAnswer, isSilence, namedFault, readAnswer } from '../f
  */
 export type CheckStatus = 'passing' | 'answering' | 'silent' | 'pending' | 'unseen' | 'stale';
 
-export type CheckReading = {
+export type JudgedCheck = {
   readonly status: CheckStatus;
   readonly state: CheckState;
   /** A failing dependency may be the cause: of silence or a wrong answer, not of slowness or a bad certificate. */
@@ -106,7 +106,7 @@ const silencesInRow = (facts: CheckFacts): number =>
 
 type Scheduled = CheckSchedule & Pick<JudgeOptions, 'lag'>;
 
-type CheckJudgement = Omit<CheckReading, 'state'> & Pick<CheckState, 'verdict' | 'reason'>;
+type CheckJudgement = Omit<JudgedCheck, 'state'> & Pick<CheckState, 'verdict' | 'reason'>;
 
 const PLAIN = { explainable: false, brokenLinks: [] } as const;
 
@@ -238,7 +238,7 @@ export const judgeCheck = (
   facts: CheckFacts | undefined,
   common: Scheduled,
   nowMs: number,
-): CheckReading => {
+): JudgedCheck => {
   const { verdict, reason, status, explainable, brokenLinks, raft, clusterSize, readAtMs } = judge(
     facts,
     common,

@@ -3,7 +3,7 @@
 import type { CheckFacts, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import type { Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import { isLinkUp, membersOf, nodeByName } from '../../model/lookup.ts';
-import type { Finding } from '../../model/reason.ts';
+import type { DiagnosticFinding } from '../../model/reason.ts';
 import { dependenciesOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { isFailing, isUp } from '../../model/unit.ts';
@@ -47,7 +47,7 @@ export const partnersOf = (
 };
 
 /** It runs, and its checks complain, hang or are slow: they may do so for want of the other side. */
-export const onlyComplains = (instance: InstanceState): boolean =>
+export const mayLackPartner = (instance: InstanceState): boolean =>
   isUp(instance.unit) &&
   !showsOwnFault(instance) &&
   instance.checks.some(
@@ -74,7 +74,7 @@ export const isOpenAt = (unitDiagnostics: UnitDiagnostics | undefined, port: num
 const portFinding = (
   unitDiagnostics: UnitDiagnostics,
   { target, last, failuresInRow }: CheckFacts,
-): Finding | undefined => {
+): DiagnosticFinding | undefined => {
   // The first failure may be that of a connection that was kept.
   if (last?.ok !== false || last.fromNode !== undefined || failuresInRow < 2) return undefined;
   const { port, spec } = target;
@@ -91,7 +91,10 @@ const portFinding = (
 };
 
 /** Two services may share a port on different addresses, and systemd holds the port of a socket unit. */
-export const heldPort = ({ sockets = [] }: UnitDiagnostics, topology: Topology): Finding | undefined => {
+export const heldPort = (
+  { sockets = [] }: UnitDiagnostics,
+  topology: Topology,
+): DiagnosticFinding | undefined => {
   const { port, unit, uid } =
     sockets.find(
       (one) =>
@@ -105,7 +108,7 @@ export const heldPort = ({ sockets = [] }: UnitDiagnostics, topology: Topology):
 };
 
 /** Many sites use addresses only. So a name is missed only if another node resolves it. */
-const missingName = (instance: InstanceState, cluster: JudgedCluster): Finding | undefined => {
+const missingName = (instance: InstanceState, cluster: JudgedCluster): DiagnosticFinding | undefined => {
   const { diagnostics } = cluster.facts;
   const partners = partnersOf(instance, cluster);
   const missed = diagnostics
@@ -119,7 +122,7 @@ const missingName = (instance: InstanceState, cluster: JudgedCluster): Finding |
   return missed && { kind: 'no-name', node: missed.node };
 };
 
-export const findingOf = (instance: InstanceState, cluster: JudgedCluster): Finding | undefined => {
+export const findingOf = (instance: InstanceState, cluster: JudgedCluster): DiagnosticFinding | undefined => {
   const unitDiagnostics = unitDiagnosticsOf(instance, cluster);
   if (unitDiagnostics === undefined) return undefined;
   if (!isUp(instance.unit)) return heldPort(unitDiagnostics, cluster.topology);
@@ -128,7 +131,7 @@ export const findingOf = (instance: InstanceState, cluster: JudgedCluster): Find
   const [ofPort] = failingChecks(instance, cluster).flatMap(
     (check) => portFinding(unitDiagnostics, check) ?? [],
   );
-  return ofPort ?? (onlyComplains(instance) ? missingName(instance, cluster) : undefined);
+  return ofPort ?? (mayLackPartner(instance) ? missingName(instance, cluster) : undefined);
 };
 
 const gotThrough = ({ end }: UnitDiagnostics['tries'][number]): boolean =>
@@ -159,7 +162,7 @@ export const unreachedBy = (
   instance: InstanceState,
   cluster: JudgedCluster,
 ): readonly { readonly to: InstanceState; readonly port: number }[] => {
-  const tries = onlyComplains(instance) ? unitDiagnosticsOf(instance, cluster)?.tries : undefined;
+  const tries = mayLackPartner(instance) ? unitDiagnosticsOf(instance, cluster)?.tries : undefined;
   if (tries === undefined) return [];
   const all = cluster.facts.diagnostics.get(instance.node)?.instances.flatMap((one) => one.tries) ?? [];
   const reached = all.flatMap((one) => (gotThrough(one) && one.port !== SSH_PORT ? one.node : []));

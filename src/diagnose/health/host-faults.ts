@@ -7,9 +7,9 @@ import type {
   HangFault,
   HostFacts,
   HostFault,
-  HostReadings,
-  Lack,
+  HostHistory,
   MemoryFault,
+  ScarceResource,
   ShutdownFault,
 } from '../../model/host.ts';
 import { dataFolder } from '../../model/topology/graph.ts';
@@ -23,8 +23,8 @@ const NOTHING_SHARE = 1 / 50;
 const NOTHING_KIB = 16 * 1024;
 /** From here on, certificates, leases and the order of log lines suffer. */
 const CLOCK_MS = 5000;
-type Readings = Pick<HostReadings, 'now' | 'before' | 'between'>;
-type Lacking = Pick<HostReadings, 'now' | 'lacks'>;
+type Readings = Pick<HostHistory, 'now' | 'before' | 'between'>;
+type Lacking = Pick<HostHistory, 'now' | 'lacks'>;
 
 const isWithin = (path: string, mount: string): boolean =>
   mount === '/' || path === mount || path.startsWith(`${mount}/`);
@@ -106,7 +106,7 @@ export const clockFaultsOf = (
   return Math.abs(ms) >= CLOCK_MS ? [{ kind: 'clock', ms }] : [];
 };
 
-const isLacking = (lack: Lack, readings: Lacking | undefined, nowMs: number): boolean =>
+const isLacking = (lack: ScarceResource, readings: Lacking | undefined, nowMs: number): boolean =>
   readings?.lacks?.includes(lack) === true && isFresh(readings, nowMs);
 
 export const memoryFaultsOf = (readings: Lacking | undefined, nowMs: number): readonly MemoryFault[] =>

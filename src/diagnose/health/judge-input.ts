@@ -15,9 +15,9 @@ import type { HostFault } from '../../model/host.ts';
 import type { CheckId, InstanceId, NodeName } from '../../model/inventory.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { ProcessFault } from '../../model/process-stats.ts';
-import type { Power, Reason } from '../../model/reason.ts';
+import type { PowerTransition, Reason } from '../../model/reason.ts';
 import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
-import type { CheckReading } from './check-verdict.ts';
+import type { JudgedCheck } from './check-verdict.ts';
 import type { FailedUnits } from './failed-steps.ts';
 
 export type JudgeInput = ObservedCluster & {
@@ -26,7 +26,7 @@ export type JudgeInput = ObservedCluster & {
   /** The previous judgement: what is unchanged keeps its timestamps and its identity. */
   readonly previous?: Cluster | undefined;
   /** The facts are hypothetical: there will be no further poll, so silence is judged at once. */
-  readonly isSupposed?: true;
+  readonly isHypothetical?: true;
 };
 
 /** What all instances of a node have in common. */
@@ -43,7 +43,7 @@ export type NodeContext = {
   /** As in `NodeState`. */
   readonly refusingSinceMs: number | undefined;
   /** Set while the node refuses every connection because it shuts down or boots. */
-  readonly power: Power | undefined;
+  readonly power: PowerTransition | undefined;
   /** The node is silent, and it is not known yet whether the cause is the node or the network. */
   readonly isUndecided: boolean;
   readonly hostFaults: readonly HostFault[];
@@ -81,7 +81,7 @@ export type InstanceInput = {
   readonly before: InstanceState | undefined;
 };
 
-export type Words = {
+export type InstanceVerdict = {
   readonly verdict: Verdict;
   readonly reason: Reason | undefined;
   /** A failing dependency may be the cause of its failure. */
@@ -92,7 +92,7 @@ export type Words = {
   readonly unmet?: UnitName;
 };
 
-export const plain = (verdict: Verdict, reason?: Reason): Words => ({
+export const plainVerdict = (verdict: Verdict, reason?: Reason): InstanceVerdict => ({
   verdict,
   reason,
   explainable: false,
@@ -100,7 +100,7 @@ export const plain = (verdict: Verdict, reason?: Reason): Words => ({
 });
 
 /** The combined reason of the checks that are not healthy, of `total` checks. */
-export const joinChecks = (bad: readonly CheckReading[], total: number): Reason | undefined => {
+export const joinChecks = (bad: readonly JudgedCheck[], total: number): Reason | undefined => {
   const [first] = bad;
   if (first === undefined || total === 1) return first?.state.reason;
   const { name, reason: because } = first.state;

@@ -6,7 +6,7 @@ import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
 import { formatLatency, shownAgeMs } from '../../model/text/durations.ts';
 import { signalsEveryMs } from '../../model/topology/check-schedule.ts';
-import { hasSeveral, unitsOf } from '../../model/topology/service-units.ts';
+import { hasSeveralUnits, unitsOf } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import {
   elapsedOnNode,
@@ -27,15 +27,15 @@ import { isVotelessRole } from '../../model/votes.ts';
 import { readAnswer } from '../facts/answer.ts';
 import { nodeTimeAt } from '../facts/node-clock.ts';
 import { reasonCell } from '../reasons/text.ts';
-import { type CheckReading, judgeCheck } from './check-verdict.ts';
+import { type JudgedCheck, judgeCheck } from './check-verdict.ts';
 import { faultyStep, heldStep } from './failed-steps.ts';
-import { type InstanceInput, joinChecks, plain, type Words } from './judge-input.ts';
+import { type InstanceInput, type InstanceVerdict, joinChecks, plainVerdict } from './judge-input.ts';
 import { judgeProcess, withProcessStats } from './process-stats.ts';
 import { isUnreachable } from './reachability.ts';
 import { awaitingFirstPoll, comingUp, provenStart } from './startup-grace.ts';
 import { contradiction, judgeUnit, stopping } from './unit-verdict.ts';
 
-const unitDown = ({ state }: CheckReading): CheckReading => ({
+const unitDown = ({ state }: JudgedCheck): JudgedCheck => ({
   status: 'silent',
   explainable: true,
   brokenLinks: [],
@@ -46,7 +46,7 @@ const unitDown = ({ state }: CheckReading): CheckReading => ({
  * Turns a check's reading into silence when its last pass is older than its unit's stop, or when its newest poll
  * failed: systemd confirms the failure, so no further polls are needed. A pass after the stop stays valid.
  */
-const withoutStalePass = (input: InstanceInput, reading: CheckReading): CheckReading => {
+const withoutStalePass = (input: InstanceInput, reading: JudgedCheck): JudgedCheck => {
   const { status, readAtMs, state } = reading;
   // The snapshot may be of any age: time alone does not make an outdated pass valid again.
   const unit = unitIn(input.snapshot, input.service.unit);
@@ -69,8 +69,8 @@ const withoutStalePass = (input: InstanceInput, reading: CheckReading): CheckRea
 };
 
 /** An instance judged without its dependencies. What blocks it, and since when it has its verdict, is added later. */
-export type InstanceReading = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
-  Pick<Words, 'explainable' | 'waiting'> & {
+export type JudgedInstance = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
+  Pick<InstanceVerdict, 'explainable' | 'waiting'> & {
     readonly brokenLinks: readonly ServiceName[];
     /** When the poll was made that showed the Raft role. */
     readonly raftSeenMs?: number;
@@ -84,20 +84,20 @@ export type InstanceReading = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
     readonly overdue: boolean;
   };
 
-const fromUnit = (input: InstanceInput, unit: UnitFacts | undefined): Words | undefined =>
+const fromUnit = (input: InstanceInput, unit: UnitFacts | undefined): InstanceVerdict | undefined =>
   unit === undefined || input.snapshot === undefined
     ? undefined
     : judgeUnit(input.service, unit, input.snapshot, input.nowMs);
 
 /** A service without checks is judged by its unit alone. */
-const unchecked = (input: InstanceInput, unit: UnitFacts | undefined): Words => {
-  if (unit === undefined) return plain('unknown', { kind: 'unchecked' });
-  if (isUnreadable(unit)) return plain('unknown', { kind: 'unit-note', how: 'unreadable' });
+const unchecked = (input: InstanceInput, unit: UnitFacts | undefined): InstanceVerdict => {
+  if (unit === undefined) return plainVerdict('unknown', { kind: 'unchecked' });
+  if (isUnreadable(unit)) return plainVerdict('unknown', { kind: 'unit-note', how: 'unreadable' });
   return (
     fromUnit(input, unit) ??
     (isUp(unit) || isOnCall(unit) || isRecurring(unit) || input.service.job
-      ? plain('ok', contradiction(unit))
-      : plain('unknown', { kind: 'active-state', state: unit.active }))
+      ? plainVerdict('ok', contradiction(unit))
+      : plainVerdict('unknown', { kind: 'active-state', state: unit.active }))
   );
 };
 
@@ -107,8 +107,8 @@ const LONG_STOP_MS = 10_000;
 /** The verdict for an instance that answers for now: its unit keeps crashing, or systemd has been stopping it for long. */
 const notForLong = (
   { service, snapshot, nowMs }: InstanceInput,
-  readings: readonly CheckReading[],
-): Words | undefined => {
+  readings: readonly JudgedCheck[],
+): InstanceVerdict | undefined => {
   const answers = readings.filter(({ status }) => status === 'passing' || status === 'answering');
   const answeredMs = Math.max(...answers.map(({ readAtMs = 0 }) => readAtMs));
   // Only a newer answer outdates the snapshot: time alone does not make the instance healthy.
@@ -118,14 +118,14 @@ const notForLong = (
   if (isCrashing(unit)) return judgeUnit(service, unit, known, nowMs);
   if (!isStopping(unit)) return undefined;
   const { elapsedMs = 0 } = stopping(unit, known, known.atMs);
-  return elapsedMs < LONG_STOP_MS ? undefined : plain('degraded', stopping(unit, known, nowMs));
+  return elapsedMs < LONG_STOP_MS ? undefined : plainVerdict('degraded', stopping(unit, known, nowMs));
 };
 
 const judgeTogether = (
   input: InstanceInput,
-  readings: readonly CheckReading[],
+  readings: readonly JudgedCheck[],
   unit: UnitFacts | undefined,
-): Words => {
+): InstanceVerdict => {
   // The kernel accepts connections for a frozen unit, so that a check of its port passes.
   if (readings.length === 0 || unit?.isFrozen) return unchecked(input, unit);
   if (unit && isFailing(unit) && input.nodeContext.displaced.includes(input.service.name))
@@ -138,7 +138,10 @@ const judgeTogether = (
 
   if (passing.length === readings.length) {
     const against = unit && contradiction(unit);
-    return plain('ok', against ?? readings.find(({ state }) => state.reason !== undefined)?.state.reason);
+    return plainVerdict(
+      'ok',
+      against ?? readings.find(({ state }) => state.reason !== undefined)?.state.reason,
+    );
   }
   const excused = awaitingFirstPoll(input, readings) ?? (unit && comingUp(input, unit, readings));
   if (excused !== undefined) return excused;
@@ -155,14 +158,14 @@ const judgeTogether = (
   if (unknown !== undefined) {
     // A fault that systemd still reports stays while the checks that replace the old ones are first asked.
     const isSame = [why?.verdict, 'blocked'].includes(input.before?.verdict ?? 'unknown');
-    return (isSame && unknown.status === 'unseen' && why) || plain('unknown', unknown.state.reason);
+    return (isSame && unknown.status === 'unseen' && why) || plainVerdict('unknown', unknown.state.reason);
   }
   if (why !== undefined) return why;
   const pending = readings.find((reading) => reading.status === 'pending');
-  if (pending !== undefined) return plain('unknown', pending.state.reason);
+  if (pending !== undefined) return plainVerdict('unknown', pending.state.reason);
   const [first] = silent;
   return {
-    ...plain('down', first?.state.reason),
+    ...plainVerdict('down', first?.state.reason),
     explainable: silent.every((reading) => reading.explainable),
   };
 };
@@ -212,7 +215,7 @@ const okLabel = (
 };
 
 /** Optional fields are set one by one: spreading them costs more than the rest of the judgement. */
-type GrowingReading = { -readonly [K in keyof InstanceReading]: InstanceReading[K] };
+type MutableInstance = { -readonly [K in keyof JudgedInstance]: JudgedInstance[K] };
 
 const newestSnapshot = (facts: readonly CheckFacts[]): number | undefined => {
   let newestMs: number | undefined;
@@ -226,7 +229,11 @@ const newestSnapshot = (facts: readonly CheckFacts[]): number | undefined => {
  * A member that never joined its group still answers, but the first-boot step that failed explains more than its
  * answer.
  */
-const forWantOfStep = (input: InstanceInput, words: Words, unit: UnitFacts | undefined): Words => {
+const forWantOfStep = (
+  input: InstanceInput,
+  words: InstanceVerdict,
+  unit: UnitFacts | undefined,
+): InstanceVerdict => {
   if (words.verdict !== 'degraded' || !words.explainable || !unit || !isUp(unit)) return words;
   const { steps } = input.nodeContext;
   const step = faultyStep(steps, input.service.name) ?? heldStep(steps, input.service.name);
@@ -248,9 +255,9 @@ const forWantOfStep = (input: InstanceInput, words: Words, unit: UnitFacts | und
  */
 const forWantOfDisk = (
   { nodeContext, service }: InstanceInput,
-  words: Words,
+  words: InstanceVerdict,
   unit: UnitFacts | undefined,
-): Words => {
+): InstanceVerdict => {
   const fault = nodeContext.hostFaults
     .filter((one) => 'mount' in one)
     .find(({ kind, services }) => kind !== 'filling' && services.includes(service.name));
@@ -259,7 +266,7 @@ const forWantOfDisk = (
   const isDown = words.verdict === 'down' && unit !== undefined;
   if (isDown && isFailing(unit)) return { ...words, reason };
   if (fault.isChosen) return words;
-  if (words.verdict === 'ok') return plain('degraded', reason);
+  if (words.verdict === 'ok') return plainVerdict('degraded', reason);
   const hangs = isDown && isUp(unit) && !nodeContext.allTimedOut;
   return hangs || (words.verdict === 'degraded' && words.explainable) ? { ...words, reason } : words;
 };
@@ -297,7 +304,7 @@ const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
  * itself: after the clock was set back, the group would otherwise stay unsettled for as long.
  */
 const raftSince = (
-  { raft, clusterSize, raftSeenMs }: GrowingReading,
+  { raft, clusterSize, raftSeenMs }: MutableInstance,
   before: InstanceState | undefined,
 ): number | undefined => {
   const isSame = before?.raft === raft && before?.clusterSize === clusterSize;
@@ -305,24 +312,24 @@ const raftSince = (
   return Math.min(before.raftSinceMs, raftSeenMs ?? Infinity);
 };
 
-const isRefused = ({ status, state: { reason } }: CheckReading): boolean =>
+const isRefused = ({ status, state: { reason } }: JudgedCheck): boolean =>
   status === 'silent' && reason?.kind === 'no-answer' && reason.failure === 'refused';
 
 /**
  * Where something else chooses who leads, a member keeps its role although it says that it does not work: the old leader
  * until it has given way, and Patroni while it is paused. If its port refuses, too, it leads in name only.
  */
-const leadsInName = ({ quorum }: Service, { status, state, raft }: CheckReading): boolean =>
+const leadsInName = ({ quorum }: Service, { status, state, raft }: JudgedCheck): boolean =>
   quorum?.votes !== undefined &&
   status === 'answering' &&
   state.reason?.kind === 'answer' &&
   raft === 'leader';
 
 const addDetails = (
-  growing: GrowingReading,
+  growing: MutableInstance,
   input: InstanceInput,
   facts: readonly CheckFacts[],
-  readings: readonly CheckReading[],
+  readings: readonly JudgedCheck[],
 ): void => {
   const { snapshot, options, nowMs, nodeContext, before } = input;
   const seenMs = newestSnapshot(facts);
@@ -352,7 +359,7 @@ const addDetails = (
 };
 
 /** Its last poll brought back a problem: a wrong answer, or a refusal. */
-const answersUnhealthy = ({ checks }: InstanceInput, { status, state }: CheckReading): boolean => {
+const answersUnhealthy = ({ checks }: InstanceInput, { status, state }: JudgedCheck): boolean => {
   const last = checks.get(state.id)?.last;
   if (last === undefined) return false;
   // A first pass after silence is not a problem.
@@ -362,7 +369,7 @@ const answersUnhealthy = ({ checks }: InstanceInput, { status, state }: CheckRea
 /** Only silence speaks against it: neither an answer nor systemd's data about its unit shows a problem. */
 const isOnlySilent = (
   input: InstanceInput,
-  readings: readonly CheckReading[],
+  readings: readonly JudgedCheck[],
   unit: UnitFacts | undefined,
 ): boolean =>
   !readings.some((reading) => answersUnhealthy(input, reading)) && fromUnit(input, unit) === undefined;
@@ -371,9 +378,9 @@ const isOnlySilent = (
  * Judges one instance on its own facts. Ages are rounded to whole poll intervals, so that the state of a healthy
  * instance does not change.
  */
-const judgeInstance = (input: InstanceInput): InstanceReading => {
+const judgeInstance = (input: InstanceInput): JudgedInstance => {
   const { id, checkIds, service, node, nodeContext, options, nowMs } = input;
-  const readings: CheckReading[] = [];
+  const readings: JudgedCheck[] = [];
   const facts: CheckFacts[] = [];
   checkIds.forEach((check, index) => {
     const known = input.checks.get(check);
@@ -385,19 +392,22 @@ const judgeInstance = (input: InstanceInput): InstanceReading => {
   const unit = unitIn(freshPoll(input.snapshot, nowMs), service.unit);
   const found = nodeContext.reachable
     ? forWantOfStep(input, judgeTogether(input, readings, unit), unit)
-    : plain('unknown', { kind: 'node-unreachable', ...(nodeContext.power && { power: nodeContext.power }) });
+    : plainVerdict('unknown', {
+        kind: 'node-unreachable',
+        ...(nodeContext.power && { power: nodeContext.power }),
+      });
   // While the cause of the silence is undecided, neither the silence nor an older answer counts.
   const isOpen = nodeContext.reachable && nodeContext.isUndecided && found.verdict !== 'ok';
   const words =
     isOpen && isOnlySilent(input, readings, unit)
-      ? plain('unknown', { kind: 'asked-again' })
+      ? plainVerdict('unknown', { kind: 'asked-again' })
       : withProcessStats(input, forWantOfDisk(input, found, unit), unit);
   const isOk = words.verdict === 'ok';
   const latencyMs = latencyOf(facts);
   const notAfterMs = certificateEnd(facts);
   const looked = readings.filter((reading) => reading.status !== 'unseen');
 
-  const growing: GrowingReading = {
+  const growing: MutableInstance = {
     id,
     service: service.name,
     node,
@@ -422,7 +432,7 @@ const judgeInstance = (input: InstanceInput): InstanceReading => {
   return growing;
 };
 
-type JudgedUnit = { readonly unit: UnitFacts; readonly found: Words | undefined };
+type JudgedUnit = { readonly unit: UnitFacts; readonly found: InstanceVerdict | undefined };
 
 /** A unit that is starting is no fault as long as others run. */
 const isBad = ({ found }: JudgedUnit): boolean => found?.verdict === 'down' || found?.verdict === 'late';
@@ -440,9 +450,9 @@ const judgeEach = (
  * The whole instance is judged as if it had only one unit: one that is up if there is any, else the worst. Units that are
  * down beside others that are up make it degraded.
  */
-export const judgeUnits = (input: InstanceInput): InstanceReading => {
+export const judgeUnits = (input: InstanceInput): JudgedInstance => {
   const { service, nowMs } = input;
-  const snapshot = hasSeveral(service) ? freshPoll(input.snapshot, nowMs) : undefined;
+  const snapshot = hasSeveralUnits(service) ? freshPoll(input.snapshot, nowMs) : undefined;
   const units = snapshot === undefined ? [] : judgeEach(input, snapshot);
   const bad = units.filter(isBad);
   const worst = bad.find(({ unit }) => isFailing(unit)) ?? bad[0];

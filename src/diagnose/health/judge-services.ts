@@ -3,11 +3,11 @@
 import type { ClusterFacts, JudgeOptions, ServiceState } from '../../model/cluster.ts';
 import { isStandby } from '../../model/lookup.ts';
 import { type DependencyOrder, dependencyOrderOf } from '../../model/topology/dependency-order.ts';
-import { dependentsOf, isHard, isMinor } from '../../model/topology/graph.ts';
+import { dependentsOf, isHard, isSystemOrJob } from '../../model/topology/graph.ts';
 import { type Placements, placementsIn } from '../../model/topology/placements.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
-import { endFaultOf } from '../reasons/our-side.ts';
+import { ourSideFaultOf } from '../reasons/our-side.ts';
 import {
   blockerOf,
   ignoredDependency,
@@ -19,8 +19,8 @@ import {
 } from './blocked.ts';
 import { isOutOfWork } from './check-verdict.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
-import type { InstanceReading } from './judge-instance.ts';
-import { endFaultsOf, withEndFault } from './our-side.ts';
+import type { JudgedInstance } from './judge-instance.ts';
+import { ourSideFaultsOf, withOurSideFault } from './our-side.ts';
 import { placedOf, withPlacement } from './placed.ts';
 import { hasBootGrace } from './power.ts';
 import { judgeQuorum } from './quorum.ts';
@@ -32,7 +32,7 @@ import { judgeService } from './rollup.ts';
  * would have had its last answer up to one interval before that.
  */
 const lastWorked = (
-  { checks, unit, node }: InstanceReading,
+  { checks, unit, node }: JudgedInstance,
   facts: Pick<ClusterFacts, 'checks' | 'clocks'>,
   { intervalMs }: Pick<JudgeOptions, 'intervalMs'>,
 ): number => {
@@ -60,15 +60,15 @@ const judgingOrder = (
 /** A judged service, with its instances in placement order. */
 export type JudgedService = {
   readonly state: ServiceState;
-  readonly members: readonly InstanceReading[];
+  readonly members: readonly JudgedInstance[];
 };
 
 /** The reading after its dependencies are considered. */
 const explained = (
-  reading: InstanceReading,
+  reading: JudgedInstance,
   dependencyOrder: DependencyOrder,
   judged: VerdictsSoFar,
-): InstanceReading => {
+): JudgedInstance => {
   const blockedBy = blockerOf(reading, dependencyOrder, judged);
   if (blockedBy !== undefined) {
     // Such as a program without its cache, as long as it does not turn its callers away.
@@ -93,7 +93,7 @@ const judgeOne = (
   input: JudgeInput,
   dependencyOrder: DependencyOrder,
   places: Placements,
-  readings: readonly InstanceReading[],
+  readings: readonly JudgedInstance[],
   judgedSoFar: ReadonlyMap<ServiceName, JudgedService>,
 ): JudgedService => {
   const { topology, facts, options, nowMs, previous } = input;
@@ -118,12 +118,12 @@ const judgeOne = (
   const isAnyDown = requires.some((name) =>
     judgedSoFar.get(name)?.members.some((member) => member.verdict === 'down'),
   );
-  const members = here.places.flatMap(({ at }, slot): InstanceReading | readonly [] => {
+  const members = here.places.flatMap(({ at }, slot): JudgedInstance | readonly [] => {
     const reading = own[slot];
     if (reading === undefined) return [];
     if (isStandby(reading)) return reading;
     // The usual case: nothing needs an explanation, and no dependency is down.
-    if ((!reading.explainable && !isAnyDown) || endFaultOf(reading.reason) !== undefined) return reading;
+    if ((!reading.explainable && !isAnyDown) || ourSideFaultOf(reading.reason) !== undefined) return reading;
     return explained(reading, dependencyOrder, {
       service: (name) => judgedSoFar.get(name)?.state,
       neighbour: (name) => judgedSoFar.get(name)?.members[placementsIn(places, name).slots[at] ?? -1],
@@ -135,7 +135,7 @@ const judgeOne = (
   const isPlacedWell = sum === 'ok' && placed && (placed.manager || working.length < members.length);
   // The cluster is not down for want of cron.
   const verdict =
-    sum === 'down' && isMinor(service) && !dependentsOf(topology, service.name).some(isHard)
+    sum === 'down' && isSystemOrJob(service) && !dependentsOf(topology, service.name).some(isHard)
       ? 'degraded'
       : sum;
   const lacks = lackOf(dependencyOrder, verdict, (name) => judgedSoFar.get(name)?.state);
@@ -165,13 +165,13 @@ export const judgeServices = (
   input: JudgeInput,
   places: Placements,
   contexts: readonly NodeContext[],
-  alone: readonly InstanceReading[],
+  alone: readonly JudgedInstance[],
 ): readonly JudgedService[] => {
   const { topology, facts } = input;
-  const faults = endFaultsOf({ topology, facts, places: places.all, readings: alone, contexts });
+  const faults = ourSideFaultsOf({ topology, facts, places: places.all, readings: alone, contexts });
   const readings = alone.map((reading, index) => {
     const fault = faults.get(index);
-    return fault === undefined ? reading : withEndFault(reading, fault);
+    return fault === undefined ? reading : withOurSideFault(reading, fault);
   });
   const silentSince = (name: ServiceName): number | undefined => {
     const down = placementsIn(places, name).places.flatMap(({ index }) => {

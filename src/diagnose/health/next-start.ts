@@ -3,7 +3,7 @@
 import type { Change } from '../../model/change.ts';
 import type { ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import { changesOn } from '../../model/lookup.ts';
-import type { Part, UnitManifest } from '../../model/manifest.ts';
+import type { ManifestPart, UnitManifest } from '../../model/manifest.ts';
 import type { Reason, ReasonOf } from '../../model/reason.ts';
 import { hasFailedToStart, isDisabled, isUp, wasKilled } from '../../model/unit.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
@@ -27,7 +27,7 @@ const ofThisRun = (facts: ClusterFacts, member: Member): UnitManifest | undefine
 };
 
 /** When the part was last written on the member's node, by our clock. */
-const changedAt = (facts: ClusterFacts, member: Member, { path, role }: Part): number | undefined => {
+const changedAt = (facts: ClusterFacts, member: Member, { path, role }: ManifestPart): number | undefined => {
   const from = role === 'program' ? manifestOf(facts, member)?.package?.name : undefined;
   const isOfPart = (change: Change): boolean =>
     change.kind === 'package' ? change.name === from : change.kind === 'file' && change.path === path;
@@ -35,7 +35,7 @@ const changedAt = (facts: ClusterFacts, member: Member, { path, role }: Part): n
 };
 
 /** Whether the part is newer than the member's process; undefined if that is not known. */
-const isUntried = (facts: ClusterFacts, member: Member, part: Part): boolean | undefined => {
+const isUntried = (facts: ClusterFacts, member: Member, part: ManifestPart): boolean | undefined => {
   if (ofThisRun(facts, member)?.parts.some(({ path, isNewer }) => isNewer && path === part.path)) return true;
   const beganMs = member.unit?.activeEnterMs;
   const startedMs = beganMs && ourTimeAt(facts.clocks.get(member.node) ?? [], beganMs);
@@ -44,7 +44,7 @@ const isUntried = (facts: ClusterFacts, member: Member, part: Part): boolean | u
 };
 
 /** Both have this part: by its hash, by the version of its package or, lacking these, by when it was written. */
-const isShared = (facts: ClusterFacts, one: Member, other: Member, part: Part): boolean => {
+const isShared = (facts: ClusterFacts, one: Member, other: Member, part: ManifestPart): boolean => {
   const [ours, theirs] = [manifestOf(facts, one), manifestOf(facts, other)];
   const same = theirs?.parts.find(({ path }) => path === part.path);
   if (same === undefined) return false;

@@ -47,7 +47,7 @@ export const NO_CONTEXT: NodeContext = {
 
 /** A function that judges one node, given with its index. While a node is silent, the answers of the others count, too. */
 export const contextJudge = (
-  { topology, inventory, facts, options, nowMs, previous, isSupposed }: JudgeInput,
+  { topology, inventory, facts, options, nowMs, previous, isHypothetical }: JudgeInput,
   { byNode }: Placements,
 ): ((node: ClusterNode, at: number) => NodeContext) => {
   // A command tells no more about the way to its node than the state of ssh does.
@@ -83,7 +83,7 @@ export const contextJudge = (
     const isAwaited = link !== undefined && link.state !== 'none' && (link.state !== 'up' || !snapshot);
     const isUnread = isAwaited || topology.unreadNodes?.includes(name) === true;
     const isOpen =
-      isSupposed !== true &&
+      isHypothetical !== true &&
       power === undefined &&
       (probed.answers ? hasSilence(checks) : !isThere) &&
       isUndecided(responsesAt(at), () => others(at));
@@ -95,7 +95,7 @@ export const contextJudge = (
     const wokeMs = wakes ? nowMs : before?.wokeMs;
     const isWaking =
       reachable &&
-      isSupposed !== true &&
+      isHypothetical !== true &&
       wokeMs !== undefined &&
       nowMs - wokeMs < options.firstPollMs &&
       isSnapshotDue(link, snapshot);

@@ -4,7 +4,7 @@ import type { InstanceState, NodeState, Overdue, StepState, Verdict } from '../.
 import { loadFault } from '../../model/load-faults.ts';
 import type { ReasonOf } from '../../model/reason.ts';
 import { isUp } from '../../model/unit.ts';
-import { endFaultOf } from '../reasons/our-side.ts';
+import { ourSideFaultOf } from '../reasons/our-side.ts';
 import { isStepCause } from './failed-steps.ts';
 import type { NodeContext } from './judge-input.ts';
 import { countVerdicts, isWorse, worst } from './rollup.ts';
@@ -40,7 +40,7 @@ const LEAST_OVERDUE = 2;
 
 /** Its checks fail, but systemd finds nothing wrong with its unit. */
 const isOverdue = ({ verdict, checks, unit, reason }: InstanceState): boolean =>
-  (verdict === 'down' || verdict === 'blocked' || endFaultOf(reason) === 'silence') &&
+  (verdict === 'down' || verdict === 'blocked' || ourSideFaultOf(reason) === 'silence') &&
   checks.length > 0 &&
   unit !== undefined &&
   isUp(unit) &&

@@ -51,7 +51,7 @@ const headlineOf = ({ verdict, headline }: Cluster, oldMs: number): Headline => 
  * The cluster in which nothing is `ok` that rests on an old answer. Without lag, the verdicts of the checks see to that.
  * A single poll is left as it is: it says how long it took.
  */
-export const withoutOldGreen = (cluster: Cluster): Cluster => {
+export const withoutStaleHealth = (cluster: Cluster): Cluster => {
   const { lag } = cluster.options;
   if (lag === undefined || lag.tookMs !== undefined) return cluster;
   const old = [...cluster.instances.values()].flatMap((instance) => {

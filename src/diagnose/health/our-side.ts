@@ -7,21 +7,21 @@
 import type { ClusterFacts } from '../../model/cluster.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { ProbeFailureKind } from '../../model/observation.ts';
-import type { EndFault } from '../../model/reason.ts';
+import type { OurSideFault } from '../../model/reason.ts';
 import { dependentsOf, isHard } from '../../model/topology/graph.ts';
 import type { Placement } from '../../model/topology/placements.ts';
 import type { ServiceName, Topology } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
 import { isShutOut } from '../facts/answer.ts';
 import type { NodeContext } from './judge-input.ts';
-import type { InstanceReading } from './judge-instance.ts';
+import type { JudgedInstance } from './judge-instance.ts';
 
 type Input = {
   readonly topology: Topology;
   readonly facts: ClusterFacts;
   readonly places: readonly Placement[];
   /** By placement index. */
-  readonly readings: readonly InstanceReading[];
+  readonly readings: readonly JudgedInstance[];
   /** By node index. */
   readonly contexts: readonly NodeContext[];
 };
@@ -29,7 +29,7 @@ type Input = {
 /** An instance that fails although systemd, where it could be asked, finds nothing wrong with its unit. */
 type Failing = {
   readonly place: Placement;
-  readonly reading: InstanceReading;
+  readonly reading: JudgedInstance;
   /** How all of its failing checks fail; undefined when they fail differently, or when one answers. */
   readonly way: ProbeFailureKind | 'slow' | undefined;
 };
@@ -39,10 +39,10 @@ const NOTICED_MS = 10_000;
 /** Fewer slow services than this may be slow for reasons of their own. */
 const LEAST_SLOW_SERVICES = 3;
 
-const isPlausible = ({ unit }: InstanceReading): boolean =>
+const isPlausible = ({ unit }: JudgedInstance): boolean =>
   unit === undefined || (isUp(unit) && loadFault(unit) === undefined);
 
-const wayOf = ({ checks }: InstanceReading, facts: ClusterFacts): Failing['way'] => {
+const wayOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Failing['way'] => {
   const ways = new Set(
     checks.flatMap(({ id, verdict, reason }): readonly Failing['way'][] => {
       if (verdict === 'ok') return [];
@@ -62,7 +62,7 @@ const failingIn = ({ facts, places, readings }: Input): readonly Failing[] =>
     return isPlausible(reading) ? [{ place, reading, way: wayOf(reading, facts) }] : [];
   });
 
-const OF_TLS: Readonly<Partial<Record<ProbeFailureKind, EndFault>>> = {
+const OF_TLS: Readonly<Partial<Record<ProbeFailureKind, OurSideFault>>> = {
   'no-tls': 'no-tls',
   'tls-untrusted': 'authority',
   'tls-name': 'server-name',
@@ -70,8 +70,8 @@ const OF_TLS: Readonly<Partial<Record<ProbeFailureKind, EndFault>>> = {
 };
 
 /** Why its HTTPS checks fail in TLS; undefined when one gets through, or fails for another reason. */
-const tlsFaultOf = ({ service, checks }: Placement, facts: ClusterFacts): EndFault | undefined => {
-  const found = checks.flatMap((id, index): readonly (EndFault | undefined)[] => {
+const tlsFaultOf = ({ service, checks }: Placement, facts: ClusterFacts): OurSideFault | undefined => {
+  const found = checks.flatMap((id, index): readonly (OurSideFault | undefined)[] => {
     if (service.checks[index]?.kind.startsWith('https') !== true) return [];
     const last = facts.checks.get(id)?.last;
     return [last === undefined || last.ok ? undefined : OF_TLS[last.failure.kind]];
@@ -179,7 +179,7 @@ const isContradicted = (input: Input, members: readonly Failing[]): boolean => {
 };
 
 /** The fault of a single instance whose request never left this host. */
-const ownFault = ({ way, place }: Failing, { contexts, facts }: Input): EndFault | undefined => {
+const ownFault = ({ way, place }: Failing, { contexts, facts }: Input): OurSideFault | undefined => {
   if (way === 'dns') return 'name';
   // Without its ssh connection, a refusal or a silence is that of sshd or of a jump host, and says nothing of the service.
   const isOverSsh = place.checks.every((id) => {
@@ -198,17 +198,17 @@ const ownFault = ({ way, place }: Failing, { contexts, facts }: Input): EndFault
 };
 
 /** By placement index; usually empty. */
-export const endFaultsOf = (input: Input): ReadonlyMap<number, EndFault> => {
+export const ourSideFaultsOf = (input: Input): ReadonlyMap<number, OurSideFault> => {
   const failing = failingIn(input);
-  const found = new Map<number, EndFault>();
+  const found = new Map<number, OurSideFault>();
   if (failing.length === 0) return found;
-  const mark = (ones: readonly Failing[], faultOf: (one: Failing) => EndFault | undefined): void => {
+  const mark = (ones: readonly Failing[], faultOf: (one: Failing) => OurSideFault | undefined): void => {
     for (const one of ones) {
       const fault = found.has(one.place.index) ? undefined : faultOf(one);
       if (fault !== undefined) found.set(one.place.index, fault);
     }
   };
-  const ofTls = ({ way }: Failing): EndFault | undefined =>
+  const ofTls = ({ way }: Failing): OurSideFault | undefined =>
     way === undefined || way === 'slow' ? undefined : OF_TLS[way];
 
   mark(failing, (one) => ownFault(one, input));
@@ -228,7 +228,7 @@ export const endFaultsOf = (input: Input): ReadonlyMap<number, EndFault> => {
 };
 
 /** The reading corrected for a fault at this end: `ok` when the service is merely slow, else `unknown`. */
-export const withEndFault = (reading: InstanceReading, fault: EndFault): InstanceReading => ({
+export const withOurSideFault = (reading: JudgedInstance, fault: OurSideFault): JudgedInstance => ({
   ...reading,
   verdict: fault === 'slow' ? 'ok' : 'unknown',
   reason: { kind: 'this-end', fault, because: reading.reason },

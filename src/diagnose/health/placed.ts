@@ -9,8 +9,8 @@ import { unitOn } from '../../model/lookup.ts';
 import { managerOn, runsManager } from '../../model/managers.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
-import { isMinor } from '../../model/topology/graph.ts';
-import { hasSeveral } from '../../model/topology/service-units.ts';
+import { isSystemOrJob } from '../../model/topology/graph.ts';
+import { hasSeveralUnits } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import {
   hasFailed,
@@ -24,7 +24,7 @@ import {
 import { ourTimeAt } from '../facts/node-clock.ts';
 import { reasonCell } from '../reasons/text.ts';
 import type { JudgeInput } from './judge-input.ts';
-import type { InstanceReading } from './judge-instance.ts';
+import type { JudgedInstance } from './judge-instance.ts';
 
 /** Two nodes are not polled at the same moment, so a move may look like two copies for so long, ms. */
 const OVERLAP_MS = 5000;
@@ -64,11 +64,16 @@ const isControlled = (facts: ClusterFacts, { node, unit: { manager } }: Copy): b
 export const placedOf = (
   { facts, previous, nowMs }: JudgeInput,
   service: Service,
-  readings: readonly InstanceReading[],
+  readings: readonly JudgedInstance[],
 ): Placed | undefined => {
   const before = previous?.services.get(service.name)?.placed;
   const isHinted = readings.some(({ unit }) => unit && (unit.manager !== undefined || isDisabled(unit)));
-  if ((!isHinted && before === undefined) || service.quorum || isMinor(service) || hasSeveral(service))
+  if (
+    (!isHinted && before === undefined) ||
+    service.quorum ||
+    isSystemOrJob(service) ||
+    hasSeveralUnits(service)
+  )
     return undefined;
   // Neither the drop-in nor the state at boot grows old with the snapshot.
   const known = readings.flatMap(({ node }): Copy[] => {
@@ -103,10 +108,10 @@ export const placedOf = (
 };
 
 const judged = (
-  reading: InstanceReading,
-  verdict: InstanceReading['verdict'],
+  reading: JudgedInstance,
+  verdict: JudgedInstance['verdict'],
   reason: Reason,
-): InstanceReading => ({
+): JudgedInstance => ({
   ...reading,
   verdict,
   reason,
@@ -118,9 +123,9 @@ const judged = (
 export const withPlacement = (
   facts: ClusterFacts,
   { manager, nodes, copies = [] }: Placed,
-  readings: readonly InstanceReading[],
-): readonly InstanceReading[] => {
-  const isDown = ({ unit, unreachable }: InstanceReading): boolean =>
+  readings: readonly JudgedInstance[],
+): readonly JudgedInstance[] => {
+  const isDown = ({ unit, unreachable }: JudgedInstance): boolean =>
     unit !== undefined && !unreachable && isDownForGood(unit);
   const running = readings.filter((one) => one.unit !== undefined && !one.unreachable && !isDown(one)).length;
   const failed = readings.filter(({ unit }) => hasFailed(unit));

@@ -4,7 +4,7 @@ import type { CheckFacts, ClusterFacts, JudgeOptions, NodeState } from '../../mo
 import type { NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import type { LinkState, NodeUnits, SshFailureKind } from '../../model/observation.ts';
-import type { Power, Reason } from '../../model/reason.ts';
+import type { PowerTransition, Reason } from '../../model/reason.ts';
 import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import { isSystemStopping } from '../../model/unit.ts';
 import { isAnswer } from '../facts/answer.ts';
@@ -90,7 +90,7 @@ const signOf = (
   link: LinkState | undefined,
   common: JudgeOptions,
   nowMs: number,
-  before: Power | undefined,
+  before: PowerTransition | undefined,
 ): 'stopping' | number | undefined => {
   // A failure at the jump host says nothing about the node behind it.
   if (link !== undefined && sshFailureOf(link)?.atJump === true) return undefined;

@@ -7,7 +7,7 @@ import type { UnitFacts } from '../../model/observation.ts';
 import { portsOf } from '../../model/topology/graph.ts';
 import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
-import { type InstanceInput, type NodeContext, plain, type Words } from './judge-input.ts';
+import { type InstanceInput, type InstanceVerdict, type NodeContext, plainVerdict } from './judge-input.ts';
 
 type Unheard = { readonly from: NodeName; readonly port: number };
 
@@ -52,19 +52,19 @@ export const slowLinks = (
 };
 
 /** A process that cannot work is down, although the kernel accepts connections for it. Undefined for other units. */
-export const judgeProcess = ({ processes }: NodeContext, unit: UnitFacts): Words | undefined => {
+export const judgeProcess = ({ processes }: NodeContext, unit: UnitFacts): InstanceVerdict | undefined => {
   const found = processes.find((one) => one.unit === unit.unit && one.invocation === unit.invocation);
   if (found === undefined || !isUp(unit)) return undefined;
   const { fault, limit } = found;
-  return plain('down', { kind: 'process', fault, ...(limit !== undefined && { limit }) });
+  return plainVerdict('down', { kind: 'process', fault, ...(limit !== undefined && { limit }) });
 };
 
 /** The kernels tell more than a check does, which sees only a timeout, or nothing at all. */
 export const withProcessStats = (
   { nodeContext, service }: InstanceInput,
-  words: Words,
+  words: InstanceVerdict,
   unit: UnitFacts | undefined,
-): Words => {
+): InstanceVerdict => {
   if (unit === undefined || !isUp(unit) || !nodeContext.reachable) return words;
   const stuck = judgeProcess(nodeContext, unit);
   const { verdict } = words;
@@ -75,7 +75,7 @@ export const withProcessStats = (
   const unheard = nodeContext.unheard.find((one) => one.service === service.name);
   if (stuck !== undefined || unheard === undefined || !['ok', 'degraded', 'down'].includes(verdict))
     return stuck ?? words;
-  return plain(verdict === 'ok' ? 'degraded' : verdict, {
+  return plainVerdict(verdict === 'ok' ? 'degraded' : verdict, {
     kind: 'unheard',
     from: unheard.from,
     port: unheard.port,

@@ -3,14 +3,14 @@ import { fieldsOf } from '../../model/checks/kinds.ts';
 import type { QuorumFault, QuorumState } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Service } from '../../model/topology.ts';
-import { isLed, isVoter, isVoting, votesAmong } from '../../model/votes.ts';
+import { isVoter, isVoting, leadsOrFollows, votesAmong } from '../../model/votes.ts';
 import { namedFault } from '../facts/answer.ts';
-import type { InstanceReading } from './judge-instance.ts';
+import type { JudgedInstance } from './judge-instance.ts';
 import { BOOT_MS, isBooting } from './power.ts';
 
 /** What the vote count uses of a member. */
 export type Member = Pick<
-  InstanceReading,
+  JudgedInstance,
   | 'node'
   | 'verdict'
   | 'reason'
@@ -24,7 +24,7 @@ export type Member = Pick<
   | 'unit'
   | 'yields'
 > &
-  Partial<Pick<InstanceReading, 'checks'>>;
+  Partial<Pick<JudgedInstance, 'checks'>>;
 
 /** The votes that a group of `expected` members needs: a majority. */
 export const votesNeeded = (expected: number): number => Math.floor(expected / 2) + 1;
@@ -41,7 +41,7 @@ const mayVote = (member: Member): boolean =>
 
 /** On its way up, and without a leader: its node boots, it starts, or it is still electing within its start time. */
 const isComing = (member: Member, service: Service, watchedMs: number): boolean =>
-  !isLed(member) &&
+  !leadsOrFollows(member) &&
   (isBooting(member) ||
     member.verdict === 'starting' ||
     member.verdict === 'late' ||
@@ -189,7 +189,7 @@ const isLeaderless = (
   // The leader may be outside the inventory; a follower then proves that there is one.
   if (outside > 0) return false;
   const voters = members.filter(isVoting);
-  if (members.filter(isLed).length < needed) return true;
+  if (members.filter(leadsOrFollows).length < needed) return true;
   // If no size is reported, the members may follow a leader outside the inventory, too.
   return (
     service.quorum?.votes === undefined &&
@@ -238,7 +238,7 @@ const comingOf = ({ service, members, previous, watchedMs }: Group): readonly Me
 const standingOf = (group: Group): QuorumState['standing'] => {
   const { members, needed, outside, previous } = group;
   const voters = members.filter(isVoting);
-  const led = members.filter(isLed).length;
+  const led = members.filter(leadsOrFollows).length;
   if (led >= needed) return 'held';
   // The inventory has too few members for a majority. If all of them lead or follow, there is one.
   if (outside > 0 && led > 0 && led === members.length && led + outside >= needed) return 'held';

@@ -4,7 +4,7 @@ import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
 import type { Cluster, ClusterFacts, ReplicaState } from '../../model/cluster.ts';
 import type { Service } from '../../model/topology.ts';
 import { reasonCell } from '../reasons/text.ts';
-import type { InstanceReading } from './judge-instance.ts';
+import type { JudgedInstance } from './judge-instance.ts';
 
 /** A replica that is this late is no longer proved to be current. */
 const CURRENT_MS = 3000;
@@ -14,7 +14,7 @@ const BEHIND_MS = 20_000;
 /** What a member's newest answer says. `replicas`: how many it feeds; undefined if its check does not ask that. */
 type Progress = { readonly position: number; readonly atMs: number; readonly replicas: number | undefined };
 
-const progressOf = ({ checks }: InstanceReading, facts: ClusterFacts): Progress | undefined =>
+const progressOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Progress | undefined =>
   checks.flatMap(({ id }): Progress | readonly [] => {
     const { target, last } = facts.checks.get(id) ?? {};
     if (target === undefined || last?.ok !== true) return [];
@@ -62,15 +62,15 @@ const tellsPositions = ({ checks }: Service): boolean =>
 /** The members of one service, each with its `replica` state. One that is behind is degraded, and has no vote. */
 export const withReplication = (
   service: Service,
-  members: readonly InstanceReading[],
+  members: readonly JudgedInstance[],
   facts: ClusterFacts,
   previous: Cluster | undefined,
-): readonly InstanceReading[] => {
+): readonly JudgedInstance[] => {
   if (!tellsPositions(service)) return members;
   const [leader, rival] = members.filter(({ raft }) => raft === 'leader');
   const ahead = leader && rival === undefined ? progressOf(leader, facts) : undefined;
   const isFed = (ahead?.replicas ?? Infinity) >= members.filter(({ raft }) => raft === 'follower').length;
-  return members.map((member): InstanceReading => {
+  return members.map((member): JudgedInstance => {
     const before = previous?.instances.get(member.id)?.replica;
     if (member === leader) return { ...member, replica: { standing: 'unproved' } };
     const own = member.raft === 'follower' ? progressOf(member, facts) : undefined;

@@ -4,7 +4,7 @@ import type { Reason, ReasonOf } from '../../model/reason.ts';
 import { distinctSizes } from '../reasons/group-text.ts';
 import { reasonText, withoutDetail } from '../reasons/text.ts';
 import { areAllOutOfWork, isRefusing } from './check-verdict.ts';
-import type { InstanceReading } from './judge-instance.ts';
+import type { JudgedInstance } from './judge-instance.ts';
 import { isBooting } from './power.ts';
 import { concurrentLeadersOf } from './split.ts';
 
@@ -39,7 +39,7 @@ export type ServiceVerdict = {
 };
 
 type Member = Pick<
-  InstanceReading,
+  JudgedInstance,
   'node' | 'verdict' | 'reason' | 'checks' | 'raft' | 'unreachable' | 'stale' | 'ageMs' | 'blockedBy'
 >;
 

@@ -85,5 +85,5 @@ export const withSplit = <T extends MemberState>(
 };
 
 /** The instance's own verdict, without regard to what the other members of its group answer. */
-export const byItself = ({ verdict, split }: Pick<InstanceState, 'verdict' | 'split'>): Verdict =>
+export const ownVerdict = ({ verdict, split }: Pick<InstanceState, 'verdict' | 'split'>): Verdict =>
   split === undefined ? verdict : 'ok';

@@ -5,14 +5,14 @@ import { isActiveAtOnce } from '../../model/topology.ts';
 import { elapsedOnNode, isLooping, isUp } from '../../model/unit.ts';
 import { isAnswer, isSilence } from '../facts/answer.ts';
 import { nodeTimeAt } from '../facts/node-clock.ts';
-import type { CheckReading } from './check-verdict.ts';
-import { type InstanceInput, joinChecks, plain, type Words } from './judge-input.ts';
+import type { JudgedCheck } from './check-verdict.ts';
+import { type InstanceInput, type InstanceVerdict, joinChecks, plainVerdict } from './judge-input.ts';
 import { isLateStart, judgeUnit, startingFor } from './unit-verdict.ts';
 
 /** A check that is not healthy, and its newest result. */
-type Bad = { readonly reading: CheckReading; readonly last: ProbeResult };
+type Bad = { readonly reading: JudgedCheck; readonly last: ProbeResult };
 
-const badOf = (input: InstanceInput, readings: readonly CheckReading[]): readonly Bad[] =>
+const badOf = (input: InstanceInput, readings: readonly JudgedCheck[]): readonly Bad[] =>
   readings.flatMap((reading) => {
     const { status } = reading;
     if (status !== 'answering' && status !== 'silent' && status !== 'pending') return [];
@@ -24,13 +24,13 @@ const badOf = (input: InstanceInput, readings: readonly CheckReading[]): readonl
 const mayPass = ({ last }: Bad): boolean =>
   last.ok || isAnswer(last.failure.kind) || isSilence(last.failure.kind) || last.failure.kind === 'protocol';
 
-const readingsOf = (bad: readonly Bad[]): readonly CheckReading[] => bad.map(({ reading }) => reading);
+const readingsOf = (bad: readonly Bad[]): readonly JudgedCheck[] => bad.map(({ reading }) => reading);
 
-const answering = (bad: readonly Bad[]): readonly CheckReading[] =>
+const answering = (bad: readonly Bad[]): readonly JudgedCheck[] =>
   readingsOf(bad).filter((reading) => reading.status === 'answering');
 
 /** The verdict for an instance whose own answer says why it is not ready yet. */
-const startingText = (answered: readonly CheckReading[], total: number): Words => ({
+const startingText = (answered: readonly JudgedCheck[], total: number): InstanceVerdict => ({
   reason: joinChecks(answered, total),
   verdict: 'starting',
   explainable: answered.every((reading) => reading.explainable),
@@ -63,12 +63,12 @@ const justActive = (
   unit: UnitFacts,
   bad: readonly Bad[],
   total: number,
-): Words | undefined => {
+): InstanceVerdict | undefined => {
   if (input.snapshot === undefined || isLooping(unit) || isProven(input, unit)) return undefined;
   const phases = bad.map(({ last }) => ageOfStart(input, unit, last.atMs));
   if (phases.includes('grown')) return undefined;
   const young = bad.filter((_, index) => phases[index] === 'young');
-  if (young.length === 0) return plain('starting', { kind: 'just-active' });
+  if (young.length === 0) return plainVerdict('starting', { kind: 'just-active' });
   const answered = answering(young);
   if (answered.length > 0) return startingText(answered, total);
 
@@ -92,8 +92,8 @@ const justActive = (
 export const comingUp = (
   input: InstanceInput,
   unit: UnitFacts,
-  readings: readonly CheckReading[],
-): Words | undefined => {
+  readings: readonly JudgedCheck[],
+): InstanceVerdict | undefined => {
   const bad = badOf(input, readings);
   if (input.snapshot === undefined || bad.length === 0 || !bad.every(mayPass)) return undefined;
   if (isUp(unit)) return justActive(input, unit, bad, readings.length);
@@ -130,11 +130,11 @@ export const provenStart = (
  */
 export const awaitingFirstPoll = (
   input: InstanceInput,
-  readings: readonly CheckReading[],
-): Words | undefined => {
+  readings: readonly JudgedCheck[],
+): InstanceVerdict | undefined => {
   const bad = badOf(input, readings).filter(({ reading }) => reading.status !== 'pending');
   if (!input.nodeContext.awaitsFirstPoll || bad.length === 0 || !bad.every(mayPass)) return undefined;
   if (answering(bad).length > 0) return undefined;
   const because = joinChecks(readingsOf(bad), readings.length);
-  return plain('unknown', { kind: 'systemd-not-asked', because });
+  return plainVerdict('unknown', { kind: 'systemd-not-asked', because });
 };

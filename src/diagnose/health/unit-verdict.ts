@@ -3,7 +3,7 @@
 import type { LeftBehind, Verdict } from '../../model/cluster.ts';
 import { loadFault } from '../../model/load-faults.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
-import type { Reason, ReasonOf, Start, Waiting } from '../../model/reason.ts';
+import type { Reason, ReasonOf, StartProgress, Waiting } from '../../model/reason.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 import {
   elapsedOnNode,
@@ -106,7 +106,7 @@ const down = (reason: Reason): UnitVerdict => ({
 /** As it is shown. */
 const wholeSeconds = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
-const startOf = ({ startMs }: Service, elapsedMs: number | undefined): { readonly start?: Start } =>
+const startOf = ({ startMs }: Service, elapsedMs: number | undefined): { readonly start?: StartProgress } =>
   elapsedMs === undefined ? {} : { start: { elapsedMs: wholeSeconds(elapsedMs), documentedMs: startMs } };
 
 /** The reason for a start that has taken `elapsedMs` so far; undefined: unknown. */

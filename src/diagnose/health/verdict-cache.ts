@@ -11,7 +11,7 @@ import type { Placement, Placements } from '../../model/topology/placements.ts';
 import { freshPoll, isActivating, isStopping, SNAPSHOT_FRESH_MS } from '../../model/unit.ts';
 import { staleAfterMs } from './check-verdict.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
-import type { InstanceReading } from './judge-instance.ts';
+import type { JudgedInstance } from './judge-instance.ts';
 import { NO_CONTEXT } from './node-contexts.ts';
 
 /** Walks both maps side by side, because they usually hold the same checks in the same order. */
@@ -55,8 +55,8 @@ export const nodesWithNewFacts = (
   return found;
 };
 
-type CachedReading = {
-  readonly reading: InstanceReading;
+type CachedInstance = {
+  readonly reading: JudgedInstance;
   /** From this moment on, time alone may change the reading; -Infinity: it always may. */
   readonly untilMs: number;
 };
@@ -70,9 +70,9 @@ export type Instances = {
 /** The results of one judgement, by placement or by node. */
 type Results = {
   readonly contexts: readonly NodeContext[];
-  readonly readings: readonly CachedReading[];
+  readonly readings: readonly CachedInstance[];
   /** Each reading after the other instances are considered. */
-  readonly members: readonly InstanceReading[];
+  readonly members: readonly JudgedInstance[];
   readonly instances: Instances;
   readonly nodes: readonly NodeState[];
 };
@@ -103,7 +103,7 @@ const isLasting = ({ answers, awaitsFirstPoll, power, isUndecided, steps }: Node
  * True when time alone changes the text of a verdict. A healthy or down instance keeps its text until its data is too
  * old, except while systemd counts the seconds until its next attempt, or of its stop.
  */
-const showsTime = ({ verdict, reason, unit, ageMs }: InstanceReading): boolean => {
+const showsTime = ({ verdict, reason, unit, ageMs }: JudgedInstance): boolean => {
   // Nothing is known of it that could grow old.
   if (reason?.kind === 'unseen' && ageMs === undefined && unit === undefined) return false;
   if (verdict === 'ok') return reason?.kind === 'certificate-ends';
@@ -115,7 +115,7 @@ const showsTime = ({ verdict, reason, unit, ageMs }: InstanceReading): boolean =
  * seconds; a healthy or down instance depends only on the age of its data.
  */
 const holdsUntil = (
-  reading: InstanceReading,
+  reading: JudgedInstance,
   { node, checks }: Placement,
   { facts, options, nowMs }: JudgeInput,
 ): number => {
@@ -192,8 +192,8 @@ export const cacheFor = (input: JudgeInput, places: Placements) => {
 
     readings: (
       contexts: readonly NodeContext[],
-      judge: (place: Placement, nodeContext: NodeContext) => InstanceReading,
-    ): readonly CachedReading[] =>
+      judge: (place: Placement, nodeContext: NodeContext) => JudgedInstance,
+    ): readonly CachedInstance[] =>
       cached(
         places.all,
         last.readings,
@@ -206,10 +206,10 @@ export const cacheFor = (input: JudgeInput, places: Placements) => {
       ),
 
     instances: (
-      members: readonly InstanceReading[],
-      judge: (member: InstanceReading) => InstanceState,
+      members: readonly JudgedInstance[],
+      judge: (member: JudgedInstance) => InstanceState,
     ): Instances => {
-      const isSame = (_: InstanceState, member: InstanceReading, index: number): boolean =>
+      const isSame = (_: InstanceState, member: JudgedInstance, index: number): boolean =>
         member === last.members[index];
       const { list, byId } = listed(cached(members, last.instances.list, isSame, judge), last.instances);
       return { list, byId: isUsable ? byId : shareMap(previous?.instances, byId) };

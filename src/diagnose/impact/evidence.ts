@@ -5,10 +5,10 @@ import { isOutOfReach, membersOf } from '../../model/lookup.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import { takesNoWrites } from '../health/host-faults.ts';
-import { byItself } from '../health/split.ts';
+import { ownVerdict } from '../health/split.ts';
 import { type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
 
-const isWell = (instance: InstanceState): boolean => byItself(instance) === 'ok';
+const isWell = (instance: InstanceState): boolean => ownVerdict(instance) === 'ok';
 
 /** Something is wrong there, or may be, for which no service stands. */
 const hasOwnTrouble = ({ reason, hostFaults, failedUnits = [] }: NodeState): boolean =>

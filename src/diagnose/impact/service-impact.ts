@@ -5,7 +5,7 @@ import type {
   InstanceState,
   NodeState,
   QuorumState,
-  Risk,
+  RedundancyRisk,
   ServiceState,
   Wording,
 } from '../../model/cluster.ts';
@@ -19,7 +19,7 @@ import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
 import { isRefusing, saysItRefuses } from '../health/check-verdict.ts';
 import { isFunctionLost } from '../health/rollup.ts';
-import { byItself } from '../health/split.ts';
+import { ownVerdict } from '../health/split.ts';
 import { leadersLabel } from '../reasons/group-text.ts';
 import { reasonText } from '../reasons/text.ts';
 
@@ -36,7 +36,7 @@ export type ServiceVerdicts = Pick<Cluster, 'topology' | 'services' | 'instances
 export type ServiceImpact = Wording & {
   readonly service: ServiceName;
   readonly kind: 'works' | 'at-risk' | 'failing' | 'starting' | 'unseen' | 'lost';
-  readonly risk?: Risk;
+  readonly risk?: RedundancyRisk;
   /** Every instance that answers is too slow, or works without its cache. */
   readonly slow: boolean;
   /** Nodes on which it is down, blocked or unreachable. */
@@ -241,7 +241,7 @@ const serviceImpactOf = (
     // A split is a risk of the group and no fault of this member: each side goes on working.
     return {
       ...instance,
-      verdict: isPartlyBlocked(instance) ? 'degraded' : byItself(instance),
+      verdict: isPartlyBlocked(instance) ? 'degraded' : ownVerdict(instance),
       unreachable,
     };
   });

@@ -4,7 +4,7 @@
  */
 
 import type { RootCause } from '../../model/cause.ts';
-import type { CapabilityState, Cluster, Risk } from '../../model/cluster.ts';
+import type { CapabilityState, Cluster, RedundancyRisk } from '../../model/cluster.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { hardClosure, serviceTitle } from '../../model/topology/graph.ts';
 import type { CapabilityId, ServiceName, Topology } from '../../model/topology.ts';
@@ -77,9 +77,9 @@ const spared = (
 const atRisk = (
   topology: Topology,
   capabilities: readonly CapabilityState[],
-  kind: Risk['kind'],
-): readonly { readonly title: string; readonly risk: Risk }[] => {
-  const found = new Map<ServiceName, Risk>();
+  kind: RedundancyRisk['kind'],
+): readonly { readonly title: string; readonly risk: RedundancyRisk }[] => {
+  const found = new Map<ServiceName, RedundancyRisk>();
   for (const { state, causes } of capabilities) {
     if (state !== 'at-risk') continue;
     for (const { service, risk } of causes) if (risk?.kind === kind) found.set(service, risk);
@@ -117,7 +117,7 @@ const riskSummary = (topology: Topology, capabilities: readonly CapabilityState[
 };
 
 /** Before what one more failure would do, where `hasNoUserImpact` allows it. */
-export const notYet = (risk: string): string => `No user impact yet. ${risk}`;
+export const noImpactYetText = (risk: string): string => `No user impact yet. ${risk}`;
 
 /**
  * The effect on users, the whole text first and then shorter ones; empty if every capability works and would survive one
@@ -157,7 +157,7 @@ export const usersLines = (
  * The topology's own sentence about the lost capabilities: "Nobody can order." Undefined if several rows of the impact
  * matrix speak, or if the one that does leaves out a lost capability.
  */
-export const ownWords = (
+export const topologyLossText = (
   state: ServiceVerdicts,
   capabilities: readonly CapabilityState[],
 ): string | undefined => {
@@ -211,9 +211,10 @@ export const usersTexts = (
 ): readonly string[] => {
   const { capabilities } = state;
   const isAllSeen = [...state.nodes.values()].every((node) => node.reachable);
-  const lines = usersLines(topology, capabilities, isAllSeen, ownWords(state, capabilities));
+  const lines = usersLines(topology, capabilities, isAllSeen, topologyLossText(state, capabilities));
   const loss = lossLine(topology, state, causes);
-  if (loss === undefined) return lines.length > 0 && hasNoUserImpact(state) ? lines.map(notYet) : lines;
+  if (loss === undefined)
+    return lines.length > 0 && hasNoUserImpact(state) ? lines.map(noImpactYetText) : lines;
   // Without a worse capability the line only tells what one more failure would do.
   if (!capabilities.some((one) => one.state === 'lost' || one.state === 'degraded')) return [loss];
   return lines.flatMap((line) => [`${line} ${loss}`, line]);

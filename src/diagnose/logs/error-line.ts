@@ -81,7 +81,10 @@ const controlEnd = (unit: UnitFacts, lines: readonly LogLine[]): string | undefi
 };
 
 /** The line that is `known` to name what is wrong, or else the first error: what comes after it follows from it. */
-export const tellingLine = (lines: readonly LogLine[], known: LogLine | undefined): string | undefined => {
+export const mostRelevantLine = (
+  lines: readonly LogLine[],
+  known: LogLine | undefined,
+): string | undefined => {
   const found = known ?? lines.find(isError);
   if (found === undefined) return undefined;
   // The place of an error may have a line of its own.
@@ -102,5 +105,7 @@ export const errorLine = (
   if (!gaveUp(unit, lines)) return undefined;
   const words = lastWords(unit, lines).filter(({ invocation }) => invocation !== undefined);
   const last = isCompared ? words.findLast(mayExplain) : undefined;
-  return tellingLine(words, findKnown(words)) ?? (last && withoutLead(last.text)) ?? controlEnd(unit, lines);
+  return (
+    mostRelevantLine(words, findKnown(words)) ?? (last && withoutLead(last.text)) ?? controlEnd(unit, lines)
+  );
 };

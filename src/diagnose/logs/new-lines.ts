@@ -51,10 +51,13 @@ const healthyUntilMs = (run: readonly LogLine[]): number => {
 export type AgedLine = { readonly line: LogLine; readonly agoMs: number };
 
 /** `agoMs`: since when; undefined if that is not known. `run`: the newest InvocationID. */
-export type Unwell = { readonly agoMs: number | undefined; readonly run: string | undefined };
+export type FaultOnset = { readonly agoMs: number | undefined; readonly run: string | undefined };
 
 /** What the judgement needs of a unit's journal. `read`: oldest first. `unwell`: undefined for a healthy peer. */
-export const sampleOf = (read: readonly AgedLine[], unwell?: Unwell): Pick<LogSample, 'usual' | 'lines'> => {
+export const sampleOf = (
+  read: readonly AgedLine[],
+  unwell?: FaultOnset,
+): Pick<LogSample, 'usual' | 'lines'> => {
   const runs = Map.groupBy(
     read.map(({ line }) => line),
     ({ invocation }) => invocation,

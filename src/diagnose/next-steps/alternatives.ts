@@ -12,7 +12,7 @@ import type { ServiceName } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
 import type { Obstacle } from '../logs/known-errors.ts';
-import { endFaultOf } from '../reasons/our-side.ts';
+import { ourSideFaultOf } from '../reasons/our-side.ts';
 import { reasonText } from '../reasons/text.ts';
 import { diskObstacle, missingUnit, obstacleOn } from './obstacles.ts';
 
@@ -90,7 +90,7 @@ const findSafer = (plan: Plan, cluster: Cluster): Safer | undefined => {
   }
   const concurrentLeaders = concurrentLeadersOf(cluster.services.get(target.service) ?? {});
   if (concurrentLeaders.length > 0) return { words: `${findCut(concurrentLeaders)} first: ${CUT_FIRST}` };
-  if (instance?.verdict === 'unknown' && endFaultOf(instance.reason) !== undefined) {
+  if (instance?.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined) {
     return {
       words: `check this host first: ${target.service} may be healthy (${reasonText(instance.reason)})`,
     };

@@ -5,7 +5,7 @@
 
 import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
-import type { DiskFault, HostReadings } from '../../model/host.ts';
+import type { DiskFault, HostHistory } from '../../model/host.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { unitOn } from '../../model/lookup.ts';
 import { reachedLimit } from '../../model/memory-limit.ts';
@@ -71,7 +71,7 @@ const diskFirst = (fault: DiskFault): Obstacle => ({
 const REFUSED_CLOCK_MS = 60_000;
 
 /** By a wrong clock, good certificates are not valid yet, or no longer. */
-const wrongClock = (host: HostReadings, hosts: Iterable<HostReadings>): Obstacle | undefined => {
+const wrongClock = (host: HostHistory, hosts: Iterable<HostHistory>): Obstacle | undefined => {
   const { atMs } = host.now;
   const [fault] = clockFaultsOf(host, commonClockMs(hosts, atMs), atMs);
   return fault === undefined || Math.abs(fault.ms) < REFUSED_CLOCK_MS
@@ -86,8 +86,8 @@ const wrongClock = (host: HostReadings, hosts: Iterable<HostReadings>): Obstacle
 export const knownFailure = (
   unit: UnitFacts,
   lines: readonly LogLine[],
-  host?: HostReadings,
-  hosts: Iterable<HostReadings> = [],
+  host?: HostHistory,
+  hosts: Iterable<HostHistory> = [],
 ): Obstacle | undefined => {
   const { exitCode = 0, exitHow = 1 } = unit.failedCommand ?? unit;
   const words = lastWords(unit, lines);
@@ -112,8 +112,8 @@ const failsAtOnce = (unit: UnitFacts, lines: readonly LogLine[]): boolean =>
 export const obstacleOf = (
   unit: UnitFacts,
   lines: readonly LogLine[],
-  host?: HostReadings,
-  hosts: Iterable<HostReadings> = [],
+  host?: HostHistory,
+  hosts: Iterable<HostHistory> = [],
 ): Obstacle | undefined => {
   if (!isFailing(unit)) return undefined;
   if (ranOutOfMemory(unit)) {

@@ -4,7 +4,7 @@ import type { Cluster, InstanceState, QuorumState } from '../../model/cluster.ts
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
-import { isLed, isVoter } from '../../model/votes.ts';
+import { isVoter, leadsOrFollows } from '../../model/votes.ts';
 import { doubtsOf } from './chance.ts';
 import type { NextStep, Proposal } from './proposal.ts';
 
@@ -14,7 +14,7 @@ type Rank = 0 | 1 | 2;
 type Doubt = ReturnType<typeof doubtsOf>;
 
 /** The instance has a vote that is missing now and comes back with it. */
-const addsVote = (instance: InstanceState): boolean => isVoter(instance) && !isLed(instance);
+const addsVote = (instance: InstanceState): boolean => isVoter(instance) && !leadsOrFollows(instance);
 
 const lostQuorums = (cluster: Cluster): readonly QuorumState[] =>
   [...cluster.services.values()].flatMap(({ quorum }) => (quorum?.standing === 'lost' ? [quorum] : []));

@@ -78,7 +78,7 @@ export const startPlace = (
 };
 
 /** An action on an instance or a first-boot step; undefined for other subjects. */
-export const onUnit = (
+export const actionStep = (
   cause: RootCause,
   cluster: Cluster,
   verb: 'restart' | 'rerun' | 'thaw' | 'daemon-reload',
@@ -115,12 +115,12 @@ export const tryRestart = (
   instances: readonly InstanceState[],
 ): readonly Proposal[] =>
   instances.flatMap((instance) => {
-    const restart = onUnit(cause, cluster, 'restart', instanceSubject(instance));
+    const restart = actionStep(cause, cluster, 'restart', instanceSubject(instance));
     return restart === undefined ? [] : [{ ...restart, lastResort: true }];
   });
 
 /** Something that a person does on all nodes of the cause. */
-export const byHand = (
+export const manualStep = (
   cause: RootCause,
   { topology }: Cluster,
   words: string,
@@ -142,13 +142,13 @@ export const byHand = (
 };
 
 /** Something that a person does about one subject of the cause. */
-export const byHandOn = (
+export const manualStepOn = (
   cause: RootCause,
   cluster: Cluster,
   subject: ActionTarget,
   words: string,
 ): Proposal =>
-  byHand(
+  manualStep(
     { ...cause, subjects: [subject], nodes: [subject.node] },
     cluster,
     words,
@@ -156,9 +156,10 @@ export const byHandOn = (
   );
 
 /** "etcd@node02 and 1 other". */
-export const firstOf = ([first, ...others]: readonly InstanceState[]): string =>
+export const firstAndOthers = ([first, ...others]: readonly InstanceState[]): string =>
   `${first?.id}${others.length === 0 ? '' : ` and ${plural(others.length, 'other')}`}`;
 
 export const READ_LOG = 'read its log';
 
-export const readLog = (instances: readonly InstanceState[]): string => `${READ_LOG}: ${firstOf(instances)}`;
+export const readLog = (instances: readonly InstanceState[]): string =>
+  `${READ_LOG}: ${firstAndOthers(instances)}`;

@@ -1,6 +1,6 @@
 /** Texts about a cause: why, on which nodes, since when, what it explains, and its evidence. */
 
-import { type Evidence, type RootCause, type Shared, subjectName } from '../../model/cause.ts';
+import { type Evidence, type RootCause, type SharedTag, subjectName } from '../../model/cause.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import type { InstanceId } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';
@@ -16,7 +16,7 @@ export const causeText = ({ reason, shared }: Pick<RootCause, 'reason' | 'shared
 };
 
 /** "all 4 nodes of rack-a" or "both nodes of rack-a"; only "3 nodes of rack-a" if others with the tag are not affected. */
-export const taggedNodes = ({ all, tag }: Shared, count: number): string =>
+export const taggedNodes = ({ all, tag }: SharedTag, count: number): string =>
   `${!all ? count : count === 2 ? 'both' : `all ${count}`} nodes of ${tag}`;
 
 /** How far the change may be from the middle of its interval, in seconds. */

@@ -1,5 +1,5 @@
 /** Says what is wrong with a node's own system. */
-import type { HostFault, Lack } from '../../model/host.ts';
+import type { HostFault, ScarceResource } from '../../model/host.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 
 /** Of a node that does not tell of itself. */
@@ -20,7 +20,7 @@ export const clockHereText = (ms: number): string =>
   Math.abs(ms) < 1000 ? '' : `${clockText(ms)}${ms > 0 ? ' of' : ''} this host`;
 
 /** What a node lacks that answers nothing in time. */
-export const lackText = (lacks: Lack): string =>
+export const lackText = (lacks: ScarceResource): string =>
   lacks === 'memory' ? hostFaultText({ kind: 'memory' }) : 'the CPU is overloaded';
 
 /** "/var/lib/flaredb is full", "its clock is 12 s ahead" */

@@ -1,16 +1,16 @@
 /** The words of the reasons that a node can have, and a cause that has none of an instance, a step or a service. */
-import type { CauseReason, NodeReason, Power, ReasonOf, TlsFailure } from '../../model/reason.ts';
+import type { CauseReason, NodeReason, PowerTransition, ReasonOf, TlsFailure } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { hostFaultText, lackText } from './host-text.ts';
-import { END_FAULTS, SLOW_LINK } from './our-side.ts';
-import { joined, type ReasonRows, type Say } from './row.ts';
+import { OUR_SIDE_FAULTS, SLOW_LINK } from './our-side.ts';
+import { joined, type ReasonFormat, type ReasonRows } from './row.ts';
 
-export const POWER: Readonly<Record<Power, string>> = { stopping: 'shuts down', booting: 'boots?' };
+export const POWER: Readonly<Record<PowerTransition, string>> = { stopping: 'shuts down', booting: 'boots?' };
 
 const nodeText = (
   { overdue, instances, steps, host, failedUnits = [] }: ReasonOf<'node'>,
-  say: Say,
+  say: ReasonFormat,
 ): string => {
   const instancesText =
     instances === undefined
@@ -74,7 +74,7 @@ export const CAUSE_ROWS: ReasonRows<CauseReason> = {
   },
   'end-fault': {
     text: ({ fault, hosts, ports, because }, say) =>
-      END_FAULTS[fault].text({ hosts, ports, said: say.text(because) }),
+      OUR_SIDE_FAULTS[fault].text({ hosts, ports, said: say.text(because) }),
   },
   'slow-link': { text: hostFaultText },
   'cut-off': { text: ({ from }) => `no connections between it and ${listNodes(from)}` },

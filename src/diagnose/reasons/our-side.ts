@@ -1,5 +1,5 @@
 /** The faults on our side (this host, the network, the configuration): a row for each, with its words and its remedy. */
-import type { EndFault, Reason } from '../../model/reason.ts';
+import type { OurSideFault, Reason } from '../../model/reason.ts';
 
 /** Where the failing checks go. `said`: what the first of them reports. */
 type FailingChecks = {
@@ -30,7 +30,7 @@ type RemedyInput = {
 
 type Remedy = readonly [words: string, why: string];
 
-type EndFaultRow = {
+type OurSideFaultRow = {
   /** Where the mistake may be. It follows what the check of an instance reports. */
   readonly hint?: string;
   /** For the line of the cause. */
@@ -57,7 +57,7 @@ const correctPort = ({ whose }: RemedyInput): Remedy => [
   'ss -ltnp on a node shows its ports',
 ];
 
-export const END_FAULTS: Readonly<Record<EndFault, EndFaultRow>> = {
+export const OUR_SIDE_FAULTS: Readonly<Record<OurSideFault, OurSideFaultRow>> = {
   // The node's address does not resolve.
   name: {
     text: ({ hosts }) =>
@@ -152,5 +152,5 @@ export const END_FAULTS: Readonly<Record<EndFault, EndFaultRow>> = {
 };
 
 /** Undefined when the checks tell about the service itself, which is the normal case. */
-export const endFaultOf = (reason: Reason | undefined): EndFault | undefined =>
+export const ourSideFaultOf = (reason: Reason | undefined): OurSideFault | undefined =>
   reason?.kind === 'this-end' ? reason.fault : undefined;

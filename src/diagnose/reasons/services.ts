@@ -6,7 +6,7 @@ import { listNodes } from '../../model/text/name-lists.ts';
 import { concurrentLeadersText, leadersLabel, sizeText } from './group-text.ts';
 import { hostFaultText } from './host-text.ts';
 import { POWER } from './nodes.ts';
-import { END_FAULTS } from './our-side.ts';
+import { OUR_SIDE_FAULTS } from './our-side.ts';
 import { type CellRows, joined, type ReasonRows } from './row.ts';
 
 const DISK_CELL = {
@@ -19,7 +19,7 @@ const DISK_CELL = {
 export const INSTANCE_ROWS: CellRows<InstanceReason> = {
   'this-end': {
     text: ({ fault, because }, say) => {
-      const { hint } = END_FAULTS[fault];
+      const { hint } = OUR_SIDE_FAULTS[fault];
       return hint === undefined ? say.text(because) : `${say.text(because)}: ${hint}`;
     },
     short: ({ because }, say) => say.short(because),

@@ -2,7 +2,7 @@
 import type { Reason } from '../../model/reason.ts';
 import { CHECK_ROWS } from './checks.ts';
 import { CAUSE_ROWS, NODE_ROWS } from './nodes.ts';
-import type { ReasonRow, ReasonRows, Say, Words } from './row.ts';
+import type { ReasonFormat, ReasonRow, ReasonRows, ReasonText } from './row.ts';
 import { INSTANCE_ROWS, SERVICE_ROWS } from './services.ts';
 import { UNIT_ROWS } from './units.ts';
 
@@ -18,7 +18,7 @@ const ROWS: ReasonRows<Reason> = {
 // The compiler cannot see that the row of a reason's kind takes that very reason.
 const rowFor = ({ kind }: Reason) => ROWS[kind] as ReasonRow<Reason>;
 
-const fill = (words: Words<Reason>, reason: Reason): string =>
+const fill = (words: ReasonText<Reason>, reason: Reason): string =>
   typeof words === 'string' ? words : words(reason, SAY);
 
 /** Leaves out the details that the instance's own row shows, so that "1 of 2 checks" or "not joined" remains. */
@@ -43,4 +43,4 @@ export const shortText = (reason: Reason | undefined): string => {
 export const reasonCell = (reason: Reason | undefined): string =>
   reason === undefined ? '' : fill(rowFor(reason).cell ?? '', reason);
 
-const SAY: Say = { text: reasonText, short: shortText, cell: reasonCell, steady: withoutChanging };
+const SAY: ReasonFormat = { text: reasonText, short: shortText, cell: reasonCell, steady: withoutChanging };

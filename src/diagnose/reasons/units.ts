@@ -3,7 +3,7 @@
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { LOAD_FAULTS, loadFault } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
-import type { ReasonOf, Start, UnitNoteKind, UnitReason, Waiting } from '../../model/reason.ts';
+import type { ReasonOf, StartProgress, UnitNoteKind, UnitReason, Waiting } from '../../model/reason.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
 import { exitedWithError, isUp } from '../../model/unit.ts';
 import { type CellRows, joined } from './row.ts';
@@ -30,7 +30,7 @@ export const restartWarning = (unit: UnitFacts | undefined): string | undefined 
 };
 
 /** "0:07 of 0:10". */
-const startText = ({ elapsedMs, documentedMs }: Start): string =>
+const startText = ({ elapsedMs, documentedMs }: StartProgress): string =>
   `${formatElapsed(elapsedMs)} of ${formatElapsed(documentedMs)}`;
 
 /** `withState`: whether the text says "failed" as well. */

@@ -1,6 +1,6 @@
 /** Lists the items of a goal with their current state: one per node, unit, instance and quorum. */
 
-import { isRecurring } from '../../model/cause.ts';
+import { hasRecurringCause } from '../../model/cause.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
 import { sshFailureOf, unitOn } from '../../model/lookup.ts';
@@ -138,7 +138,8 @@ const instanceItem = (cluster: Cluster, service: ServiceName, node: NodeName): W
   const unit = serviceByName(cluster.topology, service)?.unit;
   const isHealthy = instance?.verdict === 'ok';
   const isSettling =
-    isHealthy && (isRecurring(cluster, { kind: 'instance', service, node }) || !isSettled(cluster, instance));
+    isHealthy &&
+    (hasRecurringCause(cluster, { kind: 'instance', service, node }) || !isSettled(cluster, instance));
   return {
     what: 'instance',
     node,

@@ -3,7 +3,7 @@
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
-import { isSure } from '../../model/topology/check-schedule.ts';
+import { hasEnoughResults } from '../../model/topology/check-schedule.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import { confirm, mayPass, type Suspect, suspectAmong, type WaitMemory, withRequired } from './final.ts';
 import { isOfSystemd, itemsOf } from './items.ts';
@@ -93,7 +93,7 @@ export const isLookedAt = (
     if (!needed.includes(name)) return facts.units.has(name) || failure !== undefined;
     return failure === undefined ? facts.units.has(name) && link?.state === 'up' : !mayPass(failure);
   };
-  const isAnswered = [...facts.checks.values()].every((known) => isSure(known, options));
+  const isAnswered = [...facts.checks.values()].every((known) => hasEnoughResults(known, options));
   const isAsked = inventory.nodes.every(
     ({ name, ssh: target }) => !ssh || target === undefined || isSettled(name),
   );

@@ -76,7 +76,7 @@ export type CapabilityChange = {
  * `nothing`: it is already down. `unseen`: the node is unreachable. `risk`: no loss for users is forecast, but a
  * service fails, or a quorum is already lost or depends on members whose state is not known.
  */
-export type Weight = 'nothing' | 'unseen' | 'safe' | 'risk' | 'harm';
+export type StopSeverity = 'nothing' | 'unseen' | 'safe' | 'risk' | 'harm';
 
 /** What changes while some units are stopped. */
 export type Consequences = {
@@ -99,7 +99,7 @@ export type Consequences = {
 
 export type WhatIf = Consequences & {
   readonly stop: Stop;
-  readonly weight: Weight;
+  readonly weight: StopSeverity;
   /** One or two short sentences. */
   readonly sentence: string;
   /** One per node, in the inventory's order; nodes on which nothing stops are left out. */

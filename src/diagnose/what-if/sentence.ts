@@ -8,7 +8,7 @@ import { serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { isWorse } from '../impact/capabilities.ts';
 import { asSentence, clauses, forUsers } from '../impact/user-impact.ts';
-import type { CapabilityChange, Cascade, QuorumChange, Stop, Weight, WhatIf } from './model.ts';
+import type { CapabilityChange, Cascade, QuorumChange, Stop, StopSeverity, WhatIf } from './model.ts';
 
 type StopEffects = Omit<WhatIf, 'weight' | 'sentence'>;
 
@@ -49,7 +49,7 @@ const lostAlready = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ was, becomes }) => was === 'lost' && becomes === 'lost');
 
 /** How severe the effects of the stop are. */
-export const weightOf = (found: StopEffects): Weight => {
+export const weightOf = (found: StopEffects): StopSeverity => {
   const { stop, cascades, unreachable } = found;
   if (cascades.length === 0) {
     return stop.kind !== 'service' && unreachable.includes(stop.node) ? 'unseen' : 'nothing';
@@ -140,7 +140,7 @@ const riskSummary = ({ topology }: Cluster, found: StopEffects): string => {
 };
 
 /** The summary, ending in a full stop. */
-export const sentenceOf = (cluster: Cluster, found: StopEffects, weight: Weight): string => {
+export const sentenceOf = (cluster: Cluster, found: StopEffects, weight: StopSeverity): string => {
   const subject = subjectOf(cluster.topology, found.stop);
   switch (weight) {
     case 'nothing':

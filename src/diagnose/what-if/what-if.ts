@@ -17,11 +17,17 @@ import {
   watchedUnits,
 } from '../../model/topology/graph.ts';
 import { servicesAlike, topologyAt } from '../../model/topology/same-unit.ts';
-import { hasSeveral, hasUnit, unitNames, unitsOf, unitsThere } from '../../model/topology/service-units.ts';
+import {
+  hasSeveralUnits,
+  hasUnit,
+  unitNames,
+  unitsOf,
+  unitsThere,
+} from '../../model/topology/service-units.ts';
 import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit.ts';
 import { isFunctionLost } from '../health/rollup.ts';
-import { byItself } from '../health/split.ts';
+import { ownVerdict } from '../health/split.ts';
 import { judgeEffects } from '../impact/capabilities.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
 import { judge } from '../judge.ts';
@@ -41,7 +47,7 @@ export const isOut = (
   stopped: readonly UnitName[],
 ): boolean =>
   stopped.some((unit) => hasUnit(service, unit)) &&
-  (!hasSeveral(service) ||
+  (!hasSeveralUnits(service) ||
     unitsOf(service, facts.units.get(node)).every((unit) => !isUp(unit) || stopped.includes(unit.unit)));
 
 /** The units and instances that stop, without those on unreachable nodes. */
@@ -111,7 +117,15 @@ const failingWithout = (
 const settled = (cluster: Cluster, stopped: Stopped): Cluster => {
   const { topology, inventory, options } = cluster;
   const judged = (facts: ClusterFacts): Cluster =>
-    judge({ topology, inventory, facts, options, nowMs: cluster.atMs, previous: cluster, isSupposed: true });
+    judge({
+      topology,
+      inventory,
+      facts,
+      options,
+      nowMs: cluster.atMs,
+      previous: cluster,
+      isHypothetical: true,
+    });
   const shown = new Set(lostServices(cluster));
   let during = judged(withStopped(cluster, stopped));
   for (;;) {
@@ -156,8 +170,8 @@ const quorumChanges = (before: Cluster, during: Cluster, { instances }: Stopped)
 const lossesOf = (before: Cluster, during: Cluster, { instances }: Stopped): readonly Loss[] =>
   [...during.instances.values()].flatMap((instance): Loss[] => {
     const known = before.instances.get(instance.id);
-    const was = known && byItself(known);
-    const verdict = byItself(instance);
+    const was = known && ownVerdict(known);
+    const verdict = ownVerdict(instance);
     const { id, service, node, blockedBy } = instance;
     if (instances.has(id) || verdict === was || (was !== 'ok' && was !== 'degraded')) return [];
     if (verdict === 'ok' || (verdict === 'degraded' && instance.raft !== 'candidate')) return [];

@@ -5,7 +5,7 @@ import { type Clue, cluesOf } from '../../diagnose/clues/clues.ts';
 import { causeText, taggedNodes } from '../../diagnose/reasons/cause-text.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import {
-  type Changed,
+  type ChangeInterval,
   type RootCause,
   type Subject,
   subjectName,
@@ -52,7 +52,7 @@ export type SeenCause = Span & {
    * It began between these times, which are the same if systemd has noted it. Absent if it is older than what was
    * watched.
    */
-  readonly began?: Changed;
+  readonly began?: ChangeInterval;
   /** It was there before anybody watched. */
   readonly isOld: boolean;
   /** The instances, nodes or steps at fault. */
@@ -82,7 +82,7 @@ type Seen = {
   readonly first?: ProcessEnd;
   readonly log?: string;
   readonly clues: readonly Clue[];
-  readonly changed: Changed;
+  readonly changed: ChangeInterval;
   readonly subjects: readonly Subject[];
   readonly explains: readonly InstanceId[];
   /** It was there before anything was known to be well. */
@@ -156,7 +156,7 @@ const isPartOf = (one: Run, whole: Run): boolean =>
       hasAll(whole, one, whole.explains)));
 
 /** On a busy host, the first poll that shows it may come late, and a check that began before tells more. */
-const earliest = (one: Changed, other: Changed): Changed => ({
+const earliest = (one: ChangeInterval, other: ChangeInterval): ChangeInterval => ({
   fromMs: Math.min(one.fromMs, other.fromMs),
   toMs: Math.min(one.toMs, other.toMs),
 });

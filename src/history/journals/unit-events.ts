@@ -5,7 +5,7 @@ import { type JournalEvent, MARK, type UnitRecord } from '../../diagnose/logs/mo
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
-import { hasSeveral, hasUnit } from '../../model/topology/service-units.ts';
+import { hasSeveralUnits, hasUnit } from '../../model/topology/service-units.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 
 /** systemd writes several lines about one end of a unit within this time. */
@@ -43,7 +43,7 @@ const subjectsOf = ({ services, node }: NodeOfRecords) => {
   const here = services.filter(({ name }) => node.services.includes(name));
   return (unit: UnitName | undefined): Pick<JournalEvent, 'subject'> & { readonly prefix: string } => {
     const service = unit === undefined ? undefined : here.find((one) => hasUnit(one, unit));
-    const isNamed = service === undefined || hasSeveral(service);
+    const isNamed = service === undefined || hasSeveralUnits(service);
     return {
       subject:
         service === undefined

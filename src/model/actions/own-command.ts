@@ -12,7 +12,7 @@ const KILL_AFTER_S = 2;
  * What is sent. The node ends the command itself, as closing the session would not. TERM comes first, because sudo passes
  * it on.
  */
-export const ownWords = ({ run, timeoutMs }: OwnCommand): readonly string[] => [
+export const ownCommandWords = ({ run, timeoutMs }: OwnCommand): readonly string[] => [
   ...['timeout', '-k', String(KILL_AFTER_S), String(timeoutMs / 1000)],
   ...run,
 ];

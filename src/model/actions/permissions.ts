@@ -18,7 +18,7 @@ export const ANY_UNIT: UnitName = 'plasmatop-any.service';
 const ANY_JOB = '1';
 
 /** The command behind `sudo -n`, exactly as an action sends it. */
-export const rightsQuestion = (verb: Verb, unit: UnitName): readonly string[] => [
+export const rightsCommand = (verb: Verb, unit: UnitName): readonly string[] => [
   'systemctl',
   ...verbs[verb].systemctl,
   ...(verbs[verb].namesNothing ? [] : ['--', verbs[verb].namesJobs ? ANY_JOB : unit]),
@@ -65,7 +65,7 @@ export const clearable = (
 ): readonly (readonly UnitName[])[] => {
   if (units.length === 0) return [];
   const may = (unit: UnitName): boolean | undefined =>
-    rights?.by === 'sudo' ? mayRun(rights, rightsQuestion('reset-failed', unit)) : undefined;
+    rights?.by === 'sudo' ? mayRun(rights, rightsCommand('reset-failed', unit)) : undefined;
   if (may(ANY_UNIT) !== false) return [units];
   return units.filter((unit) => may(unit) === true).map((unit) => [unit]);
 };
@@ -120,8 +120,8 @@ export const rightsDoubt = (node: NodeName, rights: NodeRights | undefined): str
  * then it is tried.
  */
 const mayUse = (rights: SudoRights, verb: Verb, unit?: UnitName): boolean | undefined => {
-  if (unit !== undefined) return mayRun(rights, rightsQuestion(verb, unit));
-  const start = rightsKey(rightsQuestion(verb, ''));
+  if (unit !== undefined) return mayRun(rights, rightsCommand(verb, unit));
+  const start = rightsKey(rightsCommand(verb, ''));
   const answers = [...rights.may].flatMap(([key, allowed]) => (key.startsWith(start) ? [allowed] : []));
   return answers.length === 0 ? undefined : answers.some(Boolean);
 };
@@ -178,7 +178,7 @@ const sudoText = (rights: SudoRights): string => {
   if (isPowerless(rights)) return 'sudo runs nothing for this account without a password';
   const of = (wanted: (answers: readonly boolean[]) => boolean): string => {
     const verbs = ASKED_VERBS.filter((verb) => {
-      const start = rightsKey(rightsQuestion(verb, ''));
+      const start = rightsKey(rightsCommand(verb, ''));
       const any = rights.may.get(`${start}${ANY_UNIT}`);
       const answers = [...rights.may].flatMap(([key, allowed]) =>
         key.startsWith(start) && key !== `${start}${ANY_UNIT}` ? [allowed] : [],

@@ -16,7 +16,7 @@ export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedul
 };
 
 /** True when the check has passed or failed as many times in a row as its schedule requires. */
-export const isSure = (
+export const hasEnoughResults = (
   { target, passesInRow, failuresInRow }: CheckFacts,
   common: CheckSchedule,
 ): boolean => {

@@ -40,7 +40,7 @@ export const needsOf = (
 };
 
 /** A unit of the operating system, or a job: it is watched, but it is none of the cluster's services. */
-export const isMinor = (service: Pick<Service, 'system' | 'job'> | undefined): boolean =>
+export const isSystemOrJob = (service: Pick<Service, 'system' | 'job'> | undefined): boolean =>
   service?.system === true || service?.job === true;
 
 /** It shares one row with the rest of the operating system, as long as all is well there. */
@@ -48,7 +48,7 @@ export const isFolded = ({ system, level }: Service): boolean => system === true
 
 /** The services of the cluster itself. */
 export const mainServices = ({ services }: Pick<Topology, 'services'>): readonly Service[] =>
-  services.filter((service) => !isMinor(service));
+  services.filter((service) => !isSystemOrJob(service));
 
 /** The service fails without the other one. */
 export const isHard = ({ by }: Pick<Dependency, 'by'>): boolean => by === 'requires' || by === 'needs';

@@ -33,7 +33,8 @@ export const hasUnit = ({ unit, moreUnits }: Named, name: UnitName): boolean =>
   fits(unit, name) || moreUnits?.some((other) => fits(other, name)) === true;
 
 /** It may consist of more than one unit on a node. */
-export const hasSeveral = ({ unit, moreUnits }: Named): boolean => moreUnits !== undefined || isPattern(unit);
+export const hasSeveralUnits = ({ unit, moreUnits }: Named): boolean =>
+  moreUnits !== undefined || isPattern(unit);
 
 /** Some of these names, as a set that also knows patterns. */
 export type UnitSet = Pick<ReadonlySet<UnitName>, 'has'>;

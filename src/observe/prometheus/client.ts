@@ -2,7 +2,7 @@
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { Agent, request } from 'undici';
-import type { Answers, QuestionName, Sample } from '../../diagnose/fleet/model.ts';
+import type { Answers, QueryName, Sample } from '../../diagnose/fleet/model.ts';
 import { hostIn } from '../../diagnose/fleet/read.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { failureOf } from '../checks/failure.ts';
@@ -99,7 +99,7 @@ const parse = (text: string): unknown => {
   }
 };
 
-const LISTS: readonly QuestionName[] = [
+const LISTS: readonly QueryName[] = [
   'silentNodeList',
   'lostNodeList',
   'staleNodeList',
@@ -109,7 +109,7 @@ const LISTS: readonly QuestionName[] = [
   'failedProbeList',
   'silentProbeList',
 ];
-const TOTALS: readonly QuestionName[] = ['nodes', 'units', 'probes'];
+const TOTALS: readonly QueryName[] = ['nodes', 'units', 'probes'];
 
 export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): PrometheusClient => {
   const agent = new Agent({ connect: ca === undefined ? {} : { ca }, bodyTimeout: TIMEOUT_MS });
@@ -161,7 +161,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
   };
 
   /** Sorts recorded series by the question that they answer. */
-  const sorted = (samples: readonly Sample[]): Partial<Record<QuestionName, readonly Sample[]>> =>
+  const sorted = (samples: readonly Sample[]): Partial<Record<QueryName, readonly Sample[]>> =>
     Object.fromEntries(
       Map.groupBy(samples, ({ labels: { __name__ = '' } }) => questionOfSeries(__name__) ?? 'none'),
     );

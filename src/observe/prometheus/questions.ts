@@ -1,6 +1,6 @@
 /** Writes the questions to Prometheus in PromQL, and the rules that record the same. Pure. */
 import { stringify } from 'yaml';
-import type { QuestionName } from '../../diagnose/fleet/model.ts';
+import type { QueryName } from '../../diagnose/fleet/model.ts';
 import { unitNames } from '../../model/topology/service-units.ts';
 import type { Service, Topology, UnitName } from '../../model/topology.ts';
 
@@ -33,7 +33,7 @@ export type Watched = {
 };
 
 /** The names of the recorded series, without `plasmatop:`. */
-const RECORDED: Readonly<Record<QuestionName, string>> = {
+const RECORDED: Readonly<Record<QueryName, string>> = {
   nodes: 'nodes',
   silentNodeList: 'silent_node',
   lostNodeList: 'lost_node',
@@ -95,7 +95,7 @@ const nodesOf = ({ prometheus: { job, select } }: Watched, matcher = ''): string
   selector('up', [`job=${JSON.stringify(job)}`, select, matcher]);
 
 /** Every question that can be recorded. */
-export const questionsOf = (watched: Watched): Readonly<Record<QuestionName, string>> => {
+export const questionsOf = (watched: Watched): Readonly<Record<QueryName, string>> => {
   const { select, job, node, group, scrapeMs } = watched.prometheus;
   const nodes = nodesOf(watched);
   const units = selector('node_systemd_unit_state', ['state="active"', unitMatcher(watched), select]);
@@ -187,12 +187,12 @@ export const membersQuestion = (watched: Watched, service: Pick<Service, 'unit' 
 const PREFIX = 'plasmatop:';
 
 /** Asks for recorded series. */
-export const recordedQuestion = ({ cluster }: Watched, names: readonly QuestionName[]): string =>
+export const recordedQuestion = ({ cluster }: Watched, names: readonly QueryName[]): string =>
   `{__name__=~"${PREFIX}(${names.map((name) => RECORDED[name]).join('|')})",fleet=${JSON.stringify(cluster)}}`;
 
 /** The question that a recorded series answers. */
-export const questionOfSeries = (series: string): QuestionName | undefined =>
-  (Object.keys(RECORDED) as QuestionName[]).find((name) => `${PREFIX}${RECORDED[name]}` === series);
+export const questionOfSeries = (series: string): QueryName | undefined =>
+  (Object.keys(RECORDED) as QueryName[]).find((name) => `${PREFIX}${RECORDED[name]}` === series);
 
 /** How old the newest data are, in seconds. */
 export const ageQuestion = (watched: Watched, isRecorded: boolean): string =>
@@ -207,7 +207,7 @@ export const recordingRules = (watched: Watched): string =>
           name: `plasmatop ${watched.cluster}`,
           interval: RULES_EVERY,
           rules: Object.entries(questionsOf(watched)).map(([name, expr]) => ({
-            record: `${PREFIX}${RECORDED[name as QuestionName]}`,
+            record: `${PREFIX}${RECORDED[name as QueryName]}`,
             expr,
             labels: { fleet: watched.cluster },
           })),

@@ -13,7 +13,7 @@ import {
 import type { Clock } from '../../lib/clock.ts';
 import { kindOf } from '../../model/checks/kinds.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import type { Diagnostics, Socket, UnitDiagnostics, Use } from '../../model/diagnostics.ts';
+import type { Diagnostics, LimitUse, Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, nodeByName } from '../../model/lookup.ts';
 import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
@@ -82,7 +82,7 @@ export const socketsIn = (lines: readonly string[]): readonly Socket[] => {
 };
 
 /** Undefined without a limit, or if systemd does not count them. */
-const tasksIn = (text: string, unit: UnitName): Use | undefined => {
+const tasksIn = (text: string, unit: UnitName): LimitUse | undefined => {
   const block = text.split('\n\n').find((one) => linesOf(one).includes(`Id=${unit}`)) ?? '';
   const [used, limit] = [/^TasksCurrent=(\d{1,9})$/mu, /^TasksMax=(\d{1,9})$/mu].map(
     (pattern) => pattern.exec(block)?.[1],

@@ -4,7 +4,7 @@
  */
 
 import { type Clock, systemClock } from '../../lib/clock.ts';
-import type { Manifest, Part, UnitManifest } from '../../model/manifest.ts';
+import type { Manifest, ManifestPart, UnitManifest } from '../../model/manifest.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
@@ -185,7 +185,10 @@ export const createManifestCollector = (link: Pick<Link, 'runLine'>, clock: Cloc
         existing.filter((path) => unit.roots.some((root) => isWithin(path, root))),
       );
       const unloaded = within(dropInFolder(unit)).filter((path) => path.endsWith('.conf'));
-      const as = (role: Part['role'], paths: readonly (string | undefined)[]): readonly Part[] =>
+      const as = (
+        role: ManifestPart['role'],
+        paths: readonly (string | undefined)[],
+      ): readonly ManifestPart[] =>
         paths.slice(0, FILES_MAX).flatMap((path) => (path === undefined ? [] : [{ path, role }]));
       const parts = [
         ...as('unit', [unit.unitFile]),
@@ -201,7 +204,7 @@ export const createManifestCollector = (link: Pick<Link, 'runLine'>, clock: Cloc
     });
 
     const knownHash = (path: string) => programHashes.get(stats.get(path)?.stamp);
-    const isToRead = ({ path, role }: Part): boolean =>
+    const isToRead = ({ path, role }: ManifestPart): boolean =>
       role !== 'program' || (!knownHash(path) && (stats.get(path)?.bytes ?? Infinity) < PROGRAM_BYTES_MAX);
     const toRead = made
       .flatMap(({ parts }) => parts.filter(isToRead))
@@ -217,7 +220,7 @@ export const createManifestCollector = (link: Pick<Link, 'runLine'>, clock: Cloc
     programHashes = new Map([...stats].map(([path, { stamp }]) => [stamp, hashOf(path)]));
 
     const times = statsIn(summed.parts[1]);
-    const completed = (part: Part, startedMs: number): Part => {
+    const completed = (part: ManifestPart, startedMs: number): ManifestPart => {
       const { path } = part;
       const hash = hashOf(path);
       const writtenMs = (times.get(path) ?? stats.get(path))?.changedMs ?? Number.NaN;

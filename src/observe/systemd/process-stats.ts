@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { SSH_PORT } from '../../diagnose/health/findings.ts';
-import type { Connection, Use } from '../../model/diagnostics.ts';
+import type { Connection, LimitUse } from '../../model/diagnostics.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { Endpoint, ProcessFault, ProcessStats } from '../../model/process-stats.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
@@ -98,7 +98,7 @@ const pairsIn = (lines: readonly string[], pattern: RegExp): readonly (readonly 
   });
 
 /** Reads what `processCommands` print. */
-export const openFilesIn = (lines: readonly string[]): ((pid: number) => Use | undefined) => {
+export const openFilesIn = (lines: readonly string[]): ((pid: number) => LimitUse | undefined) => {
   const limits = new Map(pairsIn(lines, /^\/proc\/(\d+)\/limits:Max open files +(\d{1,15})/u));
   // Older kernels say 0.
   const files = new Map(pairsIn(lines, /^\/proc\/(\d+)\/fd:([1-9]\d{0,14})$/u));

@@ -1,5 +1,5 @@
 /** Finds out what the account may do on a node: from sudo, or from systemd and polkit where sudo is not used. */
-import { ANY_UNIT, ASKED_VERBS, rightsKey, rightsQuestion } from '../../model/actions/permissions.ts';
+import { ANY_UNIT, ASKED_VERBS, rightsCommand, rightsKey } from '../../model/actions/permissions.ts';
 import { isSudoRefusal, refusesAll } from '../../model/actions/sudo.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { NodeRights, Privilege } from '../../model/observation.ts';
@@ -82,23 +82,23 @@ export const askRights = async (
 ): Promise<SudoRights | undefined> => {
   const first = await ask(
     link,
-    ASKED_VERBS.map((verb) => rightsQuestion(verb, ANY_UNIT)),
+    ASKED_VERBS.map((verb) => rightsCommand(verb, ANY_UNIT)),
     signal,
   );
   if (first === undefined) return undefined;
   const { may, nothing, systemctl } = first;
   if (nothing) return { may, systemctl };
-  const refused = ASKED_VERBS.filter((verb) => may.get(rightsKey(rightsQuestion(verb, ANY_UNIT))) !== true);
+  const refused = ASKED_VERBS.filter((verb) => may.get(rightsKey(rightsCommand(verb, ANY_UNIT))) !== true);
   const questions = refused.flatMap((verb) => {
     if (verbs[verb].namesJobs) return [];
     return verbs[verb].targets.every((kind) => kind === 'node')
-      ? [rightsQuestion(verb, topology.firstBoot.ready.unit)]
+      ? [rightsCommand(verb, topology.firstBoot.ready.unit)]
       : units
           .filter((unit) => !isPattern(unit) && !isUserUnit(unit))
           .filter(
             (unit) => serviceByUnit(topology, unit) !== undefined || verbs[verb].targets.includes('step'),
           )
-          .map((unit) => rightsQuestion(verb, unit));
+          .map((unit) => rightsCommand(verb, unit));
   });
   const each = await ask(link, questions, signal);
   return each && { may: new Map([...may, ...each.may]), systemctl };

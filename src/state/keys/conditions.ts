@@ -10,7 +10,7 @@ import { verbBarred } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { isTagged } from '../../model/inventory.ts';
-import { isConnected, isMute, needsPerson, nodeByName } from '../../model/lookup.ts';
+import { isConnected, isSystemdSilent, needsPerson, nodeByName } from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
 import { runningEntries } from '../actions.ts';
@@ -75,7 +75,7 @@ const mayBringUp = ({ inventory, facts, topology }: AppState, node: NodeName): t
   const known = nodeByName(inventory, node);
   const snapshot = facts.units.get(node);
   // The last snapshot is from before systemd fell silent.
-  if (known === undefined || snapshot === undefined || isMute(facts.links.get(node))) return true;
+  if (known === undefined || snapshot === undefined || isSystemdSilent(facts.links.get(node))) return true;
   const { starts, leftDown } = deadUnits(topology, known, snapshot, facts.conditions.get(node));
   return nodeEligibility('bring-up', node, starts, leftDown);
 };

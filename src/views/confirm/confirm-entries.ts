@@ -1,6 +1,6 @@
 /** Builds the labelled entries of the confirmation for one action, as many as the level of detail allows. */
 
-import { besideAll } from '../../act/plan/risk.ts';
+import { foreignActionTexts } from '../../act/plan/risk.ts';
 import { untriedFiles } from '../../act/plan/untried-files.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { saferThan } from '../../diagnose/next-steps/alternatives.ts';
@@ -10,7 +10,7 @@ import { startWarning } from '../../diagnose/next-steps/start-warnings.ts';
 import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
-import type { Plan, QuorumForecast, Turn, Verb } from '../../model/action.ts';
+import type { AwaitedAction, Plan, QuorumForecast, Verb } from '../../model/action.ts';
 import { actionName, pendingText, unitLabel } from '../../model/actions/action-name.ts';
 import { rightsDoubt } from '../../model/actions/permissions.ts';
 import { verbs } from '../../model/actions/verbs.ts';
@@ -204,7 +204,7 @@ export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readon
   ...plainWhen('changed', untriedText(plans, cluster), 'degraded'),
 ];
 
-const turnText = (turn: Turn): string => `until ${actionName(turn)} ends`;
+const turnText = (turn: AwaitedAction): string => `until ${actionName(turn)} ends`;
 
 /** The entries in reading order. Brief ones may not all fit, and come in the order of their importance. */
 export const entriesOf = (
@@ -228,7 +228,7 @@ export const entriesOf = (
     ...leftDownEntries(plan),
   ];
   // Two operators who repair the same thing at once disturb each other.
-  const acts = [...besideAll([plan], state.cluster.atMs), ...(dialog.recent ?? [])];
+  const acts = [...foreignActionTexts([plan], state.cluster.atMs), ...(dialog.recent ?? [])];
   const recent = listed('recent', acts.slice(0, isBrief ? 1 : 2), 'degraded');
   const quorum = quorumEntries(plan, state.cluster, isBrief || columns < NARROW);
   const users = usersEntries(plan, isBrief);

@@ -1,7 +1,7 @@
 /** Builds the confirmation's entries for a rollout: order, commands, the gate between batches, and the effects. */
 
 import { causesLeft } from '../../act/plan/fix-steps.ts';
-import { besideAll } from '../../act/plan/risk.ts';
+import { foreignActionTexts } from '../../act/plan/risk.ts';
 import { stepLabel } from '../../act/plan/rollout-text.ts';
 import { plannedSteps } from '../../act/plan/steps.ts';
 import { saferThanAll } from '../../diagnose/next-steps/alternatives.ts';
@@ -140,7 +140,7 @@ export const rolloutEntries = (
   const isBrief = detail === 'brief';
   const plans = plan.steps.map((step) => step.plan);
   const refused = [...mayRunEntries(dialog), ...hazardEntries(plans)];
-  const doings = [...besideAll(plans, cluster.atMs), ...acts];
+  const doings = [...foreignActionTexts(plans, cluster.atMs), ...acts];
   const recent = listed('recent', doings.slice(0, isBrief ? 1 : 2), 'degraded');
   const order: Entry = { label: 'order', text: orderText(plan), tone: 'plain' };
   const pace: Entry = {

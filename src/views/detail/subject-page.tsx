@@ -6,7 +6,7 @@ import { useCluster } from '../../hooks/use-cluster.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import type { InstanceState, LevelState, NodeState, ServiceState } from '../../model/cluster.ts';
 import { instanceId } from '../../model/inventory.ts';
-import { nodeByName, wayOf } from '../../model/lookup.ts';
+import { checkRouteOf, nodeByName } from '../../model/lookup.ts';
 import { refOf } from '../../model/resource-ref.ts';
 import { formatAge, formatClock } from '../../model/text/durations.ts';
 import { serviceByName, stepByName } from '../../model/topology/graph.ts';
@@ -170,7 +170,7 @@ const NodePage = ({ node }: { readonly node: NodeState }) => {
       <Section title="ssh">
         {link.state === 'up' && <Note>{`Connected for ${formatAge(nowMs - link.sinceMs)}.`}</Note>}
         {(link.state === 'connecting' || link.state === 'failed') && <LinkTrouble link={link} />}
-        <Field label="checks">{wayOf(name, facts) === 'ssh' && 'made on the node, over ssh'}</Field>
+        <Field label="checks">{checkRouteOf(name, facts) === 'ssh' && 'made on the node, over ssh'}</Field>
         <Field label="systemd">
           {[snapshot?.systemdVersion, snapshot?.systemState].filter(Boolean).join(', ')}
         </Field>

@@ -10,7 +10,7 @@ import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { InstanceState } from '../../model/cluster.ts';
 import { loadFault, unitNotes } from '../../model/load-faults.ts';
-import { isMute } from '../../model/lookup.ts';
+import { isSystemdSilent } from '../../model/lookup.ts';
 import { isThrottled, reachedLimit } from '../../model/memory-limit.ts';
 import type { LinkState, NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { formatAge, formatCpu, formatSize, plural } from '../../model/text/durations.ts';
@@ -56,7 +56,7 @@ export const LinkTrouble = ({ link }: { readonly link: LinkState | undefined }) 
     case 'failed':
       return (
         <>
-          <Note tone="degraded">{`${isMute(link) ? 'ssh works, but' : 'ssh fails:'} ${link.failure.detail}`}</Note>
+          <Note tone="degraded">{`${isSystemdSilent(link) ? 'ssh works, but' : 'ssh fails:'} ${link.failure.detail}`}</Note>
           <Note>{link.failure.remedy}</Note>
         </>
       );

@@ -3,7 +3,7 @@
 import { Box } from 'ink';
 import { evidenceFor } from '../../diagnose/causes/engine/evidence.ts';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
-import { questionsAbout } from '../../diagnose/clues/questions.ts';
+import { diagnosticsRows } from '../../diagnose/clues/diagnostics.ts';
 import {
   evidenceText,
   explainsText,
@@ -69,7 +69,7 @@ export const WhySection = ({ instance }: { readonly instance: InstanceState }) =
 
 /** What its node has answered to the second question. */
 export const AskedSection = ({ instance }: { readonly instance: InstanceState }) => {
-  const asked = questionsAbout(instance, shown(useAppState()).cluster);
+  const asked = diagnosticsRows(instance, shown(useAppState()).cluster);
   return asked.length === 0 ? null : (
     <Section title={`Asked on ${instance.node}`}>
       {asked.map(([question, answer]) => (

@@ -2,11 +2,11 @@
 
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useSelector } from '../../hooks/use-store.ts';
-import type { ReadingKind, ReadLine } from '../../model/reading.ts';
+import type { ReadLine, RemotePageKind } from '../../model/remote-page.ts';
 import { Page } from '../parts/page.tsx';
 import { Label, Paragraph } from '../parts/text.tsx';
 
-const TITLES: Readonly<Record<ReadingKind, string>> = {
+const TITLES: Readonly<Record<RemotePageKind, string>> = {
   differences: 'What differs between the nodes of',
   'unit-file': 'The unit file of',
   output: 'Output of',

@@ -7,7 +7,7 @@ import type {
   QuorumChange,
   Stop,
   StoppedUnit,
-  Weight,
+  StopSeverity,
   WhatIf,
 } from '../../diagnose/what-if/model.ts';
 import { laterText, newEffects, noImpactText, votersText } from '../../diagnose/what-if/sentence.ts';
@@ -106,7 +106,7 @@ const CascadeSections = ({
 const BECAUSE_FROM_COLUMNS = 60;
 
 /** Possible effects are written in plain text on this page: marks and colours show the current state. */
-const WEIGHT: Readonly<Record<Weight, string>> = {
+const WEIGHT: Readonly<Record<StopSeverity, string>> = {
   nothing: 'no change',
   unseen: 'not known',
   safe: 'safe',

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { createApp } from '../../../src/app/app.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
-import { wayOf } from '../../../src/model/lookup.ts';
+import { checkRouteOf } from '../../../src/model/lookup.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { startSshd } from '../../helpers/sshd.ts';
 import { toolOrSkip } from '../../helpers/tool.ts';
@@ -69,7 +69,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a console that watches a node
     const { port } = await servers.tcp((socket) => socket.resume());
     const direct = await servers.tcp((socket) => socket.resume(), '127.0.0.2', port);
     const { app, store } = await openConsole('127.0.0.2', port, '{ interval: 1s }');
-    const seen = () => [store()?.verdict, wayOf('node01', app.store.getState().facts)];
+    const seen = () => [store()?.verdict, checkRouteOf('node01', app.store.getState().facts)];
     await expect.poll(seen).toEqual(['ok', 'direct']);
     await direct.close();
     await expect.poll(seen).toEqual(['ok', 'ssh']);

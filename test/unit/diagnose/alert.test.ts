@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { NOTHING_TOLD, nextAlert } from '../../../src/diagnose/headline/alert.ts';
+import { NO_ALERTS, nextAlert } from '../../../src/diagnose/headline/alert.ts';
 import type { Cluster, Verdict } from '../../../src/model/cluster.ts';
 
 const state = (atMs: number, verdict: Verdict, cause?: string) =>
@@ -12,7 +12,7 @@ const state = (atMs: number, verdict: Verdict, cause?: string) =>
 
 /** What is told while the cluster goes through these states. */
 const toldIn = (...states: readonly Cluster[]): readonly string[] => {
-  let told = NOTHING_TOLD;
+  let told = NO_ALERTS;
   return states.flatMap((one) => {
     const next = nextAlert(told, one);
     told = next.told;
@@ -80,7 +80,7 @@ describe('an operator who does not look', () => {
       at(400_000, cause('c', 400_000), soon),
     ];
     expect(toldIn(...states)).toEqual(['0 down', '300000 down']);
-    let told = NOTHING_TOLD;
+    let told = NO_ALERTS;
     const sentences = states.map((one) => {
       const next = nextAlert(told, one);
       told = next.told;

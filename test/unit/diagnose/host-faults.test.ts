@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
-import { nextSteps } from '../../../src/diagnose/clues/steps.ts';
 import { withReading } from '../../../src/diagnose/facts/host-samples.ts';
 import {
   clockFaultsOf,
@@ -9,8 +8,9 @@ import {
   isOverloaded,
   memoryFaultsOf,
 } from '../../../src/diagnose/health/host-faults.ts';
+import { nextSteps } from '../../../src/diagnose/next-steps/next-steps.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
-import type { FileSystem, HostFacts, HostReadings } from '../../../src/model/host.ts';
+import type { FileSystem, HostFacts, HostHistory } from '../../../src/model/host.ts';
 import { formatAge } from '../../../src/model/text/durations.ts';
 import {
   type Answers,
@@ -216,8 +216,8 @@ describe('the memory of a node', () => {
 
 describe('a lack of memory or processors', () => {
   /** What is found after each answer. */
-  const told = (pressures: readonly number[], find: (readings: HostReadings) => boolean, available = 8) => {
-    let readings: HostReadings | undefined;
+  const told = (pressures: readonly number[], find: (readings: HostHistory) => boolean, available = 8) => {
+    let readings: HostHistory | undefined;
     return pressures.map((percent) => {
       const pressure = { cpu: percent, memory: percent };
       readings = withReading(readings, { ...facts(), memoryKib: { total: 100, available }, pressure });
@@ -226,7 +226,7 @@ describe('a lack of memory or processors', () => {
   };
 
   it('does not come and go while the node is near a limit, and ends when it is clearly over', () => {
-    const busy = (readings: HostReadings) => isOverloaded(readings, 0);
+    const busy = (readings: HostHistory) => isOverloaded(readings, 0);
     expect(told([80, 91, 88, 95, 75, 91, 30, 80], busy)).toEqual([
       false,
       true,
@@ -237,7 +237,7 @@ describe('a lack of memory or processors', () => {
       false,
       false,
     ]);
-    const full = (readings: HostReadings) => memoryFaultsOf(readings, 0).length > 0;
+    const full = (readings: HostHistory) => memoryFaultsOf(readings, 0).length > 0;
     expect(told([35, 41, 38, 35, 45, 10, 38], full)).toEqual([false, true, true, true, true, false, false]);
   });
 

@@ -4,7 +4,7 @@ import { readAudit } from '../../../src/act/audit/read.ts';
 import { auditLine } from '../../../src/act/audit-file/audit.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
 import { writeMaintenance } from '../../../src/app/maintenance.ts';
-import { NOTHING_TOLD, nextAlert } from '../../../src/diagnose/headline/alert.ts';
+import { NO_ALERTS, nextAlert } from '../../../src/diagnose/headline/alert.ts';
 import type { ActionTarget } from '../../../src/model/action.ts';
 import { workAt } from '../../../src/model/maintenance.ts';
 import type { MaintenanceRequest } from '../../../src/model/maintenance-schema.ts';
@@ -76,7 +76,7 @@ describe('planned work', () => {
     const cluster = judged(world);
     expect(cluster.headline).toMatchObject({ verdict: 'degraded', unplanned: 'ok' });
     expect(plannedSteps(cluster)).toEqual([]);
-    const due = { ...NOTHING_TOLD, unwellSinceMs: world.nowMs - 6000 };
+    const due = { ...NO_ALERTS, unwellSinceMs: world.nowMs - 6000 };
     expect(nextAlert(due, judged(before)).alert).toBeDefined();
     expect(nextAlert(due, cluster).alert).toBeUndefined();
     expect(unplanned(broken(['fiberlb@node02'], FAILED, later(world, HOUR)))).toBeUndefined();

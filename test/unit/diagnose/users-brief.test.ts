@@ -4,12 +4,15 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { usersBrief } from '../../../src/diagnose/impact/user-impact.ts';
-import type { CapabilityState, CapabilityStatus, Risk } from '../../../src/model/cluster.ts';
+import type { CapabilityState, CapabilityStatus, RedundancyRisk } from '../../../src/model/cluster.ts';
 import { firstFitting } from '../../../src/views/text.ts';
 
 const topology = builtinTopology();
 
-const having = (states: Readonly<Record<string, CapabilityStatus>>, risk?: Risk): CapabilityState[] =>
+const having = (
+  states: Readonly<Record<string, CapabilityStatus>>,
+  risk?: RedundancyRisk,
+): CapabilityState[] =>
   topology.capabilities.map(({ id, title }) => {
     const state = states[id] ?? 'works';
     const causes =

@@ -4,7 +4,7 @@ import { instanceSubject } from '../../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../../model/cluster.ts';
 import { logLinesOn } from '../../../model/lookup.ts';
 import type { CrashSeries, LogLine } from '../../../model/observation.ts';
-import { APART_MS, BOOT_MS, everyMsOf, quietMsOf, type Series } from '../../../model/series.ts';
+import { APART_MS, BOOT_MS, everyMsOf, type FaultSeries, quietMsOf } from '../../../model/series.ts';
 import { elapsedOnNode, isCrashing, RESTARTS_TO_LOOP } from '../../../model/unit.ts';
 import { ourTimeAt } from '../../facts/node-clock.ts';
 import { failedText } from '../../reasons/units.ts';
@@ -42,7 +42,7 @@ const crashesOf = ({ node, unit }: InstanceState, cluster: JudgedCluster) => {
 };
 
 /** One series for each service that keeps crashing, with the numbers of the instance that crashed last. */
-export const crashSeries = (cluster: JudgedCluster): readonly Series[] => {
+export const crashSeries = (cluster: JudgedCluster): readonly FaultSeries[] => {
   const crashed = [];
   for (const instance of cluster.instances.values()) {
     const crashes = instance.unit?.crashes && crashesOf(instance, cluster);

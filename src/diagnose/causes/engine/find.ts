@@ -10,7 +10,7 @@ import { instancesAmong, isOutOfReach, membersOf } from '../../../model/lookup.t
 import type { ServiceName } from '../../../model/topology.ts';
 import { isFunctionLost } from '../../health/rollup.ts';
 import { concurrentLeadersOf } from '../../health/split.ts';
-import { endFaultOf } from '../../reasons/our-side.ts';
+import { ourSideFaultOf } from '../../reasons/our-side.ts';
 import { instanceRoot, type Root } from '../parts/rule.ts';
 import { RULES } from '../rules.ts';
 import { draftCauses, finishCause, type RuledDraft } from './group.ts';
@@ -33,7 +33,7 @@ const troubledInstances = (cluster: JudgedCluster): readonly InstanceState[] => 
   const isBeginning = cluster.atMs - cluster.facts.startedAtMs < cluster.options.firstPollMs;
   const found: InstanceState[] = [];
   for (const instance of cluster.instances.values()) {
-    const isUntold = instance.verdict === 'unknown' && endFaultOf(instance.reason) !== undefined;
+    const isUntold = instance.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined;
     if (!hasProblem(instance) && !isUntold && !gone.has(instance.node)) continue;
     if (!isBeginning || !awaitsOthers(instance, cluster)) found.push(instance);
   }

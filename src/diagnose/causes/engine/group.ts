@@ -1,11 +1,11 @@
 /** Groups the roots that a person would call one problem into one cause: alike on several nodes, or alike on one node. */
 
-import { type Changed, causeId, type RootCause, type Shared } from '../../../model/cause.ts';
+import { type ChangeInterval, causeId, type RootCause, type SharedTag } from '../../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../../model/inventory.ts';
 import { instanceAt, isOutOfReach, membersOf } from '../../../model/lookup.ts';
 import { listNames, listNodes } from '../../../model/text/name-lists.ts';
-import { isMinor, serviceByName } from '../../../model/topology/graph.ts';
+import { isSystemOrJob, serviceByName } from '../../../model/topology/graph.ts';
 import { recoversAfter } from '../../health/blocked.ts';
 import { taggedNodes } from '../../reasons/cause-text.ts';
 import { draftInstances, steadyReason, unanimous } from '../parts/instances.ts';
@@ -47,7 +47,7 @@ const groupInstances = (
   const alone = groups.flatMap((group) => (group.length === 1 ? group : []));
   const byNode = Map.groupBy(alone, (one) => {
     const { node, verdict, service } = one.instance;
-    return `${node} ${verdict} ${isMinor(serviceByName(topology, service))} ${faultKey(one)}`;
+    return `${node} ${verdict} ${isSystemOrJob(serviceByName(topology, service))} ${faultKey(one)}`;
   });
   const byFirst = new Map(
     [...groups.filter((group) => group.length > 1), ...byNode.values()].map((group) => [group[0], group]),
@@ -110,7 +110,10 @@ const TOGETHER_MS = 10_000;
  * The tag, such as a rack or a switch, that all of `nodes` have and some other node has not, if they changed together. Of
  * several, the one with the fewest nodes.
  */
-const sharedTag = (nodes: ReadonlyMap<NodeName, Changed>, inventory: Inventory): Shared | undefined => {
+const sharedTag = (
+  nodes: ReadonlyMap<NodeName, ChangeInterval>,
+  inventory: Inventory,
+): SharedTag | undefined => {
   if (nodes.size < 2) return undefined;
   const changes = [...nodes.values()];
   const withinMs =

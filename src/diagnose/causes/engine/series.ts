@@ -3,7 +3,7 @@
 import { causeId, hasSubject, type RootCause } from '../../../model/cause.ts';
 import type { JudgedCluster } from '../../../model/cluster.ts';
 import { instancesAmong, membersOf } from '../../../model/lookup.ts';
-import { APART_MS, BOOT_MS, everyMsOf, quietMsOf, type Series } from '../../../model/series.ts';
+import { APART_MS, BOOT_MS, everyMsOf, type FaultSeries, quietMsOf } from '../../../model/series.ts';
 import { listNames, listNodes } from '../../../model/text/name-lists.ts';
 import { dependenciesOf, hardClosure } from '../../../model/topology/graph.ts';
 import { elapsedOnNode, isRecurring } from '../../../model/unit.ts';
@@ -22,15 +22,17 @@ const LEAST_PAUSE_MS = 5000;
 /** What fails this soon after a start belongs to that start, ms. */
 const AFTER_START_MS = 15_000;
 
-type Place = Pick<Series, 'nodes' | 'services'>;
+type Place = Pick<FaultSeries, 'nodes' | 'services'>;
 
 const overlaps = (one: Place, other: Place): boolean =>
   one.services.some((name) => other.services.includes(name)) &&
   one.nodes.some((name) => other.nodes.includes(name));
 
 /** A failing check only shows that something is wrong: beside another fault in its place, it is a part of that. */
-const isPartOf = (one: Place & Pick<Series, 'kind'>, other: Place & Pick<Series, 'kind'>): boolean =>
-  ruleFor(one).passes === true && ruleFor(other).passes !== true && overlaps(one, other);
+const isPartOf = (
+  one: Place & Pick<FaultSeries, 'kind'>,
+  other: Place & Pick<FaultSeries, 'kind'>,
+): boolean => ruleFor(one).passes === true && ruleFor(other).passes !== true && overlaps(one, other);
 
 /** When somebody last started each service, by our clock. */
 const startsIn = oncePerCluster(({ instances, facts, atMs }) => {
@@ -48,7 +50,7 @@ const startsIn = oncePerCluster(({ instances, facts, atMs }) => {
  * Somebody has booted one of its nodes, or started one of its services or what they use. That explains its last episode,
  * or may have cured it.
  */
-const isHandled = ({ services, nodes, lastMs }: Series, cluster: JudgedCluster): boolean => {
+const isHandled = ({ services, nodes, lastMs }: FaultSeries, cluster: JudgedCluster): boolean => {
   const { topology, facts } = cluster;
   const related = services.flatMap((name) => [
     name,
@@ -61,7 +63,7 @@ const isHandled = ({ services, nodes, lastMs }: Series, cluster: JudgedCluster):
   );
 };
 
-const isWell = ({ services, nodes }: Series, cluster: JudgedCluster): boolean =>
+const isWell = ({ services, nodes }: FaultSeries, cluster: JudgedCluster): boolean =>
   services.every((name) =>
     membersOf(cluster, name).every(
       ({ node, verdict }) => verdict === 'ok' || (nodes.length > 0 && !nodes.includes(node)),
@@ -69,13 +71,13 @@ const isWell = ({ services, nodes }: Series, cluster: JudgedCluster): boolean =>
   );
 
 /** It has been quiet for long enough, or it has stayed: then it no longer comes and goes. */
-const isOver = (series: Series, nowMs: number): boolean => {
+const isOver = (series: FaultSeries, nowMs: number): boolean => {
   const { count, lastMs, endedMs } = series;
   const quietMs = count < EPISODES_TO_RECUR ? APART_MS : quietMsOf(everyMsOf(series));
   return lastMs > nowMs || nowMs - (endedMs ?? lastMs) >= quietMs;
 };
 
-const withEpisode = (known: Series | undefined, cause: RootCause, nowMs: number): Series => {
+const withEpisode = (known: FaultSeries | undefined, cause: RootCause, nowMs: number): FaultSeries => {
   const { kind, subjects, nodes, services, reason } = cause;
   const { count = 0, firstMs = nowMs, lastMs = nowMs, endedMs } = known ?? {};
   if (known !== undefined && endedMs === undefined) return known;
@@ -86,10 +88,10 @@ const withEpisode = (known: Series | undefined, cause: RootCause, nowMs: number)
 
 /** The memory after this judgement. It leaves out what is no fault, what somebody did, and what systemd counts. */
 const remember = (
-  before: readonly Series[],
+  before: readonly FaultSeries[],
   causes: readonly RootCause[],
   cluster: JudgedCluster,
-): readonly Series[] => {
+): readonly FaultSeries[] => {
   const { atMs } = cluster;
   const known = new Map(before.filter((one) => !isOver(one, atMs)).map((one) => [causeId(one), one]));
   const absent = [...known].flatMap(([id, one]) => {
@@ -108,7 +110,7 @@ const remember = (
 };
 
 /** The cause between two episodes. */
-const paused = (series: Series, { options }: JudgedCluster): RootCause => {
+const paused = (series: FaultSeries, { options }: JudgedCluster): RootCause => {
   const { subjects, nodes, services, why, count, firstMs, lastMs } = series;
   const what = subjects.every(({ kind }) => kind === 'node') ? '' : listNames(services);
   return {
@@ -128,7 +130,7 @@ const paused = (series: Series, { options }: JudgedCluster): RootCause => {
   };
 };
 
-const isEpisodeOf = (series: Series, cause: RootCause): boolean =>
+const isEpisodeOf = (series: FaultSeries, cause: RootCause): boolean =>
   cause.id === causeId(series) ||
   isPartOf(cause, series) ||
   (cause.kind === series.kind && series.subjects.some((subject) => hasSubject(cause, subject)));
@@ -137,15 +139,15 @@ const isEpisodeOf = (series: Series, cause: RootCause): boolean =>
 export const withSeries = (
   found: FoundCauses,
   cluster: JudgedCluster,
-  before: readonly Series[],
-): FoundCauses & { readonly series: readonly Series[] } => {
+  before: readonly FaultSeries[],
+): FoundCauses & { readonly series: readonly FaultSeries[] } => {
   const series = remember(before, found.causes, cluster);
   const recurs = [...crashSeries(cluster), ...series.filter(({ count }) => count >= EPISODES_TO_RECUR)];
   if (recurs.length === 0) return { ...found, series };
   const causes = [...found.causes];
   const renamed = new Map<string, string>();
   // Without new data, nobody knows that it pauses.
-  const isSeen = ({ services }: Series): boolean =>
+  const isSeen = ({ services }: FaultSeries): boolean =>
     services.length === 0 || services.some((name) => membersOf(cluster, name).some(({ stale }) => !stale));
   for (const one of recurs) {
     const whole = paused(one, cluster);

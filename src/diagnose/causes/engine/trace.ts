@@ -5,7 +5,7 @@ import type { InstanceState, JudgedCluster, QuorumState, StepState } from '../..
 import type { NodeName } from '../../../model/inventory.ts';
 import { instanceAt, isOutOfReach, isSymptomStep, membersOf, stepOn } from '../../../model/lookup.ts';
 import type { ServiceName, UnitName } from '../../../model/topology.ts';
-import { isLed, isVoter } from '../../../model/votes.ts';
+import { isVoter, leadsOrFollows } from '../../../model/votes.ts';
 import { isWorking } from '../../health/quorum.ts';
 import { type CauseRule, instanceRoot, type Root, rootAt } from '../parts/rule.ts';
 import { RULES } from '../rules.ts';
@@ -61,7 +61,7 @@ const findCulprits = (cluster: JudgedCluster, service: ServiceName): readonly In
     const silent = mute.filter((member) => !isAlone(member));
     if (voters.length - silent.length < quorum.needed) return silent;
     if (mute.length > 0) return mute;
-    const leaderless = voters.filter((member) => !isLed(member));
+    const leaderless = voters.filter((member) => !leadsOrFollows(member));
     // All answer. Those that have just started took the leader with them, and will elect the next one.
     const starting = leaderless.filter(({ verdict }) => verdict === 'starting');
     return starting.length > 0 ? starting : leaderless.filter(hasProblem);
@@ -78,7 +78,7 @@ const lacksPartners = (instance: InstanceState, quorum: QuorumState, cluster: Ju
   if (instance.verdict !== 'degraded') return false;
   const isCutOff = quorum.standing === 'lost' && isAlone(instance);
   if (!isCutOff && instance.raft !== 'candidate' && instance.raft !== 'learner') return false;
-  return membersOf(cluster, quorum.service).filter(isLed).length < quorum.needed;
+  return membersOf(cluster, quorum.service).filter(leadsOrFollows).length < quorum.needed;
 };
 
 export const groupRoot = (service: ServiceName): Root => rootAt({ kind: 'service', service });

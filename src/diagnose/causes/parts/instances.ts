@@ -3,7 +3,7 @@
 import { instanceSubject, type RootCause } from '../../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../../model/cluster.ts';
 import type { Reason } from '../../../model/reason.ts';
-import { tellingLine } from '../../logs/error-line.ts';
+import { mostRelevantLine } from '../../logs/error-line.ts';
 import { knownLine } from '../../logs/known-errors.ts';
 import { newLinesAt, templateOf } from '../../logs/new-lines.ts';
 import { reasonText, withoutChanging } from '../../reasons/text.ts';
@@ -37,7 +37,7 @@ export const readRunningLogs = (
   log: commonLine(
     instances.map((one) => {
       const lines = newLinesAt(facts, one.node, one.unit?.unit ?? '', unhealthySince(one));
-      return tellingLine(lines, knownLine(lines));
+      return mostRelevantLine(lines, knownLine(lines));
     }),
   ),
 });

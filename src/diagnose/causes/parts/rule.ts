@@ -1,7 +1,7 @@
 /** What the rule for one kind of cause provides, and what the engine hands to it. */
 
 import {
-  type Changed,
+  type ChangeInterval,
   type Evidence,
   instanceSubject,
   type RootCause,
@@ -57,7 +57,7 @@ export type FaultyInstance = {
   readonly instance: InstanceState;
   readonly rule: CauseRule;
   readonly fault: InstanceFault;
-  readonly changed: Changed;
+  readonly changed: ChangeInterval;
   /** Set if it broke before our start, and somebody else noted when. */
   readonly beforeStartMs: number | undefined;
 };
@@ -68,7 +68,7 @@ export type CauseDraft<Details = RootCause['details']> = {
   /** These give the cause its services. */
   readonly instances: readonly InstanceState[];
   /** The affected nodes, and when each of them changed. */
-  readonly nodes: ReadonlyMap<NodeName, Changed>;
+  readonly nodes: ReadonlyMap<NodeName, ChangeInterval>;
   /** The "chainfire" of "chainfire on node02"; empty if it is about the nodes themselves. */
   readonly what: string;
   /** Said in place of "on". */

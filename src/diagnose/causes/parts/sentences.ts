@@ -9,9 +9,9 @@ import { onNodes } from '../../../model/text/name-lists.ts';
 import { serviceTitle } from '../../../model/topology/graph.ts';
 import type { ServiceName, UnitName } from '../../../model/topology.ts';
 import { isVoter } from '../../../model/votes.ts';
-import { byItself } from '../../health/split.ts';
+import { ownVerdict } from '../../health/split.ts';
 import { hasNoUserImpact } from '../../impact/evidence.ts';
-import { asSentence, notYet } from '../../impact/user-impact.ts';
+import { asSentence, noImpactYetText } from '../../impact/user-impact.ts';
 import { taggedNodes } from '../../reasons/cause-text.ts';
 import { shortText } from '../../reasons/text.ts';
 import { commonReason } from './instances.ts';
@@ -41,7 +41,7 @@ export const placeText = ({ nodes, shared }: RootCause, total: number): string =
   shared === undefined ? onNodes(nodes, total) : taggedNodes(shared, nodes.length);
 
 /** The same to begin a sentence: with a capital letter, except for names of nodes. */
-export const placeFirst = (cause: RootCause, { nodes }: JudgedCluster): string => {
+export const capitalPlaceText = (cause: RootCause, { nodes }: JudgedCluster): string => {
   const place = placeText(cause, nodes.size);
   return cause.shared === undefined ? place : asSentence(place);
 };
@@ -57,7 +57,7 @@ const worksOn = ({ title, members }: PlacedService): string =>
   `${title} works on ${members.filter(({ verdict }) => verdict === 'ok').length} of ${plural(members.length, 'node')}`;
 
 /** Says that the others carry on or, without evidence for that, counts the service of which least is left. */
-export const carryOn = (cluster: JudgedCluster): string => {
+export const otherNodesText = (cluster: JudgedCluster): string => {
   if (hasNoUserImpact(cluster)) return 'No user impact: the other nodes still work.';
   const services = [...cluster.services.keys()].flatMap((name) => placedService(cluster, name) ?? []);
   const unled = services.find(
@@ -82,11 +82,11 @@ export const tightestQuorum = ({ services }: JudgedCluster): QuorumState | undef
     .toSorted((a, b) => a.votes - a.needed - (b.votes - b.needed))[0];
 
 /** For users, while whole nodes are out. */
-export const othersGoOn = (cluster: JudgedCluster): string => {
+export const nodeLossText = (cluster: JudgedCluster): string => {
   const tightest = tightestQuorum(cluster);
   return tightest !== undefined && tightest.votes === tightest.needed && hasNoUserImpact(cluster)
-    ? notYet('One more failure loses the quorum.')
-    : carryOn(cluster);
+    ? noImpactYetText('One more failure loses the quorum.')
+    : otherNodesText(cluster);
 };
 
 const quorumHolds = ({ votes, expected, needed }: QuorumState): string =>
@@ -95,7 +95,7 @@ const quorumHolds = ({ votes, expected, needed }: QuorumState): string =>
     : `Quorum holds, ${votes} of ${expected}, ${needed} needed.`;
 
 /** What is left of a service: the quorum holds, other instances work, or it still answers. */
-export const inForce = (service: PlacedService, cluster: JudgedCluster): string => {
+export const remainingServiceText = (service: PlacedService, cluster: JudgedCluster): string => {
   const { quorum, members } = service;
   if (quorum?.standing === 'held' && quorum.votes < quorum.expected) return quorumHolds(quorum);
   if (quorum?.standing === 'unknown') return 'The state of the other members is not known yet.';
@@ -103,27 +103,27 @@ export const inForce = (service: PlacedService, cluster: JudgedCluster): string 
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
   // Without a leader the votes are there, but nobody decides.
   const isLed = quorum?.faults.every((fault) => fault.kind !== 'no-leader') ?? true;
-  if (!isLed || members.every((one) => byItself(one) !== 'ok')) return 'It still answers, but is degraded.';
+  if (!isLed || members.every((one) => ownVerdict(one) !== 'ok')) return 'It still answers, but is degraded.';
   const count = `${worksOn(service)}.`;
   return left(cluster, quorum ? `quorum ${quorum.votes} of ${quorum.expected}.` : count, count);
 };
 
 /** Says that a group carries on without one of its members. */
-export const membersGoOn = (service: PlacedService, cluster: JudgedCluster): string => {
+export const memberLossText = (service: PlacedService, cluster: JudgedCluster): string => {
   const { quorum, members } = service;
-  if (quorum === undefined) return inForce(service, cluster);
+  if (quorum === undefined) return remainingServiceText(service, cluster);
   if (quorum.votes < quorum.expected) return quorumHolds(quorum);
-  const healthy = members.filter((one) => isVoter(one) && byItself(one) === 'ok').length;
+  const healthy = members.filter((one) => isVoter(one) && ownVerdict(one) === 'ok').length;
   return left(cluster, `${healthy} of ${quorum.expected} members work, ${quorum.needed} needed.`);
 };
 
-export const stillHealthy = (service: PlacedService | undefined, cluster: JudgedCluster): string => {
-  if (!hasNoUserImpact(cluster)) return carryOn(cluster);
+export const noImpactText = (service: PlacedService | undefined, cluster: JudgedCluster): string => {
+  if (!hasNoUserImpact(cluster)) return otherNodesText(cluster);
   return service === undefined ? 'No user impact.' : `No user impact: ${service.title} is healthy.`;
 };
 
 /** What the only failing check says, not that it is one of two. */
-export const toldBy = (reason: Reason | undefined): Reason | undefined =>
+export const soleCheckReason = (reason: Reason | undefined): Reason | undefined =>
   reason?.kind === 'checks' && reason.checks === 1 ? (reason.first?.because ?? reason) : reason;
 
 /** The usual headline for a cause whose subjects are instances: "IAM is down on node02: failed." */
@@ -137,8 +137,12 @@ export const instancesHeadline = (cause: RootCause, cluster: JudgedCluster): Cau
   const where = placeText(cause, isOne ? first.members.length : cluster.nodes.size);
   const quorum = services.find((one) => one.quorum?.standing === 'held')?.quorum;
   const isShort = quorum !== undefined && quorum.votes < quorum.expected;
-  const users = isOne ? inForce(first, cluster) : isShort ? quorumHolds(quorum) : carryOn(cluster);
-  const reason = toldBy(commonReason(bad));
+  const users = isOne
+    ? remainingServiceText(first, cluster)
+    : isShort
+      ? quorumHolds(quorum)
+      : otherNodesText(cluster);
+  const reason = soleCheckReason(commonReason(bad));
   const why = cause.obstacle ?? shortText(reason);
   if (bad.some(({ verdict }) => verdict === 'down'))
     return { rank: RANK.partlyDown, sentence: `${who} down on ${where}: ${why}.`, users };

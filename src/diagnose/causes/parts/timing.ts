@@ -1,6 +1,6 @@
 /** Estimates when something changed: never an exact moment, always an interval between two polls. */
 
-import type { Changed } from '../../../model/cause.ts';
+import type { ChangeInterval } from '../../../model/cause.ts';
 import type { CheckFacts, CheckSchedule, InstanceState, ObservedCluster } from '../../../model/cluster.ts';
 import type { NodeName } from '../../../model/inventory.ts';
 import type { UnitFacts } from '../../../model/observation.ts';
@@ -13,13 +13,13 @@ import { slowLimitMs } from '../../health/check-verdict.ts';
 const failureChange = (
   { failuresInRow, firstFailure, lastOk }: CheckFacts,
   startedAtMs: number,
-): Changed | undefined =>
+): ChangeInterval | undefined =>
   failuresInRow === 0 || firstFailure === undefined
     ? undefined
     : { fromMs: Math.min(lastOk?.atMs ?? startedAtMs, firstFailure.atMs), toMs: firstFailure.atMs };
 
 /** When its newest run of slow answers began. */
-const slowChange = (facts: CheckFacts): Changed | undefined => {
+const slowChange = (facts: CheckFacts): ChangeInterval | undefined => {
   const { history } = facts;
   const last = history.findLastIndex(({ ok, totalMs }) => !ok || totalMs <= slowLimitMs(facts));
   const [before, first] = [history[last], history[last + 1]];
@@ -27,7 +27,7 @@ const slowChange = (facts: CheckFacts): Changed | undefined => {
 };
 
 /** When the first of several things changed. */
-export const firstChange = (changes: readonly Changed[]): Changed => ({
+export const firstChange = (changes: readonly ChangeInterval[]): ChangeInterval => ({
   fromMs: Math.min(...changes.map(({ fromMs }) => fromMs)),
   toMs: Math.min(...changes.map(({ toMs }) => toMs)),
 });
@@ -39,13 +39,16 @@ export const earliestSince = (all: readonly { readonly sinceMs: number }[]): num
  * Takes the changes as one event, after the last good poll and before the first bad one. What had failed before is
  * another event.
  */
-const oneEvent = (changes: readonly Changed[]): Changed => {
+const oneEvent = (changes: readonly ChangeInterval[]): ChangeInterval => {
   const fromMs = Math.max(...changes.map((change) => change.fromMs));
   return { fromMs, toMs: Math.min(...changes.flatMap(({ toMs }) => (toMs < fromMs ? [] : [toMs]))) };
 };
 
 /** For changes that only a verdict shows: they began at most one poll interval before it. */
-export const pollBefore = (sinceMs: number, { intervalMs }: Pick<CheckSchedule, 'intervalMs'>): Changed => ({
+export const pollBefore = (
+  sinceMs: number,
+  { intervalMs }: Pick<CheckSchedule, 'intervalMs'>,
+): ChangeInterval => ({
   fromMs: sinceMs - intervalMs,
   toMs: sinceMs,
 });
@@ -55,9 +58,9 @@ export const checkBefore = (
   sinceMs: number,
   { checks }: InstanceState,
   { facts, options }: ObservedCluster,
-): Changed => pollBefore(sinceMs, { intervalMs: slowestMs(checks, facts, options) });
+): ChangeInterval => pollBefore(sinceMs, { intervalMs: slowestMs(checks, facts, options) });
 
-const checkChanges = (instance: InstanceState, { facts }: ObservedCluster): readonly Changed[] =>
+const checkChanges = (instance: InstanceState, { facts }: ObservedCluster): readonly ChangeInterval[] =>
   instance.checks.flatMap(({ id, reason }) => {
     const known = facts.checks.get(id);
     if (known === undefined) return [];
@@ -69,7 +72,7 @@ export const unhealthySince = ({ verdict, sinceMs, downSinceMs }: InstanceState)
   verdict === 'down' ? (downSinceMs ?? sinceMs) : sinceMs;
 
 /** When an instance stopped being healthy. */
-export const instanceChange = (instance: InstanceState, cluster: ObservedCluster): Changed => {
+export const instanceChange = (instance: InstanceState, cluster: ObservedCluster): ChangeInterval => {
   const changes = checkChanges(instance, cluster);
   return changes.length > 0 ? firstChange(changes) : checkBefore(unhealthySince(instance), instance, cluster);
 };
@@ -79,7 +82,7 @@ export const nodeChange = (
   sinceMs: number,
   here: readonly InstanceState[],
   cluster: ObservedCluster,
-): Changed => {
+): ChangeInterval => {
   const changes = here.flatMap((instance) => checkChanges(instance, cluster));
   return changes.length > 0 ? oneEvent(changes) : pollBefore(sinceMs, cluster.options);
 };
@@ -99,13 +102,17 @@ export const stoppedAt = (
 /** How well our clock and that of a node can be compared, ms. */
 const UNCERTAIN_MS = 1000;
 
-type Dated = { readonly changed: Changed; readonly beforeStartMs: number | undefined };
+type Dated = { readonly changed: ChangeInterval; readonly beforeStartMs: number | undefined };
 
 /**
  * Of something that broke before anybody watched, our polls only show that it was so from the start on. Then the time
  * counts that systemd or a certificate has noted (`notedMs`), else what we have `seen`.
  */
-export const dateChange = (notedMs: number | undefined, seen: Changed, { facts }: ObservedCluster): Dated =>
+export const dateChange = (
+  notedMs: number | undefined,
+  seen: ChangeInterval,
+  { facts }: ObservedCluster,
+): Dated =>
   notedMs === undefined || notedMs >= facts.startedAtMs
     ? { changed: seen, beforeStartMs: undefined }
     : { changed: { fromMs: notedMs - UNCERTAIN_MS, toMs: notedMs + UNCERTAIN_MS }, beforeStartMs: notedMs };

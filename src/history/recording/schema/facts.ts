@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { RULES } from '../../../diagnose/causes/rules.ts';
 import { ANSWER_NAMES, type AnswerName, type LatestAnswers } from '../../../model/answers.ts';
 import type { QuorumState } from '../../../model/cluster.ts';
-import { hostReadingsSchema } from '../../../model/host.ts';
+import { hostHistorySchema } from '../../../model/host.ts';
 import { linkSchema } from '../../../model/link.ts';
 import { logLineSchema } from '../../../model/log.ts';
 import { MANAGER_NAMES } from '../../../model/managers.ts';
@@ -74,7 +74,7 @@ export const factsSchema = z.object({
     }),
   ),
   conditions: say.mapOf(say.node, conditionsSchema),
-  hosts: say.mapOf(say.node, hostReadingsSchema),
+  hosts: say.mapOf(say.node, hostHistorySchema),
   ...latestAnswers,
 });
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { AuditEnd, AuditEntry } from '../../../../src/act/audit/model.ts';
 import { readAudit } from '../../../../src/act/audit/read.ts';
 import { recentActs } from '../../../../src/act/audit/recent.ts';
-import { findingOf, isUnresolved } from '../../../../src/act/outcome/unresolved.ts';
+import { isUnresolved, resolutionOf } from '../../../../src/act/outcome/unresolved.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
@@ -73,7 +73,7 @@ const finding = (
     known = topology,
   } = {},
 ) =>
-  findingOf(entry, {
+  resolutionOf(entry, {
     entries: [entry, ...others],
     topology: known,
     cluster: world.cluster(),

@@ -1,7 +1,7 @@
 /** The answers to the second question name the cause, and decide the step. */
 import { expect, test } from 'vitest';
-import { questionsAbout } from '../../../../src/diagnose/clues/questions.ts';
-import { nextSteps } from '../../../../src/diagnose/clues/steps.ts';
+import { diagnosticsRows } from '../../../../src/diagnose/clues/diagnostics.ts';
+import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import type { Connection, Diagnostics, Socket, UnitDiagnostics } from '../../../../src/model/diagnostics.ts';
 import type { ProbeFailureKind, UnitFacts } from '../../../../src/model/observation.ts';
@@ -101,7 +101,7 @@ test('a node that reaches no peer is cut off, and nothing is restarted for that 
     'check firewall and routes between node02 and node01, node03',
   ]);
   const etcd = cluster.instances.get('etcd@node02');
-  expect(etcd && Object.fromEntries(questionsAbout(etcd, cluster))).toMatchObject({
+  expect(etcd && Object.fromEntries(diagnosticsRows(etcd, cluster))).toMatchObject({
     'to others': expect.stringContaining('node01:2379 has no route, node03:2379 has no route'),
     tasks: 'could not ask',
   });

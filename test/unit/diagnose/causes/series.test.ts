@@ -1,7 +1,7 @@
 /** A fault that comes again and again is one cause, and the cluster is not green in between. */
 import { describe, expect, test } from 'vitest';
 import { diffEvents } from '../../../../src/diagnose/events.ts';
-import { NOTHING_TOLD, nextAlert } from '../../../../src/diagnose/headline/alert.ts';
+import { NO_ALERTS, nextAlert } from '../../../../src/diagnose/headline/alert.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { LogLine } from '../../../../src/model/observation.ts';
 import { startIncident } from '../situations/incident.ts';
@@ -71,7 +71,7 @@ describe('a fault that only polls see', () => {
   test('makes no more events and alerts for coming more often', () => {
     const told = (count: number) => {
       const all = watch(times(count, silentOn('fiberlb@node01')), 1);
-      let before = NOTHING_TOLD;
+      let before = NO_ALERTS;
       const alerts = all.flatMap((cluster) => {
         const { told, alert } = nextAlert(before, cluster);
         before = told;

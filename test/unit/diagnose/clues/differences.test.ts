@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { differenceText } from '../../../../src/diagnose/clues/differences.ts';
 import { unitOn } from '../../../../src/model/lookup.ts';
-import type { Part, UnitManifest } from '../../../../src/model/manifest.ts';
+import type { ManifestPart, UnitManifest } from '../../../../src/model/manifest.ts';
 import { failed, NOW_MS, sampleStore } from '../../../helpers/sample-cluster.ts';
 
 type Made = (Partial<UnitManifest> & { atMs?: number }) | undefined;
@@ -33,7 +33,7 @@ const clue = (...made: readonly Made[]): string | undefined => {
   return cluster.causes.map((cause) => differenceText(cause, cluster))[0];
 };
 
-const file = (path: string, hash?: string, role: Part['role'] = 'configuration'): Made => ({
+const file = (path: string, hash?: string, role: ManifestPart['role'] = 'configuration'): Made => ({
   parts: [{ path, role, hash }],
 });
 const conf = (hash?: string): Made => file('/etc/lb/lb.conf', hash);

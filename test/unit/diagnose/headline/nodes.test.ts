@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { NOTHING_YET } from '../../../../src/config/discovery/describe.ts';
 import { emptyFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
-import { NOTHING_TOLD, nextAlert } from '../../../../src/diagnose/headline/alert.ts';
+import { NO_ALERTS, nextAlert } from '../../../../src/diagnose/headline/alert.ts';
 import { FAILED_UNITS_KEPT } from '../../../../src/diagnose/health/failed-steps.ts';
 import { waitState } from '../../../../src/diagnose/wait/state.ts';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
@@ -19,7 +19,7 @@ const sshFails = (world: World, kind: SshFailureKind, ...nodes: readonly string[
 
 /** Whether anybody is paged if it stays like this. */
 const pages = (world: World): boolean => {
-  const { told, alert } = nextAlert(NOTHING_TOLD, judged(world));
+  const { told, alert } = nextAlert(NO_ALERTS, judged(world));
   return (alert ?? nextAlert(told, judged(later(world, 5000))).alert) !== undefined;
 };
 

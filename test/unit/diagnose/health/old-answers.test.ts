@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { changedSince } from '../../../../src/act/plan/changed.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
-import { NOTHING_TOLD, nextAlert } from '../../../../src/diagnose/headline/alert.ts';
+import { NO_ALERTS, nextAlert } from '../../../../src/diagnose/headline/alert.ts';
 import type { OwnLoad } from '../../../../src/model/cluster.ts';
 import { createAppStore } from '../../../../src/state/store.ts';
 import { timeOf } from '../../../../src/views/frame/header-words.ts';
@@ -69,7 +69,7 @@ test.each([CHECKED, UNCHECKED])(
       counts: { ok: 2, unknown: 1 },
       causes: [],
     });
-    expect(nextAlert(NOTHING_TOLD, cluster())).toEqual({ told: NOTHING_TOLD });
+    expect(nextAlert(NO_ALERTS, cluster())).toEqual({ told: NO_ALERTS });
     expect(plan().typed).toBe('web');
     expect(changedSince(confirmed, plan(), 0)).toEqual([expect.stringContaining('too old')]);
     ask(STARVED);

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { membersGoOn, placedService } from '../../../../src/diagnose/causes/parts/sentences.ts';
+import { memberLossText, placedService } from '../../../../src/diagnose/causes/parts/sentences.ts';
 import { diffEvents } from '../../../../src/diagnose/events.ts';
 import { countVerdicts } from '../../../../src/diagnose/health/rollup.ts';
-import { byItself, stillSplit } from '../../../../src/diagnose/health/split.ts';
+import { ownVerdict, stillSplit } from '../../../../src/diagnose/health/split.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import { concurrentLeadersText, sizeText } from '../../../../src/diagnose/reasons/group-text.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
@@ -42,7 +42,7 @@ test('a member that contradicts its group does not count as healthy', () => {
         if (one.split === undefined) continue;
         kinds.add(one.split);
         expect(one).toMatchObject({ service: 'chainfire', verdict: 'degraded' });
-        expect(byItself(one)).toBe('ok');
+        expect(ownVerdict(one)).toBe('ok');
         expect(one.checks.every(({ verdict }) => verdict === 'ok')).toBe(true);
         expect(nodes.get(one.node)?.verdict).not.toBe('ok');
         expect(causes.find(({ id }) => id === one.because)).toMatchObject({ kind: 'split' });
@@ -216,7 +216,9 @@ describe('a member with a different group size', () => {
     const world = counting(5, 5, 5, 5, 4);
     const group = placedService(judged(world), 'chainfire');
     expect(group?.quorum?.votes).toBe(5);
-    expect(group && membersGoOn(group, judged(world))).toBe('No user impact: 5 of 5 members work, 3 needed.');
+    expect(group && memberLossText(group, judged(world))).toBe(
+      'No user impact: 5 of 5 members work, 3 needed.',
+    );
   });
 
   test('is reported with the other sizes when there is no majority', () => {

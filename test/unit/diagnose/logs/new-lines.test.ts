@@ -1,8 +1,13 @@
 /** Real journals of Debian 12, after a typo in a configuration file or the loss of a program. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { nextSteps } from '../../../../src/diagnose/clues/steps.ts';
-import { type AgedLine, sampleOf, templateOf, type Unwell } from '../../../../src/diagnose/logs/new-lines.ts';
+import {
+  type AgedLine,
+  type FaultOnset,
+  sampleOf,
+  templateOf,
+} from '../../../../src/diagnose/logs/new-lines.ts';
+import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import { parseAgedLines } from '../../../../src/observe/systemd/log-samples.ts';
 import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../world.ts';
@@ -15,7 +20,12 @@ const journal = (name: string, id = `${name}.service`): readonly AgedLine[] => {
   return parseAgedLines(text, { unit: 'iam.service', id }, now);
 };
 
-const told = ({ nowMs }: World, node: string, read: readonly AgedLine[], unwell?: Unwell): Observation => ({
+const told = (
+  { nowMs }: World,
+  node: string,
+  read: readonly AgedLine[],
+  unwell?: FaultOnset,
+): Observation => ({
   kind: 'logSamples',
   node,
   answer: [{ unit: 'iam.service', atMs: nowMs, ...sampleOf(read, unwell) }],

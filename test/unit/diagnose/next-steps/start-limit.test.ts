@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { lastStartNote, startLimitDoubt } from '../../../../src/diagnose/next-steps/start-limit.ts';
-import { ANY_UNIT, rightsKey, rightsQuestion } from '../../../../src/model/actions/permissions.ts';
+import { ANY_UNIT, rightsCommand, rightsKey } from '../../../../src/model/actions/permissions.ts';
 import type { NodeRights, StartLimit, UnitFacts } from '../../../../src/model/observation.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
 import { healthyWorld, inventoryOf } from '../../act/world.ts';
@@ -25,8 +25,8 @@ const doubt = ({ agoS, startLimit = FIVE, mayReset = false }: Case): string | un
   const rights: NodeRights = {
     ...{ by: 'sudo', atMs: NOW },
     may: new Map([
-      [rightsKey(rightsQuestion('restart', ANY_UNIT)), true],
-      [rightsKey(rightsQuestion('reset-failed', ANY_UNIT)), mayReset],
+      [rightsKey(rightsCommand('restart', ANY_UNIT)), true],
+      [rightsKey(rightsCommand('reset-failed', ANY_UNIT)), mayReset],
     ]),
   };
   // The console keeps only the last lines of a unit: here all are from its last run.

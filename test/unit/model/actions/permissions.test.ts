@@ -5,9 +5,9 @@ import {
   ASKED_VERBS,
   clearable,
   isPowerless,
+  rightsCommand,
   rightsDoubt,
   rightsKey,
-  rightsQuestion,
   rightsRefusals,
   rightsText,
   verbBarred,
@@ -23,7 +23,7 @@ const rightsThat = (allows: (verb: Verb, unit: string) => boolean): NodeRights =
   atMs: 0,
   may: new Map(
     [ANY_UNIT, ...UNITS].flatMap((unit) =>
-      ASKED_VERBS.map((verb) => [rightsKey(rightsQuestion(verb, unit)), allows(verb, unit)] as const),
+      ASKED_VERBS.map((verb) => [rightsKey(rightsCommand(verb, unit)), allows(verb, unit)] as const),
     ),
   ),
 });
@@ -31,7 +31,7 @@ const rightsThat = (allows: (verb: Verb, unit: string) => boolean): NodeRights =
 const sudo = (...words: string[]): readonly string[] => ['sudo', '-n', 'systemctl', ...words];
 
 /** The question about a job names its id, for which a rule has a pattern. */
-const ruleOf = (verb: Verb): string => rightsKey(rightsQuestion(verb, '*')).replace(/ \d+$/u, ' *');
+const ruleOf = (verb: Verb): string => rightsKey(rightsCommand(verb, '*')).replace(/ \d+$/u, ' *');
 
 /** `thaw` has a second command, for a suspended process. */
 const RULES = [...VERBS.map(ruleOf), 'systemctl kill -s CONT -- *'];

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import {
   ANY_UNIT,
   ASKED_VERBS,
+  rightsCommand,
   rightsKey,
-  rightsQuestion,
 } from '../../../../src/model/actions/permissions.ts';
 import type { Link, RunResult } from '../../../../src/observe/ssh/types.ts';
 import { askRights, parseRights, rightsLine } from '../../../../src/observe/systemd/rights.ts';
@@ -40,7 +40,7 @@ describe('the check of sudo rights', () => {
   });
 
   it('reads only its own answers, whatever else a node prints', () => {
-    const asked = [rightsQuestion('restart', 'a.service'), rightsQuestion('stop', 'a.service')];
+    const asked = [rightsCommand('restart', 'a.service'), rightsCommand('stop', 'a.service')];
     const said = 'motd\nplasmatop:may 7\nplasmatop:may 1x\n plasmatop:may 1\nplasmatop:may 0\n';
     expect([...parseRights(said, asked)]).toEqual([['systemctl restart -- a.service', true]]);
   });
@@ -57,8 +57,8 @@ describe('the check of sudo rights', () => {
     const may = await strict.may();
     expect(strict.lines).toHaveLength(2);
     expect(strict.lines[1]).not.toContain('systemctl restart -- ');
-    expect(may?.get(rightsKey(rightsQuestion('restart', ANY_UNIT)))).toBe(true);
-    expect(may?.get(rightsKey(rightsQuestion('stop', 'iam.service')))).toBe(false);
+    expect(may?.get(rightsKey(rightsCommand('restart', ANY_UNIT)))).toBe(true);
+    expect(may?.get(rightsKey(rightsCommand('stop', 'iam.service')))).toBe(false);
   });
 
   it('finds the one command that is allowed', async () => {

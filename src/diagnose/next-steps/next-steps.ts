@@ -12,14 +12,14 @@ import { topologyOn } from '../../model/topology/same-unit.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { networkBehind } from '../causes/engine/network.ts';
 import { ruleFor } from '../causes/rules.ts';
+import { withUndo } from '../clues/undo.ts';
 import { deadUnits } from '../health/units-to-start.ts';
-import { withObstacles } from '../next-steps/obstacles.ts';
-import { orderSteps } from '../next-steps/order.ts';
-import { leftToManagers } from '../next-steps/placed.ts';
-import { type NextStep, type Proposal, proposedUnit, startPlace } from '../next-steps/proposal.ts';
-import { withSshFirst } from '../next-steps/ssh.ts';
-import { awaitedMembers, waitingFirst } from '../next-steps/waiting.ts';
-import { withUndo } from './undo.ts';
+import { withObstacles } from './obstacles.ts';
+import { orderSteps } from './order.ts';
+import { leftToManagers } from './placed.ts';
+import { type NextStep, type Proposal, proposedUnit, startPlace } from './proposal.ts';
+import { withSshFirst } from './ssh.ts';
+import { awaitedMembers, waitingFirst } from './waiting.ts';
 
 export const RUNNING = { active: 'active', sub: 'running', result: 'success', job: 0 } as const;
 

@@ -2,13 +2,13 @@
 
 import type { OwnCommand } from './actions/own-command.ts';
 
-export type ReadingKind = 'differences' | 'unit-file' | 'output';
+export type RemotePageKind = 'differences' | 'unit-file' | 'output';
 
 /** Sanitised. */
 export type ReadLine = { readonly text: string; readonly as?: 'heading' | 'note' | 'added' | 'removed' };
 
-export type ReadingRequest = {
-  readonly kind: ReadingKind;
+export type RemotePageRequest = {
+  readonly kind: RemotePageKind;
   /** For `output`, what runs where: "uptime on 3 nodes". */
   readonly service: string;
   /** Undefined for the service as a whole. */
@@ -18,4 +18,4 @@ export type ReadingRequest = {
 };
 
 /** `lines` is undefined until the nodes have answered. */
-export type Reading = { readonly request: ReadingRequest; readonly lines?: readonly ReadLine[] };
+export type RemotePage = { readonly request: RemotePageRequest; readonly lines?: readonly ReadLine[] };

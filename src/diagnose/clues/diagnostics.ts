@@ -1,7 +1,7 @@
 /** Lists what the node of a failing instance was asked, and what it has answered. Pure. */
 
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import type { Connection, Socket, UnitDiagnostics, Use } from '../../model/diagnostics.ts';
+import type { Connection, LimitUse, Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { isUp } from '../../model/unit.ts';
 import { hostNameOf, needsDiagnostics, unitDiagnosticsOf } from '../health/findings.ts';
@@ -23,14 +23,14 @@ const holdersText = (sockets: readonly Socket[]): string =>
     .map(([holder, own]) => `${holder} holds ${[...new Set(own.map(socketText))].join(', ')}`)
     .join('; ') || 'nobody listens';
 
-const amountText = (use: Use | undefined): string =>
+const amountText = (use: LimitUse | undefined): string =>
   use === undefined ? UNTOLD : `${use.used} of ${use.limit}`;
 
 const triesText = (tries: UnitDiagnostics['tries']): string =>
   tries.map(({ node, port, end }) => `${node}:${port} ${END[end]}`).join(', ') || 'not asked';
 
 /** Pairs of a question and its answer; none for an instance that is well, or that was stopped. */
-export const questionsAbout = (
+export const diagnosticsRows = (
   instance: InstanceState,
   cluster: Cluster,
 ): readonly (readonly [string, string])[] => {
