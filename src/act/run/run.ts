@@ -38,17 +38,17 @@ const jobChanged = async (
   const id = pending.find((job) => job.unit === unit)?.id;
   // What comes before `cancel` reaches the account's own systemd, too.
   const systemctl = isUserUnit(unit) ? (commands.at(-1) ?? []).slice(0, -3) : ['systemctl'];
-  const ran = await link.run([...systemctl, 'show', '-p', 'Action', '--', systemdName(unit)], {
+  const ran = await link.run([...systemctl, 'show', '-p', 'Job', '--', systemdName(unit)], {
     timeoutMs: ASK_JOB_MS,
     signal,
   });
   if (!ran.ok || ran.exitCode !== 0)
     return `nothing was sent: ${target.node} did not say which job ${unit} has`;
   // systemd leaves the line out if there is no job.
-  const now = /^Action=(\d{1,10})$/mu.exec(ran.stdout)?.[1];
+  const now = /^Job=(\d{1,10})$/mu.exec(ran.stdout)?.[1];
   if (now !== undefined && Number(now) === id) return undefined;
   const instead = now === undefined ? '' : `; ${unit} has job ${now} now`;
-  return `nothing was sent: action ${id} has ended${instead}`;
+  return `nothing was sent: job ${id} has ended${instead}`;
 };
 
 /** The operator's reason, and the rollout that the action belongs to. */
