@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { shippedSoftware } from '../src/config/topology/known.ts';
-import { standIn } from './fast-ink/index.mjs';
+import { requireStandIns, standIn } from './fast-ink/index.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -127,6 +127,7 @@ const licenceOf = (folder) => {
 };
 
 const modules = [program, ssh2].flatMap(({ output }) => output.flatMap(({ moduleIds = [] }) => moduleIds));
+requireStandIns(modules);
 const packages = modules.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(file)?.[0] ?? []);
 const licences = [...new Set(packages)].sort().map(licenceOf);
 writeFileSync(join(root, 'dist', 'licences.txt'), `${licences.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`);

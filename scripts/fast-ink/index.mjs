@@ -15,3 +15,17 @@ export const standIn = (specifier, importer = '') => {
     return join(here, 'output.mjs');
   return undefined;
 };
+
+/**
+ * Throws unless each stand-in is among these paths of bundled modules. A new Ink may import other modules; the console
+ * would then work, but much slower, and nobody would notice.
+ */
+export const requireStandIns = (modules) => {
+  const unused = ['string-width.mjs', 'tokenize.mjs', 'output.mjs'].filter(
+    (file) => !modules.includes(join(here, file)),
+  );
+  if (unused.length === 0) return;
+  throw new Error(
+    `scripts/fast-ink: ${unused.join(', ')} matched no import. Fit standIn in index.mjs to this version of Ink.`,
+  );
+};

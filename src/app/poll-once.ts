@@ -40,8 +40,6 @@ export type OnceOptions = {
   readonly onFault: (fault: string) => void;
   /** Called as soon as a check fails, or a cause is known. */
   readonly onTrouble?: () => void;
-  /** Given if the caller logs in. A check that fails before its node is logged in waits for this, and is made again. */
-  readonly loggedIn?: Promise<unknown>;
 };
 
 type ProbeObservation = Extract<Observation, { readonly kind: 'probe' }>;
@@ -69,7 +67,7 @@ export const pollOnce = async (
     result: await prober.probe(target, stopped),
   });
   const targets = expectedTargets(topology, inventory).map(lookedAtOnce);
-  let login = context.loggedIn;
+  let login: Promise<unknown> | undefined;
   const loggedIn = (): Promise<unknown> | undefined => {
     login ??= links?.preflight({ interactive: false, write: () => {}, signal: stopped });
     return login;
@@ -82,7 +80,7 @@ export const pollOnce = async (
     const wasLoggedIn = link?.state().state === 'up';
     const seen = await probe(target);
     if (seen.result.ok || link === undefined || wasLoggedIn) return seen;
-    if (context.loggedIn === undefined && !(await link.isIndirect())) return seen;
+    if (!(await link.isIndirect())) return seen;
     await loggedIn();
     return link.state().state === 'up' ? probe(target) : seen;
   };

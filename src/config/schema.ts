@@ -375,7 +375,7 @@ export const configSchema = strict({
       ),
       theme: setting(
         z.enum(THEMES),
-        'Colours of the screen. default suits dark and light backgrounds. dark, high-contrast and colour-blind need a dark background; light and colour-blind-light a light one.',
+        'Colours of the screen. default suits dark and light backgrounds. light needs a light one, colour-blind a dark one.',
         'default',
       ),
     },

@@ -1,23 +1,23 @@
 /** An action as data: what would run, which units it affects, why it may be refused, and how it ended. */
 import * as z from 'zod';
 import { ALL_VERBS, type Verb } from './actions/verbs.ts';
-import * as say from './schema.ts';
+import { mapOf, type Shape } from './schema.ts';
 import { targetSchema } from './target.ts';
 
 export type { Verb };
 
-const units = z.array(say.unit);
+const units = z.array(z.string());
 const number = z.number();
 const maybe = number.optional();
 
 /** What an action is about. A step is named by its short name; a node means everything that runs there. */
-export type ActionTarget = say.Shape<typeof targetSchema>;
+export type ActionTarget = Shape<typeof targetSchema>;
 
 const ownCommandSchema = z.object({
-  name: say.name('text'),
+  name: z.string(),
   /** Empty if it is for whole nodes. */
-  services: z.array(say.service),
-  run: z.array(say.command),
+  services: z.array(z.string()),
+  run: z.array(z.string()),
   changes: z.boolean(),
   oneNode: z.boolean(),
   reboots: z.boolean(),
@@ -25,7 +25,7 @@ const ownCommandSchema = z.object({
   timeoutMs: z.number(),
 });
 /** A command that the operator has defined in the configuration. */
-export type OwnCommand = say.Shape<typeof ownCommandSchema>;
+export type OwnCommand = Shape<typeof ownCommandSchema>;
 
 export const requestSchema = z.object({
   verb: z.enum(ALL_VERBS),
@@ -33,10 +33,10 @@ export const requestSchema = z.object({
   /** What the verb `run` runs. */
   own: ownCommandSchema.optional(),
 });
-export type ActionRequest = say.Shape<typeof requestSchema>;
+export type ActionRequest = Shape<typeof requestSchema>;
 
 export const forecastSchema = z.object({
-  service: say.service,
+  service: z.string(),
   expected: number,
   needed: number,
   now: number,
@@ -49,37 +49,37 @@ export const forecastSchema = z.object({
    * Nodes whose votes are missing too, because a restart there has not ended, whoever runs it; absent if there are
    * none.
    */
-  away: z.array(say.node).optional(),
+  away: z.array(z.string()).optional(),
   /** Why the votes may be too few whatever these numbers say: "no check tells who votes". Absent if they are sure. */
-  doubt: say.unsaid.optional(),
+  doubt: z.string().optional(),
 });
-export type QuorumForecast = say.Shape<typeof forecastSchema>;
+export type QuorumForecast = Shape<typeof forecastSchema>;
 
-const leftDownSchema = z.object({ unit: say.unit, why: say.unsaid });
+const leftDownSchema = z.object({ unit: z.string(), why: z.string() });
 /** A unit that is down and that the action does not start, with the reason: "failed, exit 3". */
-export type LeftDown = say.Shape<typeof leftDownSchema>;
+export type LeftDown = Shape<typeof leftDownSchema>;
 
-const skippedSchema = z.object({ unit: say.unit, condition: say.condition });
+const skippedSchema = z.object({ unit: z.string(), condition: z.string() });
 /** A unit that systemd would not start now, with the reason: "ConditionPathExists=/etc/iam.yaml". */
-export type Skipped = say.Shape<typeof skippedSchema>;
+export type Skipped = Shape<typeof skippedSchema>;
 
 const pendingJobSchema = z.object({
-  unit: say.unit,
+  unit: z.string(),
   id: number,
   /** `start`, `stop`, `restart`, … */
-  type: say.word.optional(),
+  type: z.string().optional(),
   state: z.enum(['waiting', 'running']).optional(),
 });
 /** A systemd job, now or soon, on a unit that the action touches. Only the id is set if systemd did not say more. */
-export type PendingJob = say.Shape<typeof pendingJobSchema>;
+export type PendingJob = Shape<typeof pendingJobSchema>;
 
 export const riskSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('split') }),
   z.object({ kind: z.literal('quorum') }),
-  z.object({ kind: z.literal('capability'), titles: z.array(say.name('text')) }),
+  z.object({ kind: z.literal('capability'), titles: z.array(z.string()) }),
   z.object({ kind: z.literal('unknown-votes') }),
   z.object({ kind: z.literal('system') }),
-  z.object({ kind: z.literal('last-instance'), titles: z.array(say.service) }),
+  z.object({ kind: z.literal('last-instance'), titles: z.array(z.string()) }),
   z.object({ kind: z.literal('stays-down') }),
   z.object({ kind: z.literal('may-stay-down') }),
   z.object({ kind: z.literal('hazard') }),
@@ -96,36 +96,36 @@ export const riskSchema = z.discriminatedUnion('kind', [
  * - `may-stay-down`: the same, unless the unit has `Restart=`.
  * - `hazard`: none of these, but the plan has `hazards`.
  */
-export type Risk = say.Shape<typeof riskSchema>;
+export type Risk = Shape<typeof riskSchema>;
 
-const turnSchema = z.object({ ...requestSchema.shape, id: say.id });
+const turnSchema = z.object({ ...requestSchema.shape, id: z.string() });
 /** An action of this console that must end first. */
-export type AwaitedAction = say.Shape<typeof turnSchema>;
+export type AwaitedAction = Shape<typeof turnSchema>;
 
 const foreignActionSchema = z.object({
   ...requestSchema.shape,
   /** Id of the action. */
-  id: say.id,
+  id: z.string(),
   /** Who runs it: "alice", "alice on jump2". */
-  from: say.person,
+  from: z.string(),
   sinceMs: number,
 });
 /** An unfinished action of another console on the same units, or on votes that this action would take away too. */
-export type ForeignAction = say.Shape<typeof foreignActionSchema>;
+export type ForeignAction = Shape<typeof foreignActionSchema>;
 
 export const planSchema = z.object({
   ...requestSchema.shape,
   /** The first of `units`; if there are none, the target that the node boots to. */
-  unit: say.unit,
+  unit: z.string(),
   /** The units that the commands name: the instance's, the step's, those of a node, or the target that it boots to. */
   units,
   /**
    * The commands that run on the node, one after the other, each as unquoted words:
    * ['sudo','-n','systemctl','restart','--','x.service'].
    */
-  commands: z.array(z.array(say.command)),
+  commands: z.array(z.array(z.string())),
   /** The same commands as the operator could type them: `ssh node02 -- sudo -n systemctl restart …`. */
-  commandLines: z.array(say.command),
+  commandLines: z.array(z.string()),
   /** Units that stop with `units` because they require them, nearest first; after a restart they start again. */
   takesAlong: units,
   /**
@@ -144,18 +144,18 @@ export const planSchema = z.object({
    * What the guard cannot prove harmless, one sentence each. Any of them needs the typed word. A sentence stays the same
    * while its hazard lasts, so it holds no age and no count. Absent if there are none.
    */
-  hazards: z.array(say.unsaid).optional(),
+  hazards: z.array(z.string()).optional(),
   /** What else systemd does by the settings of the units, one sentence each. Absent if there is nothing. */
-  effects: z.array(say.unsaid).optional(),
+  effects: z.array(z.string()).optional(),
   /** Documented time until all of these units are back, ms. */
   expectedMs: number,
   quorum: z.array(forecastSchema),
   /** What users lose during the action, or from then on, in sentences; empty if nothing that works now is lost. */
-  users: z.array(say.name('effect')),
+  users: z.array(z.string()),
   /** Why it may not run; empty if it may. */
-  refusals: z.array(say.unsaid),
+  refusals: z.array(z.string()),
   /** The word that the operator must type to go on; absent if Enter is enough. */
-  typed: say.unsaid.optional(),
+  typed: z.string().optional(),
   /** Why the word must be typed. */
   risk: riskSchema.optional(),
   /**
@@ -166,11 +166,11 @@ export const planSchema = z.object({
   /** Unfinished actions of other consoles; absent if there are none. */
   beside: z.array(foreignActionSchema).optional(),
 });
-export type Plan = say.Shape<typeof planSchema>;
+export type Plan = Shape<typeof planSchema>;
 
 const phaseSchema = z.enum(['waiting', 'audit', 'running', 'watching', 'done']);
 /** `waiting`: nothing was sent yet, because other actions come first. */
-export type ActionPhase = say.Shape<typeof phaseSchema>;
+export type ActionPhase = Shape<typeof phaseSchema>;
 
 const outcomeSchema = z.enum([
   'succeeded',
@@ -182,24 +182,24 @@ const outcomeSchema = z.enum([
   'unknown',
 ]);
 /** How an action ended. `succeeded` needs an active unit whose health check passes and stays so. */
-export type ActionOutcome = say.Shape<typeof outcomeSchema>;
+export type ActionOutcome = Shape<typeof outcomeSchema>;
 
 const partSchema = z.object({
-  rollout: say.id,
+  rollout: z.string(),
   /** Counted from 1. */
   step: number,
   of: number,
 });
 /** Which step of which rollout a job is. */
-export type RolloutPart = say.Shape<typeof partSchema>;
+export type RolloutPart = Shape<typeof partSchema>;
 
 export const actionSchema = z.object({
-  id: say.id,
+  id: z.string(),
   plan: planSchema,
   /**
    * Who sent it, if it was another console, or this one before it lost track of it; absent while this console runs it.
    */
-  from: say.person.optional(),
+  from: z.string().optional(),
   /** The console that sent it still tracks it, so there is nothing more to find out from here. */
   isWatchedElsewhere: z.literal(true).optional(),
   /** Absent if the action is not part of a rollout. */
@@ -213,14 +213,14 @@ export const actionSchema = z.object({
   /** The action has ended, and nothing was sent to the node. */
   isUnsent: z.literal(true).optional(),
   /** InvocationIDs of the runs that the action started, by unit, added as they are seen. */
-  runs: say.mapOf(say.unit, say.id).optional(),
+  runs: mapOf(z.string(), z.string()).optional(),
   /** Progress or result: "recovered in 6 s: active after 2 s, healthy 4 s later". */
-  words: say.unsaid,
+  words: z.string(),
   /** What is written to files in place of `words`, if those quote the output of an own command. */
-  wordsToKeep: say.unsaid.optional(),
+  wordsToKeep: z.string().optional(),
   /** While the action is tracked: stays the same as long as only the times in `words` change. */
-  stage: say.unsaid.optional(),
+  stage: z.string().optional(),
   /** A shorter result, "recovered in 6 s", if `words` says more than that. */
-  brief: say.unsaid.optional(),
+  brief: z.string().optional(),
 });
-export type Action = say.Shape<typeof actionSchema>;
+export type Action = Shape<typeof actionSchema>;

@@ -1,14 +1,7 @@
 /** The themes and colours that a configuration may name, and the characters that the terminal can show. */
 
-/** `default` suits dark and light backgrounds; each of the others is made for one of them. */
-export const THEMES = [
-  'default',
-  'dark',
-  'light',
-  'high-contrast',
-  'colour-blind',
-  'colour-blind-light',
-] as const;
+/** `default` suits dark and light backgrounds, `light` needs a light one, and `colour-blind` a dark one. */
+export const THEMES = ['default', 'light', 'colour-blind'] as const;
 
 export type ThemeName = (typeof THEMES)[number];
 

@@ -1,8 +1,8 @@
 /** What a node remembers of being changed. */
 import * as z from 'zod';
-import * as say from './schema.ts';
+import type { Shape } from './schema.ts';
 
-const version = say.name('version');
+const version = z.string();
 
 const at = {
   /** By our clock, ms. */
@@ -14,17 +14,17 @@ const changeSchema = z.discriminatedUnion('kind', [
   z.object({
     ...at,
     kind: z.literal('package'),
-    name: say.name('package'),
+    name: z.string(),
     /** Absent for one that was installed. */
     from: version.optional(),
     /** Absent for one that was removed. */
     to: version.optional(),
   }),
-  z.object({ ...at, kind: z.literal('file'), path: say.path }),
-  z.object({ ...at, kind: z.literal('failed-reload'), unit: say.unit }),
-  z.object({ ...at, kind: z.literal('sudo'), who: say.person, command: say.command }),
+  z.object({ ...at, kind: z.literal('file'), path: z.string() }),
+  z.object({ ...at, kind: z.literal('failed-reload'), unit: z.string() }),
+  z.object({ ...at, kind: z.literal('sudo'), who: z.string(), command: z.string() }),
 ]);
-export type Change = say.Shape<typeof changeSchema>;
+export type Change = Shape<typeof changeSchema>;
 
 export const changesSchema = z.object({
   /** When the node was asked, by our clock. */
@@ -34,4 +34,4 @@ export const changesSchema = z.object({
   /** Oldest first. */
   changes: z.array(changeSchema),
 });
-export type Changes = say.Shape<typeof changesSchema>;
+export type Changes = Shape<typeof changesSchema>;

@@ -1,34 +1,34 @@
 /** The second question: what a node finds out about its failing instances when it is asked to look for itself. */
 import * as z from 'zod';
-import * as say from './schema.ts';
+import type { Shape } from './schema.ts';
 
 const connectionSchema = z.enum(['accepted', 'refused', 'silent', 'no-route']);
 /** How an attempt to connect has ended. */
-export type Connection = say.Shape<typeof connectionSchema>;
+export type Connection = Shape<typeof connectionSchema>;
 
 const socketSchema = z.object({
   port: z.number(),
   protocol: z.enum(['tcp', 'udp']),
   /** Absent if it listens on all addresses. */
-  address: say.host.optional(),
+  address: z.string().optional(),
   /** Connections, or bytes, that its process has not taken yet. */
   waiting: z.number(),
   uid: z.number(),
   /** The unit that has opened it, if `ss` tells. */
-  unit: say.unit.optional(),
+  unit: z.string().optional(),
 });
-export type Socket = say.Shape<typeof socketSchema>;
+export type Socket = Shape<typeof socketSchema>;
 
 const useSchema = z.object({ used: z.number(), limit: z.number() });
-export type LimitUse = say.Shape<typeof useSchema>;
+export type LimitUse = Shape<typeof useSchema>;
 
 /** What is absent could not be asked. */
 const unitDiagnosticsSchema = z.object({
-  service: say.service,
+  service: z.string(),
   /** When it was asked, by our clock. */
   atMs: z.number(),
   /** The run that it is about; absent if the unit was failing. */
-  invocation: say.id.optional(),
+  invocation: z.string().optional(),
   /** Whatever listens on its ports. */
   sockets: z.array(socketSchema).optional(),
   /** A port on which its unit listens, if nothing does on its own. */
@@ -36,13 +36,15 @@ const unitDiagnosticsSchema = z.object({
   tasks: useSchema.optional(),
   files: useSchema.optional(),
   /** From the node to its own ports, to its peers, and to what it needs. */
-  tries: z.array(z.object({ service: say.service, node: say.node, port: z.number(), end: connectionSchema })),
+  tries: z.array(
+    z.object({ service: z.string(), node: z.string(), port: z.number(), end: connectionSchema }),
+  ),
 });
-export type UnitDiagnostics = say.Shape<typeof unitDiagnosticsSchema>;
+export type UnitDiagnostics = Shape<typeof unitDiagnosticsSchema>;
 
 export const diagnosticsSchema = z.object({
   instances: z.array(unitDiagnosticsSchema),
   /** Whether the names of other nodes resolve there. */
-  names: z.array(z.object({ node: say.node, resolves: z.boolean() })),
+  names: z.array(z.object({ node: z.string(), resolves: z.boolean() })),
 });
-export type Diagnostics = say.Shape<typeof diagnosticsSchema>;
+export type Diagnostics = Shape<typeof diagnosticsSchema>;

@@ -1,6 +1,6 @@
 /** What a node's own system reports, beside systemd: its disks, its memory and its load. */
 import * as z from 'zod';
-import * as say from './schema.ts';
+import type { Shape } from './schema.ts';
 import type { ServiceName } from './topology.ts';
 
 const number = z.number();
@@ -8,7 +8,7 @@ const maybe = number.optional();
 
 const fileSystemSchema = z.object({
   /** Where it is mounted, the first place first; a bind mount is another place of the same file system. */
-  mounts: z.array(say.path),
+  mounts: z.array(z.string()),
   sizeKib: number,
   /** What is left for ordinary processes. */
   freeKib: number,
@@ -18,17 +18,17 @@ const fileSystemSchema = z.object({
   /** It was mounted read-only, so that this alone is no fault. */
   isChosen: z.literal(true).optional(),
 });
-export type FileSystem = say.Shape<typeof fileSystemSchema>;
+export type FileSystem = Shape<typeof fileSystemSchema>;
 
 export const hostSchema = z.object({
   atMs: number,
   fileSystems: z.array(fileSystemSchema),
   /** Where file systems of other hosts are mounted, of which nothing else is known. */
-  remoteMounts: z.array(say.path).optional(),
+  remoteMounts: z.array(z.string()).optional(),
   /** Data folders that symbolic links lead to another mount than their path says. */
-  linkedFolders: z.array(z.object({ folder: say.path, mount: say.path })).optional(),
+  linkedFolders: z.array(z.object({ folder: z.string(), mount: z.string() })).optional(),
   /** Present if `df` hangs: the mounts and data folders that do not answer, as far as they were found. */
-  hangingPaths: z.array(say.path).optional(),
+  hangingPaths: z.array(z.string()).optional(),
   memoryKib: z.object({ total: number, available: number }).optional(),
   swapKib: z.object({ total: number, free: number }).optional(),
   /** Processes that ran or waited to run, averaged over the last minute. */
@@ -47,14 +47,14 @@ export const hostSchema = z.object({
   /** Restarts of all that runs without a restart of the kernel (`systemctl soft-reboot`), since the boot. */
   softReboots: maybe,
   /** Failed units, also those that the topology does not know. */
-  failedUnits: z.array(say.unit).optional(),
+  failedUnits: z.array(z.string()).optional(),
   /** Units and templates whose file or drop-in was written after systemd last loaded them. */
-  changedUnits: z.array(say.unit).optional(),
+  changedUnits: z.array(z.string()).optional(),
   /** What `shutdown` has scheduled, and for when by the node's clock. */
   shutdown: z.object({ isReboot: z.boolean(), atMs: number }).optional(),
 });
 /** Absent fields are not known: old kernels, containers and small systems report less. */
-export type HostFacts = say.Shape<typeof hostSchema>;
+export type HostFacts = Shape<typeof hostSchema>;
 
 const hostSampleSchema = z.object({
   /** Minutes since the epoch. */
@@ -66,11 +66,11 @@ const hostSampleSchema = z.object({
   disk: maybe,
 });
 /** The highest values of one minute. Absent fields were not known. */
-export type HostSample = say.Shape<typeof hostSampleSchema>;
+export type HostSample = Shape<typeof hostSampleSchema>;
 
 const lackSchema = z.enum(['memory', 'cpu']);
 /** What everything on a host waits for. */
-export type ScarceResource = say.Shape<typeof lackSchema>;
+export type ScarceResource = Shape<typeof lackSchema>;
 
 export const hostHistorySchema = z.object({
   now: hostSchema,
@@ -85,7 +85,7 @@ export const hostHistorySchema = z.object({
   /** The samples of the last hour, oldest first. A minute without an answer has none. */
   hour: z.array(hostSampleSchema),
 });
-export type HostHistory = say.Shape<typeof hostHistorySchema>;
+export type HostHistory = Shape<typeof hostHistorySchema>;
 
 /** What the services of a node lack. `filling`: it will be full after `ms`, if it goes on like this. */
 export type DiskFault = {

@@ -1,6 +1,6 @@
 /** The state of the ssh connection to a node, and why it may fail. */
 import * as z from 'zod';
-import * as say from './schema.ts';
+import type { Shape } from './schema.ts';
 
 const sshFailureKindSchema = z.enum([
   'host-key-changed',
@@ -27,14 +27,14 @@ const sshFailureKindSchema = z.enum([
   'cancelled',
 ]);
 /** Every way in which a command on a node can fail because of ssh. The set is closed. */
-export type SshFailureKind = say.Shape<typeof sshFailureKindSchema>;
+export type SshFailureKind = Shape<typeof sshFailureKindSchema>;
 
 const sshFailureSchema = z.object({
   kind: sshFailureKindSchema,
   /** ssh's own last line, sanitised. */
-  detail: say.detail,
+  detail: z.string(),
   /** What the operator can do, in one line. */
-  remedy: say.unsaid,
+  remedy: z.string(),
   /** The jump host (ProxyJump, ProxyCommand) cannot be reached, and not the node itself. */
   atJump: z.literal(true).optional(),
   /** ssh gets no answer, but the node refuses a connection to another port. */
@@ -42,7 +42,7 @@ const sshFailureSchema = z.object({
   /** The node refuses logins, because it shuts down within minutes. */
   isGoingDown: z.literal(true).optional(),
 });
-export type SshFailure = say.Shape<typeof sshFailureSchema>;
+export type SshFailure = Shape<typeof sshFailureSchema>;
 
 const times = {
   sinceMs: z.number(),
@@ -62,4 +62,4 @@ export const linkSchema = z.discriminatedUnion('state', [
   z.object({ state: z.literal('failed'), ...times, failure: sshFailureSchema }),
 ]);
 /** The state of the ssh connection to a node. */
-export type LinkState = say.Shape<typeof linkSchema>;
+export type LinkState = Shape<typeof linkSchema>;

@@ -1,21 +1,21 @@
 /** Planned work: somebody has said that a node, a service on it, or one failure needs nobody's attention for a time. */
 import * as z from 'zod';
-import * as say from './schema.ts';
+import { mapOf, type Shape } from './schema.ts';
 import { targetSchema } from './target.ts';
 
 export const maintenanceSchema = z.object({
   target: targetSchema,
-  by: say.person,
-  reason: say.unsaid.optional(),
+  by: z.string(),
+  reason: z.string().optional(),
   untilMs: z.number(),
   /** The InvocationIDs of a stop or an old failure. Only these units are meant, and only until they are started again. */
-  runs: say.mapOf(say.unit, say.id).optional(),
+  runs: mapOf(z.string(), z.string()).optional(),
   /** When the stop ended, or began if it is under way. What its units do later is not part of it. */
   stoppedMs: z.number().optional(),
   /** The kind of the cause that the target had. No other is covered. */
-  cause: say.word.optional(),
+  cause: z.string().optional(),
 });
-export type Maintenance = say.Shape<typeof maintenanceSchema>;
+export type Maintenance = Shape<typeof maintenanceSchema>;
 
 /** What the operator asks for. Without `forMs`, the work on these targets ends. */
 export type MaintenanceRequest = {

@@ -13,11 +13,11 @@ import { logLineSchema, logSampleSchema } from './log.ts';
 import { maintenanceSchema } from './maintenance-schema.ts';
 import { manifestSchema } from './manifest.ts';
 import { processStatsSchema } from './process-stats.ts';
-import * as say from './schema.ts';
+import { checkIdSchema, mapOf, type Shape } from './schema.ts';
 
 export type { LinkState, SshFailure, SshFailureKind } from './link.ts';
 
-const units = z.array(say.unit);
+const units = z.array(z.string());
 const number = z.number();
 const maybe = number.optional();
 
@@ -50,7 +50,7 @@ export const failureKindSchema = z.enum([
   'unasked',
 ]);
 /** Every way in which a probe can fail. `unread`: the console itself has failed at the answer. */
-export type ProbeFailureKind = say.Shape<typeof failureKindSchema>;
+export type ProbeFailureKind = Shape<typeof failureKindSchema>;
 
 const phasesSchema = z.object({
   dnsMs: maybe,
@@ -63,32 +63,32 @@ const phasesSchema = z.object({
   lateMs: maybe,
 });
 /** How long each phase took, ms. A kept-alive connection has neither connect nor tls. */
-export type Phases = say.Shape<typeof phasesSchema>;
+export type Phases = Shape<typeof phasesSchema>;
 
 const certificateSchema = z.object({
-  subject: say.subject,
-  issuer: say.subject,
-  names: z.array(say.host),
+  subject: z.string(),
+  issuer: z.string(),
+  names: z.array(z.string()),
   /** The certificate has more names than are kept. */
   namesCut: z.literal(true).optional(),
   /** Hexadecimal; unique only together with the issuer. */
-  serial: say.id.optional(),
+  serial: z.string().optional(),
   /** SHA-256 of the whole certificate, hexadecimal. */
-  fingerprint: say.id.optional(),
-  notBeforeMs: say.certificateBegin,
-  notAfterMs: say.certificateEnd,
+  fingerprint: z.string().optional(),
+  notBeforeMs: z.number(),
+  notAfterMs: z.number(),
 });
-export type Certificate = say.Shape<typeof certificateSchema>;
+export type Certificate = Shape<typeof certificateSchema>;
 
 const text = {
-  body: say.unsaid,
-  json: z.record(say.field, z.union([say.value, number, z.boolean(), z.null()])).optional(),
+  body: z.string(),
+  json: z.record(z.string(), z.union([z.string(), number, z.boolean(), z.null()])).optional(),
 };
 
 export const answerSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('http'), status: number, ...text, quote: say.unsaid.optional() }),
+  z.object({ kind: z.literal('http'), status: number, ...text, quote: z.string().optional() }),
   z.object({ kind: z.literal('text'), ...text }),
-  z.object({ kind: z.literal('dns'), rcode: say.word, addresses: z.array(say.host) }),
+  z.object({ kind: z.literal('dns'), rcode: z.string(), addresses: z.array(z.string()) }),
   z.object({ kind: z.literal('tcp'), isListed: z.literal(true).optional() }),
   z.object({
     kind: z.literal('grpc'),
@@ -103,7 +103,7 @@ const probed = {
   /** TLS was not verified, because the config says so. */
   insecure: z.boolean().optional(),
   /** Made from the node, over its ssh connection: the host as the node sees it. */
-  fromNode: say.host.optional(),
+  fromNode: z.string().optional(),
 };
 
 export const resultSchema = z.discriminatedUnion('ok', [
@@ -115,7 +115,7 @@ export const resultSchema = z.discriminatedUnion('ok', [
     failure: z.object({
       kind: failureKindSchema,
       /** One sanitised line: "503 Service Unavailable", "connect ECONNREFUSED 10.0.0.2:2379". */
-      detail: say.detail,
+      detail: z.string(),
     }),
   }),
 ]);
@@ -123,23 +123,23 @@ export const resultSchema = z.discriminatedUnion('ok', [
  * `ok: true` means that the answer has the expected transport shape (HTTP status, JSON or text, DNS rcode and
  * address). The fields inside a JSON body are judged by the core.
  */
-export type ProbeResult = say.Shape<typeof resultSchema>;
+export type ProbeResult = Shape<typeof resultSchema>;
 
 const failedCommandSchema = z.object({
-  setting: say.word,
-  program: say.command,
+  setting: z.string(),
+  program: z.string(),
   exitHow: number,
   exitCode: number,
 });
 /** A command of a unit beside its main process, without its arguments. `exitHow` is as of the main process. */
-export type FailedCommand = say.Shape<typeof failedCommandSchema>;
+export type FailedCommand = Shape<typeof failedCommandSchema>;
 
-const accountSchema = z.object({ lingers: z.boolean(), runtimeDir: say.path.optional() });
+const accountSchema = z.object({ lingers: z.boolean(), runtimeDir: z.string().optional() });
 /**
  * The systemd of the account that logs in. `lingers`: it runs without a login, too. `runtimeDir`: where systemctl finds it,
  * if a login does not say so.
  */
-export type AccountSystemd = say.Shape<typeof accountSchema>;
+export type AccountSystemd = Shape<typeof accountSchema>;
 
 const memoryUseSchema = z.object({
   /** `MemoryCurrent`; absent while nothing runs. */
@@ -152,33 +152,33 @@ const memoryUseSchema = z.object({
   high: maybe,
 });
 /** What a unit or a slice uses, and what it may use, in bytes. */
-export type MemoryUse = say.Shape<typeof memoryUseSchema>;
+export type MemoryUse = Shape<typeof memoryUseSchema>;
 
 const unitMemorySchema = memoryUseSchema.extend({
-  slice: memoryUseSchema.extend({ name: say.unit }).optional(),
+  slice: memoryUseSchema.extend({ name: z.string() }).optional(),
 });
 /** `slice`: the one around the unit that limits it most, because all its units share that limit. */
-export type UnitMemory = say.Shape<typeof unitMemorySchema>;
+export type UnitMemory = Shape<typeof unitMemorySchema>;
 
 const triggerUnitSchema = z.object({
-  unit: say.unit,
+  unit: z.string(),
   /** `ActiveState`; undefined while the node has not been asked. An inactive trigger starts nothing. */
-  active: say.word.optional(),
+  active: z.string().optional(),
   /** When a timer last elapsed. */
   lastMs: maybe,
   /** When a timer elapses next, if that depends on the boot or on its last run. */
   nextMs: maybe,
   /** The same for a time of day, as the node writes it: "Thu 2026-12-24 06:00:00 CET". */
-  nextDate: say.date.optional(),
+  nextDate: z.string().optional(),
   /** A timer elapses again after this time at the latest, ms; absent if that is not known, or may take months. */
   everyMs: maybe,
 });
 /** A timer, socket or path that starts another unit. Times on the node's monotonic clock, ms. */
-export type TriggerUnit = say.Shape<typeof triggerUnitSchema>;
+export type TriggerUnit = Shape<typeof triggerUnitSchema>;
 
 const unitEndSchema = z.object({
-  result: say.word,
-  type: say.word.optional(),
+  result: z.string(),
+  type: z.string().optional(),
   exitCode: maybe,
   /** `ExecMainCode`: 1 exited, 2 killed, 3 dumped core. */
   exitHow: maybe,
@@ -188,7 +188,7 @@ const unitEndSchema = z.object({
   failedCommand: failedCommandSchema.optional(),
 });
 /** How the last run of a unit has ended. */
-export type UnitEnd = say.Shape<typeof unitEndSchema>;
+export type UnitEnd = Shape<typeof unitEndSchema>;
 
 const crashSeriesSchema = z.object({
   count: number,
@@ -203,32 +203,32 @@ const crashSeriesSchema = z.object({
   end: unitEndSchema.optional(),
 });
 /** Crashes of a unit that systemd starts again each time. Times on the node's monotonic clock, ms. */
-export type CrashSeries = say.Shape<typeof crashSeriesSchema>;
+export type CrashSeries = Shape<typeof crashSeriesSchema>;
 
 const managerSchema = z.enum(['Pacemaker', 'drbd-reactor', 'Keepalived']);
 /** A program that decides on which node a unit runs: see `managers.ts`. */
-export type ManagerName = say.Shape<typeof managerSchema>;
+export type ManagerName = Shape<typeof managerSchema>;
 
 const unitSchema = z.object({
   ...unitEndSchema.shape,
-  unit: say.unit,
+  unit: z.string(),
   /** Its real name, if `unit` is an alias. The journal knows no other. */
-  id: say.unit.optional(),
+  id: z.string().optional(),
   /**
    * `unreadable`: `systemctl show` cannot print the unit, so that nothing is known about it. `no-manager`: it belongs to an
    * account whose own systemd does not run. `unloaded`: an instance of a template that was stopped and is not enabled, or
    * that was never started, so that systemd has forgotten it.
    */
-  load: say.word,
-  active: say.word,
-  sub: say.word,
-  unitFile: say.word.optional(),
+  load: z.string(),
+  active: z.string(),
+  sub: z.string(),
+  unitFile: z.string().optional(),
   /** The cluster manager whose drop-in it has. Pacemaker's is only there where Pacemaker has started the unit. */
   manager: managerSchema.optional(),
   restarts: maybe,
   mainPid: maybe,
-  statusText: say.unsaid.optional(),
-  invocation: say.id.optional(),
+  statusText: z.string().optional(),
+  invocation: z.string().optional(),
   needsReload: z.boolean().optional(),
   isFrozen: z.boolean().optional(),
   /** A signal has stopped its main process. systemd does not know that: it is taken from the node's process stats. */
@@ -268,38 +268,38 @@ const unitSchema = z.object({
   failedRun: unitEndSchema.optional(),
 });
 /** systemd's `LoadState`, `ActiveState` … of one unit, as `systemctl show` gives them. */
-export type UnitFacts = say.Shape<typeof unitSchema>;
+export type UnitFacts = Shape<typeof unitSchema>;
 
-const unitUsageSchema = z.object({ unit: say.unit, cpu: maybe, memory: maybe });
+const unitUsageSchema = z.object({ unit: z.string(), cpu: maybe, memory: maybe });
 /** What a unit uses, rounded: percent of one core, and bytes. Absent where systemd does not count it. */
-export type UnitUsage = say.Shape<typeof unitUsageSchema>;
+export type UnitUsage = Shape<typeof unitUsageSchema>;
 
 const queuedJobSchema = z.object({
   id: number,
-  unit: say.unit,
+  unit: z.string(),
   /** `start`, `stop`, `restart`, … */
-  type: say.word,
+  type: z.string(),
   state: z.enum(['waiting', 'running']),
 });
 /** One job in the queue of a node's systemd, waiting or running. */
-export type QueuedJob = say.Shape<typeof queuedJobSchema>;
+export type QueuedJob = Shape<typeof queuedJobSchema>;
 
 export const jobEndSchema = z.object({
   /** When the signal came, by our clock. */
   atMs: number,
   id: number,
-  unit: say.unit,
+  unit: z.string(),
   /** `done`, `failed`, `dependency`, `canceled`, `timeout`, `skipped`, … */
-  result: say.word,
+  result: z.string(),
 });
 /**
  * How a systemd job ended. Only systemd's signal says so: after a `dependency` failure, `systemctl show` reports the
  * unit as inactive with result success.
  */
-export type JobEnd = say.Shape<typeof jobEndSchema>;
+export type JobEnd = Shape<typeof jobEndSchema>;
 
 /** One line of a unit's log, sanitised. */
-export type LogLine = say.Shape<typeof logLineSchema>;
+export type LogLine = Shape<typeof logLineSchema>;
 
 export const wallSchema = z.object({
   /** The node's wall clock, µs since the epoch. */
@@ -307,14 +307,14 @@ export const wallSchema = z.object({
   /** The node's monotonic clock, µs since the start of `boot`. */
   monotonicUs: number,
   /** Boot id, 32 hexadecimal digits. */
-  boot: say.id,
+  boot: z.string(),
 });
 /** The same moment on both clocks of a node, taken from an entry of its journal. */
-export type WallReading = say.Shape<typeof wallSchema>;
+export type WallReading = Shape<typeof wallSchema>;
 
 const feedNameSchema = z.enum(['bus', 'journal']);
 /** What a node pushes over its ssh connection: systemd's D-Bus signals, and the lines of its journal. */
-export type FeedName = say.Shape<typeof feedNameSchema>;
+export type FeedName = Shape<typeof feedNameSchema>;
 
 export const feedSchema = z.discriminatedUnion('state', [
   z.object({ state: z.literal('opening'), sinceMs: number }),
@@ -323,37 +323,37 @@ export const feedSchema = z.discriminatedUnion('state', [
     /** Unavailable or ended. It is tried again, and polling goes on meanwhile. */
     state: z.literal('failed'),
     sinceMs: number,
-    detail: say.detail,
+    detail: z.string(),
     /** What the operator can do, in one line; empty if nothing needs to be done. */
-    remedy: say.unsaid,
+    remedy: z.string(),
   }),
 ]);
-export type FeedState = say.Shape<typeof feedSchema>;
+export type FeedState = Shape<typeof feedSchema>;
 
 export const snapshotSchema = z.object({
   atMs: number,
-  bootId: say.id.optional(),
+  bootId: z.string().optional(),
   /** The node's monotonic clock at the time of the snapshot, ms. */
   monotonicMs: maybe,
-  systemdVersion: say.version.optional(),
-  systemState: say.word.optional(),
+  systemdVersion: z.string().optional(),
+  systemState: z.string().optional(),
   progress: maybe,
   units: z.array(unitSchema),
   usage: z.array(unitUsageSchema).optional(),
   /** The queue of systemd's jobs; undefined if systemd did not report it. */
   jobs: z.array(queuedJobSchema).optional(),
   /** Units that were updated by pushed events since the snapshot, and when, by our clock. */
-  pushedMs: say.mapOf(say.unit, number).optional(),
+  pushedMs: mapOf(z.string(), number).optional(),
 });
 /** A snapshot of a node's systemd. */
-export type NodeUnits = say.Shape<typeof snapshotSchema>;
+export type NodeUnits = Shape<typeof snapshotSchema>;
 
 const startLimitSchema = z.object({ starts: number, withinMs: number });
 /** How often systemd starts a unit within a time, by hand or on its own: `StartLimitBurst=`, `StartLimitIntervalSec=`. */
-export type StartLimit = say.Shape<typeof startLimitSchema>;
+export type StartLimit = Shape<typeof startLimitSchema>;
 
 const relationsSchema = z.object({
-  unit: say.unit,
+  unit: z.string(),
   requires: units,
   requisite: units,
   bindsTo: units,
@@ -367,15 +367,15 @@ const relationsSchema = z.object({
  * What one unit depends on, and how often it may start, as the node's systemd reports it. Names that the topology does
  * not know are left out.
  */
-export type UnitRelations = say.Shape<typeof relationsSchema>;
+export type UnitRelations = Shape<typeof relationsSchema>;
 
 const unitSettingsSchema = z.object({
-  unit: say.unit,
-  load: say.word,
+  unit: z.string(),
+  load: z.string(),
   /** It was neither inactive nor failed when it was read. */
   isActive: z.boolean(),
   /** The words of each property in `propagation.ts` that is not off, by its name. */
-  values: say.mapOf(say.word, units),
+  values: mapOf(z.string(), units),
   /**
    * Read only for `enable` and `disable`: `Also=` and `UpheldBy=` of `[Install]`, and those names of the unit that are
    * links in the administrator's folder of units.
@@ -385,7 +385,7 @@ const unitSettingsSchema = z.object({
     .optional(),
 });
 /** The settings by which an action on a unit, watched or not, reaches further. */
-export type UnitSettings = say.Shape<typeof unitSettingsSchema>;
+export type UnitSettings = Shape<typeof unitSettingsSchema>;
 
 const privilegeSchema = z.enum(['root', 'polkit', 'untold', 'none']);
 /**
@@ -395,26 +395,26 @@ const privilegeSchema = z.enum(['root', 'polkit', 'untold', 'none']);
  * - `untold`: a polkit rule may allow some units or verbs, but only root may ask which.
  * - `none`: nothing, because without polkit systemd obeys only root.
  */
-export type Privilege = say.Shape<typeof privilegeSchema>;
+export type Privilege = Shape<typeof privilegeSchema>;
 
 const rightsSchema = z.discriminatedUnion('by', [
   z.object({
     by: z.literal('sudo'),
     atMs: number,
     /** What sudo runs without a password, by the command behind `sudo -n`: "systemctl restart -- iam.service". */
-    may: say.mapOf(say.command, z.boolean()),
+    may: mapOf(z.string(), z.boolean()),
     /** Where systemctl is on the node: a sudo rule must contain this path. */
-    systemctl: say.path.optional(),
+    systemctl: z.string().optional(),
   }),
   z.object({ by: z.literal('account'), atMs: number, privilege: privilegeSchema }),
   z.object({ by: z.literal('unknown'), atMs: number }),
 ]);
 /** What the account may do on a node, found out before any action. `unknown`: the answer was of no use. */
-export type NodeRights = say.Shape<typeof rightsSchema>;
+export type NodeRights = Shape<typeof rightsSchema>;
 
-export const conditionsSchema = say.mapOf(say.unit, say.condition);
+export const conditionsSchema = mapOf(z.string(), z.string());
 /** "ConditionPathExists=/etc/iam.yaml", by unit, where it was not met when it was last checked. */
-export type UnmetConditions = say.Shape<typeof conditionsSchema>;
+export type UnmetConditions = Shape<typeof conditionsSchema>;
 
 export const nodeAnswersSchema = z.object({
   /** The dependencies of those units that the node's systemd has loaded. */
@@ -424,7 +424,7 @@ export const nodeAnswersSchema = z.object({
   /** What we may do on the node. */
   rights: rightsSchema,
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
-  starts: say.mapOf(say.unit, z.array(number)),
+  starts: mapOf(z.string(), z.array(number)),
   logSamples: z.array(logSampleSchema),
   diagnostics: diagnosticsSchema,
   /** The audit file answers this one for the node. */
@@ -435,13 +435,13 @@ export const nodeAnswersSchema = z.object({
   changes: changesSchema,
 });
 /** What a node answers to the questions of which only the latest answer counts. `answers.ts` has one row for each. */
-export type NodeAnswers = say.Shape<typeof nodeAnswersSchema>;
+export type NodeAnswers = Shape<typeof nodeAnswersSchema>;
 
 export type AnswerObservation<Name extends keyof NodeAnswers = keyof NodeAnswers> = {
   [One in Name]: { readonly kind: One; readonly node: NodeName; readonly answer: NodeAnswers[One] };
 }[Name];
 
-const of = <Kind extends string>(kind: Kind) => ({ kind: z.literal(kind), node: say.node });
+const of = <Kind extends string>(kind: Kind) => ({ kind: z.literal(kind), node: z.string() });
 
 const answerObservations = Object.entries(nodeAnswersSchema.shape).map(
   ([name, answer]) =>
@@ -449,7 +449,7 @@ const answerObservations = Object.entries(nodeAnswersSchema.shape).map(
 );
 
 export const observationSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('probe'), check: say.checkId, result: resultSchema }),
+  z.object({ kind: z.literal('probe'), check: checkIdSchema, result: resultSchema }),
   z.object({ ...of('units'), snapshot: snapshotSchema }),
   z.object({ ...of('host'), host: hostSchema }),
   z.object({ ...of('link'), link: linkSchema }),
@@ -470,4 +470,4 @@ export const observationSchema = z.discriminatedUnion('kind', [
   z.object({ ...of('feed'), feed: feedNameSchema, state: feedSchema }),
   ...answerObservations,
 ]);
-export type Observation = say.Shape<typeof observationSchema>;
+export type Observation = Shape<typeof observationSchema>;

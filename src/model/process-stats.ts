@@ -1,30 +1,30 @@
 /** What a node's kernel knows of the processes of its units, and of its connections to other hosts. */
 import * as z from 'zod';
-import * as say from './schema.ts';
+import type { Shape } from './schema.ts';
 
 const processFaultSchema = z.object({
-  unit: say.unit,
+  unit: z.string(),
   /** The run of the unit that it is about. */
-  invocation: say.id.optional(),
+  invocation: z.string().optional(),
   /** `suspended`: stopped by a signal, such as SIGSTOP. `no-files`: it has as many open files as its `limit` allows. */
   fault: z.enum(['suspended', 'no-files']),
   limit: z.number().optional(),
 });
 /** Why the main process of a unit cannot work, although systemd calls the unit active. */
-export type ProcessFault = say.Shape<typeof processFaultSchema>;
+export type ProcessFault = Shape<typeof processFaultSchema>;
 
 const endpointSchema = z.object({
-  host: say.host,
+  host: z.string(),
   port: z.number(),
   /** Its ssh port gave no answer either, so it is not one port that is closed. */
   isHostSilent: z.literal(true).optional(),
 });
-export type Endpoint = say.Shape<typeof endpointSchema>;
+export type Endpoint = Shape<typeof endpointSchema>;
 
 export const processStatsSchema = z.object({
   processes: z.array(processFaultSchema),
   /** Its own IP addresses. */
-  addresses: z.array(say.host),
+  addresses: z.array(z.string()),
   /** Where its programs want to connect, and get neither an answer nor a refusal. */
   unanswered: z.array(endpointSchema),
   /** Of its ssh connections, as TCP measures it, in whole half seconds. Absent if it is below the first. */
@@ -32,4 +32,4 @@ export const processStatsSchema = z.object({
   /** The node's command filter has refused the question. The lists are empty then. */
   isRefused: z.literal(true).optional(),
 });
-export type ProcessStats = say.Shape<typeof processStatsSchema>;
+export type ProcessStats = Shape<typeof processStatsSchema>;

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { type Action, forecastSchema, planSchema, requestSchema, riskSchema } from './action.ts';
 import { ALL_VERBS } from './actions/verbs.ts';
-import * as say from './schema.ts';
+import type { Shape } from './schema.ts';
 import { targetSchema } from './target.ts';
 
 const number = z.number();
@@ -15,11 +15,11 @@ const rolloutRequestSchema = z.object({
   own: requestSchema.shape.own,
   targets: z.array(targetSchema),
   /** What is rolled out, as text: "chainfire on 3 nodes", "3 marked". */
-  name: say.name('rollout'),
+  name: z.string(),
   /** How many targets run at a time if each batch waits for the one before; at least 1. */
   batch: number,
 });
-export type RolloutRequest = say.Shape<typeof rolloutRequestSchema>;
+export type RolloutRequest = Shape<typeof rolloutRequestSchema>;
 
 /** Asks for all next steps that the console can do. They have their own verbs. */
 export type FixRequest = { readonly verb: 'fix' };
@@ -31,7 +31,7 @@ export const roleSchema = z.enum(['down', 'alone', 'follower', 'leader', 'plain'
  * - `alone`: of several leaders, the one that counts the fewest members: the others have left it.
  * - `plain`: no member of a group, or its role is unknown.
  */
-export type StepRole = say.Shape<typeof roleSchema>;
+export type StepRole = Shape<typeof roleSchema>;
 
 const stepSchema = z.object({
   plan: planSchema,
@@ -39,7 +39,7 @@ const stepSchema = z.object({
   /** Only in a fix, from 1. Steps with the same number start together, on one node one after the other. */
   stage: number.optional(),
 });
-export type PlannedStep = say.Shape<typeof stepSchema>;
+export type PlannedStep = Shape<typeof stepSchema>;
 
 export const rolloutPlanSchema = z.object({
   ...rolloutRequestSchema.shape,
@@ -52,29 +52,29 @@ export const rolloutPlanSchema = z.object({
   /** Each batch waits until the one before has recovered and every quorum has its votes back. */
   gated: z.boolean(),
   /** Why in this order: "the leader last"; empty if any order would do. */
-  why: say.unsaid,
+  why: z.string(),
   /** Targets that are left out, because there is nothing to do or no way to do it, with the reason. */
-  leftOut: z.array(z.object({ target: targetSchema, why: say.unsaid })),
+  leftOut: z.array(z.object({ target: targetSchema, why: z.string() })),
   /** For each quorum that the rollout touches: the votes now, at the worst moment, and after the end. */
   quorum: z.array(forecastSchema),
   /** What users lose during the rollout, in sentences. */
-  users: z.array(say.name('effect')),
+  users: z.array(z.string()),
   /** How long the rollout waits at a gate before it stops, ms. */
   gateMs: number,
   /** Documented time of the whole rollout, ms. */
   expectedMs: number,
   /** Why it may not run; empty if it may. */
-  refusals: z.array(say.unsaid),
+  refusals: z.array(z.string()),
   /** The word that the operator must type to go on; absent if Enter is enough. */
-  typed: say.unsaid.optional(),
+  typed: z.string().optional(),
   /** Why the word must be typed. */
   risk: riskSchema.optional(),
 });
-export type RolloutPlan = say.Shape<typeof rolloutPlanSchema>;
+export type RolloutPlan = Shape<typeof rolloutPlanSchema>;
 
 export const rolloutStateSchema = z.enum(['running', 'gate', 'paused', 'stopped', 'done']);
 /** `gate`: waiting until the next batch may begin. `stopped`: ended early; `words` says why. */
-export type RolloutState = say.Shape<typeof rolloutStateSchema>;
+export type RolloutState = Shape<typeof rolloutStateSchema>;
 
 export type RolloutStep = PlannedStep &
   (

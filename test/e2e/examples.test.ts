@@ -40,7 +40,6 @@ const courses: Readonly<Record<string, Course>> = {
   'plasmatop record': { until: /Recording into/u, press: 'ctrl-c', code: 130 },
   'plasmatop replay': { until: /PAST/u, press: 'q' },
   'plasmatop replay copied/ --speed 10': { code: 66, says: /copied: no such file/u },
-  'plasmatop replay --anonymise for-the-bug-report': { says: /Replaced: the cluster, 3 nodes/u },
   'plasmatop demo': console_,
   'plasmatop demo --scenario first-boot --speed 2': console_,
   'plasmatop demo --headless --config-out demo.yaml': {

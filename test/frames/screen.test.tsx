@@ -114,7 +114,6 @@ describe('the impact on users', () => {
 describe('the theme', () => {
   it.each([
     ['light', 0x00_5f_00, 0xaf_00_00],
-    ['high-contrast', 0x5f_ff_87, 0xff_87_af],
     ['colour-blind', 0x5f_af_ff, 0xff_87_87],
   ] as const)('%s colours the verdicts on the screen', async (name, ok, down) => {
     const store = sampleStore('quorum-lost');

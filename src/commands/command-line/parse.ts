@@ -180,6 +180,11 @@ export const parseCommandLine = async (argv: readonly string[]): Promise<Invocat
       // The flag exists, but not for this command: "unknown" would make the reader look for a typing error.
       throw refusal(`${name} takes no ${token.rawName}`, `Remove it. See: ${help}`);
     }
+    if (token.name === 'anonymise')
+      throw refusal(
+        '--anonymise was removed',
+        'A recording names your nodes: pass it only to people you trust',
+      );
     if (!flag) throw unknown('flag', token.rawName, names, help);
     if (flag.type === undefined) {
       if (token.value !== undefined) throw refusal(`--${token.name} takes no value`, `See: ${help}`);

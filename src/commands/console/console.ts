@@ -15,7 +15,6 @@ import { serveUnitLists } from '../../app/unit-lists.ts';
 import { type Environment, hintMarker } from '../../config/paths.ts';
 import type { Config } from '../../config/types.ts';
 import { colorModeFor, type ThemeOptions } from '../../hooks/screen/theme.ts';
-import { fitEngine } from '../../lib/engine.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import { isUtf8 } from '../../model/appearance.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -217,7 +216,6 @@ const onTerminal = async (
   });
   const first = context.flags.view;
   if (first !== undefined) app.store.dispatch({ kind: 'command', command: `view-${first}` });
-  fitEngine(app.store.getState().facts.checks.size);
   app.start();
   app.watchUnresolved();
   app.onConfigured((next) => screen.retheme(themeOf(next, context)));

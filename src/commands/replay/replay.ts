@@ -4,11 +4,11 @@ import { resolve } from 'node:path';
 import type { Config } from '../../config/types.ts';
 import type { Moment } from '../../history/recording/moment.ts';
 import type { Recording } from '../../history/recording/reader.ts';
-import { codeOf, reasonIn } from '../../lib/error-code.ts';
+import { reasonIn } from '../../lib/error-code.ts';
 import { lastTimeOfDay, parseClock } from '../../model/text/clock-time.ts';
 import { formatDateTime } from '../../model/text/durations.ts';
 import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
-import { directory, file, NotA, opening, speed, type ValueType } from '../command-line/flags.ts';
+import { file, NotA, opening, speed, type ValueType } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
 
 /** A time of day, as it was written and as ms since midnight. */
@@ -68,51 +68,23 @@ const firstMoment = async (recording: Recording, atMs: number): Promise<Moment |
   return undefined;
 };
 
-const writeAnonymised = async (
-  { stderr, cwd }: CommandContext,
-  from: string,
-  to: string,
-): Promise<number> => {
-  const { copyAnonymised, endText } = await import('./anonymise.ts');
-  try {
-    stderr.write(endText(to, await copyAnonymised(from, resolve(cwd, to))));
-    return exitCode.ok;
-  } catch (error) {
-    throw codeOf(error) === 'EEXIST'
-      ? refusal(`${to} holds such a copy already`, 'Name another directory', exitCode.cannotCreate)
-      : refusal(`${from} cannot be copied to ${to}: ${reasonIn(error)}`, '', exitCode.cannotCreate);
-  }
-};
-
 export const command = defineCommand({
   words: { usage: '[FILE|DIRECTORY]', type: file },
   flags: {
     from: { type: timeOfDay, help: 'begin at this time of day (default: the beginning)' },
     speed: { type: speed, help: 'speed of time (default 1)' },
-    anonymise: {
-      type: directory,
-      help: 'open nothing; write a copy without names, addresses and log lines to DIR, for a bug report',
-    },
     ...opening,
   },
   without: ['topology', 'read-only'],
   examples: [
     ['plasmatop replay', 'what open consoles have seen; < and > step through the changes'],
     ['plasmatop replay copied/ --speed 10', 'files from another host, ten times as fast'],
-    ['plasmatop replay --anonymise for-the-bug-report', 'a copy that strangers may see'],
   ],
   run: async (context) => {
     const { clock, cwd } = context;
-    const { from, speed = 1, anonymise } = context.flags;
-    if (anonymise !== undefined && from !== undefined) {
-      throw refusal(
-        '--anonymise copies whole files: --from would not leave out anything',
-        'Leave out --from, or name the one file that is to be copied',
-      );
-    }
+    const { from, speed = 1 } = context.flags;
     const own = loadOwn(context);
     const path = resolve(cwd, context.words[0] ?? own.record.directory);
-    if (anonymise !== undefined) return writeAnonymised(context, path, anonymise);
     const { openRecording } = await import('../../history/recording/reader.ts');
     const recording = await openRecording([path], { nowMs: clock.now() }).catch((error: unknown) => {
       const remedy = 'An open console records by itself; name a file or a directory for another recording';

@@ -60,7 +60,7 @@ const READ_MS = 2000;
 const ADDRESSES_ASKED = 64;
 const BETWEEN_ROUNDS_MS = 500;
 /** How long the others are waited for once a node has answered. */
-export const OTHERS_MS = 2000;
+const OTHERS_MS = 2000;
 /** So many rounds later, the closed connections are listed again: soon after a boot there are few. */
 const CLOSED_ROUNDS = 5;
 /** So many looks later, servers that refused the console are asked again: each refusal may be a line in their log. */
@@ -70,7 +70,7 @@ const REFUSED_LOOKS = 30;
 const CALM_LOOKS = 6;
 
 /** Undefined if the node gave no whole answer. `isShared`: false for a question that takes its time. */
-export const answerOf = async <T>(
+const answerOf = async <T>(
   link: Link | undefined,
   question: string,
   parse: (text: string) => T | undefined,

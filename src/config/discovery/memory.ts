@@ -58,7 +58,7 @@ const recent = (memory: Memory | undefined, nowMs: number): ReadonlyMap<string, 
 };
 
 /** It only connects or asks for a page, or known software has the same check. So no command comes from the memory. */
-export const isHarmless = <Check extends { readonly kind: string }>(
+const isHarmless = <Check extends { readonly kind: string }>(
   check: Check,
   known: () => readonly Check[],
 ): boolean => {

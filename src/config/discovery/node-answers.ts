@@ -61,7 +61,6 @@ export type Connection = Ends & { readonly unit: string };
 export type Ends = { readonly local: HostPort; readonly peer: HostPort };
 
 const OWNERS = 'plasmatop:owners';
-const LINKS = 'plasmatop:links';
 const UNITS = 'plasmatop:units';
 const ADDRESSES = 'plasmatop:addresses';
 const OPEN = 'plasmatop:open';
@@ -118,19 +117,6 @@ const listing = (...which: readonly string[]) => [
 
 /** A short question, asked often: the long ones follow only when something new runs or listens. */
 export const runningQuestion = remoteSequence(listing('--type=service', '--state=active,failed'));
-
-/**
- * Its answer changes when a service is installed, enabled or started anew, or opens a port. systemd keeps a link for
- * each run and for each enabled unit. Each login starts the account's own systemd anew.
- */
-export const fingerprintQuestion = remoteSequence([
-  ['echo', LINKS],
-  [
-    ...['find', '/run/systemd/units', '/etc/systemd/system', '.config/systemd/user', '-maxdepth', '2'],
-    ...['-type', 'l', '-name', '*.service', '-not', '-name', '*:user*@*', '-printf', '%p %l\\n'],
-  ],
-  ...listing('--all', '--type=service'),
-]);
 
 const SOCKETS = ['ss', '-H', '-n', '--cgroup'];
 
@@ -370,12 +356,6 @@ export const parseRunning = (text: string): ReadonlySet<string> | undefined => {
     return isUnitName(unit) ? [runningUnit({ unit, active })] : [];
   });
   return new Set([...running, ...portsIn(open).map(openPort)]);
-};
-
-/** The answer to `fingerprintQuestion`, in a fixed order; undefined when it was cut off. */
-export const parseFingerprint = (text: string): readonly string[] | undefined => {
-  const [links, running] = [partOf(linesOf(text), LINKS, UNITS), parseRunning(text)];
-  return links && running && [...links, ...running].toSorted();
 };
 
 const ADDRESS = /^\d+:\s+\S+\s+inet6?\s+([0-9a-fA-F.:]+)/u;

@@ -117,14 +117,3 @@ export const loadTopology = (source: { readonly path?: string; readonly text: st
   });
   return problems.length === 0 ? { ok: true, topology } : { ok: false, problems: sortProblems(problems) };
 };
-
-/** As `loadTopology`, from data that is already parsed; undefined if it has any problem. */
-export const topologyFrom = (data: unknown): Topology | undefined => {
-  const { data: written } = topologySchema.safeParse(data);
-  let topology = written && complete(written);
-  if (topology !== undefined)
-    checkReferences(topology, () => {
-      topology = undefined;
-    });
-  return topology;
-};

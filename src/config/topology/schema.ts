@@ -130,7 +130,7 @@ export const SETTINGS: SettingSchemas = {
     .refine(([program = '-']) => /^[^-\s]\S*$/u.test(program), {
       error: withRemedy('does not begin with a program', 'write each word by itself, like [scontrol, ping]'),
     }),
-  name: (_of, pattern, mistake) => z.string().regex(pattern, withRemedy(...mistake)),
+  name: (pattern, mistake) => z.string().regex(pattern, withRemedy(...mistake)),
   flag: z.boolean(),
   integer: z.number().int(),
   choice: (words) => z.enum(words),

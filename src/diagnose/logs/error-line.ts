@@ -14,16 +14,13 @@ const ERROR_NAME = /\bE[A-Z]{4,}\b|[a-z](?:Error|Exception)\b/u;
 const LEAD =
   /^(?:\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d)?\]?|\d\d:\d\d:\d\d(?:[.,]\d+)?|[[(<]?(?:error|err|fatal|emerg|alert|critical|crit|panic|warning|warn|info|E|F)[\])>]?(?=[\s:])|\[\d+\]|\(\d+\)|\d+#\d+)[\s:|-]*/iu;
 
-/** The words with which systemd logs that a process gave up; undefined in any other line. */
-export const endOfRun = (text: string): string | undefined =>
-  /Failed with result '(?:exit-code|core-dump|protocol)'/u.exec(text)?.[0];
+/** How systemd logs that a process gave up. */
+const GAVE_UP = /Failed with result '(?:exit-code|core-dump|protocol)'/u;
 
 /** At each start systemd resets the result of the run before. After that only its log tells. */
 const hadGivenUp = (unit: UnitFacts, run: string | undefined, lines: readonly LogLine[]): boolean =>
   hasSucceeded(unit) &&
-  lines.some(
-    ({ from, invocation, text }) => from === 'systemd' && invocation === run && endOfRun(text) !== undefined,
-  );
+  lines.some(({ from, invocation, text }) => from === 'systemd' && invocation === run && GAVE_UP.test(text));
 
 /** What systemd writes before the program that it could not run, and why. */
 const BEFORE_PROGRAM = /^\S+\.service: (?:Failed at step EXEC spawning )?/u;

@@ -1,6 +1,6 @@
 /** Errors that another start does not mend, as programs and systemd report them, and what mends them. */
 import type { LogLine } from '../../model/observation.ts';
-import { endOfRun, isBelowError, isErrorText } from './error-line.ts';
+import { isBelowError, isErrorText } from './error-line.ts';
 
 export type Obstacle = {
   /** "another process holds its port". */
@@ -12,16 +12,13 @@ export type Obstacle = {
 };
 
 type Sign = Obstacle & {
-  /** Only words that may be shown to readers who may not see the line. */
   readonly says: RegExp;
-  /** What the line has to say beside. Its last group may be shown, too, or all that it matches if it has none. */
+  /** What the line has to say beside. */
   readonly about?: RegExp;
   /** Takes the place of `first` if the line names a file. */
   readonly onFile?: (path: string, line?: string) => string;
   /** Which files `onFile` is for, if not all. */
   readonly file?: RegExp;
-  /** What a copy for strangers says, if the words of the line would not do. */
-  readonly gist?: string;
   /** The node lacks something, whatever the files of the unit say. */
   readonly isOfNode?: true;
 };
@@ -131,7 +128,6 @@ const SIGNS: readonly Sign[] = [
     // Requests have parameters, too.
     about: CONFIGURATION,
     file: CONFIGURATION,
-    gist: 'syntax error in the configuration file',
     why: 'its configuration has an error',
     first: 'correct its configuration',
     onFile: (path, line) => `correct ${line === undefined ? '' : `line ${line} of `}${path}`,
@@ -166,12 +162,6 @@ const signIn = (text: string, before: readonly LogLine[] = []): Sign | undefined
   const place = TRACEBACK_END.test(text) ? before.findLast((line) => !PLACE_MARK.test(line.text)) : undefined;
   const context = place === undefined ? text : `${place.text} ${text}`;
   return SIGNS.find(({ says, about }) => says.test(text) && (about === undefined || about.test(context)));
-};
-
-/** The words of a log line by which its obstacle is known; undefined if it names none. */
-const knownSign = (text: string): string | undefined => {
-  const { says, about, gist } = signIn(text) ?? {};
-  return gist ?? (says && [about?.exec(text)?.at(-1), says.exec(text)?.[0]].filter(Boolean).join(': '));
 };
 
 /** What follows from the error before it: "could not create any sockets", "aborting", "errors found in configuration". */
@@ -246,13 +236,3 @@ export const setupError = (exitCode: number, lines: readonly LogLine[]): Obstacl
     }
   );
 };
-
-/** An error on exit may only follow from the one before. */
-const kindOf = (text: string): string => {
-  if (!isErrorText(text)) return '';
-  return isOwnError(text) ? 'an error ' : 'an error on exit ';
-};
-
-/** Of the line itself, only words that stand in this program are left. */
-export const gistOf = (text: string): string =>
-  endOfRun(text) ?? knownSign(text) ?? `${kindOf(text)}(text left out)`;

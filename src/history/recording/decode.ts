@@ -27,8 +27,7 @@ import {
   type WrittenRollout,
 } from './schema/facts.ts';
 import { inventorySchema, lagSchema, optionsSchema, topologySchema } from './schema/topology.ts';
-import { zoneSchema } from './schema/zone.ts';
-import { zoneIn } from './zone.ts';
+import { zoneIn, zoneSchema } from './zone.ts';
 
 export const headerSchema = z.object({
   topology: topologySchema,

@@ -45,7 +45,7 @@ export const linesOf = async (path: string): Promise<Lines> => {
 };
 
 /** The same of a file that has a first line; throws `Unreadable` with the reason if it has none. */
-export const someLinesOf = async (path: string): Promise<readonly [string, ...string[]]> => {
+const someLinesOf = async (path: string): Promise<readonly [string, ...string[]]> => {
   const { lines, problem = 'it is empty' } = await linesOf(path);
   const [first, ...rest] = lines;
   if (first === undefined) throw new Unreadable(problem);

@@ -1,6 +1,10 @@
 /** Writes and reads the time zone of a recording. */
+import * as z from 'zod';
 import { offsetAt, type TimeZone } from '../../model/text/time-zone.ts';
-import type { WrittenZone } from './schema/zone.ts';
+
+/** The offset at the beginning of the file stands in where the zone has no name, or the reader does not know it. */
+export const zoneSchema = z.object({ utcOffsetMinutes: z.number(), timeZone: z.string().optional() });
+type WrittenZone = z.output<typeof zoneSchema>;
 
 export const writtenZone = (zone: TimeZone, atMs: number): WrittenZone => ({
   utcOffsetMinutes: offsetAt(atMs, zone),

@@ -14,10 +14,8 @@ type Basic =
   | 'magenta'
   | 'cyan'
   | 'redBright'
-  | 'greenBright'
   | 'yellowBright'
   | 'blueBright'
-  | 'cyanBright'
   | 'white'
   | 'whiteBright';
 
@@ -27,8 +25,6 @@ export type Palette = {
   readonly muted?: Color;
   /** For terminals with 16 colours, which define their exact values themselves. */
   readonly basic: Readonly<Record<Hue, Basic>>;
-  /** With 16 colours or none, no text is fainter than the terminal's normal text. */
-  readonly noFaint?: true;
   /** By default `SELECTED`. */
   readonly selected?: Selected;
 };
@@ -43,14 +39,6 @@ type Selected = {
 
 const WHITE: Color = ['#ffffff', 231];
 const BLACK: Color = ['#000000', 16];
-
-const BRIGHT = {
-  ok: 'greenBright',
-  degraded: 'yellowBright',
-  starting: 'cyanBright',
-  late: 'yellow',
-  down: 'redBright',
-} as const;
 
 const ON_DARK: Palette['hues'] = {
   ok: ['#5fffaf', 85],
@@ -77,11 +65,6 @@ export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
     // The terminal may be dark or light; the row is dark on both.
     selected: { ...SELECTED, hues: ON_DARK },
   },
-  dark: {
-    hues: ON_DARK,
-    muted: ['#a8a8a8', 248],
-    basic: BRIGHT,
-  },
   light: {
     hues: {
       ok: ['#005f00', 22],
@@ -93,18 +76,6 @@ export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
     muted: ['#626262', 241],
     basic: { ok: 'green', degraded: 'magenta', starting: 'blue', late: 'magenta', down: 'red' },
     selected: SELECTED_LIGHT,
-  },
-  'high-contrast': {
-    hues: {
-      ok: ['#5fff87', 84],
-      degraded: ['#ffff00', 226],
-      starting: ['#87d7ff', 117],
-      late: ['#ffd787', 222],
-      down: ['#ff87af', 211],
-    },
-    muted: ['#d0d0d0', 252],
-    basic: BRIGHT,
-    noFaint: true,
   },
   /** Blue, yellow and a light red also differ in lightness, for people with only two kinds of cones. */
   'colour-blind': {
@@ -123,18 +94,6 @@ export const PALETTES: Readonly<Record<ThemeName, Palette>> = {
       late: 'yellow',
       down: 'redBright',
     },
-  },
-  'colour-blind-light': {
-    hues: {
-      ok: ['#005fd7', 26],
-      degraded: ['#875f00', 94],
-      starting: ['#5f5f87', 60],
-      late: ['#5f5f00', 58],
-      down: ['#af005f', 125],
-    },
-    muted: ['#626262', 241],
-    basic: { ok: 'blue', degraded: 'yellow', starting: 'cyan', late: 'yellow', down: 'magenta' },
-    selected: SELECTED_LIGHT,
   },
 };
 

@@ -195,7 +195,7 @@ const styleOf = (mode: ColorMode, palette: Palette, { hue, muted, ground, ...res
   if (muted !== true) return { ...rest, color: hue && colorIn(mode, palette.hues[hue], palette.basic[hue]) };
   return palette.muted !== undefined && hasOwnColors(mode)
     ? { color: colorIn(mode, palette.muted) }
-    : { dimColor: palette.noFaint !== true };
+    : { dimColor: true };
 };
 
 const stylesBy = (style: (look: Look) => TextStyle): Styles =>

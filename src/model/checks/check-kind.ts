@@ -107,8 +107,8 @@ export type SettingSchemas = {
   readonly regularExpression: TextSchema;
   /** A program and its arguments. */
   readonly words: z.ZodType<readonly string[], readonly string[]>;
-  /** A name that must fit `pattern`. `of`: what it is the name of, such as "service". */
-  readonly name: (of: string, pattern: RegExp, mistake: Mistake) => TextSchema;
+  /** A name that must fit `pattern`. */
+  readonly name: (pattern: RegExp, mistake: Mistake) => TextSchema;
   readonly flag: z.ZodBoolean;
   readonly integer: z.ZodNumber;
   readonly choice: <const Word extends string>(words: readonly Word[]) => z.ZodType<Word, Word>;

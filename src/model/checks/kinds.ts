@@ -184,7 +184,7 @@ const grpc = checkKind({
   names: ['grpc'],
   settings: ({ name, flag }: SettingSchemas) => ({
     /** The name that the server has registered; empty for the server as a whole. */
-    service: name('service', /^[A-Za-z0-9_][A-Za-z0-9_./-]{0,199}$/u, [
+    service: name(/^[A-Za-z0-9_][A-Za-z0-9_./-]{0,199}$/u, [
       'is not a name of a gRPC service',
       'write it like package.Service, or leave it out',
     ]).default(''),

@@ -15,7 +15,7 @@ export type Screen = {
 /** The columns of a picture: it fits a page, and a phone. */
 export const [WIDE, NARROW] = [100, 40];
 
-const { dark, light } = PALETTES;
+const { 'colour-blind': dark, light } = PALETTES;
 
 const drawing = (lines: Lines): string =>
   toSvg({

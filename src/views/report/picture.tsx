@@ -12,7 +12,8 @@ import { width } from '../text.ts';
 import { RecentChanges } from '../tree/home-view.tsx';
 import { Tree } from '../tree/tree.tsx';
 
-const dark = createTheme({ ascii: false, color: 'truecolor', name: 'dark' });
+/** A picture has a dark background, and readers whose colour vision nobody knows. */
+const dark = createTheme({ ascii: false, color: 'truecolor', name: 'colour-blind' });
 /** Nothing is selected in a picture, and nothing unfolds. */
 const THEME: Theme = {
   ...dark,

@@ -9,7 +9,7 @@ import { clip, width } from '../text.ts';
 import { NARROW, type Screen, WIDE } from './document.ts';
 import type { Clock } from './words.ts';
 
-const { hues, muted: [MUTED = FOREGROUND] = [] } = PALETTES.dark;
+const { hues, muted: [MUTED = FOREGROUND] = [] } = PALETTES['colour-blind'];
 
 type Mark = { readonly glyph: string; readonly word: string; readonly fill: string };
 

@@ -205,7 +205,7 @@ describe('the banner', () => {
     ['banner: "a\\u001b[31m"', /control character/u],
     ['banner: { text: LAB, color: purple }', /none of red, orange, yellow, green, blue, magenta, grey/u],
     ['banner: { color: red }', /"text" is missing/u],
-    ['ui: { theme: solarized }', /none of default, dark, light, high-contrast/u],
+    ['ui: { theme: high-contrast }', /none of default, light, colour-blind/u],
   ])('is refused with a wrong text or colour, and so is a wrong theme: %s', (text, message) => {
     const [first] = problems(`nodes: [a]\n${text}`);
     expect(first?.message).toMatch(message);

@@ -89,3 +89,15 @@ it('keeps no row for a frame of another width', () => {
   frameOf(standIn('output'), writes, 10);
   expect(frameOf(standIn('output'), writes)).toEqual(frameOf(published('ink/build/output'), writes));
 });
+
+it('stops a build in which a stand-in matched no import', () => {
+  const { requireStandIns } = standIn('index');
+  const bundled = (renderer: string) =>
+    ['string-width', '@alcalzone/ansi-tokenize', './output.js'].flatMap(
+      (name) => standIn('index').standIn(name, renderer) ?? [],
+    );
+  expect(() => requireStandIns(bundled('/node_modules/ink/build/renderer.js'))).not.toThrow();
+  expect(() => requireStandIns(bundled('/node_modules/ink/build/moved.js'))).toThrow(
+    'output.mjs matched no import',
+  );
+});

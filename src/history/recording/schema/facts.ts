@@ -18,10 +18,10 @@ import {
   wallSchema,
 } from '../../../model/observation.ts';
 import { roleSchema, rolloutPlanSchema, rolloutStateSchema } from '../../../model/rollout.ts';
-import * as say from '../../../model/schema.ts';
+import { instanceIdSchema, mapOf } from '../../../model/schema.ts';
 import { targetSchema } from '../../../model/target.ts';
 
-const nodes = z.array(say.node);
+const nodes = z.array(z.string());
 const number = z.number();
 const maybe = number.optional();
 
@@ -52,7 +52,7 @@ const checkFactsSchema = z.object({
 const latestAnswers = Object.fromEntries(
   ANSWER_NAMES.map((name) => [
     name,
-    say.mapOf<string, unknown>(say.node, nodeAnswersSchema.shape[name]).default(() => new Map()),
+    mapOf<string, unknown>(z.string(), nodeAnswersSchema.shape[name]).default(() => new Map()),
   ]),
 ) as unknown as { [Name in AnswerName]: z.ZodType<LatestAnswers[Name]> };
 
@@ -60,26 +60,26 @@ export const factsSchema = z.object({
   startedAtMs: number,
   /** In the order of the topology and its nodes. */
   checks: z.array(checkFactsSchema),
-  units: say.mapOf(say.node, snapshotSchema),
-  clocks: say.mapOf(say.node, z.array(z.object({ atMs: number, monotonicMs: number }))),
-  links: say.mapOf(say.node, linkSchema),
-  pushed: say.mapOf(
-    say.node,
+  units: mapOf(z.string(), snapshotSchema),
+  clocks: mapOf(z.string(), z.array(z.object({ atMs: number, monotonicMs: number }))),
+  links: mapOf(z.string(), linkSchema),
+  pushed: mapOf(
+    z.string(),
     z.object({
       feeds: z.object({ bus: feedSchema.optional(), journal: feedSchema.optional() }),
-      logs: say.mapOf(say.unit, z.array(logLineSchema)),
+      logs: mapOf(z.string(), z.array(logLineSchema)),
       logsDropped: number,
       wall: wallSchema.optional(),
-      jobEnds: say.mapOf(say.unit, jobEndSchema),
+      jobEnds: mapOf(z.string(), jobEndSchema),
     }),
   ),
-  conditions: say.mapOf(say.node, conditionsSchema),
-  hosts: say.mapOf(say.node, hostHistorySchema),
+  conditions: mapOf(z.string(), conditionsSchema),
+  hosts: mapOf(z.string(), hostHistorySchema),
   ...latestAnswers,
 });
 
 const quorumSchema = z.object({
-  service: say.service,
+  service: z.string(),
   members: nodes,
   voteless: nodes.optional(),
   expected: number,
@@ -87,14 +87,14 @@ const quorumSchema = z.object({
   votes: number,
   standing: z.enum(['held', 'lost', 'forming', 'unknown']),
   everHeld: z.boolean().optional(),
-  leader: say.node.optional(),
+  leader: z.string().optional(),
   unledSinceMs: maybe,
   begunAfterMs: maybe,
   faults: z.array(
     z.discriminatedUnion('kind', [
       z.object({ kind: z.literal('no-leader') }),
       z.object({ kind: z.literal('two-leaders'), nodes }),
-      z.object({ kind: z.literal('size-disagreement'), sizes: say.mapOf(say.node, number) }),
+      z.object({ kind: z.literal('size-disagreement'), sizes: mapOf(z.string(), number) }),
       z.object({ kind: z.literal('beyond-inventory'), size: number, watched: number }),
       z.object({ kind: z.literal('leader-elsewhere') }),
     ]),
@@ -103,10 +103,10 @@ const quorumSchema = z.object({
 
 const seriesSchema = z.object({
   kind: z.enum(RULES.map(({ kind }) => kind)),
-  subjects: z.array(z.union([targetSchema, z.object({ kind: z.literal('service'), service: say.service })])),
+  subjects: z.array(z.union([targetSchema, z.object({ kind: z.literal('service'), service: z.string() })])),
   nodes,
-  services: z.array(say.service),
-  why: say.unsaid,
+  services: z.array(z.string()),
+  why: z.string(),
   count: number,
   firstMs: maybe,
   lastMs: number,
@@ -121,9 +121,9 @@ export const memorySchema = z.object({
   instances: z.array(
     z.object({
       ...judged,
-      id: say.instanceId,
-      service: say.service,
-      node: say.node,
+      id: instanceIdSchema,
+      service: z.string(),
+      node: z.string(),
       downSinceMs: maybe,
       raft: z.enum(['leader', 'follower', 'candidate', 'learner', 'removed']).optional(),
       raftSinceMs: maybe,
@@ -140,7 +140,7 @@ export const memorySchema = z.object({
   services: z.array(
     z.object({
       ...judged,
-      name: say.service,
+      name: z.string(),
       quorum: quorumSchema.optional(),
       placed: z
         .object({
@@ -150,23 +150,23 @@ export const memorySchema = z.object({
           copies: nodes.optional(),
         })
         .optional(),
-      lacks: say.service.optional(),
-      blockedBy: z.object({ service: say.service, node: say.node.optional() }).optional(),
-      recovers: z.object({ after: say.service, sinceMs: maybe }).optional(),
+      lacks: z.string().optional(),
+      blockedBy: z.object({ service: z.string(), node: z.string().optional() }).optional(),
+      recovers: z.object({ after: z.string(), sinceMs: maybe }).optional(),
     }),
   ),
   nodes: z.array(
     z.object({
       ...judged,
-      name: say.node,
+      name: z.string(),
       reachable: z.boolean(),
       power: z.enum(['stopping', 'booting']).optional(),
       wokeMs: maybe,
       refusingSinceMs: maybe,
       steps: z.array(
         z.object({
-          name: say.name('step'),
-          unit: say.unit,
+          name: z.string(),
+          unit: z.string(),
           state: z.enum(['failed', 'left-behind', 'held']),
           sinceMs: number,
         }),
@@ -179,14 +179,14 @@ export const eventSchema = z.object({
   seq: number,
   atMs: number,
   subject: z.discriminatedUnion('kind', [
-    z.object({ kind: z.literal('instance'), service: say.service, node: say.node }),
-    z.object({ kind: z.literal('node'), name: say.node }),
-    z.object({ kind: z.literal('service'), name: say.service }),
+    z.object({ kind: z.literal('instance'), service: z.string(), node: z.string() }),
+    z.object({ kind: z.literal('node'), name: z.string() }),
+    z.object({ kind: z.literal('service'), name: z.string() }),
     z.object({ kind: z.literal('cluster') }),
   ]),
   from: verdictSchema.optional(),
   to: verdictSchema,
-  reason: say.unsaid,
+  reason: z.string(),
 });
 
 export type WrittenFacts = z.infer<typeof factsSchema>;
@@ -195,7 +195,7 @@ export type Memory = z.infer<typeof memorySchema>;
 
 /** What a rollout has in common with its actions is written only there. */
 export const rolloutSchema = z.object({
-  id: say.id,
+  id: z.string(),
   /** Absent if it was written before. */
   plan: rolloutPlanSchema.optional(),
   state: rolloutStateSchema,
@@ -206,13 +206,13 @@ export const rolloutSchema = z.object({
       place: number,
       role: roleSchema,
       state: z.enum(['waiting', 'running', 'ended', 'skipped']),
-      action: say.id.optional(),
-      note: say.unsaid.optional(),
+      action: z.string().optional(),
+      note: z.string().optional(),
     }),
   ),
   startedAtMs: number,
   endedAtMs: number.optional(),
-  words: say.unsaid,
+  words: z.string(),
 });
 
 export type WrittenRollout = z.infer<typeof rolloutSchema>;

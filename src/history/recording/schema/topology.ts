@@ -6,22 +6,20 @@ import { FIELD_ROLES } from '../../../model/checks/check-kind.ts';
 import { CHECK_KINDS } from '../../../model/checks/kinds.ts';
 import type { JudgeOptions } from '../../../model/cluster.ts';
 import type { Inventory } from '../../../model/inventory.ts';
-import * as say from '../../../model/schema.ts';
+import { mapOf } from '../../../model/schema.ts';
 import { type CheckSpec, type Topology, UNIT_TYPES } from '../../../model/topology.ts';
 
-const units = z.array(say.unit);
+const text = z.string();
+const units = z.array(text);
 const number = z.number();
 const severity = z.enum(['lost', 'degraded', 'works']);
 const unitType = z.enum(UNIT_TYPES);
 const dependencies = { after: units, requires: units, wants: units };
-const capability = say.name('function');
-/** Documented words about the cluster. */
-const text = say.name('text');
 
 const check = {
-  id: say.name('check'),
+  id: text,
   port: number,
-  host: say.host.optional(),
+  host: text.optional(),
   slowMs: number.optional(),
   intervalMs: number.optional(),
   timeoutMs: number.optional(),
@@ -30,31 +28,31 @@ const check = {
 };
 const fields = z.array(
   z.object({
-    name: say.field,
+    name: text,
     role: z.enum(FIELD_ROLES),
-    equals: say.value.optional(),
-    oneOf: z.array(say.value).optional(),
-    otherwise: say.value.optional(),
-    atLeast: z.union([say.field, number]).optional(),
-    unless: z.record(say.field, say.value).optional(),
-    means: say.value.optional(),
+    equals: text.optional(),
+    oneOf: z.array(text).optional(),
+    otherwise: text.optional(),
+    atLeast: z.union([text, number]).optional(),
+    unless: z.record(text, text).optional(),
+    means: text.optional(),
     refuses: z.boolean().optional(),
-    remedy: say.value.optional(),
-    roles: z.record(say.value, say.value).optional(),
-    service: say.service.optional(),
-    unit: say.value.optional(),
-    example: z.union([say.value, number]).optional(),
+    remedy: text.optional(),
+    roles: z.record(text, text).optional(),
+    service: text.optional(),
+    unit: text.optional(),
+    example: z.union([text, number]).optional(),
   }),
 );
 
 const SETTINGS: SettingSchemas = {
   text,
-  urlPath: say.path,
-  hostName: say.host,
-  ipv4: say.host,
+  urlPath: text,
+  hostName: text,
+  ipv4: text,
   regularExpression: text,
   words: z.array(text),
-  name: (of) => say.name(of),
+  name: () => text,
   flag: z.boolean(),
   integer: number,
   choice: (words) => z.enum(words),
@@ -76,41 +74,39 @@ const checkSchema = z.discriminatedUnion(
 
 const serviceSchema = z.object({
   ...dependencies,
-  name: say.service,
-  needs: z.array(say.service),
-  mayNeed: z.array(say.service).optional(),
-  sameNode: z.array(say.service).optional(),
+  name: text,
+  needs: z.array(text),
+  mayNeed: z.array(text).optional(),
+  sameNode: z.array(text).optional(),
   title: text,
   longName: text.optional(),
   level: number,
   purpose: text,
   critical: z.object({ value: z.boolean(), why: text.optional() }),
-  unit: say.unit,
-  moreUnits: z.array(say.unit).optional(),
+  unit: text,
+  moreUnits: z.array(text).optional(),
   type: unitType.optional(),
   ports: z.array(z.object({ port: number, name: text, protocol: z.enum(['tcp', 'udp']) })),
-  dataDir: say.path.optional(),
+  dataDir: text.optional(),
   startMs: number,
-  startAfter: say.service.optional(),
+  startAfter: text.optional(),
   timeoutStartMs: number.optional(),
   restartSec: number.optional(),
-  backend: z.object({ service: say.service, stores: text }).optional(),
+  backend: z.object({ service: text, stores: text }).optional(),
   quorum: z
-    .object({ check: say.name('check').optional(), documented: text.optional(), votes: number.optional() })
+    .object({ check: text.optional(), documented: text.optional(), votes: number.optional() })
     .optional(),
   replication: z.enum(['async', 'sync']).optional(),
   checks: z.array(checkSchema),
   unanswered: z.array(text).optional(),
   system: z.boolean().optional(),
   job: z.boolean().optional(),
-  impact: z.array(
-    z.object({ severity, text, capabilities: z.array(capability), perNode: z.boolean().optional() }),
-  ),
+  impact: z.array(z.object({ severity, text, capabilities: z.array(text), perNode: z.boolean().optional() })),
   mitigations: z.array(
     z.object({
       text,
       when: z.enum(['quorum', 'instances', 'loss']),
-      capabilities: z.array(capability).optional(),
+      capabilities: z.array(text).optional(),
     }),
   ),
   excerpt: text.optional(),
@@ -118,13 +114,13 @@ const serviceSchema = z.object({
 
 const stepSchema = z.object({
   ...dependencies,
-  name: say.name('step'),
+  name: text,
   title: text,
-  unit: say.unit,
+  unit: text,
   type: unitType,
   before: units,
   does: z.array(text),
-  service: say.service.optional(),
+  service: text.optional(),
   remainAfterExit: z.boolean(),
   startMs: number.optional(),
   restartSec: number.optional(),
@@ -132,27 +128,27 @@ const stepSchema = z.object({
 });
 
 export const topologySchema = z.object({
-  name: say.name('topology'),
+  name: text,
   title: text,
   levels: z.array(z.object({ number, title: text, description: text })),
-  capabilities: z.array(z.object({ id: capability, title: text, forOperators: z.boolean().optional() })),
+  capabilities: z.array(z.object({ id: text, title: text, forOperators: z.boolean().optional() })),
   services: z.array(serviceSchema),
-  bootTargets: z.array(z.object({ unit: say.unit, after: say.unit.optional(), does: z.array(text) })),
+  bootTargets: z.array(z.object({ unit: text, after: text.optional(), does: z.array(text) })),
   firstBoot: z.object({
     chain: units,
     steps: z.array(stepSchema),
-    ready: z.object({ unit: say.unit, title: text }),
+    ready: z.object({ unit: text, title: text }),
   }),
   request: text.optional(),
   isFound: z.literal(true).optional(),
   isAsking: z.literal(true).optional(),
-  unreadNodes: z.array(say.node).optional(),
+  unreadNodes: z.array(text).optional(),
   missing: text.optional(),
-  outside: z.array(z.object({ name: say.service, title: text })).optional(),
+  outside: z.array(z.object({ name: text, title: text })).optional(),
   flow: z.array(
     z.object({
-      from: say.service,
-      to: say.service,
+      from: text,
+      to: text,
       label: text,
       kind: z.enum(['forward', 'call']),
       role: text.optional(),
@@ -163,18 +159,18 @@ export const topologySchema = z.object({
 }) satisfies z.ZodType<Topology>;
 
 export const inventorySchema = z.object({
-  cluster: say.cluster,
-  id: say.id.optional(),
+  cluster: text,
+  id: text.optional(),
   nodes: z.array(
     z.object({
-      name: say.node,
-      id: say.id.optional(),
-      address: say.host,
-      ssh: say.host.optional(),
-      services: z.array(say.service),
-      ports: say.mapOf(number, number),
-      serverName: say.host.optional(),
-      tags: z.array(say.tag),
+      name: text,
+      id: text.optional(),
+      address: text,
+      ssh: text.optional(),
+      services: z.array(text),
+      ports: mapOf(number, number),
+      serverName: text.optional(),
+      tags: z.array(text),
       via: z.enum(['direct', 'ssh']).optional(),
     }),
   ),

@@ -107,35 +107,6 @@ describe.skipIf(inject('whyNoLab') !== '')('a shop that no file describes', () =
     expect((await at.run('restart', 'etcd@node01', '--dry-run')).stdout).toMatch(/etcd/);
   });
 
-  it('is not searched by a second status, but as soon as a service is new or does not answer', async () => {
-    const place = ownDirectory();
-    const at = bareDesk(undefined, place);
-    let runs = 0;
-    const status = async () => {
-      runs += 1;
-      const log = join(place, `${runs}.log`);
-      const { stdout } = await at.run('status', '--debug-log', log);
-      return { stdout, hasSearched: readFileSync(log, 'utf8').includes('plasmatop:owners') };
-    };
-    const recalled = () =>
-      expect
-        .poll(status, { timeout: 60_000 })
-        .toEqual({ stdout: expect.stringMatching(healthy), hasSearched: false });
-    const UNIT = '/etc/systemd/system/till.service';
-    onTestFinished(async () => {
-      const undo = `systemctl kill -s CONT nginx; systemctl disable till; rm -f ${UNIT}; systemctl daemon-reload`;
-      await onHost('node01', 'sh', '-c', undo);
-    });
-    await recalled();
-    await onHost('node01', 'systemctl', 'kill', '-s', 'STOP', 'nginx');
-    expect(await status()).toEqual({ stdout: expect.stringMatching(/nginx.*suspended/), hasSearched: true });
-    await onHost('node01', 'systemctl', 'kill', '-s', 'CONT', 'nginx');
-    await recalled();
-    const text = '[Service]\\nExecStart=sleep infinity\\n[Install]\\nWantedBy=multi-user.target\\n';
-    await onHost('node01', 'sh', '-c', `printf '${text}' >${UNIT}; systemctl enable till`);
-    expect(await status()).toEqual({ stdout: expect.stringMatching(/^till /m), hasSearched: true });
-  });
-
   it('resumes a suspended process with F, and does not restart it', async () => {
     onTestFinished(async () => void (await onHost('node02', 'systemctl', 'kill', '-s', 'CONT', 'nginx')));
     const session = await bareDesk().open();

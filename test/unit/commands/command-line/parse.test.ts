@@ -201,3 +201,7 @@ describe('the command line parser', () => {
     await fc.assert(fc.asyncProperty(fc.array(fc.string()), async (argv) => (await refused(...argv)) !== ''));
   });
 });
+
+it('says that --anonymise was removed', async () => {
+  await expect(parsed('replay', '--anonymise', 'copy')).rejects.toThrow('--anonymise was removed');
+});

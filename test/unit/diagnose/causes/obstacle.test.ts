@@ -3,7 +3,6 @@
 import { describe, expect, test } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { errorLine } from '../../../../src/diagnose/logs/error-line.ts';
-import { gistOf } from '../../../../src/diagnose/logs/known-errors.ts';
 import { saferThan } from '../../../../src/diagnose/next-steps/alternatives.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
 import { obstacleOf } from '../../../../src/diagnose/next-steps/obstacles.ts';
@@ -114,7 +113,6 @@ describe('the obstacle to a start', () => {
   ])('is not an earlier error after which the program went on: "%s"', (last) => {
     const lines = ['open /var/lib/iam/cache: no such file or directory', 'connecting to db', last];
     expect(said(...lines)).toBeUndefined();
-    expect(said(...lines.map(gistOf))).toBeUndefined();
   });
 
   test.each([
@@ -123,7 +121,6 @@ describe('the obstacle to a start', () => {
     ['mkdir /srv/watcher/new: no space left on device', 'its disk is full'],
   ])('is not what another word in the line suggests: "%s"', (text, why) => {
     expect(said(text, 'exiting')).toBe(why);
-    expect(said(gistOf(text), 'exiting')).toBe(why);
   });
 
   test.each([
@@ -138,7 +135,6 @@ describe('the obstacle to a start', () => {
   ])('is the error before those that follow from it, as %s logs them', (_, ...after) => {
     const lines = ['bind: Address already in use', ...after];
     expect(said(...lines)).toBe('another process uses its port');
-    expect(said(...lines.map(gistOf))).toBe('another process uses its port');
   });
 
   /** As Node.js 24 dies of an error that nobody handles. */
@@ -174,7 +170,6 @@ describe('the obstacle to a start', () => {
     ],
   ])('is in the message of an error, not in what Node.js prints below it: %#', (texts, why) => {
     expect(said(...texts)).toBe(why);
-    expect(said(...texts.map(gistOf))).toBe(why);
     const lines = texts.map((text) => line(text));
     expect(`Error: ${errorLine(unit('iam', FAILED), lines)}`).toBe(texts[3]);
   });
@@ -197,16 +192,6 @@ describe('the obstacle to a start', () => {
     expect(said(...trace, 'PermissionError: [Errno 13] Permission denied')).toBe(
       'it has no right to its port',
     );
-  });
-
-  test.each([
-    ['listen tcp 10.0.0.1:80: bind: permission denied', 'bind: permission denied'],
-    ['acme: fork: Resource temporarily unavailable', 'fork: Resource temporarily unavailable'],
-    ['open /srv/acme/key.pem: permission denied', 'permission denied'],
-  ])('is the same in a copy without names: "%s"', (text, gist) => {
-    expect(gistOf(text)).toBe(gist);
-    const why = (said: string) => obstacleOf(unit('iam', FAILED), [line(said)])?.why;
-    expect(why(gist)).toBe(why(text));
   });
 
   test('names the disk that is full where only one is, and whether it lacks inodes', () => {

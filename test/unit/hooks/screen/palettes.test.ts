@@ -12,24 +12,18 @@ const LIGHT = ['#ffffff', '#fdf6e3'] as const;
 
 const GROUNDS: Readonly<Record<ThemeName, readonly string[]>> = {
   default: ['#000000', '#ffffff'],
-  dark: DARK,
   light: LIGHT,
-  'high-contrast': ['#000000', '#1e1e1e'],
   'colour-blind': DARK,
-  'colour-blind-light': LIGHT,
 };
 
 /**
- * Minimum contrast: WCAG AA for text, AAA for high contrast, and AA for large or bold text in the default theme, which
+ * Minimum contrast: WCAG AA for text, and AA for large or bold text in the default theme, which
  * must work on dark and light backgrounds.
  */
 const CONTRAST: Readonly<Record<ThemeName, number>> = {
   default: 3,
-  dark: 4.5,
   light: 4.5,
-  'high-contrast': 7,
   'colour-blind': 4.5,
-  'colour-blind-light': 4.5,
 };
 
 const colorsOf = (name: ThemeName) => {
@@ -102,25 +96,16 @@ describe('a banner', () => {
   });
 });
 
-describe('the colour-blind themes', () => {
+describe('the colour-blind theme', () => {
   it.each(['protanopia', 'deuteranopia', 'tritanopia'] as const)(
-    'have clearly different verdict colours with %s',
+    'has clearly different verdict colours with %s',
     (sight) => {
       expect(nearest('colour-blind', sight)).toBeGreaterThanOrEqual(40);
-      expect(nearest('colour-blind-light', sight)).toBeGreaterThanOrEqual(40);
     },
   );
 
-  it('pass a test that other themes fail', () => {
+  it('passes a test that other themes fail', () => {
     expect(nearest('default', 'deuteranopia')).toBeLessThan(10);
     expect(nearest('light', 'protanopia')).toBeLessThan(10);
-  });
-});
-
-describe('the high-contrast theme', () => {
-  it.each(['truecolor', '256', '16', 'mono'] as const)('has no faint text in %s mode', (color) => {
-    const theme = createTheme({ ascii: false, color, name: 'high-contrast' });
-    for (const tone of ['faint', 'blocked', 'unknown', 'column'] as const)
-      expect(painted(theme, tone, 'x')).not.toContain('\u001b[2m');
   });
 });

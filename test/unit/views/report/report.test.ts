@@ -375,7 +375,7 @@ describe('an incident report', () => {
   });
 
   it('has the screen as a drawing in its colours, with a text for who cannot see it', () => {
-    const lines = [[{ text: '✖ <down>', columns: 8, fill: PALETTES.dark.hues.down[0] }], []];
+    const lines = [[{ text: '✖ <down>', columns: 8, fill: PALETTES['colour-blind'].hues.down[0] }], []];
     const screen: Block = {
       kind: 'screen',
       title: '03:10:00',
@@ -384,7 +384,10 @@ describe('an incident report', () => {
     const html = toHtml('', [screen]);
     expect(html).toContain('aria-label="It is &quot;down&quot;. Really."');
     expect(html).toMatch(
-      new RegExp(`<text [^>]*fill="${PALETTES.dark.hues.down[0]}"[^>]*>✖ &lt;down&gt;</text>`, 'u'),
+      new RegExp(
+        `<text [^>]*fill="${PALETTES['colour-blind'].hues.down[0]}"[^>]*>✖ &lt;down&gt;</text>`,
+        'u',
+      ),
     );
     expect(toMarkdown([screen])).toBe('03:10:00\n\n    ✖ <down>\n');
   });
