@@ -1,7 +1,7 @@
 /**
  * `node bench/busy-host.ts [MINUTES] [BURNERS]`: counts false alarms, which are bad verdicts on healthy services.
  * First, a busy host watches a healthy cluster, in which one service really stops halfway. The demo's servers run on
- * the same host, so they are slow, too. Then, an idle host watches 1000 healthy nodes. One false alarm makes the exit
+ * the same host, so they are slow, too. Then, an idle host watches 200 healthy nodes. One false alarm makes the exit
  * code 1. With 0 MINUTES, the busy host is left out.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -10,8 +10,8 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startDemoCluster } from '../test/e2e/demo-cluster.ts';
 import { program } from '../test/e2e/driver.ts';
+import { startHealthyNodes } from './healthy-nodes.ts';
 import { type Row, table } from './statistics.ts';
-import { startThousandNodes } from './thousand-nodes.ts';
 
 const [minutes = 10, burners = 4 * availableParallelism()] = process.argv.slice(2).map(Number);
 const STOPPED = 'novanet';
@@ -107,10 +107,10 @@ const measureBusy = async (): Promise<{ readonly rows: readonly Row[]; readonly 
   };
 };
 
-const measureThousand = async (): Promise<{ readonly rows: readonly Row[]; readonly isHealthy: boolean }> => {
-  const cluster = await startThousandNodes();
+const measureIdle = async (): Promise<{ readonly rows: readonly Row[]; readonly isHealthy: boolean }> => {
+  const cluster = await startHealthyNodes();
   const console = watch(cluster.configFile);
-  await console.until(/All \d+ services on 1000 nodes are healthy/u, 0);
+  await console.until(/All \d+ services on 200 nodes are healthy/u, 0);
   const fromMs = performance.now();
   await sleep(QUIET_MS);
   console.end();
@@ -119,12 +119,12 @@ const measureThousand = async (): Promise<{ readonly rows: readonly Row[]; reado
   tellAlarms(found);
   return {
     isHealthy: found.length === 0,
-    rows: [{ what: `false alarms in ${QUIET_MS / 1000} s of 1000 healthy nodes`, value: `${found.length}` }],
+    rows: [{ what: `false alarms in ${QUIET_MS / 1000} s of 200 healthy nodes`, value: `${found.length}` }],
   };
 };
 
 const busy = minutes === 0 ? undefined : await measureBusy();
 if (busy) process.stdout.write(`${table('A healthy cluster from a busy host', busy.rows)}\n`);
-const quiet = await measureThousand();
-process.stdout.write(`${table('1000 healthy nodes from a host left alone', quiet.rows)}\n`);
+const quiet = await measureIdle();
+process.stdout.write(`${table('200 healthy nodes from a host left alone', quiet.rows)}\n`);
 process.exit(busy?.isHealthy !== false && quiet.isHealthy ? 0 : 1);

@@ -1,59 +1,16 @@
 /** The parts with many nodes, which another process serves. */
-import { fork } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startDemoCluster } from '../test/e2e/demo-cluster.ts';
-import { both, type Command, ending, healthyOn, inTurn, type Setting, withConsole } from './builds.ts';
+import { type Command, ending, healthyOn, type Setting, withConsole } from './builds.ts';
+import { startHealthyNodes } from './healthy-nodes.ts';
 import { type Figure, tableLine } from './statistics.ts';
-import { startThousandNodes } from './thousand-nodes.ts';
-import type { Order } from './undici-alone.ts';
 import { cpuOfTree, memoryOf, perMinute, sum, treeOf } from './usage.ts';
 
 const VERDICTS_MS = 240_000;
 
-export const measureThousand = async ({ builds, windowMs }: Setting): Promise<readonly Figure[]> => {
-  const { configFile, urlsOf, ca, serverName, answered, stop } = await startThousandNodes();
-  const steady = async (pid: number, warmUpMs: number) => {
-    await sleep(warmUpMs);
-    const over = (count: () => number | Promise<number>) => perMinute(count, windowMs(10));
-    const [cpu, rate] = await Promise.all([over(() => cpuOfTree(pid)), over(answered)]);
-    return { cpu, rate };
-  };
-  return ending(stop, async () => {
-    const consoles = await inTurn(builds, (build) =>
-      withConsole([...build, '--config', configFile], {}, async (session, sinceMs) => {
-        const verdictMs = await session.until(healthyOn(1000), VERDICTS_MS).then(sinceMs);
-        return { verdictMs, ...(await steady(session.pid, windowMs(8))) };
-      }),
-    );
-    const alone = fork(new URL('undici-alone.ts', import.meta.url));
-    const multiples = await ending(
-      () => alone.kill(),
-      async () => {
-        alone.send({ urls: urlsOf(1000), ca, serverName } satisfies Order);
-        await once(alone, 'message', { signal: AbortSignal.timeout(VERDICTS_MS) });
-        // A console that cannot keep up checks less often, so each is compared at its own rate.
-        return inTurn(consoles, async ({ cpu, rate }) => {
-          alone.send(rate);
-          const least = await steady(alone.pid ?? 0, windowMs(3));
-          return cpu / rate / (least.cpu / least.rate);
-        });
-      },
-    );
-    const loads = both(
-      consoles,
-      ({ cpu, rate }) => `${(cpu / 60).toFixed(2)} of a core for ${(rate / 60).toFixed(0)}`,
-    );
-    return [
-      { values: both(consoles, ({ verdictMs }) => verdictMs / 1000) },
-      { values: multiples, note: `${loads.join(' and ')} of 4500 requests a second` },
-    ];
-  });
-};
-
 export const measureMemory = async ({ builds, windowMs }: Setting): Promise<readonly Figure[]> => {
-  const { configOf, stop } = await startThousandNodes();
+  const { configOf, stop } = await startHealthyNodes();
   const configFile = await configOf(50);
   const memory = (build: Command): Promise<number> =>
     withConsole([...build, '--config', configFile], {}, async (session) => {

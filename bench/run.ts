@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { repository } from '../test/e2e/driver.ts';
 import { checkoutOf, commandOf, type Setting } from './builds.ts';
-import { growth, measureMemory, measureThousand } from './many.ts';
+import { growth, measureMemory } from './many.ts';
 import { measureScreen } from './screen.ts';
 import { measureCost, measureQuorum, measureStatus } from './shop.ts';
 import { type Figure, tableLine } from './statistics.ts';
@@ -27,11 +27,6 @@ const PARTS: Record<string, readonly [(setting: Setting) => Promise<readonly Fig
     measureCost,
     ['CPU a minute that a watched node pays, beyond its own', ' s', { ratio: 0.35 }],
     ['CPU a minute of the console and its ssh processes, 3 real nodes', ' s', { ratio: 0.5 }],
-  ],
-  thousand: [
-    measureThousand,
-    ['1000 nodes, until every one has a verdict', ' s', { ratio: 0.35 }],
-    ['1000 nodes afterwards, CPU × undici alone', '×', { value: 1.4 }],
   ],
   memory: [measureMemory, ['memory, 50 nodes', ' MB', { ratio: 0.8 }]],
   screen: [

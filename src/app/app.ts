@@ -31,7 +31,6 @@ import { type EffectHandlers, runEffect } from '../state/events.ts';
 import type { AppState, ConfigStatus, Mode, Reloaded } from '../state/state.ts';
 import { type AppStore, createAppStore, dispatchObserved } from '../state/store.ts';
 import { type ConsoleEffectKind, effectHandlers } from './effects.ts';
-import type { AskNodes } from './obstacles.ts';
 import { createLoadMeter } from './own-load.ts';
 import { type ClusterSession, createSession } from './session.ts';
 
@@ -91,7 +90,9 @@ export type App = {
   /** Asks for the unfinished actions of other consoles, which later plans then take into account. */
   readonly refreshOthers: () => Promise<void>;
   /** Checks whether the units of these plans could start; later plans take the answer into account. */
-  readonly askObstacles: AskNodes;
+  readonly askObstacles: ClusterSession['askObstacles'];
+  /** Runs the collectors of a trigger on one node, for a view. */
+  readonly collect: ClusterSession['collect'];
   /**
    * Ends polling and closes every connection, within about a second. Commands on the nodes go on under systemd.
    * Resolves with the actions whose end was not seen.
@@ -265,6 +266,13 @@ export const createApp = (options: AppOptions): App => {
     if (pending !== undefined) setImmediate(applyPending);
   });
 
+  /** A session that ends answers nothing more, so the next one is asked. */
+  const collect: App['collect'] = async (...given) => {
+    const asked = session;
+    const data = await asked.collect(...given);
+    return asked === session ? data : collect(...given);
+  };
+
   const reload = (loaded: LoadedConfig, says = CHANGED): Reloaded => {
     notice = says;
     bad = loaded.ok ? undefined : { kind: 'bad', problems: loaded.problems };
@@ -331,6 +339,7 @@ export const createApp = (options: AppOptions): App => {
     },
     refreshOthers: () => session.refreshOthers(),
     askObstacles: (plans) => session.askObstacles(plans),
+    collect,
     stop: async () => {
       pending = undefined;
       unsubscribePending();

@@ -1,25 +1,27 @@
-/** Runs every check and asks every question once, for a command that reports and ends. */
+/** Runs the console's tasks until each has answered, for a command that reports and ends. */
 
 import { judgeOptionsOf } from '../config/judge-options.ts';
 import type { Config } from '../config/types.ts';
 import { sampleNodesOf } from '../diagnose/clues/sample-nodes.ts';
 import { emptyFacts, failureOf, observe } from '../diagnose/facts/fold-facts.ts';
 import { lagOfPoll } from '../diagnose/facts/own-lag.ts';
-import { readable, unreadFailure } from '../diagnose/facts/readable.ts';
+import { readable } from '../diagnose/facts/readable.ts';
 import { slowLimitMs, tookTooLong } from '../diagnose/health/check-verdict.ts';
 import { judge } from '../diagnose/judge.ts';
 import type { Clock } from '../lib/clock.ts';
 import { pause } from '../lib/pause.ts';
 import { tryRead } from '../lib/try-read.ts';
-import type { Cluster, ClusterFacts, JudgeOptions } from '../model/cluster.ts';
+import type { Cluster, JudgeOptions } from '../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../model/inventory.ts';
-import type { Observation, SshFailure } from '../model/observation.ts';
+import type { Observation, ProbeResult } from '../model/observation.ts';
 import { expectedTargets } from '../model/topology/graph.ts';
 import { isFailing } from '../model/unit.ts';
-import { askOnce, type NodeCollector, nodeCollectors } from '../observe/poll/node-collector.ts';
-import { FIRST_CONTACT_SPACING_MS } from '../observe/poll/schedule.ts';
+import { isAboutFault } from '../observe/poll/collectors.ts';
+import { type NodeCollector, nodeCollectors } from '../observe/poll/node-collector.ts';
+import { createPoller } from '../observe/poll/poller.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { readMaintenance } from './maintenance.ts';
+import { pollTasks, taskId } from './polling.ts';
 
 /** Pause before a failed check is polled again, long enough for a short packet loss to pass. */
 const AGAIN_MS = 250;
@@ -42,8 +44,6 @@ export type OnceOptions = {
   readonly onTrouble?: () => void;
 };
 
-type ProbeObservation = Extract<Observation, { readonly kind: 'probe' }>;
-
 /** Polls every check, failed and slow ones up to `fall` times, and judges the results. */
 export const pollOnce = async (
   config: Config,
@@ -61,12 +61,7 @@ export const pollOnce = async (
     random,
     link: (node) => links?.link(node),
   });
-  const probe = async (target: CheckTarget): Promise<ProbeObservation> => ({
-    kind: 'probe',
-    check: target.id,
-    result: await prober.probe(target, stopped),
-  });
-  const targets = expectedTargets(topology, inventory).map(lookedAtOnce);
+  const targets = expectedTargets(topology, inventory).map(withoutInterval);
   let login: Promise<unknown> | undefined;
   const loggedIn = (): Promise<unknown> | undefined => {
     login ??= links?.preflight({ interactive: false, write: () => {}, signal: stopped });
@@ -75,14 +70,14 @@ export const pollOnce = async (
   // A check over ssh would otherwise use up its time with the login.
   if (targets.some(({ via }) => via === 'ssh')) await loggedIn();
   /** A failure from before the login says too little: behind a jump host, ssh may have to carry the check. */
-  const attempt = async (target: CheckTarget): Promise<ProbeObservation> => {
+  const probeAfterLogin = async (target: CheckTarget, signal: AbortSignal): Promise<ProbeResult> => {
     const link = target.via === undefined ? links?.link(target.node) : undefined;
     const wasLoggedIn = link?.state().state === 'up';
-    const seen = await probe(target);
-    if (seen.result.ok || link === undefined || wasLoggedIn) return seen;
-    if (!(await link.isIndirect())) return seen;
+    const result = await prober.probe(target, signal);
+    if (result.ok || link === undefined || wasLoggedIn) return result;
+    if (!(await link.isIndirect())) return result;
     await loggedIn();
-    return link.state().state === 'up' ? probe(target) : seen;
+    return link.state().state === 'up' ? prober.probe(target, signal) : result;
   };
   // systemd has been asked before this is judged, so the judge need not wait for its first poll.
   const options = { ...judgeOptionsOf(config), firstPollMs: 0 };
@@ -97,175 +92,157 @@ export const pollOnce = async (
     const intervalMs = Math.max(options.intervalMs, tookMs / 2);
     return { ...options, intervalMs, ...(lag === undefined ? {} : { lag }) };
   };
-  const probeAll = async (): Promise<Observation[][]> => {
-    const begun: Promise<Observation[]>[] = [];
-    for (const target of targets) {
-      // If all began at once, the handshakes of a big cluster would delay each other beyond the timeout.
-      const waitMs = startedMs + begun.length * FIRST_CONTACT_SPACING_MS - clock.monotonic();
-      if (waitMs > 0) await pause(waitMs, stopped);
-      const fall = target.spec.fall ?? config.poll.fall;
-      begun.push(untilSure(target, { attempt, fall, signal: stopped, onFailure: context.onTrouble }));
-    }
-    return Promise.all(begun);
-  };
+
+  /** The observations that are not judged yet. */
+  const unjudged: Observation[] = [];
+  const noFacts = emptyFacts(targets, inventory.nodes, startedAtMs);
+  const unknown = judge({ topology, inventory, facts: noFacts, options, nowMs: startedAtMs });
   let latest: Cluster | undefined;
-  const collectorsOfNodes = nodeCollectors(config, links?.link, {
+  const judgeNow = (): Cluster => {
+    const previous = latest;
+    const attempt = (some: readonly Observation[]): Cluster => {
+      const facts = observe(previous?.facts ?? noFacts, some);
+      return judge({ topology, inventory, facts, options: optionsNow(), nowMs: clock.now(), previous });
+    };
+    const all = unjudged.splice(0);
+    const whole = tryRead(() => attempt(all));
+    const { observations, faults } = whole.ok ? { observations: all, faults: [] } : readable(all, attempt);
+    for (const fault of faults) context.onFault(fault);
+    latest = whole.ok ? whole.value : attempt(observations);
+    return latest;
+  };
+
+  const results = new Map(targets.map(({ id }): [string, ProbeResult[]] => [id, []]));
+  const nodes = nodeCollectors(config, links?.link, {
     clock,
     isOnce: true,
     also: ['log', 'log-samples'],
     cluster: () => latest,
   });
-  try {
-    const probing = probeAll();
-    const silent = probing.then((seen) => silentNodes(targets, seen));
-    const timeoutMs = Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE));
-    const asking = Promise.all(
-      collectorsOfNodes.map((nodeCollector) => askNode(nodeCollector, silent, timeoutMs, stopped)),
+  const tasks = pollTasks({
+    config,
+    nodes,
+    clock,
+    probe: async (target, signal) => {
+      const result = await probeAfterLogin(target, signal);
+      results.get(target.id)?.push(result);
+      if (failureOf(target, result) !== undefined) context.onTrouble?.();
+      return result;
+    },
+    loginMs: Math.min(SSH_MAX_MS, SSH_MS * Math.ceil(inventory.nodes.length / SSH_AT_ONCE)),
+    observe: (observation) => unjudged.push(observation),
+    cluster: () => latest ?? unknown,
+    // No task triggers another: the steps below say what runs when.
+    pollNow: async () => {},
+  });
+  const poller = createPoller({
+    tasks: tasks.all.map(({ id, run }) => ({ id, run, intervalMs: Infinity })),
+    clock,
+    random,
+  });
+  const pollChecks = (some: readonly CheckTarget[]) => poller.pollNow(some.map(({ id }) => id));
+  const collect = ({ node }: NodeCollector, collectors: readonly { readonly name: string }[]) =>
+    poller.pollNow(collectors.map(({ name }) => taskId(node.name, name)));
+
+  /** Resolves with one check that has passed for each node that has one. */
+  const confirmChecks = async (): Promise<ReadonlyMap<NodeName, CheckTarget>> => {
+    const resultsOf = ({ id }: CheckTarget) => results.get(id) ?? [];
+    let open = targets;
+    for (let polls = 1; open.length > 0 && !stopped.aborted; polls += 1) {
+      await pollChecks(open);
+      open = open.filter((one) => {
+        const { fall = config.poll.fall } = one.spec;
+        return polls < 2 * fall && !isConfirmed(one, resultsOf(one), fall);
+      });
+      if (open.length > 0) await pause(AGAIN_MS, stopped);
+    }
+    const passed = targets.filter((one) => resultsOf(one).some(({ ok }) => ok));
+    return new Map(passed.map((target) => [target.node, target]));
+  };
+
+  const pollNode = async (one: NodeCollector, passing: ReturnType<typeof confirmChecks>): Promise<void> => {
+    const node = one.node.name;
+    const takeSnapshot = async (): Promise<boolean> => {
+      const from = unjudged.length;
+      await poller.pollNow([taskId(node, 'units')]);
+      const isOwn = (seen: Observation) => 'node' in seen && seen.node === node;
+      const kind = unjudged.slice(from).find(isOwn)?.kind;
+      // The task reports the link only if it is up while systemd does not answer over it.
+      if (kind !== 'link') unjudged.push({ kind: 'link', node, link: one.link.state() });
+      return kind === 'units';
+    };
+    if (!(await takeSnapshot())) return;
+    // Only an ssh answer that comes after the checks got none proves that the node is still there.
+    const isSilent = !(await passing).has(node) && targets.some((target) => target.node === node);
+    if (isSilent && !(await takeSnapshot())) return;
+    const routine = one.collectors.filter((collector) => !isAboutFault(collector));
+    await collect(
+      one,
+      routine.filter(({ everyMs }) => everyMs !== undefined),
     );
+    // What stands in for a feed does not wait for a free session, and sshd may allow only one.
+    await collect(
+      one,
+      routine.filter(({ everyMs }) => everyMs === undefined),
+    );
+  };
+
+  const stop = () => void poller.stop();
+  stopped.addEventListener('abort', stop, { once: true });
+  try {
+    if (!stopped.aborted) poller.start();
+    const passing = confirmChecks();
     // The members of a quorum are never polled at the same moment: a second poll settles who leads, and whether two do.
     const quorate = new Set(topology.services.flatMap(({ name, quorum }) => (quorum ? [name] : [])));
-    const again = probing.then(async (seen) => {
-      // A check that does not answer is itself to blame only if its node, or another one, has answered since.
-      const passed = onePassedEach(targets, seen);
+    const again = passing.then(async (passed) => {
       await pause(AGAIN_MS, stopped);
-      return Promise.all(targets.filter((one) => quorate.has(one.service) || passed.has(one)).map(probe));
+      // A check that does not answer is itself to blame only if its node, or another one, has answered since.
+      await pollChecks(targets.filter((one) => quorate.has(one.service) || passed.get(one.node) === one));
     });
-    // Its error is thrown where it is awaited.
-    again.catch(() => {});
-    const [answers, probes] = await Promise.all([asking, probing]);
-    const judged = (before: ClusterFacts, all: readonly Observation[], previous?: Cluster): Cluster => {
-      const attempt = (some: readonly Observation[]): Cluster =>
-        judge({
-          topology,
-          inventory,
-          facts: observe(before, some),
-          options: optionsNow(),
-          nowMs: clock.now(),
-          previous,
-        });
-      const whole = tryRead(() => attempt(all));
-      if (whole.ok) return whole.value;
-      const { observations, faults } = readable(all, attempt);
-      for (const fault of faults) context.onFault(fault);
-      return attempt(observations);
-    };
-    const work = await readMaintenance(config, clock.now(), context.onFault);
-    latest = judged(emptyFacts(targets, inventory.nodes, startedAtMs), [...answers, ...probes, work].flat());
-    if (latest.causes.length > 0) context.onTrouble?.();
-    const { units } = latest.facts;
-    const answering = collectorsOfNodes.filter(({ node }) => units.has(node.name));
-    const memories = Promise.all(answering.map((nodeCollector) => askMemory(nodeCollector, stopped)));
-    const second = judged(latest.facts, [...(await memories).flat(), ...(await again)], latest);
-    latest = second;
+    await Promise.all([passing, ...nodes.map((one) => pollNode(one, passing))]);
+    const maintenance = await readMaintenance(config, clock.now(), context.onFault);
+    unjudged.push(...maintenance);
+    const { causes, facts } = judgeNow();
+    if (causes.length > 0) context.onTrouble?.();
+    const answering = nodes.filter(({ node }) => facts.units.has(node.name));
+    // Which units are not well is known only after a first judgement.
+    const memories = answering.map(async ({ node, askMemory }) => {
+      const snapshot = await askMemory(stopped).catch(() => undefined);
+      if (snapshot !== undefined) unjudged.push({ kind: 'units', node: node.name, snapshot });
+    });
+    await Promise.all([again, ...memories]);
+    const second = judgeNow();
     const sampleNodes = sampleNodesOf(second.causes, second);
-    const asked = answering.filter(
-      ({ node }) => sampleNodes.has(node.name) || units.get(node.name)?.units.some(isFailing),
+    const troubled = answering.filter(
+      ({ node }) => sampleNodes.has(node.name) || facts.units.get(node.name)?.units.some(isFailing),
     );
-    if (asked.length === 0) return second;
-    const clues = await Promise.all(
-      asked.map((nodeCollector) => askOnce(nodeCollector, stopped, true).catch(() => [])),
-    );
-    return judged(second.facts, clues.flat(), second);
+    if (troubled.length === 0) return second;
+    await Promise.all(troubled.map((one) => collect(one, one.collectors.filter(isAboutFault))));
+    return judgeNow();
   } finally {
+    stopped.removeEventListener('abort', stop);
+    await poller.stop();
     await prober.close();
   }
 };
 
 /** A single poll has no interval. Results are judged by the time that the whole command took. */
-const lookedAtOnce = (target: CheckTarget): CheckTarget => {
+const withoutInterval = (target: CheckTarget): CheckTarget => {
   const { intervalMs: _intervalMs, ...spec } = target.spec;
   return { ...target, spec };
 };
 
 /**
- * Polls until one result is good, or `fall` in a row have failed or are slow: the judge counts those apart. A result that
+ * Whether the last result is good, or `fall` in a row have failed or are slow: the judge counts those apart. A result that
  * was slow while this process was busy, as it often is with the first handshakes, counts as neither.
  */
-const untilSure = async (
-  target: CheckTarget,
-  {
-    attempt,
-    fall,
-    signal,
-    onFailure,
-  }: {
-    readonly attempt: (target: CheckTarget) => Promise<ProbeObservation>;
-    readonly fall: number;
-    readonly signal: AbortSignal;
-    readonly onFailure: (() => void) | undefined;
-  },
-): Promise<Observation[]> => {
-  const seen: Observation[] = [];
+const isConfirmed = (target: CheckTarget, results: readonly ProbeResult[], fall: number): boolean => {
   let [failed, slow] = [0, 0];
-  while (failed < fall && slow < fall && seen.length < 2 * fall && !signal.aborted) {
-    if (seen.length > 0) await pause(AGAIN_MS, signal);
-    const observation = await attempt(target);
-    seen.push(observation);
-    const { result } = observation;
+  for (const result of results) {
     const hasFailed = failureOf(target, result) !== undefined;
-    if (!hasFailed && result.phases.totalMs <= slowLimitMs({ target })) break;
-    if (hasFailed) onFailure?.();
+    if (!hasFailed && result.phases.totalMs <= slowLimitMs({ target })) return true;
     failed = hasFailed ? failed + 1 : 0;
     slow = hasFailed ? 0 : slow + Number(tookTooLong({ target }, result.phases));
   }
-  return seen;
-};
-
-/** One check that passed for each node, if there is one. */
-const onePassedEach = (
-  targets: readonly CheckTarget[],
-  seen: readonly (readonly Observation[])[],
-): ReadonlySet<CheckTarget> => {
-  const passed = targets.filter((_, index) =>
-    seen[index]?.some((one) => one.kind === 'probe' && one.result.ok),
-  );
-  return new Set(new Map(passed.map((target) => [target.node, target])).values());
-};
-
-/** The nodes without any check that passed. */
-const silentNodes = (
-  targets: readonly CheckTarget[],
-  seen: readonly (readonly Observation[])[],
-): ReadonlySet<NodeName> => {
-  const responded = new Set([...onePassedEach(targets, seen)].map(({ node }) => node));
-  return new Set(targets.flatMap(({ node }) => (responded.has(node) ? [] : [node])));
-};
-
-const failedLink = ({ node, clock }: NodeCollector, failure: SshFailure): Observation => ({
-  kind: 'link',
-  node: node.name,
-  link: { state: 'failed', sinceMs: clock.now(), failure },
-});
-
-/** The state of the node's link, its snapshot and its answers. Never rejects. */
-const askNode = async (
-  nodeCollector: NodeCollector,
-  silent: Promise<ReadonlySet<NodeName>>,
-  timeoutMs: number,
-  signal: AbortSignal,
-): Promise<readonly Observation[]> => {
-  const node = nodeCollector.node.name;
-  try {
-    const first = await nodeCollector.look({ timeoutMs, signal });
-    // Only an ssh answer that comes after the checks got none proves that the node is still there.
-    const seen =
-      first.ok && (await silent).has(node) ? await nodeCollector.look({ timeoutMs, signal }) : first;
-    const link = nodeCollector.link.state();
-    // A connection can be up while systemd does not answer over it.
-    if (!seen.ok)
-      return [link.state === 'up' ? failedLink(nodeCollector, seen.failure) : { kind: 'link', node, link }];
-    const answers = await askOnce(nodeCollector, signal);
-    return [{ kind: 'link', node, link }, { kind: 'units', node, snapshot: seen.snapshot }, ...answers];
-  } catch (error) {
-    return [failedLink(nodeCollector, unreadFailure(error))];
-  }
-};
-
-/** Which units are not well is known only after a first judgement. Never rejects. */
-const askMemory = async (
-  nodeCollector: NodeCollector,
-  signal: AbortSignal,
-): Promise<readonly Observation[]> => {
-  const snapshot = await nodeCollector.askMemory(signal).catch(() => undefined);
-  return snapshot === undefined ? [] : [{ kind: 'units', node: nodeCollector.node.name, snapshot }];
+  return failed >= fall || slow >= fall;
 };

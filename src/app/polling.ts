@@ -1,10 +1,14 @@
-/** Creates the tasks that poll the cluster: every check, every node's systemd, and every question to a node. */
+/**
+ * Creates the tasks that poll the cluster: every check, every node's snapshot, and every collector of a node. The console
+ * repeats them; `status` runs them until each has answered (poll-once.ts).
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import PQueue from 'p-queue';
 import type { Config } from '../config/types.ts';
 import { sampleNodesOf } from '../diagnose/clues/sample-nodes.ts';
 import { type AnswerVerdict, namedFault, readAnswer } from '../diagnose/facts/answer.ts';
+import { unreadFailure } from '../diagnose/facts/readable.ts';
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';
 import { isUnreachable } from '../diagnose/health/reachability.ts';
 import type { Clock } from '../lib/clock.ts';
@@ -21,45 +25,65 @@ import { isPattern } from '../model/topology/service-units.ts';
 import type { UnitName } from '../model/topology.ts';
 import { unitIn } from '../model/unit.ts';
 import type { Prober } from '../observe/checks/prober.ts';
-import { isAboutFault, type Trigger } from '../observe/poll/collectors.ts';
+import {
+  type CollectRequest,
+  isAboutFault,
+  type Trigger,
+  type ViewData,
+} from '../observe/poll/collectors.ts';
 import type { NodeCollector } from '../observe/poll/node-collector.ts';
-import type { PollTask } from '../observe/poll/poller.ts';
-import { sparingPorts } from '../observe/poll/quiet-ports.ts';
+import type { Poller, PollTask } from '../observe/poll/poller.ts';
+import { waitAtMost } from '../observe/ssh/wait.ts';
 
-const taskId = (node: NodeName, collector: string): string => `${node}#${collector}`;
+/** The id of a collector's task. The snapshot's has the name `units`. */
+export const taskId = (node: NodeName, collector: string): string => `${node}#${collector}`;
 
-/** A question about a fault that gets no answer is asked again at so many later snapshots. */
+/** A collector about a fault that gets no answer runs again at so many later snapshots. */
 const RETRIES = 3;
-/** It rests for so long before a daemon-reload or a standing warning has it asked again. */
-const QUESTION_REST_MS = 15_000;
-/** The view of events asks all nodes, so many at once. */
-const EVENTS_AT_ONCE = 8;
+/** It rests for so long before a daemon-reload or a standing warning runs it again. */
+const COLLECTOR_REST_MS = 15_000;
+/** On these triggers all nodes are asked, so many at once: their polls go on meanwhile. */
+const VIEW_TRIGGERS: readonly Trigger[] = ['events', 'units-view', 'past', 'manual-actions'];
+const VIEWS_AT_ONCE = 8;
 
-/** With more checks, the first good results wait for the next tick: judging so often would delay the other checks. */
-const MANY_CHECKS = 1000;
-
-/** A question about a fault that is yet to be asked, at `dueMs` or later. */
+/** A collector about a fault that is yet to run, at `dueMs` or later. */
 type Pending = { readonly trigger: Trigger; readonly dueMs: number; readonly retries: number };
+
+/** Somebody who waits for the next run of a collector. */
+type Caller = { readonly trigger: Trigger; readonly request: CollectRequest; data?: ViewData };
+
+/**
+ * Runs the collectors of a trigger on one node, and resolves when they have ended. Their observations go to the facts,
+ * and other answers to the caller. A node that is not connected gives none. Never rejects.
+ */
+export type Collect = (node: NodeName, trigger: Trigger, request?: CollectRequest) => Promise<ViewData>;
+
+/** One run serves all callers that came before it began. */
+const mergedRequest = (callers: readonly Caller[]): CollectRequest => ({
+  ...Object.assign({}, ...callers.map(({ request }) => request)),
+  plans: callers.flatMap(({ request }) => request.plans ?? []),
+});
 
 export type PollTaskOptions = {
   readonly config: Config;
   readonly nodes: readonly NodeCollector[];
-  readonly prober: Prober;
+  readonly probe: Prober['probe'];
+  /** Given if no earlier poll has logged in: how long a snapshot may take, the login included. */
+  readonly loginMs?: number;
   readonly clock: Clock;
   /** `isRoutine`: the result can wait for the next tick of the clock. */
   readonly observe: (observation: Observation, isRoutine?: boolean) => void;
   /** For what must be shown at once. */
   readonly push?: (observation: Observation) => void;
   /** Whether an action waits for the next poll, whatever its result. */
-  readonly isAwaited: () => boolean;
+  readonly isAwaited?: () => boolean;
   /** The newest judgement. */
   readonly cluster: () => Cluster;
-  /** Requests that these tasks run now. */
-  readonly pollNow: (ids: readonly string[]) => void;
+  readonly pollNow: Poller['pollNow'];
   /** Called when a silent node has answered: ssh may reach it again, too. */
-  readonly onResponse: (node: NodeName) => void;
+  readonly onResponse?: (node: NodeName) => void;
   /** Called when a pattern fits a unit that the node did not have before. */
-  readonly onNewUnits: (node: NodeName) => void;
+  readonly onNewUnits?: (node: NodeName) => void;
 };
 
 export type PollTasks = {
@@ -71,11 +95,12 @@ export type PollTasks = {
   /** Polls all checks and the systemd of one node now, except for commands that have just run. */
   readonly pollNode: (node: NodeName) => void;
   /** Takes a snapshot of one node now. */
-  readonly look: (node: NodeName) => void;
-  /** Asks one node the questions that are due on this trigger. */
-  readonly askAt: (node: NodeName, trigger: Trigger) => void;
-  /** To be called after each judgement: asks about the causes that are new, or have become of another kind or place. */
-  readonly askAboutFaults: () => void;
+  readonly takeSnapshot: (node: NodeName) => void;
+  /** Runs the collectors of a trigger on one node. Those about a fault wait for its first snapshot, and are retried. */
+  readonly fire: (node: NodeName, trigger: Trigger) => void;
+  readonly collect: Collect;
+  /** To be called after each judgement: fires `fault` for the causes that are new, or have become of another kind or place. */
+  readonly fireOnFaults: () => void;
 };
 
 /**
@@ -91,15 +116,15 @@ export const asksRights = ({ ssh, readOnly }: Pick<Config, 'ssh' | 'readOnly'>):
  */
 const firstPolls = ({ spec }: CheckTarget, poll: Config['poll']) => {
   const { fall, rise } = scheduleOf(spec, poll);
-  let areOver = false;
+  let isConfirmed = false;
   let inRow = { ok: true, polls: 0 };
   return {
-    areOver: () => areOver,
+    isConfirmed: () => isConfirmed,
     /** Returns true when enough earlier polls had the same result. */
     count: (ok: boolean): boolean => {
       inRow = { ok, polls: inRow.ok === ok ? inRow.polls + 1 : 1 };
       const needed = ok ? rise : fall;
-      areOver = inRow.polls >= needed || (areOver && spec.kind !== 'command');
+      isConfirmed = inRow.polls >= needed || (isConfirmed && spec.kind !== 'command');
       return inRow.polls > needed;
     },
   };
@@ -145,11 +170,12 @@ const hasNewUnits = (now: NodeUnits, before: NodeUnits | undefined): boolean => 
 export const pollTasks = ({
   config,
   nodes,
-  prober,
+  probe,
+  loginMs,
   clock,
   observe,
   push = observe,
-  isAwaited,
+  isAwaited = () => false,
   cluster,
   pollNow,
   onResponse,
@@ -173,16 +199,10 @@ export const pollTasks = ({
     for (const back of isAll ? known.keys() : [node]) {
       backSinceMs.set(back, nowMs);
       pollNode(back);
-      onResponse(back);
+      onResponse?.(back);
     }
   };
   const collectorsOfNodes = new Map(nodes.map((nodeCollector) => [nodeCollector.node.name, nodeCollector]));
-  const probe = sparingPorts({
-    probe: prober.probe,
-    link: (node) => collectorsOfNodes.get(node)?.link,
-    intervalMs: poll.intervalMs,
-    clock,
-  });
   const commands = targets.filter(({ spec }) => spec.kind === 'command');
   /**
    * Commands run seldom. When a check begins or ceases to fail, those that may show the cause run at once: the others of
@@ -193,36 +213,31 @@ export const pollTasks = ({
     const { needs = [] } = topology.services.find(({ name }) => name === service) ?? {};
     const away = needs.filter((name) => !here.some((one) => one.service === name));
     const due = [...here, ...commands.filter((one) => away.includes(one.service))];
-    if (due.length > 0) pollNow(due.flatMap((one) => (one.id === id ? [] : one.id)));
+    if (due.length > 0) void pollNow(due.flatMap((one) => (one.id === id ? [] : one.id)));
   };
   const restsUntilMs = new Map<string, number>();
   const probeTasks = targets.map((target): PollTask => {
     const { intervalMs, fall } = scheduleOf(target.spec, poll);
     const first = firstPolls(target, poll);
     const { slowMs = DEFAULT_SLOW_MS } = target.spec;
-    let reading: AnswerVerdict | undefined;
+    let lastVerdict: AnswerVerdict | undefined;
     let wasOk: boolean | undefined;
     const isCommand = target.spec.kind === 'command';
     let last: ProbeResult | undefined;
     let hangs = 0;
-    let isUntroubled = true;
-    /** Whether the check passes as before, with the same answer, or for the first times among very many. */
+    /** Whether the check passes as before, with the same answer. */
     const isRoutine = (result: ProbeResult): boolean => {
       const isKnown = first.count(result.ok);
-      const before = reading;
-      reading = result.ok ? share(before, readAnswer(target.spec, result)) : undefined;
-      isUntroubled &&= result.ok && reading?.reason === undefined;
-      if (reading === undefined || result.phases.totalMs > slowMs) return false;
-      if (isKnown) return reading === before;
-      return isUntroubled && targets.length > MANY_CHECKS && (before ?? reading) === reading;
+      const before = lastVerdict;
+      lastVerdict = result.ok ? share(before, readAnswer(target.spec, result)) : undefined;
+      return isKnown && before !== undefined && lastVerdict === before && result.phases.totalMs <= slowMs;
     };
     return {
       id: target.id,
       intervalMs,
       patience: fall,
-      isInTrouble: () => !isUntroubled,
       paceMs: () => {
-        if (!first.areOver()) return Math.min(intervalMs, poll.intervalMs);
+        if (!first.isConfirmed()) return Math.min(intervalMs, poll.intervalMs);
         return isCommand ? commandPaceMs(intervalMs, last, hangs) : intervalMs;
       },
       run: async (signal) => {
@@ -254,7 +269,7 @@ export const pollTasks = ({
   const checkMoved = (node: NodeName, units: ReadonlySet<UnitName>): void => {
     const here = topologyAt(config, node);
     const services = new Set([...units].map((unit) => serviceByUnit(here, unit)?.name));
-    pollNow(
+    void pollNow(
       targets.filter((target) => target.node === node && services.has(target.service)).map(({ id }) => id),
     );
   };
@@ -266,16 +281,16 @@ export const pollTasks = ({
         ?.checks.find((one) => one.id === id);
       return check !== undefined && check.verdict !== 'ok' && check.reason?.kind !== 'unseen';
     };
-    pollNow(targets.filter((target) => target.node === node && isFailing(target)).map(({ id }) => id));
+    void pollNow(targets.filter((target) => target.node === node && isFailing(target)).map(({ id }) => id));
   };
-  /** By task. It stays until the question is answered, or has been tried often enough. */
+  /** By task. It stays until the collector has answered, or has been tried often enough. */
   const pending = new Map<string, Pending>();
   const askedMs = new Map<string, number>();
-  /** The nodes with pending questions whose first snapshot is not judged yet. */
+  /** The nodes with pending collectors whose first snapshot is not judged yet. */
   const unjudged = new Set<NodeName>();
   const want = (id: string, trigger: Trigger): void => {
     if (trigger !== 'fault' && trigger !== 'events' && pending.has(id)) return;
-    const dueMs = trigger === 'reload' ? (askedMs.get(id) ?? -Infinity) + QUESTION_REST_MS : -Infinity;
+    const dueMs = trigger === 'reload' ? (askedMs.get(id) ?? -Infinity) + COLLECTOR_REST_MS : -Infinity;
     pending.set(id, { trigger, dueMs, retries: RETRIES });
   };
   const askPending = (node: NodeName): void => {
@@ -283,24 +298,42 @@ export const pollTasks = ({
       .map(({ name }) => taskId(node, name))
       .filter((id) => (pending.get(id)?.dueMs ?? Infinity) <= clock.monotonic());
     if (due.length === 0) return;
-    if (cluster().facts.units.has(node)) pollNow(due);
+    if (cluster().facts.units.has(node)) void pollNow(due);
     else unjudged.add(node);
   };
-  const askAt = (node: NodeName, trigger: Trigger): void => {
-    const due = collectorsOfNodes.get(node)?.collectors.filter(({ dueAt }) => dueAt?.includes(trigger)) ?? [];
-    pollNow(due.filter((one) => !isAboutFault(one)).map(({ name }) => taskId(node, name)));
+  const dueAt = (node: NodeName, trigger: Trigger): NodeCollector['collectors'] =>
+    collectorsOfNodes.get(node)?.collectors.filter((one) => one.dueAt?.includes(trigger)) ?? [];
+  const fire = (node: NodeName, trigger: Trigger): void => {
+    const due = dueAt(node, trigger);
+    void pollNow(due.filter((one) => !isAboutFault(one)).map(({ name }) => taskId(node, name)));
     for (const { name } of due.filter(isAboutFault)) want(taskId(node, name), trigger);
     askPending(node);
   };
 
+  /** By task. */
+  const callers = new Map<string, readonly Caller[]>();
+  const collect: Collect = async (node, trigger, request = {}) => {
+    const answers = dueAt(node, trigger).map(async ({ name, isNeededBy = () => true, maxWaitMs }) => {
+      const plans = request.plans?.filter(isNeededBy);
+      if (plans?.length === 0) return undefined;
+      const id = taskId(node, name);
+      const caller: Caller = { trigger, request: { ...request, plans } };
+      callers.set(id, [...(callers.get(id) ?? []), caller]);
+      const run = pollNow([id]);
+      await (maxWaitMs === undefined ? run : waitAtMost(run, maxWaitMs));
+      return caller.data;
+    });
+    return Object.assign({}, ...(await Promise.all(answers)));
+  };
+
   let faults: ReadonlySet<string> = new Set();
-  const askAboutFaults = (): void => {
+  const fireOnFaults = (): void => {
     const now = cluster();
     const keyOf = ({ id, kind, where, rhythm }: RootCause): string =>
       rhythm ? id : `${id} ${kind} ${where}`;
     const added = now.causes.filter((cause) => !faults.has(keyOf(cause)));
     faults = new Set(now.causes.map(keyOf));
-    for (const node of sampleNodesOf(added, now)) askAt(node, 'fault');
+    for (const node of sampleNodesOf(added, now)) fire(node, 'fault');
     for (const node of unjudged) if (now.facts.units.has(node) && unjudged.delete(node)) askPending(node);
   };
 
@@ -309,31 +342,31 @@ export const pollTasks = ({
     const node = nodeCollector.node.name;
     for (const { name, isDue, againWhile } of nodeCollector.collectors) {
       const id = taskId(node, name);
-      if (isDue?.(now, before, nodeCollector)) pollNow([id]);
+      if (isDue?.(now, before, nodeCollector)) void pollNow([id]);
       if (againWhile?.(cluster(), nodeCollector.node)) want(id, 'reload');
     }
     askPending(node);
     if (nodeCollector.units.some(isPattern) && hasNewUnits(now, before)) {
-      askAt(node, 'new-units');
-      if (before !== undefined) onNewUnits(node);
+      fire(node, 'new-units');
+      if (before !== undefined) onNewUnits?.(node);
     }
     if (now.units.some(({ unit, id }) => id !== undefined && id !== unitIn(before, unit)?.id))
-      onNewUnits(node);
+      onNewUnits?.(node);
     if (before === undefined) {
       checkFailing(node);
       return;
     }
-    if (now.bootId !== before.bootId) askAt(node, 'boot');
+    if (now.bootId !== before.bootId) fire(node, 'boot');
     const moved = movedUnits(now, before);
     if (moved.size > 0) checkMoved(node, moved);
-    if (outdatedUnits(now) !== outdatedUnits(before)) askAt(node, 'reload');
+    if (outdatedUnits(now) !== outdatedUnits(before)) fire(node, 'reload');
   };
 
-  /** The nodes whose next snapshot is taken even if their systemd is calm. */
+  /** The nodes whose next snapshot is taken even if their systemd has signalled nothing. */
   const requested = new Set<NodeName>();
-  const look = (node: NodeName): void => {
+  const takeSnapshot = (node: NodeName): void => {
     requested.add(node);
-    pollNow([taskId(node, 'units')]);
+    void pollNow([taskId(node, 'units')]);
   };
 
   /** It reports a snapshot or, as the state of the node's link, why there is none. */
@@ -351,10 +384,14 @@ export const pollTasks = ({
       run: async (signal) => {
         const confirmed =
           requested.delete(node) || isAwaited() ? undefined : await nodeCollector.confirm(signal);
-        const seen = confirmed ?? (await nodeCollector.look({ signal }));
+        const seen =
+          confirmed ??
+          (await nodeCollector
+            .snapshot({ signal, timeoutMs: loginMs })
+            .catch((error) => ({ ok: false, failure: unreadFailure(error) }) as const));
         if (signal.aborted) return false;
         const isLate = !seen.ok && seen.failure.kind === 'timeout';
-        const isFirstLate = isLate && !wasLate;
+        const isFirstLate = isLate && !wasLate && loginMs === undefined;
         wasLate = isLate;
         if (!seen.ok) {
           if (link.state().state !== 'up' || isFirstLate) return false;
@@ -384,30 +421,33 @@ export const pollTasks = ({
   const isKnown = (said: Observation): boolean =>
     'answer' in said && isDeepStrictEqual(cluster().facts[said.kind].get(said.node), said.answer);
 
-  const forEvents = new PQueue({ concurrency: EVENTS_AT_ONCE });
+  const forViews = new PQueue({ concurrency: VIEWS_AT_ONCE });
   const collectorTasks = ({ node, collectors }: NodeCollector): readonly PollTask[] =>
-    collectors.flatMap(({ name, everyMs, dueAt, isRoutine = false, ask }) => {
+    collectors.map(({ name, everyMs = Infinity, isRoutine = false, ask }) => {
       const id = taskId(node.name, name);
       const run: PollTask['run'] = async (signal) => {
-        const wanted = pending.get(id);
+        const [wanted, waiting = []] = [pending.get(id), callers.get(id)];
         pending.delete(id);
+        callers.delete(id);
         askedMs.set(id, clock.monotonic());
-        const answer = await (wanted?.trigger === 'events' ? forEvents.add(() => ask(signal)) : ask(signal));
+        const askNow = async () => (signal.aborted ? undefined : ask(signal, mergedRequest(waiting)));
+        const isForView = [wanted, ...waiting].some((one) => one && VIEW_TRIGGERS.includes(one.trigger));
+        const answer = await (isForView ? forViews.add(askNow) : askNow());
         if (answer === undefined && wanted?.retries && !pending.has(id))
           pending.set(id, { ...wanted, retries: wanted.retries - 1 });
         if (answer === undefined || signal.aborted) return false;
-        if (!isKnown(answer)) observe(answer, isRoutine && !isAwaited());
+        if (answer.kind === 'view') for (const caller of waiting) caller.data = answer.data;
+        else if (!isKnown(answer)) observe(answer, isRoutine && !isAwaited());
         return true;
       };
-      const intervalMs = everyMs ?? (dueAt && Infinity);
-      return intervalMs === undefined ? [] : [{ id, intervalMs, run }];
+      return { id, intervalMs: everyMs, run };
     });
 
   const isRested = ({ id }: CheckTarget): boolean => (restsUntilMs.get(id) ?? 0) <= clock.monotonic();
   const pollNode = (node: NodeName): void => {
     const checks = targets.filter((target) => target.node === node && isRested(target));
     requested.add(node);
-    pollNow([...checks.map(({ id }) => id), taskId(node, 'units')]);
+    void pollNow([...checks.map(({ id }) => id), taskId(node, 'units')]);
   };
 
   return {
@@ -415,8 +455,9 @@ export const pollTasks = ({
     checkMoved,
     checkFailing,
     pollNode,
-    look,
-    askAt,
-    askAboutFaults,
+    takeSnapshot,
+    fire,
+    collect,
+    fireOnFaults,
   };
 };

@@ -6,13 +6,11 @@
 import type { AuditEntry, Writer } from '../act/audit/model.ts';
 import { recentActs, recentSudoActs } from '../act/audit/recent.ts';
 import { currentOperator } from '../act/audit-file/audit.ts';
-import type { NodeTime, SudoAct } from '../diagnose/logs/sudo-acts.ts';
+import type { SudoAct } from '../diagnose/logs/sudo-acts.ts';
 import type { Clock } from '../lib/clock.ts';
 import type { Plan } from '../model/action.ts';
-import type { NodeName } from '../model/inventory.ts';
-import type { Link } from '../observe/ssh/types.ts';
-import { askSudoActs } from '../observe/systemd/journal-query.ts';
 import type { AppState } from '../state/state.ts';
+import type { Collect } from './polling.ts';
 
 /** How many nodes of a rollout are asked; only two entries are shown anyway. */
 const MAX_NODES = 16;
@@ -22,8 +20,7 @@ export type RecentOptions = {
   readonly self: Writer;
   readonly entries: () => readonly AuditEntry[];
   readonly state: () => AppState;
-  readonly link: (node: NodeName) => Link | undefined;
-  readonly sudo: boolean;
+  readonly collect: Collect;
 };
 
 export type Recent = {
@@ -35,13 +32,7 @@ export type Recent = {
   readonly close: () => void;
 };
 
-/** What corrects the times of this node's journal. */
-export const timeOf = ({ facts }: AppState, node: NodeName): NodeTime | undefined => {
-  const boot = facts.units.get(node)?.bootId?.replaceAll('-', '');
-  return boot === undefined ? undefined : { boot, readings: facts.clocks.get(node) ?? [] };
-};
-
-/** The audit file is read only now and then, so actions that were just sent from here are taken from the jobs. */
+/** The audit file is read only now and then, so actions that were just sent from here are taken from the state. */
 export const sentCommands = ({ actions }: AppState) =>
   actions.map(({ plan, startedAtMs }) => ({
     node: plan.target.node,
@@ -51,7 +42,8 @@ export const sentCommands = ({ actions }: AppState) =>
 
 export const createRecent = (options: RecentOptions): Recent => {
   const { clock, self, state } = options;
-  let asking = new AbortController();
+  /** The plans whose answers are still wanted. */
+  let shown: readonly Plan[] | undefined;
 
   const linesOf = (plans: readonly Plan[], acts: readonly SudoAct[]): readonly string[] => {
     const entries = options.entries();
@@ -63,23 +55,20 @@ export const createRecent = (options: RecentOptions): Recent => {
 
   return {
     of: (plans, onEvent) => {
-      asking.abort();
-      asking = new AbortController();
-      const { signal } = asking;
+      shown = plans;
       const acts: SudoAct[] = [];
       const nodes = [...new Set(plans.map(({ target }) => target.node))].slice(0, MAX_NODES);
       for (const node of nodes) {
-        const link = options.link(node);
-        if (link === undefined) continue;
-        const ask = { sudo: options.sudo, time: timeOf(state(), node), signal };
-        void askSudoActs(link, ask).then((found) => {
-          if (signal.aborted || found.length === 0) return;
-          acts.push(...found);
+        void options.collect(node, 'manual-actions').then(({ sudoActs = [] }) => {
+          if (shown !== plans || sudoActs.length === 0) return;
+          acts.push(...sudoActs);
           onEvent(linesOf(plans, acts));
         });
       }
       return linesOf(plans, []);
     },
-    close: () => asking.abort(),
+    close: () => {
+      shown = undefined;
+    },
   };
 };

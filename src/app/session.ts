@@ -29,6 +29,7 @@ import type { KnownRoutes } from '../observe/checks/routes.ts';
 import type { Inbox } from '../observe/poll/inbox.ts';
 import { nodeCollectors } from '../observe/poll/node-collector.ts';
 import { createPoller } from '../observe/poll/poller.ts';
+import { sparingPorts } from '../observe/poll/quiet-ports.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
 import { inspectUnits } from '../observe/systemd/inspect.ts';
@@ -37,14 +38,7 @@ import { createNodeFeeds, type NodeFeeds } from '../observe/systemd/node-feeds.t
 import type { EffectOf } from '../state/events.ts';
 import type { AppStore } from '../state/store.ts';
 import { readMaintenance, writeMaintenance } from './maintenance.ts';
-import {
-  type AskNodes,
-  createAskConditions,
-  createAskManifest,
-  createAskSettings,
-  createAskStarts,
-} from './obstacles.ts';
-import { asksRights, pollTasks } from './polling.ts';
+import { asksRights, type Collect, pollTasks } from './polling.ts';
 import { createRecent } from './recent.ts';
 import { reconsider } from './reconsider.ts';
 
@@ -54,12 +48,6 @@ import { reconsider } from './reconsider.ts';
 const LAST_RECORDS_MS = 1000;
 /** A stop must be known as planned work before its fault is told, which takes five seconds. */
 const MAINTENANCE_POLL_MS = 1000;
-/** Until services are found there is little to poll, and that would only delay the search. */
-const SEARCH_MS = 1500;
-/** While the ports are still being asked, the first snapshots go before the feeds, which take two processes a node. */
-const FEEDS_MS = 700;
-/** More polls at once would delay each other, and the keys. */
-const FEW_TASKS = 100;
 
 export type SessionOptions = {
   readonly config: Config;
@@ -105,8 +93,9 @@ export type ClusterSession = {
   readonly watchUnresolved: () => void;
   /** Asks for the unfinished actions of other consoles, which later plans then take into account. */
   readonly refreshOthers: () => Promise<void>;
-  /** Finds out what would keep the units of these plans from starting, and how far the plans reach. */
-  readonly askObstacles: AskNodes;
+  /** Adds to the facts what would keep the units of these plans from starting, and how far the plans reach. */
+  readonly askObstacles: (plans: readonly Plan[]) => Promise<void>;
+  readonly collect: Collect;
   /**
    * Ends polling and stops watching the running actions, then calls `also`. Resolves with the actions whose end was not
    * seen.
@@ -147,12 +136,19 @@ export const createSession = ({
     clock,
     cluster,
     signalFeed: (node) => feeds.signalFeed(node),
-    also: ['log-samples', ...(asksRights(config) ? ['rights'] : [])],
+    also: [
+      'log-samples',
+      'starts',
+      'journal',
+      'sudo-log',
+      'unit-list',
+      ...(asksRights(config) ? ['rights'] : []),
+    ],
   });
   const tasks = pollTasks({
     config,
     nodes,
-    prober,
+    probe: sparingPorts({ probe: prober.probe, link, intervalMs: poll.intervalMs, clock }),
     clock,
     observe,
     push: inbox.push,
@@ -172,27 +168,26 @@ export const createSession = ({
     push: inbox.push,
     known: (node, unit) => inbox.waiting(node, unit) ?? unitOn(store.getState(), node, unit),
     onMoved: tasks.checkMoved,
-    takeSnapshot: tasks.look,
-    onReloaded: (node) => tasks.askAt(node, 'reload'),
+    takeSnapshot: tasks.takeSnapshot,
+    onReloaded: (node) => tasks.fire(node, 'reload'),
   });
-  let starting: NodeJS.Timeout | undefined;
-  let stopAsking = (): void => {};
+  let stopFiring = (): void => {};
   const poller = createPoller({
     tasks: tasks.all,
-    inStep: tasks.all.length <= FEW_TASKS,
     clock,
     random,
     stretch: () => store.getState().options.lag?.stretch ?? 1,
   });
 
-  const askConditions = createAskConditions({ link, inbox });
-  const askStarts = createAskStarts({ link, inbox, sudo: ssh.sudo, facts });
-  const askManifest = createAskManifest({ link, inbox, nodes });
-  const askSettings = createAskSettings({ link, inbox, nodes, facts });
-  const askObstacles: AskNodes = async (plans) => {
+  const collectFor = async (trigger: 'plan' | 'send', plans: readonly Plan[]): Promise<void> => {
+    const byNode = [...Map.groupBy(plans, ({ target }) => target.node)];
+    await Promise.all(byNode.map(([node, here]) => tasks.collect(node, trigger, { plans: here })));
+    inbox.flush();
+  };
+  const askObstacles: ClusterSession['askObstacles'] = (plans) => {
     // A unit file may have been edited a moment ago.
-    for (const { target } of plans) tasks.look(target.node);
-    await Promise.all([askConditions(plans), askSettings(plans), askStarts(plans), askManifest(plans)]);
+    for (const { target } of plans) tasks.takeSnapshot(target.node);
+    return collectFor('plan', plans);
   };
   const audit = lazyAudit(config, clock, (text) => store.dispatch({ kind: 'notice', text, tone: 'bad' }));
   const shells = createShells(
@@ -219,9 +214,7 @@ export const createSession = ({
         links,
         audit,
         others,
-        askObstacles: async (plan) => {
-          await Promise.all([askConditions([plan]), askSettings([plan]), askManifest([plan])]);
-        },
+        askObstacles: (plan) => collectFor('send', [plan]),
         inspect: (to, units, signal) => inspectUnits(to, units, { sudo: ssh.sudo, signal }),
         password: ssh.sudo && ssh.sudoAsks ? password : undefined,
         clock,
@@ -232,7 +225,7 @@ export const createSession = ({
         pollNow: tasks.pollNode,
         onAction: (action) => {
           store.dispatch({ kind: 'action', action });
-          if (action.outcome === 'failed') tasks.askAt(action.plan.target.node, 'failed-action');
+          if (action.outcome === 'failed') tasks.fire(action.plan.target.node, 'failed-action');
         },
       }),
     );
@@ -269,8 +262,7 @@ export const createSession = ({
     self,
     entries: () => unresolved?.entries() ?? [],
     state: store.getState,
-    link,
-    sudo: ssh.sudo,
+    collect: tasks.collect,
   });
   const recentOf = (planned: Plan | RolloutPlan, plans: readonly Plan[]): readonly string[] =>
     recent.of(plans, (words) => store.dispatch({ kind: 'recent', plan: planned, recent: words }));
@@ -303,8 +295,8 @@ export const createSession = ({
       feeds.onLink(node, link);
       // systemd could not be polled until now, and these tasks have backed off.
       if (link.state !== 'up') return;
-      tasks.look(node);
-      tasks.askAt(node, 'login');
+      tasks.takeSnapshot(node);
+      tasks.fire(node, 'login');
       // So have the checks that go over ssh.
       tasks.checkFailing(node);
     },
@@ -321,15 +313,12 @@ export const createSession = ({
       else store.dispatch({ kind: 'notice', text, tone: 'bad' });
     },
     collectEvents: () => {
-      for (const { name } of inventory.nodes) tasks.askAt(name, 'events');
+      for (const { name } of inventory.nodes) tasks.fire(name, 'events');
     },
     start: () => {
-      stopAsking = subscribe(tasks.askAboutFaults);
-      if (config.needsDiscovery && topology.services.length === 0)
-        starting = setTimeout(poller.start, SEARCH_MS);
-      else poller.start();
-      if (topology.isAsking) starting = setTimeout(feeds.start, FEEDS_MS);
-      else feeds.start();
+      stopFiring = subscribe(tasks.fireOnFaults);
+      poller.start();
+      feeds.start();
       const onChange = () => void observeMaintenance();
       stopWatchingMaintenance = watchFiles({
         files: () => [config.audit.file],
@@ -340,6 +329,7 @@ export const createSession = ({
     },
     refreshOthers: async () => others?.refresh(),
     askObstacles,
+    collect: tasks.collect,
     signalFeed: feeds.signalFeed,
     behindMs: poller.behindMs,
     pollAll: () => {
@@ -381,8 +371,7 @@ export const createSession = ({
             LAST_RECORDS_MS,
           )
         : undefined;
-      stopAsking();
-      clearTimeout(starting);
+      stopFiring();
       await poller.stop();
       const shellsEnded = waitAtMost(shells.settled(), LAST_RECORDS_MS);
       const [unfinished] = await Promise.all([unseen, prober.close(), also?.(), shellsEnded]);

@@ -3,6 +3,7 @@
  * that it must read, and the plan to say what happens to them. Pure.
  */
 
+import type { Verb } from './action.ts';
 import type { UnitSettings } from './observation.ts';
 import type { UnitName } from './topology.ts';
 import { isLoaded } from './unit.ts';
@@ -10,6 +11,21 @@ import { isLoaded } from './unit.ts';
 /** A kill is no job for systemd, but it has effects of its own. */
 export const JOB_TYPES = ['start', 'restart', 'stop', 'kill', 'reload'] as const;
 export type JobType = (typeof JOB_TYPES)[number];
+
+/** The job that systemd runs for a verb. */
+export const JOB_OF: Readonly<Partial<Record<Verb, JobType>>> = {
+  start: 'start',
+  'bring-up': 'start',
+  restart: 'restart',
+  rerun: 'restart',
+  stop: 'stop',
+  kill: 'kill',
+  reload: 'reload',
+};
+
+/** Whether a plan with this verb depends on the settings of its units. */
+export const needsSettings = (verb: Verb): boolean => verb in JOB_OF || needsInstall(verb);
+export const needsInstall = (verb: Verb): boolean => verb === 'enable' || verb === 'disable';
 
 type Dependency = {
   /** The setting in a unit file, which may be that of the other unit. */

@@ -3,13 +3,14 @@
  * settings. Pure.
  */
 
-import type { Verb } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { isSystemdSilent } from '../../model/lookup.ts';
 import type { UnitSettings } from '../../model/observation.ts';
 import {
+  JOB_OF,
   type JobType,
+  needsSettings,
   propagate,
   type SettingName,
   type UnitJob,
@@ -37,20 +38,6 @@ type Context = {
   readonly name: string;
   readonly own: UnitSettings | undefined;
 };
-
-const JOB_OF: Readonly<Partial<Record<Verb, JobType>>> = {
-  start: 'start',
-  'bring-up': 'start',
-  restart: 'restart',
-  rerun: 'restart',
-  stop: 'stop',
-  kill: 'kill',
-  reload: 'reload',
-};
-
-/** Whether a plan with this verb depends on the settings of its units. */
-export const needsSettings = (verb: Verb): boolean => verb in JOB_OF || needsInstall(verb);
-export const needsInstall = (verb: Verb): boolean => verb === 'enable' || verb === 'disable';
 
 /** A node may report any number of units. */
 const NAMED_MAX = 8;

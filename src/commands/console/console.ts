@@ -8,7 +8,7 @@ import type { ChildEnd } from '../../act/run/shell.ts';
 import type { AskPassword } from '../../act/run/sudo-password.ts';
 import { type App, createApp } from '../../app/app.ts';
 import type { TerminalEffectKind } from '../../app/effects.ts';
-import { createActsByHand, createJournals } from '../../app/journals.ts';
+import { createJournals } from '../../app/journals.ts';
 import type { Screen } from '../../app/terminal/render.tsx';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
 import { serveUnitLists } from '../../app/unit-lists.ts';
@@ -191,12 +191,7 @@ const onTerminal = async (
   for (const event of ['end', 'close', 'error'] as const) stdin.on(event, close);
 
   const journals = createJournals(app);
-  const byHand = createActsByHand(app);
   const unitLists = serveUnitLists(app, clock);
-  const readOlder = (): Promise<void> => {
-    byHand.read();
-    return journals.read();
-  };
   const terminal: EffectHandlers<TerminalEffectKind> = {
     quit: close,
     suspend: () => suspend(view, screen),
@@ -224,12 +219,11 @@ const onTerminal = async (
   const lookBack =
     app.store.getState().mode.source === 'past'
       ? undefined
-      : lookBackOn(view, app, clock, { read: readOlder }, terminal);
+      : lookBackOn(view, app, clock, journals, terminal);
   await screen.closed.catch(crashed);
   following?.stop();
   lookBack?.stop();
   journals.close();
-  byHand.close();
   unitLists.close();
   stopped.removeEventListener('abort', close);
   takeCrashes(undefined);

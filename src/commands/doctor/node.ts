@@ -183,7 +183,7 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
     { node, link, clock, topology: config.topology, sudo: config.ssh.sudo },
     { also },
   );
-  const seen = await nodeCollector.look({ signal, timeoutMs: config.ssh.connectTimeoutMs + ASK_MS });
+  const seen = await nodeCollector.snapshot({ signal, timeoutMs: config.ssh.connectTimeoutMs + ASK_MS });
   if (!seen.ok) {
     const { kind, detail, remedy } = seen.failure;
     return [
@@ -203,7 +203,7 @@ export const nodeFindings = async (look: NodeSnapshot): Promise<readonly Finding
     const askedMs = clock.monotonic();
     const answer = await ask(signal);
     tookMs.set(name, clock.monotonic() - askedMs);
-    if (answer !== undefined) facts = observe(facts, [answer]);
+    if (answer !== undefined && answer.kind !== 'view') facts = observe(facts, [answer]);
   }
   return [
     systemd,

@@ -1,57 +1,42 @@
 /** Reads from the nodes' journals what happened while nobody recorded, and what people did there with sudo. */
-import PQueue from 'p-queue';
 import type { AuditEntry } from '../../act/audit/model.ts';
 import { manualActs } from '../../act/audit/recent.ts';
-import { askJournal } from '../../app/journals.ts';
 import type { Config } from '../../config/types.ts';
-import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
 import { asActs, nodesToAsk } from '../../history/incident/acts.ts';
 import type { Span } from '../../history/incident/tracker.ts';
-import type { ClusterNode, NodeName } from '../../model/inventory.ts';
-import type { NodeUnits } from '../../model/observation.ts';
+import { unitEvents } from '../../history/journals/unit-events.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
+import type { ViewData } from '../../observe/poll/collectors.ts';
 import { nodeCollectors } from '../../observe/poll/node-collector.ts';
-import type { Link } from '../../observe/ssh/types.ts';
-import { askSudoActs } from '../../observe/systemd/journal-query.ts';
 import type { Unrecorded } from '../../views/report/journal-blocks.ts';
 import type { Told } from '../../views/report/report.ts';
 import type { CommandContext } from '../command.ts';
-import { openLinks } from '../live.ts';
+import { firstDataMs, openLinks } from '../live.ts';
 
-/** As many nodes as log in at once. */
-const AT_ONCE = 8;
-const LOGIN_MS = 15_000;
-
-type Ask<Answer> = (
-  link: Link,
-  node: ClusterNode,
-  /** Tells whether the node's clock is right. */
-  snapshot: NodeUnits,
-) => Promise<Answer | undefined>;
-
-/** The answer is undefined for the nodes without ssh, too. */
-const askNodes = async <Answer>(
+/** Logs in to these nodes, and runs one collector on each for the time since `fromMs`. Has those that answer. */
+const collectSince = async (
   config: Config,
-  nodes: readonly ClusterNode[],
+  names: readonly NodeName[],
+  collector: 'journal' | 'sudo-log',
+  fromMs: number,
   context: CommandContext,
-  ask: Ask<Answer>,
-): Promise<readonly { readonly node: ClusterNode; readonly answer: Answer | undefined }[]> => {
+): Promise<ReadonlyMap<NodeName, ViewData>> => {
+  const answers = new Map<NodeName, ViewData>();
+  if (names.length === 0) return answers;
   const links = openLinks(config, context);
-  const queue = new PQueue({ concurrency: AT_ONCE });
   const { clock, stopped: signal } = context;
-  const collectorsOfNodes = nodeCollectors(config, links?.link, { clock, also: [] });
-  const askNode = async (node: ClusterNode): Promise<Answer | undefined> => {
-    const nodeCollector = collectorsOfNodes.find((one) => one.node === node);
-    const seen = await nodeCollector?.look({ timeoutMs: LOGIN_MS, signal });
-    return nodeCollector && seen?.ok ? ask(nodeCollector.link, node, seen.snapshot) : undefined;
-  };
-  try {
-    return await Promise.all(
-      nodes.map((node) => queue.add(async () => ({ node, answer: await askNode(node) }))),
-    );
-  } finally {
-    await links?.close();
-  }
+  const asks = nodeCollectors(config, links?.link, { clock, isOnce: true, also: [collector] })
+    .filter(({ node }) => names.includes(node.name))
+    .map(async ({ node, snapshot, collectors }) => {
+      // The snapshot shows whether the node's clock is right.
+      if (!(await snapshot({ timeoutMs: firstDataMs(config), signal })).ok) return;
+      const request = { withinMs: clock.now() - fromMs };
+      const answer = await collectors.find(({ name }) => name === collector)?.ask(signal, request);
+      if (answer?.kind === 'view') answers.set(node.name, answer.data);
+    });
+  await Promise.all(asks).finally(() => links?.close());
+  return answers;
 };
 
 export const readJournals = async (
@@ -59,42 +44,19 @@ export const readJournals = async (
   fromMs: number,
   context: CommandContext,
 ): Promise<Unrecorded> => {
-  const { topology, inventory, ssh } = config;
-  const { clock, stopped: signal } = context;
-  const answers = await askNodes(config, inventory.nodes, context, (link, node, snapshot) =>
-    askJournal(link, {
-      topology,
-      node,
-      snapshot,
-      withinMs: clock.now() - fromMs,
-      sudo: ssh.sudo,
-      signal,
-    }),
-  );
-  return {
-    events: answers.flatMap(({ answer = [] }) => answer).toSorted((one, other) => one.atMs - other.atMs),
-    unread: answers.flatMap(({ node, answer }) => (answer === undefined ? [node.name] : [])),
-  };
-};
-
-/** Nothing of the nodes that do not answer. */
-const readSudoLogs = async (
-  config: Config,
-  names: readonly NodeName[],
-  fromMs: number,
-  context: CommandContext,
-): Promise<readonly SudoAct[]> => {
-  const nodes = config.inventory.nodes.filter(({ name }) => names.includes(name));
-  if (nodes.length === 0) return [];
-  const { clock, stopped: signal } = context;
-  const answers = await askNodes(config, nodes, context, (link, _, { atMs, monotonicMs, bootId }) => {
-    const time =
-      bootId === undefined || monotonicMs === undefined
-        ? undefined
-        : { boot: bootId.replaceAll('-', ''), readings: [{ atMs, monotonicMs }] };
-    return askSudoActs(link, { time, withinMs: clock.now() - fromMs, sudo: config.ssh.sudo, signal });
+  const { topology, inventory } = config;
+  const names = inventory.nodes.map(({ name }) => name);
+  const answers = await collectSince(config, names, 'journal', fromMs, context);
+  const events = inventory.nodes.flatMap((node) => {
+    const { journal } = answers.get(node.name) ?? {};
+    return journal
+      ? unitEvents(journal.records, { node, services: topology.services, clock: journal.snapshot })
+      : [];
   });
-  return answers.flatMap(({ answer = [] }) => answer);
+  return {
+    events: events.toSorted((one, other) => one.atMs - other.atMs),
+    unread: names.filter((name) => !answers.has(name)),
+  };
 };
 
 /** What led to an incident, and what was done just after it. */
@@ -118,7 +80,8 @@ export const withActsByHand = async (
 ): Promise<readonly Told[]> => {
   const nodes = told.flatMap(({ incident, acts }) => nodesToAsk(incident.causes, acts));
   const fromMs = Math.min(...told.map(({ incident }) => troubledIn(incident).fromMs)) - AROUND_MS;
-  const logged = await readSudoLogs(config, nodes, fromMs, context);
+  const answers = await collectSince(config, nodes, 'sudo-log', fromMs, context);
+  const logged = config.inventory.nodes.flatMap(({ name }) => answers.get(name)?.sudoActs ?? []);
   const byHand = asActs(manualActs(logged, audit), (node) => topologyAt(config, node));
   return told.map((one) => {
     const own = byHand.filter(({ atMs }) => isWithin(atMs, troubledIn(one.incident)));

@@ -1,14 +1,24 @@
-/** Lists what a node is asked beside the snapshot of its units. The console repeats each question; a command asks it once. */
+/**
+ * The table of collectors: what a node is asked beside the snapshot of its units, and when. The console repeats them and
+ * runs them on triggers; a command runs them once.
+ */
 
+import type { UnitRecord } from '../../diagnose/logs/model.ts';
+import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
+import { startLimits } from '../../diagnose/next-steps/start-limit.ts';
 import type { Clock } from '../../lib/clock.ts';
+import type { Plan } from '../../model/action.ts';
+import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { ClusterNode } from '../../model/inventory.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
+import { needsInstall, needsSettings } from '../../model/propagation.ts';
 import { APART_MS } from '../../model/series.ts';
 import { dataFolders, portsOf, serviceByUnit, watchedUnits } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { asWatched, isFailing, isLooping, isStartDone, realNames, skippedBy } from '../../model/unit.ts';
+import type { UnitList } from '../../model/unit-list.ts';
 import { lowPriority } from '../ssh/low-priority.ts';
 import type { Link } from '../ssh/types.ts';
 import { createHostCollector } from '../systemd/ask-host.ts';
@@ -16,16 +26,19 @@ import { createChangesCollector } from '../systemd/changes.ts';
 import { askConditions } from '../systemd/conditions.ts';
 import { createDiagnosticsCollector } from '../systemd/diagnostics.ts';
 import { readLastLines } from '../systemd/journal.ts';
+import { askStarts, askSudoActs } from '../systemd/journal-query.ts';
 import { askLogSamples } from '../systemd/log-samples.ts';
 import { createManifestCollector } from '../systemd/manifest.ts';
 import { createProcessStatsCollector } from '../systemd/process-stats.ts';
 import { askRelations, knownUnits } from '../systemd/relations.ts';
 import { askNodeRights } from '../systemd/rights.ts';
 import type { SignalFeed } from '../systemd/signal-feed.ts';
+import { askChanges, askOtherFailures } from '../systemd/unit-changes.ts';
+import { askUnitList } from '../systemd/unit-list.ts';
 import { askUnitSettings } from '../systemd/unit-settings.ts';
 
-/** A node with an ssh connection, and what its questions may use. */
-export type AskedNode = {
+/** A node with an ssh connection, and what its collectors may use. */
+export type CollectorContext = {
   readonly node: ClusterNode;
   readonly link: Link;
   readonly topology: Topology;
@@ -34,7 +47,7 @@ export type AskedNode = {
   readonly clock: Clock;
   /** A command asks, and no feed of the journal has used sudo before. */
   readonly isOnce?: true;
-  /** The IP addresses of all nodes, as far as they have told them. */
+  /** The IP addresses of all nodes, as far as they have reported them. */
   readonly addresses?: Set<string>;
   /** The newest judgement, if there is one. */
   readonly cluster?: () => Cluster | undefined;
@@ -43,17 +56,59 @@ export type AskedNode = {
 };
 
 /**
- * What an open console sees happen on a node. `new-units`: a pattern fits a unit that the node did not have before.
- * `events`: the operator opens that view.
- * `fault`: there is a new cause on it, or on a peer. A command asks the questions of that trigger only then.
+ * What makes the console run collectors at once.
+ * - `new-units`: a pattern fits a unit that the node did not have before.
+ * - `fault`: there is a new cause on the node, or on a peer. A command runs the collectors of this trigger only then.
+ * - `plan`: an action is planned. `send`: it is about to be sent.
+ * - `events`, `units-view`: the operator looks at that view.
+ * - `past`, `manual-actions`: somebody wants to know what happened before, or what people did on the node with sudo.
  */
-export type Trigger = 'login' | 'boot' | 'reload' | 'new-units' | 'failed-action' | 'fault' | 'events';
+export type Trigger =
+  | 'login'
+  | 'boot'
+  | 'reload'
+  | 'new-units'
+  | 'failed-action'
+  | 'fault'
+  | 'plan'
+  | 'send'
+  | 'events'
+  | 'units-view'
+  | 'past'
+  | 'manual-actions';
+
+/** The parameters of a trigger. */
+export type CollectRequest = {
+  /** The plans for this node, whose units are asked about, too. */
+  readonly plans?: readonly Plan[];
+  /** How far back the journal is read, ms. */
+  readonly withinMs?: number;
+  /** At most so many units are listed. */
+  readonly maxUnits?: number;
+  /** The last list of units, from which the use of CPU is computed. */
+  readonly lastList?: ViewData['unitList'];
+};
+
+/** Answers that only their caller gets. They are no facts: nothing judges or records them. */
+export type ViewData = {
+  /** Oldest first. Absent if the node does not answer, or if the account may not read its journal. */
+  readonly journal?: { readonly records: readonly UnitRecord[]; readonly snapshot: NodeUnits };
+  readonly sudoActs?: readonly SudoAct[];
+  /** `atMs`: when the node was asked, monotonic. */
+  readonly unitList?: { readonly list: UnitList; readonly atMs: number; readonly tookMs: number };
+};
+
+export type Collected = Observation | { readonly kind: 'view'; readonly data: ViewData };
 
 /**
  * `snapshot`: the newest one; undefined before the first. Resolves with undefined if there is nothing to ask, or no
  * answer.
  */
-type Ask = (snapshot: NodeUnits | undefined, signal: AbortSignal) => Promise<Observation | undefined>;
+type Ask = (
+  snapshot: NodeUnits | undefined,
+  signal: AbortSignal,
+  request: CollectRequest,
+) => Promise<Collected | undefined>;
 
 export type Collector = {
   readonly name: string;
@@ -61,18 +116,22 @@ export type Collector = {
   readonly everyMs?: number;
   /** On these triggers the console asks at once. */
   readonly dueAt?: readonly Trigger[];
+  /** A trigger with plans runs it only for those that it accepts. */
+  readonly isNeededBy?: (plan: Plan) => boolean;
+  /** Whoever triggers it waits at most so long for the answer, ms. */
+  readonly maxWaitMs?: number;
   /** Whether a new snapshot makes the console ask at once. */
-  readonly isDue?: (now: NodeUnits, before: NodeUnits | undefined, asked: AskedNode) => boolean;
-  /** While this holds, the console asks again and again: nothing else would tell of a repair. */
+  readonly isDue?: (now: NodeUnits, before: NodeUnits | undefined, asked: CollectorContext) => boolean;
+  /** While this holds, the console asks again and again: nothing else would report a repair. */
   readonly againWhile?: (cluster: Cluster, node: ClusterNode) => boolean;
   /** The answer is different every time, and can wait for the next tick of the clock. */
   readonly isRoutine?: true;
   /** Without its answer, a ping does not prove that the node can still run a command. */
   readonly isSignOfLife?: true;
-  /** It may call sudo, which logs every call. So it is left out unless the caller names it. */
-  readonly usesSudo?: true;
-  /** Called once for each node, so that the question can remember what it has learnt there. */
-  readonly begin: (asked: AskedNode) => Ask;
+  /** It is left out unless the caller names it: only the console needs it, or it may call sudo, which logs every call. */
+  readonly isOptIn?: true;
+  /** Called once for each node, so that the collector can remember what it has learnt there. */
+  readonly begin: (asked: CollectorContext) => Ask;
 };
 
 export const isAboutFault = ({ dueAt = [] }: Pick<Collector, 'dueAt'>): boolean => dueAt.includes('fault');
@@ -100,44 +159,78 @@ const relations: Collector = {
 
 const unitSettings: Collector = {
   name: 'unit-settings',
-  // A plan asks first. This only keeps its answer true, because the next steps depend on it.
+  // A plan asks first. The interval only keeps its answer true, because the next steps depend on it.
   everyMs: 300_000,
-  dueAt: ['reload', 'boot'],
+  dueAt: ['plan', 'send', 'reload', 'boot'],
+  isNeededBy: ({ verb }) => needsSettings(verb),
   againWhile: ({ facts }, { name }) => facts.unitSettings.get(name)?.length === 0,
   begin:
     ({ node, link, topology, cluster }) =>
-    async (snapshot, signal) => {
+    async (snapshot, signal, { plans = [] }) => {
       const before = cluster?.()?.facts.unitSettings.get(node.name);
-      if (before === undefined) return undefined;
-      const watched = watchedUnits(topology, node, snapshot);
-      const answer = await askUnitSettings(link, { watched, installed: [], before, snapshot, signal });
-      return answer.length === 0 ? undefined : { kind: 'unitSettings', node: node.name, answer };
+      if (before === undefined && plans.length === 0) return undefined;
+      const watched = [
+        ...watchedUnits(topology, node, snapshot),
+        ...plans.flatMap((plan) => (plan.verb === 'bring-up' ? plan.units : [])),
+      ];
+      const installed = plans.flatMap((plan) => (needsInstall(plan.verb) ? plan.units : []));
+      const answer = await askUnitSettings(link, { watched, installed, before, snapshot, signal });
+      // A plan must know that the settings could not be read.
+      if (answer.length === 0 && plans.length === 0) return undefined;
+      return { kind: 'unitSettings', node: node.name, answer };
     },
 };
 
 const conditions: Collector = {
   name: 'conditions',
-  // Nothing tells when a condition is met, such as a file that now exists.
+  // Nothing signals when a condition is met, such as a file that now exists.
   everyMs: 10_000,
+  dueAt: ['plan', 'send'],
+  isNeededBy: ({ verb }) => verbs[verb].needsHealth === true,
   isDue: (now, before, { topology }) =>
     skippedUnits(topology, now).some((unit) => !skippedUnits(topology, before).includes(unit)),
   begin:
     ({ node, link, topology }) =>
-    async (snapshot, signal) => {
-      const asked = skippedUnits(topology, snapshot);
+    async (snapshot, signal, { plans = [] }) => {
+      const planned = plans
+        .flatMap((plan) => [...plan.units, ...plan.takesAlong, ...plan.starts])
+        .filter((unit) => !unit.endsWith('.target'));
+      const asked = [...new Set([...planned, ...skippedUnits(topology, snapshot)])];
       const unmet = asked.length === 0 ? undefined : await askConditions(link, asked, signal);
       return unmet && { kind: 'conditions', node: node.name, asked, unmet };
     },
 };
 
-/** Disks and memory change slowly, and a question costs the node more than a look at its units. */
+/** How often the units of a plan were started lately, where the account may not clear their start limits. */
+const starts: Collector = {
+  name: 'starts',
+  dueAt: ['plan'],
+  isOptIn: true,
+  begin:
+    ({ node, link, sudo, cluster }) =>
+    async (_snapshot, _signal, { plans = [] }) => {
+      const facts = cluster?.()?.facts;
+      if (facts === undefined) return undefined;
+      const limits = new Map(plans.flatMap((plan) => [...startLimits(plan, facts)]));
+      if (limits.size === 0) return undefined;
+      const answer = await askStarts(link, {
+        units: [...limits.keys()],
+        withinMs: Math.max(...[...limits.values()].map(({ withinMs }) => withinMs)),
+        readings: facts.clocks.get(node.name) ?? [],
+        sudo,
+      });
+      return { kind: 'starts', node: node.name, answer };
+    },
+};
+
+/** Disks and memory change slowly, and this collector costs the node more than a snapshot of its units. */
 const HOST_MS = 12_000;
 
 const host: Collector = {
   name: 'host',
   everyMs: HOST_MS,
   dueAt: ['reload'],
-  // It changes when the first unit fails, and when the last one is mended. The host's answer says which.
+  // It changes when the first unit fails, and when the last one is fixed. The host's answer says which.
   isDue: (now, before) => now.systemState !== before?.systemState,
   isRoutine: true,
   begin: ({ node, link, topology, clock, signalFeed }) => {
@@ -151,7 +244,7 @@ const host: Collector = {
 
 const processStats: Collector = {
   name: 'processStats',
-  // Nothing tells when a process is stopped by a signal, and a program waits for a connection only for seconds.
+  // Nothing signals when a process is stopped by a signal, and a program waits for a connection only for seconds.
   everyMs: 4000,
   isSignOfLife: true,
   isDue: (_, before) => before === undefined,
@@ -172,7 +265,10 @@ const hasCauseOn = ({ causes }: Cluster, node: string): boolean =>
 
 const manifest: Collector = {
   name: 'manifest',
-  dueAt: ['fault', 'reload'],
+  // Nothing signals when a file is changed or deleted, so a restart asks first.
+  dueAt: ['fault', 'reload', 'plan', 'send'],
+  isNeededBy: ({ verb, takesAlong }) => verb === 'restart' || (verb === 'rerun' && takesAlong.length > 0),
+  maxWaitMs: 10_000,
   againWhile: (cluster, { name: node }) =>
     cluster.topology.services.some(
       ({ name }) => instanceAt(cluster, { service: name, node })?.reason?.kind === 'next-start',
@@ -210,7 +306,7 @@ const rights: Collector = {
   // Rights may be granted or withdrawn at any time, and a failed action may mean that they were.
   everyMs: 300_000,
   dueAt: ['login', 'new-units', 'failed-action'],
-  usesSudo: true,
+  isOptIn: true,
   begin:
     ({ node, link, topology, sudo, clock }) =>
     async (snapshot, signal) => {
@@ -223,7 +319,7 @@ const rights: Collector = {
 const logSamples: Collector = {
   name: 'log-samples',
   dueAt: ['fault'],
-  usesSudo: true,
+  isOptIn: true,
   begin: ({ node, link, sudo, clock, cluster, isOnce }) => {
     // sudo logs each try, and may send a mail about each refusal.
     let isRefused = false;
@@ -257,7 +353,7 @@ const changes: Collector = {
 /** The last lines of the failing units may say why they fail. */
 const log: Collector = {
   name: 'log',
-  usesSudo: true,
+  isOptIn: true,
   begin:
     ({ node, link, sudo }) =>
     async (snapshot, signal) => {
@@ -273,10 +369,62 @@ const log: Collector = {
     },
 };
 
+/** The starts, stops and failures of the watched units, from the journal. The console also wants the failures of others. */
+const journal: Collector = {
+  name: 'journal',
+  dueAt: ['past'],
+  isOptIn: true,
+  begin:
+    ({ node, link, topology, sudo, isOnce }) =>
+    async (snapshot, signal, { withinMs }) => {
+      if (snapshot === undefined || withinMs === undefined) return undefined;
+      const units = realNames(snapshot, watchedUnits(topology, node, snapshot));
+      const query = { units, withinMs, sudo, signal };
+      const watched = await askChanges(link, query);
+      const others = watched && (isOnce ? [] : await askOtherFailures(link, query));
+      if (watched === undefined || others === undefined) return undefined;
+      const records = [...watched, ...others].map((record) => asWatched(snapshot, record));
+      if (others.length > 0) records.sort((one, other) => one.atUs - other.atUs);
+      return { kind: 'view', data: { journal: { records, snapshot } } };
+    },
+};
+
+const sudoLog: Collector = {
+  name: 'sudo-log',
+  dueAt: ['manual-actions'],
+  isOptIn: true,
+  begin:
+    ({ node, link, sudo, cluster }) =>
+    async (snapshot, signal, { withinMs }) => {
+      // The readings of the node's clock correct the times in its journal.
+      const { bootId, atMs = 0, monotonicMs } = snapshot ?? {};
+      const readings =
+        cluster?.()?.facts.clocks.get(node.name) ??
+        (monotonicMs === undefined ? [] : [{ atMs, monotonicMs }]);
+      const time = bootId === undefined ? undefined : { boot: bootId.replaceAll('-', ''), readings };
+      return { kind: 'view', data: { sudoActs: await askSudoActs(link, { sudo, time, withinMs, signal }) } };
+    },
+};
+
+const unitList: Collector = {
+  name: 'unit-list',
+  dueAt: ['units-view'],
+  isOptIn: true,
+  begin:
+    ({ link, clock }) =>
+    async (_, signal, { maxUnits = Infinity, lastList }) => {
+      const atMs = clock.monotonic();
+      const before = lastList && { list: lastList.list, ageMs: atMs - lastList.atMs };
+      const list = await askUnitList(link, { most: maxUnits, before, signal });
+      return { kind: 'view', data: { unitList: { list, atMs, tookMs: clock.monotonic() - atMs } } };
+    },
+};
+
 export const COLLECTORS: readonly Collector[] = [
   relations,
   unitSettings,
   conditions,
+  starts,
   host,
   processStats,
   rights,
@@ -285,4 +433,7 @@ export const COLLECTORS: readonly Collector[] = [
   manifest,
   changes,
   log,
+  journal,
+  sudoLog,
+  unitList,
 ];

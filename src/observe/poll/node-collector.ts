@@ -1,8 +1,8 @@
-/** Asks one node for snapshots of its units, and the listed questions. The console and the commands share it. */
+/** Takes the snapshots of one node's units, and binds the collectors to that node. The console and the commands share it. */
 
 import type { Cluster } from '../../model/cluster.ts';
 import { type Inventory, instanceId, type NodeName } from '../../model/inventory.ts';
-import type { NodeUnits, Observation, UnitFacts } from '../../model/observation.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { watchedUnits } from '../../model/topology/graph.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
@@ -15,38 +15,44 @@ import { type SnapshotResult, takeSnapshot } from '../systemd/systemd.ts';
 import { triggerNames } from '../systemd/triggers.ts';
 import { createCommandCollector, createMemoryCollector } from '../systemd/unit-details.ts';
 import { createUsageMeter } from '../systemd/usage.ts';
-import { type AskedNode, COLLECTORS, type Collector, isAboutFault } from './collectors.ts';
+import {
+  COLLECTORS,
+  type Collected,
+  type Collector,
+  type CollectorContext,
+  type CollectRequest,
+} from './collectors.ts';
 
-/** No signal tells of the use of CPU and memory. So a snapshot is taken this often, however calm the node is. */
+/** No signal reports the use of CPU and memory. So a snapshot is taken this often, however idle the node is. */
 const SNAPSHOT_MAX_AGE_MS = 30_000;
 /** A ping that takes longer may never be answered. */
 const PONG_WAIT_MS = 500;
 
 type NodeCollectorOptions = {
-  /** The names of the questions that may call sudo and are wanted. All other questions are always asked. */
+  /** The names of the collectors with `isOptIn` that are wanted. All others are always included. */
   readonly also: readonly string[];
   /** The newest judgement, if there is one. */
   readonly cluster?: () => Cluster | undefined;
 };
 
-/** A question to one node. `ask` resolves with undefined while the node is not connected, too. */
+/** A collector for one node. `ask` resolves with undefined while the node is not connected, too. */
 type BoundCollector = Omit<Collector, 'begin'> & {
-  readonly ask: (signal: AbortSignal) => Promise<Observation | undefined>;
+  readonly ask: (signal: AbortSignal, request?: CollectRequest) => Promise<Collected | undefined>;
 };
 
-type LookOptions = {
+type SnapshotOptions = {
   readonly signal: AbortSignal;
   readonly timeoutMs?: number;
 };
 
-export type NodeCollector = AskedNode & {
+export type NodeCollector = CollectorContext & {
   /** Its units, and patterns for those that only the node knows. */
   readonly units: readonly UnitName[];
   /** Takes a snapshot, which names the limit of a killed unit and the command of a failed one. It waits for the login. */
-  readonly look: (options: LookOptions) => Promise<SnapshotResult>;
+  readonly snapshot: (options: SnapshotOptions) => Promise<SnapshotResult>;
   /**
-   * The last snapshot as of now, if systemd has signalled nothing since and answers a ping. Undefined when it takes a
-   * `look`.
+   * The last snapshot as of now, if systemd has signalled nothing since and answers a ping. Undefined when it takes a new
+   * snapshot.
    */
   readonly confirm: (signal: AbortSignal) => Promise<SnapshotResult | undefined>;
   /**
@@ -58,7 +64,7 @@ export type NodeCollector = AskedNode & {
 };
 
 export const createNodeCollector = (
-  asked: AskedNode,
+  asked: CollectorContext,
   { also, cluster }: NodeCollectorOptions,
 ): NodeCollector => {
   const { node, link, topology, clock } = asked;
@@ -67,15 +73,15 @@ export const createNodeCollector = (
   const commands = createCommandCollector(link);
   const metered = createUsageMeter();
   let last: NodeUnits | undefined;
-  let lookedMs = Number.NEGATIVE_INFINITY;
-  /** No signal tells of an edited unit file either, but the question about the host does. */
+  let snapshotMs = Number.NEGATIVE_INFINITY;
+  /** No signal reports an edited unit file either, but the collector of the host does. */
   const changedFiles = (): string => `${cluster?.()?.facts.hosts.get(node.name)?.now.changedUnits ?? ''}`;
   let filesThen = '';
   // The units of the account have a bus of their own.
   const signalFeed = units.some(isUserUnit) ? undefined : asked.signalFeed;
   const stillHolds = (): boolean =>
-    hasNoSignalSince(signalFeed?.(), lookedMs) &&
-    clock.monotonic() - lookedMs < SNAPSHOT_MAX_AGE_MS &&
+    hasNoSignalSince(signalFeed?.(), snapshotMs) &&
+    clock.monotonic() - snapshotMs < SNAPSHOT_MAX_AGE_MS &&
     changedFiles() === filesThen;
 
   /** Units with a fault of their own. One that waits for others is as well as it can be. */
@@ -96,10 +102,10 @@ export const createNodeCollector = (
     return { ...snapshot, units: snapshot.units.map(complete) };
   };
 
-  const take: NodeCollector['look'] = async (options) => {
+  const take: NodeCollector['snapshot'] = async (options) => {
     const known = last?.units ?? [];
     const [askedAtMs, askedMs] = [clock.now(), clock.monotonic()];
-    lookedMs = Number.NEGATIVE_INFINITY;
+    snapshotMs = Number.NEGATIVE_INFINITY;
     filesThen = changedFiles();
     const seen = await takeSnapshot(link, units, {
       ...options,
@@ -110,7 +116,7 @@ export const createNodeCollector = (
     if (!seen.ok) return seen;
     const snapshot = metered(seen.snapshot);
     last = snapshot;
-    lookedMs = askedMs + snapshot.atMs - askedAtMs;
+    snapshotMs = askedMs + snapshot.atMs - askedAtMs;
     const { signal } = options;
     await Promise.all([
       memory.ask(last.units.filter(ranOutOfMemory), signal),
@@ -118,19 +124,19 @@ export const createNodeCollector = (
     ]);
     return { ok: true, snapshot: completed(snapshot) };
   };
-  /** The first snapshot tells most, so no other question comes between its parts. */
-  let firstLook: Promise<unknown> | undefined;
+  /** The first snapshot matters most, so no collector comes between its parts. */
+  let firstSnapshot: Promise<unknown> | undefined;
 
   return {
     ...asked,
     units,
-    look: (options) => {
+    snapshot: (options) => {
       const seen = take(options);
-      firstLook ??= seen.catch(() => {});
+      firstSnapshot ??= seen.catch(() => {});
       return seen;
     },
     confirm: async (signal) => {
-      const [atMs, sinceMs] = [clock.now(), clock.monotonic() - lookedMs];
+      const [atMs, sinceMs] = [clock.now(), clock.monotonic() - snapshotMs];
       const asking = stillHolds() ? signalFeed?.()?.confirm() : undefined;
       const pong = asking && (await waitAtMost(asking, PONG_WAIT_MS, signal));
       if (pong?.kind !== 'value' || !pong.value || !stillHolds() || last === undefined) return undefined;
@@ -144,15 +150,17 @@ export const createNodeCollector = (
       await memory.ask(unwell, signal);
       return last && completed(last);
     },
-    collectors: COLLECTORS.filter(({ name, usesSudo }) => !usesSudo || also.includes(name)).map(
+    collectors: COLLECTORS.filter(({ name, isOptIn }) => !isOptIn || also.includes(name)).map(
       ({ begin, ...collector }): BoundCollector => {
         const ask = begin({ ...asked, cluster });
         return {
           ...collector,
-          ask: async (signal) => {
-            if (link.state().state === 'up') await firstLook;
-            const answer = link.state().state === 'up' ? await ask(last, signal) : undefined;
-            if (answer === undefined && collector.isSignOfLife) lookedMs = Number.NEGATIVE_INFINITY;
+          ask: async (signal, request = {}) => {
+            if (link.state().state === 'up') await firstSnapshot;
+            // Just after a change of the configuration, only the facts have a snapshot.
+            const snapshot = last ?? cluster?.()?.facts.units.get(node.name);
+            const answer = link.state().state === 'up' ? await ask(snapshot, signal, request) : undefined;
+            if (answer === undefined && collector.isSignOfLife) snapshotMs = Number.NEGATIVE_INFINITY;
             return answer;
           },
         };
@@ -167,10 +175,14 @@ export const nodeCollectors = (
     topology,
     inventory,
     ssh,
-  }: { readonly topology: Topology; readonly inventory: Inventory; readonly ssh: Pick<AskedNode, 'sudo'> },
+  }: {
+    readonly topology: Topology;
+    readonly inventory: Inventory;
+    readonly ssh: Pick<CollectorContext, 'sudo'>;
+  },
   linkTo: Links['link'] | undefined,
   options: NodeCollectorOptions &
-    Pick<AskedNode, 'clock' | 'isOnce'> & {
+    Pick<CollectorContext, 'clock' | 'isOnce'> & {
       readonly signalFeed?: (node: NodeName) => SignalFeed | undefined;
     },
 ): readonly NodeCollector[] => {
@@ -188,20 +200,4 @@ export const nodeCollectors = (
         ]
       : [];
   });
-};
-
-/** Asks every question once, after a `look`: those about a fault, or else all others. */
-export const askOnce = async (
-  nodeCollector: NodeCollector,
-  signal: AbortSignal,
-  hasFault = false,
-): Promise<Observation[]> => {
-  const collectors = nodeCollector.collectors.filter((collector) => isAboutFault(collector) === hasFault);
-  const ask = (some: readonly BoundCollector[]) =>
-    Promise.all(some.map((collector) => collector.ask(signal)));
-  if (hasFault) return (await ask(collectors)).filter((answer) => answer !== undefined);
-  const polled = await ask(collectors.filter(({ everyMs }) => everyMs !== undefined));
-  // What stands in for a feed does not wait for a free session, and sshd may allow only one.
-  const fed = await ask(collectors.filter(({ everyMs }) => everyMs === undefined));
-  return [...polled, ...fed].filter((answer) => answer !== undefined);
 };

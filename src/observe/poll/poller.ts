@@ -2,7 +2,6 @@
  * Runs tasks repeatedly, each on its own schedule, until stopped. Never throws, never gives up on a task, and never
  * runs a task twice at once. Their number is not limited, so that unreachable nodes cannot delay the others.
  */
-import { getEventListeners } from 'node:events';
 import type { Clock } from '../../lib/clock.ts';
 import {
   begin,
@@ -11,17 +10,14 @@ import {
   firstSchedule,
   pollNow,
   type Schedule,
-  towardsStep,
 } from './schedule.ts';
 
 export type PollTask = {
   readonly id: string;
-  /** Infinity: it runs only when it is nudged. */
+  /** Infinity: it runs only when `pollNow` names it. */
   readonly intervalMs: number;
   /** How many failures in a row pass before the interval grows. */
   readonly patience?: number;
-  /** Its last run has succeeded, but has seen a fault. Such a task never leaves out a turn. */
-  readonly isInTrouble?: () => boolean;
   /** Called after each run: returns the next interval, for tasks whose interval changes. */
   readonly paceMs?: () => number;
   /**
@@ -38,8 +34,6 @@ export type PollerOptions = {
   readonly random: () => number;
   /** A factor ≥ 1 for the interval of successful tasks, to reduce the load when this process cannot keep up. */
   readonly stretch?: () => number;
-  /** Successful tasks fall into step, so that the process and the nodes wake once in a round. For few tasks. */
-  readonly inStep?: boolean;
 };
 
 export type Poller = {
@@ -51,8 +45,11 @@ export type Poller = {
   readonly stop: () => Promise<void>;
   /** The largest delay among tasks whose last run succeeded, ms; normally 0. */
   readonly behindMs: () => number;
-  /** Runs these tasks now. */
-  readonly pollNow: (ids: Iterable<string>) => void;
+  /**
+   * Runs these tasks now, or once more if they are running. Resolves when each has ended a run that began after this
+   * call, or when the poller does not run.
+   */
+  readonly pollNow: (ids: readonly string[]) => Promise<void>;
 };
 
 /** A task is late only after two intervals: one for the wait with its jitter, and one for the run itself. */
@@ -61,26 +58,15 @@ const INTERVALS_IN_TIME = 2;
 /** How long stop() waits for tasks that ignore their signal. */
 export const STOP_GRACE_MS = 500;
 
-/** While fewer first runs than this are under way, the next ones do not wait for their time. */
-const FIRST_AT_ONCE = 32;
-/** As long as that goes on, a task that has succeeded leaves out its turns for up to this time: the unknown comes first. */
-const YIELD_MS = 10_000;
-
-/** Tasks that repeat begin up to this much early, together: to wake for each costs more than its poll. */
-const GRAIN_MS = 20;
-
 type Entry = {
   readonly task: PollTask;
   schedule: Schedule;
   /** When the last finished run began; undefined before it, and after a failed run. */
   polledMs?: number | undefined;
-  slot?: Slot | undefined;
-  /** Nobody has asked for its next run. */
-  mayYield?: boolean;
+  timer?: NodeJS.Timeout;
+  /** The callers of `pollNow` that wait for the end of its next run. */
+  readonly waiters: (() => void)[];
 };
-
-/** The tasks that wait for one timer. */
-type Slot = { readonly waiting: Entry[]; readonly timer: NodeJS.Timeout };
 
 /** Creates a poller that does nothing until `start()`. */
 export const createPoller = (options: PollerOptions): Poller => {
@@ -90,59 +76,21 @@ export const createPoller = (options: PollerOptions): Poller => {
   let state: 'new' | 'going' | 'stopped' = 'new';
   let stopping: Promise<void> | undefined;
 
-  /** The tasks that wait for their first run, in their order, and those that are in it. */
-  const unbegun = new Set<Entry>();
-  const beginning = new Set<Entry>();
-  let hurriedMs = Number.NEGATIVE_INFINITY;
-
-  /** By the time at which they are due. */
-  const slots = new Map<number, Slot>();
-  /** Those of ended runs: a new one is costly. */
-  const spare: AbortController[] = [];
-
-  const openSlot = (atMs: number): Slot => {
-    const fire = (): void => {
-      slots.delete(atMs);
-      // A task that was nudged meanwhile waits in another one.
-      for (const entry of slot.waiting) if (entry.slot === slot) takeTurn(entry);
-    };
-    const slot: Slot = {
-      waiting: [],
-      timer: setTimeout(fire, Math.max(0, Math.ceil(atMs - clock.monotonic()))),
-    };
-    slots.set(atMs, slot);
-    return slot;
-  };
-
-  const arm = (entry: Entry, grainMs = 1): void => {
+  const arm = (entry: Entry): void => {
     const { dueMs } = entry.schedule;
     if (state !== 'going' || running.has(entry) || dueMs === Infinity) return;
-    const atMs = Math.floor(Math.round(dueMs) / grainMs) * grainMs;
-    entry.slot = slots.get(atMs) ?? openSlot(atMs);
-    entry.slot.waiting.push(entry);
-  };
-
-  const takeTurn = (entry: Entry): void => {
-    const { schedule, polledMs, mayYield } = entry;
-    const nowMs = clock.monotonic();
-    const dueMs = nowMs + schedule.intervalMs;
-    const isRush = unbegun.size > 0 && nowMs - hurriedMs < schedule.intervalMs;
-    if (isRush && mayYield && polledMs !== undefined && dueMs - polledMs <= YIELD_MS) {
-      entry.schedule = { ...schedule, dueMs };
-      arm(entry, GRAIN_MS);
-    } else launch(entry);
+    clearTimeout(entry.timer);
+    entry.timer = setTimeout(() => launch(entry), Math.max(0, Math.round(dueMs - clock.monotonic())));
   };
 
   const launch = (entry: Entry): void => {
     entry.schedule = begin(entry.schedule, clock.monotonic());
-    if (unbegun.delete(entry)) beginning.add(entry);
-    entry.slot = undefined;
-    const controller = spare.pop() ?? new AbortController();
-    running.set(entry, { controller, done: pollOnce(entry, controller) });
+    const controller = new AbortController();
+    running.set(entry, { controller, done: runTask(entry, controller.signal) });
   };
 
-  const pollOnce = async (entry: Entry, controller: AbortController): Promise<void> => {
-    const { signal } = controller;
+  const runTask = async (entry: Entry, signal: AbortSignal): Promise<void> => {
+    const served = entry.waiters.length;
     let ok = false;
     try {
       // Yields first, so that launch() has recorded the run before a task that never yields can end.
@@ -152,31 +100,21 @@ export const createPoller = (options: PollerOptions): Poller => {
       // A task reports its own errors; for the schedule it is one more failure.
     }
     running.delete(entry);
-    entry.mayYield = !entry.schedule.again && entry.task.isInTrouble?.() !== true;
-    if (getEventListeners(signal, 'abort').length === 0) spare.push(controller);
     entry.polledMs = ok ? entry.schedule.runningSinceMs : undefined;
     const plainMs = entry.task.paceMs?.() ?? entry.task.intervalMs;
     // The interval is not stretched after a failure, so that faults are confirmed as fast as usual.
     const intervalMs = ok ? plainMs * stretch() : plainMs;
-    const jitter = options.inStep && entry.polledMs ? towardsStep(entry.polledMs, intervalMs) : random();
-    entry.schedule = finish({ ...entry.schedule, intervalMs }, ok, clock.monotonic(), jitter);
-    arm(entry, Math.min(GRAIN_MS, Math.ceil(intervalMs / 100)));
-    if (beginning.delete(entry) && ok) hurry();
-  };
-
-  /** A first run that has succeeded makes room for two more: the pace is what the nodes and this host can take. */
-  const hurry = (): void => {
-    const [next, another] = unbegun;
-    for (const entry of [next, another]) {
-      if (entry === undefined || state !== 'going' || beginning.size >= FIRST_AT_ONCE) return;
-      hurriedMs = clock.monotonic();
-      launch(entry);
-    }
+    entry.schedule = finish({ ...entry.schedule, intervalMs }, ok, clock.monotonic(), random());
+    arm(entry);
+    for (const resolve of entry.waiters.splice(0, served)) resolve();
   };
 
   const stop = async (): Promise<void> => {
     state = 'stopped';
-    for (const { timer } of slots.values()) clearTimeout(timer);
+    for (const { timer, waiters } of entries.values()) {
+      clearTimeout(timer);
+      for (const resolve of waiters.splice(0)) resolve();
+    }
     const inFlight = [...running.values()];
     for (const { controller } of inFlight) controller.abort();
     let grace: NodeJS.Timeout | undefined;
@@ -193,10 +131,8 @@ export const createPoller = (options: PollerOptions): Poller => {
       state = 'going';
       for (const [index, task] of options.tasks.entries()) {
         const schedule = firstSchedule(task.intervalMs, index, clock.monotonic(), task.patience);
-        entries.set(task.id, { task, schedule });
-      }
-      for (const entry of entries.values()) {
-        if (entry.schedule.dueMs !== Infinity) unbegun.add(entry);
+        const entry = { task, schedule, waiters: [] };
+        entries.set(task.id, entry);
         arm(entry);
       }
     },
@@ -213,17 +149,17 @@ export const createPoller = (options: PollerOptions): Poller => {
       }
       return behindMs;
     },
-    pollNow: (ids) => {
+    pollNow: async (ids) => {
+      if (state !== 'going') return;
       const nowMs = clock.monotonic();
-      let position = 0;
-      for (const id of ids) {
-        const entry = entries.get(id);
-        if (entry === undefined) continue;
-        entry.schedule = pollNow(entry.schedule, nowMs + position * FIRST_CONTACT_SPACING_MS);
-        entry.mayYield = false;
-        position += 1;
-        arm(entry);
-      }
+      const runs = ids
+        .flatMap((id) => entries.get(id) ?? [])
+        .map((entry, position) => {
+          entry.schedule = pollNow(entry.schedule, nowMs + position * FIRST_CONTACT_SPACING_MS);
+          arm(entry);
+          return new Promise<void>((resolve) => entry.waiters.push(resolve));
+        });
+      await Promise.all(runs);
     },
   };
 };

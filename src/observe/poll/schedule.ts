@@ -6,7 +6,7 @@
 /** The longest time between two polls of a failing task, unless its own interval is longer. */
 export const BACKOFF_CAP_MS = 15_000;
 const PATIENCE = 2;
-/** Time between two first contacts, ms, unless the earlier ones are answered sooner: each needs a TLS handshake. */
+/** Time between two first contacts, ms: each needs a TLS handshake. */
 export const FIRST_CONTACT_SPACING_MS = 5;
 
 const JITTER = 0.1;
@@ -49,12 +49,6 @@ export const delayAfter = (
   // out.
   const backedOff = Math.min(intervalMs * 2 ** doublings, BACKOFF_CAP_MS / (1 + JITTER));
   return Math.max(intervalMs, backedOff) * (1 - JITTER + 2 * JITTER * random);
-};
-
-/** In the place of `random`: it brings the next run as near to a multiple of the interval as the jitter allows. */
-export const towardsStep = (startMs: number, intervalMs: number): number => {
-  const offset = startMs / intervalMs - Math.round(startMs / intervalMs);
-  return Math.min(1, Math.max(0, 0.5 - offset / (2 * JITTER)));
 };
 
 /** Marks a run as begun. */

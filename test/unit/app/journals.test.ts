@@ -1,14 +1,17 @@
-/** Tests when the nodes are asked for their journals, and what is said of one that refuses. */
-
+/** Tests when the nodes are asked for their journals and sudo logs, and what is said of one that refuses. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { App } from '../../../src/app/app.ts';
 import { createJournals } from '../../../src/app/journals.ts';
+import { systemClock } from '../../../src/lib/clock.ts';
+import type { Action } from '../../../src/model/action.ts';
+import { nodeByName } from '../../../src/model/lookup.ts';
 import type { Observation } from '../../../src/model/observation.ts';
+import { COLLECTORS } from '../../../src/observe/poll/collectors.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';
 import { runEffect } from '../../../src/state/events.ts';
 import { createAppStore } from '../../../src/state/store.ts';
-import { START, worldOf } from '../diagnose/world.ts';
+import { fail, START, worldOf } from '../diagnose/world.ts';
 
 const journal = readFileSync(
   new URL('../../fixtures/systemd/journal-unit-changes-trixie.out', import.meta.url),
@@ -16,19 +19,33 @@ const journal = readFileSync(
 ).replaceAll('calm.service', 'iam.service');
 const REFUSAL = 'No journal files were opened due to insufficient permissions.';
 
+const sudoLine = (user: string, command: string, atMs: number): string =>
+  JSON.stringify({
+    ...{ __REALTIME_TIMESTAMP: `${atMs}000`, __MONOTONIC_TIMESTAMP: '5000000', _BOOT_ID: 'b'.repeat(32) },
+    ...{ SYSLOG_IDENTIFIER: 'sudo', _TRANSPORT: 'syslog', _COMM: 'sudo', _UID: '0' },
+    MESSAGE: `${user} : PWD=/ ; USER=root ; COMMAND=/usr/bin/${command}`,
+  });
+
 /** A console on three nodes. node02 refuses its journal. */
 const openConsole = () => {
-  const { topology, inventory, options } = worldOf();
+  const { topology, inventory, options, targets } = worldOf();
   const store = createAppStore({
     ...{ topology, inventory, options, nowMs: START, timeZone: 0 },
     mode: { readOnly: false, source: 'live' },
   });
   const asked: string[] = [];
+  const askedSudo: string[] = [];
+  const sudoLog: string[] = [];
   const linkOf = (node: string) =>
     ({
       node,
       state: () => ({ state: 'up' }),
-      run: async () => {
+      run: async (words: readonly string[]) => {
+        if (words.join(' ').includes('SYSLOG_IDENTIFIER=sudo')) {
+          askedSudo.push(node);
+          const stdout = node === 'node02' ? sudoLog.join('\n') : '';
+          return { ok: true, truncated: false, exitCode: 0, stderr: '', stdout };
+        }
         asked.push(node);
         const isRefused = node === 'node02';
         const answer = isRefused
@@ -37,8 +54,15 @@ const openConsole = () => {
         return { ok: true, truncated: false, ...answer };
       },
     }) as unknown as Link;
-  const links = { link: linkOf } as unknown as App['links'];
-  const config = () => ({ topology, inventory, ssh: { sudo: false } }) as ReturnType<App['config']>;
+  const collect: App['collect'] = async (name, trigger, request = {}) => {
+    const node = nodeByName(inventory, name)!;
+    const collector = COLLECTORS.find(({ dueAt }) => dueAt?.includes(trigger));
+    const ask = collector?.begin({ node, link: linkOf(name), topology, sudo: false, clock: systemClock });
+    const answer = await ask?.(store.getState().facts.units.get(name), new AbortController().signal, request);
+    return answer?.kind === 'view' ? answer.data : {};
+  };
+  const config = () =>
+    ({ topology, inventory, audit: { file: '/nonexistent/audit' } }) as ReturnType<App['config']>;
   const connect = (...nodes: readonly string[]): void => {
     const observations = nodes.flatMap((node): readonly Observation[] => [
       { kind: 'link', node, link: { state: 'up', sinceMs: START } },
@@ -46,9 +70,9 @@ const openConsole = () => {
     ]);
     store.dispatch({ kind: 'observed', observations, nowMs: START });
   };
-  const journals = createJournals({ store, config, links });
+  const journals = createJournals({ store, config, collect });
   store.onEffect((effect) => runEffect({ 'read-journals': journals.read }, effect));
-  return { store, asked, connect, journals };
+  return { store, targets, asked, askedSudo, sudoLog, connect, journals };
 };
 
 it('asks nobody before the events are opened, and each node once, when it is connected', async () => {
@@ -62,7 +86,7 @@ it('asks nobody before the events are opened, and each node once, when it is con
   await journals.read();
   store.dispatch({ kind: 'command', command: 'view-events' });
   await journals.read();
-  // One question is about the watched units, and one about the failures of the others.
+  // One query is about the watched units, and one about the failures of the others.
   expect(asked).toEqual(['node01', 'node01', 'node03', 'node03']);
   const subjects = store.getState().journals.map(({ subject }) => subject);
   for (const node of ['node01', 'node03']) {
@@ -83,5 +107,38 @@ it('names a node that refuses once, and shows the others', async () => {
   store.dispatch({ kind: 'command', command: 'view-events' });
   await journals.read();
   expect(store.getState().ui.notice).toBeUndefined();
+  journals.close();
+});
+
+it('reads the sudo logs when the events are opened, and while they are open after each change of a node', async () => {
+  const { store, targets, askedSudo, sudoLog, connect, journals } = openConsole();
+  sudoLog.push(sudoLine('alice', 'systemctl stop iam', START));
+  const shown = () => store.getState().actsByHand.map(({ who, what }) => `${who}: ${what}`);
+  let nowMs = START;
+  const observe = (observations: readonly Observation[]): void => {
+    nowMs += 2000;
+    store.dispatch({ kind: 'observed', observations, nowMs });
+  };
+  connect('node01', 'node02');
+  expect(askedSudo).toEqual([]);
+  store.dispatch({ kind: 'command', command: 'view-events' });
+  await expect.poll(shown).toEqual(['alice with sudo on the node: stop iam@node02']);
+  expect(askedSudo).toEqual(['node01', 'node02']);
+
+  const command = ['sudo', '-n', 'systemctl', 'restart', '--', 'novanet.service'];
+  const plan = { verb: 'restart', target: { kind: 'node', node: 'node02' }, commands: [command] };
+  const action = { id: 'own', plan, phase: 'watching', words: '', startedAtMs: START } as unknown as Action;
+  store.dispatch({ kind: 'action', action });
+  sudoLog.unshift(sudoLine('bob', 'systemctl start iam', START + 1));
+  sudoLog.unshift(sudoLine('carol', 'systemctl restart -- novanet.service', START + 2));
+  for (let poll = 0; poll < 3; poll += 1)
+    observe(
+      targets
+        .filter(({ instance }) => instance === 'iam@node02')
+        .map(({ id }) => ({ kind: 'probe', check: id, result: fail(nowMs, 'refused') })),
+    );
+  await expect.poll(shown).toContain('bob with sudo on the node: start iam@node02');
+  expect(shown()).toHaveLength(2);
+  expect(askedSudo.filter((node) => node === 'node01')).toHaveLength(1);
   journals.close();
 });

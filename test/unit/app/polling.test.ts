@@ -6,9 +6,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type PollTaskOptions, pollTasks } from '../../../src/app/polling.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
-import type { AskedNode } from '../../../src/observe/poll/collectors.ts';
+import type { Plan } from '../../../src/model/action.ts';
+import type { CollectorContext, CollectRequest } from '../../../src/observe/poll/collectors.ts';
 import { createNodeCollector, type NodeCollector } from '../../../src/observe/poll/node-collector.ts';
-import type { PollTask } from '../../../src/observe/poll/poller.ts';
+import { createPoller, type PollTask } from '../../../src/observe/poll/poller.ts';
 import {
   type Answers,
   fail,
@@ -38,17 +39,11 @@ const pollingOf = (
   return pollTasks({
     config,
     nodes: [],
-    prober: {
-      probe: async (target) => (coming.shift() === true ? pass(target, START) : fail(START, 'timeout')),
-      close: async () => {},
-    },
+    probe: async (target) => (coming.shift() === true ? pass(target, START) : fail(START, 'timeout')),
     clock: systemClock,
     observe: () => {},
-    isAwaited: () => false,
     cluster: () => judged(world),
-    pollNow: () => {},
-    onNewUnits: () => {},
-    onResponse: () => {},
+    pollNow: async () => {},
     ...others,
   });
 };
@@ -70,9 +65,7 @@ it.each([
   ['10s', 'hung', [2, 11, 19, 35, 63, 63]],
 ] as const)('paces a command with the interval %s that ends as %s', async (interval, kind, seconds) => {
   const probe = async () => ({ ...fail(START, kind), phases: { totalMs: 3000 } });
-  const task = tasksOf(withCommand(interval), [], { prober: { probe, close: async () => {} } }).find(
-    ({ id }) => id === 'iam@node01#own',
-  );
+  const task = tasksOf(withCommand(interval), [], { probe }).find(({ id }) => id === 'iam@node01#own');
   for (const pace of seconds) {
     await task?.run(new AbortController().signal);
     expect(task?.paceMs?.()).toBe(pace * 1000);
@@ -81,17 +74,17 @@ it.each([
 
 it('lets a command rest during an action, unless its unit moves', async () => {
   let nowMs = 0;
-  const nudged: boolean[] = [];
+  const polled: boolean[] = [];
   const { all, pollNode, checkMoved } = pollingOf(withCommand('1h'), [true], {
     clock: { ...systemClock, monotonic: () => nowMs },
-    pollNow: (ids) => nudged.push(ids.includes('iam@node01#own')),
+    pollNow: async (ids) => void polled.push(ids.includes('iam@node01#own')),
   });
   await all.find(({ id }) => id === 'iam@node01#own')?.run(new AbortController().signal);
   pollNode('node01');
   checkMoved('node01', new Set(['iam.service']));
   nowMs = 2000;
   pollNode('node01');
-  expect(nudged).toEqual([false, true, true]);
+  expect(polled).toEqual([false, true, true]);
 });
 
 it('uses the interval of the check, else of its service, else the general one', () => {
@@ -148,12 +141,9 @@ it('does not mark an answer as routine when its content changes or it is slow', 
   const coming = [...answers];
   const task = tasksOf([], [], {
     observe: (_, isRoutine) => told.push(isRoutine),
-    prober: {
-      probe: async (target) => {
-        const [body, ms] = coming.shift() ?? [{}, 4];
-        return pass(target, START, body, ms);
-      },
-      close: async () => {},
+    probe: async (target) => {
+      const [body, ms] = coming.shift() ?? [{}, 4];
+      return pass(target, START, body, ms);
     },
   }).find(({ id }) => id === 'iam@node01#health');
   for (const _ of answers) await task?.run(new AbortController().signal);
@@ -162,7 +152,7 @@ it('does not mark an answer as routine when its content changes or it is slow', 
 
 it('polls failing checks at once when systemd answers for the first time', async () => {
   const cluster = judged(rounds(worldOf(3), 6, silentOn('iam@node02', 'iam@node03')));
-  const nudged: string[][] = [];
+  const polled: string[][] = [];
   const stdout = [
     ...['plasmatop:begin', 'plasmatop:manager', 'Version=252', 'plasmatop:units'],
     ...['Id=iam.service', 'ActiveState=active', 'SubState=running', 'plasmatop:jobs', 'plasmatop:end', ''],
@@ -176,11 +166,11 @@ it('polls failing checks at once when systemd answers for the first time', async
   const asked = { node: inventory.nodes[1], link, topology: only, clock: systemClock };
   const task = tasksOf([], [], {
     cluster: () => cluster,
-    nodes: [createNodeCollector(asked as unknown as AskedNode, { also: [] })],
-    pollNow: (ids) => nudged.push([...ids]),
+    nodes: [createNodeCollector(asked as unknown as CollectorContext, { also: [] })],
+    pollNow: async (ids) => void polled.push([...ids]),
   }).find(({ id }) => id === 'node02#units');
   for (let polls = 0; polls < 2; polls += 1) await task?.run(new AbortController().signal);
-  expect(nudged).toEqual([['node02#processStats'], ['iam@node02#health']]);
+  expect(polled).toEqual([['node02#processStats'], ['iam@node02#health']]);
 });
 
 it('asks about a fault once the snapshot is judged, and at three later ones if no answer comes', async () => {
@@ -192,26 +182,26 @@ it('asks about a fault once the snapshot is judged, and at three later ones if n
     node: { name: 'node02' },
     units: [],
     collectors,
-    look,
+    snapshot: look,
     askMemory: look,
     confirm: async () => undefined,
   };
-  const nudged: string[] = [];
-  const { all, askAt, askAboutFaults } = pollingOf([], [], {
+  const polled: string[] = [];
+  const { all, fire, fireOnFaults } = pollingOf([], [], {
     cluster: () => judged(world),
     nodes: [nodeCollector as unknown as NodeCollector],
-    pollNow: (ids) => nudged.push(...ids.filter((id) => id === 'node02#why')),
+    pollNow: async (ids) => void polled.push(...ids.filter((id) => id === 'node02#why')),
   });
   const run = (name: string) =>
     all.find(({ id }) => id === `node02#${name}`)?.run(new AbortController().signal);
-  askAt('node02', 'fault');
+  fire('node02', 'fault');
   await run('units');
-  expect(nudged).toHaveLength(0);
+  expect(polled).toHaveLength(0);
   world = looked(world, 'node02', []);
-  askAboutFaults();
-  expect(nudged).toHaveLength(1);
+  fireOnFaults();
+  expect(polled).toHaveLength(1);
   for (let polls = 0; polls < 6; polls += 1) for (const name of ['why', 'units']) await run(name);
-  expect(nudged).toHaveLength(4);
+  expect(polled).toHaveLength(4);
 });
 
 const darkOn =
@@ -229,34 +219,39 @@ it.each([
   async ({ unreachable, heard, asked }) => {
     const cluster = judged(rounds(rounds(worldOf(3), 2), 2, darkOn(...unreachable)));
     const told: string[] = [];
-    const nudged = new Set<string>();
+    const polled = new Set<string>();
     const tasks = tasksOf([], [], {
       cluster: () => cluster,
-      prober: { probe: async () => fail(START, 'refused'), close: async () => {} },
-      pollNow: (ids) => {
-        for (const id of ids) nudged.add(id.replace(/^(?:.*@)?(node\d+)#.*$/u, '$1'));
+      probe: async () => fail(START, 'refused'),
+      pollNow: async (ids) => {
+        for (const id of ids) polled.add(id.replace(/^(?:.*@)?(node\d+)#.*$/u, '$1'));
       },
       onResponse: (node) => told.push(node),
     });
     await tasks.find(({ id }) => id === `iam@${heard}#health`)?.run(new AbortController().signal);
     expect(told).toEqual(asked);
-    expect([...nudged]).toEqual(asked);
+    expect([...polled]).toEqual(asked);
   },
 );
 
-it.each([
-  [3, [true], [false]],
-  [200, [true, true], [true, true]],
-  [200, [false, true], [false, false]],
-])(
-  'of %i nodes, lets first results wait for the tick only if they are many and good: %j',
-  async (count, looks, waits) => {
-    const routine: unknown[] = [];
-    const names = Array.from({ length: count }, (_, index) => `node${index}`);
-    const [task] = tasksOf([`nodes: [${names}]`], looks, {
-      observe: (_, isRoutine) => routine.push(isRoutine),
-    });
-    for (const _ of looks) await task?.run(new AbortController().signal);
-    expect(routine).toEqual(waits);
-  },
-);
+it('serves the callers of a collector with one run, for the plans that need it', async () => {
+  const requests: CollectRequest[] = [];
+  const ask = async (_: AbortSignal, request: CollectRequest) => {
+    requests.push(request);
+    return { kind: 'view', data: { sudoActs: [] } };
+  };
+  const collectors = [{ name: 'why', dueAt: ['plan'], isNeededBy: ({ verb }: Plan) => verb !== 'stop', ask }];
+  const { all, collect } = pollingOf([], [], {
+    nodes: [{ node: { name: 'node02' }, collectors } as unknown as NodeCollector],
+    pollNow: (ids) => poller.pollNow(ids),
+  });
+  const tasks = all.filter(({ id }) => id === 'node02#why');
+  const poller = createPoller({ tasks, clock: systemClock, random: Math.random });
+  onTestFinished(poller.stop);
+  poller.start();
+  const answers = ['start', 'stop', 'restart'].map((verb) =>
+    collect('node02', 'plan', { plans: [{ verb } as Plan] }),
+  );
+  expect(await Promise.all(answers)).toEqual([{ sudoActs: [] }, {}, { sudoActs: [] }]);
+  expect(requests).toEqual([{ plans: [{ verb: 'start' }, { verb: 'restart' }] }]);
+});

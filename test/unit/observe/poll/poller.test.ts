@@ -7,7 +7,6 @@ import {
   type PollTask,
   STOP_GRACE_MS,
 } from '../../../../src/observe/poll/poller.ts';
-import { FIRST_CONTACT_SPACING_MS } from '../../../../src/observe/poll/schedule.ts';
 
 const pollers: Poller[] = [];
 const poll = (tasks: readonly PollTask[], options: Partial<PollerOptions> = {}): Poller => {
@@ -72,35 +71,21 @@ describe('the poller', () => {
     expect(well.seen.runs).toBe(2);
   });
 
-  it('begins the next first runs as soon as earlier ones succeed, but only so many at once', async () => {
-    const quick = Array.from({ length: 500 }, (_, index) => counted(`quick ${index}`));
-    const hanging = Array.from({ length: 500 }, (_, index) => counted(`hanging ${index}`, forever));
-    poll([...quick, ...hanging].map(({ task }) => task)).start();
-    const begun = (all: typeof quick): number => all.filter(({ seen }) => seen.runs === 1).length;
-    await vi.advanceTimersByTimeAsync(1);
-    expect([begun(quick), begun(hanging)]).toEqual([500, 32]);
-    await vi.advanceTimersByTimeAsync(1000 * FIRST_CONTACT_SPACING_MS);
-    expect(begun(hanging)).toBe(500);
-  });
-
-  it('lets first runs go before the repeats of healthy tasks, unless these are nudged, and says how late they are', async () => {
-    const [healthy, nudged, failing] = [
-      counted('healthy'),
-      counted('nudged'),
-      counted('failing', () => false),
-    ];
-    const slowly = (): Promise<boolean> => new Promise((resolve) => setTimeout(resolve, 100, true));
-    const others = Array.from({ length: 4000 }, (_, index) => counted(`other ${index}`, slowly));
-    const poller = poll([healthy, nudged, failing, ...others].map(({ task }) => task));
+  it('answers a request after a run that began after it, or at the stop', async () => {
+    const slow = counted('slow', () => new Promise((resolve) => setTimeout(resolve, 100, true)));
+    const poller = poll([slow.task, counted('hanging', forever).task]);
+    const answered: string[] = [];
+    const request = (id: string) => void poller.pollNow([id]).then(() => answered.push(id));
     poller.start();
-    await vi.advanceTimersByTimeAsync(2500);
-    poller.pollNow(['nudged']);
+    await vi.advanceTimersByTimeAsync(50);
+    for (const id of ['slow', 'slow', 'hanging']) request(id);
     await vi.advanceTimersByTimeAsync(100);
-    expect([healthy, nudged, failing].map(({ seen }) => seen.runs)).toEqual([1, 2, 3]);
-    expect(poller.behindMs()).toBe(600);
-    await vi.advanceTimersByTimeAsync(7500);
-    expect(others.at(-1)?.seen.runs).toBe(0);
-    expect(healthy.seen.runs).toBe(2);
+    expect(answered).toEqual([]);
+    await vi.advanceTimersByTimeAsync(100);
+    expect([answered, slow.seen.runs]).toEqual([['slow', 'slow'], 2]);
+    void poller.stop();
+    await vi.advanceTimersByTimeAsync(0);
+    expect(answered).toContain('hanging');
   });
 
   it('runs a task at once and then at every interval', async () => {
@@ -135,13 +120,13 @@ describe('the poller', () => {
     expect(lively.seen.runs).toBe(11);
   });
 
-  it('never overlaps the runs of one task, even if it is nudged', async () => {
+  it('never overlaps the runs of one task, even if it is requested', async () => {
     const slow = counted('slow', () => new Promise((resolve) => setTimeout(() => resolve(true), 3500)));
     const poller = poll([slow.task]);
     poller.start();
     for (let i = 0; i < 40; i += 1) {
       await vi.advanceTimersByTimeAsync(250);
-      poller.pollNow(['slow']);
+      void poller.pollNow(['slow']);
     }
     expect(slow.seen.runs).toBe(3);
     expect(slow.seen.most).toBe(1);
@@ -181,13 +166,13 @@ describe('the poller', () => {
     expect(seen.runs).toBe(recovered + 5);
   });
 
-  it('runs nudged tasks at once and leaves the others alone', async () => {
+  it('runs requested tasks at once and leaves the others alone', async () => {
     const one = counted('one');
     const two = counted('two');
     const poller = poll([one.task, two.task]);
     poller.start();
     await vi.advanceTimersByTimeAsync(100);
-    poller.pollNow(['two', 'nobody']);
+    void poller.pollNow(['two', 'nobody']);
     await vi.advanceTimersByTimeAsync(0);
     expect([one.seen.runs, two.seen.runs]).toEqual([1, 2]);
   });
@@ -198,18 +183,18 @@ describe('the poller', () => {
     poller.start();
     await vi.advanceTimersByTimeAsync(60_000);
     expect(seen.runs).toBe(0);
-    poller.pollNow(['a']);
+    void poller.pollNow(['a']);
     await vi.advanceTimersByTimeAsync(60_000);
     expect(seen.runs).toBe(1);
   });
 
-  it('runs a task again if it was nudged during a run', async () => {
+  it('runs a task again if it was requested during a run', async () => {
     let end: ((ok: boolean) => void) | undefined;
     const { task, seen } = counted('a', () => new Promise((resolve) => (end = resolve)));
     const poller = poll([task]);
     poller.start();
     await vi.advanceTimersByTimeAsync(10);
-    poller.pollNow(['a']);
+    void poller.pollNow(['a']);
     await vi.advanceTimersByTimeAsync(10);
     expect(seen.runs).toBe(1);
     end?.(true);
@@ -239,7 +224,7 @@ describe('the poller', () => {
     await poller.stop();
     expect(aborted).toBe(true);
     poller.start();
-    poller.pollNow(['a']);
+    void poller.pollNow(['a']);
     await vi.advanceTimersByTimeAsync(10_000);
     expect(runs).toBe(1);
     expect(vi.getTimerCount()).toBe(0);
@@ -259,19 +244,4 @@ describe('the poller', () => {
     expect(STOP_GRACE_MS).toBeLessThan(1000);
     expect(vi.getTimerCount()).toBe(0);
   });
-});
-
-it('brings tasks into step, and no pause is longer than the jitter allows', async () => {
-  const starts = Array.from({ length: 100 }, (): number[] => []);
-  const tasks = starts.map((own, at) => counted(`${at}`, () => own.push(performance.now()) > 0).task);
-  const poller = poll(tasks, { inStep: true, clock: { ...systemClock, monotonic: () => performance.now() } });
-  poller.start();
-  for (const { id } of tasks) {
-    poller.pollNow([id]);
-    await vi.advanceTimersByTimeAsync(10);
-  }
-  await vi.advanceTimersByTimeAsync(10_000);
-  expect(new Set(starts.map((own) => own.at(-1))).size).toBe(1);
-  const pauses = starts.flatMap((own) => own.slice(1).map((atMs, at) => atMs - (own[at] ?? 0)));
-  expect(Math.max(...pauses)).toBeLessThanOrEqual(1100);
 });

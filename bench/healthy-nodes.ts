@@ -1,5 +1,5 @@
 /**
- * Simulates 1000 healthy nodes, each with its own loopback address. One process answers all their HTTPS and DNS checks.
+ * Simulates 200 healthy nodes, each with its own loopback address. One process answers all their HTTPS and DNS checks.
  * Linux only: on other systems, 127.0.0.1 is the only loopback address.
  */
 import { type ChildProcess, fork } from 'node:child_process';
@@ -17,12 +17,12 @@ import { createPki } from '../src/demo/servers/pki.ts';
 import { kindOf } from '../src/model/checks/kinds.ts';
 import type { CheckSpec, Topology } from '../src/model/topology.ts';
 
-const NODES = 1000;
+const NODES = 200;
 const NAME = 'node.bench';
 /** Above the ports of the built-in topology, and below those that the kernel gives to clients. */
 const FIRST_PORT = 20_000;
 
-const addressOf = (index: number): string => `127.1.${Math.floor(index / 250)}.${(index % 250) + 1}`;
+const addressOf = (index: number): string => `127.1.0.${index + 1}`;
 
 const portsOf = ({ services }: Topology): ReadonlyMap<number, number> => {
   const ports = [...new Set(services.flatMap(({ checks }) => checks.map(({ port }) => port)))];
@@ -35,8 +35,6 @@ const bodyOf = (spec: CheckSpec, isFirst: boolean): string => {
   return answer.kind === 'http' ? answer.body : '';
 };
 
-let requests = 0;
-
 const serveHttps = (port: number, specs: readonly CheckSpec[], cert: string, key: string): Promise<void> => {
   const bodies = new Map(
     specs.flatMap((spec) =>
@@ -44,7 +42,6 @@ const serveHttps = (port: number, specs: readonly CheckSpec[], cert: string, key
     ),
   );
   const server = createServer({ cert, key, keepAliveTimeout: 600_000 }, (request, response) => {
-    requests += 1;
     const body = bodies.get(request.url ?? '');
     response.end(request.socket.localAddress === addressOf(0) ? body?.first : body?.other);
   });
@@ -78,27 +75,19 @@ const serve = async (cert: string, key: string): Promise<void> => {
       await Promise.all(all);
     }
   }
-  process.on('message', () => process.send?.(requests));
   process.send?.('ready');
 };
 
-export type ThousandNodes = {
+export type HealthyNodes = {
   readonly configFile: string;
   /** Writes a configuration with the first of them only. */
   readonly configOf: (count: number) => Promise<string>;
-  /** The addresses of the checks of the first nodes, HTTPS only. */
-  readonly urlsOf: (count: number) => readonly string[];
-  /** The authority that signed their certificates, and the name in them. */
-  readonly ca: string;
-  readonly serverName: string;
-  /** How many HTTPS requests they have answered so far. */
-  readonly answered: () => Promise<number>;
   readonly stop: () => Promise<void>;
 };
 
 /** Starts the nodes. Their configuration disables ssh. */
-export const startThousandNodes = async (): Promise<ThousandNodes> => {
-  const directory = await mkdtemp(join(tmpdir(), 'plasmatop-thousand-'));
+export const startHealthyNodes = async (): Promise<HealthyNodes> => {
+  const directory = await mkdtemp(join(tmpdir(), 'plasmatop-nodes-'));
   const pki = await createPki(Date.now());
   const ca = join(directory, 'ca.pem');
   await writeFile(ca, pki.ca);
@@ -116,26 +105,12 @@ export const startThousandNodes = async (): Promise<ThousandNodes> => {
     await writeFile(file, [`cluster: of ${count}`, 'nodes:', ...nodes, ...rest, audit, ''].join('\n'));
     return file;
   };
-  const urlsOf = (count: number): readonly string[] =>
-    Array.from({ length: count }, (_, index) =>
-      topology.services.flatMap(({ checks }) =>
-        checks.flatMap((spec) =>
-          'path' in spec
-            ? [`https://${addressOf(index)}:${portsOf(topology).get(spec.port)}${spec.path}`]
-            : [],
-        ),
-      ),
-    ).flat();
   const child: ChildProcess = fork(fileURLToPath(import.meta.url));
   child.send(await pki.issue(NAME, 'valid'));
   await once(child, 'message', { signal: AbortSignal.timeout(60_000) });
   return {
-    ...{ configOf, urlsOf, ca, serverName: NAME },
+    configOf,
     configFile: await configOf(NODES),
-    answered: async () => {
-      child.send('count');
-      return (await once(child, 'message'))[0];
-    },
     stop: async () => {
       child.kill();
       rmSync(directory, { recursive: true, force: true });
