@@ -214,7 +214,7 @@ const USUAL: Route = {};
 const FROM_NODE: readonly Route[] = [{ host: LOOPBACK }, { host: '{address}' }];
 export const WAYS: readonly Route[] = [USUAL, ...FROM_NODE];
 
-export type CollectorContext = Pick<ClusterNode, 'via'> & { readonly node: NodeName; readonly host: string };
+export type AskedNode = Pick<ClusterNode, 'via'> & { readonly node: NodeName; readonly host: string };
 
 /** A file names no port for a command. */
 export const asWritten = (check: WrittenCheck): object => {
@@ -224,7 +224,7 @@ export const asWritten = (check: WrittenCheck): object => {
 
 export const targetOf = (
   service: ServiceName,
-  { node, host, via }: CollectorContext,
+  { node, host, via }: AskedNode,
   check: WrittenCheck,
 ): CheckTarget => {
   const spec = checkSchema.parse(asWritten(check));
@@ -312,7 +312,7 @@ const loginChecks = async (
  */
 export const chooseChecks = async (
   service: DraftService,
-  asked: CollectorContext,
+  asked: AskedNode,
   prober: Prober,
   signal: AbortSignal,
 ): Promise<readonly ChosenCheck[]> => {
@@ -424,7 +424,7 @@ const OTHERS_ASKED = 2;
 /** The checks from the answers of this member; undefined if it takes connections, but its first answer never comes. */
 const unlessHanging = async (
   service: DraftService,
-  member: CollectorContext,
+  member: AskedNode,
   prober: Prober,
   signal: AbortSignal,
 ): Promise<readonly ChosenCheck[] | undefined> => {
@@ -450,8 +450,8 @@ const unlessHanging = async (
  */
 export const chooseAmong = async (
   service: DraftService,
-  model: CollectorContext,
-  members: readonly CollectorContext[],
+  model: AskedNode,
+  members: readonly AskedNode[],
   prober: Prober,
   signal: AbortSignal,
 ): Promise<readonly ChosenCheck[]> => {
@@ -461,7 +461,7 @@ export const chooseAmong = async (
     .filter(({ node }) => isDeepStrictEqual(lastingPorts(ports, node), lastingPorts(ports, model.node)))
     .slice(0, OTHERS_ASKED);
   // Silence is usual behind a load balancer.
-  const choose = (member: CollectorContext) =>
+  const choose = (member: AskedNode) =>
     (known?.balances ? chooseChecks : unlessHanging)(service, member, prober, signal);
   /** How many of the checks are guessed, or go over ssh to a port that listens for everybody. */
   const doubts = (chosen: readonly ChosenCheck[] | undefined): number =>

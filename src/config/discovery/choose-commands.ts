@@ -1,7 +1,7 @@
 /** Finds out which commands of known software a node can run. */
 import { NO_PORT } from '../../model/checks/kinds.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
-import { type ChosenCheck, type CollectorContext, targetOf } from './choose-checks.ts';
+import { type AskedNode, type ChosenCheck, targetOf } from './choose-checks.ts';
 import type { DraftService } from './draft.ts';
 
 /** The account lacks a right, which says nothing about the service. */
@@ -14,7 +14,7 @@ const FORBIDDEN = /permission denied|not authori[sz]ed/iu;
  */
 export const chooseCommands = (
   { name, known }: Pick<DraftService, 'name' | 'known'>,
-  asked: CollectorContext,
+  asked: AskedNode,
   others: readonly ChosenCheck[],
   prober: Prober,
   signal: AbortSignal,

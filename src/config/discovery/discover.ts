@@ -9,7 +9,7 @@ import type { UnitName } from '../../model/topology.ts';
 import { isLoaded } from '../../model/unit.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import type { Link } from '../../observe/ssh/types.ts';
-import type { ChosenCheck, CollectorContext } from './choose-checks.ts';
+import type { AskedNode, ChosenCheck } from './choose-checks.ts';
 import { chooseAmong } from './choose-checks.ts';
 import { chooseCommands } from './choose-commands.ts';
 import { markClosed, withOddOneOut } from './closed-ports.ts';
@@ -186,7 +186,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       sockets: { ...sockets, connections: joined(sockets.connections, more.filter(isNew)) },
     });
   };
-  const membersOf = (service: DraftService): readonly CollectorContext[] =>
+  const membersOf = (service: DraftService): readonly AskedNode[] =>
     present()
       .filter(({ node }) => service.ports.has(node))
       .map(({ node, address }) => ({

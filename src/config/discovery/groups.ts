@@ -8,7 +8,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Prober } from '../../observe/checks/prober.ts';
 import type { WrittenCheck } from '../topology/schema.ts';
-import { type ChosenCheck, type CollectorContext, targetOf, WAYS } from './choose-checks.ts';
+import { type AskedNode, type ChosenCheck, targetOf, WAYS } from './choose-checks.ts';
 import type { Draft, DraftService } from './draft.ts';
 import type { Group, Groups } from './group-units.ts';
 
@@ -27,7 +27,7 @@ const LABEL_CHARS = 40;
 export const askGroup = async (
   { name: service, known }: Pick<DraftService, 'name' | 'known'>,
   chosen: readonly ChosenCheck[],
-  member: CollectorContext,
+  member: AskedNode,
   portOf: (port: number) => number,
   prober: Prober,
   signal: AbortSignal,
