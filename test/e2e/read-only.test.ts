@@ -29,7 +29,8 @@ import { remoteCommand } from '../../src/model/text/shell-quote.ts';
 import { SHARED_SHELL } from '../../src/observe/ssh/shared-shell.ts';
 import { CHANGES_COMMAND } from '../../src/observe/systemd/changes.ts';
 import { conditionsCommand } from '../../src/observe/systemd/conditions.ts';
-import { UNIT_LIST_COMMAND } from '../../src/observe/systemd/unit-list.ts';
+import { partsLine } from '../../src/observe/systemd/parts.ts';
+import { UNIT_LIST_PARTS } from '../../src/observe/systemd/unit-list.ts';
 import { planOf } from '../../src/state/dialog.ts';
 import type { Command } from '../../src/state/events.ts';
 import type { Binding, Scope } from '../../src/state/keys/binding.ts';
@@ -50,13 +51,13 @@ const LOOKS: readonly RegExp[] = [
   /^true$/u,
   /^date \+%s(?:\.%N)?$/u,
   /^ls \/run\/systemd\/units$/u,
-  /^echo(?: plasmatop:[a-z]+)?$/u,
+  /^echo(?: plasmatop:[a-z]+\d*)?$/u,
   /^cat \/proc\/(?:uptime|sys\/kernel\/random\/boot_id)$/u,
   /^grep -s(?: -e [\w/,:.]+ ?)*(?: --)?(?: \/(?:proc|run\/systemd)\/[\w/]+)+$/u,
   /^stat -c %n:%s --(?: \/proc\/\d+\/fd)+$/u,
   /^ps -e --sort=start_time -o pid,unit:256$/u,
   /^ps -e -o rss,unit:256$/u,
-  /^ss (?:-H )?-n -l -t -u -e$/u,
+  /^ss -n -l -t -u -e$/u,
   /^find \/etc\/systemd\/system -maxdepth 1 -type l$/u,
   /^timeout -s KILL 1 getent ahosts [\w.-]+$/u,
   /^ip -o addr show scope global$/u,
@@ -121,7 +122,7 @@ const isDiscovery = (line: string): boolean =>
 const isLook = (line: string): boolean =>
   line === NOTES_READ ||
   line === CHANGES_COMMAND ||
-  line === UNIT_LIST_COMMAND ||
+  line === partsLine(UNIT_LIST_PARTS) ||
   isDiscovery(line) ||
   isConditionsRead(line) ||
   // The demo reports each line that this shell reads.

@@ -22,7 +22,8 @@ import type { Link } from '../../observe/ssh/types.ts';
 import { waitAtMost } from '../../observe/ssh/wait.ts';
 import { BusClient } from '../../observe/systemd/bus-client.ts';
 import { troubleOf } from '../../observe/systemd/feed.ts';
-import { journalWays, MISSING, refusalAtEnd } from '../../observe/systemd/journal.ts';
+import { journalctl } from '../../observe/systemd/journal.ts';
+import { runJournalctl } from '../../observe/systemd/journal-query.ts';
 import { bad, type Finding, ok, skipped } from './finding.ts';
 import { unitFindings } from './units.ts';
 
@@ -105,29 +106,12 @@ const driftFindings = ({ config, node }: NodeSnapshot, { relations }: ClusterFac
 
 const journalFinding = async ({ link, config, clock, signal, node }: NodeSnapshot): Promise<Finding> => {
   const startedMs = clock.monotonic();
-  const [unit] = watchedUnits(config.topology, node);
-  const ask = { units: unit === undefined ? [] : [unit], follow: false, lines: 1 };
-  let trouble: { readonly detail: string; readonly remedy: string } | undefined;
-  for (const words of journalWays(ask, config.ssh.sudo)) {
-    const ran = await link.run(words, { timeoutMs: ASK_MS, signal });
-    const end = ran.ok
-      ? ({ kind: 'exited', exitCode: ran.exitCode, stderr: ran.stderr } as const)
-      : ({ kind: 'failed', failure: ran.failure } as const);
-    const refusal = refusalAtEnd(end);
-    const isRead = end.kind === 'exited' && end.exitCode === 0 && refusal === undefined;
-    const by = words[0] === 'sudo' ? ', with sudo' : '';
-    if (isRead) return ok('journal', `can be read${by}`, clock.monotonic() - startedMs);
-    trouble = refusal ?? troubleOf(end, 'journalctl', MISSING);
-    if (refusal === undefined) break;
-  }
-  const { detail = '', remedy = '' } = trouble ?? {};
-  return bad(
-    'warning',
-    'journal',
-    sanitiseLine(detail, 200),
-    sanitiseLine(remedy, 200),
-    clock.monotonic() - startedMs,
-  );
+  const words = journalctl({ units: watchedUnits(config.topology, node).slice(0, 1), lines: 1 });
+  const ran = await runJournalctl(link, words, { sudo: config.ssh.sudo, timeoutMs: ASK_MS, signal });
+  const ms = clock.monotonic() - startedMs;
+  if (ran.ok) return ok('journal', `can be read${ran.usedSudo ? ', with sudo' : ''}`, ms);
+  const { detail, remedy } = ran.trouble;
+  return bad('warning', 'journal', sanitiseLine(detail, 200), sanitiseLine(remedy, 200), ms);
 };
 
 const BRIDGE = 'systemd-stdio-bridge';

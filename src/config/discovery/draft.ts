@@ -3,11 +3,12 @@
 import type { NodeName } from '../../model/inventory.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import { isInactive, isRunning } from '../../model/unit.ts';
+import type { HostPort } from '../../observe/systemd/sockets.ts';
 import type { KnownSoftware } from '../topology/known.ts';
 import { knownSoftware } from '../topology/known.ts';
 import { type Groups, type GroupUnits, groupUnits, hasGroups, renamed, withoutGroup } from './group-units.ts';
 import { isCandidate, isDaemon, isNotable, isOwn, isSystemDaemon, isWritten } from './intent.ts';
-import type { FoundSockets, FoundUnit, HostPort, Listener } from './node-answers.ts';
+import type { FoundSockets, FoundUnit, Listener } from './node-answers.ts';
 
 export type NodeFindings = {
   readonly node: NodeName;

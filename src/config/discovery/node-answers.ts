@@ -6,9 +6,11 @@ import { isIP } from 'node:net';
 import { managerByDropIns } from '../../model/managers.ts';
 import type { ManagerName } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { killedAfter, remoteCommand, remoteSequence } from '../../model/text/shell-quote.ts';
+import { killedAfter, remoteCommand } from '../../model/text/shell-quote.ts';
 import { userUnit } from '../../model/topology/service-units.ts';
-import { linesOf, type Properties, parseProperties } from '../../observe/systemd/show.ts';
+import { marker, parseParts, partsLine } from '../../observe/systemd/parts.ts';
+import { blocksIn, type Properties, parseProperties } from '../../observe/systemd/show.ts';
+import { type HostPort, parseSocketTable, type SocketRow } from '../../observe/systemd/sockets.ts';
 import { isUnitName } from '../topology/names.ts';
 
 export type FoundUnit = {
@@ -54,20 +56,10 @@ export type FoundUnit = {
   readonly startMs?: number;
 };
 
-export type HostPort = { readonly host: string; readonly port: number };
 export type Listener = HostPort & { readonly unit: string; readonly protocol: 'tcp' | 'udp' };
 /** An open connection of a unit. It may be either end of it. */
 export type Connection = Ends & { readonly unit: string };
 export type Ends = { readonly local: HostPort; readonly peer: HostPort };
-
-const OWNERS = 'plasmatop:owners';
-const UNITS = 'plasmatop:units';
-const ADDRESSES = 'plasmatop:addresses';
-const OPEN = 'plasmatop:open';
-const LISTENERS = 'plasmatop:listeners';
-const CONNECTIONS = 'plasmatop:connections';
-const CLOSED = 'plasmatop:closed';
-const END = 'plasmatop:end';
 
 const PROPERTIES = [
   ...['Id', 'Description', 'Type', 'LoadState', 'ActiveState', 'UnitFileState', 'FragmentPath', 'Transient'],
@@ -81,19 +73,19 @@ const PROPERTIES = [
  * Lists who owns the folders in which services keep data, and the services that systemd has loaded: those that run,
  * failed or should start at boot. Without `--all`, a pattern matches no inactive unit.
  */
-export const unitsQuestion = remoteSequence([
-  ['echo', OWNERS],
-  [
-    // It follows links, and would hang where one leads to a silent file server.
-    ...killedAfter(2, 'find', '-L', '/var/lib', '-mindepth', '1', '-maxdepth', '1'),
-    ...['-type', 'd', '-printf', '%u %p\\n'],
+const UNITS_PARTS = {
+  owners: [
+    [
+      // It follows links, and would hang where one leads to a silent file server.
+      ...killedAfter(2, 'find', '-L', '/var/lib', '-mindepth', '1', '-maxdepth', '1'),
+      ...['-type', 'd', '-printf', '%u %p\\n'],
+    ],
+    // Some programs change to their account by themselves.
+    ['ps', '-e', '-o', 'user:32,unit:256'],
   ],
-  // Some programs change to their account by themselves.
-  ['ps', '-e', '-o', 'user:32,unit:256'],
-  ['echo', UNITS],
-  ['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service'],
-  ['echo', END],
-]);
+  units: [['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service']],
+};
+export const unitsQuestion = partsLine(UNITS_PARTS);
 
 /**
  * The same for the systemd of the account that logs in. On one line, because csh allows no line feed in quotes; a login
@@ -103,20 +95,29 @@ export const userUnitsQuestion = remoteCommand([
   ...['sh', '-c'],
   [
     'if [ -z "$XDG_RUNTIME_DIR" ]; then export XDG_RUNTIME_DIR="/run/user/$(id -u)"; fi',
-    `echo ${UNITS}; systemctl --user show --all -p ${PROPERTIES.join(',')} -- "*.service"; echo ${END}`,
+    `echo ${marker('units')}; systemctl --user show --all -p ${PROPERTIES.join(',')} -- "*.service"; echo ${marker('end')}`,
   ].join('; '),
 ]);
 
-const listing = (...which: readonly string[]) => [
-  ['echo', UNITS],
-  ['systemctl', 'list-units', ...which, '--plain', '--full', '--no-legend', '--no-pager'],
-  ['echo', OPEN],
-  ['ss', '-H', '-n', '-l', '-t'],
-  ['echo', END],
-];
+const OPEN_PORTS = ['ss', '-H', '-n', '-l', '-t'];
 
-/** A short question, asked often: the long ones follow only when something new runs or listens. */
-export const runningQuestion = remoteSequence(listing('--type=service', '--state=active,failed'));
+const RUNNING_PARTS = {
+  units: [
+    [
+      'systemctl',
+      'list-units',
+      '--type=service',
+      '--state=active,failed',
+      '--plain',
+      '--full',
+      '--no-legend',
+      '--no-pager',
+    ],
+  ],
+  open: [OPEN_PORTS],
+};
+/** A short command, sent often: the long ones follow only when something new runs or listens. */
+export const runningQuestion = partsLine(RUNNING_PARTS);
 
 const SOCKETS = ['ss', '-H', '-n', '--cgroup'];
 
@@ -124,20 +125,15 @@ const SOCKETS = ['ss', '-H', '-n', '--cgroup'];
  * Lists the node's addresses, who listens on which port, who is connected to whom at this moment, and the connections of
  * the last minute. Of those, nobody knows the owner any more.
  */
-export const socketsQuestion = remoteSequence([
-  ['echo', ADDRESSES],
-  ['ip', '-o', 'addr', 'show'],
+const SOCKETS_PARTS = {
+  addresses: [['ip', '-o', 'addr', 'show']],
   // Works also where ss has no --cgroup.
-  ['echo', OPEN],
-  ['ss', '-H', '-n', '-l', '-t'],
-  ['echo', LISTENERS],
-  [...SOCKETS, '-l', '-t', '-u'],
-  ['echo', CONNECTIONS],
-  [...SOCKETS, '-t', 'state', 'established'],
-  ['echo', CLOSED],
-  ['ss', '-H', '-n', '-t', 'state', 'time-wait'],
-  ['echo', END],
-]);
+  open: [OPEN_PORTS],
+  listeners: [[...SOCKETS, '-l', '-t', '-u']],
+  connections: [[...SOCKETS, '-t', 'state', 'established']],
+  closed: [['ss', '-H', '-n', '-t', 'state', 'time-wait']],
+};
+export const socketsQuestion = partsLine(SOCKETS_PARTS);
 
 const MOMENTS = 10;
 /** Linux refuses a command line of 128 KiB. */
@@ -162,14 +158,7 @@ export const connectionsQuestion = (addresses: readonly string[]): string => {
   const list = [...SOCKETS, '-t', 'state', 'established', filter];
   const length = Math.max(1, Math.min(MOMENTS, Math.floor(LINE_CHARS / filter.length)));
   const moments = Array.from({ length }, () => [list, ['sleep', '0.1']]).flat();
-  return remoteSequence([['echo', CONNECTIONS], ...moments, ['echo', END]]);
-};
-
-/** The lines between two marks; undefined when the answer was cut off. Login scripts may print something before. */
-const partOf = (lines: readonly string[], from: string, to: string): readonly string[] | undefined => {
-  const first = lines.indexOf(from);
-  const last = lines.indexOf(to, first);
-  return first === -1 || last === -1 ? undefined : lines.slice(first + 1, last);
+  return partsLine({ connections: moments });
 };
 
 const WORD_CHARS = 200;
@@ -278,17 +267,14 @@ export const untoldUnit = (unit: string, description: string): FoundUnit | undef
 
 /** The units of one node; undefined when the answer was cut off. */
 export const parseUnits = (text: string): readonly FoundUnit[] | undefined => {
-  const all = linesOf(text);
-  const lines = partOf(all, UNITS, END);
-  if (lines === undefined) return undefined;
-  const owned = partOf(all, OWNERS, UNITS) ?? [];
+  // The systemd of an account is asked without the owners.
+  const { status, parts } = parseParts(text, { units: UNITS_PARTS.units });
+  if (status !== 'complete') return undefined;
+  const owned = parseParts(text, UNITS_PARTS).parts.owners;
   const [owners, accounts] = [ownersIn(owned), accountsIn(owned)];
-  const blocks: string[][] = [[]];
-  for (const line of lines) {
-    if (line === '') blocks.push([]);
-    else blocks.at(-1)?.push(line);
-  }
-  const units = blocks.flatMap((block) => unitOf(parseProperties(block), owners, accounts) ?? []);
+  const units = blocksIn(parts.units).flatMap(
+    (block) => unitOf(parseProperties(block), owners, accounts) ?? [],
+  );
   // Every systemd has units: without any, it did not answer.
   if (units.length === 0) return undefined;
   const journal = units.find(({ unit }) => unit === 'systemd-journald.service');
@@ -310,37 +296,24 @@ export const parseUserUnits = (text: string): readonly FoundUnit[] =>
       after: found.after.map(userUnit),
     }));
 
-/** `[::1]:53`, `127.0.0.53%lo:53` or `*:80`. An IPv4 address that is written as IPv6 is one all the same. */
-const hostPortOf = (text = ''): HostPort | undefined => {
-  const [, host = '', port = ''] =
-    /^\[?([0-9a-fA-F.:*]+)(?:%[\w.-]+)?\]?(?:%[\w.-]+)?:(\d+)$/u.exec(text) ?? [];
-  const isPort = Number(port) >= 1 && Number(port) <= 65_535;
-  return !isPort ? undefined : { host: host.replace(/^::ffff:(?=\d+\.)/iu, ''), port: Number(port) };
-};
-
 /** The service in whose control group a socket was opened: of the node, or of the own systemd of an account. */
-const ownerOf = (line: string): string | undefined => {
-  const group = /cgroup:(\/\S+)/u.exec(line)?.[1];
-  if (group === undefined) return undefined;
+const ownerOf = ({ detail }: SocketRow): string | undefined => {
+  const group = detail('cgroup');
+  if (!group?.startsWith('/')) return undefined;
   const [ofNode = '', ofAccount] = group.split(/\/user@\d+\.service\//u);
   const inside = ofAccount ?? (ofNode.startsWith('/user.slice/') ? '' : ofNode);
   const unit = inside.split('/').findLast((name) => name.endsWith('.service') && isUnitName(name));
   return unit !== undefined && ofAccount !== undefined ? userUnit(unit) : unit;
 };
 
-const endsOf = (line: string): Ends | undefined => {
-  const [, , here, there] = line.trim().split(/\s+/u);
-  const [local, peer] = [hostPortOf(here), hostPortOf(there)];
-  return local === undefined || peer === undefined ? undefined : { local, peer };
-};
-
-const connectionOf = (line: string): Connection[] => {
-  const [ends, unit] = [endsOf(line), ownerOf(line)];
-  return ends === undefined || unit === undefined ? [] : [{ unit, ...ends }];
-};
+const connectionsIn = (lines: readonly string[]): readonly Connection[] =>
+  parseSocketTable(lines).flatMap((row) => {
+    const unit = ownerOf(row);
+    return row.peer === undefined || unit === undefined ? [] : [{ unit, local: row.local, peer: row.peer }];
+  });
 
 const portsIn = (lines: readonly string[]): readonly number[] =>
-  lines.flatMap((line) => hostPortOf(line.trim().split(/\s+/u)[3])?.port ?? []);
+  parseSocketTable(lines).map(({ local }) => local.port);
 
 export const runningUnit = ({ unit, active }: Pick<FoundUnit, 'unit' | 'active'>): string =>
   `${unit} ${active}`;
@@ -348,14 +321,13 @@ export const openPort = (port: number): string => `port ${port}`;
 
 /** The answer to `runningQuestion`, as one word or two for each unit and port; undefined when it was cut off. */
 export const parseRunning = (text: string): ReadonlySet<string> | undefined => {
-  const lines = linesOf(text);
-  const [units, open] = [partOf(lines, UNITS, OPEN), partOf(lines, OPEN, END)];
-  if (!units || !open) return undefined;
-  const running = units.flatMap((line) => {
+  const { status, parts } = parseParts(text, RUNNING_PARTS);
+  if (status !== 'complete') return undefined;
+  const running = parts.units.flatMap((line) => {
     const [unit = '', , active = ''] = line.trim().split(/\s+/u);
     return isUnitName(unit) ? [runningUnit({ unit, active })] : [];
   });
-  return new Set([...running, ...portsIn(open).map(openPort)]);
+  return new Set([...running, ...portsIn(parts.open).map(openPort)]);
 };
 
 const ADDRESS = /^\d+:\s+\S+\s+inet6?\s+([0-9a-fA-F.:]+)/u;
@@ -375,30 +347,24 @@ export type FoundSockets = {
 
 /** The sockets of one node; undefined when the answer was cut off. */
 export const parseSockets = (text: string): FoundSockets | undefined => {
-  const lines = linesOf(text);
-  const addresses = partOf(lines, ADDRESSES, OPEN);
-  const open = partOf(lines, OPEN, LISTENERS);
-  const listening = partOf(lines, LISTENERS, CONNECTIONS);
-  const connected = partOf(lines, CONNECTIONS, CLOSED);
-  const closed = partOf(lines, CLOSED, END);
-  if (!addresses || !open || !listening || !connected || !closed) return undefined;
-  const listeners = listening.flatMap((line): Listener[] => {
-    const [protocol, , , , local] = line.trim().split(/\s+/u);
-    const [at, unit] = [hostPortOf(local), ownerOf(line)];
-    return at === undefined || unit === undefined
-      ? []
-      : [{ ...at, unit, protocol: protocol === 'udp' ? 'udp' : 'tcp' }];
+  const { status, parts } = parseParts(text, SOCKETS_PARTS);
+  if (status !== 'complete') return undefined;
+  const listeners = parseSocketTable(parts.listeners).flatMap((row): Listener[] => {
+    const unit = ownerOf(row);
+    return unit === undefined ? [] : [{ ...row.local, unit, protocol: row.protocol }];
   });
   return {
-    addresses: addresses.flatMap((line) => ADDRESS.exec(line)?.[1] ?? []),
-    open: new Set(portsIn(open)),
+    addresses: parts.addresses.flatMap((line) => ADDRESS.exec(line)?.[1] ?? []),
+    open: new Set(portsIn(parts.open)),
     // Where the kernel mixes both kinds of control groups, each owner is `unreachable`.
-    listeners: listening.some((line) => line.includes('cgroup:/')) ? listeners : undefined,
-    connections: connected.flatMap(connectionOf),
-    closed: closed.flatMap((line) => endsOf(line) ?? []),
+    listeners: parts.listeners.some((line) => line.includes('cgroup:/')) ? listeners : undefined,
+    connections: connectionsIn(parts.connections),
+    closed: parseSocketTable(parts.closed).flatMap(({ local, peer }) => (peer ? [{ local, peer }] : [])),
   };
 };
 
 /** The answer to `connectionsQuestion`; undefined when it was cut off. */
-export const parseConnections = (text: string): readonly Connection[] | undefined =>
-  partOf(linesOf(text), CONNECTIONS, END)?.flatMap(connectionOf);
+export const parseConnections = (text: string): readonly Connection[] | undefined => {
+  const { status, parts } = parseParts(text, { connections: [] });
+  return status === 'complete' ? connectionsIn(parts.connections) : undefined;
+};

@@ -220,9 +220,9 @@ const ls: Command = (shell, args) => {
   return done(names.map((name) => `invocation:${name}\n`).join(''));
 };
 
-/** `ss -H -n -l -t -u -e` alone: the documented ports of the running services. */
+/** `ss -n -l -t -u -e` alone, without its heading: the documented ports of the running services. */
 const ss: Command = ({ world, manager }, args) => {
-  if (args.join(' ') !== '-H -n -l -t -u -e') return failed('sh: 1: ss: not found\n', 127);
+  if (args.join(' ') !== '-n -l -t -u -e') return failed('sh: 1: ss: not found\n', 127);
   const running = world.topology.services.filter(({ unit }) => manager.unit(unit)?.active === 'active');
   const rows = running.flatMap(({ unit, ports }) =>
     ports.map(

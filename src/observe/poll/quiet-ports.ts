@@ -7,34 +7,34 @@ import { DEFAULT_SLOW_MS } from '../../diagnose/health/check-verdict.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
 import type { ProbeResult } from '../../model/observation.ts';
-import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { Prober } from '../checks/prober.ts';
 import { createPeriods } from '../checks/renewal.ts';
 import type { Link } from '../ssh/types.ts';
 import { waitAtMost } from '../ssh/wait.ts';
-import { linesOf } from '../systemd/show.ts';
+import { askParts, type Lines } from '../systemd/parts.ts';
+import { parseSocketTable } from '../systemd/sockets.ts';
 
 const TIMEOUT_MS = 5000;
 
 /** Asks a node on which TCP ports it listens. Needs no rights. `ss -l` would make the kernel go through all connections. */
-export const LISTENERS_COMMAND = remoteSequence([
-  ['echo', 'plasmatop:begin'],
-  ['ss', '-n', '-t', 'state', 'listening'],
-  ['echo', 'plasmatop:end'],
-]);
+export const LISTENERS_PARTS = { begin: [['ss', '-n', '-t', 'state', 'listening']] };
 
 /** The local addresses of each port, as one text. A socket whose queue is full accepts nobody, and is left out. */
 export type Listeners = ReadonlyMap<number, string>;
 
 /** Undefined if `ss` has printed no table. */
-const parseListeners = (stdout: string): Listeners | undefined => {
-  const rows = linesOf(stdout).map((line) => line.slice(0, 200).split(/ +/u));
-  if (!rows.some(([first]) => first === 'Recv-Q')) return undefined;
-  const sockets = rows.flatMap(([waiting, room, local = '']) =>
-    local.includes(':') && Number(waiting) <= Number(room) ? [local] : [],
+const parseListeners = (lines: Lines): Listeners | undefined => {
+  if (!lines.some((line) => line.startsWith('Recv-Q'))) return undefined;
+  const accepting = parseSocketTable(lines).filter(
+    ({ receiveQueue, sendQueue }) => receiveQueue <= sendQueue,
   );
-  const byPort = Map.groupBy(sockets, (local) => Number(local.slice(local.lastIndexOf(':') + 1)));
-  return new Map([...byPort].map(([port, locals]) => [port, [...new Set(locals)].toSorted().join(' ')]));
+  const byPort = Map.groupBy(accepting, ({ local }) => local.port);
+  return new Map(
+    [...byPort].map(([port, rows]) => [
+      port,
+      [...new Set(rows.map(({ local }) => local.host))].toSorted().join(' '),
+    ]),
+  );
 };
 
 /** `unanswered`: ssh has failed this time. `untold`: the node has no `ss`, or may not run it. Never rejects. */
@@ -42,8 +42,12 @@ const askListeners = async (
   link: Link,
   signal: AbortSignal,
 ): Promise<Listeners | 'unanswered' | 'untold'> => {
-  const ran = await link.runLine(LISTENERS_COMMAND, { timeoutMs: TIMEOUT_MS, signal, isShared: true });
-  return ran.ok ? (parseListeners(ran.stdout) ?? 'untold') : 'unanswered';
+  const { parts, ran } = await askParts(link, LISTENERS_PARTS, {
+    timeoutMs: TIMEOUT_MS,
+    signal,
+    isShared: true,
+  });
+  return ran.ok ? (parseListeners(parts.begin) ?? 'untold') : 'unanswered';
 };
 
 /** A node that does not tell its ports is asked again after this time. */

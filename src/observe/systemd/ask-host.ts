@@ -3,11 +3,10 @@ import { isSilent } from '../../diagnose/facts/host-samples.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { pause } from '../../lib/pause.ts';
 import type { HostFacts } from '../../model/host.ts';
-import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { Link } from '../ssh/types.ts';
 import { type Hanging, hangingAfter, planDisks, QUESTION_S, unanswered } from './disk-questions.ts';
-import { hostCommand, lateQuestions, MARK, mountsToAsk, parseHost, within } from './host.ts';
-import { linesOf } from './show.ts';
+import { hostCommand, lateQuestions, mountsToAsk, parseHost, within } from './host.ts';
+import { askParts } from './parts.ts';
 import { hasNoSignalSince, type SignalFeed } from './signal-feed.ts';
 
 const TIMEOUT_MS = 5000;
@@ -17,14 +16,10 @@ const ROUNDS = 3;
 const PROCESSES_KEPT = 500;
 
 /** Lists the questions about disks that are running, and all mounts. Neither touches a mount. */
-export const LOOK_COMMAND = remoteSequence([
-  ['echo', MARK.begin],
-  within('pgrep', '-a', '-x', 'df'),
-  within('pgrep', '-a', '-x', 'stat'),
-  ['echo', MARK.mounts],
-  ['cat', '/proc/self/mountinfo'],
-  ['echo', MARK.end],
-]);
+export const LOOK_PARTS = {
+  begin: [within('pgrep', '-a', '-x', 'df'), within('pgrep', '-a', '-x', 'stat')],
+  mounts: [['cat', '/proc/self/mountinfo']],
+};
 
 /** `processes`: each with its number and its command line. */
 type Look = { readonly processes: readonly string[]; readonly mounts: readonly string[] };
@@ -33,16 +28,14 @@ const NOTHING: Look = { processes: [], mounts: [] };
 
 /** Undefined if the node could not be asked. */
 const look = async (link: Link, signal: AbortSignal): Promise<Look | undefined> => {
-  const ran = await link.runLine(LOOK_COMMAND, { timeoutMs: TIMEOUT_MS, signal, isShared: true });
-  if (!ran.ok) return undefined;
-  const lines = linesOf(ran.stdout);
-  const at = lines.indexOf(MARK.mounts);
-  if (at < 0) return NOTHING;
-  const processes = lines
-    .slice(0, at)
-    .filter((line) => /^\d+ /u.test(line))
-    .slice(0, PROCESSES_KEPT);
-  return { processes, mounts: mountsToAsk(lines.slice(at + 1)) };
+  const { status, parts } = await askParts(link, LOOK_PARTS, {
+    timeoutMs: TIMEOUT_MS,
+    signal,
+    isShared: true,
+  });
+  if (status === 'no-answer') return undefined;
+  const processes = parts.begin.filter((line) => /^\d+ /u.test(line)).slice(0, PROCESSES_KEPT);
+  return { processes, mounts: mountsToAsk(parts.mounts) };
 };
 
 /** Another console may be asking at this very moment: a process hangs only if it was seen a while before, too. */

@@ -1,7 +1,7 @@
 /** Asks a node what it remembers of being changed: its files, its packages and its journal. It needs no rights. */
 
 import { namesOneOf } from '../../diagnose/clues/changes.ts';
-import { parseFields, parseSudoCalls, SUDO_FIELDS } from '../../diagnose/logs/sudo-acts.ts';
+import { parseFields, parseSudoCalls } from '../../diagnose/logs/sudo-acts.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { pause } from '../../lib/pause.ts';
 import type { Change, Changes } from '../../model/change.ts';
@@ -9,9 +9,9 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
-import { clockIn, MARK, within } from './host.ts';
-import { type JournalQuery, queryJournal, SUDO_MATCH } from './journal-query.ts';
-import { linesOf } from './show.ts';
+import { clockIn, within } from './host.ts';
+import { queryJournal, readSudoLog } from './journal-query.ts';
+import { linesOf, marker } from './parts.ts';
 import { withoutSecrets } from './sudo-arguments.ts';
 import { BOOT_MATCHES, parseChanges } from './unit-changes.ts';
 import { isLeftOver, splitRpmName } from './unit-files.ts';
@@ -33,7 +33,7 @@ const PLACES = [
 
 /** The time of the inode counts, because a file that is copied or put back may keep its old time of modification. */
 export const CHANGES_COMMAND = remoteSequence([
-  ['echo', MARK.begin],
+  ['echo', marker('begin')],
   ['date', '+%s.%N'],
   ['date', '+%z'],
   [
@@ -50,24 +50,20 @@ export const CHANGES_COMMAND = remoteSequence([
 /** It reads every package, so it is run only after the database has changed. */
 export const RPM_COMMAND = 'env LC_ALL=C TZ=UTC rpm -qa --last --nodigest --nosignature';
 
-type Query = Omit<JournalQuery, 'sudo'>;
-
-/** Two questions, so that a script which calls sudo all day cannot push out a boot. */
-const CHANGE_QUERIES: readonly Query[] = [
-  {
-    withinMs: WITHIN_MS,
-    lines: 200,
-    fields: ['MESSAGE', '_PID', '_SYSTEMD_UNIT', 'UNIT', 'JOB_TYPE'],
-    matches: [
-      // Three dots from systemd 254 on.
-      ...['_PID=1', 'MESSAGE=Reloading.', 'MESSAGE=Reloading...', '+'],
-      ...['_PID=1', 'JOB_TYPE=reload', 'JOB_RESULT=failed', 'JOB_RESULT=timeout', '+'],
-      ...['_PID=1', 'UNIT=shutdown.target', 'JOB_TYPE=start', '+', ...BOOT_MATCHES],
-    ],
-  },
-  // What PAM says about each call has another priority.
-  { withinMs: WITHIN_MS, lines: 500, fields: SUDO_FIELDS, matches: [SUDO_MATCH, 'PRIORITY=5'] },
-];
+/** The calls of sudo are read apart from these entries, so that a script which calls it all day cannot push out a boot. */
+const MANAGER_QUERY = {
+  withinMs: WITHIN_MS,
+  lines: 200,
+  fields: ['MESSAGE', '_PID', '_SYSTEMD_UNIT', 'UNIT', 'JOB_TYPE'],
+  matches: [
+    // Three dots from systemd 254 on.
+    ...['_PID=1', 'MESSAGE=Reloading.', 'MESSAGE=Reloading...', '+'],
+    ...['_PID=1', 'JOB_TYPE=reload', 'JOB_RESULT=failed', 'JOB_RESULT=timeout', '+'],
+    ...['_PID=1', 'UNIT=shutdown.target', 'JOB_TYPE=start', '+', ...BOOT_MATCHES],
+  ],
+};
+/** What PAM says about each call has another priority. */
+const SUDO_QUERY = { withinMs: WITHIN_MS, lines: 500, matches: ['PRIORITY=5'] };
 
 const NAME_CHARS = 80;
 const TEXT_CHARS = 200;
@@ -166,7 +162,7 @@ export type ChangesAnswer = {
   /** To `CHANGES_COMMAND` and `RPM_COMMAND`. */
   readonly files: string;
   readonly rpm: string;
-  /** To `CHANGE_QUERIES`; undefined if the journal could not be read. */
+  /** To `MANAGER_QUERY` and `SUDO_QUERY`; undefined if the journal could not be read. */
   readonly manager: string | undefined;
   readonly sudo: string | undefined;
 };
@@ -224,9 +220,11 @@ export const createChangesCollector = (link: Link, clock: Clock) => {
     const onUnreadable = (): void => {
       isUnreadable = true;
     };
-    const [manager, sudo] = await Promise.all(
-      CHANGE_QUERIES.map((query) => queryJournal(link, { ...query, sudo: false, signal, onUnreadable })),
-    );
+    const how = { sudo: false, signal, onUnreadable };
+    const [manager, sudo] = await Promise.all([
+      queryJournal(link, { ...MANAGER_QUERY, ...how }),
+      readSudoLog(link, { ...SUDO_QUERY, ...how }),
+    ]);
     if (!isUnreadable && (manager === undefined || sudo === undefined)) return undefined;
     const answer = { files: files.join('\n'), rpm: rpm.stdout, manager, sudo };
     return parseNodeChanges(answer, units, { nowMs: clock.now(), aheadMs });

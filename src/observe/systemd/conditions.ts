@@ -7,12 +7,13 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
+import { marker, splitAtMarkers } from './parts.ts';
 
 /** The answer must not delay a restart for long. Without one, nothing is known about the conditions. */
 const TIMEOUT_MS = 5000;
 const CONDITION_CHARS = 160;
 
-const MARK = { unit: 'plasmatop:unit ', hidden: 'plasmatop:hidden' } as const;
+const HIDDEN = marker('hidden');
 
 /**
  * Fixed text for the node's sh, on one line because csh allows no line feed in quotes. `systemd-analyze` needs no
@@ -20,12 +21,12 @@ const MARK = { unit: 'plasmatop:unit ', hidden: 'plasmatop:hidden' } as const;
  * Such a path is marked as hidden.
  */
 const SCRIPT = [
-  `for unit; do echo "${MARK.unit}$unit"`,
+  `for unit; do echo "${marker('unit')} $unit"`,
   'LC_ALL=C systemd-analyze condition --unit="$unit" 2>&1 | while IFS= read -r line',
   `do case $line in *=/*" failed."|*"=|/"*" failed.") path=/\${line#*=*/}`,
   `path=\${path% failed.}`,
   `while [ -n "$path" ] && ! [ -e "$path" ]; do path=\${path%/*}; done`,
-  `if [ -d "\${path:=/}" ] && ! { [ -r "$path" ] && [ -x "$path" ]; }; then line=${MARK.hidden}; fi;; esac`,
+  `if [ -d "\${path:=/}" ] && ! { [ -r "$path" ] && [ -x "$path" ]; }; then line=${HIDDEN}; fi;; esac`,
   'printf "%s\\n" "$line"; done; done',
 ].join('; ');
 
@@ -47,14 +48,17 @@ export const parseConditions = (
   units: readonly UnitName[],
 ): ReadonlyMap<UnitName, string> => {
   const unmet = new Map<UnitName, string>();
-  for (const part of stdout.split(new RegExp(`^${MARK.unit}`, 'mu')).slice(1)) {
-    const [unit = '', ...lines] = part.split(/\r?\n/u);
+  const [, ...sections] = splitAtMarkers(
+    stdout,
+    units.map((unit) => `unit ${unit}`),
+  );
+  for (const { name, lines } of sections) {
     const condition = lines
       .map((line) => FAILED.exec(line)?.[1])
       .findLast((text) => text !== undefined && !OF_ACCOUNT.test(text));
-    const isUnmet = lines.some((line) => VERDICT.test(line)) && !lines.includes(MARK.hidden);
-    if (!units.includes(unit) || condition === undefined || !isUnmet) continue;
-    unmet.set(unit, sanitiseLine(condition, CONDITION_CHARS));
+    const isUnmet = lines.some((line) => VERDICT.test(line)) && !lines.includes(HIDDEN);
+    if (condition !== undefined && isUnmet)
+      unmet.set(name.slice('unit '.length), sanitiseLine(condition, CONDITION_CHARS));
   }
   return unmet;
 };

@@ -1,4 +1,4 @@
-/** Asks a node the second question about its failing instances. It needs no rights, and knows no program by its name. */
+/** Asks a node for the tasks, open files, sockets and routes of its failing instances. It needs no rights, and knows no program by its name. */
 import { isIP } from 'node:net';
 import { sampleNodesOf } from '../../diagnose/clues/sample-nodes.ts';
 import {
@@ -16,14 +16,16 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import type { Diagnostics, LimitUse, Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { instanceAt, nodeByName } from '../../model/lookup.ts';
-import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
+import { killedAfter } from '../../model/text/shell-quote.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isFailing, isUp } from '../../model/unit.ts';
 import type { Link } from '../ssh/types.ts';
+import { askParts, type Lines, numberedParts } from './parts.ts';
 import { openFilesIn, processCommands, tryEndpoints } from './process-stats.ts';
-import { linesOf, textsAfter } from './show.ts';
+import { blocksIn, parseProperties, showProperties } from './show.ts';
+import { LISTENING_COMMAND, socketsIn } from './sockets.ts';
 
 const TIMEOUT_MS = 8000;
 const INSTANCES_ASKED = 16;
@@ -35,57 +37,30 @@ const AGAIN_MS = 10_000;
 /** For an instance that fails in one run after the other. */
 const MOST_ASKS = 6;
 const UNASKED = { runs: 0, times: 0 };
-const NEXT = 'plasmatop:next';
 
-/** `localhost` goes first: a node that does not resolve it cannot be asked about names. */
-export const diagnosticsCommand = (
+/** The numbered parts resolve `localhost` and then `names`: a node that does not resolve the first cannot be asked. */
+export const diagnosticsParts = (
   units: readonly UnitName[],
   pids: readonly number[],
   names: readonly string[],
-): string =>
-  remoteSequence([
-    ...(units.length === 0 ? [] : [['systemctl', 'show', '-p', 'Id,TasksCurrent,TasksMax', '--', ...units]]),
-    ...processCommands(pids),
-    ['ss', '-n', '-l', '-t', '-u', '-e'],
-    ...(names.length === 0 ? [] : ['localhost', ...names]).flatMap((name) => [
-      ['echo', NEXT],
+) => ({
+  tasks: units.length === 0 ? undefined : [showProperties(['Id', 'TasksCurrent', 'TasksMax'], units)],
+  processes: processCommands(pids),
+  sockets: [LISTENING_COMMAND],
+  ...numberedParts(
+    (names.length === 0 ? [] : ['localhost', ...names]).map((name) =>
       killedAfter(1, 'getent', 'ahosts', name),
-    ]),
-  ]);
-
-/** Reads the output of `ss -n -l -t -u -e`. */
-export const socketsIn = (lines: readonly string[]): readonly Socket[] => {
-  const rows = lines.map((line) => line.slice(0, 600).split(/ +/u));
-  return rows.flatMap(([protocol, , waiting = '', , local = '', ...rest]): Socket[] => {
-    if ((protocol !== 'tcp' && protocol !== 'udp') || !/^\d{1,10}$/u.test(waiting)) return [];
-    const at = local.lastIndexOf(':');
-    const [address = ''] = local
-      .slice(0, at)
-      .replaceAll(/\[|\]|::ffff:/gu, '')
-      .split('%');
-    const isOne = isIP(address) !== 0 && address !== '0.0.0.0' && address !== '::';
-    const field = (name: string) => rest.find((word) => word.startsWith(name))?.slice(name.length);
-    const unit = field('cgroup:')
-      ?.split('/')
-      .findLast((part) => /^[\w@:\\.-]+$/u.test(part) && /\.(?:service|scope|socket)$/u.test(part));
-    return [
-      {
-        port: Number(local.slice(at + 1)),
-        protocol,
-        waiting: Number(waiting),
-        uid: Number(/^\d{1,10}$/u.exec(field('uid:') ?? '')?.[0] ?? 0),
-        ...(isOne && { address }),
-        ...(unit !== undefined && { unit }),
-      },
-    ];
-  });
-};
+    ),
+  ),
+});
 
 /** Undefined without a limit, or if systemd does not count them. */
-const tasksIn = (text: string, unit: UnitName): LimitUse | undefined => {
-  const block = text.split('\n\n').find((one) => linesOf(one).includes(`Id=${unit}`)) ?? '';
-  const [used, limit] = [/^TasksCurrent=(\d{1,9})$/mu, /^TasksMax=(\d{1,9})$/mu].map(
-    (pattern) => pattern.exec(block)?.[1],
+const tasksIn = (lines: Lines, unit: UnitName): LimitUse | undefined => {
+  const shown = blocksIn(lines)
+    .map(parseProperties)
+    .find((properties) => properties.get('Id') === unit);
+  const [used, limit] = ['TasksCurrent', 'TasksMax'].map(
+    (key) => /^\d{1,9}$/u.exec(shown?.get(key) ?? '')?.[0],
   );
   return used === undefined || limit === undefined ? undefined : { used: Number(used), limit: Number(limit) };
 };
@@ -149,7 +124,7 @@ const askDiagnostics = async (
   { cluster, atMs, signal, isSettled }: DiagnosticsRequest,
 ): Promise<Diagnostics | undefined> => {
   const running = failing.flatMap(({ unit }) => (unit && isUp(unit) ? unit : []));
-  const command = diagnosticsCommand(
+  const asked = diagnosticsParts(
     running.flatMap(({ unit }) => (isUserUnit(unit) ? [] : unit)),
     running.flatMap(({ mainPid }) => mainPid || []),
     named.map((node) => hostNameOf(cluster, node)),
@@ -162,18 +137,19 @@ const askDiagnostics = async (
       endpointsOf(one, cluster).flatMap((to) => (isToTry(one, earlierEnd(one, to, cluster)) ? to.path : [])),
     ),
   );
-  const [ran, ends] = await Promise.all([
-    link.runLine(command, { timeoutMs: TIMEOUT_MS, signal }),
+  const [{ status, parts }, ends] = await Promise.all([
+    askParts(link, asked, { timeoutMs: TIMEOUT_MS, signal }),
     paths.size === 0 ? undefined : tryEndpoints(link, [...paths].slice(0, ENDPOINTS_TRIED), signal),
   ]);
-  if (!ran.ok) return undefined;
-  const text = ran.stdout;
-  const lines = linesOf(text);
-  const [canResolve, ...resolved] = textsAfter(NEXT, lines).map((one) => one.trim() !== '');
-  const sockets = lines.some((line) => line.startsWith('Netid ')) ? socketsIn(lines) : undefined;
-  const files = openFilesIn(lines);
+  if (status === 'no-answer') return undefined;
+  const resolved: Readonly<Record<string, Lines>> = parts;
+  const resolves = (index: number): boolean => resolved[`item${index}`]?.some((line) => line !== '') === true;
+  const sockets = parts.sockets.some((line) => line.startsWith('Netid '))
+    ? socketsIn(parts.sockets)
+    : undefined;
+  const files = openFilesIn(parts.processes);
   return {
-    names: canResolve ? named.map((node, at) => ({ node, resolves: resolved[at] === true })) : [],
+    names: resolves(0) ? named.map((node, at) => ({ node, resolves: resolves(at + 1) })) : [],
     instances: failing.map((instance): UnitDiagnostics => {
       const { service, unit } = instance;
       const ports = portsOn(instance, cluster);
@@ -189,7 +165,7 @@ const askDiagnostics = async (
         invocation: isUp(unit) ? unit?.invocation : undefined,
         sockets: atPorts?.slice(0, SOCKETS_KEPT),
         ...(other && atPorts?.length === 0 && { otherPort: other.port }),
-        tasks: unit && tasksIn(text, unit.id ?? unit.unit),
+        tasks: unit && tasksIn(parts.tasks, unit.id ?? unit.unit),
         files: files(unit?.mainPid ?? 0),
         tries: endpointsOf(instance, cluster).flatMap(({ path, ...to }) => {
           const end = ends?.get(path) ?? earlierEnd(instance, to, cluster);
@@ -202,7 +178,7 @@ const askDiagnostics = async (
 
 /**
  * Asks about each new fault, and once more a little later. After that it asks only while an answer is taken for the
- * cause, because nothing else would tell when that is mended. Nodes without a fault are asked only whether they resolve
+ * cause, because nothing else would show when that is fixed. Nodes without a fault are asked only whether they resolve
  * the same names. Resolves with what still holds; with undefined if the node has never been asked.
  */
 export const createDiagnosticsCollector = (link: Link, node: NodeName, clock: Clock) => {

@@ -6,23 +6,13 @@ import type { FileSystem, HostFacts } from '../../model/host.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
 import { type DiskQuestion, QUESTION_S } from './disk-questions.ts';
-import { linesOf } from './show.ts';
+import { type Command, marker, splitAtMarkers } from './parts.ts';
 
 const MOUNTS_ASKED = 32;
 const PATH_CHARS = 200;
 
-export const MARK = {
-  begin: 'plasmatop:begin',
-  time: 'plasmatop:time',
-  disks: 'plasmatop:disks',
-  inodes: 'plasmatop:inodes',
-  devices: 'plasmatop:devices',
-  folders: 'plasmatop:folders',
-  mounts: 'plasmatop:mounts',
-  units: 'plasmatop:failed',
-  files: 'plasmatop:files',
-  end: 'plasmatop:end',
-} as const;
+/** The parts of the answer. Those about disks come once for each command, so they are not asked for with `askParts`. */
+const PARTS = ['begin', 'time', 'disks', 'inodes', 'devices', 'folders', 'mounts', 'failed', 'files', 'end'];
 
 /** What the lines contain that count. Only those about the load have a slash. */
 const NUMBERS = [
@@ -51,28 +41,26 @@ const CHANGED_FILES = [
 const REMOTE_TYPES = ['nfs', 'cifs', 'ceph', 'fuse'] as const;
 const REMOTE = /^(?:nfs4?|cifs|ceph|fuse\..+)$/u;
 
-type Commands = readonly (readonly string[])[];
-
 /** Kills the command if it hangs and can be killed. The rest of the answer does not wait for it in either case. */
 export const within = (...command: readonly string[]): readonly string[] =>
   killedAfter(QUESTION_S, ...command);
 
-const FAILED_UNITS: Commands = [
-  ['echo', MARK.units],
+const FAILED_UNITS: readonly Command[] = [
+  ['echo', marker('failed')],
   ['systemctl', 'list-units', '--failed', '--plain', '--no-legend', '--no-pager', '--full'],
 ];
 
 const NOW = ['date', '+%s.%N'] as const;
 
 /** The time before and after each question shows which of them hang: a filter on the node allows no exit codes. */
-const diskCommands = (questions: readonly DiskQuestion[]): Commands => [
+const diskCommands = (questions: readonly DiskQuestion[]): readonly Command[] => [
   ...questions.flatMap(({ part, words }) => [
-    ['echo', MARK.time],
+    ['echo', marker('time')],
     NOW,
-    ['echo', MARK[part]],
+    ['echo', marker(part)],
     within(...words),
   ]),
-  ['echo', MARK.time],
+  ['echo', marker('time')],
   NOW,
 ];
 
@@ -82,7 +70,7 @@ const diskCommands = (questions: readonly DiskQuestion[]): Commands => [
  */
 export const hostCommand = (questions: readonly DiskQuestion[], asksSystemd = true): string =>
   remoteSequence([
-    ['echo', MARK.begin],
+    ['echo', marker('begin')],
     // First, so that the time of the answer says the most.
     NOW,
     [
@@ -93,7 +81,7 @@ export const hostCommand = (questions: readonly DiskQuestion[], asksSystemd = tr
     ],
     ...(asksSystemd ? [['systemctl', 'show', '-p', 'SoftRebootsCount']] : []),
     ...diskCommands(questions),
-    ['echo', MARK.mounts],
+    ['echo', marker('mounts')],
     // Not the mounts of containers, of which there may be hundreds. What is read-only may be full by design.
     [
       'grep',
@@ -102,9 +90,9 @@ export const hostCommand = (questions: readonly DiskQuestion[], asksSystemd = tr
       '/proc/self/mountinfo',
     ],
     ...(asksSystemd ? FAILED_UNITS : []),
-    ['echo', MARK.files],
+    ['echo', marker('files')],
     CHANGED_FILES,
-    ['echo', MARK.end],
+    ['echo', marker('end')],
   ]);
 
 const numberIn = (lines: readonly string[], pattern: RegExp): number | undefined => {
@@ -314,21 +302,10 @@ export const clockIn = (lines: readonly string[], ours: readonly [asked: number,
   return toMs < Math.min(...ours) ? toMs - Math.min(...ours) : 0;
 };
 
-/** The lines from each mark to the next one. */
-const partsOf = (stdout: string): readonly { readonly mark: string; readonly lines: readonly string[] }[] => {
-  const marks: readonly string[] = Object.values(MARK);
-  const parts = [{ mark: MARK.begin as string, lines: [] as string[] }];
-  for (const line of linesOf(stdout)) {
-    if (marks.includes(line)) parts.push({ mark: line, lines: [] });
-    else parts.at(-1)?.lines.push(line);
-  }
-  return parts;
-};
-
 /** Those of the questions of `hostCommand` that have used up their time without a word. */
 export const lateQuestions = (stdout: string, asked: readonly DiskQuestion[]): readonly DiskQuestion[] => {
-  const parts = partsOf(stdout);
-  const first = parts.findIndex(({ mark }) => mark === MARK.time);
+  const parts = splitAtMarkers(stdout, PARTS);
+  const first = parts.findIndex(({ name }) => name === 'time');
   const secondsAt = (at: number): number => Number.parseInt(parts[at]?.lines[0] ?? '', 10);
   return asked.filter((_, index) => {
     const at = first + 2 * index;
@@ -338,13 +315,13 @@ export const lateQuestions = (stdout: string, asked: readonly DiskQuestion[]): r
 
 /** Parses the answer to `hostCommand`, which came at `answeredMs`. What is missing in it is left out. */
 export const parseHost = (stdout: string, atMs: number, answeredMs: number): HostFacts => {
-  const parts = partsOf(stdout);
-  /** The lines behind this mark, wherever it stands; undefined without it. */
-  const after = (mark: string): readonly string[] | undefined => {
-    const found = parts.filter((part) => part.mark === mark);
+  const parts = splitAtMarkers(stdout, PARTS);
+  /** The lines of all parts of this name; undefined if there is none. */
+  const part = (name: string): readonly string[] | undefined => {
+    const found = parts.filter((one) => (one.name || 'begin') === name);
     return found.length === 0 ? undefined : found.flatMap(({ lines }) => lines);
   };
-  const head = after(MARK.begin) ?? [];
+  const head = part('begin') ?? [];
   const kib = (name: string): number | undefined =>
     numberIn(head, new RegExp(`^/proc/meminfo:${name}: +(\\d+) kB$`, 'u'));
   const waits = (of: string): number | undefined =>
@@ -362,18 +339,18 @@ export const parseHost = (stdout: string, atMs: number, answeredMs: number): Hos
     ...(memory !== undefined && { memory }),
     ...(io !== undefined && { io }),
   };
-  const mounted = mountsIn(after(MARK.mounts) ?? []);
-  const fileSystems = fileSystemsIn(after(MARK.disks) ?? [], after(MARK.inodes) ?? [], mounted);
+  const mounted = mountsIn(part('mounts') ?? []);
+  const fileSystems = fileSystemsIn(part('disks') ?? [], part('inodes') ?? [], mounted);
   const known = new Set(fileSystems.flatMap((fileSystem) => fileSystem.mounts));
   const remote = mounted.flatMap(({ isRemote, target }) => (isRemote && !known.has(target) ? [target] : []));
   const places = { fileSystems, remoteMounts: remote };
   const folders = [
-    ...foldersIn(after(MARK.folders) ?? []),
-    ...foldersOnDevices(after(MARK.devices) ?? [], mounted, places),
+    ...foldersIn(part('folders') ?? []),
+    ...foldersOnDevices(part('devices') ?? [], mounted, places),
   ];
   const linked = linkedIn(folders, places);
-  const failed = after(MARK.units)?.flatMap((line) => UNIT.exec(line)?.[1] ?? []);
-  const changedUnits = changedUnitsIn(after(MARK.files) ?? []);
+  const failed = part('failed')?.flatMap((line) => UNIT.exec(line)?.[1] ?? []);
+  const changedUnits = changedUnitsIn(part('files') ?? []);
   const shutdown = shutdownIn(head);
   return {
     atMs,

@@ -4,11 +4,10 @@ import type { Socket } from '../../model/diagnostics.ts';
 import type { LogLine } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
-import { socketsIn } from './diagnostics.ts';
-import { unitOption } from './journal.ts';
-import { JOURNAL_FIELDS, parseJournalLine } from './journal-line.ts';
+import { parseJournalLine } from './journal-line.ts';
 import { type JournalQuery, queryJournal } from './journal-query.ts';
-import { linesOf } from './show.ts';
+import { linesOf } from './parts.ts';
+import { LISTENING_COMMAND, socketsIn } from './sockets.ts';
 
 const TIMEOUT_MS = 8000;
 const LINES = 500;
@@ -27,21 +26,11 @@ export const inspectUnits = async (
   how: Pick<JournalQuery, 'sudo' | 'signal'>,
 ): Promise<Inspection> => {
   const list = async (): Promise<readonly Socket[] | undefined> => {
-    const ran = await link.run(['ss', '-H', '-n', '-l', '-t', '-u', '-e'], {
-      timeoutMs: TIMEOUT_MS,
-      signal: how.signal,
-    });
+    const ran = await link.run(LISTENING_COMMAND, { timeoutMs: TIMEOUT_MS, signal: how.signal });
     return ran.ok && ran.exitCode === 0 && !ran.truncated ? socketsIn(linesOf(ran.stdout)) : undefined;
   };
   const first = await list();
-  const matches = units.map(unitOption);
-  const log = await queryJournal(link, {
-    ...how,
-    withinMs: WITHIN_MS,
-    lines: LINES,
-    fields: JOURNAL_FIELDS,
-    matches,
-  });
+  const log = await queryJournal(link, { ...how, withinMs: WITHIN_MS, lines: LINES, units });
   const wanted = new Set(units);
   // A resolver has a UDP socket for the moment of each query.
   const lasting = new Set((await list())?.map(({ port }) => port));

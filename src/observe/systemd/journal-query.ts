@@ -1,4 +1,4 @@
-/** Asks a node's journal short questions: what was run with sudo, and when units were started. */
+/** Reads the past from a node's journal with one command each: any entries, the calls of sudo, the starts of units. */
 
 import { ourTimeAt } from '../../diagnose/facts/node-clock.ts';
 import {
@@ -13,85 +13,93 @@ import {
 import type { ClockReading } from '../../model/cluster.ts';
 import { killedAfter } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
-import type { Link } from '../ssh/types.ts';
-import { refusalAtEnd } from './journal.ts';
+import type { Link, RunOptions } from '../ssh/types.ts';
+import { type FeedTrouble, troubleOf } from './feed.ts';
+import { journalctl, MISSING, refusalAtEnd } from './journal.ts';
 import { JOURNAL_FIELDS, parseJournalLine } from './journal-line.ts';
 
 const TIMEOUT_MS = 8000;
 const MAX_BYTES = 2 * 1024 * 1024;
 
-export const SUDO_MATCH = 'SYSLOG_IDENTIFIER=sudo';
-
 export type JournalLink = Pick<Link, 'node' | 'run' | 'state'>;
 
-export type JournalQuery = {
+type Selection = Omit<Parameters<typeof journalctl>[0], 'follow' | 'since' | 'isNewestFirst'> & {
   /** How far back it goes, ms. */
   readonly withinMs: number;
-  /** Leaves out what is from before the present boot. */
-  readonly isThisBoot?: true;
-  readonly fields: readonly string[];
-  /** `FIELD=VALUE`, with `+` between alternatives. */
-  readonly matches: readonly string[];
-  /** At most so many, the newest. */
-  readonly lines?: number;
+};
+
+export type JournalQuery = Selection & {
   /** `sudo -n` may be tried where the user may not read the journal. */
   readonly sudo: boolean;
   readonly signal?: AbortSignal;
-  /** Called if the node has answered, but not with its journal. `isRefused`: each way lacked the right. */
+  /** Called if the node has answered, but not with its journal. `isRefused`: the right was lacking, also with sudo. */
   readonly onUnreadable?: (isRefused: boolean) => void;
 };
 
 /** The entries as lines of JSON, newest first, so that a cut-off answer loses the oldest. */
-export const queryCommand = ({
-  withinMs,
-  isThisBoot,
-  lines,
-  fields,
-  matches,
-}: Omit<JournalQuery, 'sudo'>): readonly string[] => [
-  'journalctl',
-  ...(isThisBoot ? ['--boot'] : []),
-  `--since=-${Math.ceil(withinMs / 1000)}s`,
-  ...(lines === undefined ? [] : [`--lines=${lines}`]),
-  '--reverse',
-  '--output=json',
-  '--no-pager',
-  `--output-fields=${fields.join(',')}`,
-  ...matches,
-];
+export const queryCommand = ({ withinMs, ...selection }: Selection): readonly string[] =>
+  journalctl({ ...selection, since: `-${Math.ceil(withinMs / 1000)}s`, isNewestFirst: true });
+
+type JournalRun =
+  | { readonly ok: true; readonly stdout: string; readonly usedSudo: boolean }
+  /** `hasAnswered`: the trouble is not one of ssh. */
+  | {
+      readonly ok: false;
+      readonly trouble: FeedTrouble;
+      readonly hasAnswered: boolean;
+      readonly isRefused?: true;
+    };
+
+/** Runs a command of journalctl, and once more with `sudo -n` if it is refused and `sudo` allows that. Never rejects. */
+export const runJournalctl = async (
+  link: Pick<Link, 'run'>,
+  words: readonly string[],
+  { sudo, ...options }: RunOptions & { readonly sudo: boolean },
+): Promise<JournalRun> => {
+  const ran = await link.run(words, options);
+  const end = ran.ok ? ({ kind: 'exited', ...ran } as const) : ({ kind: 'failed', ...ran } as const);
+  const refusal = refusalAtEnd(end);
+  if (refusal !== undefined && sudo)
+    return runJournalctl(link, ['sudo', '-n', ...words], { ...options, sudo: false });
+  if (refusal !== undefined) return { ok: false, trouble: refusal, hasAnswered: true, isRefused: true };
+  return ran.ok && ran.exitCode === 0
+    ? { ok: true, stdout: ran.stdout, usedSudo: words[0] === 'sudo' }
+    : { ok: false, trouble: troubleOf(end, 'journalctl', MISSING), hasAnswered: ran.ok };
+};
+
+/** The output of `queryCommand`. Undefined where the node is not connected or its journal cannot be read. Never rejects. */
+export const queryJournal = async (link: JournalLink, query: JournalQuery): Promise<string | undefined> => {
+  const { sudo, signal } = query;
+  if (signal?.aborted || link.state().state !== 'up') return undefined;
+  const ran = await runJournalctl(link, queryCommand(query), {
+    sudo,
+    timeoutMs: TIMEOUT_MS,
+    maxBytes: MAX_BYTES,
+    signal,
+  });
+  if (ran.ok) return ran.stdout;
+  if (ran.hasAnswered) query.onUnreadable?.(ran.isRefused === true);
+  return undefined;
+};
 
 const ACCOUNTS_MAX = 100;
 
 export const accountsCommand = (uids: readonly string[]): readonly string[] =>
   killedAfter(2, 'getent', 'passwd', ...uids.slice(0, ACCOUNTS_MAX));
 
-/** If the node does not name its accounts, only those calls of sudo stay that root wrote. */
-const genuine = async (link: JournalLink, stdout: string, signal?: AbortSignal): Promise<string> => {
-  const uids = sudoWriterIds(stdout);
-  const ran =
-    uids.length > 0 ? await link.run(accountsCommand(uids), { timeoutMs: TIMEOUT_MS, signal }) : undefined;
-  return withoutForgedSudo(stdout, ran?.ok ? ran.stdout : '');
-};
-
 /**
- * The entries, without forged calls of sudo. Undefined where the node is not connected or its journal cannot be read.
- * Never rejects.
+ * Like `queryJournal`, for the entries of sudo, without the forged ones. `matches` narrow them down, or add others after
+ * a `+`. If the node does not name its accounts, only those calls stay that root wrote.
  */
-export const queryJournal = async (link: JournalLink, query: JournalQuery): Promise<string | undefined> => {
-  const { signal } = query;
-  const words = queryCommand(query);
-  for (const way of query.sudo ? [words, ['sudo', '-n', ...words]] : [words]) {
-    if (signal?.aborted || link.state().state !== 'up') return undefined;
-    const ran = await link.run(way, { timeoutMs: TIMEOUT_MS, maxBytes: MAX_BYTES, signal });
-    if (!ran.ok) return undefined;
-    const { exitCode, stderr, stdout } = ran;
-    if (refusalAtEnd({ kind: 'exited', exitCode, stderr }) !== undefined) continue;
-    if (exitCode === 0) return query.matches.includes(SUDO_MATCH) ? genuine(link, stdout, signal) : stdout;
-    query.onUnreadable?.(false);
-    return undefined;
-  }
-  query.onUnreadable?.(true);
-  return undefined;
+export const readSudoLog = async (link: JournalLink, query: JournalQuery): Promise<string | undefined> => {
+  const fields = [...new Set([...(query.fields ?? []), ...SUDO_FIELDS])];
+  const matches = ['SYSLOG_IDENTIFIER=sudo', ...(query.matches ?? [])];
+  const stdout = await queryJournal(link, { ...query, fields, matches });
+  if (stdout === undefined) return undefined;
+  const uids = sudoWriterIds(stdout);
+  const options = { timeoutMs: TIMEOUT_MS, signal: query.signal };
+  const accounts = uids.length > 0 ? await link.run(accountsCommand(uids), options) : undefined;
+  return withoutForgedSudo(stdout, accounts?.ok ? accounts.stdout : '');
 };
 
 export type SudoActsAsk = Pick<JournalQuery, 'sudo' | 'signal'> & {
@@ -107,8 +115,7 @@ export const askSudoActs = async (
   link: JournalLink,
   { time, withinMs = WITHIN_MS, ...ask }: SudoActsAsk,
 ): Promise<readonly SudoAct[]> => {
-  const matches = [SUDO_MATCH];
-  const stdout = await queryJournal(link, { withinMs, fields: SUDO_FIELDS, matches, ...ask });
+  const stdout = await readSudoLog(link, { withinMs, ...ask });
   return stdout === undefined ? [] : parseSudoActs(stdout, link.node, time);
 };
 
@@ -154,11 +161,11 @@ export const askStarts = async (
   link: JournalLink,
   ask: StartsAsk,
 ): Promise<ReadonlyMap<UnitName, readonly number[]>> => {
-  const stdout = await queryJournal(link, {
+  const stdout = await readSudoLog(link, {
     withinMs: ask.withinMs,
-    isThisBoot: true,
-    fields: [...new Set([...JOURNAL_FIELDS, ...SUDO_FIELDS])],
-    matches: ['_PID=1', ...ask.units.map((unit) => `UNIT=${unit}`), '+', SUDO_MATCH],
+    boot: 0,
+    fields: JOURNAL_FIELDS,
+    matches: ['+', '_PID=1', ...ask.units.map((unit) => `UNIT=${unit}`)],
     sudo: ask.sudo,
   });
   return stdout === undefined ? new Map() : parseStarts(stdout, ask);

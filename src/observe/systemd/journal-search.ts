@@ -5,7 +5,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { Link, RunResult } from '../ssh/types.ts';
 import { troubleOf } from './feed.ts';
-import { type JournalAsk, MISSING, NO_RIGHT, refusalAtEnd, refusalOf, unitOption } from './journal.ts';
+import { type JournalAsk, MISSING, NO_RIGHT, refusalAtEnd, refusalOf } from './journal.ts';
 import { JOURNAL_FIELDS, parseJournalLine } from './journal-line.ts';
 import { queryCommand } from './journal-query.ts';
 
@@ -52,11 +52,10 @@ export const searchCommand = (
     withinMs,
     lines: lines + 1,
     fields: [...JOURNAL_FIELDS, '_TRANSPORT', 'SYSLOG_IDENTIFIER'],
-    matches: [],
+    boot,
+    priority,
+    units,
   }),
-  ...(boot === undefined ? [] : [`--boot=${boot}`]),
-  ...(priority === undefined ? [] : [`--priority=${priority}`]),
-  ...units.map(unitOption),
   // By itself, journalctl minds case as soon as the pattern has a capital: "OOM" would miss "oom-kill".
   '--case-sensitive=false',
   `--grep=${pattern}`,

@@ -45,33 +45,45 @@ export type JournalAsk = {
   readonly priority?: number;
 };
 
-export const unitOption = (unit: UnitName): string =>
+const unitOption = (unit: UnitName): string =>
   `--${isUserUnit(unit) ? 'user-' : ''}unit=${systemdName(unit)}`;
 
-/** The journalctl command for a query. All its options exist since systemd 236. */
-const journalText = (ask: JournalAsk): string[] => {
-  const { units, follow, lines, boot, invocations = [], since, priority } = ask;
+type JournalSelection = Partial<JournalAsk> & {
+  /** Default JOURNAL_FIELDS. */
+  readonly fields?: readonly string[];
+  /** `FIELD=VALUE`, with `+` between alternatives. */
+  readonly matches?: readonly string[];
+  /** An answer that is cut off then loses the oldest entries. */
+  readonly isNewestFirst?: boolean;
+};
+
+/** The command that prints these entries as lines of JSON. All its options exist since systemd 236. */
+export const journalctl = (selection: JournalSelection): string[] => {
+  const { units = [], follow, lines, boot, invocations = [], since, priority, isNewestFirst } = selection;
+  const { fields = JOURNAL_FIELDS, matches = [] } = selection;
   const own = invocations.map((id) => `_SYSTEMD_INVOCATION_ID=${id}`);
   const byInvocation = invocations.map((id) => `INVOCATION_ID=${id}`);
   return [
     'journalctl',
     ...(follow ? ['--follow'] : []),
     ...(boot === undefined ? [] : [boot === 0 ? '--boot' : `--boot=${boot}`]),
+    ...(isNewestFirst ? ['--reverse'] : []),
     '--output=json',
     '--no-pager',
-    // Before 2023, journalctl combined `--lines` with `--since` by returning the oldest lines instead of the newest.
-    `--lines=${since === undefined ? lines : 'all'}`,
-    `--output-fields=${JOURNAL_FIELDS.join(',')}`,
+    // Before 2023, journalctl combined `--lines` with `--since` by returning the first lines instead of the newest.
+    ...(lines === undefined ? [] : [`--lines=${since === undefined || isNewestFirst ? lines : 'all'}`]),
+    `--output-fields=${fields.join(',')}`,
     ...(since === undefined ? [] : [`--since=${since}`]),
     ...(priority === undefined ? [] : [`--priority=${priority}`]),
     ...units.map(unitOption),
     ...(own.length === 0 ? [] : [...own, '+', ...byInvocation]),
+    ...matches,
   ];
 };
 
 /** The command that the console's facts come from. */
 export const journalCommand = (units: readonly UnitName[]): string[] =>
-  journalText({ units, follow: true, boot: 0, lines: BACKLOG });
+  journalctl({ units, follow: true, boot: 0, lines: BACKLOG });
 
 type Rule = { readonly says: RegExp; readonly detail: string; readonly remedy: string };
 
@@ -192,10 +204,8 @@ export type FollowOptions = {
 };
 
 /** The commands to try, in order: without sudo first, then with `sudo -n` if that is allowed. */
-export const journalWays = (ask: JournalAsk, sudo: boolean): readonly (readonly string[])[] => {
-  const words = journalText(ask);
-  return sudo ? [words, ['sudo', '-n', ...words]] : [words];
-};
+const withSudoFallback = (words: readonly string[], sudo: boolean): readonly (readonly string[])[] =>
+  sudo ? [words, ['sudo', '-n', ...words]] : [words];
 
 /** Follows a node's journal until it is closed. `observe` receives the state of the feed. */
 export const followJournal = ({
@@ -214,7 +224,7 @@ export const followJournal = ({
     feed: 'journal',
     link,
     use,
-    commands: journalWays(ask, sudo),
+    commands: withSudoFallback(journalctl(ask), sudo),
     read: (session) => readSession(session, intake, ask.lines, report),
     explain: refusalAtEnd,
     missing: MISSING,
@@ -271,7 +281,7 @@ export type ReadTrouble = Pick<FeedTrouble, 'detail' | 'remedy'>;
 export const readJournal = async (options: ReadOptions): Promise<ReadTrouble | undefined> => {
   const { ask, sudo } = options;
   let trouble: FeedTrouble | undefined;
-  for (const words of journalWays(ask, sudo)) {
+  for (const words of withSudoFallback(journalctl(ask), sudo)) {
     trouble = await readOnce(words, options);
     if (trouble?.kind !== 'refused') break;
   }

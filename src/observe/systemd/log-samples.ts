@@ -10,8 +10,7 @@ import { instanceAt } from '../../model/lookup.ts';
 import type { NodeUnits } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { unitIn } from '../../model/unit.ts';
-import { unitOption } from './journal.ts';
-import { JOURNAL_FIELDS, parseJournalLine } from './journal-line.ts';
+import { parseJournalLine } from './journal-line.ts';
 import { type JournalLink, type JournalQuery, queryJournal } from './journal-query.ts';
 
 /** Each has a query of its own, so that one that floods its log hides no other. */
@@ -57,9 +56,12 @@ export const askLogSamples = async (
     .slice(0, MAX_UNITS);
   const samples: LogSample[] = [];
   for (const { unit, cause } of asked) {
-    const matches = [unitOption(unit.id ?? unit.unit)];
-    const query = { ...how, withinMs: WITHIN_MS, lines: LINES, fields: JOURNAL_FIELDS, matches };
-    const stdout = await queryJournal(link, query);
+    const stdout = await queryJournal(link, {
+      ...how,
+      withinMs: WITHIN_MS,
+      lines: LINES,
+      units: [unit.id ?? unit.unit],
+    });
     if (stdout === undefined) break;
     const unwell = cause && {
       run: unit.invocation,

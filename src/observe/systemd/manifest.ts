@@ -6,12 +6,13 @@
 import { type Clock, systemClock } from '../../lib/clock.ts';
 import type { Manifest, ManifestPart, UnitManifest } from '../../model/manifest.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
+import { killedAfter } from '../../model/text/shell-quote.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
 import { clockIn } from './host.ts';
-import { blocksIn, linesOf, parseProperties, showProperties, textsAfter } from './show.ts';
+import { askParts, type Command, type Lines, linesOf, numberedParts, type Parts } from './parts.ts';
+import { blocksIn, parseProperties, showProperties } from './show.ts';
 import {
   FILE_PROPERTIES,
   isLeftOver,
@@ -29,23 +30,22 @@ const FILES_MAX = 60;
 const PATHS_MAX = 1000;
 const PROGRAM_BYTES_MAX = 300e6;
 const HASH_CHARS = 16;
-const MARK = 'plasmatop:part';
 
-type Command = readonly string[];
-/** `parts`: the lines of each command. `isLate`: one of them may have been killed before its end. */
-type Answer = {
-  readonly parts: readonly (readonly string[])[];
-  readonly errors: readonly string[];
+/** `errors`: the lines of stderr. `isLate`: one of the commands may have been killed before its end. */
+type Answer<Asked> = {
+  readonly parts: Readonly<Record<keyof Asked, Lines>>;
+  readonly errors: Lines;
   readonly isLate: boolean;
 };
-type Ask = (commands: readonly Command[]) => Promise<Answer | undefined>;
+/** Undefined unless the answer is complete. */
+type Ask = <Asked extends Parts>(asked: Asked) => Promise<Answer<Asked> | undefined>;
 
 /** A dead mount must not keep a process, and the errors are read in English. */
 const bounded = (...words: Command): Command => killedAfter(KILL_AFTER_S, 'env', 'LC_ALL=C', ...words);
 const unique = (paths: readonly string[]): readonly string[] => [...new Set(paths)].slice(0, PATHS_MAX);
 /** Without paths, these commands would read their input or the current folder. */
-const over = (paths: readonly string[], before: Command, after: Command = []): Command =>
-  paths.length === 0 ? ['true'] : bounded(...before, ...unique(paths), ...after);
+const over = (paths: readonly string[], before: Command, after: Command = []): readonly Command[] =>
+  paths.length === 0 ? [] : [bounded(...before, ...unique(paths), ...after)];
 
 type Package = NonNullable<UnitManifest['package']> & { readonly files: readonly string[] };
 
@@ -68,13 +68,14 @@ const aliasesOf = (path: string): readonly string[] => [
 ];
 
 const askDpkg = async (ask: Ask, programs: readonly string[]): Promise<readonly (Package | undefined)[]> => {
-  const owned = (await ask([over(programs.flatMap(aliasesOf), ['dpkg-query', '-S'])]))?.parts[0] ?? [];
+  const owned =
+    (await ask({ owners: over(programs.flatMap(aliasesOf), ['dpkg-query', '-S']) }))?.parts.owners ?? [];
   // "nginx: /usr/sbin/nginx", or with the architecture behind the name.
   const owners = new Map(owned.map((line) => [line.split(': ')[1], /^(\w[\w.+-]{0,99}):/u.exec(line)?.[1]]));
   const names = programs.map((program) => aliasesOf(program).flatMap((path) => owners.get(path) ?? [])[0]);
   const known = names.filter((name) => name !== undefined);
-  const status = known.length === 0 ? undefined : await ask([over(known, ['dpkg-query', '-s'])]);
-  const packages = blocksIn(status?.parts[0] ?? []).map((lines) => {
+  const status = known.length === 0 ? undefined : await ask({ packages: over(known, ['dpkg-query', '-s']) });
+  const packages = blocksIn(status?.parts.packages ?? []).map((lines) => {
     const field = (name: string) => lines.find((line) => line.startsWith(`${name}: `))?.split(' ')[1];
     // " /etc/dnsmasq.conf HASH", below "Conffiles:".
     const files = lines.flatMap((line) => /^ (\S+) [\da-f]{32}$/u.exec(line)?.[1] ?? []);
@@ -85,11 +86,11 @@ const askDpkg = async (ask: Ask, programs: readonly string[]): Promise<readonly 
 
 const askRpm = async (ask: Ask, programs: readonly string[]): Promise<readonly (Package | undefined)[]> => {
   const answer = await ask(
-    programs.flatMap((path) => ['-qf', '-qcf'].map((how) => bounded('rpm', how, path))),
+    numberedParts(programs.flatMap((path) => ['-qf', '-qcf'].map((how) => bounded('rpm', how, path)))),
   );
   return programs.map((_, index) => {
-    const [full = ''] = answer?.parts[2 * index] ?? [];
-    return packageOf(...splitRpmName(full), answer?.parts[2 * index + 1]);
+    const [full = ''] = answer?.parts[`item${2 * index}`] ?? [];
+    return packageOf(...splitRpmName(full), answer?.parts[`item${2 * index + 1}`]);
   });
 };
 
@@ -108,12 +109,12 @@ const isWithin = (path: string, root: string): boolean => path === root || path.
 const dropInFolder = ({ id }: UnitFiles): string => `/etc/systemd/system/${id}.d`;
 
 /** The paths of which a command has said this: "find: '/etc/redis': Permission denied". */
-const pathsWith = (error: string, { errors }: Answer): readonly string[] =>
+const pathsWith = (error: string, { errors }: Answer<unknown>): readonly string[] =>
   errors.filter((line) => line.endsWith(error)).flatMap((line) => line.split(/[':\s]/u).filter(isPlainPath));
 
 type Stat = { readonly changedMs: number; readonly bytes: number; readonly stamp: string };
 const STAT = ['stat', '-L', '-c', '%Z,%s,%i,%n'];
-const statsIn = (lines: readonly string[] = []): ReadonlyMap<string, Stat> =>
+const statsIn = (lines: Lines): ReadonlyMap<string, Stat> =>
   new Map(
     lines.map((stamp) => {
       const [changed, bytes, , ...path] = stamp.split(',');
@@ -127,33 +128,31 @@ export const createManifestCollector = (link: Pick<Link, 'runLine'>, clock: Cloc
   let programHashes: ReadonlyMap<string | undefined, string | undefined> = new Map();
 
   return async (watched: readonly UnitName[], signal?: AbortSignal): Promise<Manifest | undefined> => {
-    const ask: Ask = async (commands) => {
-      const mark = ['echo', MARK];
-      const line = remoteSequence([...commands.flatMap((command) => [mark, command]), mark]);
-      const ran = await link.runLine(line, { timeoutMs: TIMEOUT_MS, signal });
-      if (!ran.ok || ran.truncated) return undefined;
-      const parts = textsAfter(MARK, linesOf(ran.stdout)).map(linesOf);
-      const isLate = ran.durationMs >= KILL_AFTER_S * 1000;
-      return parts.length > commands.length ? { parts, errors: linesOf(ran.stderr), isLate } : undefined;
+    const ask: Ask = async (asked) => {
+      const { status, parts, ran } = await askParts(link, asked, { timeoutMs: TIMEOUT_MS, signal });
+      if (status !== 'complete' || ran.truncated) return undefined;
+      return { parts, errors: linesOf(ran.stderr), isLate: ran.durationMs >= KILL_AFTER_S * 1000 };
     };
 
     // Those of the account have another systemd, which is not asked.
     const names = watched.filter((unit) => !isUserUnit(unit));
     if (names.length === 0) return undefined;
     const atMs = clock.now();
-    const first = await ask([
-      showProperties(FILE_PROPERTIES, names),
-      ['uname', '-r'],
+    const first = await ask({
+      shown: [showProperties(FILE_PROPERTIES, names)],
+      kernel: [['uname', '-r']],
       // In this order, a delay between the two makes a process look younger, and never a program newer.
-      ['cat', '/proc/uptime'],
-      ['date', '+%s.%N'],
-      ['ls', '/etc'],
-    ]);
-    const [shown = [], [kernel] = [], [uptime = ''] = [], [date = ''] = [], listed = []] = first?.parts ?? [];
+      uptime: [['cat', '/proc/uptime']],
+      date: [['date', '+%s.%N']],
+      etc: [['ls', '/etc']],
+    });
+    if (first === undefined) return undefined;
+    const { shown, etc } = first.parts;
+    const [[kernel], [uptime = ''], [date = '']] = [first.parts.kernel, first.parts.uptime, first.parts.date];
     const aheadMs = clockIn([date], [atMs, clock.now()]) ?? 0;
     const blocks = blocksIn(shown).filter((lines) => parseProperties(lines).has('Id'));
     const bootMs = (Number.parseFloat(date) - Number.parseFloat(uptime)) * 1000;
-    const inEtc = listed.map((name) => `/etc/${name}`).filter(isPlainPath);
+    const inEtc = etc.map((name) => `/etc/${name}`).filter(isPlainPath);
     // An alias is answered with another name, so the order tells which is which. An answer may lack its end.
     const described = blocks.slice(0, names.length).map(unitFilesOf);
     if (described.length === 0) return undefined;
@@ -168,13 +167,13 @@ export const createManifestCollector = (link: Pick<Link, 'runLine'>, clock: Cloc
 
     const roots = [...units.flatMap((unit) => unit.roots), ...units.map(dropInFolder)].filter(isPlainPath);
     const [stated, found] = await Promise.all([
-      ask([over(programs, STAT)]),
-      ask([over(roots, ['find', '-L'], ['-maxdepth', '4', '-type', 'f', '-size', '-1024k'])]),
+      ask({ stats: over(programs, STAT) }),
+      ask({ paths: over(roots, ['find', '-L'], ['-maxdepth', '4', '-type', 'f', '-size', '-1024k']) }),
     ]);
     if (stated === undefined || found === undefined) return undefined;
-    const stats = statsIn(stated.parts[0]);
+    const stats = statsIn(stated.parts.stats);
     const denied = pathsWith('Permission denied', found);
-    const existing = [...(found.parts[0] ?? []), ...denied]
+    const existing = [...found.parts.paths, ...denied]
       .filter((path) => isPlainPath(path) && !isLeftOver(path))
       .slice(0, 10 * PATHS_MAX)
       .toSorted();
@@ -212,14 +211,14 @@ export const createManifestCollector = (link: Pick<Link, 'runLine'>, clock: Cloc
       .toSorted((one, other) => Number(one.role === 'program') - Number(other.role === 'program'))
       .map(({ path }) => path);
     const paths = made.flatMap(({ parts }) => parts.map(({ path }) => path));
-    const summed = await ask([over(toRead, ['sha256sum']), over(paths, STAT)]);
+    const summed = await ask({ sums: over(toRead, ['sha256sum']), stats: over(paths, STAT) });
     if (summed === undefined) return undefined;
-    const sums = (summed.parts[0] ?? []).filter((line) => /^[\da-f]{64} {2}/u.test(line));
+    const sums = summed.parts.sums.filter((line) => /^[\da-f]{64} {2}/u.test(line));
     const hashes = new Map(sums.map((line) => [line.slice(66), line.slice(0, HASH_CHARS)]));
     const hashOf = (path: string): string | undefined => hashes.get(path) ?? knownHash(path);
     programHashes = new Map([...stats].map(([path, { stamp }]) => [stamp, hashOf(path)]));
 
-    const times = statsIn(summed.parts[1]);
+    const times = statsIn(summed.parts.stats);
     const completed = (part: ManifestPart, startedMs: number): ManifestPart => {
       const { path } = part;
       const hash = hashOf(path);

@@ -7,13 +7,12 @@ import { SSH_PORT } from '../../diagnose/health/findings.ts';
 import type { Connection, LimitUse } from '../../model/diagnostics.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { Endpoint, ProcessFault, ProcessStats } from '../../model/process-stats.ts';
-import { remoteSequence } from '../../model/text/shell-quote.ts';
 import { hasProcesses } from '../../model/unit.ts';
 import type { Link, RunResult } from '../ssh/types.ts';
-import { linesOf } from './show.ts';
+import { askParts, linesOf } from './parts.ts';
+import { parseSocketTable } from './sockets.ts';
 
 const TIMEOUT_MS = 5000;
-const END = 'plasmatop:end';
 /** The exit code of the command filter in docs/security.md. */
 const REFUSED = 126;
 /** Each takes three paths in the command. */
@@ -41,15 +40,17 @@ export const processCommands = (pids: readonly number[]): readonly (readonly str
   ...(pids.length === 0 ? [] : [['stat', '-c', '%n:%s', '--', ...filesOf(pids, 'fd')]]),
 ];
 
-const SOCKET_COMMANDS = [
-  ['ip', '-o', 'addr', 'show', 'scope', 'global'],
-  ['ss', '-H', '-n', '-o', '-t', 'state', 'syn-sent'],
-  ['ss', '-H', '-n', '-i', '-t', 'state', 'established', 'sport', ':22'],
-];
+const SOCKET_PARTS = {
+  addresses: [['ip', '-o', 'addr', 'show', 'scope', 'global']],
+  connecting: [['ss', '-H', '-n', '-o', '-t', 'state', 'syn-sent']],
+  logins: [['ss', '-H', '-n', '-i', '-t', 'state', 'established', 'sport', ':22']],
+};
 
-/** `listsSockets`: that takes the node four times as long as the rest. */
-export const processStatsCommand = (pids: readonly number[], listsSockets = true): string =>
-  remoteSequence([...processCommands(pids), ...(listsSockets ? SOCKET_COMMANDS : []), ['echo', END]]);
+/** Listing the sockets takes the node four times as long as the part about the processes. */
+export const processStatsParts = (pids: readonly number[]) => ({
+  processes: processCommands(pids),
+  ...SOCKET_PARTS,
+});
 
 /** How often the kernel has had to send the first packet of a connection again; undefined if it does not tell. */
 const retriesIn = (lines: readonly string[]): string | undefined => {
@@ -124,7 +125,7 @@ const processFaults = (
 };
 
 /** A connection whose first packet had to be sent again has had no answer for a second. */
-const RETRIED = /^\d+ +\d+ +\S+ +\[?(?:::ffff:)?([\da-f.:]+)\]?:(\d{1,5}) +timer:\(on,[^,]*,[1-9]/u;
+const RETRIED = /^\(on,[^,]*,[1-9]/u;
 
 const ROUND_TRIP_STEP_MS = 500;
 
@@ -140,7 +141,7 @@ const roundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTripMs'
   return steps === 0 ? {} : { roundTripMs: steps * ROUND_TRIP_STEP_MS };
 };
 
-/** For an answer without its end: undefined unless the node has refused the question. */
+/** For an answer without its end: undefined unless the node has refused the commands. */
 const refusalIn = (ran: RunResult): ProcessStats | undefined =>
   ran.ok && ran.exitCode === REFUSED
     ? { processes: [], addresses: [], unanswered: [], isRefused: true }
@@ -161,7 +162,7 @@ type AskProcessStats = (
  * connection to such an endpoint that waits is only a suspicion, as packets do get lost: the node then tries the
  * endpoint itself, each time until it answers. Where it may not, a connection counts that waits in two answers in a row.
  * The sockets are listed only when there is a reason: the kernel has counted a retry, or the answer was slow.
- * The question resolves with undefined if the node could not be asked. `nowMs` is monotonic.
+ * The collector resolves with undefined if the node could not be asked. `nowMs` is monotonic.
  */
 export const createProcessStatsCollector = (
   link: Link,
@@ -196,8 +197,10 @@ export const createProcessStatsCollector = (
   const unanswered = async (lines: readonly string[], nowMs: number, signal: AbortSignal) => {
     for (const [path, { wantedMs }] of suspects) if (nowMs - wantedMs > WANTED_MS) suspects.delete(path);
     const before = waiting;
-    const seen = pairsIn(lines, RETRIED)
-      .map(([host, port]) => ({ host, port: Number(port), wantedMs: nowMs }))
+    const seen = parseSocketTable(lines)
+      .flatMap(({ peer, detail }) =>
+        peer && RETRIED.test(detail('timer') ?? '') ? { ...peer, wantedMs: nowMs } : [],
+      )
       .filter(({ host, port }) => isIP(host) !== 0 && ours.has(host) && ports.has(port));
     waiting = seen.map(pathOf);
     for (const one of seen)
@@ -223,32 +226,30 @@ export const createProcessStatsCollector = (
 
   return async (units, nowMs, signal, isSought = false) => {
     const mains = await mainProcesses(units, signal);
-    const ask = (listsSockets: boolean) =>
-      link.runLine(processStatsCommand([...mains.keys()], listsSockets), {
-        timeoutMs: TIMEOUT_MS,
-        signal,
-        isShared: true,
-      });
+    const asked = processStatsParts([...mains.keys()]);
+    const options = { timeoutMs: TIMEOUT_MS, signal, isShared: true };
     if (listed !== undefined && !isSought && nowMs - listed.atMs < SOCKETS_MS) {
-      const short = await ask(false);
-      const lines = short.ok ? linesOf(short.stdout) : [];
-      if (!lines.includes(END)) return refusalIn(short);
-      if (short.durationMs < ROUND_TRIP_STEP_MS && retriesIn(lines) === listed.retries)
-        return { processes: processFaults(lines, mains), addresses: listed.addresses, unanswered: [] };
+      const { status, parts, ran } = await askParts(link, { processes: asked.processes }, options);
+      if (status !== 'complete') return refusalIn(ran);
+      if (ran.durationMs < ROUND_TRIP_STEP_MS && retriesIn(parts.processes) === listed.retries)
+        return {
+          processes: processFaults(parts.processes, mains),
+          addresses: listed.addresses,
+          unanswered: [],
+        };
     }
     listed = undefined;
-    const ran = await ask(true);
-    const lines = ran.ok ? linesOf(ran.stdout) : [];
-    if (!lines.includes(END)) return refusalIn(ran);
-    const addresses = pairsIn(lines, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
+    const { status, parts, ran } = await askParts(link, asked, options);
+    if (status !== 'complete') return refusalIn(ran);
+    const addresses = pairsIn(parts.addresses, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
       .slice(0, ADDRESSES_KEPT)
       .map(([address]) => address);
     for (const address of addresses) if (ours.size < ADDRESSES_KNOWN) ours.add(address);
-    const silent = await unanswered(lines, nowMs, signal);
+    const silent = await unanswered(parts.connecting, nowMs, signal);
     if (silent === undefined) return undefined;
-    const [retries, slow] = [retriesIn(lines), roundTripIn(lines)];
+    const [retries, slow] = [retriesIn(parts.processes), roundTripIn(parts.logins)];
     if (retries !== undefined && waiting.length + silent.length === 0 && slow.roundTripMs === undefined)
       listed = { atMs: nowMs, retries, addresses };
-    return { processes: processFaults(lines, mains), addresses, unanswered: silent, ...slow };
+    return { processes: processFaults(parts.processes, mains), addresses, unanswered: silent, ...slow };
   };
 };

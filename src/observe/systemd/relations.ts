@@ -6,13 +6,10 @@ import { remoteSequence } from '../../model/text/shell-quote.ts';
 import { isUserUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
-
-import { askSingly, blocksIn, linesOf, parseProperties, parseSpan, showProperties } from './show.ts';
+import { linesOf, marker } from './parts.ts';
+import { askSingly, blocksIn, parseProperties, parseSpan, showProperties } from './show.ts';
 
 const TIMEOUT_MS = 10_000;
-
-/** It may be the first question to a node: the marker sets the answer apart from what login scripts print. */
-const BEGIN = 'plasmatop:begin';
 
 const RELATIONS = ['Requires', 'Requisite', 'BindsTo', 'PartOf', 'Wants', 'After'] as const;
 
@@ -78,10 +75,16 @@ export const askRelations = async (
   // Without units, `show` would print the properties of the manager.
   if (units.length === 0) return [];
   const options = { timeoutMs: TIMEOUT_MS, signal, isShared: true };
-  const ran = await link.runLine(remoteSequence([['echo', BEGIN], relationsCommand(units)]), options);
+  // This may be the first command on a node: the marker sets its answer apart from what login scripts print.
+  const ran = await link.runLine(
+    remoteSequence([['echo', marker('begin')], relationsCommand(units)]),
+    options,
+  );
   if (!ran.ok || ran.truncated) return undefined;
   if (ran.exitCode === 0) return parseRelations(ran.stdout, known);
   const singly = await askSingly(link, units, (unit) => relationsCommand([unit]), options);
-  const found = singly.ok ? [...singly.answers.values()].flatMap((text) => parseRelations(text, known)) : [];
+  const found = singly.ok
+    ? [...singly.answers.values()].flatMap((lines) => relationsOf(lines, known) ?? [])
+    : [];
   return found.length === 0 ? undefined : found;
 };

@@ -8,6 +8,7 @@ import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isPattern, isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
+import { marker, parseParts } from './parts.ts';
 
 const TIMEOUT_MS = 20_000;
 
@@ -107,14 +108,6 @@ export const askRights = async (
 /** The polkit action for start, stop, restart and reset-failed alike; systemd passes the unit as a detail. */
 const ACTION = 'org.freedesktop.systemd1.manage-units';
 
-const MARK = {
-  begin: 'plasmatop:uid',
-  polkit: 'plasmatop:polkit',
-  may: 'plasmatop:may',
-  bus: 'plasmatop:bus',
-  end: 'plasmatop:end',
-} as const;
-
 /**
  * A process may ask polkit about itself without rights, but only root may pass details, so the unit cannot be named.
  * pkcheck does not prompt here.
@@ -122,16 +115,16 @@ const MARK = {
 const CHECK = `exec pkcheck --action-id ${ACTION} --process "$$"`;
 const NAMES = ['busctl', '--system', '--no-pager', '--no-legend', '--acquired', '--activatable', 'list'];
 
-const echo = (mark: string): string => remoteCommand(['echo', mark]);
+const echo = (name: string): string => `echo ${marker(name)}`;
 
 /** One line for the node's shell. It contains only fixed text and changes nothing. */
 export const ACCOUNT_LINE = [
-  echo(MARK.begin),
+  echo('uid'),
   'id -u',
-  echo(MARK.polkit),
-  `${remoteCommand(['sh', '-c', CHECK])} >/dev/null 2>&1 && ${echo(MARK.may)}`,
-  echo(MARK.bus),
-  `${remoteCommand(NAMES)} 2>/dev/null && ${echo(MARK.end)}`,
+  echo('polkit'),
+  `${remoteCommand(['sh', '-c', CHECK])} >/dev/null 2>&1 && ${echo('may')}`,
+  echo('bus'),
+  `${remoteCommand(NAMES)} 2>/dev/null && ${echo('end')}`,
 ].join('; ');
 
 const POLKIT_NAME = /^org\.freedesktop\.PolicyKit1(?:\s|$)/u;
@@ -141,18 +134,13 @@ const POLKIT_NAME = /^org\.freedesktop\.PolicyKit1(?:\s|$)/u;
  * rule may still allow single units (`untold`). Where polkit is not installed, systemd refuses (`none`).
  */
 export const parseAccount = (stdout: string): Privilege | undefined => {
-  const lines = stdout.split('\n').map((line) => line.trimEnd());
-  const begin = lines.indexOf(MARK.begin);
-  const polkit = lines.indexOf(MARK.polkit, begin);
-  const bus = lines.indexOf(MARK.bus, polkit);
-  if (begin === -1 || polkit === -1 || bus === -1) return undefined;
-  const uid = lines.slice(begin + 1, polkit).find((line) => /^\d{1,10}$/u.test(line));
+  const { status, parts } = parseParts(stdout, { uid: [], polkit: [], bus: [] });
+  const uid = parts.uid.find((line) => /^\d{1,10}$/u.test(line));
   if (uid === undefined) return undefined;
   if (uid === '0') return 'root';
-  if (lines.slice(polkit, bus).includes(MARK.may)) return 'polkit';
-  const end = lines.indexOf(MARK.end, bus);
-  if (end === -1) return undefined;
-  return lines.slice(bus, end).some((line) => POLKIT_NAME.test(line)) ? 'untold' : 'none';
+  if (parts.polkit.includes(marker('may'))) return 'polkit';
+  if (status !== 'complete') return undefined;
+  return parts.bus.some((line) => POLKIT_NAME.test(line)) ? 'untold' : 'none';
 };
 
 /** Undefined when the rights cannot be determined. Never rejects. */

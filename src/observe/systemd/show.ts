@@ -2,9 +2,9 @@
 import { managerByDropIns } from '../../model/managers.ts';
 import type { SshFailure, TriggerUnit, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { remoteSequence } from '../../model/text/shell-quote.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
+import { askParts, type Lines, linesOf, numberedParts } from './parts.ts';
 
 /** The requested properties. Older systemd versions leave out those they do not know. */
 export const UNIT_PROPERTIES = [
@@ -102,12 +102,6 @@ const blockProperties = (lines: readonly string[]): Properties => {
   return properties;
 };
 
-/** A million empty lines fit into one answer, and would take every parser a second. */
-const LINES_MAX = 100_000;
-
-/** Splits also at CRLF, which a terminal or a proxy may have inserted. An answer with too many lines lacks its end. */
-export const linesOf = (text: string): string[] => text.split(/\r?\n/u, LINES_MAX);
-
 /** The lines of each unit. The last block is empty if the text ends with a line end. */
 export const blocksIn = (lines: readonly string[]): string[][] => {
   const blocks: string[][] = [[]];
@@ -116,16 +110,6 @@ export const blocksIn = (lines: readonly string[]): string[][] => {
     else blocks.at(-1)?.push(line);
   }
   return blocks;
-};
-
-/** The text behind each `mark`, up to the next one. */
-export const textsAfter = (mark: string, lines: readonly string[]): readonly string[] => {
-  const parts: string[][] = [];
-  for (const line of lines) {
-    if (line === mark) parts.push([]);
-    else parts.at(-1)?.push(line);
-  }
-  return parts.map((part) => `${part.join('\n')}\n`);
 };
 
 /** The command that shows these properties of these units; needs no rights. */
@@ -219,20 +203,19 @@ export const factsOf = (properties: Properties): UnitFacts | undefined => {
   };
 };
 
-/**
- * The units of one `systemctl show`, in the requested order. Blocks without Id, ActiveState or SubState are left out,
- * and so is a last block without a line end, because it was cut off.
- */
-export const parseShow = (text: string): UnitFacts[] =>
-  blocksIn(linesOf(text))
-    .slice(0, -1)
-    .flatMap((lines) => factsOf(blockProperties(lines)) ?? []);
+/** The units of one `systemctl show`, in the requested order. Blocks without Id, ActiveState or SubState are left out. */
+export const unitFactsIn = (lines: Lines): UnitFacts[] =>
+  blocksIn(lines).flatMap((block) => factsOf(blockProperties(block)) ?? []);
 
-const MARK = 'plasmatop:unit';
+/** The same for a whole output. A last block without a line end was cut off, and is left out. */
+export const parseShow = (text: string): UnitFacts[] => {
+  const lines = linesOf(text);
+  return unitFactsIn(lines.slice(0, lines.lastIndexOf('') + 1));
+};
 
 type Singly =
   /** The answer for each unit, empty for one that systemctl cannot show. */
-  | { readonly ok: true; readonly answers: ReadonlyMap<UnitName, string>; readonly stderr: string }
+  | { readonly ok: true; readonly answers: ReadonlyMap<UnitName, Lines>; readonly stderr: string }
   | { readonly ok: false; readonly failure: SshFailure };
 
 /**
@@ -245,18 +228,15 @@ export const askSingly = async (
   commandFor: (unit: UnitName) => readonly string[],
   options: RunOptions,
 ): Promise<Singly> => {
-  const mark = ['echo', MARK];
-  const line = remoteSequence([...units.flatMap((unit) => [mark, commandFor(unit)]), mark]);
-  const ran = await link.runLine(line, options);
+  const { status, parts, ran } = await askParts(link, numberedParts(units.map(commandFor)), options);
   if (!ran.ok) return ran;
-  const parts = textsAfter(MARK, linesOf(ran.stdout));
-  if (parts.length <= units.length) {
+  if (status !== 'complete') {
     const detail = 'the answer about single units was cut short';
     return { ok: false, failure: { kind: 'closed', detail, remedy: 'it is asked again by itself' } };
   }
   return {
     ok: true,
     stderr: ran.stderr,
-    answers: new Map(units.map((unit, index) => [unit, parts[index] ?? ''])),
+    answers: new Map(units.map((unit, index) => [unit, parts[`item${index}`] ?? []])),
   };
 };

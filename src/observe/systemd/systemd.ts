@@ -5,7 +5,6 @@ import type { Clock } from '../../lib/clock.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import type { NodeUnits, QueuedJob, SshFailure, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { remoteSequence } from '../../model/text/shell-quote.ts';
 import { isPattern, isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isUnreadable } from '../../model/unit.ts';
@@ -19,12 +18,20 @@ import {
   unmetPatterns,
   withUnloaded,
 } from './instances.ts';
-import { askSingly, linesOf, parseProperties, parseShow, showProperties, UNIT_PROPERTIES } from './show.ts';
+import { parseParts, partsLine } from './parts.ts';
+import {
+  askSingly,
+  parseProperties,
+  parseShow,
+  showProperties,
+  UNIT_PROPERTIES,
+  unitFactsIn,
+} from './show.ts';
 import { parseTriggers, triggerNames, triggersCommand, withTriggers } from './triggers.ts';
 import { askUserUnits } from './user-units.ts';
 
 /** A boot has a few hundred jobs; more than this is not a real queue. */
-const ACTIONS_KEPT = 1000;
+const JOBS_KEPT = 1000;
 const JOB = /^ *(\d{1,10}) +(\S{1,255}\.[a-z]+) +([a-z-]{1,32}) +(waiting|running) *$/u;
 const COUNT = /^(\d{1,10}) jobs? listed\.$/u;
 const NONE = /^No jobs (?:running|listed)\.$/u;
@@ -38,7 +45,7 @@ export const parseJobs = (lines: readonly string[]): readonly QueuedJob[] | unde
   let stated: number | undefined;
   for (const line of lines) {
     const [, id, unit, type, state] = JOB.exec(line) ?? [];
-    if (id !== undefined && unit !== undefined && type !== undefined && jobs.length < ACTIONS_KEPT) {
+    if (id !== undefined && unit !== undefined && type !== undefined && jobs.length < JOBS_KEPT) {
       const isRunning = state === 'running';
       const name = sanitiseLine(unit, 256);
       jobs.push({ id: Number(id), unit: name, type, state: isRunning ? 'running' : 'waiting' });
@@ -54,17 +61,6 @@ export const parseJobs = (lines: readonly string[]): readonly QueuedJob[] | unde
 const SNAPSHOT_TIMEOUT_MS = 5000;
 /** The answer about a hundred units. */
 const LONG_CHARS = 65_536;
-
-/** Marker lines between the parts of the answer; login scripts may print anything before the first one. */
-const MARK = {
-  begin: 'plasmatop:begin',
-  manager: 'plasmatop:manager',
-  instances: 'plasmatop:instances',
-  units: 'plasmatop:units',
-  triggers: 'plasmatop:triggers',
-  jobs: 'plasmatop:jobs',
-  end: 'plasmatop:end',
-} as const;
 
 const CUT_SHORT = 'the answer was cut short';
 const MUTE = 'systemctl did not answer';
@@ -83,31 +79,29 @@ const BOOT_ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
 /** The `systemctl show` command for these units; needs no rights. */
 export const showCommand = (units: readonly UnitName[]): string[] => showProperties(UNIT_PROPERTIES, units);
 
-/**
- * The shell line that takes one snapshot. `triggers`: the known timers, sockets and paths that start these units.
- * `patterns`: those whose units are listed.
- */
-export const snapshotCommand = (
+/** `triggers`: the known timers, sockets and paths that start these units. `patterns`: those whose units are listed. */
+type SnapshotScope = [
   units: readonly UnitName[],
-  triggers: readonly UnitName[] = [],
-  patterns: readonly UnitName[] = [],
-): string =>
-  remoteSequence([
-    ['echo', MARK.begin],
+  triggers?: readonly UnitName[],
+  patterns?: readonly UnitName[],
+];
+
+const snapshotParts = (...[units, triggers = [], patterns = []]: SnapshotScope) => ({
+  begin: [
     ['cat', '/proc/uptime'],
     ['cat', '/proc/sys/kernel/random/boot_id'],
-    ['echo', MARK.manager],
-    ['systemctl', 'show', '-p', 'Version,SystemState,Progress'],
-    ...(patterns.length === 0 ? [] : [['echo', MARK.instances], instancesCommand(patterns)]),
-    ['echo', MARK.units],
-    // Without units, `show` would print the properties of the manager again.
-    ...(units.length === 0 ? [] : [showCommand(units)]),
-    ...(triggers.length === 0 ? [] : [['echo', MARK.triggers], triggersCommand(triggers)]),
-    ['echo', MARK.jobs],
-    // With the legend, which contains the number of jobs: so an empty answer is not mistaken for an empty queue.
-    ['systemctl', 'list-jobs', '--full', '--no-pager'],
-    ['echo', MARK.end],
-  ]);
+  ],
+  manager: [['systemctl', 'show', '-p', 'Version,SystemState,Progress']],
+  instances: patterns.length === 0 ? undefined : [instancesCommand(patterns)],
+  // Without units, `show` would print the properties of the manager again.
+  units: units.length === 0 ? [] : [showCommand(units)],
+  triggers: triggers.length === 0 ? undefined : [triggersCommand(triggers)],
+  // With the legend, which contains the number of jobs: so an empty answer is not mistaken for an empty queue.
+  jobs: [['systemctl', 'list-jobs', '--full', '--no-pager']],
+});
+
+/** The shell line that takes one snapshot. */
+export const snapshotCommand = (...scope: SnapshotScope): string => partsLine(snapshotParts(...scope));
 
 export type ParsedSnapshot =
   | {
@@ -134,45 +128,37 @@ const named = (facts: readonly UnitFacts[], units: readonly UnitName[]): UnitFac
     ? facts.map((fact, index) => askedAs(fact, units[index] ?? fact.unit))
     : facts.filter(({ unit }) => facts.length < units.length || units.includes(unit)).slice(0, units.length);
 
-const splitAt = (lines: readonly string[], mark: string): readonly (readonly string[])[] => {
-  const at = lines.indexOf(mark);
-  return at === -1 ? [lines] : [lines.slice(0, at), lines.slice(at + 1)];
-};
-
-/** Parses the answer to `snapshotCommand(units)`; `atMs` is when the command was sent. */
-export const parseSnapshot = (stdout: string, units: readonly UnitName[], atMs: number): ParsedSnapshot => {
-  const lines = linesOf(stdout);
-  const begin = lines.indexOf(MARK.begin);
-  const manager = lines.indexOf(MARK.manager, begin);
-  const show = lines.indexOf(MARK.units, manager);
-  const queue = lines.indexOf(MARK.jobs, show);
-  const end = lines.indexOf(MARK.end, queue);
-  if (begin === -1) return { ok: false, detail: 'the node did not run the command' };
-  if (manager === -1 || show === -1 || queue === -1 || end === -1) return { ok: false, detail: CUT_SHORT };
-
-  const [shown = [], triggers = []] = splitAt(lines.slice(show + 1, queue), MARK.triggers);
-  const facts = named(parseShow(`${shown.join('\n')}\n`), units);
-  const [about = [], listed = []] = splitAt(lines.slice(manager + 1, show), MARK.instances);
-  const properties = parseProperties(about);
+/** Parses the answer to `snapshotCommand(units, triggers, patterns)`; `atMs` is when the command was sent. */
+export const parseSnapshot = (
+  stdout: string,
+  units: readonly UnitName[],
+  atMs: number,
+  triggers?: readonly UnitName[],
+  patterns?: readonly UnitName[],
+): ParsedSnapshot => {
+  const { status, parts } = parseParts(stdout, snapshotParts(units, triggers, patterns));
+  if (status === 'not-run') return { ok: false, detail: 'the node did not run the command' };
+  if (status === 'cut-off') return { ok: false, detail: CUT_SHORT };
+  const properties = parseProperties(parts.manager);
   if (properties.size === 0) return { ok: false, detail: MUTE };
 
-  const head = lines.slice(begin + 1, manager);
-  const uptime = head.map((line) => UPTIME.exec(line)?.[1]).find((text) => text !== undefined);
-  const bootId = head.find((line) => BOOT_ID.test(line));
+  const facts = named(unitFactsIn(parts.units), units);
+  const uptime = parts.begin.map((line) => UPTIME.exec(line)?.[1]).find((text) => text !== undefined);
+  const bootId = parts.begin.find((line) => BOOT_ID.test(line));
   const newestMs = Math.max(0, ...facts.map((fact) => fact.stateChangeMs ?? 0));
   const uptimeMs = uptime === undefined ? undefined : Number(uptime) * 1000;
   // A container's uptime may count from its own start while systemd's times count from the host's. Then the uptime
   // cannot serve as the monotonic clock.
   const monotonicMs = uptimeMs !== undefined && uptimeMs + 1000 >= newestMs ? uptimeMs : undefined;
   const [version, state] = [properties.get('Version'), properties.get('SystemState')];
-  const jobs = parseJobs(lines.slice(queue + 1, end));
+  const jobs = parseJobs(parts.jobs);
   const progress = Number.parseFloat(properties.get('Progress') ?? '');
   return {
     ok: true,
-    listed,
+    listed: parts.instances,
     snapshot: {
       atMs,
-      units: withTriggers(facts, parseTriggers(triggers.join('\n'))),
+      units: withTriggers(facts, parseTriggers(parts.triggers.join('\n'))),
       jobs,
       bootId,
       monotonicMs,
@@ -269,7 +255,7 @@ const withMissing = async (
   const singly = await askSingly(link, missing, (unit) => showCommand([unit]), options);
   if (!singly.ok) return singly;
   const found = missing.map((unit): UnitFacts => {
-    const [facts] = parseShow(singly.answers.get(unit) ?? '');
+    const [facts] = unitFactsIn(singly.answers.get(unit) ?? []);
     return facts === undefined ? unreadable(unit) : askedAs(facts, unit);
   });
   // A single unit may be at fault, but not all of them.
@@ -325,7 +311,10 @@ const takeSystemSnapshot = async (
   if (!ran.ok) return { ok: false, failure: saidInstead(ran.printed ?? '') ?? ran.failure };
   // The node reads its clock only after the wait for the login and for a free channel, which may take seconds.
   const atMs = askedAtMs + Math.max(0, Math.floor(clock.monotonic() - askedMs - ran.durationMs));
-  const read = tryRead(() => parseSnapshot(ran.stdout, names, atMs), ran.stdout.length > LONG_CHARS);
+  const read = tryRead(
+    () => parseSnapshot(ran.stdout, names, atMs, triggers, patterns),
+    ran.stdout.length > LONG_CHARS,
+  );
   if (!read.ok) return unread(read.why);
   const parsed = read.value;
   if (parsed.ok) {

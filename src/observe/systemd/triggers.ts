@@ -2,7 +2,8 @@
 import type { TriggerUnit, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { blocksIn, linesOf, parseProperties, showProperties, spanMs } from './show.ts';
+import { linesOf } from './parts.ts';
+import { blocksIn, parseProperties, showProperties, spanMs } from './show.ts';
 
 const DATE_CHARS = 40;
 

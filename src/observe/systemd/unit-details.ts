@@ -7,7 +7,8 @@ import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasCommandFailed, isRunning } from '../../model/unit.ts';
 import type { Link } from '../ssh/types.ts';
-import { blocksIn, linesOf, parseProperties, showProperties } from './show.ts';
+import { linesOf } from './parts.ts';
+import { blocksIn, parseProperties, showProperties } from './show.ts';
 
 const TIMEOUT_MS = 5000;
 

@@ -1,16 +1,16 @@
 /** Asks a node for all its units and timers, with what they use. Needs no rights. */
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { remoteSequence } from '../../model/text/shell-quote.ts';
 import { isUnitName } from '../../model/topology/unit-name.ts';
 import { hasFailed, isInactive, isMissing } from '../../model/unit.ts';
 import type { ListedUnit, UnitList } from '../../model/unit-list.ts';
 import type { Link } from '../ssh/types.ts';
 import { instancesCommand } from './instances.ts';
-import { blocksIn, linesOf, type Properties, parseProperties, spanMs, textsAfter } from './show.ts';
+import { askParts, type Lines, linesOf } from './parts.ts';
+import { blocksIn, type Properties, parseProperties, spanMs } from './show.ts';
 
-const MARK = 'plasmatop:list';
 /** Units of other kinds, such as devices and slices, are listed only if they have failed. */
 const KINDS = ['service', 'timer', 'socket', 'mount', 'scope'];
+const PATTERNS = KINDS.map((kind) => `*.${kind}`);
 const PROPERTIES = [
   ...['Id', 'StateChangeTimestamp', 'StateChangeTimestampMonotonic', 'MemoryCurrent', 'CPUUsageNSec'],
   ...['LastTriggerUSec', 'NextElapseUSecRealtime', 'NextElapseUSecMonotonic'],
@@ -20,15 +20,10 @@ const PROPERTIES = [
  * The names come from the list, because `show` ends at the first unit that it cannot print. systemctl writes dates in
  * its own time zone, whose abbreviation could mean several.
  */
-export const UNIT_LIST_COMMAND = remoteSequence([
-  ['echo', MARK],
-  instancesCommand([]),
-  ['echo', MARK],
-  [
-    ...['env', 'TZ=UTC', 'systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--'],
-    ...KINDS.map((kind) => `*.${kind}`),
-  ],
-]);
+export const UNIT_LIST_PARTS = {
+  list: [instancesCommand([])],
+  details: [['env', 'TZ=UTC', 'systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', ...PATTERNS]],
+};
 export const RSS_COMMAND = ['ps', '-e', '-o', 'rss,unit:256'];
 
 const LIMITS = { timeoutMs: 30_000, maxBytes: 4 * 1024 ** 2 };
@@ -55,14 +50,13 @@ const nextOf = (shown: Properties): number | undefined => {
   return times.length === 0 ? undefined : Math.min(...times);
 };
 
-const parseUnits = (stdout: string): readonly ListedUnit[] => {
-  const [list = '', details = ''] = textsAfter(MARK, linesOf(stdout));
+const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
   const byName = new Map(
-    blocksIn(linesOf(details))
+    blocksIn(details)
       .map(parseProperties)
       .map((shown) => [shown.get('Id'), shown]),
   );
-  const units = linesOf(list).flatMap((line): readonly ListedUnit[] => {
+  const units = list.flatMap((line): readonly ListedUnit[] => {
     const [name = '', load, active = '', sub] = line.trim().split(/\s+/u, 4);
     const kind = name.slice(name.lastIndexOf('.') + 1);
     const isFailed = hasFailed({ active });
@@ -113,11 +107,11 @@ export const askUnitList = async (
   link: Pick<Link, 'run' | 'runLine'>,
   { most, before, signal }: Ask,
 ): Promise<UnitList> => {
-  const ran = await link.runLine(UNIT_LIST_COMMAND, { ...LIMITS, signal });
-  if (!ran.ok) return { units: [], lack: 'no answer' };
-  const found = parseUnits(ran.stdout);
-  if (found.length === 0) return { units: [], lack: ran.stdout.includes(MARK) ? 'no answer' : 'refused' };
-  // Where ps has told nothing, it is not asked again.
+  const { status, parts, ran } = await askParts(link, UNIT_LIST_PARTS, { ...LIMITS, signal });
+  const found = parseUnits(parts.list, parts.details);
+  if (!ran.ok || found.length === 0)
+    return { units: [], lack: status === 'not-run' ? 'refused' : 'no answer' };
+  // Where ps has listed nothing, it is not asked again.
   const asksPs = found.every(({ bytes }) => bytes === undefined) && before?.list.isRss !== false;
   const ps = asksPs ? await link.run(RSS_COMMAND, { ...LIMITS, signal }) : undefined;
   const rss = parseRss(ps?.ok && !ps.truncated ? ps.stdout : '');

@@ -10,8 +10,9 @@ import { isPattern, isUserUnit, systemdName, userUnit } from '../../model/topolo
 import type { UnitName } from '../../model/topology.ts';
 import { hasFailed, isInactive } from '../../model/unit.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
+import { linesOf, marker } from './parts.ts';
 import { catCommand, readText } from './read-file.ts';
-import { askSingly, blocksIn, linesOf, parseProperties, showProperties } from './show.ts';
+import { askSingly, blocksIn, parseProperties, showProperties } from './show.ts';
 
 const TIMEOUT_MS = 10_000;
 /** What lies beyond these limits counts as not read. */
@@ -54,7 +55,7 @@ const showUnits = async (
   options: RunOptions,
 ): Promise<readonly UnitSettings[]> => {
   if (!units.some(isUserUnit)) {
-    const line = remoteSequence([['echo', 'plasmatop:begin'], showProperties(PROPERTIES, units)]);
+    const line = remoteSequence([['echo', marker('begin')], showProperties(PROPERTIES, units)]);
     const ran = await link.runLine(line, options);
     if (!ran.ok || ran.truncated) return [];
     const blocks = blocksIn(linesOf(ran.stdout)).filter((lines) => parseProperties(lines).has('Id'));
@@ -70,7 +71,7 @@ const showUnits = async (
   };
   const singly = await askSingly(link, units, commandFor, options);
   if (!singly.ok) return [];
-  return [...singly.answers].flatMap(([unit, text]) => parseUnitSettings(unit, linesOf(text)) ?? []);
+  return [...singly.answers].flatMap(([unit, lines]) => parseUnitSettings(unit, lines) ?? []);
 };
 
 /** Lists the links that `disable` may remove: aliases, and unit files that lie elsewhere. */

@@ -6,15 +6,11 @@ import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { isUnreadable } from '../../model/unit.ts';
 import type { Link, RunOptions } from '../ssh/types.ts';
-import { linesOf, parseShow, textsAfter, UNIT_PROPERTIES } from './show.ts';
+import { marker, splitAtMarkers } from './parts.ts';
+import { UNIT_PROPERTIES, unitFactsIn } from './show.ts';
 
-const MARK = {
-  lingers: 'plasmatop:lingers',
-  unset: 'plasmatop:runtime ',
-  none: 'plasmatop:none',
-  unit: 'plasmatop:unit',
-  end: 'plasmatop:end',
-} as const;
+/** What the script says about the account, before the first unit. */
+const MARK = { lingers: marker('lingers'), unset: marker('runtime '), none: marker('none') };
 
 /**
  * Fixed text for the node's sh, on one line because csh allows no line feed in quotes. A login without PAM does not set
@@ -24,8 +20,8 @@ const SCRIPT = [
   `if [ -e "/var/lib/systemd/linger/$(id -un)" ]; then echo ${MARK.lingers}; fi`,
   `if [ -z "$XDG_RUNTIME_DIR" ]; then export XDG_RUNTIME_DIR="/run/user/$(id -u)"; echo "${MARK.unset}$XDG_RUNTIME_DIR"; fi`,
   `if [ -S "$XDG_RUNTIME_DIR/systemd/private" ]; then :; else echo ${MARK.none}; fi`,
-  `for unit; do echo ${MARK.unit}; systemctl --user show -p ${UNIT_PROPERTIES.join(',')} -- "$unit"; done`,
-  `echo ${MARK.end}`,
+  `for unit; do echo ${marker('unit')}; systemctl --user show -p ${UNIT_PROPERTIES.join(',')} -- "$unit"; done`,
+  `echo ${marker('end')}`,
 ].join('; ');
 
 /** Needs no rights. */
@@ -46,8 +42,9 @@ const withoutFacts = (unit: UnitName, load: 'unreadable' | 'no-manager'): UnitFa
 
 /** Parses the answer to `userUnitsCommand(units)`. */
 export const parseUserUnits = (stdout: string, units: readonly UnitName[]): readonly UnitFacts[] => {
-  const lines = linesOf(stdout);
-  if (!lines.includes(MARK.end)) return units.map((unit) => withoutFacts(unit, 'unreadable'));
+  const [head, ...sections] = splitAtMarkers(stdout, ['unit', 'end']);
+  const lines = head?.lines ?? [];
+  if (sections.at(-1)?.name !== 'end') return units.map((unit) => withoutFacts(unit, 'unreadable'));
   const runtimeDir = lines.find((line) => line.startsWith(MARK.unset))?.slice(MARK.unset.length) ?? '';
   const account = {
     lingers: lines.includes(MARK.lingers),
@@ -55,9 +52,8 @@ export const parseUserUnits = (stdout: string, units: readonly UnitName[]): read
   };
   if (lines.includes(MARK.none))
     return units.map((unit) => ({ ...withoutFacts(unit, 'no-manager'), account }));
-  const parts = textsAfter(MARK.unit, lines.slice(0, lines.indexOf(MARK.end)));
   return units.map((unit, index) => {
-    const [facts] = parseShow(parts[index] ?? '');
+    const [facts] = unitFactsIn(sections[index]?.lines ?? []);
     return { ...(facts ?? withoutFacts(unit, 'unreadable')), unit, account };
   });
 };

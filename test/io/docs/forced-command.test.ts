@@ -11,22 +11,23 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
-import { LISTENERS_COMMAND } from '../../../src/observe/poll/quiet-ports.ts';
-import { LOOK_COMMAND } from '../../../src/observe/systemd/ask-host.ts';
+import { LISTENERS_PARTS } from '../../../src/observe/poll/quiet-ports.ts';
+import { LOOK_PARTS } from '../../../src/observe/systemd/ask-host.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../../../src/observe/systemd/changes.ts';
-import { diagnosticsCommand } from '../../../src/observe/systemd/diagnostics.ts';
+import { diagnosticsParts } from '../../../src/observe/systemd/diagnostics.ts';
 import { planDisks, usualQuestions } from '../../../src/observe/systemd/disk-questions.ts';
 import { hostCommand } from '../../../src/observe/systemd/host.ts';
 import { journalCommand } from '../../../src/observe/systemd/journal.ts';
 import { accountsCommand, queryCommand } from '../../../src/observe/systemd/journal-query.ts';
 import { literalPattern, searchCommand } from '../../../src/observe/systemd/journal-search.ts';
 import { createManifestCollector } from '../../../src/observe/systemd/manifest.ts';
-import { PROCESSES_COMMAND, processStatsCommand } from '../../../src/observe/systemd/process-stats.ts';
+import { partsLine } from '../../../src/observe/systemd/parts.ts';
+import { PROCESSES_COMMAND, processStatsParts } from '../../../src/observe/systemd/process-stats.ts';
 import { catCommand } from '../../../src/observe/systemd/read-file.ts';
 import { relationsCommand } from '../../../src/observe/systemd/relations.ts';
 import { snapshotCommand } from '../../../src/observe/systemd/systemd.ts';
 import { changesQuery } from '../../../src/observe/systemd/unit-changes.ts';
-import { RSS_COMMAND, UNIT_LIST_COMMAND } from '../../../src/observe/systemd/unit-list.ts';
+import { RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
 import { LINKS_COMMAND } from '../../../src/observe/systemd/unit-settings.ts';
 
 const page = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
@@ -91,7 +92,11 @@ describe('the forced command', () => {
       remoteCommand(relationsCommand(units)),
       /ran systemctl show .*chainfire\.service/,
     ],
-    ['all units', UNIT_LIST_COMMAND, /ran systemctl list-units --all[\s\S]*ran systemctl show --all/],
+    [
+      'all units',
+      partsLine(UNIT_LIST_PARTS),
+      /ran systemctl list-units --all[\s\S]*ran systemctl show --all/,
+    ],
     ['their memory', remoteCommand(RSS_COMMAND), /ran ps -e -o rss/],
     ['the journal', remoteCommand(journalCommand(units)), /ran journalctl .*chainfire\.service/],
     [
@@ -116,21 +121,21 @@ describe('the forced command', () => {
     ],
     ['a unit file', remoteCommand(catCommand({ unit: 'iam.service' })), /ran systemctl cat -- iam\.service/],
     ['the links among unit files', `${remoteCommand(LINKS_COMMAND)}; echo plasmatop:end`, /plasmatop:end/],
-    ['what hangs', LOOK_COMMAND, /plasmatop:mounts\n\d+ /],
+    ['what hangs', partsLine(LOOK_PARTS), /plasmatop:mounts\n\d+ /],
     ['its disks one by one', hostCommand(singly(false)), /\d \/\n/],
     ['its disks one by one, where df is that of busybox', hostCommand(singly(true)), /% \/\n/],
     ['what was changed', `${CHANGES_COMMAND}; ${RPM_COMMAND}`, /\n[+-]\d{4}\n[\s\S]*ran rpm -qa/],
     ['who wrote to the log of sudo', remoteCommand(accountsCommand(['0'])), /^root:/],
-    ['its ports', LISTENERS_COMMAND, /ran ss -n -t state listening/],
+    ['its ports', partsLine(LISTENERS_PARTS), /ran ss -n -t state listening/],
     [
       'the second question',
-      diagnosticsCommand(units, [process.pid], ['localhost']),
+      partsLine(diagnosticsParts(units, [process.pid], ['localhost'])),
       /TasksMax[\s\S]*ran ss[\s\S]*STREAM/,
     ],
     ['its processes', remoteCommand(PROCESSES_COMMAND), /ran ps -e/],
     [
       'what its kernel knows',
-      processStatsCommand([process.pid]),
+      partsLine(processStatsParts([process.pid])),
       /State:[\s\S]*open files[\s\S]*fd:\d[\s\S]*ran ss/,
     ],
     ['the bridge', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],

@@ -25,7 +25,7 @@ describe('the check of an account’s rights', () => {
     expect(parseAccount(answer('1000', '', BUS.replace('DBus', 'PolicyKit12')))).toBe('none');
     expect(parseAccount(answer('1000', '', '', ''))).toBeUndefined();
     expect(parseAccount(answer('id: not found', '', BUS))).toBeUndefined();
-    expect(parseAccount('plasmatop:uid\n0\n')).toBeUndefined();
+    expect(parseAccount('plasmatop:uid\n1000\n')).toBeUndefined();
     expect(parseAccount('')).toBeUndefined();
   });
 

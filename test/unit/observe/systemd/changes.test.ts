@@ -112,7 +112,7 @@ it('keeps its files when find is killed, and tells a busy node from one without 
   const whole = await ask();
   files = ran(`${real.files.split('\n', 3).join('\n')}\n`, 137);
   expect(await ask()).toEqual(whole);
-  journal = { ok: false };
+  journal = { ok: false, failure: { kind: 'timeout' } };
   expect(await ask()).toBeUndefined();
   journal = ran('', 127);
   expect(await ask()).toEqual({ ...whole, hasJournal: false });

@@ -12,5 +12,5 @@ it('tells a full answer and a missing one from "no failures"', async () => {
   const lines = readFileSync('test/fixtures/systemd/journal-unit-changes-trixie.out', 'utf8').split('\n');
   const stdout = `${lines.find((line) => line.includes('Failed with result'))}\n`.repeat(2000);
   expect((await ask({ ok: true, exitCode: 0, stderr: '', stdout }))?.[0]?.change.kind).toBe('cut');
-  expect(await ask({ ok: false })).toBeUndefined();
+  expect(await ask({ ok: false, failure: { kind: 'timeout' } })).toBeUndefined();
 });

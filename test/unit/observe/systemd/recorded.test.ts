@@ -3,7 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { linesOf, parseShow } from '../../../../src/observe/systemd/show.ts';
+import { linesOf } from '../../../../src/observe/systemd/parts.ts';
+import { parseShow } from '../../../../src/observe/systemd/show.ts';
 import { parseJobs } from '../../../../src/observe/systemd/systemd.ts';
 import { cases } from '../../../helpers/cases.ts';
 

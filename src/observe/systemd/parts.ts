@@ -1,0 +1,91 @@
+/**
+ * Runs several commands on a node in one shell line, and returns the output of each by name. The node prints a marker
+ * line before each part and one after the last, which shows that the answer is complete.
+ */
+import { remoteSequence } from '../../model/text/shell-quote.ts';
+import type { Link, RunOptions, RunResult } from '../ssh/types.ts';
+
+export type Command = readonly string[];
+export type Lines = readonly string[];
+/** The commands of each part, in the order in which they run. A part that is undefined is not asked for. */
+export type Parts = Readonly<Record<string, readonly Command[] | undefined>>;
+
+/** A million empty lines fit into one answer, and would take every parser a second. */
+const LINES_MAX = 100_000;
+
+/** Splits also at CRLF, which a terminal or a proxy may have inserted. An answer with too many lines lacks its end. */
+export const linesOf = (text: string): string[] => text.split(/\r?\n/u, LINES_MAX);
+
+export const marker = (name: string): string => `plasmatop:${name}`;
+
+const namesOf = (parts: Parts): readonly string[] => Object.keys(parts).filter((name) => parts[name]);
+
+/** The shell line that runs the commands of all parts; each runs even if the one before it fails. */
+export const partsLine = (parts: Parts): string =>
+  remoteSequence(
+    [...namesOf(parts), 'end'].flatMap((name) => [['echo', marker(name)], ...(parts[name] ?? [])]),
+  );
+
+/**
+ * Splits at each marker of these names, for answers whose parts repeat or may be absent. The first section has the name
+ * '' and holds what came before any marker.
+ */
+export const splitAtMarkers = (stdout: string, names: readonly string[]) => {
+  const byMarker = new Map(names.map((name) => [marker(name), name]));
+  const sections = [{ name: '', lines: [] as string[] }];
+  for (const line of linesOf(stdout)) {
+    const name = byMarker.get(line);
+    if (name === undefined) sections.at(-1)?.lines.push(line);
+    else sections.push({ name, lines: [] });
+  }
+  return sections;
+};
+
+type ParsedParts<Name extends PropertyKey> = {
+  /** `not-run`: not even the first marker came, as when a forced command refuses the line. */
+  readonly status: 'complete' | 'cut-off' | 'not-run';
+  /** The lines of each part, not sanitised; none for a part that did not come. */
+  readonly parts: Readonly<Record<Name, Lines>>;
+};
+
+/**
+ * Parses the output of `partsLine(asked)`. What login scripts print before the first marker is ignored. A marker out of
+ * its turn was printed by one of the commands, so the answer counts as cut off there.
+ */
+export const parseParts = <Asked extends Parts>(stdout: string, asked: Asked): ParsedParts<keyof Asked> => {
+  const expected = [...namesOf(asked), 'end'];
+  const sections = splitAtMarkers(stdout, expected);
+  const first = sections.findIndex(({ name }) => name === expected[0]);
+  const found = new Map<string, Lines>();
+  for (const { name, lines } of first === -1 ? [] : sections.slice(first)) {
+    if (name !== expected[found.size]) break;
+    found.set(name, lines);
+  }
+  const parts = Object.fromEntries(Object.keys(asked).map((name) => [name, found.get(name) ?? []]));
+  return {
+    status: found.has('end') ? 'complete' : first === -1 ? 'not-run' : 'cut-off',
+    parts: parts as Record<keyof Asked, Lines>,
+  };
+};
+
+/** `no-answer`: ssh has failed, or the time was over; `ran.failure` says why. */
+type PartsAnswer<Name extends PropertyKey> = Pick<ParsedParts<Name>, 'parts'> &
+  (
+    | { readonly status: ParsedParts<Name>['status']; readonly ran: RunResult & { readonly ok: true } }
+    | { readonly status: 'no-answer'; readonly ran: RunResult & { readonly ok: false } }
+  );
+
+/** Runs the commands of all parts with one shell line. Never rejects. */
+export const askParts = async <Asked extends Parts>(
+  link: Pick<Link, 'runLine'>,
+  asked: Asked,
+  options: RunOptions,
+): Promise<PartsAnswer<keyof Asked>> => {
+  const ran = await link.runLine(partsLine(asked), options);
+  const { status, parts } = parseParts(ran.ok ? ran.stdout : '', asked);
+  return ran.ok ? { status, parts, ran } : { status: 'no-answer', parts, ran };
+};
+
+/** One part for each command of a list, named `item0`, `item1` and so on. */
+export const numberedParts = (commands: readonly Command[]): Record<`item${number}`, readonly Command[]> =>
+  Object.fromEntries(commands.map((command, index) => [`item${index}`, [command]]));

@@ -1,0 +1,70 @@
+/** Parses the tables that `ss -n` prints. Pure. */
+import { isIP } from 'node:net';
+import type { Socket } from '../../model/diagnostics.ts';
+import type { Lines } from './parts.ts';
+
+const LINE_CHARS = 2000;
+const NUMBER = /^\d{1,10}$/u;
+
+export type HostPort = { readonly host: string; readonly port: number };
+
+export type SocketRow = {
+  /** `ss` names the protocol only if it lists several; a table of one is always of TCP here. */
+  readonly protocol: 'tcp' | 'udp';
+  readonly local: HostPort;
+  /** Undefined for a socket that listens. */
+  readonly peer: HostPort | undefined;
+  /** For a TCP socket that listens: the connections that wait to be accepted, and how many may. Otherwise bytes. */
+  readonly receiveQueue: number;
+  readonly sendQueue: number;
+  /** The value of a word such as `uid:33`, which the options `-e`, `-o` and `--cgroup` add. */
+  readonly detail: (name: 'uid' | 'timer' | 'cgroup') => string | undefined;
+};
+
+/** `[::1]:53`, `127.0.0.53%lo:53` or `*:80`. An IPv4 address that is written as IPv6 is one all the same. */
+const hostPortOf = (text = ''): HostPort | undefined => {
+  const [, host = '', port = ''] =
+    /^\[?([0-9a-fA-F.:*]+)(?:%[\w.-]+)?\]?(?:%[\w.-]+)?:(\d+)$/u.exec(text) ?? [];
+  const isPort = Number(port) >= 1 && Number(port) <= 65_535;
+  return !isPort ? undefined : { host: host.replace(/^::ffff:(?=\d+\.)/iu, ''), port: Number(port) };
+};
+
+/** Skips headings and all other lines. Depending on the options, the protocol and the state precede the queues. */
+export const parseSocketTable = (lines: Lines): readonly SocketRow[] =>
+  lines.flatMap((line): SocketRow[] => {
+    const words = line.slice(0, LINE_CHARS).trim().split(/\s+/u);
+    const queuesAt = words.slice(0, 3).findIndex((word) => NUMBER.test(word));
+    const [received, sent = '', here, there, ...details] = queuesAt === -1 ? [] : words.slice(queuesAt);
+    const local = hostPortOf(here);
+    if (local === undefined || !NUMBER.test(sent)) return [];
+    return [
+      {
+        protocol: words[0] === 'udp' ? 'udp' : 'tcp',
+        local,
+        peer: hostPortOf(there),
+        receiveQueue: Number(received),
+        sendQueue: Number(sent),
+        detail: (name) => details.find((word) => word.startsWith(`${name}:`))?.slice(name.length + 1),
+      },
+    ];
+  });
+
+/** Lists all sockets that listen, with their owners. Needs no rights. */
+export const LISTENING_COMMAND = ['ss', '-n', '-l', '-t', '-u', '-e'];
+
+/** Reads the output of `LISTENING_COMMAND`. */
+export const socketsIn = (lines: Lines): readonly Socket[] =>
+  parseSocketTable(lines).map(({ protocol, local: { host, port }, receiveQueue, detail }) => {
+    const isOneAddress = isIP(host) !== 0 && host !== '0.0.0.0' && host !== '::';
+    const unit = detail('cgroup')
+      ?.split('/')
+      .findLast((part) => /^[\w@:\\.-]+$/u.test(part) && /\.(?:service|scope|socket)$/u.test(part));
+    return {
+      port,
+      protocol,
+      waiting: receiveQueue,
+      uid: Number(NUMBER.exec(detail('uid') ?? '')?.[0] ?? 0),
+      ...(isOneAddress && { address: host }),
+      ...(unit !== undefined && { unit }),
+    };
+  });
