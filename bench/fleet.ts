@@ -14,7 +14,7 @@ import { USUAL_NAMES } from '../src/config/credentials.ts';
 import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { judgeFleet } from '../src/diagnose/fleet/judge.ts';
 import { createPrometheusClient } from '../src/observe/prometheus/client.ts';
-import { recordingRules } from '../src/observe/prometheus/questions.ts';
+import { recordingRules } from '../src/observe/prometheus/queries.ts';
 import { median, table } from './statistics.ts';
 
 const NODES = Number(process.argv[2] ?? 10_000);

@@ -6,7 +6,7 @@ import type { CheckSchedule } from '../model/cluster.ts';
 import type { Inventory } from '../model/inventory.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import type { Credentials, ProbeTls } from '../observe/checks/http-connect.ts';
-import type { PrometheusConfig } from '../observe/prometheus/questions.ts';
+import type { PrometheusConfig } from '../observe/prometheus/queries.ts';
 import type { ConfigFile, NodeEntry } from './schema.ts';
 
 /** A block of the file, where schema.ts describes each key. `Own` takes the place of the keys in `Replaced`. */

@@ -12,11 +12,11 @@ import { type App, createApp } from '../../src/app/app.ts';
 import { type CommandName, loadCommand } from '../../src/commands/command-line/list.ts';
 import { allFlags } from '../../src/commands/command-line/parse.ts';
 import {
-  connectionsQuestion,
-  runningQuestion,
-  socketsQuestion,
-  unitsQuestion,
-  userUnitsQuestion,
+  connectionsLine,
+  runningLine,
+  socketsLine,
+  unitsLine,
+  userUnitsLine,
 } from '../../src/config/discovery/node-answers.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { builtinTopology } from '../../src/config/topology/builtin.ts';
@@ -113,11 +113,11 @@ const isConditionsRead = (line: string): boolean =>
 
 /** Finds out what runs on a node, and who is connected to whom. */
 const isDiscovery = (line: string): boolean =>
-  line === unitsQuestion ||
-  line === userUnitsQuestion ||
-  line === socketsQuestion ||
-  line === runningQuestion ||
-  line.replace(/(?<='\( )[\w.:[\] ]+(?= \)')/gu, 'dst 127.0.0.1') === connectionsQuestion(['127.0.0.1']);
+  line === unitsLine ||
+  line === userUnitsLine ||
+  line === socketsLine ||
+  line === runningLine ||
+  line.replace(/(?<='\( )[\w.:[\] ]+(?= \)')/gu, 'dst 127.0.0.1') === connectionsLine(['127.0.0.1']);
 
 const isLook = (line: string): boolean =>
   line === NOTES_READ ||

@@ -9,7 +9,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { createPrometheusClient, type PrometheusClient } from '../../observe/prometheus/client.ts';
 import { openedNodes } from '../../observe/prometheus/opened-node.ts';
-import type { PrometheusConfig } from '../../observe/prometheus/questions.ts';
+import type { PrometheusConfig } from '../../observe/prometheus/queries.ts';
 import type { CommandContext } from '../command.ts';
 import { type Follow, followFiles, type LoadWith } from './watch-files.ts';
 

@@ -3,7 +3,7 @@ import type { Config } from '../../config/types.ts';
 import { judgeFleet } from '../../diagnose/fleet/judge.ts';
 import { plural } from '../../model/text/durations.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
-import { namelessQuestion, scrapeQuestion, strangersQuestion } from '../../observe/prometheus/questions.ts';
+import { namelessQuery, scrapeQuery, strangersQuery } from '../../observe/prometheus/queries.ts';
 import type { CommandContext } from '../command.ts';
 import { bad, type Finding, ok } from './finding.ts';
 
@@ -46,9 +46,9 @@ export const prometheusFindings = async (
     const found = new Set(fleet.services.map(({ name }) => name));
     const missing = topology.services.filter(({ name }) => !found.has(name)).map(({ unit }) => unit);
     const [nameless, scrape, strangers] = [
-      await client.ask(namelessQuestion(watched)),
-      await client.ask(scrapeQuestion(watched)),
-      await client.ask(strangersQuestion(watched)),
+      await client.ask(namelessQuery(watched)),
+      await client.ask(scrapeQuery(watched)),
+      await client.ask(strangersQuery(watched)),
     ];
     const names = strangers.ok ? strangers.samples.flatMap(({ labels }) => labels.instance ?? []) : [];
     const unnamed = nameless.ok ? (nameless.samples[0]?.value ?? 0) : 0;

@@ -2,7 +2,7 @@
 
 import type { App } from '../../app/app.ts';
 import { USUAL_NAMES } from '../../config/credentials.ts';
-import { recordingRules } from '../../observe/prometheus/questions.ts';
+import { recordingRules } from '../../observe/prometheus/queries.ts';
 import { defineCommand, exitCode, refusal } from '../command.ts';
 import { nodes } from '../command-line/flags.ts';
 import { untilAborted, withApp } from '../live.ts';

@@ -7,7 +7,7 @@ import { fleetRows } from '../../diagnose/fleet/rows.ts';
 import { pick } from '../../model/pick.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { createPrometheusClient } from '../../observe/prometheus/client.ts';
-import type { PrometheusConfig } from '../../observe/prometheus/questions.ts';
+import type { PrometheusConfig } from '../../observe/prometheus/queries.ts';
 import { type CommandContext, exitCode, refusal } from '../command.ts';
 import { verdictExit } from './output.ts';
 

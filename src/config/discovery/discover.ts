@@ -18,17 +18,17 @@ import { type DraftService, draftOf, type Names, type NodeFindings } from './dra
 import { askGroup, groupsIn, type Said, withTold } from './groups.ts';
 import { countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
 import {
-  connectionsQuestion,
+  connectionsLine,
   type FoundUnit,
   parseConnections,
   parseRunning,
   parseSockets,
   parseUnits,
   parseUserUnits,
-  runningQuestion,
-  socketsQuestion,
-  unitsQuestion,
-  userUnitsQuestion,
+  runningLine,
+  socketsLine,
+  unitsLine,
+  userUnitsLine,
 } from './node-answers.ts';
 import { type DiscoveryResult, modelNode, portsInstead } from './write-files.ts';
 
@@ -129,13 +129,13 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
     // The long question comes last: behind it, each short one would give up waiting and start its own ssh.
     const [ofAccount = [], units] = await Promise.all([
-      answerOf(link(name), userUnitsQuestion, parseUserUnits, signal),
-      answerOf(link(name), unitsQuestion, parseUnits, signal),
+      answerOf(link(name), userUnitsLine, parseUserUnits, signal),
+      answerOf(link(name), unitsLine, parseUnits, signal),
     ]);
     const ignored = unitSet(options.ignored?.() ?? []);
     return units && [...units, ...ofAccount].filter(({ unit }) => !ignored.has(unit));
   };
-  const socketsOf = (node: NodeName) => answerOf(link(node), socketsQuestion, parseSockets, signal);
+  const socketsOf = (node: NodeName) => answerOf(link(node), socketsLine, parseSockets, signal);
   const askUnits = async ({ name, address }: Place): Promise<NodeFindings | undefined> => {
     const [sockets, units] = await Promise.all([socketsOf(name), unitsOf(name)]);
     if (units === undefined) return undefined;
@@ -179,7 +179,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
       return;
     }
     const addresses = present().flatMap((one) => one.sockets?.addresses.slice(0, ADDRESSES_ASKED) ?? []);
-    const more = await answerOf(link(node), connectionsQuestion(addresses), parseConnections, signal, false);
+    const more = await answerOf(link(node), connectionsLine(addresses), parseConnections, signal, false);
     if (more === undefined) return;
     answered.set(node, {
       ...findings,
@@ -261,7 +261,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   /** Looks at a node again if anything new has been there for a while. */
   const lookAgain = async (findings: NodeFindings): Promise<void> => {
     const { node } = findings;
-    const now = await answerOf(link(node), runningQuestion, parseRunning, signal);
+    const now = await answerOf(link(node), runningLine, parseRunning, signal);
     if (now === undefined) return;
     const before = running.get(node);
     const lasting = now.intersection(before?.now ?? new Set());

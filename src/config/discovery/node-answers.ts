@@ -1,5 +1,5 @@
 /**
- * The questions that find out what runs on a node, and their answers. They need no rights and change nothing: a socket
+ * The shell lines that find out what runs on a node, and their answers. They need no rights and change nothing: a socket
  * that would start a service is not touched. Pure.
  */
 import { isIP } from 'node:net';
@@ -85,13 +85,13 @@ const UNITS_PARTS = {
   ],
   units: [['systemctl', 'show', '--all', '-p', PROPERTIES.join(','), '--', '*.service']],
 };
-export const unitsQuestion = partsLine(UNITS_PARTS);
+export const unitsLine = partsLine(UNITS_PARTS);
 
 /**
  * The same for the systemd of the account that logs in. On one line, because csh allows no line feed in quotes; a login
  * without PAM does not set XDG_RUNTIME_DIR.
  */
-export const userUnitsQuestion = remoteCommand([
+export const userUnitsLine = remoteCommand([
   ...['sh', '-c'],
   [
     'if [ -z "$XDG_RUNTIME_DIR" ]; then export XDG_RUNTIME_DIR="/run/user/$(id -u)"; fi',
@@ -117,7 +117,7 @@ const RUNNING_PARTS = {
   open: [OPEN_PORTS],
 };
 /** A short command, sent often: the long ones follow only when something new runs or listens. */
-export const runningQuestion = partsLine(RUNNING_PARTS);
+export const runningLine = partsLine(RUNNING_PARTS);
 
 const SOCKETS = ['ss', '-H', '-n', '--cgroup'];
 
@@ -133,7 +133,7 @@ const SOCKETS_PARTS = {
   connections: [[...SOCKETS, '-t', 'state', 'established']],
   closed: [['ss', '-H', '-n', '-t', 'state', 'time-wait']],
 };
-export const socketsQuestion = partsLine(SOCKETS_PARTS);
+export const socketsLine = partsLine(SOCKETS_PARTS);
 
 const MOMENTS = 10;
 /** Linux refuses a command line of 128 KiB. */
@@ -143,7 +143,7 @@ const LINE_CHARS = 100_000;
  * Lists the connections to these addresses ten times within a second: some, such as the health checks of a load
  * balancer, are open for milliseconds only. Where there are hundreds of nodes, it does so less often.
  */
-export const connectionsQuestion = (addresses: readonly string[]): string => {
+export const connectionsLine = (addresses: readonly string[]): string => {
   // Each container gives its host one more link-local address, and a command line has an end.
   const known = [...new Set(addresses)].flatMap((address) => {
     const version = /^fe80:/iu.test(address) ? 0 : isIP(address);
@@ -319,7 +319,7 @@ export const runningUnit = ({ unit, active }: Pick<FoundUnit, 'unit' | 'active'>
   `${unit} ${active}`;
 export const openPort = (port: number): string => `port ${port}`;
 
-/** The answer to `runningQuestion`, as one word or two for each unit and port; undefined when it was cut off. */
+/** The answer to `runningLine`, as one word or two for each unit and port; undefined when it was cut off. */
 export const parseRunning = (text: string): ReadonlySet<string> | undefined => {
   const { status, parts } = parseParts(text, RUNNING_PARTS);
   if (status !== 'complete') return undefined;
@@ -363,7 +363,7 @@ export const parseSockets = (text: string): FoundSockets | undefined => {
   };
 };
 
-/** The answer to `connectionsQuestion`; undefined when it was cut off. */
+/** The answer to `connectionsLine`; undefined when it was cut off. */
 export const parseConnections = (text: string): readonly Connection[] | undefined => {
   const { status, parts } = parseParts(text, { connections: [] });
   return status === 'complete' ? connectionsIn(parts.connections) : undefined;

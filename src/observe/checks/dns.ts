@@ -18,7 +18,7 @@ import { startDeadline, startStopwatch } from './timing.ts';
 type Decoded = DecodedPacket & { readonly rcode: string };
 
 /** The result of one datagram: an answer, a failure or both. */
-export type DnsReading = {
+export type DnsOutcome = {
   readonly answer?: DnsAnswer;
   readonly failure?: ProbeFailure;
 };
@@ -48,7 +48,7 @@ const addressesOf = (packet: Decoded): string[] =>
     .slice(0, MAX_ADDRESSES);
 
 /** Parses a datagram as the answer to `spec` with this `id`; undefined when it answers another question. */
-export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): DnsReading | undefined => {
+export const readDnsAnswer = (message: Buffer, id: number, spec: Check<'dns'>): DnsOutcome | undefined => {
   if (message.length < HEADER_BYTES || message.readUInt16BE(0) !== id) return undefined;
   let packet: Decoded;
   try {
@@ -107,7 +107,7 @@ export const probeDns = (
     let unrelatedReplies = 0;
     let endStream = (): void => {};
 
-    const end = ({ answer, failure }: DnsReading): void => {
+    const end = ({ answer, failure }: DnsOutcome): void => {
       endDeadline();
       reaching.stop();
       endStream();
@@ -121,7 +121,7 @@ export const probeDns = (
       else if (answer !== undefined) resolve({ ok: true, atMs, phases, answer });
     };
 
-    const read = (message: Buffer): DnsReading | undefined =>
+    const read = (message: Buffer): DnsOutcome | undefined =>
       readOrFail(() => readDnsAnswer(message, id, spec), message.length > SHORT_BYTES);
 
     /** Over TCP, each message follows its length in two bytes. */
@@ -150,7 +150,7 @@ export const probeDns = (
       });
 
     const askOverUdp = (): Reaching =>
-      reach<DnsReading>({
+      reach<DnsOutcome>({
         host: target.host,
         onResolved: () => {
           resolvedMs = watch.now();

@@ -233,12 +233,12 @@ export const readReply = (
   const text = compressed ? '' : decodeStrictly(reply.body);
   const value = text === undefined ? undefined : parse(text);
   const values = text === undefined ? undefined : valuesIn(spec, text, value);
-  const told = text ?? lenient.decode(reply.body);
+  const bodyText = text ?? lenient.decode(reply.body);
   const isMetrics = value === undefined && values !== undefined;
   const answer: HttpAnswer = {
     kind: 'http',
     status: reply.status,
-    body: sanitiseBlock(isMetrics ? samplesText(spec, told) : told, BODY_KEPT_CHARS),
+    body: sanitiseBlock(isMetrics ? samplesText(spec, bodyText) : bodyText, BODY_KEPT_CHARS),
     ...(values !== undefined && { json: values }),
   };
   const wrongBody = (): ProbeFailure | undefined =>
@@ -249,7 +249,7 @@ export const readReply = (
   // A wrong status is more useful than any fault of the body.
   const isExpected = spec.status.includes(reply.status);
   const isPage = !isMetrics && spec.samples === undefined && reply.broken === undefined;
-  const { verdict, quote } = isPage ? readStatusWords(told, value) : {};
+  const { verdict, quote } = isPage ? readStatusWords(bodyText, value) : {};
   // The front page of a site is no health page, and an expected error may well say that it is one.
   const isSick = verdict !== undefined && spec.path !== '/' && reply.status === 200;
   const ownWords = isSick ? probeFailure('body', verdict) : undefined;

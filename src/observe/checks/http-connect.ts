@@ -84,7 +84,7 @@ export const usesTls = (spec: CheckSpec): boolean =>
 
 const keys = new WeakMap<CheckTarget, string>();
 
-/** Key for reusing connections: the same check, way, address and server name. It is kept, because each probe needs it. */
+/** Key for reusing connections: the same check, route, address and server name. It is kept, because each probe needs it. */
 export const keyOf = (target: CheckTarget): string => {
   const known = keys.get(target);
   if (known !== undefined) return known;

@@ -61,9 +61,9 @@ const ldapError = (received: Buffer): Refusal | undefined => {
   const number = code.body[0] ?? 0;
   if (number === 0) return undefined;
   // Behind the code stand the name of an entry, and what the server says.
-  const told = first(first(code.rest)?.rest ?? Buffer.alloc(0))?.body.toString('utf8');
+  const serverMessage = first(first(code.rest)?.rest ?? Buffer.alloc(0))?.body.toString('utf8');
   const busy = BUSY.get(number);
-  return { text: told || (busy ?? `LDAP result ${number}`), isForAll: busy !== undefined };
+  return { text: serverMessage || (busy ?? `LDAP result ${number}`), isForAll: busy !== undefined };
 };
 
 export const handshake = (): Handshake => ({

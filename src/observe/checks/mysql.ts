@@ -38,7 +38,7 @@ const QUIT = message(0, Buffer.from([1]));
 /** What `role` follows from. */
 const ROLE_VARIABLES = ['read_only', 'wsrep_on', 'slave_running', 'slave_heartbeat_period'];
 
-/** Neither question needs a right. */
+/** Neither query needs a right. */
 const questions = (names: readonly string[]): readonly Buffer[] => {
   const wanted = [...new Set([...ROLE_VARIABLES, ...names.filter((name) => /^\w{1,64}$/u.test(name))])];
   const list = wanted.map((name) => `'${name}'`).join(', ');

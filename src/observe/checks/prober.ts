@@ -151,7 +151,7 @@ export const createProber = (options: ProberOptions): Prober => {
       };
     }
   };
-  const byWay = createRoutes({
+  const byRoute = createRoutes({
     link: ({ node }) => options.link?.(node),
     known: options.knownRoutes ?? new WeakMap(),
   });
@@ -160,7 +160,7 @@ export const createProber = (options: ProberOptions): Prober => {
     probe: (target, signal) =>
       target.spec.kind === 'command'
         ? attempt(target, signal)
-        : byWay(target, (to) => attempt(to, signal), signal),
+        : byRoute(target, (to) => attempt(to, signal), signal),
     close: async () => {
       await (await http)?.close();
     },

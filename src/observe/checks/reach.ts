@@ -38,11 +38,11 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
   const running = new Set<() => void>();
   const errors: unknown[] = [];
   let left: readonly LookupAddress[] = [];
-  let isOver = false;
+  let hasEnded = false;
   let stopWaiting = (): void => {};
 
   const stop = (): void => {
-    isOver = true;
+    hasEnded = true;
     stopWaiting();
     for (const close of running) close();
     running.clear();
@@ -52,7 +52,7 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
     errors.push(error);
     if (left.length > 0) tryNext();
     else if (running.size === 0) {
-      isOver = true;
+      hasEnded = true;
       // Other errors may come from addresses that this host cannot use, such as IPv6 without a route.
       onFailed(errors.find(isRefusal) ?? errors.at(-1));
     }
@@ -85,13 +85,13 @@ export const reach = <T>({ host, onResolved, attempt, onReached, onFailed }: Ste
 
   // An address is passed on as it is.
   lookup(host, { all: true }, (error, addresses) => {
-    if (isOver) return;
+    if (hasEnded) return;
     if (isIP(host) === 0) onResolved();
     left = addresses ?? [];
     if (error) fail(error);
     else tryNext();
   });
-  return { stop, refusal: () => (isOver ? undefined : errors.find(isRefusal)) };
+  return { stop, refusal: () => (hasEnded ? undefined : errors.find(isRefusal)) };
 };
 
 /** The ssh connection of a node, for ports that only the node can reach. */

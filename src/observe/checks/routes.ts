@@ -1,5 +1,5 @@
 /**
- * Sends each check by the way that leads to its node: from this host, or from the node itself over its ssh connection.
+ * Sends each check by the route that leads to its node: from this host, or from the node itself over its ssh connection.
  * Where the configuration does not say which, it is found out.
  */
 import { isUnreachable } from '../../diagnose/health/reachability.ts';

@@ -7,16 +7,16 @@ import { hostIn } from '../../diagnose/fleet/read.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { failureOf } from '../checks/failure.ts';
 import { createMask, type Mask } from '../checks/mask.ts';
-import type { PrometheusConfig } from './questions.ts';
+import type { PrometheusConfig } from './queries.ts';
 import {
-  ageQuestion,
-  probesQuestion,
-  questionOfSeries,
-  questionsOf,
-  recordedQuestion,
-  statesQuestion,
+  ageQuery,
+  probesQuery,
+  queriesOf,
+  queryOfSeries,
+  recordedQuery,
+  statesQuery,
   type Watched,
-} from './questions.ts';
+} from './queries.ts';
 
 /** A busy Prometheus may need long for thousands of nodes without recorded series. */
 const TIMEOUT_MS = 60_000;
@@ -48,8 +48,8 @@ export type Looked =
   | ({ readonly ok: false } & Trouble);
 
 export type PrometheusClient = {
-  /** One question in PromQL. */
-  readonly ask: (question: string) => Promise<Asked>;
+  /** One query in PromQL. */
+  readonly ask: (query: string) => Promise<Asked>;
   /** Everything that a fleet is judged by. */
   readonly look: (watched: Watched) => Promise<Looked>;
   readonly close: () => Promise<void>;
@@ -115,7 +115,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
   const agent = new Agent({ connect: ca === undefined ? {} : { ca }, bodyTimeout: TIMEOUT_MS });
   const mask = createMask(headers);
 
-  const ask: PrometheusClient['ask'] = async (question) => {
+  const ask: PrometheusClient['ask'] = async (query) => {
     try {
       const response = await request(`${url}/api/v1/query`, {
         method: 'POST',
@@ -126,7 +126,7 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
           'accept-encoding': 'gzip',
           'content-type': 'application/x-www-form-urlencoded',
         },
-        body: new URLSearchParams({ query: question, ...COMPLETE }).toString(),
+        body: new URLSearchParams({ query, ...COMPLETE }).toString(),
       });
       const chunks: Uint8Array[] = [];
       let bytes = 0;
@@ -160,21 +160,21 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
     }
   };
 
-  /** Sorts recorded series by the question that they answer. */
+  /** Sorts recorded series by the query that they answer. */
   const sorted = (samples: readonly Sample[]): Partial<Record<QueryName, readonly Sample[]>> =>
     Object.fromEntries(
-      Map.groupBy(samples, ({ labels: { __name__ = '' } }) => questionOfSeries(__name__) ?? 'none'),
+      Map.groupBy(samples, ({ labels: { __name__ = '' } }) => queryOfSeries(__name__) ?? 'none'),
     );
 
   const askAll = async (
-    questions: readonly string[],
+    queries: readonly string[],
   ): Promise<
     { readonly ok: true; readonly all: readonly (readonly Sample[])[] } | ({ ok: false } & Trouble)
   > => {
     const all: (readonly Sample[])[] = [];
     // One at a time: together they would only compete for the CPU of the server.
-    for (const question of questions) {
-      const asked = await ask(question);
+    for (const query of queries) {
+      const asked = await ask(query);
       if (!asked.ok) return asked;
       all.push(asked.samples);
     }
@@ -183,16 +183,13 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
 
   /** The recorded series; undefined if there are none. */
   const recorded = async (watched: Watched) => {
-    const first = await askAll([
-      recordedQuestion(watched, TOTALS),
-      `count (${recordedQuestion(watched, LISTS)})`,
-    ]);
+    const first = await askAll([recordedQuery(watched, TOTALS), `count (${recordedQuery(watched, LISTS)})`]);
     if (!first.ok) return first;
     const [totals = [], [names] = []] = first.all;
     if (totals.length === 0) return undefined;
     const { group } = watched.prometheus;
     const labels = ['__name__', ...(group === undefined ? [] : [group]), 'name', 'service', 'port'];
-    const list = recordedQuestion(watched, LISTS);
+    const list = recordedQuery(watched, LISTS);
     const isCounted = (names?.value ?? 0) > NAMES_MAX;
     const second = await ask(isCounted ? `count by (${labels.join(', ')}) (${list})` : list);
     return second.ok
@@ -201,13 +198,13 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
   };
 
   const fromSeries = async (watched: Watched) => {
-    const questions = Object.entries(questionsOf(watched));
-    const asked = await askAll(questions.map(([, question]) => question));
+    const queries = Object.entries(queriesOf(watched));
+    const asked = await askAll(queries.map(([, query]) => query));
     if (!asked.ok) return asked;
     return {
       ok: true as const,
       isCounted: false,
-      found: Object.fromEntries(questions.map(([name], index) => [name, asked.all[index] ?? []])),
+      found: Object.fromEntries(queries.map(([name], index) => [name, asked.all[index] ?? []])),
     };
   };
 
@@ -223,10 +220,10 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig): 
       ({ labels }) => hostIn(labels[node] ?? '') || [],
     );
     const rest = await askAll([
-      ageQuestion(watched, kept !== undefined),
+      ageQuery(watched, kept !== undefined),
       // Nothing matches an empty list, so an answer without series costs almost nothing.
-      statesQuestion(watched, [...asked]),
-      probesQuestion(watched, silent.slice(0, STATES_MAX), 1),
+      statesQuery(watched, [...asked]),
+      probesQuery(watched, silent.slice(0, STATES_MAX), 1),
     ]);
     if (!rest.ok) return rest;
     const [[age] = [], states = [], answeringProbeList = []] = rest.all;

@@ -7,7 +7,7 @@ import { sentenceList } from '../../model/text/durations.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
 import type { Service, ServiceName } from '../../model/topology.ts';
 import type { PrometheusClient, Trouble } from './client.ts';
-import { membersQuestion, probesQuestion, unitsQuestion, type Watched } from './questions.ts';
+import { membersQuery, probesQuery, unitsQuery, type Watched } from './queries.ts';
 
 export type OpenedNodes =
   | {
@@ -32,10 +32,7 @@ export const openedNodes = async (
   const waiting = [node];
   for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
     if (nodes.has(name)) continue;
-    const [units, probes] = [
-      await ask(unitsQuestion(watched, name)),
-      await ask(probesQuestion(watched, [name])),
-    ];
+    const [units, probes] = [await ask(unitsQuery(watched, name)), await ask(probesQuery(watched, [name]))];
     if (!units.ok) return units;
     if (!probes.ok) return probes;
     const isThere = (samples: readonly Sample[], service: Service): boolean =>
@@ -51,7 +48,7 @@ export const openedNodes = async (
     for (const service of here) {
       if (service.quorum === undefined || asked.has(service.name)) continue;
       asked.add(service.name);
-      const members = await ask(membersQuestion(watched, service));
+      const members = await ask(membersQuery(watched, service));
       if (!members.ok) return members;
       if (members.samples.length === 0) leftOut.add(service.name);
       waiting.push(...members.samples.flatMap(({ labels }) => hostIn(labels[prometheus.node] ?? '') || []));

@@ -54,8 +54,8 @@ export const askAll = async (
     if (now.state === 'failed' && now.failure.kind === 'cancelled') return;
     refusals = now.state === 'up' ? 0 : refusals + 1;
     const behind = nodes.map((node) => [...before(node.login), node].map((one) => one.login));
-    const follow = async (way: readonly Login[]): Promise<void> => {
-      if (way.includes(login)) for (const one of way) await one.ready();
+    const follow = async (route: readonly Login[]): Promise<void> => {
+      if (route.includes(login)) for (const one of route) await one.ready();
     };
     await waitAtMost(Promise.all(behind.map(follow)), BEHIND_MS, signal);
   }

@@ -7,8 +7,8 @@ import { type SshEndpoint, sshArgv } from './argv.ts';
 import { classifyCommand, noClient } from './classify.ts';
 import { type Destination, type Forwarded, forwardFailure, startForward } from './forward.ts';
 import type { Master } from './master.ts';
-import { createRoom, FEW_SESSIONS, type Room, type Use } from './room.ts';
 import { type OpenProcess, openProcess } from './run.ts';
+import { createSessionLimit, FEW_SESSIONS, type SessionLimit, type Use } from './session-limit.ts';
 import { createSharedShell, type SharedShell } from './shared-shell.ts';
 import type { Link, OpenEnd, ShellRoute } from './types.ts';
 import { waitAtMost } from './wait.ts';
@@ -28,7 +28,7 @@ export const NO_MASTER: SshFailure = {
 export type Connection = Master & {
   readonly endpoint: SshEndpoint;
   readonly sharedShell: SharedShell;
-  readonly room: Room;
+  readonly sessionLimit: SessionLimit;
   readonly open: Link['open'];
   readonly shell: () => ShellRoute;
   readonly forward: (to: Destination, signal: AbortSignal) => Promise<Forwarded>;
@@ -55,13 +55,13 @@ export const createConnection = ({
   closing,
   onFewSessions,
 }: ConnectionOptions): Connection => {
-  const room = createRoom(clock, onFewSessions);
+  const sessionLimit = createSessionLimit(clock, onFewSessions);
   const processes = new Set<OpenProcess>();
 
   /** Starts a shell line and leaves it running until it ends, has to give way, or the connection is closed. */
   const startLine = async (line: string, use: Use): Promise<OpenProcess> => {
     const opened = await openProcess('ssh', sshArgv(endpoint, { kind: 'command', line }));
-    const release = room.hold(use, opened.close);
+    const release = sessionLimit.hold(use, opened.close);
     processes.add(opened);
     void opened.ended.then(() => {
       processes.delete(opened);
@@ -79,10 +79,10 @@ export const createConnection = ({
   return {
     ...master,
     endpoint,
-    room,
+    sessionLimit,
     sharedShell: createSharedShell((line) => startLine(line, 'shared')),
     open: async (command, use = 'view') => {
-      if (room.isClosedTo(use)) return { ok: false, failure: FEW_SESSIONS };
+      if (sessionLimit.isClosedTo(use)) return { ok: false, failure: FEW_SESSIONS };
       const { stdin, stdout, stderr, close, ...opened } = await startLine(remoteCommand(command), use);
       const ended = opened.ended.then(async ({ exitCode, stderr: errorText, reason }): Promise<OpenEnd> => {
         if (closing.aborted) return { kind: 'failed', failure: CLOSING };
@@ -92,8 +92,8 @@ export const createConnection = ({
         const isAlive = (await death()) === undefined;
         const failure =
           classifyCommand(errorText, isAlive) ?? (exitCode === undefined ? CANCELLED : undefined);
-        if (failure?.kind === 'busy') room.refused(use);
-        if (isAlive && room.isClosedTo(use)) return { kind: 'failed', failure: FEW_SESSIONS };
+        if (failure?.kind === 'busy') sessionLimit.refused(use);
+        if (isAlive && sessionLimit.isClosedTo(use)) return { kind: 'failed', failure: FEW_SESSIONS };
         return failure ? { kind: 'failed', failure } : { kind: 'exited', exitCode: 255, stderr: errorText };
       });
       return { ok: true, command: { stdin, stdout, stderr, ended, close } };

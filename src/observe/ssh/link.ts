@@ -20,7 +20,7 @@ const SILENCES_TO_END = 2;
 /** A command that sshd had no session for is not sent again if less than this is left of its time. */
 const LEAST_MS = 500;
 const PROBE_MS = 5000;
-/** The marker with which questions end. */
+/** The marker that ends an answer in parts. */
 const END = 'plasmatop:end';
 export const DEFAULT_MAX_BYTES = 1024 * 1024;
 /** A look at the units of a node is long, and the same every time. */
@@ -94,7 +94,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     });
     const over = login.connection();
     if (over === undefined) return failed(NO_MASTER, false);
-    const { endpoint, sharedShell, room } = over;
+    const { endpoint, sharedShell, sessionLimit } = over;
     const processOptions = {
       maxBytes: options.maxBytes ?? DEFAULT_MAX_BYTES,
       clock,
@@ -105,7 +105,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
     const canShare =
       options.isShared &&
       deps.maxChannels > 1 &&
-      !room.isClosedTo('shared') &&
+      !sessionLimit.isClosedTo('shared') &&
       existsSync(endpoint.controlPath);
     const ran =
       (canShare && (await sharedShell.run(line, { timeoutMs, ...processOptions }))) ||
@@ -172,22 +172,22 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
   };
 
   /** Sends the command until sshd has a session for it. A refused one has not reached the node. */
-  const runWithRoom = async (
+  const runWhenSessionIsFree = async (
     line: string,
     remainingMs: () => number,
     options: RunOptions,
   ): Promise<RunResult> => {
     for (;;) {
-      const room = login.connection()?.room;
+      const sessionLimit = login.connection()?.sessionLimit;
       const ran = await runOnce(line, remainingMs(), options);
       debugNote(() => ({ what: 'command', node, line: line.slice(0, NOTED_CHARS), ...endOf(ran) }));
       const isRefused = !ran.ok && ran.failure.kind === 'busy';
-      if (!isRefused) room?.ended();
-      const isOver = closing.signal.aborted || options.signal?.aborted === true;
-      if (!isRefused || isOver) return ran;
+      if (!isRefused) sessionLimit?.ended();
+      const isCancelled = closing.signal.aborted || options.signal?.aborted === true;
+      if (!isRefused || isCancelled) return ran;
       hasFewSessions = true;
-      room?.refused();
-      await room?.free();
+      sessionLimit?.refused();
+      await sessionLimit?.free();
       if (remainingMs() < LEAST_MS) return ran;
     }
   };
@@ -234,7 +234,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       return await channels.add(
         () => {
           stopWaiting();
-          return runWithRoom(line, remainingMs, options);
+          return runWhenSessionIsFree(line, remainingMs, options);
         },
         { signal: waiting.signal },
       );

@@ -1,4 +1,4 @@
-/** Lets questions that can wait take turns, so that they leave a session for the snapshot of their node. */
+/** Lets commands that can wait take turns, so that they leave a session for the snapshot of their node. */
 import PQueue from 'p-queue';
 import type { Link } from './types.ts';
 

@@ -161,9 +161,9 @@ export const runProcess = async (
     subprocess.kill();
   };
   if (endsWhenFull) for (const pipe of [subprocess.stdout, subprocess.stderr]) pipe.on('data', endIfFull);
-  let isOver = false;
+  let hasTimedOut = false;
   const endDeadline = afterServed(timeoutMs, () => {
-    isOver = true;
+    hasTimedOut = true;
     subprocess.kill();
   });
   const result = await subprocess;
@@ -176,7 +176,13 @@ export const runProcess = async (
     stderr: sanitiseBlock(err.text(), maxStderrChars),
     truncated: out.full() || err.full(),
     end:
-      isOver && !isComplete ? 'timeout' : result.isCanceled ? 'cancelled' : ended ? 'exited' : 'not-started',
+      hasTimedOut && !isComplete
+        ? 'timeout'
+        : result.isCanceled
+          ? 'cancelled'
+          : ended
+            ? 'exited'
+            : 'not-started',
     reason: ended ? '' : sanitiseBlock(result.originalMessage ?? '', 200),
     durationMs: clock.monotonic() - startedAt,
   };

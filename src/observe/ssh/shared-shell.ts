@@ -1,4 +1,4 @@
-/** Runs the questions to a node in one shell that stays open: a new ssh process costs more than most questions. */
+/** Runs the short commands for a node in one shell that stays open: a new ssh process costs more than most of them. */
 
 import { afterServed } from '../../lib/served.ts';
 import { sanitiseBlock } from '../../model/text/sanitise.ts';
@@ -35,14 +35,14 @@ const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): Se
    * for months.
    */
   let settle: ((end: ProcessResult['end'] | undefined) => void) | undefined;
-  let isOver = false;
+  let hasEnded = false;
   void ended.then(() => {
-    isOver = true;
+    hasEnded = true;
     settle?.(undefined);
   });
   const ask: Session['ask'] = (line, { timeoutMs, maxBytes, clock, signal }) =>
     new Promise((resolve) => {
-      if (isOver) {
+      if (hasEnded) {
         resolve(undefined);
         return;
       }

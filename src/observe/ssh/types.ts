@@ -3,7 +3,7 @@ import type { Readable, Writable } from 'node:stream';
 import type { NodeName } from '../../model/inventory.ts';
 import type { LinkState, SshFailure } from '../../model/observation.ts';
 import type { Destination, Forwarded } from './forward.ts';
-import type { Use } from './room.ts';
+import type { Use } from './session-limit.ts';
 
 export type RunResult =
   | {

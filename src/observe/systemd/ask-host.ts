@@ -1,21 +1,21 @@
-/** Asks a node about its disks, memory and load, and takes care not to pile up questions that hang there. */
+/** Asks a node about its disks, memory and load, and takes care not to pile up commands that hang there. */
 import { isSilent } from '../../diagnose/facts/host-samples.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { pause } from '../../lib/pause.ts';
 import type { HostFacts } from '../../model/host.ts';
 import type { Link } from '../ssh/types.ts';
-import { type Hanging, hangingAfter, planDisks, QUESTION_S, unanswered } from './disk-questions.ts';
-import { hostCommand, lateQuestions, mountsToAsk, parseHost, within } from './host.ts';
+import { HANG_S, type Hanging, hangingAfter, planDisks, unanswered } from './disk-commands.ts';
+import { hostCommand, lateDiskCommands, mountsToAsk, parseHost, within } from './host.ts';
 import { askParts } from './parts.ts';
 import { hasNoSignalSince, type SignalFeed } from './signal-feed.ts';
 
 const TIMEOUT_MS = 5000;
-const QUESTION_MS = QUESTION_S * 1000;
+const HANG_MS = HANG_S * 1000;
 /** Enough to find out that `df` is that of busybox, that it hangs, and where. */
 const ROUNDS = 3;
 const PROCESSES_KEPT = 500;
 
-/** Lists the questions about disks that are running, and all mounts. Neither touches a mount. */
+/** Lists the commands about disks that are running, and all mounts. Neither touches a mount. */
 export const LOOK_PARTS = {
   begin: [within('pgrep', '-a', '-x', 'df'), within('pgrep', '-a', '-x', 'stat')],
   mounts: [['cat', '/proc/self/mountinfo']],
@@ -42,7 +42,7 @@ const look = async (link: Link, signal: AbortSignal): Promise<Look | undefined> 
 const lookTwice = async (link: Link, before: Look, signal: AbortSignal): Promise<Look | undefined> => {
   const first = await look(link, signal);
   if (first === undefined || first.processes.every((line) => before.processes.includes(line))) return first;
-  await pause(QUESTION_MS, signal);
+  await pause(HANG_MS, signal);
   const second = await look(link, signal);
   return (
     second && { ...second, processes: second.processes.filter((line) => first.processes.includes(line)) }
@@ -76,12 +76,12 @@ export const createHostCollector = (signalFeed?: () => SignalFeed | undefined): 
     isAllWell = false;
     const plan = planDisks({ ...seen, folders, isBusybox, hanging, nowMs: clock.monotonic() });
     const atMs = clock.now();
-    const timeoutMs = TIMEOUT_MS + plan.ask.length * QUESTION_MS;
+    const timeoutMs = TIMEOUT_MS + plan.ask.length * HANG_MS;
     const askedMs = clock.monotonic();
     const isKnown = hasNoSignalSince(signalFeed?.(), systemdAskedMs);
     const ran = await link.runLine(hostCommand(plan.ask, !isKnown), { timeoutMs, signal, isShared: true });
     if (!ran.ok) return undefined;
-    const late = lateQuestions(ran.stdout, plan.ask);
+    const late = lateDiskCommands(ran.stdout, plan.ask);
     hanging = hangingAfter(hanging, plan, late, clock.monotonic());
     const host = { ...parseHost(ran.stdout, atMs, clock.now()), ...(isKnown && ofSystemd) };
     const { failedUnits, softReboots } = host;
@@ -100,10 +100,10 @@ export const createHostCollector = (signalFeed?: () => SignalFeed | undefined): 
     };
   };
 
-  return async (...question) => {
+  return async (...request) => {
     let last: Awaited<ReturnType<typeof round>>;
     for (let count = 0; count < ROUNDS && last?.isComplete !== true; count += 1) {
-      const next = await round(...question);
+      const next = await round(...request);
       if (next === undefined) break;
       last = next;
     }

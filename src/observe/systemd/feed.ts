@@ -7,7 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { FeedName, FeedState, LinkState, Observation } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import type { Use } from '../ssh/room.ts';
+import type { Use } from '../ssh/session-limit.ts';
 import type { Link, OpenCommand, OpenEnd } from '../ssh/types.ts';
 
 const FIRST_RETRY_MS = 1000;
@@ -94,7 +94,7 @@ export const createFeed = (options: FeedOptions): Feed => {
   let end: (() => void) | undefined;
   let retryTimer: NodeJS.Timeout | undefined;
   let tries = 0;
-  let way = 0;
+  let commandIndex = 0;
   let closed = false;
 
   const report = (state: FeedState): void => {
@@ -109,12 +109,12 @@ export const createFeed = (options: FeedOptions): Feed => {
 
   const retry = (trouble: FeedTrouble): void => {
     if (closed) return;
-    if (trouble.kind === 'refused' && way + 1 < commands.length) {
-      way += 1;
+    if (trouble.kind === 'refused' && commandIndex + 1 < commands.length) {
+      commandIndex += 1;
       void open();
       return;
     }
-    way = 0;
+    commandIndex = 0;
     tries += 1;
     report({
       state: 'failed',
@@ -128,7 +128,7 @@ export const createFeed = (options: FeedOptions): Feed => {
   };
 
   const open = async (): Promise<void> => {
-    const words = commands[way] ?? [];
+    const words = commands[commandIndex] ?? [];
     const program = words.find((word) => word !== 'sudo' && !word.startsWith('-')) ?? '';
     const startedMs = clock.monotonic();
     let cleanUp: (() => void) | undefined;
@@ -176,7 +176,7 @@ export const createFeed = (options: FeedOptions): Feed => {
       clearTimeout(retryTimer);
       if (closed || end !== undefined || state !== 'up') return;
       // A new connection is a new login, and the account may have got more rights meanwhile.
-      way = 0;
+      commandIndex = 0;
       tries = 0;
       void open();
     },

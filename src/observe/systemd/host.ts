@@ -5,7 +5,7 @@ import { mountAbove } from '../../diagnose/health/host-faults.ts';
 import type { FileSystem, HostFacts } from '../../model/host.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { killedAfter, remoteSequence } from '../../model/text/shell-quote.ts';
-import { type DiskQuestion, QUESTION_S } from './disk-questions.ts';
+import { type DiskCommand, HANG_S } from './disk-commands.ts';
 import { type Command, marker, splitAtMarkers } from './parts.ts';
 
 const MOUNTS_ASKED = 32;
@@ -42,8 +42,7 @@ const REMOTE_TYPES = ['nfs', 'cifs', 'ceph', 'fuse'] as const;
 const REMOTE = /^(?:nfs4?|cifs|ceph|fuse\..+)$/u;
 
 /** Kills the command if it hangs and can be killed. The rest of the answer does not wait for it in either case. */
-export const within = (...command: readonly string[]): readonly string[] =>
-  killedAfter(QUESTION_S, ...command);
+export const within = (...command: readonly string[]): readonly string[] => killedAfter(HANG_S, ...command);
 
 const FAILED_UNITS: readonly Command[] = [
   ['echo', marker('failed')],
@@ -52,9 +51,9 @@ const FAILED_UNITS: readonly Command[] = [
 
 const NOW = ['date', '+%s.%N'] as const;
 
-/** The time before and after each question shows which of them hang: a filter on the node allows no exit codes. */
-const diskCommands = (questions: readonly DiskQuestion[]): readonly Command[] => [
-  ...questions.flatMap(({ part, words }) => [
+/** The time before and after each command shows which of them hang: a filter on the node allows no exit codes. */
+const diskCommands = (commands: readonly DiskCommand[]): readonly Command[] => [
+  ...commands.flatMap(({ part, words }) => [
     ['echo', marker('time')],
     NOW,
     ['echo', marker(part)],
@@ -68,7 +67,7 @@ const diskCommands = (questions: readonly DiskQuestion[]): readonly Command[] =>
  * Each part may be missing on a node. Read by `grep`, so that files with hundreds of lines give only those that count.
  * `asksSystemd`: also for the failed units and the soft reboots, which costs more than all the rest.
  */
-export const hostCommand = (questions: readonly DiskQuestion[], asksSystemd = true): string =>
+export const hostCommand = (commands: readonly DiskCommand[], asksSystemd = true): string =>
   remoteSequence([
     ['echo', marker('begin')],
     // First, so that the time of the answer says the most.
@@ -80,7 +79,7 @@ export const hostCommand = (questions: readonly DiskQuestion[], asksSystemd = tr
       SHUTDOWN,
     ],
     ...(asksSystemd ? [['systemctl', 'show', '-p', 'SoftRebootsCount']] : []),
-    ...diskCommands(questions),
+    ...diskCommands(commands),
     ['echo', marker('mounts')],
     // Not the mounts of containers, of which there may be hundreds. What is read-only may be full by design.
     [
@@ -290,7 +289,7 @@ const cpuTicksIn = (lines: readonly string[]): HostFacts['cpuTicks'] => {
 const DATE = /^(\d{9,11})(?:\.(\d{3})\d{6}|\.?(?:%?N)?)$/u;
 
 /**
- * How far the node's clock is at least ahead of ours. It was read at some time between the question and the answer, so
+ * How far the node's clock is at least ahead of ours. It was read at some time between the command and the answer, so
  * that a slow link never looks like a wrong clock.
  */
 export const clockIn = (lines: readonly string[], ours: readonly [asked: number, answered: number]) => {
@@ -302,14 +301,14 @@ export const clockIn = (lines: readonly string[], ours: readonly [asked: number,
   return toMs < Math.min(...ours) ? toMs - Math.min(...ours) : 0;
 };
 
-/** Those of the questions of `hostCommand` that have used up their time without a word. */
-export const lateQuestions = (stdout: string, asked: readonly DiskQuestion[]): readonly DiskQuestion[] => {
+/** Those of the commands of `hostCommand` that have used up their time without a word. */
+export const lateDiskCommands = (stdout: string, asked: readonly DiskCommand[]): readonly DiskCommand[] => {
   const parts = splitAtMarkers(stdout, PARTS);
   const first = parts.findIndex(({ name }) => name === 'time');
   const secondsAt = (at: number): number => Number.parseInt(parts[at]?.lines[0] ?? '', 10);
   return asked.filter((_, index) => {
     const at = first + 2 * index;
-    return parts[at + 1]?.lines.length === 0 && secondsAt(at + 2) - secondsAt(at) >= QUESTION_S;
+    return parts[at + 1]?.lines.length === 0 && secondsAt(at + 2) - secondsAt(at) >= HANG_S;
   });
 };
 

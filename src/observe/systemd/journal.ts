@@ -8,7 +8,7 @@ import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isUserUnit, systemdName, unitSet } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { asWatched, realNames } from '../../model/unit.ts';
-import type { Use } from '../ssh/room.ts';
+import type { Use } from '../ssh/session-limit.ts';
 import type { Link, OpenEnd } from '../ssh/types.ts';
 import { createFeed, type Feed, type FeedSession, type FeedTrouble, troubleOf } from './feed.ts';
 import { createJournalIntake, type JournalIntake, type SeenLines } from './journal-intake.ts';

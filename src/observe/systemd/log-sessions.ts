@@ -46,13 +46,13 @@ export type LogSessions = {
 };
 
 /** Reads one node's journal over one connection. */
-type Reading = {
+type JournalStream = {
   readonly onLink: (link: LinkState) => void;
   readonly close: () => void;
 };
 
 /** One node of the open session. */
-type Reader = Reading & {
+type Reader = JournalStream & {
   readonly node: NodeName;
   readonly drain: () => LogBatch | undefined;
   /** Reads over the present connection, unless it already does or everything was read. */
@@ -150,7 +150,7 @@ export const createLogSessions = ({
     // The intake outlives connections, so that no line is returned twice.
     const { intake, drain } = intakeOf(node, units, ask.lines);
     let bound: { readonly over: Link | undefined; readonly maySudo: boolean } | undefined;
-    let reading: Reading | undefined;
+    let stream: JournalStream | undefined;
     let isRead = false;
     const reportSource = (source: LogSource): void => {
       if (session !== request.session) return;
@@ -159,13 +159,13 @@ export const createLogSessions = ({
       soon();
     };
     const onLink = (state: LinkState): void => {
-      if (reading === undefined) return;
+      if (stream === undefined) return;
       if (state.state === 'failed') {
         reportSource({ state: 'failed', detail: state.failure.detail, remedy: state.failure.remedy });
       }
-      reading.onLink(state);
+      stream.onLink(state);
     };
-    const follow = (over: Link, maySudo: boolean): Reading =>
+    const follow = (over: Link, maySudo: boolean): JournalStream =>
       followJournal({
         node,
         link: over,
@@ -179,7 +179,7 @@ export const createLogSessions = ({
           if (seen.kind === 'feed') reportSource(sourceOf(seen.state));
         },
       });
-    const readOnce = (over: Link, maySudo: boolean): Reading => {
+    const readOnce = (over: Link, maySudo: boolean): JournalStream => {
       const ending = new AbortController();
       const { signal } = ending;
       let isAsked = false;
@@ -199,18 +199,18 @@ export const createLogSessions = ({
     const bind = (): void => {
       const [over, maySudo] = [link(node), sudo()];
       if (isRead || (bound !== undefined && bound.over === over && bound.maySudo === maySudo)) return;
-      reading?.close();
-      reading = undefined;
+      stream?.close();
+      stream = undefined;
       bound = { over, maySudo };
       if (over === undefined) {
         reportSource(NO_ROUTE);
         return;
       }
       reportSource({ state: 'opening' });
-      reading = ask.follow ? follow(over, maySudo) : readOnce(over, maySudo);
+      stream = ask.follow ? follow(over, maySudo) : readOnce(over, maySudo);
       onLink(over.state());
     };
-    return { node, drain, bind, onLink, close: () => reading?.close() };
+    return { node, drain, bind, onLink, close: () => stream?.close() };
   };
 
   const search = ({ parts, text = '' }: LogRequest): void => {

@@ -8,15 +8,13 @@ import { serviceByUnit } from '../../model/topology/graph.ts';
 import { isPattern, isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { Link } from '../ssh/types.ts';
-import { marker, parseParts } from './parts.ts';
+import { type Command, marker, parseParts } from './parts.ts';
 
 const TIMEOUT_MS = 20_000;
 
 const MISSING = /sudo.{0,200}not found/iu;
 /** A warning that does not keep sudo from working. */
 const HARMLESS = /^sudo: unable to resolve host /iu;
-
-type Question = readonly string[];
 
 /** The shell's `command` is called in sh, because csh has none. */
 const WHERE = remoteCommand(['sh', '-c', 'command -v systemctl']);
@@ -29,8 +27,8 @@ export type SudoRights = { readonly may: ReadonlyMap<string, boolean>; readonly 
  * One line for the node's shell that prints each answer on its own line; `sudo -l` does not run the command. It contains only fixed text and names from the
  * topology.
  */
-export const rightsLine = (questions: readonly Question[]): string =>
-  questions
+export const rightsLine = (commands: readonly Command[]): string =>
+  commands
     .map(
       (words, index) =>
         `${remoteCommand(['sudo', '-n', '-l', '--', ...words])} >/dev/null && echo plasmatop:may ${index} || echo plasmatop:not ${index}`,
@@ -39,12 +37,12 @@ export const rightsLine = (questions: readonly Question[]): string =>
 
 const ANSWER = /^plasmatop:(may|not) (\d{1,4})$/u;
 
-/** Parses the output of `rightsLine(questions)`; unanswered questions are missing from the result. */
-export const parseRights = (stdout: string, questions: readonly Question[]): ReadonlyMap<string, boolean> => {
+/** Parses the output of `rightsLine(commands)`; commands without an answer are missing from the result. */
+export const parseRights = (stdout: string, commands: readonly Command[]): ReadonlyMap<string, boolean> => {
   const found = new Map<string, boolean>();
   for (const line of stdout.split('\n')) {
     const [, answer, index] = ANSWER.exec(line) ?? [];
-    const words = index === undefined ? undefined : questions[Number(index)];
+    const words = index === undefined ? undefined : commands[Number(index)];
     if (words !== undefined) found.set(rightsKey(words), answer === 'may');
   }
   return found;
@@ -52,27 +50,27 @@ export const parseRights = (stdout: string, questions: readonly Question[]): Rea
 
 const ask = async (
   link: Link,
-  questions: readonly Question[],
+  commands: readonly Command[],
   signal: AbortSignal,
 ): Promise<(SudoRights & { readonly nothing: boolean }) | undefined> => {
-  if (questions.length === 0) return { may: new Map(), nothing: false };
-  const line = `${rightsLine(questions)}; ${WHERE}`;
+  if (commands.length === 0) return { may: new Map(), nothing: false };
+  const line = `${rightsLine(commands)}; ${WHERE}`;
   const ran = await link.runLine(line, { timeoutMs: TIMEOUT_MS, signal });
   if (!ran.ok || ran.truncated) return undefined;
-  const may = parseRights(ran.stdout, questions);
+  const may = parseRights(ran.stdout, commands);
   const lines = ran.stderr.split('\n').filter((line) => line.trim() !== '' && !HARMLESS.test(line));
-  // sudo needs a password even for the question, is missing, or does not know the account: then nothing is allowed.
+  // sudo needs a password even for `-l`, is missing, or does not know the account: then nothing is allowed.
   const nothing = lines.some((line) => refusesAll(line) || MISSING.test(line));
   // A broken sudo refuses everything and prints an error; that is not an answer.
   const isOdd = !nothing && !lines.every(isSudoRefusal);
-  return may.size < questions.length || (isOdd && [...may.values()].includes(false))
+  return may.size < commands.length || (isOdd && [...may.values()].includes(false))
     ? undefined
     : { may, nothing, systemctl: PATH.exec(ran.stdout)?.[0] };
 };
 
 /**
  * Asks first about a unit name that no node has: where every unit is allowed, one
- * question for each verb is enough. Only the verbs refused there are asked for each unit. Undefined when the rights cannot be
+ * check for each verb is enough. Only the verbs refused there are asked for each unit. Undefined when the rights cannot be
  * determined. Never rejects.
  */
 export const askRights = async (
@@ -90,7 +88,7 @@ export const askRights = async (
   const { may, nothing, systemctl } = first;
   if (nothing) return { may, systemctl };
   const refused = ASKED_VERBS.filter((verb) => may.get(rightsKey(rightsCommand(verb, ANY_UNIT))) !== true);
-  const questions = refused.flatMap((verb) => {
+  const commands = refused.flatMap((verb) => {
     if (verbs[verb].namesJobs) return [];
     return verbs[verb].targets.every((kind) => kind === 'node')
       ? [rightsCommand(verb, topology.firstBoot.ready.unit)]
@@ -101,7 +99,7 @@ export const askRights = async (
           )
           .map((unit) => rightsCommand(verb, unit));
   });
-  const each = await ask(link, questions, signal);
+  const each = await ask(link, commands, signal);
   return each && { may: new Map([...may, ...each.may]), systemctl };
 };
 

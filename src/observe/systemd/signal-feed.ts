@@ -14,6 +14,6 @@ export type SignalFeed = {
 /** What starts goes on changing for a moment, and the use of CPU takes two snapshots. */
 const SETTLE_MS = 1500;
 
-/** Whether systemd would answer as it did to a question of `askedMs`, monotonic. Never without a feed. */
+/** Whether systemd would answer as it did to a command sent at `askedMs`, monotonic. Never without a feed. */
 export const hasNoSignalSince = (signalFeed: SignalFeed | undefined, askedMs: number): boolean =>
   signalFeed !== undefined && askedMs > signalFeed.sinceMs() + SETTLE_MS;

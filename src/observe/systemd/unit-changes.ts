@@ -102,7 +102,7 @@ export const askChanges = async (
   return stdout === undefined ? undefined : withCut(stdout, parseChanges(stdout, units));
 };
 
-/** The failures of all units but these. It is a question of its own, so that a unit in a loop displaces none of theirs. */
+/** The failures of all units but these. They have a query of their own, so that a unit in a loop displaces none of theirs. */
 export const askOtherFailures = async (
   link: JournalLink,
   { units, withinMs, ...ask }: ChangesAsk,

@@ -147,8 +147,8 @@ export class UnitSignals {
     for (const [unit, { changed, ends }] of pending) {
       const before = known(unit);
       // A replaced job ends after its replacement has begun, so only the end of the present job clears it.
-      const isOver = before?.job !== undefined && ends.some(({ id }) => id === before.job);
-      if (isOver && !changed.has('Job')) changed.set('Job', '');
+      const hasJobEnded = before?.job !== undefined && ends.some(({ id }) => id === before.job);
+      if (hasJobEnded && !changed.has('Job')) changed.set('Job', '');
       if (before !== undefined && changed.size > 0) {
         const after = withProperties(before, changed);
         observations.push({ kind: 'unit', node, atMs, unit: after });
@@ -184,13 +184,13 @@ export class UnitSignals {
     return true;
   }
 
-  #takeJob([id, , unit, result]: readonly unknown[], isOver: boolean): boolean {
+  #takeJob([id, , unit, result]: readonly unknown[], hasJobEnded: boolean): boolean {
     if (typeof id !== 'number' || typeof unit !== 'string' || !this.#units.has(unit)) return false;
     const pending = this.#of(unit);
     const { changed } = pending;
-    if (!isOver) changed.set('Job', String(id));
+    if (!hasJobEnded) changed.set('Job', String(id));
     else if (changed.get('Job') === String(id)) changed.set('Job', '');
-    if (isOver) {
+    if (hasJobEnded) {
       const end = { id, unit, result: sanitiseLine(String(result ?? ''), RESULT_CHARS) };
       pending.ends = [...pending.ends, end].slice(-ENDS_KEPT);
     }

@@ -9,7 +9,7 @@ const TICK_MS = 10_000;
 const RATE_MIN_MS = 1000;
 const MIB = 1024 ** 2;
 
-type Reading = {
+type UsageSample = {
   readonly invocation: string | undefined;
   readonly atMs: number;
   readonly cpuMs: number | undefined;
@@ -20,13 +20,17 @@ type Reading = {
 const held = (now: number, before: number | undefined, slack: number): number =>
   before !== undefined && Math.abs(now - before) <= slack ? before : now;
 
-const cpuOf = (cpuMs: number | undefined, atMs: number, before: Reading | undefined): number | undefined => {
+const cpuOf = (
+  cpuMs: number | undefined,
+  atMs: number,
+  before: UsageSample | undefined,
+): number | undefined => {
   if (cpuMs === undefined || before?.cpuMs === undefined || cpuMs < before.cpuMs) return undefined;
   const percent = (100 * (cpuMs - before.cpuMs)) / (atMs - before.atMs);
   return held(Number(percent.toFixed(percent < 10 ? 1 : 0)), before.usage.cpu, 0.1 + percent / 10);
 };
 
-const read = ({ unit, invocation, counters }: UnitFacts, atMs: number, before?: Reading): Reading => {
+const read = ({ unit, invocation, counters }: UnitFacts, atMs: number, before?: UsageSample): UsageSample => {
   const { cpuMs, memory: bytes } = counters ?? {};
   const cpu = cpuOf(cpuMs, atMs, before);
   const memory = bytes && held(Math.ceil(bytes / MIB) * MIB, before?.usage.memory, bytes / 50);
@@ -41,13 +45,13 @@ const isCounted = (unit: UnitFacts): boolean =>
 
 /** The meter of one node. It returns each snapshot with `usage` in the place of its units' counters. */
 export const createUsageMeter = (): ((snapshot: NodeUnits) => NodeUnits) => {
-  let readings: ReadonlyMap<UnitName, Reading> = new Map();
+  let readings: ReadonlyMap<UnitName, UsageSample> = new Map();
   let tickMs = Number.NEGATIVE_INFINITY;
   return (snapshot) => {
     const atMs = snapshot.monotonicMs ?? snapshot.atMs;
     const isTick = Math.abs(atMs - tickMs) >= TICK_MS;
     if (isTick) tickMs = atMs;
-    const next = (unit: UnitFacts): Reading => {
+    const next = (unit: UnitFacts): UsageSample => {
       const before = readings.get(unit.unit);
       if (before === undefined || before.invocation !== unit.invocation || atMs < before.atMs)
         return read(unit, atMs);

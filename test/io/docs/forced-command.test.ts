@@ -15,7 +15,7 @@ import { LISTENERS_PARTS } from '../../../src/observe/poll/quiet-ports.ts';
 import { LOOK_PARTS } from '../../../src/observe/systemd/ask-host.ts';
 import { CHANGES_COMMAND, RPM_COMMAND } from '../../../src/observe/systemd/changes.ts';
 import { diagnosticsParts } from '../../../src/observe/systemd/diagnostics.ts';
-import { planDisks, usualQuestions } from '../../../src/observe/systemd/disk-questions.ts';
+import { planDisks, usualDiskCommands } from '../../../src/observe/systemd/disk-commands.ts';
 import { hostCommand } from '../../../src/observe/systemd/host.ts';
 import { journalCommand } from '../../../src/observe/systemd/journal.ts';
 import { accountsCommand, queryCommand } from '../../../src/observe/systemd/journal-query.ts';
@@ -35,7 +35,7 @@ const filter = /^```sh\n(#!\/bin\/sh\n[\s\S]*?)^```$/m.exec(page)?.[1] ?? '';
 const units = builtinTopology().services.map(({ unit }) => unit);
 
 const singly = (isBusybox: boolean) => {
-  const processes = usualQuestions([], isBusybox).map(({ words }) => words.join(' '));
+  const processes = usualDiskCommands([], isBusybox).map(({ words }) => words.join(' '));
   return planDisks({ mounts: ['/'], folders: [], isBusybox, processes, hanging: new Map(), nowMs: 0 }).ask;
 };
 
@@ -111,12 +111,12 @@ describe('the forced command', () => {
     ],
     [
       'what a host lacks',
-      hostCommand(usualQuestions(['/var/lib', '/tmp'])),
+      hostCommand(usualDiskCommands(['/var/lib', '/tmp'])),
       /MemTotal[\s\S]*stat:cpu [\s\S]*plasmatop:disks[\s\S]*\n\/tmp +\/[\s\S]*ran systemctl list-units/,
     ],
     [
       'its disks, where df is that of busybox',
-      hostCommand(usualQuestions(['/var/lib'], true)),
+      hostCommand(usualDiskCommands(['/var/lib'], true)),
       /% \/[\s\S]*\d,\/var\/lib/,
     ],
     ['a unit file', remoteCommand(catCommand({ unit: 'iam.service' })), /ran systemctl cat -- iam\.service/],

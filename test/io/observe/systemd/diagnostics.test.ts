@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
-import { FEW_SESSIONS } from '../../../../src/observe/ssh/room.ts';
+import { FEW_SESSIONS } from '../../../../src/observe/ssh/session-limit.ts';
 import { createDiagnosticsCollector } from '../../../../src/observe/systemd/diagnostics.ts';
 import { linksTo } from '../../../helpers/open-links.ts';
 import { startSshd } from '../../../helpers/sshd.ts';

@@ -3,11 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { lastingPorts } from '../../../../src/config/discovery/choose-checks.ts';
 import { describe as describeCluster } from '../../../../src/config/discovery/describe.ts';
 import { draftOf, type NodeFindings } from '../../../../src/config/discovery/draft.ts';
-import {
-  connectionsQuestion,
-  parseSockets,
-  parseUnits,
-} from '../../../../src/config/discovery/node-answers.ts';
+import { connectionsLine, parseSockets, parseUnits } from '../../../../src/config/discovery/node-answers.ts';
 import {
   configurationText,
   type DiscoveryResult,
@@ -228,7 +224,7 @@ it('asks hosts with hundreds of containers in a line that Linux accepts', () => 
     ...['127.0.0.1', '::1', `10.0.0.${node}`],
     ...Array.from({ length: 200 }, (_, index) => `fe80::ecee:eeff:fe0${node}:${(4096 + index).toString(16)}`),
   ]);
-  const question = connectionsQuestion(addresses);
+  const question = connectionsLine(addresses);
   expect(question.length).toBeLessThan(10_000);
   expect(question).toContain(
     "'( dst 127.0.0.1 or dst [::1] or dst 10.0.0.1 or dst 10.0.0.2 or dst 10.0.0.3 )'",
@@ -240,7 +236,7 @@ it('asks the nodes of a large cluster in such a line, too', () => {
     { length: 500 },
     (_, index) => `2001:db8:1234:5678::${(4096 + index).toString(16)}`,
   );
-  const question = connectionsQuestion(addresses);
+  const question = connectionsLine(addresses);
   expect(question.length).toBeLessThan(128 * 1024);
   expect(question).toContain(addresses.at(-1));
 });

@@ -6,7 +6,7 @@ import { waitAtMost } from './wait.ts';
 
 /**
  * What a session is kept open for, in the order in which they give way: the journal and the signals of the node, the
- * shell for questions, and what the operator has opened, such as the log view.
+ * shell that the collectors share, and what the operator has opened, such as the log view.
  */
 const USES = ['journal', 'bus', 'shared', 'view'] as const;
 export type Use = (typeof USES)[number];
@@ -20,7 +20,8 @@ export const FEW_SESSIONS: SshFailure = {
   remedy: 'set MaxSessions 10 in its sshd_config, then restart sshd and this console',
 };
 
-export type Room = {
+/** Tracks the sessions of one connection, and closes those that matter least when sshd refuses another. */
+export type SessionLimit = {
   /** Closed for good, until the next connection: there is no session for it. */
   readonly isClosedTo: (use: Use) => boolean;
   /** Registers an open session; the returned function is called when it has ended. */
@@ -34,7 +35,7 @@ export type Room = {
 };
 
 /** `onClosed` is called when the journal or the signals give way. */
-export const createRoom = (clock: Clock, onClosed: () => void): Room => {
+export const createSessionLimit = (clock: Clock, onClosed: () => void): SessionLimit => {
   const held = new Set<{ readonly use: Use; readonly close: () => void }>();
   const closed = new Set<Use>();
   let madeMs = Number.NEGATIVE_INFINITY;
@@ -59,7 +60,7 @@ export const createRoom = (clock: Clock, onClosed: () => void): Room => {
       const next = USES.find((use) => !closed.has(use) && isThere(use));
       if (next === undefined) return;
       madeMs = clock.monotonic();
-      // The operator's own sessions are opened again as soon as there is room.
+      // The operator's own sessions are opened again as soon as a session is free.
       if (next !== 'view') closed.add(next);
       if (next === 'journal' || next === 'bus') onClosed();
       for (const { use, close } of held) if (use === next) close();

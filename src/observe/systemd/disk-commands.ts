@@ -1,16 +1,16 @@
 /**
- * Chooses how a node is asked about its disks. A `df` that waits for a mount often cannot be killed, so no question is
- * asked again while its process is still there. Meanwhile the mounts are asked one by one, which shows the one that
+ * Chooses how a node is asked about its disks. A `df` that waits for a mount often cannot be killed, so no command is
+ * run again while its process is still there. Meanwhile the mounts are asked one by one, which shows the one that
  * hangs and keeps the others. Pure.
  */
 
-/** After this long a question counts as hanging, and is killed if it can be. */
-export const QUESTION_S = 2;
-/** A question that could be killed is asked again after this long, and then ever more rarely. */
+/** After this long a command counts as hanging, and is killed if it can be. */
+export const HANG_S = 2;
+/** A command that could be killed is run again after this long, and then ever more rarely. */
 const FIRST_REST_MS = 60_000;
 const LONGEST_REST_MS = 600_000;
 
-export type DiskQuestion = {
+export type DiskCommand = {
   /** The part of the answer that it fills. */
   readonly part: 'disks' | 'inodes' | 'folders' | 'devices';
   readonly words: readonly string[];
@@ -21,7 +21,7 @@ export type DiskQuestion = {
 const COLUMNS = '--output=source,size,avail,itotal,iavail,target';
 
 /** About one mount, or all. The `df` of busybox knows neither `--output` nor `-l`. */
-const aboutMounts = (isBusybox: boolean, path?: string): readonly DiskQuestion[] => {
+const aboutMounts = (isBusybox: boolean, path?: string): readonly DiskCommand[] => {
   const paths = path === undefined ? [] : [path];
   if (!isBusybox) return [{ part: 'disks', words: ['df', ...(path ? [] : ['-l']), COLUMNS, ...paths], path }];
   return [
@@ -31,7 +31,7 @@ const aboutMounts = (isBusybox: boolean, path?: string): readonly DiskQuestion[]
 };
 
 /** Unlike their paths, `df` follows links. That of busybox does not say which folder a line is about. */
-const aboutFolders = (isBusybox: boolean, folders: readonly string[]): readonly DiskQuestion[] => {
+const aboutFolders = (isBusybox: boolean, folders: readonly string[]): readonly DiskCommand[] => {
   if (folders.length === 0) return [];
   const path = folders.length === 1 ? folders[0] : undefined;
   return isBusybox
@@ -39,23 +39,23 @@ const aboutFolders = (isBusybox: boolean, folders: readonly string[]): readonly 
     : [{ part: 'folders', words: ['df', '--output=file,target', ...folders], path }];
 };
 
-/** The questions while nothing hangs. `folders`: where the node's services keep their data. */
-export const usualQuestions = (folders: readonly string[], isBusybox = false): readonly DiskQuestion[] => [
+/** The commands while nothing hangs. `folders`: where the node's services keep their data. */
+export const usualDiskCommands = (folders: readonly string[], isBusybox = false): readonly DiskCommand[] => [
   ...aboutMounts(isBusybox),
   ...aboutFolders(isBusybox, folders),
 ];
 
-/** The questions that hang, by their words: when each may be asked again (monotonic, ms), and how long it rests. */
+/** The commands that hang, by their words: when each may be asked again (monotonic, ms), and how long it rests. */
 export type Hanging = ReadonlyMap<string, { readonly untilMs: number; readonly restMs: number }>;
 
-const keyOf = ({ words }: DiskQuestion): string => words.join(' ');
+const keyOf = ({ words }: DiskCommand): string => words.join(' ');
 
 export type DiskPlan = {
-  readonly ask: readonly DiskQuestion[];
+  readonly ask: readonly DiskCommand[];
   /** Left out, because they hang. */
-  readonly held: readonly DiskQuestion[];
+  readonly held: readonly DiskCommand[];
   /** Those of them whose process is still there. */
-  readonly stuck: readonly DiskQuestion[];
+  readonly stuck: readonly DiskCommand[];
 };
 
 export type DiskSituation = {
@@ -70,11 +70,11 @@ export type DiskSituation = {
 
 export const planDisks = (situation: DiskSituation): DiskPlan => {
   const { mounts, folders, isBusybox, processes, hanging, nowMs } = situation;
-  const isStuck = (one: DiskQuestion): boolean => processes.some((line) => line.endsWith(keyOf(one)));
-  const isHeld = (one: DiskQuestion): boolean =>
+  const isStuck = (one: DiskCommand): boolean => processes.some((line) => line.endsWith(keyOf(one)));
+  const isHeld = (one: DiskCommand): boolean =>
     isStuck(one) || nowMs < (hanging.get(keyOf(one))?.untilMs ?? 0);
   /** What includes a path that has hung is not asked before that path has answered. */
-  const choose = (together: readonly DiskQuestion[], singly: readonly DiskQuestion[]) =>
+  const choose = (together: readonly DiskCommand[], singly: readonly DiskCommand[]) =>
     together.some(isHeld) || singly.some((one) => isStuck(one) || hanging.has(keyOf(one)))
       ? [...together.filter((one) => one.path === undefined && isHeld(one)), ...singly]
       : together;
@@ -95,7 +95,7 @@ export const planDisks = (situation: DiskSituation): DiskPlan => {
 export const hangingAfter = (
   before: Hanging,
   { held, stuck }: DiskPlan,
-  late: readonly DiskQuestion[],
+  late: readonly DiskCommand[],
   nowMs: number,
 ): Hanging =>
   new Map(
@@ -109,14 +109,14 @@ export const hangingAfter = (
   );
 
 /**
- * The questions that show a fault. An old process that asks about all mounts or folders does not, if they were asked one
+ * The commands that show a fault. An old process that asks about all mounts or folders does not, if they were asked one
  * by one instead: it may wait for a mount that was detached long ago.
  */
 export const unanswered = (
   { ask, held, stuck }: DiskPlan,
-  late: readonly DiskQuestion[],
-): readonly DiskQuestion[] => {
-  const isReplaced = (one: DiskQuestion): boolean =>
+  late: readonly DiskCommand[],
+): readonly DiskCommand[] => {
+  const isReplaced = (one: DiskCommand): boolean =>
     one.path === undefined && stuck.includes(one) && ask.some(({ part }) => part === one.part);
   return [...held.filter((one) => !isReplaced(one)), ...late];
 };

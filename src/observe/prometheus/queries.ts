@@ -1,4 +1,4 @@
-/** Writes the questions to Prometheus in PromQL, and the rules that record the same. Pure. */
+/** Writes the queries to Prometheus in PromQL, and the rules that record the same. Pure. */
 import { stringify } from 'yaml';
 import type { QueryName } from '../../diagnose/fleet/model.ts';
 import { unitNames } from '../../model/topology/service-units.ts';
@@ -6,7 +6,7 @@ import type { Service, Topology, UnitName } from '../../model/topology.ts';
 
 /** How a Prometheus names the series of the nodes. */
 export type SeriesNames = {
-  /** PromQL matchers for every question: `cluster="prod"`; may be empty. */
+  /** PromQL matchers for every query: `cluster="prod"`; may be empty. */
   readonly select: string;
   readonly job: string;
   /** The labels that name a node and its group. */
@@ -94,8 +94,8 @@ const withHost = (series: string, label: string): string =>
 const nodesOf = ({ prometheus: { job, select } }: Watched, matcher = ''): string =>
   selector('up', [`job=${JSON.stringify(job)}`, select, matcher]);
 
-/** Every question that can be recorded. */
-export const questionsOf = (watched: Watched): Readonly<Record<QueryName, string>> => {
+/** Every query that can be recorded. */
+export const queriesOf = (watched: Watched): Readonly<Record<QueryName, string>> => {
   const { select, job, node, group, scrapeMs } = watched.prometheus;
   const nodes = nodesOf(watched);
   const units = selector('node_systemd_unit_state', ['state="active"', unitMatcher(watched), select]);
@@ -128,23 +128,23 @@ export const questionsOf = (watched: Watched): Readonly<Record<QueryName, string
 };
 
 /** Asks for the present state of the watched units of these nodes. */
-export const statesQuestion = (watched: Watched, nodes: readonly string[]): string => {
+export const statesQuery = (watched: Watched, nodes: readonly string[]): string => {
   const { node, select } = watched.prometheus;
   return `${selector('node_systemd_unit_state', [unitMatcher(watched), anyOf(node, nodes), select])} == 1`;
 };
 
 /** Seconds between two scrapes of a node, from those of the last ten minutes. */
-export const scrapeQuestion = (watched: Watched): string => {
+export const scrapeQuery = (watched: Watched): string => {
   const nodes = nodesOf(watched);
   return `max((time() - min_over_time(timestamp(${nodes})[10m:5s])) / count_over_time(${nodes}[10m]))`;
 };
 
 /** How many nodes lack the label that should name them. */
-export const namelessQuestion = (watched: Watched): string =>
+export const namelessQuery = (watched: Watched): string =>
   `count(${nodesOf(watched, `${watched.prometheus.node}=""`)})`;
 
 /** Probes whose address names no node that has an exporter. */
-export const strangersQuestion = (watched: Watched): string => {
+export const strangersQuery = (watched: Watched): string => {
   const { node, select } = watched.prometheus;
   return `${withHost(withHost(selector('probe_success', [select]), 'instance'), node)} unless on (host) ${withHost(nodesOf(watched), node)}`;
 };
@@ -154,7 +154,7 @@ const onHosts = (label: string, hosts: readonly string[]): string =>
   `${label}=~${JSON.stringify(`(?:[a-z][a-z0-9+.-]*://)?\\[?(?:${hosts.map(escapePattern).join('|')})\\]?(?:[:/].*)?`)}`;
 
 /** Asks for the probes of these hosts; with `value`, only for those that have it. */
-export const probesQuestion = (
+export const probesQuery = (
   { prometheus: { node, select } }: Watched,
   hosts: readonly string[],
   value?: 1,
@@ -169,7 +169,7 @@ const activeUnits = (watched: Watched, matchers: readonly string[]): string =>
   selector('node_systemd_unit_state', ['state="active"', ...matchers, watched.prometheus.select]);
 
 /** Asks which of the topology's units a node reports. */
-export const unitsQuestion = (watched: Watched, node: string): string =>
+export const unitsQuery = (watched: Watched, node: string): string =>
   activeUnits(watched, [
     unitsMatcher(watched.topology.services.flatMap(unitNames)),
     onHosts(watched.prometheus.node, [node]),
@@ -179,7 +179,7 @@ export const unitsQuestion = (watched: Watched, node: string): string =>
 const MEMBERS_MAX = 7;
 
 /** Asks on which nodes a service runs; no answer if there are too many. */
-export const membersQuestion = (watched: Watched, service: Pick<Service, 'unit' | 'moreUnits'>): string => {
+export const membersQuery = (watched: Watched, service: Pick<Service, 'unit' | 'moreUnits'>): string => {
   const units = once(watched, activeUnits(watched, [unitsMatcher(unitNames(service))]), ['name']);
   return `${units} and on () (count(${units}) <= ${MEMBERS_MAX})`;
 };
@@ -187,16 +187,16 @@ export const membersQuestion = (watched: Watched, service: Pick<Service, 'unit' 
 const PREFIX = 'plasmatop:';
 
 /** Asks for recorded series. */
-export const recordedQuestion = ({ cluster }: Watched, names: readonly QueryName[]): string =>
+export const recordedQuery = ({ cluster }: Watched, names: readonly QueryName[]): string =>
   `{__name__=~"${PREFIX}(${names.map((name) => RECORDED[name]).join('|')})",fleet=${JSON.stringify(cluster)}}`;
 
-/** The question that a recorded series answers. */
-export const questionOfSeries = (series: string): QueryName | undefined =>
+/** The query that a recorded series answers. */
+export const queryOfSeries = (series: string): QueryName | undefined =>
   (Object.keys(RECORDED) as QueryName[]).find((name) => `${PREFIX}${RECORDED[name]}` === series);
 
 /** How old the newest data are, in seconds. */
-export const ageQuestion = (watched: Watched, isRecorded: boolean): string =>
-  `time() - max(timestamp(${isRecorded ? recordedQuestion(watched, ['nodes']) : nodesOf(watched)}))`;
+export const ageQuery = (watched: Watched, isRecorded: boolean): string =>
+  `time() - max(timestamp(${isRecorded ? recordedQuery(watched, ['nodes']) : nodesOf(watched)}))`;
 
 /** The rules file for Prometheus, as YAML. */
 export const recordingRules = (watched: Watched): string =>
@@ -206,7 +206,7 @@ export const recordingRules = (watched: Watched): string =>
         {
           name: `plasmatop ${watched.cluster}`,
           interval: RULES_EVERY,
-          rules: Object.entries(questionsOf(watched)).map(([name, expr]) => ({
+          rules: Object.entries(queriesOf(watched)).map(([name, expr]) => ({
             record: `${PREFIX}${RECORDED[name as QueryName]}`,
             expr,
             labels: { fleet: watched.cluster },

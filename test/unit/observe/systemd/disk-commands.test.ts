@@ -1,20 +1,20 @@
 /** Tests which questions about disks are asked while some of them hang. */
 import { describe, expect, it } from 'vitest';
 import {
-  type DiskQuestion,
+  type DiskCommand,
   type Hanging,
   hangingAfter,
   planDisks,
   unanswered,
-} from '../../../../src/observe/systemd/disk-questions.ts';
-import { lateQuestions, mountsToAsk } from '../../../../src/observe/systemd/host.ts';
+} from '../../../../src/observe/systemd/disk-commands.ts';
+import { lateDiskCommands, mountsToAsk } from '../../../../src/observe/systemd/host.ts';
 
 const node = { mounts: ['/', '/mnt'], folders: ['/mnt/a', '/var/b'], isBusybox: false };
-const names = (questions: readonly DiskQuestion[]): string =>
+const names = (questions: readonly DiskCommand[]): string =>
   questions
     .map(({ part, path = 'all' }) => `${path === 'all' ? part : ''}${path === 'all' ? '' : path}`)
     .join(' ');
-const needsMnt = ({ words }: DiskQuestion): boolean =>
+const needsMnt = ({ words }: DiskCommand): boolean =>
   words.includes('-l') || words.some((word) => word.startsWith('/mnt'));
 
 /** Asks a node whose /mnt hangs until `backMs`, every 12 s for an hour. */
@@ -22,7 +22,7 @@ const hour = (isKillable: boolean, backMs = Number.POSITIVE_INFINITY) => {
   let hanging: Hanging = new Map();
   let processes: readonly string[] = [];
   const rounds: string[] = [];
-  const hung: DiskQuestion[] = [];
+  const hung: DiskCommand[] = [];
   for (let nowMs = 0; nowMs < 3_600_000; nowMs += 12_000) {
     if (nowMs >= backMs) processes = [];
     const plan = planDisks({ ...node, processes, hanging, nowMs });
@@ -81,7 +81,7 @@ describe('while the question about all mounts is left out', () => {
 
 it('a question hangs if it has used up its time without a word, not if it fails or is slow', () => {
   const asked = ['/fails', '/hangs', '/slow'].map(
-    (path): DiskQuestion => ({ part: 'disks', words: [], path }),
+    (path): DiskCommand => ({ part: 'disks', words: [], path }),
   );
   const answer = [
     'time',
@@ -99,7 +99,7 @@ it('a question hangs if it has used up its time without a word, not if it fails 
   ]
     .map((line) => (line === 'time' || line === 'disks' ? `plasmatop:${line}` : line))
     .join('\n');
-  expect(names(lateQuestions(answer, asked))).toBe('/hangs');
+  expect(names(lateDiskCommands(answer, asked))).toBe('/hangs');
 });
 
 it('each file system that may hold data is asked about once, and no path with odd characters', () => {

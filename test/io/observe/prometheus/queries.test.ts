@@ -6,19 +6,19 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import {
-  ageQuestion,
-  membersQuestion,
-  namelessQuestion,
-  probesQuestion,
-  questionsOf,
-  recordedQuestion,
+  ageQuery,
+  membersQuery,
+  namelessQuery,
+  probesQuery,
+  queriesOf,
+  recordedQuery,
   recordingRules,
-  scrapeQuestion,
-  statesQuestion,
-  strangersQuestion,
-  unitsQuestion,
+  scrapeQuery,
+  statesQuery,
+  strangersQuery,
+  unitsQuery,
   type Watched,
-} from '../../../../src/observe/prometheus/questions.ts';
+} from '../../../../src/observe/prometheus/queries.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 
 const watchedBy = (node: string, select: string): Watched => ({
@@ -46,19 +46,19 @@ describe.skipIf(toolOrSkip('promtool'))('the questions to Prometheus', () => {
     const watched = watchedBy(node, select);
     const hosts = ['node07', '10.0.0.7', 'fe80::7', 'a"b\\c'];
     const questions = [
-      ...Object.values(questionsOf(watched)),
-      ageQuestion(watched, true),
-      ageQuestion(watched, false),
-      membersQuestion(watched, { unit: 'iam.service' }),
-      membersQuestion(watched, { unit: 'ceph-mon@*.service' }),
-      namelessQuestion(watched),
-      probesQuestion(watched, hosts),
-      probesQuestion(watched, hosts, 1),
-      recordedQuestion(watched, ['nodes', 'units']),
-      scrapeQuestion(watched),
-      statesQuestion(watched, hosts),
-      strangersQuestion(watched),
-      unitsQuestion(watched, 'fe80::7'),
+      ...Object.values(queriesOf(watched)),
+      ageQuery(watched, true),
+      ageQuery(watched, false),
+      membersQuery(watched, { unit: 'iam.service' }),
+      membersQuery(watched, { unit: 'ceph-mon@*.service' }),
+      namelessQuery(watched),
+      probesQuery(watched, hosts),
+      probesQuery(watched, hosts, 1),
+      recordedQuery(watched, ['nodes', 'units']),
+      scrapeQuery(watched),
+      statesQuery(watched, hosts),
+      strangersQuery(watched),
+      unitsQuery(watched, 'fe80::7'),
     ];
     const rules = questions.map((expr, index) => ({ record: `question:${index}`, expr }));
     expect(rejected(stringify({ groups: [{ name: 'questions', rules }] }, { lineWidth: 0 }))).toBe('');
