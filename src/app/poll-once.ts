@@ -2,7 +2,7 @@
 
 import { judgeOptionsOf } from '../config/judge-options.ts';
 import type { Config } from '../config/types.ts';
-import { sampleNodesOf } from '../diagnose/clues/sample-nodes.ts';
+import { sampleNodesOf } from '../diagnose/clues/clues.ts';
 import { emptyFacts, failureOf, observe } from '../diagnose/facts/fold-facts.ts';
 import { lagOfPoll } from '../diagnose/facts/own-lag.ts';
 import { readable } from '../diagnose/facts/readable.ts';

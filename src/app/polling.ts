@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import PQueue from 'p-queue';
 import type { Config } from '../config/types.ts';
-import { sampleNodesOf } from '../diagnose/clues/sample-nodes.ts';
+import { sampleNodesOf } from '../diagnose/clues/clues.ts';
 import { type AnswerVerdict, namedFault, readAnswer } from '../diagnose/facts/answer.ts';
 import { unreadFailure } from '../diagnose/facts/readable.ts';
 import { DEFAULT_SLOW_MS } from '../diagnose/health/check-verdict.ts';

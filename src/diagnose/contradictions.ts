@@ -19,9 +19,6 @@ import { reasonText } from './reasons/text.ts';
 const lastHealthyMs = ({ checks }: InstanceState, { facts }: JudgedCluster): number =>
   Math.max(...checks.map(({ id }) => facts.checks.get(id)?.lastOk?.atMs ?? Number.NEGATIVE_INFINITY));
 
-/** Shared, because almost no instance has a contradiction. */
-const NONE: readonly Contradiction[] = [];
-
 /** A service, and its instances that are down. */
 type DownOn = { readonly name: ServiceName; readonly byNode: ReadonlyMap<NodeName, InstanceState> };
 
@@ -38,7 +35,7 @@ const withoutParent = (
   parents: readonly DownOn[],
   cluster: JudgedCluster,
 ): readonly Contradiction[] => {
-  if (instance.verdict !== 'ok' || parents.length === 0) return NONE;
+  if (instance.verdict !== 'ok' || parents.length === 0) return [];
   return parents.flatMap(({ name, byNode }): Contradiction[] => {
     const other = byNode.get(instance.node);
     if (other === undefined) return [];
@@ -62,8 +59,7 @@ const isPlain = ({ unit, verdict }: InstanceState): boolean =>
 /** systemd and the endpoint contradict each other. */
 const withUnit = (instance: InstanceState, cluster: JudgedCluster): readonly Contradiction[] => {
   const { id, unit, verdict, reason, checks } = instance;
-  if (unit === undefined) return NONE;
-  if (isPlain(instance) || reason?.kind === 'process') return NONE;
+  if (unit === undefined || isPlain(instance) || reason?.kind === 'process') return [];
   // An answer from before the unit went down is no contradiction.
   const clock = cluster.facts.clocks.get(instance.node) ?? [];
   const answeredMs = nodeTimeAt(clock, lastHealthyMs(instance, cluster));
@@ -71,14 +67,8 @@ const withUnit = (instance: InstanceState, cluster: JudgedCluster): readonly Con
   const isAnswering = isSince && checks.some((check) => check.verdict === 'ok');
   const yet = isAnswering ? unitContradiction(unit) : undefined;
   if (yet !== undefined) {
-    return [
-      {
-        id: `answers-but-stopped:${id}`,
-        kind: 'answers-but-stopped',
-        words: `${id} ${reasonText(yet)}`,
-        instances: [id],
-      },
-    ];
+    const words = `${id} ${reasonText(yet)}`;
+    return [{ id: `answers-but-stopped:${id}`, kind: 'answers-but-stopped', words, instances: [id] }];
   }
   // If this is true for everything on the node, it is one cause (see `causes/network-path.ts`) and not a contradiction.
   if (verdict !== 'down' || !isUp(unit) || isFailing(unit) || isOverdue(cluster, instance)) return [];
@@ -111,12 +101,8 @@ const fits = (pattern: string, name: string): boolean => {
 const isNamed = (certificate: Certificate, host: readonly string[]): boolean =>
   certificateNames(certificate).some((pattern) => host.some((name) => fits(pattern, name)));
 
-const namesOf = ({ name, address, serverName, ssh }: ClusterNode): readonly string[] => [
-  name,
-  address,
-  ...(serverName === undefined ? [] : [serverName]),
-  ...(ssh === undefined ? [] : [ssh]),
-];
+const namesOf = ({ name, address, serverName, ssh }: ClusterNode): readonly string[] =>
+  [name, address, serverName, ssh].filter((one) => one !== undefined);
 
 /** `isForeign`: the certificate's names are known, and none of them is the node's. */
 type Presented = {
@@ -203,17 +189,15 @@ const identityContradictions = (
 
 /** All contradictions in the topology's order; endpoints that answer with the certificate of another host come last. */
 export const findContradictions = (cluster: JudgedCluster): readonly Contradiction[] => {
-  const doubtful: InstanceState[] = [];
-  const found = cluster.topology.services.flatMap((service) => {
+  const { services } = cluster.topology;
+  const found = services.flatMap((service) => {
     const parents = parentsDown(cluster, service.name);
-    const found = [...ofGroup(service, cluster)];
-    for (const instance of membersOf(cluster, service.name)) {
-      if (mayBeAnother(instance)) doubtful.push(instance);
-      if (parents.length === 0 && isPlain(instance)) continue;
-      for (const one of withoutParent(instance, parents, cluster)) found.push(one);
-      for (const one of withUnit(instance, cluster)) found.push(one);
-    }
-    return found;
+    const ofMembers = membersOf(cluster, service.name).flatMap((one) => [
+      ...withoutParent(one, parents, cluster),
+      ...withUnit(one, cluster),
+    ]);
+    return [...ofGroup(service, cluster), ...ofMembers];
   });
-  return doubtful.length === 0 ? found : [...found, ...identityContradictions(doubtful, cluster)];
+  const doubtful = services.flatMap(({ name }) => membersOf(cluster, name).filter(mayBeAnother));
+  return [...found, ...identityContradictions(doubtful, cluster)];
 };

@@ -7,7 +7,7 @@ import { unitLabel } from '../model/actions/action-name.ts';
 import type { ClusterNode, Inventory, NodeName } from '../model/inventory.ts';
 import type { UnitRelations } from '../model/observation.ts';
 import { onNodes } from '../model/text/name-lists.ts';
-import { closure, isSystemOrJob, watchedUnits } from '../model/topology/graph.ts';
+import { closure, isSystemOrJob, predecessorsOf, watchedUnits } from '../model/topology/graph.ts';
 import { topologyOn } from '../model/topology/same-unit.ts';
 import type { Topology, UnitName } from '../model/topology.ts';
 
@@ -51,20 +51,11 @@ type Expected = {
 
 const ownersIn = (topology: Topology) => [...topology.services, ...topology.firstBoot.steps];
 
-/** The After= of each unit. Before= of one unit is After= of the other, and systemd reports both. */
-const orderOf = (topology: Topology): ReadonlyMap<UnitName, ReadonlySet<UnitName>> => {
-  const { steps } = topology.firstBoot;
-  return new Map(
-    ownersIn(topology).map(({ unit, after }) => [
-      unit,
-      new Set([...after, ...steps.filter((step) => step.before.includes(unit)).map((step) => step.unit)]),
-    ]),
-  );
-};
-
 /** For each service and step. */
 const expectations = (topology: Topology): ReadonlyMap<UnitName, Expected> => {
-  const order = orderOf(topology);
+  const order = new Map(
+    ownersIn(topology).map(({ unit }) => [unit, new Set(predecessorsOf(topology, unit))]),
+  );
   return new Map(
     ownersIn(topology).map(({ unit, requires, wants }): [UnitName, Expected] => [
       unit,
@@ -172,28 +163,24 @@ export const findDrift = ({ topology, inventory, relations }: DriftInput): reado
     expected.set(own, known);
     return known;
   };
-  const found = new Map<string, { readonly finding: Finding; readonly nodes: NodeName[] }>();
   const having = new Map<UnitName, number>();
   const isDescribed = describedIn(topology);
-  const onNode = (node: ClusterNode): void => {
+  const found = inventory.nodes.flatMap((node) => {
     const here = new Set(watchedUnits(topology, node));
-    const units = expectedOn(node);
     for (const unit of here) having.set(unit, (having.get(unit) ?? 0) + 1);
-    for (const relation of relations.get(node.name) ?? []) {
-      const should = here.has(relation.unit) ? units.get(relation.unit) : undefined;
-      if (should === undefined) continue;
-      for (const one of findingsOf(relation, should, here).filter(isDescribed)) {
-        const known = found.get(keyOf(one));
-        if (known === undefined) found.set(keyOf(one), { finding: one, nodes: [node.name] });
-        else known.nodes.push(node.name);
-      }
-    }
-  };
-  for (const node of inventory.nodes) onNode(node);
+    return (relations.get(node.name) ?? []).flatMap((relation) => {
+      const should = here.has(relation.unit) ? expectedOn(node).get(relation.unit) : undefined;
+      const findings = should === undefined ? [] : findingsOf(relation, should, here).filter(isDescribed);
+      return findings.map((finding) => ({ finding, node: node.name }));
+    });
+  });
   const order = new Map(ownersIn(topology).map(({ unit }, index) => [unit, index]));
   const place = (unit: UnitName): number => order.get(unit) ?? -1;
-  return [...found.values()]
-    .map(({ finding: one, nodes }): Drift => ({ ...one, nodes, of: having.get(one.unit) ?? 0 }))
+  return [...Map.groupBy(found, ({ finding }) => keyOf(finding)).values()]
+    .flatMap((same): Drift[] => {
+      const one = same[0]?.finding;
+      return one ? [{ ...one, nodes: same.map(({ node }) => node), of: having.get(one.unit) ?? 0 }] : [];
+    })
     .toSorted((a, b) => place(a.unit) - place(b.unit) || place(a.on) - place(b.on));
 };
 

@@ -45,44 +45,23 @@ const downSince = (
   return verdict === 'starting' || verdict === 'late' ? before?.downSinceMs : undefined;
 };
 
-type GrowingState = { -readonly [K in keyof InstanceState]: InstanceState[K] };
-
 /** The state to show for a reading; the same object as before when it shows the same. */
 const toState = (reading: JudgedInstance, { previous, nowMs }: JudgeInput): InstanceState => {
   const before = previous?.instances.get(reading.id);
-  const next: GrowingState = {
-    id: reading.id,
-    service: reading.service,
-    node: reading.node,
-    verdict: reading.verdict,
-    word: reading.word,
-    reason: reading.reason,
-    sinceMs: before?.verdict === reading.verdict ? before.sinceMs : nowMs,
-    stale: reading.stale,
-    checks: reading.checks,
-    insecure: reading.insecure,
-  };
-  const downMs = downSince(reading, before, nowMs);
-  if (downMs !== undefined) next.downSinceMs = downMs;
-  if (reading.blockedBy !== undefined) next.blockedBy = reading.blockedBy;
-  else if (reading.left !== undefined) next.left = reading.left;
-  else if (reading.unmet !== undefined) next.unmet = reading.unmet;
-  if (reading.split !== undefined) next.split = reading.split;
-  if (reading.ageMs !== undefined) next.ageMs = reading.ageMs;
-  if (reading.latencyMs !== undefined) next.latencyMs = reading.latencyMs;
-  if (reading.raft !== undefined) next.raft = reading.raft;
-  if (reading.voteless !== undefined) next.voteless = reading.voteless;
-  if (reading.raftSinceMs !== undefined) next.raftSinceMs = reading.raftSinceMs;
-  if (reading.clusterSize !== undefined) next.clusterSize = reading.clusterSize;
-  if (reading.replica !== undefined) next.replica = reading.replica;
-  if (reading.unit !== undefined) next.unit = reading.unit;
-  if (reading.provenMs !== undefined) next.provenMs = reading.provenMs;
-  if (reading.certificateNotAfterMs !== undefined) {
-    next.certificateNotAfterMs = reading.certificateNotAfterMs;
-  }
-  // Keeps the old cause until the causes are computed; usually it is the same again.
-  if (before?.because !== undefined && before.verdict === next.verdict) next.because = before.because;
-  return share(before, next);
+  // The fields that only the judgement uses are left out: some of them change at every poll.
+  const { explainable, waiting, brokenLinks, raftSeenMs, yields, upMs, unreachable, overdue, ...shown } =
+    reading;
+  const { blockedBy, left, unmet, ...rest } = shown;
+  const isSame = before?.verdict === reading.verdict;
+  const downSinceMs = downSince(reading, before, nowMs);
+  return share(before, {
+    ...rest,
+    ...(blockedBy ? { blockedBy } : left ? { left } : unmet !== undefined && { unmet }),
+    sinceMs: isSame ? before.sinceMs : nowMs,
+    ...(downSinceMs !== undefined && { downSinceMs }),
+    // Keeps the old cause until the causes are computed; usually it is the same again.
+    ...(isSame && before.because !== undefined && { because: before.because }),
+  });
 };
 
 /** The states of the services that run on at least one node; the others do not affect the cluster's verdict. */

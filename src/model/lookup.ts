@@ -1,6 +1,6 @@
 /** Answers the questions that are asked of a cluster again and again: about its units, nodes and services. */
 
-import type { Subject } from './cause.ts';
+import type { RootCause, Subject } from './cause.ts';
 import type { Change } from './change.ts';
 import type { ClusterFacts, InstanceState, JudgedCluster, ObservedCluster, StepState } from './cluster.ts';
 import { type ClusterNode, type Inventory, instanceId, type NodeName } from './inventory.ts';
@@ -74,6 +74,12 @@ export const instancesAmong = (
   subjects: readonly Subject[],
 ): readonly InstanceState[] =>
   subjects.flatMap((subject) => (subject.kind === 'instance' ? (instanceAt(cluster, subject) ?? []) : []));
+
+/** The instances that fail because of a cause, without its subjects. */
+export const explainedBy = (
+  { explains }: RootCause,
+  { instances }: WithInstances,
+): readonly InstanceState[] => explains.flatMap((id) => instances.get(id) ?? []);
 
 /** Undefined unless the subject is a first-boot step with a problem. */
 export const subjectStep = (

@@ -3,7 +3,7 @@
 import { isVerb, type Verb } from '../../model/actions/verbs.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { partsOf } from '../../model/resource-ref.ts';
-import { sentenceList } from '../../model/text/durations.ts';
+import { shortList } from '../../model/text/durations.ts';
 import { rolloutName } from '../plan/rollout-text.ts';
 import { type AuditEntry, isOfCluster, nodeOfTarget, type Writer } from './model.ts';
 
@@ -69,8 +69,7 @@ export const serviceLeft = ({ left }: CutOffRollout): string | undefined => {
 /** "node02 and node03 left". */
 export const leftText = (rollout: CutOffRollout): string => {
   const names = serviceLeft(rollout) === undefined ? rollout.left : rollout.left.map(nodeOfTarget);
-  const more = names.length - NAMED;
-  return `${sentenceList(more > 0 ? [...names.slice(0, NAMED), `${more} more`] : names)} left`;
+  return `${shortList(names, NAMED)} left`;
 };
 
 /** "restart chainfire on 3 nodes was cut off". */

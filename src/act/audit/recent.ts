@@ -1,6 +1,6 @@
 /** Lists recent actions of others that affect the planned targets, from the audit log and from sudo on the nodes. Pure. */
 
-import { namesUnit, type SudoAct } from '../../diagnose/logs/sudo-acts.ts';
+import { NODE_VERBS, namesUnit, type SudoAct, UNIT_VERBS } from '../../diagnose/logs/sudo-acts.ts';
 import type { Plan } from '../../model/action.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
@@ -79,31 +79,6 @@ const SENT_AFTER_MS = 30_000;
 /** An entry may lie this far in the future: the node's clock may run ahead. */
 const AHEAD_MS = 60_000;
 
-const DID: Readonly<Record<string, string>> = {
-  start: 'started',
-  stop: 'stopped',
-  restart: 'restarted',
-  'try-restart': 'restarted',
-  reload: 'reloaded',
-  'reload-or-restart': 'restarted',
-  'try-reload-or-restart': 'restarted',
-  kill: 'killed',
-  'reset-failed': 'reset',
-  freeze: 'froze',
-  thaw: 'thawed',
-  isolate: 'isolated a target on',
-  default: 'isolated the default target on',
-  rescue: 'put into rescue mode',
-  emergency: 'put into emergency mode',
-  reboot: 'rebooted',
-  'soft-reboot': 'rebooted',
-  kexec: 'rebooted',
-  poweroff: 'powered off',
-  halt: 'halted',
-  suspend: 'suspended',
-  hibernate: 'suspended',
-};
-
 const bare = (words: readonly string[]): readonly string[] =>
   words[0] === 'sudo' ? words.slice(words.findIndex((word, at) => at > 0 && !word.startsWith('-'))) : words;
 
@@ -166,7 +141,7 @@ export const recentSudoActs = (
       const about = plans.map((plan) => aboutOf(act, plan)).find((units) => units !== undefined);
       if (about === undefined) return [];
       const ago = formatAge(Math.max(0, nowMs - act.atMs));
-      const did = DID[act.verb] ?? `did ${act.verb}:`;
+      const did = UNIT_VERBS[act.verb] ?? NODE_VERBS[act.verb] ?? `did ${act.verb}:`;
       return [
         {
           atMs: act.atMs,

@@ -27,8 +27,7 @@ import { awaitFacts } from './await-facts.ts';
 import { unitsSummary } from './bring-up.ts';
 import { stoppedInText } from './outcome-text.ts';
 import { SETTINGS } from './settings.ts';
-import { trackGroup, trackHealth } from './track-health.ts';
-import { trackOwn } from './track-own.ts';
+import { trackGroup, trackHealth, trackOwn } from './track-health.ts';
 import { trackRerun } from './track-rerun.ts';
 import {
   type ActionEnd,

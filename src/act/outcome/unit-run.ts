@@ -62,18 +62,6 @@ export const runEnd = (unit: UnitFacts, ends: boolean): 'up' | 'done' | 'failed'
   return (ends && hasSucceeded(unit)) || isStartDone(unit) ? 'done' : 'stopped';
 };
 
-const newRun = (unit: UnitFacts, snapshot: NodeUnits, ends: boolean): RunStatus => {
-  switch (runEnd(unit, ends)) {
-    case 'up':
-    case 'done':
-      return { kind: 'done', unit, snapshot };
-    case 'moving':
-      return { kind: 'open', words: isStopping(unit) ? 'stops' : 'runs', unit };
-    default:
-      return { kind: 'failed', unit, snapshot };
-  }
-};
-
 /** The state of the run that the command began, from the newest snapshot. */
 export const runStatus = (facts: ClusterFacts, run: TrackedRun): RunStatus => {
   const snapshot = facts.units.get(run.node);
@@ -86,7 +74,11 @@ export const runStatus = (facts: ClusterFacts, run: TrackedRun): RunStatus => {
     const isRunning = isNew && isActivating(unit) && !isBetweenTries(unit);
     return { kind: 'open', words: isRunning ? 'runs' : 'queued by systemd', unit };
   }
-  if (isNew) return newRun(unit, snapshot, run.ends);
+  if (isNew) {
+    const end = runEnd(unit, run.ends);
+    if (end === 'moving') return { kind: 'open', words: isStopping(unit) ? 'stops' : 'runs', unit };
+    return { kind: end === 'up' || end === 'done' ? 'done' : 'failed', unit, snapshot };
+  }
   if (run.isCertain && isOutOfService(unit)) return { kind: 'refused', unit, snapshot };
   return { kind: 'open', words: 'not started yet', unit };
 };

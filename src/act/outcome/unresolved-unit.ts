@@ -54,9 +54,6 @@ export const sinceSent = (
     ? undefined
     : snapshot.atMs - (snapshot.monotonicMs - atMs) - entry.atMs;
 
-const after = (ms: number | undefined): { readonly afterMs?: number } =>
-  ms === undefined ? {} : { afterMs: Math.max(0, ms) };
-
 const isLate = ({ expectedMs }: AuditEntry, ms: number): boolean => ms > Math.max(BY_IT_MS, 3 * expectedMs);
 
 type Effect = {
@@ -139,12 +136,11 @@ export const runOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome
   const end = runEnd(unit, stepByName(topology, unit.unit)?.remainAfterExit === false);
   switch (end) {
     case 'up':
-      // systemd restarted the unit by itself after a failure, so this run may have nothing to do with the command.
-      return (unit.restarts ?? 0) > 0
-        ? { kind: 'unclear', why: `systemd has started ${name} again by itself` }
-        : { kind: 'done', ...after(begunMs), run };
     case 'done':
-      return { kind: 'done', ...after(begunMs), run };
+      // systemd restarted the unit by itself after a failure, so this run may have nothing to do with the command.
+      return end === 'up' && (unit.restarts ?? 0) > 0
+        ? { kind: 'unclear', why: `systemd has started ${name} again by itself` }
+        : { kind: 'done', afterMs: begunMs, run };
     case 'failed':
       return { kind: 'failed', why: `${name} ${resultText(unit) || 'failed'}`, run };
     case 'stopped':
@@ -179,7 +175,7 @@ export const stopOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcom
     if (others !== undefined) return others;
     return hasFailed(unit)
       ? { kind: 'failed', why: `${name} ${resultText(unit) || 'failed'}`, run: unit.invocation ?? '' }
-      : { kind: 'done', ...after(endedMs) };
+      : { kind: 'done', afterMs: endedMs };
   }
   if (isStopping(unit)) return { kind: 'open', why: `${name} is deactivating` };
   const before = entry.before.get(unit.unit);

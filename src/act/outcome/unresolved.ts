@@ -203,7 +203,7 @@ export const resolutionOf = (entry: AuditEntry, context: ResolutionContext): Res
     return found('cancelled', 'did not run: nothing has changed');
   }
   const times = outcomes.flatMap(([, one]) => (one.kind === 'done' ? (one.afterMs ?? []) : []));
-  const when = times.length === 0 ? '' : ` ${formatAge(Math.max(...times))} after the command`;
+  const when = times.length === 0 ? '' : ` ${formatAge(Math.max(0, ...times))} after the command`;
   const what = outcomes.length > 1 ? ` ${plural(outcomes.length - same.length, 'unit')}` : '';
   if (same.length > 0) {
     const not = sentenceList(same.map(unitLabel));

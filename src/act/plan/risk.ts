@@ -4,17 +4,11 @@ import { inSentence } from '../../diagnose/impact/user-impact.ts';
 import type { ForeignAction, Plan, Risk } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import { formatAge, sentenceList } from '../../model/text/durations.ts';
+import { formatAge, sentenceList, shortList } from '../../model/text/durations.ts';
 
 type RiskWords = { readonly would: string; readonly sentence: string };
 
-const FEW = 2;
-
-const titlesText = (titles: readonly string[]): string => {
-  const named = titles.slice(0, FEW);
-  const more = titles.length - named.length;
-  return sentenceList(more > 0 ? [...named, `${more} more`] : named);
-};
+const titlesText = (titles: readonly string[]): string => shortList(titles, 2);
 
 /** `would` continues "it would …", and `sentence` stands alone. The highest risk comes first. */
 const RISKS: Readonly<Record<Risk['kind'], (titles: readonly string[]) => RiskWords>> = {

@@ -1,5 +1,6 @@
 /** Names rollouts and describes their progress. Every view, notice and record uses these texts. */
 
+import { asSentence } from '../../diagnose/impact/user-impact.ts';
 import type { ActionTarget } from '../../model/action.ts';
 import { targetName, verbPhrase } from '../../model/actions/action-name.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
@@ -18,10 +19,8 @@ const partly = ({ name, targets, steps }: RolloutPlan): string => {
 };
 
 /** "Restart chainfire on 3 nodes", "Reset failed 3 marked", "Stop chainfire on 1 of 3 nodes". */
-export const rolloutTitle = (plan: RolloutPlan): string => {
-  const name = `${verbPhrase(plan.verb)} ${partly(plan)}`;
-  return `${name.slice(0, 1).toUpperCase()}${name.slice(1)}`;
-};
+export const rolloutTitle = (plan: RolloutPlan): string =>
+  asSentence(`${verbPhrase(plan.verb)} ${partly(plan)}`);
 
 /** Names a target: "node02" when all targets belong to one service, else "chainfire@node02". A fix adds the verb. */
 export const stepLabel = ({ verb, targets, steps }: RolloutPlan, target: ActionTarget): string => {

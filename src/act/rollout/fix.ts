@@ -188,4 +188,4 @@ export const hasOutageEnded = (cluster: Cluster, steps: readonly RolloutStep[]):
 /** Something starts or recovers, so the outage may end without another step. */
 export const isRecovering = (cluster: Cluster): boolean =>
   [...cluster.instances.values()].some(({ verdict }) => verdict === 'starting') ||
-  plannedSteps(cluster).some(({ id }) => id.startsWith('wait '));
+  plannedSteps(cluster).some(({ isWait }) => isWait);

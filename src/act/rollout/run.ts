@@ -2,6 +2,7 @@
  * Runs a rollout batch by batch through the runner of single actions, with a health gate between batches, until it is
  * done or stopped.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import type { Clock } from '../../lib/clock.ts';
@@ -10,7 +11,7 @@ import { targetName } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Rollout, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
-import { formatAge, formatTook, plural } from '../../model/text/durations.ts';
+import { formatAge, formatTook, plural, shortList } from '../../model/text/durations.ts';
 import type { RolloutRecord } from '../audit/model.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
@@ -26,10 +27,8 @@ const NAMED_MAX = 4;
 /** How long a fix waits for the checks to follow its last step, if nothing is seen to recover. */
 const SETTLE_MS = 15_000;
 
-const firstFew = (names: readonly string[]): string => {
-  const rest = names.length - NAMED_MAX;
-  return rest > 0 ? `${names.slice(0, NAMED_MAX).join(', ')} and ${rest} more` : names.join(', ');
-};
+const firstFew = (names: readonly string[]): string =>
+  names.length > NAMED_MAX ? shortList(names, NAMED_MAX) : names.join(', ');
 
 const named = (plan: RolloutPlan, steps: readonly RolloutStep[]): string =>
   firstFew(
@@ -92,7 +91,7 @@ const failedPartText = (plan: RolloutPlan, steps: readonly RolloutStep[]): strin
 
 /** "3 of 3 done in 0:42". */
 const doneText = (steps: readonly RolloutStep[], tookMs: number): string =>
-  `${steps.length} of ${plural(steps.length, 'done', 'done')} in ${formatTook(tookMs)}`;
+  `${steps.length} of ${steps.length} done in ${formatTook(tookMs)}`;
 
 /** "not fixed: chainfire on node02, failed, exit 3". */
 const notFixedText = ({ causes: [cause] }: Cluster): string =>

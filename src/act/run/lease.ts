@@ -67,11 +67,24 @@ const noteText = ({ id, plan, user, host }: Noted, ageMs: number): string => {
 
 /** Creates the note or renews it. */
 export const writeCommand = (noted: Noted, ageMs: number): readonly string[] => [
-  ...['ln', '-sfT', '--', noteText(noted, ageMs), pathOf(noted.name)],
+  'ln',
+  '-sfT',
+  '--',
+  noteText(noted, ageMs),
+  pathOf(noted.name),
 ];
 
-const LIST: readonly string[] = [
-  ...['find', PLACE, '-maxdepth', '1', '-type', 'l', '-name', `${PREFIX}*`, '-printf', '%T@ %f %l\\n'],
+const LIST = [
+  'find',
+  PLACE,
+  '-maxdepth',
+  '1',
+  '-type',
+  'l',
+  '-name',
+  `${PREFIX}*`,
+  '-printf',
+  '%T@ %f %l\\n',
 ];
 
 /** Prints the node's time and all notes. With `write`, the note is written first, under the same lock. */

@@ -296,6 +296,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
       startedAtMs: clock.now(),
       words: WRITING,
     };
+    const refuse = (words: string): Action => closeJob(action, { outcome: 'refused', words });
     let earlier = running();
     let now = recheck(plan, asked, earlier);
     const link = options.links.link(plan.target.node);
@@ -305,30 +306,26 @@ export const createRunner = (options: RunnerOptions): Runner => {
       earlier = running();
       now = recheck(plan, asked, earlier);
     }
-    if (now.against.length > 0) {
-      return closeJob(action, { outcome: 'refused', words: now.against.join('; ') });
-    }
-    if (link === undefined) {
-      return closeJob(action, { outcome: 'refused', words: `no ssh to ${plan.target.node}` });
-    }
+    if (now.against.length > 0) return refuse(now.against.join('; '));
+    if (link === undefined) return refuse(`no ssh to ${plan.target.node}`);
     const abort = new AbortController();
     actions.set(id, { action, abort });
     if (now.behind.length === 0) report(action);
     else {
       const against = await awaitTurn(id, plan, asked, abort.signal);
       if (abort.signal.aborted) return closeJob(action, { outcome: 'cancelled', words: TAKEN_BACK });
-      if (against.length > 0) return closeJob(action, { outcome: 'refused', words: against.join('; ') });
+      if (against.length > 0) return refuse(against.join('; '));
     }
 
     const objections = (): readonly string[] => recheck(plan, asked, stillRunning(earlier)).against;
     const needsSudo = plan.commands.some(([first]) => first === 'sudo');
     const secret = needsSudo ? await options.password?.inputFor(link, abort.signal) : undefined;
-    if (secret?.ok === false) return closeJob(action, { outcome: 'refused', words: secret.words });
+    if (secret?.ok === false) return refuse(secret.words);
     await options.askObstacles?.(plan);
     const compare = await beginComparison(options, plan, link, abort.signal);
     // The answers took time, above all that of the operator.
     const against = objections();
-    if (against.length > 0) return closeJob(action, { outcome: 'refused', words: against.join('; ') });
+    if (against.length > 0) return refuse(against.join('; '));
 
     const { takesAlong, starts, expectedMs } = plan;
     const intent: AuditRecord = {
@@ -340,7 +337,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
       before: runsBefore(plan),
     };
     const claim = await claimTurn(options, { intent, plan, objections });
-    if (!claim.ok) return closeJob(action, { outcome: 'refused', words: claim.words });
+    if (!claim.ok) return refuse(claim.words);
     const end: ActionEnd = abort.signal.aborted
       ? { outcome: 'cancelled', words: 'nothing was sent' }
       : await runCommands(id, plan, link, abort.signal, secret?.input, compare);

@@ -2,7 +2,7 @@
 
 import { nodeSubject, type RootCause } from '../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
-import { instancesAmong } from '../../model/lookup.ts';
+import { explainedBy, instancesAmong } from '../../model/lookup.ts';
 import type { ProbeFailureKind } from '../../model/observation.ts';
 import type { TlsFailure } from '../../model/reason.ts';
 import { plural } from '../../model/text/durations.ts';
@@ -116,7 +116,7 @@ export const certificate: CauseRule<CertificateDetails> = {
 
   steps: (cause, cluster) => {
     const own = instancesAmong(cluster, cause.subjects);
-    const explained = cause.explains.flatMap((id) => cluster.instances.get(id) ?? []);
+    const explained = explainedBy(cause, cluster);
     const verb = failureIn(cause) === 'tls-expired' ? 'renew' : 'replace';
     const what = cause.details.certificates === 1 ? 'certificate' : 'certificates';
     const whose = own.length === 0 ? listNodes(cause.nodes) : cause.where;

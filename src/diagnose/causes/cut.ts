@@ -3,7 +3,7 @@
 import { instanceSubject, nodeSubject } from '../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instancesAmong } from '../../model/lookup.ts';
+import { explainedBy, instancesAmong } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isOpenAt, mayLackPartner, unitDiagnosticsOf, unreachedBy } from '../health/findings.ts';
 import { manualStep, tryRestart } from '../next-steps/proposal.ts';
@@ -143,7 +143,7 @@ export const cut: CauseRule = {
       ? `among ${listNodes(distinct([...cause.nodes, ...from]))}`
       : `between ${listNodes(cause.nodes)} and ${listNodes(from)}`;
     const subjects = instancesAmong(cluster, cause.subjects);
-    const explained = cause.explains.flatMap((id) => cluster.instances.get(id) ?? []);
+    const explained = explainedBy(cause, cluster);
     return [
       manualStep(cause, cluster, `check firewall and routes ${ends}`, [...explained, ...subjects]),
       // A server that hangs with a full queue looks the same, until its node has been asked.
@@ -203,7 +203,7 @@ export const slowLink: CauseRule = {
       cause,
       cluster,
       `measure the link to ${listNodes(cause.nodes)}: ping, mtr`,
-      cause.explains.flatMap((id) => cluster.instances.get(id) ?? []),
+      explainedBy(cause, cluster),
     ),
   ],
 };

@@ -3,7 +3,7 @@
 import { instanceSubject, nodeSubject } from '../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import type { DiskFault } from '../../model/host.ts';
-import { instanceAt, instancesAmong, membersOf } from '../../model/lookup.ts';
+import { explainedBy, instanceAt, instancesAmong, membersOf } from '../../model/lookup.ts';
 import { listNames, listNodes } from '../../model/text/name-lists.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import { exitedWithError, isUp } from '../../model/unit.ts';
@@ -99,7 +99,7 @@ export const disk: CauseRule = {
 
   // A restart makes no room, and may not come back without it.
   steps: (cause, cluster) => {
-    const explained = cause.explains.flatMap((id) => cluster.instances.get(id) ?? []);
+    const explained = explainedBy(cause, cluster);
     const words = `${diskObstacle(cause.reason)?.first}: ${listNodes(cause.nodes)}`;
     return [manualStep(cause, cluster, words, [...instancesAmong(cluster, cause.subjects), ...explained])];
   },

@@ -6,7 +6,7 @@ import type { DiagnosticFinding } from '../../model/reason.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isActivating } from '../../model/unit.ts';
 import { findingOf } from '../health/findings.ts';
-import { actionStep, firstAndOthers, manualStep } from '../next-steps/proposal.ts';
+import { actionStep, before, firstAndOthers, manualStep } from '../next-steps/proposal.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseRule, instanceRoot } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
@@ -57,7 +57,7 @@ const ruleOf = (kind: DiagnosticFinding['kind']): CauseRule => ({
     const reruns = (kind === 'port-held' ? instances : []).flatMap((one) =>
       isActivating(one.unit) ? [] : (actionStep(cause, cluster, 'rerun', instanceSubject(one)) ?? []),
     );
-    return reruns.length === 0 ? [mend] : [{ ...mend, place: mend.place - 0.01, brings: [] }, ...reruns];
+    return reruns.length === 0 ? [mend] : [{ ...mend, position: before([mend]), brings: [] }, ...reruns];
   },
 });
 

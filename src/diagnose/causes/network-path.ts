@@ -14,7 +14,7 @@ import { allNodes, listNodes } from '../../model/text/name-lists.ts';
 import { leastTimeoutMs } from '../../model/topology/check-schedule.ts';
 import { elapsedOnNode } from '../../model/unit.ts';
 import { isOverloaded } from '../health/host-faults.ts';
-import type { Proposal } from '../next-steps/proposal.ts';
+import { atService, type Proposal } from '../next-steps/proposal.ts';
 import { type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
 import { capitalPlaceText, nodeLossText, OTHERS_MAY_SEE } from './parts/sentences.ts';
 import { nodeChange, unhealthySince } from './parts/timing.ts';
@@ -157,7 +157,7 @@ export const networkPath: CauseRule<PathDetails> = {
       why,
       nodes,
       lastResort: false,
-      place: 0,
+      position: atService(0),
       brings: [],
     });
     const link = step(

@@ -7,6 +7,7 @@ import type { OurSideFault, ReasonOf } from '../../model/reason.ts';
 import { sentenceList } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { dependentsOf, isHard } from '../../model/topology/graph.ts';
+import { atService } from '../next-steps/proposal.ts';
 import { OUR_SIDE_FAULTS, ourSideFaultOf } from '../reasons/our-side.ts';
 import { reasonText } from '../reasons/text.ts';
 import { type CauseRule, RANK, type Root, ruleRoot } from './parts/rule.ts';
@@ -126,6 +127,17 @@ export const thisEnd: CauseRule<{ readonly fault: OurSideFault }> = {
       canCarry: nodes.every((node) => isLinkUp(cluster, node)) && check?.last?.fromNode === undefined,
     });
     const first = isSshdSilent(fault, nodes, cluster) ? `check sshd and the firewall of ${where}` : words;
-    return [{ id, cause: id, words: first, why, nodes, lastResort: false, place: 0, brings: unchecked }];
+    return [
+      {
+        id,
+        cause: id,
+        words: first,
+        why,
+        nodes,
+        lastResort: false,
+        position: atService(0),
+        brings: unchecked,
+      },
+    ];
   },
 };

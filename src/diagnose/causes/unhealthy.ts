@@ -4,17 +4,23 @@ import { targetPhrase } from '../../model/actions/action-name.ts';
 import { instanceSubject, type RootCause } from '../../model/cause.ts';
 import type { Cluster, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { instancesAmong, isSystemdSilent } from '../../model/lookup.ts';
+import { sentenceList } from '../../model/text/durations.ts';
+import { listNodes } from '../../model/text/name-lists.ts';
+import { serviceTitle } from '../../model/topology/graph.ts';
 import { namedFault } from '../facts/answer.ts';
 import { withObstacles } from '../next-steps/obstacles.ts';
 import {
+  actionStep,
   firstAndOthers,
   manualStep,
   manualStepOn,
   type Proposal,
+  readLog,
   tryRestart,
 } from '../next-steps/proposal.ts';
+import { causeText } from '../reasons/cause-text.ts';
 import { readRunningLogs, unanimous } from './parts/instances.ts';
-import type { CauseRule } from './parts/rule.ts';
+import { type CauseRule, RANK } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
 
 /** A remedy that the topology names takes the place of the restart. */
@@ -66,4 +72,79 @@ export const unhealthy: CauseRule = {
   }),
   headline: instancesHeadline,
   steps: restartSteps,
+};
+
+export const stuckProcess: CauseRule = {
+  kind: 'process',
+  fault: ({ reason }) => {
+    const own = reason?.kind === 'units' ? reason.first.because : reason;
+    return own?.kind === 'process' ? { variant: own.fault } : undefined;
+  },
+  headline: instancesHeadline,
+  // To let it go on is milder than a restart, and loses nothing that it holds.
+  steps: (cause, cluster) =>
+    instancesAmong(cluster, cause.subjects).flatMap((instance) => {
+      const verb = instance.unit?.isFrozen || instance.unit?.isSuspended ? 'thaw' : 'restart';
+      return actionStep(cause, cluster, verb, instanceSubject(instance)) ?? [];
+    }),
+};
+
+export const shutOut: CauseRule = {
+  kind: 'shut-out',
+  isOfNetwork: true,
+  fault: ({ reason }) => {
+    const own = reason?.kind === 'checks' ? reason.first?.because : reason;
+    return own?.kind === 'shut-out' ? { reason: own } : undefined;
+  },
+  headline: instancesHeadline,
+  steps: (cause, cluster) => {
+    const instances = instancesAmong(cluster, cause.subjects);
+    const ports = instances.flatMap(({ checks }) =>
+      checks.flatMap(({ id, reason }) =>
+        reason?.kind === 'shut-out' ? (cluster.facts.checks.get(id)?.target.port ?? []) : [],
+      ),
+    );
+    const firewall = `check the firewall of ${listNodes(cause.nodes)} for port ${[...new Set(ports)].join(', ')}`;
+    // A server at its limit would not take the connection from its own node either.
+    const isLocal = cause.reason?.kind === 'shut-out' && cause.reason.failure === 'only-local';
+    const other = isLocal ? 'the address on which it listens' : "the server's limit of files or connections";
+    return [manualStep(cause, cluster, `${firewall}, and ${other}`, instances)];
+  },
+};
+
+export const duplicate: CauseRule = {
+  kind: 'duplicate',
+  fault: ({ reason }) => (reason?.kind === 'duplicate' ? {} : undefined),
+  headline: ({ services: [name = ''], nodes }, { topology }) => ({
+    rank: RANK.twoLeaders,
+    sentence: `${serviceTitle(topology, name)} runs more than once: on ${sentenceList(nodes)}.`,
+    users: 'The copies may accept different changes.',
+  }),
+  // Only a person can tell which copy has the right data.
+  steps: (cause, cluster) => [
+    manualStep(
+      cause,
+      cluster,
+      `stop the copy of ${sentenceList(cause.services)} that should not run`,
+      instancesAmong(cluster, cause.subjects),
+    ),
+  ],
+};
+
+export const recurring: CauseRule = {
+  kind: 'recurring',
+  isPaused: true,
+  headline: (cause) => ({
+    rank: RANK.warning,
+    sentence: [
+      `${cause.where} fails again and again: ${causeText(cause)}.`,
+      `${cause.where} fails again and again.`,
+    ],
+    users: 'It works at this moment. Users may notice each time that it fails.',
+  }),
+  steps: (cause, cluster) => {
+    const instances = instancesAmong(cluster, cause.subjects);
+    const words = instances.length > 0 ? readLog(instances) : `look for what comes and goes: ${cause.where}`;
+    return [manualStep(cause, cluster, words, [])];
+  },
 };

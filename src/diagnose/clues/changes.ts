@@ -9,12 +9,13 @@ import { formatAge } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
 import { systemdName } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { unhealthySince } from '../causes/parts/timing.ts';
+import { UNCERTAIN_MS, unhealthySince } from '../causes/parts/timing.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
+import { isAgeUnknown } from '../reasons/cause-text.ts';
 
 /** A name without an extension does not read as a file, so /etc/default/etcd keeps its path. */
-const fileName = (path: string): string => {
+export const fileName = (path: string): string => {
   const name = path.slice(path.lastIndexOf('/') + 1);
   return name.includes('.') ? name : path;
 };
@@ -70,9 +71,6 @@ const RECENT_MS = 900_000;
 const BRIEF_MS = 10_000;
 const AT_ONCE_MS = 3000;
 const MANY = 10;
-/** How well our clock and that of a node can be compared. */
-const UNCERTAIN_MS = 1000;
-
 /** A link that enables a unit matters only at the next boot. */
 const ENABLES = /\.wants\//u;
 const OF_THE_NETWORK = /^(?:nft|ip6?tables[\w-]*|ufw|firewall-cmd|tc|ip|nmcli|netplan|sysctl) /u;
@@ -98,10 +96,6 @@ const timesOf = (cluster: Cluster, { node, units }: Asked, time: 'inactiveExitMs
     const onNodeMs = unitOn(cluster, node, unit)?.[time];
     return (onNodeMs && ourTimeAt(cluster.facts.clocks.get(node) ?? [], onNodeMs)) || [];
   });
-
-/** Nothing tells when it began, so a change may have come after that. */
-const isUndated = ({ isOlder, changed }: RootCause, { facts }: Cluster): boolean =>
-  !isOlder && changed.fromMs <= facts.startedAtMs;
 
 /** The changes of one node up to `untilMs` that touch the cause. */
 const touching = (
@@ -205,7 +199,7 @@ export const lastChangeText = (cause: RootCause, cluster: Cluster): string | und
     ? `${nodes.length} of the ${asked.length} nodes asked`
     : onNodes(nodes, cause.nodes.length);
   const where = cause.nodes.length > 1 ? `, on ${some}` : '';
-  return `${text} ${age} before${isUndated(cause, cluster) ? ' it was seen' : ''}${where}`;
+  return `${text} ${age} before${isAgeUnknown(cause, cluster.facts) ? ' it was seen' : ''}${where}`;
 };
 
 /** How to take back the last change of a file or package that the present start has read; usually undefined. */
@@ -213,7 +207,7 @@ export const undoText = (cause: RootCause, cluster: Cluster): string | undefined
   const beforeStart = (one: Asked): readonly Change[] => {
     const [startMs] = timesOf(cluster, one, 'inactiveExitMs');
     // It has worked with the change.
-    if (startMs === undefined || (!isUndated(cause, cluster) && beganMs(cause) - startMs > JUST_MS))
+    if (startMs === undefined || (!isAgeUnknown(cause, cluster.facts) && beganMs(cause) - startMs > JUST_MS))
       return [];
     return touching(cause, cluster, one, Math.min(startMs, beganMs(cause)));
   };

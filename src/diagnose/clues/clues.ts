@@ -2,6 +2,8 @@
 
 import type { RootCause } from '../../model/cause.ts';
 import type { Cluster } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { ruleFor } from '../causes/rules.ts';
 import { peersWarning } from '../next-steps/start-warnings.ts';
 import { lastChangeText } from './changes.ts';
 import { differenceText } from './differences.ts';
@@ -16,3 +18,29 @@ export const cluesOf = (cause: RootCause, cluster: Cluster): readonly Clue[] =>
       ['warning', peersWarning(cause, cluster)],
     ] as const
   ).flatMap(([label, text]) => (text === undefined ? [] : [{ label, text }]));
+
+/** So many of each side: a fault of a thousand nodes costs no more than one of ten. */
+const SAMPLE_NODES = 5;
+
+const choose = ({ nodes, services }: RootCause, { instances }: Cluster): readonly NodeName[] => {
+  const own = new Set(nodes);
+  const peers = [...instances.values()]
+    .filter(({ service, node }) => services.includes(service) && !own.has(node))
+    .toSorted((one, other) => Number(other.verdict === 'ok') - Number(one.verdict === 'ok'));
+  return [
+    ...nodes.slice(0, SAMPLE_NODES),
+    ...[...new Set(peers.map(({ node }) => node))].slice(0, SAMPLE_NODES),
+  ];
+};
+
+/** Every node asks whether it is one, and choosing takes a look at all instances. */
+const chosen = new WeakMap<Cluster, Map<RootCause, readonly NodeName[]>>();
+
+/** Some nodes of each cause, and some on which its services work. What only starts is no fault. */
+export const sampleNodesOf = (causes: readonly RootCause[], cluster: Cluster): ReadonlySet<NodeName> => {
+  const known = chosen.get(cluster) ?? new Map<RootCause, readonly NodeName[]>();
+  chosen.set(cluster, known);
+  for (const cause of causes)
+    if (!known.has(cause)) known.set(cause, ruleFor(cause).isUnderWay ? [] : choose(cause, cluster));
+  return new Set(causes.flatMap((cause) => known.get(cause) ?? []));
+};

@@ -5,6 +5,7 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { membersOf, unitNameAt, unitOn } from '../../model/lookup.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isRunning } from '../../model/unit.ts';
+import { unanimous } from '../causes/parts/instances.ts';
 import { ABSENT, REPLACED, type Trait, traitsOf, type UnitOnNode } from './traits.ts';
 
 /** The nodes of one side, as the subject of a sentence. */
@@ -12,20 +13,18 @@ type Side = { readonly name: string; readonly count: number };
 type Sides = { readonly odd: Side; readonly sound: Side; readonly areAllCompared: boolean };
 
 const verb = ({ count }: Side, one: string, many: string): string => (count === 1 ? one : many);
-const sole = <T>(values: readonly T[]): T | undefined => (new Set(values).size === 1 ? values[0] : undefined);
-
 /** Undefined unless the trait has one value where the service works, and never that value where it fails. */
 const traitText = ({ kind, name, values, paths }: Trait, sides: Sides): string | undefined => {
   const { odd, sound } = sides;
   const own = values.slice(0, odd.count);
-  const usual = sole(values.slice(odd.count));
+  const usual = unanimous(values.slice(odd.count));
   // systemd tells of a drop-in that the account may not read.
   const isKnown = !own.includes(undefined) || (kind === 'drop-in' && usual === ABSENT);
   if (usual === undefined || own.includes(usual) || !isKnown) return undefined;
   const has = `${odd.name} ${verb(odd, 'has', 'have')}`;
   const only = (text: string): string =>
     sides.areAllCompared && sound.count > 1 ? `only ${text}` : `${text}, unlike ${sound.name}`;
-  const value = sole(own);
+  const value = unanimous(own);
   if (usual === ABSENT) return only(`${has} ${name}`);
   if (value === ABSENT) return only(`${odd.name} ${verb(odd, 'lacks', 'lack')} ${name}`);
   if (kind === 'program') return `${name} differs on ${odd.name}`;

@@ -2,6 +2,7 @@
 
 import type { NodeName } from '../../model/inventory.ts';
 import type { ManifestPart, UnitManifest } from '../../model/manifest.ts';
+import { fileName } from './changes.ts';
 
 /** One unit on one node. */
 export type UnitOnNode = {
@@ -44,20 +45,13 @@ const keyOf = ({ role, path }: ManifestPart, node: NodeName): string =>
     ? role
     : `${role} ${path.replace(/^\/nix\/store\/\w{32}-/u, '').replaceAll(node, '*')}`;
 
-/** "etcd" would not tell that /etc/default/etcd is meant. */
-const nameOf = ({ role, path }: ManifestPart): string => {
-  const name = path.slice(path.lastIndexOf('/') + 1);
-  if (role === 'program') return `the program ${name}`;
-  return name.includes('.') ? name : path;
-};
-
 const fileTraits = (specimens: readonly UnitOnNode[]): readonly Trait[] => {
   const files = specimens.map(
     ({ manifest, node }) => new Map(manifest.parts.map((part) => [keyOf(part, node), part])),
   );
   return [...new Map(files.flatMap((parts) => [...parts]))].map(([key, { role, path }]) => ({
     kind: role,
-    name: nameOf({ role, path }),
+    name: role === 'program' ? `the program ${path.split('/').at(-1)}` : fileName(path),
     paths: files.map((parts) => parts.get(key)?.path),
     values: specimens.map(({ manifest }, index) => {
       const part = files[index]?.get(key);

@@ -1,6 +1,7 @@
 /** Reducer: folds observations into what is remembered about a cluster. It computes no verdicts. */
 
 import { type AnswerName, mapAnswers, REPLACES } from '../../model/answers.ts';
+import { COMMAND_INTERVAL_MS } from '../../model/checks/kinds.ts';
 import type { CheckFacts, ClockReading, ClusterFacts, Sample } from '../../model/cluster.ts';
 import type { CheckTarget, NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
@@ -11,16 +12,16 @@ import type {
   Observation,
   ProbeFailureKind,
   ProbeResult,
+  UnitFacts,
 } from '../../model/observation.ts';
+import type { ProcessStats } from '../../model/process-stats.ts';
 import { share } from '../../model/share.ts';
 import { isAnswer, readAnswer } from './answer.ts';
 import { withChangedFiles } from './changed-files.ts';
 import { withoutStoppedSeries } from './crash-series.ts';
-import { unlessHeldTwice } from './holders.ts';
 import { withReading } from './host-samples.ts';
 import { clockSetBack } from './node-clock.ts';
 import { continueFrom, NOTHING_PUSHED, withPushed, withUnit } from './pushed-events.ts';
-import { withSuspended } from './suspended.ts';
 
 /** Poll results kept per check, and clock readings kept per node: two minutes at the default interval. */
 export const HISTORY_LENGTH = 60;
@@ -179,6 +180,54 @@ const isNewAnswer = <Name extends AnswerName>(
   known: unknown,
   { kind, answer }: AnswerObservation<Name>,
 ): boolean => known === undefined || (REPLACES[kind](answer) && share(known, answer) !== known);
+
+/** Undefined if the snapshot says so already. */
+const withSuspended = (
+  snapshot: NodeUnits | undefined,
+  processStats: ProcessStats | undefined,
+): NodeUnits | undefined => {
+  const stopped = processStats?.processes.filter(({ fault }) => fault === 'suspended') ?? [];
+  const isSuspended = ({ unit, invocation }: UnitFacts): true | undefined =>
+    stopped.some((one) => one.unit === unit && one.invocation === invocation) || undefined;
+  const isRight = (unit: UnitFacts): boolean => unit.isSuspended === isSuspended(unit);
+  if (snapshot === undefined || snapshot.units.every(isRight)) return undefined;
+  const units = snapshot.units.map((one) => (isRight(one) ? one : { ...one, isSuspended: isSuspended(one) }));
+  return { ...snapshot, units };
+};
+
+const claimsIn = (result: ProbeResult | undefined): readonly string[] =>
+  result?.answer?.kind === 'text'
+    ? result.answer.body.split('\n').filter((line) => line.startsWith('holds '))
+    : [];
+
+/**
+ * The result of a command, as a failure if another member prints the same line `holds …`. That one must have said so
+ * between two such answers of this one: otherwise a handover between two polls would count.
+ */
+const unlessHeldTwice = (
+  { target, last }: CheckFacts,
+  result: ProbeResult,
+  checks: ClusterFacts['checks'],
+): ProbeResult => {
+  const { spec, service, node } = target;
+  if (spec.kind !== 'command' || !result.ok || last === undefined) return result;
+  const kept = claimsIn(result).filter((claim) => claimsIn(last).includes(claim));
+  if (kept.length === 0) return result;
+  // A failure is repeated at once, before the other is asked again.
+  const sinceMs = last.ok ? last.atMs : result.atMs - 2 * (spec.intervalMs ?? COMMAND_INTERVAL_MS);
+  for (const { target: other, last: said } of checks.values()) {
+    if (other.service !== service || other.node === node || said === undefined || said.atMs < sinceMs)
+      continue;
+    const claim = claimsIn(said).find((one) => kept.includes(one));
+    if (claim !== undefined)
+      return {
+        ...result,
+        ok: false,
+        failure: { kind: 'body', detail: `${claim}, and so does ${other.node}` },
+      };
+  }
+  return result;
+};
 
 type MapName = Exclude<keyof ClusterFacts, 'startedAtMs'>;
 type ValueIn<Facts> = Facts extends ReadonlyMap<string, infer Value> ? Value : never;

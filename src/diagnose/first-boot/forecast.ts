@@ -3,7 +3,7 @@
  * times.
  */
 
-import { isStep, ownerOfUnit, serviceByName } from '../../model/topology/graph.ts';
+import { isStep, ownerOfUnit, predecessorsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import type { RawBootEntry } from './entries.ts';
 import type { BootEntry, BootState } from './model.ts';
@@ -33,17 +33,17 @@ type Edges = {
 };
 
 const edgesOf = (topology: Topology, reading: RawBootEntry, all: readonly RawBootEntry[]): Edges => {
-  const { steps, ready } = topology.firstBoot;
+  const { ready } = topology.firstBoot;
   if (reading.unit === ready.unit) {
     return { after: [], needs: all.map((one) => one.unit).filter((unit) => unit !== ready.unit) };
   }
   const of = ownerOfUnit(topology, reading.unit);
   if (of === undefined) return { after: [], needs: [] };
-  const before = steps.filter((step) => step.before.includes(reading.unit)).map((step) => step.unit);
+
   // A step itself waits for the service that it sets up.
   const set = isStep(of) ? serviceByName(topology, of.service ?? '') : undefined;
   return {
-    after: [...of.after, ...of.requires, ...before],
+    after: [...predecessorsOf(topology, reading.unit), ...of.requires],
     needs: set === undefined ? [] : [set.unit],
   };
 };

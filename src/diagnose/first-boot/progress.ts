@@ -6,6 +6,7 @@
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
+import { pick } from '../../model/pick.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
 import { elapsedOnNode } from '../../model/unit.ts';
 import { readNode } from './entries.ts';
@@ -14,31 +15,19 @@ import type { BootEntry, BootPhase, BootProgress, DriftRow, Holder, NodeBoot } f
 
 /** One row per service and step, in boot order; targets take no time of their own. */
 const driftOf = (nodes: readonly NodeBoot[]): DriftRow[] => {
-  const rows = new Map<string, DriftRow>();
-  for (const { node, entries } of nodes) {
-    for (const entry of entries) {
-      if (entry.unit.endsWith('.target')) continue;
-      const known = rows.get(entry.unit);
-      const { state, words } = entry;
-      const isDone = state === 'done';
-      const tookMs = isDone ? entry.elapsedMs : undefined;
-      const isSlowest = tookMs !== undefined && tookMs > (known?.slowest?.tookMs ?? -1);
-      const slowest = isSlowest ? { node, tookMs } : known?.slowest;
-      const fastest = [known?.fastestMs, tookMs].filter((ms) => ms !== undefined);
-      const undone = known?.undone ?? (isDone ? undefined : { node, state, words });
-      rows.set(entry.unit, {
-        unit: entry.unit,
-        name: entry.name,
-        documentedMs: entry.documentedMs,
-        ...(fastest.length === 0 ? {} : { fastestMs: Math.min(...fastest) }),
-        slowest,
-        nodes: (known?.nodes ?? 0) + 1,
-        done: (known?.done ?? 0) + (isDone ? 1 : 0),
-        undone,
-      });
-    }
-  }
-  return [...rows.values()];
+  const all = nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ node, ...entry })));
+  return [...Map.groupBy(all, ({ unit }) => unit)].flatMap(([unit, entries]) => {
+    const { name, documentedMs } = entries.at(-1) ?? {};
+    if (name === undefined || unit.endsWith('.target')) return [];
+    const done = entries.filter(({ state }) => state === 'done');
+    const times = done
+      .flatMap(({ node, elapsedMs }) => (elapsedMs === undefined ? [] : { node, tookMs: elapsedMs }))
+      .toSorted((a, b) => b.tookMs - a.tookMs);
+    const open = entries.find(({ state }) => state !== 'done');
+    const undone = open && pick(open, 'node', 'state', 'words');
+    const [slowest, fastestMs] = [times[0], times.at(-1)?.tookMs];
+    return { unit, name, documentedMs, fastestMs, slowest, nodes: entries.length, done: done.length, undone };
+  });
 };
 
 /** Nodes that are ready within this time of each other count as equally fast. */
@@ -112,11 +101,8 @@ const holderOf = ({ node }: NodeBoot, entry: BootEntry): Holder => ({
 
 /** What holds up the cluster: stuck entries first, then the longest path, then nodes without a snapshot. */
 const heldBy = (nodes: readonly NodeBoot[]): Holder | undefined => {
-  for (const state of ['failed', 'left-behind'] as const) {
-    for (const node of nodes) {
-      if (node.at?.state === state) return holderOf(node, node.at);
-    }
-  }
+  const [stuck] = ['failed', 'left-behind'].flatMap((state) => nodes.filter(({ at }) => at?.state === state));
+  if (stuck?.at !== undefined) return holderOf(stuck, stuck.at);
   const slowest = nodes
     .filter((node) => node.at !== undefined && node.remainingMs !== undefined)
     .toSorted((a, b) => (b.remainingMs ?? 0) - (a.remainingMs ?? 0))[0];

@@ -1,28 +1,27 @@
 /** Builds the lines at the top: the most important problem in one sentence, its effect on users, and its cause. */
 
-import type { RootCause } from '../../model/cause.ts';
-import type { Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
-import { maintenanceLast } from '../../model/maintenance.ts';
+import { instanceSubject, nodeSubject, type RootCause } from '../../model/cause.ts';
+import type { Headline, InstanceState, JudgedCluster, NodeState } from '../../model/cluster.ts';
+import { instancesAmong } from '../../model/lookup.ts';
+import { activeMaintenance, maintenanceFor, maintenanceLast } from '../../model/maintenance.ts';
 import { formatAge, plural, sentenceList } from '../../model/text/durations.ts';
 import { listNodes, onNodes } from '../../model/text/name-lists.ts';
-import { mainServices, serviceTitle } from '../../model/topology/graph.ts';
+import { isSystemOrJob, mainServices, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
-import { isLoaded, isMissing } from '../../model/unit.ts';
+import { isLoaded, isMissing, isRecurring } from '../../model/unit.ts';
 import type { FoundCauses } from '../causes/engine/find.ts';
+import { networkBehind } from '../causes/engine/network.ts';
 import { soleCheckReason } from '../causes/parts/sentences.ts';
 import { ruleFor } from '../causes/rules.ts';
 import { lagText } from '../facts/own-lag.ts';
+import { showsOwnFault } from '../health/blocked.ts';
 import { usersTexts } from '../impact/user-impact.ts';
 import { instanceWarning } from '../next-steps/start-warnings.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText, shortText } from '../reasons/text.ts';
 import { causeList, causeSummary } from './cause-line.ts';
-import { likelyRoot } from './likely-root.ts';
-import { besidePlanned } from './maintenance.ts';
-import { failedUnits, unreadNodes, withoutSshd } from './nodes.ts';
-import { slowNote, sshNote } from './our-side.ts';
-import type { HeadlineCandidate } from './ranking.ts';
-import { isAside, rankHeadlines, worded } from './ranking.ts';
+import { failedUnits, slowNote, sshNote, unreadNodes, withoutSshd } from './nodes.ts';
+import { type HeadlineCandidate, isAside, rankHeadlines, worded } from './ranking.ts';
 import { bringUp } from './starting-up.ts';
 
 const instancesOf = (cluster: JudgedCluster): readonly InstanceState[] => [...cluster.instances.values()];
@@ -185,6 +184,81 @@ const faultsOf = (ranked: readonly HeadlineCandidate[], { causes }: FoundCauses)
     (cause) => cause.verdict !== 'starting' || ranked[0]?.causes.includes(cause),
   );
 
+/** What speaks for a cause, the strongest first. A unit that runs may be silent or complain for want of another one. */
+const EVIDENCE = { fault: 0, silence: 1, complaint: 2 } as const;
+
+const evidenceOf = (cause: RootCause, cluster: JudgedCluster): number => {
+  const instances = instancesAmong(cluster, cause.subjects);
+  if (!ruleFor(cause).passes || instances.some(showsOwnFault)) return EVIDENCE.fault;
+  return instances.some(({ verdict }) => verdict === 'down') ? EVIDENCE.silence : EVIDENCE.complaint;
+};
+
+/** A service that was seen to work for so long beside a fault does not fail because of it. */
+const UNRELATED_MS = 300_000;
+
+const mayExplain = (cause: RootCause, effect: RootCause, cluster: JudgedCluster): boolean =>
+  (cause.verdict === 'down' || cause.verdict === 'degraded') &&
+  // What a step or a dispute in a group explains is known.
+  !ruleFor(cause).coversGroup &&
+  cause.subjects.every((subject) => !('step' in subject)) &&
+  effect.sinceMs - Math.max(cause.sinceMs, cluster.facts.startedAtMs) < UNRELATED_MS &&
+  // No server waits for the job of a timer. One that needs a unit of the operating system says so.
+  !instancesAmong(cluster, cause.subjects).some(
+    ({ service, unit }) =>
+      isSystemOrJob(serviceByName(cluster.topology, service)) || (unit !== undefined && isRecurring(unit)),
+  ) &&
+  // A disk that no service keeps its data on harms only its own node.
+  (cause.reason?.kind !== 'host' ||
+    cause.services.length > 0 ||
+    cause.nodes.some((node) => effect.nodes.includes(node)));
+
+/** The cause that is more likely the root than the first of `causes`, or else that one. */
+const likelyRoot = (causes: readonly RootCause[], cluster: JudgedCluster): RootCause | undefined => {
+  const [first, ...others] = causes;
+  const network = first && networkBehind(first, others, cluster);
+  if (network !== undefined) return network;
+  if (first === undefined || evidenceOf(first, cluster) === EVIDENCE.fault) return first;
+  const { topology } = cluster;
+  // A written topology names what a service needs. What it does not link is a fault of its own.
+  const levelOf = ({ services: [name = ''] }: RootCause): number =>
+    topology.isFound ? (serviceByName(topology, name)?.level ?? 0) : 0;
+  return [first, ...others.filter((cause) => mayExplain(cause, first, cluster))]
+    .map((cause) => ({ cause, evidence: evidenceOf(cause, cluster), level: levelOf(cause) }))
+    .toSorted((a, b) => a.evidence - b.evidence || a.level - b.level)[0]?.cause;
+};
+
+const hasLoss = ({ topology, services, capabilities }: JudgedCluster): boolean =>
+  capabilities.some(({ state }) => state === 'lost') ||
+  [...services.values()].some(
+    ({ name, verdict }) =>
+      (verdict === 'down' || verdict === 'blocked') && !isSystemOrJob(serviceByName(topology, name)),
+  );
+
+const besidePlanned = (headline: Headline, cluster: JudgedCluster, found: FoundCauses): Headline => {
+  const { causes, because } = found;
+  if (headline.verdict === 'ok' || activeMaintenance(cluster).length === 0) return headline;
+  if (causes.some(({ isPlanned }) => !isPlanned) || hasLoss(cluster)) return headline;
+  const rest = [...cluster.instances.values()].filter(
+    (one) => one.verdict !== 'ok' && !because.has(one.id) && !maintenanceFor(cluster, instanceSubject(one)),
+  );
+  if (rest.some(({ verdict }) => verdict !== 'unknown')) return headline;
+  const others = [...cluster.nodes.values()].map(
+    (node): NodeState =>
+      maintenanceFor(cluster, nodeSubject(node.name))
+        ? { ...node, verdict: 'ok', failedUnits: undefined, link: { state: 'none' } }
+        : node,
+  );
+  if (rest.length > 0 || others.some(({ verdict }) => verdict === 'unknown'))
+    return { ...headline, unplanned: 'unknown' };
+  // A warning has no cause, so it would not be seen behind the planned one.
+  const beside = { ...cluster, nodes: new Map(others.map((node) => [node.name, node])) };
+  const warning = failedUnits(beside) ?? withoutSshd(beside);
+  if (warning === undefined)
+    return headline.verdict === 'unknown' ? headline : { ...headline, unplanned: 'ok' };
+  if (causes.length === 0) return headline;
+  return { ...headline, sentence: warning.sentence, shorter: undefined, unplanned: warning.verdict };
+};
+
 /** "etcd is back, and Patroni is recovering: no leader." Undefined if one of the causes has nothing to do with that. */
 const recoveringLine = (topology: Topology, { causes }: HeadlineCandidate): readonly string[] | undefined => {
   const [after, ...others] = new Set(causes.map((cause) => cause.after));
@@ -267,9 +341,7 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
         ...(worstService(cluster) ?? unseen(cluster)),
         verdict: cluster.verdict,
       };
-    default: {
-      const never: never = cluster.verdict;
-      return never;
-    }
+    default:
+      return cluster.verdict satisfies never;
   }
 };

@@ -118,25 +118,10 @@ const judgePassing = (facts: CheckFacts, read: ProbeResult, pace: CheckSchedule)
   }
   const slowMs = slowLatencyMs(facts, pace.fall);
   if (slowMs !== undefined) {
-    return {
-      ...common,
-      status: 'answering',
-      verdict: 'degraded',
-      reason: { kind: 'slow', ms: shownLatencyMs(slowMs) },
-      explainable: false,
-    };
+    const slow = { kind: 'slow', ms: shownLatencyMs(slowMs) } as const;
+    return { ...common, status: 'answering', verdict: 'degraded', reason: slow, explainable: false };
   }
-  // Without a spread: this is the usual case.
-  return {
-    brokenLinks,
-    raft,
-    clusterSize,
-    readAtMs: read.atMs,
-    status: 'passing',
-    verdict: 'ok',
-    reason,
-    explainable: false,
-  };
+  return { ...common, status: 'passing', verdict: 'ok', reason, explainable: false };
 };
 
 /** A pass after a failure, but fewer than `rise` so far: the old status remains. */
@@ -239,20 +224,8 @@ export const judgeCheck = (
   common: Scheduled,
   nowMs: number,
 ): JudgedCheck => {
-  const { verdict, reason, status, explainable, brokenLinks, raft, clusterSize, readAtMs } = judge(
-    facts,
-    common,
-    nowMs,
-  );
-  return {
-    status,
-    explainable,
-    brokenLinks,
-    raft,
-    clusterSize,
-    readAtMs,
-    state: { id, name, verdict, reason },
-  };
+  const { verdict, reason, ...rest } = judge(facts, common, nowMs);
+  return { ...rest, state: { id, name, verdict, reason } };
 };
 
 /** A server error (HTTP 5xx), a command that fails, or a DNS or gRPC server that fails or refuses. A body that merely says "degraded" is neither. */

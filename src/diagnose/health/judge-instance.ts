@@ -171,13 +171,10 @@ const judgeTogether = (
 };
 
 const certificateEnd = (facts: readonly CheckFacts[]): number | undefined => {
-  let endMs: number | undefined;
-  for (const { last, lastOk } of facts) {
-    const certificate = last?.certificate ?? lastOk?.certificate;
-    if (certificate === undefined || (endMs !== undefined && endMs <= certificate.notAfterMs)) continue;
-    endMs = certificate.notAfterMs;
-  }
-  return endMs;
+  const ends = facts.flatMap(
+    ({ last, lastOk }) => (last?.certificate ?? lastOk?.certificate)?.notAfterMs ?? [],
+  );
+  return ends.length === 0 ? undefined : Math.min(...ends);
 };
 
 /** Undefined while the certificate is valid for longer than `warnMs`. */
@@ -192,13 +189,8 @@ const certificateReason = (
     : { kind: 'certificate-ends', in: 'past', ms: shownAgeMs(nowMs - notAfterMs) };
 };
 
-const latencyOf = (facts: readonly CheckFacts[]): number | undefined => {
-  let slowestMs: number | undefined;
-  for (const { last } of facts) {
-    if (last?.ok === true) slowestMs = Math.max(slowestMs ?? 0, Math.round(last.phases.totalMs));
-  }
-  return slowestMs;
-};
+const highest = (values: readonly number[]): number | undefined =>
+  values.length === 0 ? undefined : Math.max(...values);
 
 const okLabel = (
   { checks, job }: Service,
@@ -216,14 +208,6 @@ const okLabel = (
 
 /** Optional fields are set one by one: spreading them costs more than the rest of the judgement. */
 type MutableInstance = { -readonly [K in keyof JudgedInstance]: JudgedInstance[K] };
-
-const newestSnapshot = (facts: readonly CheckFacts[]): number | undefined => {
-  let newestMs: number | undefined;
-  for (const { last } of facts) {
-    if (last !== undefined && (newestMs === undefined || last.atMs > newestMs)) newestMs = last.atMs;
-  }
-  return newestMs;
-};
 
 /**
  * A member that never joined its group still answers, but the first-boot step that failed explains more than its
@@ -332,7 +316,7 @@ const addDetails = (
   readings: readonly JudgedCheck[],
 ): void => {
   const { snapshot, options, nowMs, nodeContext, before } = input;
-  const seenMs = newestSnapshot(facts);
+  const seenMs = highest(facts.flatMap(({ last }) => last?.atMs ?? []));
   if (seenMs !== undefined) {
     const everyMs = signalsEveryMs(input.service, options);
     growing.ageMs = Math.floor(Math.max(0, nowMs - seenMs) / everyMs) * everyMs;
@@ -380,14 +364,10 @@ const isOnlySilent = (
  */
 const judgeInstance = (input: InstanceInput): JudgedInstance => {
   const { id, checkIds, service, node, nodeContext, options, nowMs } = input;
-  const readings: JudgedCheck[] = [];
-  const facts: CheckFacts[] = [];
-  checkIds.forEach((check, index) => {
-    const known = input.checks.get(check);
-    if (known !== undefined) facts.push(known);
-    readings.push(
-      withoutStalePass(input, judgeCheck(check, service.checks[index]?.id ?? '', known, options, nowMs)),
-    );
+  const facts = checkIds.flatMap((check) => input.checks.get(check) ?? []);
+  const readings = checkIds.map((check, index) => {
+    const name = service.checks[index]?.id ?? '';
+    return withoutStalePass(input, judgeCheck(check, name, input.checks.get(check), options, nowMs));
   });
   const unit = unitIn(freshPoll(input.snapshot, nowMs), service.unit);
   const found = nodeContext.reachable
@@ -403,7 +383,7 @@ const judgeInstance = (input: InstanceInput): JudgedInstance => {
       ? plainVerdict('unknown', { kind: 'asked-again' })
       : withProcessStats(input, forWantOfDisk(input, found, unit), unit);
   const isOk = words.verdict === 'ok';
-  const latencyMs = latencyOf(facts);
+  const latencyMs = highest(facts.flatMap(({ last }) => (last?.ok ? Math.round(last.phases.totalMs) : [])));
   const notAfterMs = certificateEnd(facts);
   const looked = readings.filter((reading) => reading.status !== 'unseen');
 

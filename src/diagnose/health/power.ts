@@ -145,14 +145,9 @@ export const powerOf = (
   };
 };
 
-/** One of its checks was answered at the first poll, so the node was not booting then. */
-const wasUp = (checks: Iterable<CheckFacts>): boolean => {
-  for (const { history } of checks) {
-    const [first] = history;
-    if (first !== undefined && (first.ok || isAnswer(first.failure))) return true;
-  }
-  return false;
-};
+/** One of the node's checks was answered at the first poll, so the node was not booting then. */
+const wasUp = (checks: readonly CheckFacts[]): boolean =>
+  checks.some(({ history: [first] }) => first !== undefined && (first.ok || isAnswer(first.failure)));
 
 /**
  * True until the node's first systemd snapshot, for at most `firstPollMs` after the start, while ssh to it connects or
@@ -161,7 +156,7 @@ const wasUp = (checks: Iterable<CheckFacts>): boolean => {
  */
 export const awaitsFirstPoll = (
   node: NodeName,
-  checks: Iterable<CheckFacts>,
+  checks: readonly CheckFacts[],
   facts: ClusterFacts,
   options: JudgeOptions,
   nowMs: number,

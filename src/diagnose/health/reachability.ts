@@ -113,18 +113,13 @@ export type Responses = {
 
 /** When the run of responses began that ends at `respondedAt`; -Infinity: there was no silence before it. */
 const backOf = (history: CheckFacts['history'], respondedAt: number): number => {
-  for (let at = respondedAt; at >= 0; at -= 1) {
-    const sample = history[at];
-    if (sample !== undefined && !isResponse(sample)) return history[at + 1]?.atMs ?? Number.NEGATIVE_INFINITY;
-  }
-  return Number.NEGATIVE_INFINITY;
+  const silent = history.findLastIndex((sample, at) => at <= respondedAt && !isResponse(sample));
+  return (silent < 0 ? undefined : history[silent + 1]?.atMs) ?? Number.NEGATIVE_INFINITY;
 };
 
 /** True when some check got no response at its last poll; usually false. */
-export const hasSilence = (checks: Iterable<CheckFacts>): boolean => {
-  for (const { last } of checks) if (last?.ok === false && isUnreachable(last.failure.kind)) return true;
-  return false;
-};
+export const hasSilence = (checks: readonly CheckFacts[]): boolean =>
+  checks.some(({ last }) => last?.ok === false && isUnreachable(last.failure.kind));
 
 /** `snapshot`: it came over ssh, and counts as a response, too. */
 export const responsesOf = (

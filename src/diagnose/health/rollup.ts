@@ -1,5 +1,6 @@
 /** Combines verdicts: those of instances into a service or a node, those of services into a level or the cluster. */
-import type { Blocker, QuorumState, Verdict } from '../../model/cluster.ts';
+import type { Blocker, JudgedCluster, QuorumState, ServiceState, Verdict } from '../../model/cluster.ts';
+import { isOutOfReach, membersOf } from '../../model/lookup.ts';
 import type { Reason, ReasonOf } from '../../model/reason.ts';
 import { distinctSizes } from '../reasons/group-text.ts';
 import { reasonText, withoutDetail } from '../reasons/text.ts';
@@ -276,3 +277,10 @@ export const judgeCluster = (
   const sum = worst(own.map(({ verdict }) => verdict));
   return isWorse(atLeast, sum) ? atLeast : sum;
 };
+
+/** `isFunctionLost` for a service of a judged cluster. */
+export const servesNobody = (cluster: JudgedCluster, { name, quorum }: ServiceState): boolean =>
+  isFunctionLost(
+    membersOf(cluster, name).map((one) => ({ ...one, unreachable: isOutOfReach(cluster, one.node) })),
+    quorum,
+  );

@@ -144,18 +144,15 @@ const causeOf = ({ service, impact }: Contribution, state: ServiceVerdicts): Cap
 export const judgeEffects = (state: ServiceVerdicts): readonly CapabilityState[] => {
   const { topology } = state;
   const impacts = serviceImpactsOf(state);
-  const parts = new Map<string, readonly (Contribution & { readonly title: string })[]>();
-  for (const service of topology.services) {
-    const impact = impacts.get(service.name);
-    if (impact === undefined) continue;
-    for (const row of service.impact) {
-      if (row.severity === 'works' || row.capabilities.length > 0) continue;
+  const parts = topology.services.flatMap((service) =>
+    service.impact.flatMap((row) => {
+      const impact = impacts.get(service.name);
+      if (impact === undefined || row.severity === 'works' || row.capabilities.length > 0) return [];
       const part = { service, impact, effect: effectOf(row, impact) };
-      const known = parts.get(row.text) ?? [];
-      parts.set(row.text, [...known, { ...part, title: effectTitle(row, part) }]);
-    }
-  }
-  return [...parts].map(([text, all]): CapabilityState => {
+      return { ...part, text: row.text, title: effectTitle(row, part) };
+    }),
+  );
+  return [...Map.groupBy(parts, ({ text }) => text)].map(([text, all]): CapabilityState => {
     const sum = WORST.find((one) => all.some(({ effect }) => effect === one)) ?? 'works';
     const causes = sum === 'works' ? [] : all.filter(({ effect }) => effect === sum);
     return {

@@ -31,6 +31,12 @@ export const forUsers = <T extends { readonly id: CapabilityId }>(
   return users.length > 0 ? users : states;
 };
 
+const inState = (topology: Topology, capabilities: readonly CapabilityState[], wanted: 'lost' | 'degraded') =>
+  forUsers(
+    topology,
+    capabilities.filter(({ state }) => state === wanted),
+  );
+
 /** "New VMs, pods and metrics fail.", then ever shorter: "New VMs and 2 more fail." `what` ends each. */
 export const clauses = (states: readonly { readonly title: string }[], what: string): readonly string[] => {
   const titles = states.map((state) => inSentence(state.title));
@@ -63,14 +69,8 @@ const spared = (
     ...touching.filter((service) => guilty.has(service.name)),
     ...touching.filter((service) => !guilty.has(service.name)),
   ];
-  for (const service of ordered) {
-    for (const row of service.impact) {
-      if (row.severity !== 'works') continue;
-      const found = row.capabilities.flatMap((id) => works.get(id) ?? [])[0];
-      if (found !== undefined) return found;
-    }
-  }
-  return undefined;
+  const rows = ordered.flatMap(({ impact }) => impact).filter(({ severity }) => severity === 'works');
+  return rows.flatMap((row) => row.capabilities).flatMap((id) => works.get(id) ?? [])[0];
 };
 
 /** The services that put capabilities at this kind of risk, each once. */
@@ -130,14 +130,8 @@ export const usersLines = (
   isAllSeen: boolean,
   own?: string,
 ): readonly string[] => {
-  const lost = forUsers(
-    topology,
-    capabilities.filter((state) => state.state === 'lost'),
-  );
-  const degraded = forUsers(
-    topology,
-    capabilities.filter((state) => state.state === 'degraded'),
-  );
+  const lost = inState(topology, capabilities, 'lost');
+  const degraded = inState(topology, capabilities, 'degraded');
   const risks = riskSummary(topology, capabilities);
   if (lost.length === 0 && degraded.length === 0) return risks;
 
@@ -162,10 +156,7 @@ export const topologyLossText = (
   capabilities: readonly CapabilityState[],
 ): string | undefined => {
   const { topology } = state;
-  const lost = forUsers(
-    topology,
-    capabilities.filter((one) => one.state === 'lost'),
-  );
+  const lost = inState(topology, capabilities, 'lost');
   if (lost.length === 0) return undefined;
   const impacts = serviceImpactsOf(state);
   const rows = topology.services
@@ -249,15 +240,9 @@ export const usersBrief = (
   topology: Topology,
   capabilities: readonly CapabilityState[],
 ): readonly string[] => {
-  const lost = forUsers(
-    topology,
-    capabilities.filter(({ state }) => state === 'lost'),
-  );
+  const lost = inState(topology, capabilities, 'lost');
   if (lost.length > 0) return briefList('Down: ', lost);
-  const degraded = forUsers(
-    topology,
-    capabilities.filter(({ state }) => state === 'degraded'),
-  );
+  const degraded = inState(topology, capabilities, 'degraded');
   const risk = briefRisk(topology, capabilities);
   if (degraded.length === 0) return risk === undefined ? [] : [asSentence(risk)];
   const tails = [...(risk === undefined ? [] : [` degraded; ${risk}`]), ' degraded'];

@@ -48,19 +48,39 @@ const SUFFIX = /\.(?:service|target|socket|mount|automount|swap|timer|path|slice
  */
 const WRITERS: readonly string[] = ['sudo', '.sudo-wrapped', 'systemctl', 'reboot', 'poweroff', 'halt'];
 
-const OF_UNITS: readonly string[] = [
-  ...['start', 'stop', 'restart', 'try-restart', 'reload', 'reload-or-restart', 'try-reload-or-restart'],
-  ...['kill', 'reset-failed', 'freeze', 'thaw'],
-];
-const OF_THE_NODE: readonly string[] = [
-  ...['isolate', 'default', 'rescue', 'emergency'],
-  ...['reboot', 'soft-reboot', 'kexec', 'poweroff', 'halt', 'suspend', 'hibernate'],
-];
+/** The verbs of systemctl that change units, each with its past tense. */
+export const UNIT_VERBS: Readonly<Record<string, string>> = {
+  start: 'started',
+  stop: 'stopped',
+  restart: 'restarted',
+  'try-restart': 'restarted',
+  reload: 'reloaded',
+  'reload-or-restart': 'restarted',
+  'try-reload-or-restart': 'restarted',
+  kill: 'killed',
+  'reset-failed': 'reset',
+  freeze: 'froze',
+  thaw: 'thawed',
+};
+/** The verbs that change the whole node, each with its past tense. */
+export const NODE_VERBS: Readonly<Record<string, string>> = {
+  isolate: 'isolated a target on',
+  default: 'isolated the default target on',
+  rescue: 'put into rescue mode',
+  emergency: 'put into emergency mode',
+  reboot: 'rebooted',
+  'soft-reboot': 'rebooted',
+  kexec: 'rebooted',
+  poweroff: 'powered off',
+  halt: 'halted',
+  suspend: 'suspended',
+  hibernate: 'suspended',
+};
+
 /** These options take the next word as their value. */
-const VALUED: readonly string[] = [
-  ...['-s', '--signal', '--kill-who', '--kill-whom', '--job-mode', '-t', '--type', '--state'],
-  ...['-p', '--property', '-o', '--output', '-n', '--lines', '--message', '--what'],
-];
+const TAKES_VALUE =
+  /^(?:-[stpon]|--(?:signal|kill-whom?|job-mode|type|state|property|output|lines|message|what))$/u;
+
 /** With these options the command concerns another system, or changes nothing. */
 const ELSEWHERE =
   /^(?:-[HM]|--(?:host|machine|user|global|root|image|dry-run|help|version)(?:=|$)|-h$|--show-transaction)/u;
@@ -79,12 +99,12 @@ const prepare = (command: string): PreparedAction | undefined => {
   const plain: string[] = [];
   for (let at = 0; at < args.length; at += 1) {
     const word = args[at] ?? '';
-    if (VALUED.includes(word)) at += 1;
+    if (TAKES_VALUE.test(word)) at += 1;
     else if (!word.startsWith('-')) plain.push(word);
   }
   const [verb = '', ...named] = plain;
-  if (OF_THE_NODE.includes(verb)) return { words, verb, units: [] };
-  if (!OF_UNITS.includes(verb) || named.some((word) => !UNIT.test(word))) return;
+  if (Object.hasOwn(NODE_VERBS, verb)) return { words, verb, units: [] };
+  if (!Object.hasOwn(UNIT_VERBS, verb) || named.some((word) => !UNIT.test(word))) return;
   // Of these verbs only `reset-failed` works without a unit: it then resets all.
   if (named.length === 0 && verb !== 'reset-failed') return;
   const isVague = named.some((word) => /[?[\]!]|\*[^*]*\*/u.test(word));

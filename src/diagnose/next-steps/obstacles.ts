@@ -33,7 +33,7 @@ import { type LogFacts, newLinesOn } from '../logs/new-lines.ts';
 import { hasWorked, lastWords, workedMs } from '../logs/runs.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { resultText } from '../reasons/unit-end.ts';
-import { type Proposal, proposedUnit, READ_LOG } from './proposal.ts';
+import { before, type Proposal, proposedUnit, READ_LOG } from './proposal.ts';
 
 /** After this many failed starts in a row systemd gives up by default (`StartLimitBurst=`). */
 const STARTS_IN_VAIN = 5;
@@ -221,7 +221,7 @@ export const withObstacles = (cluster: Cluster, reruns: readonly Proposal[]): re
           lastResort: false,
           isVague: words === READ_LOG,
           nodes: found.flatMap((each) => each.one.nodes),
-          place: Math.min(...found.map((each) => each.one.place)) - 0.01,
+          position: before(found.map((each) => each.one)),
           brings: found.flatMap((each) => (each.isTried ? each.one.brings : [])),
         },
       ];

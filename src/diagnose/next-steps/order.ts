@@ -2,11 +2,62 @@
 
 import type { Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
+import { subjectUnit } from '../../model/lookup.ts';
 import { hardClosure } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
+import { elapsedOnNode, hasFailed, hasFailedToStart, isUp } from '../../model/unit.ts';
 import { isVoter, leadsOrFollows } from '../../model/votes.ts';
-import { doubtsOf } from './chance.ts';
-import type { NextStep, Proposal } from './proposal.ts';
+import { obstacleOn } from './obstacles.ts';
+import { byPosition, type NextStep, type Proposal } from './proposal.ts';
+
+/** A start that did not help. `agoMs` is 0 while systemd goes on trying; a start by hand sets `restarts` back. */
+type Try = { readonly agoMs: number; readonly restarts: number };
+
+/** A unit that started this lately, and is still a problem, has had its restart. */
+const LATELY_MS = 300_000;
+/** Tries that are closer count as one: else the order would change with each poll. */
+const SAME_TRY_MS = 5000;
+
+/** Undefined if nothing speaks against a start: the unit was stopped, or ended once after it had worked. */
+const lastTry = (cluster: Cluster, { action, about = action?.target }: Proposal): Try | undefined => {
+  const unit = about && subjectUnit(cluster, about);
+  const snapshot = about && cluster.facts.units.get(about.node);
+  if (about === undefined || unit === undefined || snapshot === undefined) return undefined;
+  const { restarts = 0 } = unit;
+  const agoMs = elapsedOnNode(snapshot, unit.inactiveExitMs, cluster.atMs) ?? Infinity;
+  if (isUp(unit) && !hasFailedToStart(unit)) return agoMs < LATELY_MS ? { agoMs, restarts } : undefined;
+  if (!hasFailedToStart(unit) && obstacleOn(cluster.facts, about.node, unit.unit) === undefined)
+    return undefined;
+  return { agoMs: hasFailed(unit) ? agoMs : 0, restarts };
+};
+
+const isLater = (one: Try, other: Try): boolean =>
+  one.agoMs + other.agoMs === 0 ? one.restarts + 1 < other.restarts : one.agoMs + SAME_TRY_MS < other.agoMs;
+
+/**
+ * For each step: 0 if it is sound, else from 1 to below 2, the higher the later it was tried. A step is no better than
+ * those that must come before it on its node.
+ */
+const doubtsOf = (cluster: Cluster, proposals: readonly Proposal[]): ((one: Proposal) => number) => {
+  const tries = proposals.flatMap((one) => {
+    const tried = lastTry(cluster, one);
+    return tried === undefined ? [] : [{ one, tried }];
+  });
+  const own = tries.map(({ one, tried }) => {
+    // What a person must mend stays before the start that it holds up.
+    const earlier = one.action === undefined ? [] : tries.filter((other) => isLater(tried, other.tried));
+    return { one, doubt: 1 + earlier.length / tries.length };
+  });
+  const onNode = Map.groupBy(own, ({ one }) => one.nodes[0]);
+  const doubts = new Map(
+    proposals.map((one) => {
+      const before =
+        onNode.get(one.nodes[0])?.filter((other) => byPosition(other.one.position, one.position) <= 0) ?? [];
+      return [one, Math.max(0, ...before.map(({ doubt }) => doubt))];
+    }),
+  );
+  return (one) => doubts.get(one) ?? 0;
+};
 
 /** 0: gives a quorum back, or leads to that. 1: other steps. 2: last resorts. */
 type Rank = 0 | 1 | 2;
@@ -66,12 +117,11 @@ const ordered = (
 ): readonly Proposal[] => {
   const wanted = new Set([...quorums.values()].flat());
   // What comes earlier on the same node has to be done first.
-  const farthest = new Map<NodeName, number>();
-  for (const { nodes, place } of wanted) {
-    for (const node of nodes) farthest.set(node, Math.max(place, farthest.get(node) ?? place));
-  }
-  const leadsTo = ({ lastResort, nodes, place }: Proposal): boolean =>
-    !lastResort && nodes.some((node) => (farthest.get(node) ?? place) > place);
+  const leadsTo = ({ lastResort, nodes, position }: Proposal): boolean =>
+    !lastResort &&
+    [...wanted].some(
+      (one) => byPosition(position, one.position) < 0 && one.nodes.some((node) => nodes.includes(node)),
+    );
   const ranks = new Map(
     proposals.map((one): [Proposal, Rank] => [
       one,
@@ -81,14 +131,13 @@ const ordered = (
   const rankOf = (one: Proposal): Rank => ranks.get(one) ?? 1;
   const nodes = new Map(cluster.inventory.nodes.map(({ name }, index) => [name, index]));
   const nodeAt = ({ nodes: [node] }: Proposal): number => nodes.get(node ?? '') ?? 0;
-  // The places of the steps for one service differ by fractions.
-  const serviceAt = ({ place }: Proposal): number => Math.round(place);
+
   return proposals.toSorted(
     (a, b) =>
       rankOf(a) - rankOf(b) ||
-      serviceAt(a) - serviceAt(b) ||
+      a.position.service - b.position.service ||
       doubt(a) - doubt(b) ||
-      a.place - b.place ||
+      byPosition(a.position, b.position) ||
       nodeAt(a) - nodeAt(b),
   );
 };
@@ -149,7 +198,7 @@ export const orderSteps = (cluster: Cluster, proposals: readonly Proposal[]): re
     ]),
   );
   const cleared = Map.groupBy(clearing(cluster, steps, regainedAt), (index) => index);
-  return steps.map(({ place: _place, brings: _brings, isVague: _isVague, ...step }, index) => ({
+  return steps.map(({ position: _position, brings: _brings, isVague: _isVague, ...step }, index) => ({
     ...step,
     regains: [...quorums.keys()].filter((service) => regainedAt.get(service) === index),
     clears: cleared.get(index)?.length ?? 0,

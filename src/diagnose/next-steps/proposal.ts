@@ -42,16 +42,47 @@ export type NextStep = {
   readonly nodes: readonly NodeName[];
   /** Documented time until everything that it starts is back, ms; absent if that is not known. */
   readonly expectedMs?: number;
+  /** The step is only to wait: something starts or recovers by itself. */
+  readonly isWait?: true;
   /** Services that have their quorum again after this step. */
   readonly regains: readonly ServiceName[];
   /** How many instances are healthy again after this step, if all steps before it are done. */
   readonly clears: number;
 };
 
-/** A step before it has its place among the others. */
+/**
+ * The order of the steps for one unit: undo a change, remove what keeps the unit from starting, act on it, and wait for
+ * it. Waiting comes last because a group may wait in vain while some of its members are stopped.
+ */
+const PHASES = ['undo', 'prepare', 'act', 'wait'] as const;
+
+/** Where a step belongs in the order in which units start. */
+type StartPosition = {
+  /** The index of its service in the topology; -1 before all services, Infinity after all. */
+  readonly service: number;
+  /** 0 for the service itself; for a first-boot step, how many steps lead from that service to it. */
+  readonly depth: number;
+  readonly phase: (typeof PHASES)[number];
+};
+
+export const atService = (service: number): StartPosition => ({ service, depth: 0, phase: 'act' });
+
+/** Negative if `a` comes before `b`. */
+export const byPosition = (a: StartPosition, b: StartPosition): number =>
+  a.service - b.service || a.depth - b.depth || PHASES.indexOf(a.phase) - PHASES.indexOf(b.phase);
+
+export const earliest = (positions: readonly StartPosition[]): StartPosition =>
+  positions.toSorted(byPosition)[0] ?? atService(Infinity);
+
+/** The position of a step that must come before all of `steps`. */
+export const before = (steps: readonly Proposal[], phase: 'undo' | 'prepare' = 'prepare'): StartPosition => ({
+  ...earliest(steps.map(({ position }) => position)),
+  phase,
+});
+
+/** A step before it is sorted among the others. */
 export type Proposal = Omit<NextStep, 'regains' | 'clears'> & {
-  /** The position of its first unit in the order in which units start. */
-  readonly place: number;
+  readonly position: StartPosition;
   /** Instances that the step should bring back. */
   readonly brings: readonly InstanceState[];
   /** It only sends to the log. */
@@ -63,18 +94,21 @@ export const proposedUnit = (cluster: Cluster, { action }: Proposal): UnitName |
   action && subjectUnitName(cluster, action.target);
 
 /** The position of a unit in the order of starts: services as they are documented, each step after what it needs. */
-export const startPlace = (
+export const startPosition = (
   cluster: Cluster,
   unit: UnitName,
   node: NodeName,
   seen: readonly UnitName[] = [],
-): number => {
+): StartPosition => {
   const service = serviceByUnit(topologyAt(cluster, node), unit);
-  if (service !== undefined) return cluster.topology.services.indexOf(service);
+  if (service !== undefined) return atService(cluster.topology.services.indexOf(service));
   const step = stepByName(cluster.topology, unit);
-  if (step === undefined || seen.includes(unit)) return 0;
-  const needs = [...step.requires, ...step.after];
-  return Math.max(0, ...needs.map((name) => startPlace(cluster, name, node, [...seen, unit]))) + 0.01;
+  if (step === undefined || seen.includes(unit)) return atService(0);
+  const needs = [...step.requires, ...step.after].map((name) =>
+    startPosition(cluster, name, node, [...seen, unit]),
+  );
+  const last = needs.toSorted(byPosition).at(-1) ?? atService(0);
+  return { ...last, depth: last.depth + 1 };
 };
 
 /** An action on an instance or a first-boot step; undefined for other subjects. */
@@ -103,7 +137,7 @@ export const actionStep = (
     lastResort: false,
     nodes: [node],
     ...(verbs[verb].needsHealth && { expectedMs: expectedMs(topology, [unit, ...along]) }),
-    place: startPlace(cluster, unit, node),
+    position: startPosition(cluster, unit, node),
     brings,
   };
 };
@@ -136,7 +170,9 @@ export const manualStep = (
     lastResort: false,
     nodes: cause.nodes,
     // A step that brings nothing back comes last.
-    place: services.size === 0 ? Infinity : topology.services.findIndex(({ name }) => services.has(name)),
+    position: atService(
+      services.size === 0 ? Infinity : topology.services.findIndex(({ name }) => services.has(name)),
+    ),
     brings,
   };
 };

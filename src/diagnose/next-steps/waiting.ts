@@ -11,10 +11,7 @@ import type { ServiceName } from '../../model/topology.ts';
 import { elapsedOnNode, isUp } from '../../model/unit.ts';
 import { recoversAfter, rejoinMs } from '../health/blocked.ts';
 import { isBooting } from '../health/power.ts';
-import { type Proposal, readLog } from './proposal.ts';
-
-/** The step comes after the start of members that are stopped: without them, the others may wait in vain. */
-const AFTER_STARTS = 0.005;
+import { atService, earliest, type Proposal, readLog } from './proposal.ts';
 
 const isComing = (instance: InstanceState): boolean => instance.verdict === 'starting' || isBooting(instance);
 
@@ -29,7 +26,10 @@ const ofGroup = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => 
   const nodes = coming.map(({ node }) => node);
   const [first] = coming;
   const about = first && instanceSubject(first);
-  const place = topology.services.findIndex(({ name }) => name === service) + AFTER_STARTS;
+  const position = {
+    ...atService(topology.services.findIndex(({ name }) => name === service)),
+    phase: 'wait',
+  } as const;
   // From then on, a start counts as late.
   const lateMs = 2 * (serviceByName(topology, service)?.startMs ?? 0);
   return [
@@ -39,8 +39,9 @@ const ofGroup = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => 
       words: `wait for ${service} on ${listNodes(nodes)}`,
       why: votes < needed ? `${votes} of ${plural(expected, 'vote')}, ${needed} needed` : 'no leader yet',
       lastResort: false,
+      isWait: true,
       nodes,
-      place,
+      position,
       brings: coming,
     },
     {
@@ -51,7 +52,7 @@ const ofGroup = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => 
       why: `if not up after ${formatElapsed(lateMs)}: do the members reach each other?`,
       lastResort: true,
       nodes,
-      place,
+      position,
       brings: [],
     },
   ];
@@ -100,7 +101,8 @@ const waitFor = (
   ...whatFor(cluster, service),
   lastResort: false,
   nodes: [...new Set(instead.flatMap((one) => one.nodes))],
-  place: Math.min(...instead.map(({ place }) => place)),
+  isWait: true,
+  position: earliest(instead.map(({ position }) => position)),
   brings: [...new Set(instead.flatMap(({ brings }) => brings))],
 });
 

@@ -67,18 +67,13 @@ const subjectOf = (topology: Topology, stop: Stop): string => {
 
 /** "New VMs, API logins and metrics would fail. Pods would be degraded." */
 const usersText = (topology: Topology, found: StopEffects): readonly string[] => {
-  const worse = worsened(found);
-  const lost = forUsers(
-    topology,
-    worse.filter(({ during }) => during === 'lost'),
-  );
-  const degraded = forUsers(
-    topology,
-    worse.filter(({ during }) => during === 'degraded'),
-  );
+  const sentence = (state: CapabilityChange['during'], ending: string): readonly string[] => {
+    const changes = worsened(found).filter(({ during }) => during === state);
+    return clauses(forUsers(topology, changes), ending).slice(0, 1);
+  };
   return [
-    ...(lost.length === 0 ? [] : clauses(lost, 'would fail.').slice(0, 1)),
-    ...(degraded.length === 0 ? [] : clauses(degraded, 'would be degraded.').slice(0, 1)),
+    ...sentence('lost', 'would fail.'),
+    ...sentence('degraded', 'would be degraded.'),
     ...newEffects(found),
   ];
 };

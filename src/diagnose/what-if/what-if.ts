@@ -3,37 +3,52 @@
  * the screen shows during a real stop. Pure.
  */
 
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { CapabilityState, Cluster, ClusterFacts, QuorumState } from '../../model/cluster.ts';
-import type { ClusterNode } from '../../model/inventory.ts';
-import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { isOutOfReach, membersOf } from '../../model/lookup.ts';
+import { type ClusterNode, type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
+import { instanceAt, isOutOfReach, unitOn } from '../../model/lookup.ts';
+import type { UnitFacts } from '../../model/observation.ts';
 import {
   type Dependency,
   dependentsOf,
   isHard,
   needsOf,
+  ownerOfUnit,
+  predecessorsOf,
+  requiredBy,
+  requirementsOf,
   serviceByName,
   serviceByUnit,
   watchedUnits,
 } from '../../model/topology/graph.ts';
-import { servicesAlike, topologyAt } from '../../model/topology/same-unit.ts';
+import { servicesAlike, topologyAt, topologyOn } from '../../model/topology/same-unit.ts';
 import {
+  fits,
   hasSeveralUnits,
   hasUnit,
   unitNames,
   unitsOf,
   unitsThere,
 } from '../../model/topology/service-units.ts';
-import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit.ts';
-import { isFunctionLost } from '../health/rollup.ts';
+import type { Service, ServiceName, Topology, UnitName } from '../../model/topology.ts';
+import { hasFailed, hasJob, isActivating, isInactive, isMissing, isUp } from '../../model/unit.ts';
+import { servesNobody } from '../health/rollup.ts';
 import { ownVerdict } from '../health/split.ts';
 import { judgeEffects } from '../impact/capabilities.ts';
 import { hasNoUserImpact } from '../impact/evidence.ts';
 import { judge } from '../judge.ts';
-import { cascadeOn } from './cascade.ts';
 import { type Stopped, withoutFunction, withStopped } from './hypothesis.ts';
-import type { CapabilityChange, Consequences, Loss, QuorumChange, Stop, WhatIf } from './model.ts';
+import type {
+  CapabilityChange,
+  Cascade,
+  Consequences,
+  Loss,
+  QuorumChange,
+  Stop,
+  StopFrom,
+  StoppedUnit,
+  WhatIf,
+} from './model.ts';
 import { sentenceOf, weightOf } from './sentence.ts';
 
 /** The stopped units, by node. */
@@ -70,19 +85,7 @@ const stoppedOf = (cluster: Cluster, out: UnitsOut): Stopped => {
 
 /** The services that no longer do their work. */
 const lostServices = (cluster: Cluster): ReadonlySet<ServiceName> =>
-  new Set(
-    [...cluster.services.values()]
-      .filter(({ name, quorum }) =>
-        isFunctionLost(
-          membersOf(cluster, name).map((member) => ({
-            ...member,
-            unreachable: isOutOfReach(cluster, member.node),
-          })),
-          quorum,
-        ),
-      )
-      .map(({ name }) => name),
-  );
+  new Set([...cluster.services.values()].flatMap((one) => (servesNobody(cluster, one) ? one.name : [])));
 
 /** A service that needs several others goes on with a part of its work until all of them are lost. */
 const failsWithout = (dependent: Dependency, during: Cluster, lost: ReadonlySet<ServiceName>): boolean => {
@@ -210,6 +213,88 @@ export const whileOut = (cluster: Cluster, out: UnitsOut): Consequences => {
     gone: [...lostServices(during)].filter((name) => !lostBefore.has(name)),
     unreachable: inventory.nodes.map((node) => node.name).filter((name) => isOutOfReach(cluster, name)),
     during,
+  };
+};
+
+/**
+ * Sorts the units so that each comes after those that it starts after. A cycle is cut where it closes; otherwise the
+ * topology's order holds.
+ */
+const startOrder = (topology: Topology, units: readonly UnitName[]): UnitName[] => {
+  const ordered = new Set<UnitName>();
+  const entered = new Set<UnitName>();
+  const visit = (unit: UnitName): void => {
+    if (entered.has(unit)) return;
+    entered.add(unit);
+    const earlier = predecessorsOf(topology, unit);
+    for (const other of units) if (earlier.includes(other)) visit(other);
+    ordered.add(unit);
+  };
+  for (const unit of units) visit(unit);
+  return [...ordered];
+};
+
+const fromFacts = (unit: UnitFacts): StopFrom | undefined => {
+  if (isMissing(unit)) return undefined;
+  if (isInactive(unit) || hasFailed(unit)) return hasJob(unit) ? 'coming' : undefined;
+  return isActivating(unit) ? 'coming' : 'runs';
+};
+
+/** The unit's state before the stop; undefined when it is already down or does not exist. */
+const stopFrom = (cluster: Cluster, node: NodeName, unit: UnitName): StopFrom | undefined => {
+  const seen = unitOn(cluster, node, unit);
+  const service = serviceByUnit(topologyAt(cluster, node), unit)?.name;
+  const instance = service === undefined ? undefined : instanceAt(cluster, { service, node });
+  // An instance has unit facts only while the snapshot is fresh; otherwise its checks are newer than the snapshot.
+  if (instance?.unit !== undefined) return fromFacts(seen ?? instance.unit);
+  const reported = (instance?.checks ?? []).map(({ verdict }) => verdict);
+  if (reported.includes('ok') || reported.includes('degraded')) return 'runs';
+  if (reported.includes('failing')) return undefined;
+  return seen === undefined ? 'unseen' : fromFacts(seen);
+};
+
+/** What stopping `targets` does on this node; undefined when there is nothing to stop. */
+const cascadeOn = (
+  cluster: Cluster,
+  node: ClusterNode,
+  targets: readonly UnitName[],
+): Cascade | undefined => {
+  const topology = topologyOn(cluster.topology, node);
+  const snapshot = cluster.facts.units.get(node.name);
+  const here = watchedUnits(topology, node, snapshot);
+  const isKnown = (unit: UnitName): boolean => here.some((one) => fits(unit, one));
+  const required = targets.flatMap((target) => requiredBy(topology, target, isKnown));
+  const closure = new Set([...targets, ...unitsThere(required, snapshot)]);
+  const froms = new Map(here.map((unit) => [unit, stopFrom(cluster, node.name, unit)] as const));
+  const touched = here.filter((unit) => closure.has(unit));
+  const stopping = touched.filter((unit) => froms.get(unit) !== undefined);
+  // Steps without a snapshot are not worth reporting on their own.
+  const isReported = (unit: UnitName): boolean =>
+    froms.get(unit) !== 'unseen' || serviceByUnit(topology, unit) !== undefined;
+  if (!stopping.some(isReported)) return undefined;
+
+  const order = startOrder(topology, stopping);
+  const toStopped = (unit: UnitName): StoppedUnit => {
+    const required = requirementsOf(topology, unit);
+    const under = order.findLast((other) => other !== unit && required.includes(other));
+    return {
+      unit,
+      name: unitLabel(unit),
+      kind: serviceByUnit(topology, unit) === undefined ? 'step' : 'service',
+      from: froms.get(unit) ?? 'unseen',
+      under,
+    };
+  };
+  const isTied = (unit: UnitName): boolean => {
+    const { wants = [], after = [] } = ownerOfUnit(topology, unit) ?? {};
+    return [...wants, ...after].some((other) => stopping.includes(other));
+  };
+  return {
+    node: node.name,
+    stops: order.map(toStopped).toReversed(),
+    stays: here.filter((unit) => !closure.has(unit) && froms.get(unit) === 'runs' && isTied(unit)),
+    leftDown: stopping.filter((unit) => !targets.includes(unit)),
+    idle: touched.filter((unit) => froms.get(unit) === undefined),
   };
 };
 

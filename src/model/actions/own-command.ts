@@ -13,7 +13,10 @@ const KILL_AFTER_S = 2;
  * it on.
  */
 export const ownCommandWords = ({ run, timeoutMs }: OwnCommand): readonly string[] => [
-  ...['timeout', '-k', String(KILL_AFTER_S), String(timeoutMs / 1000)],
+  'timeout',
+  '-k',
+  String(KILL_AFTER_S),
+  String(timeoutMs / 1000),
   ...run,
 ];
 

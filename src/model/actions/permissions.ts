@@ -30,18 +30,10 @@ export const ASKED_VERBS: readonly Verb[] = VERBS.filter((verb) => !verbs[verb].
 export const rightsKey = (words: readonly string[]): string => words.join(' ');
 
 /** None of the commands that the console uses is allowed. */
-export const isPowerless = (rights: NodeRights): boolean => {
-  switch (rights.by) {
-    case 'sudo':
-      return rights.may.size > 0 && [...rights.may.values()].every((allowed) => !allowed);
-    case 'account':
-      return rights.privilege === 'none';
-    case 'unknown':
-      return false;
-    default:
-      return rights satisfies never;
-  }
-};
+export const isPowerless = (rights: NodeRights): boolean =>
+  rights.by === 'sudo'
+    ? rights.may.size > 0 && [...rights.may.values()].every((allowed) => !allowed)
+    : rights.by === 'account' && rights.privilege === 'none';
 
 type SudoRights = Extract<NodeRights, { readonly by: 'sudo' }>;
 
@@ -77,19 +69,10 @@ const remedyFor = (node: NodeName, rights: NodeRights): string => {
   return `allow it in ${rules}${asks}, see docs/rights.md`;
 };
 
-const isRefused = (rights: NodeRights, command: readonly string[]): boolean => {
-  const [sudo, , ...words] = command;
-  switch (rights.by) {
-    case 'sudo':
-      return sudo === 'sudo' && mayRun(rights, words) === false;
-    case 'account':
-      return sudo !== 'sudo' && isPowerless(rights);
-    case 'unknown':
-      return false;
-    default:
-      return rights satisfies never;
-  }
-};
+const isRefused = (rights: NodeRights, [sudo, , ...words]: readonly string[]): boolean =>
+  rights.by === 'sudo'
+    ? sudo === 'sudo' && mayRun(rights, words) === false
+    : sudo !== 'sudo' && isPowerless(rights);
 
 /**
  * Why the node would refuse what the last of these commands does; empty when it is allowed, or when the rights are not
@@ -135,22 +118,13 @@ export const verbBarred = (
 ): string | undefined => {
   if (unit !== undefined && isUserUnit(unit)) return undefined;
   const systemctl = `systemctl ${verbs[verb].systemctl.join(' ')}`;
-  switch (rights?.by) {
-    case 'sudo': {
-      if (mayUse(rights, verb, unit) !== false) return undefined;
-      const what = isPowerless(rights) ? 'anything with sudo' : `sudo ${systemctl}`;
-      return `this account may not run ${what} on ${node}: see docs/rights.md`;
-    }
-    case 'account':
-      return isPowerless(rights)
-        ? `only root may run ${systemctl} on ${node}, there is no polkit: see docs/rights.md`
-        : undefined;
-    case 'unknown':
-    case undefined:
-      return undefined;
-    default:
-      return rights satisfies never;
-  }
+  if (rights?.by !== 'sudo')
+    return rights && isPowerless(rights)
+      ? `only root may run ${systemctl} on ${node}, there is no polkit: see docs/rights.md`
+      : undefined;
+  if (mayUse(rights, verb, unit) !== false) return undefined;
+  const what = isPowerless(rights) ? 'anything with sudo' : `sudo ${systemctl}`;
+  return `this account may not run ${what} on ${node}: see docs/rights.md`;
 };
 
 const ACCOUNT_WORDS: Readonly<Record<Privilege, string>> = {
@@ -162,16 +136,8 @@ const ACCOUNT_WORDS: Readonly<Record<Privilege, string>> = {
 
 /** "sudo: restart ok; start, stop, reset-failed no"; empty when everything is allowed, or nothing is known. */
 export const rightsText = (rights: NodeRights): string => {
-  switch (rights.by) {
-    case 'sudo':
-      return sudoText(rights);
-    case 'account':
-      return ACCOUNT_WORDS[rights.privilege];
-    case 'unknown':
-      return '';
-    default:
-      return rights satisfies never;
-  }
+  if (rights.by === 'unknown') return '';
+  return rights.by === 'sudo' ? sudoText(rights) : ACCOUNT_WORDS[rights.privilege];
 };
 
 const sudoText = (rights: SudoRights): string => {

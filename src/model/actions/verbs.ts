@@ -311,7 +311,8 @@ const leadOf = ({ sudo, account }: Pick<Named, 'sudo' | 'account'>): readonly st
   const { runtimeDir } = account;
   return [
     ...(runtimeDir === undefined ? [] : ['env', `XDG_RUNTIME_DIR=${runtimeDir}`]),
-    ...['systemctl', '--user'],
+    'systemctl',
+    '--user',
   ];
 };
 

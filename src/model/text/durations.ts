@@ -80,6 +80,10 @@ export const plural = (count: number, one: string, many = `${one}s`): string =>
 export const sentenceList = (items: readonly string[], word = 'and'): string =>
   items.length < 2 ? (items[0] ?? '') : `${items.slice(0, -1).join(', ')} ${word} ${items.at(-1)}`;
 
+/** `a, b and 3 more`: names at most `most` items. */
+export const shortList = (items: readonly string[], most: number): string =>
+  sentenceList(items.length > most ? [...items.slice(0, most), `${items.length - most} more`] : items);
+
 /** Percent of one core: `0.3 %`, `140 %`. */
 export const formatCpu = (percent: number): string => `${percent.toFixed(percent < 9.95 ? 1 : 0)} %`;
 

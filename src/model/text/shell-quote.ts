@@ -60,6 +60,9 @@ export const sshCommandLine = (
 
 /** The node kills the command after so many seconds, if it can be killed. */
 export const killedAfter = (seconds: number, ...command: readonly string[]): readonly string[] => [
-  ...['timeout', '-s', 'KILL', String(seconds)],
+  'timeout',
+  '-s',
+  'KILL',
+  String(seconds),
   ...command,
 ];

@@ -25,17 +25,8 @@ export const hasEnoughResults = (
 };
 
 /** How often a service can show something new: the interval of its most frequent check, ms. */
-export const signalsEveryMs = (
-  { checks }: Pick<Service, 'checks'>,
-  { intervalMs }: CheckSchedule,
-): number => {
-  let leastMs: number | undefined;
-  for (const spec of checks) {
-    const ownMs = spec.intervalMs ?? intervalMs;
-    if (leastMs === undefined || ownMs < leastMs) leastMs = ownMs;
-  }
-  return leastMs ?? intervalMs;
-};
+export const signalsEveryMs = ({ checks }: Pick<Service, 'checks'>, { intervalMs }: CheckSchedule): number =>
+  checks.length === 0 ? intervalMs : Math.min(...checks.map((spec) => spec.intervalMs ?? intervalMs));
 
 /** How often the cluster can show something new, ms. `ssh`: systemd snapshots are taken as well. */
 export const anySignalEveryMs = ({ services }: Topology, common: CheckSchedule, ssh: boolean): number => {

@@ -51,7 +51,11 @@ export const dependencyOrderOf = (topology: Topology, entries: readonly Service[
     const onlyHere = new Set(requires.filter((other) => alike.has(other)));
     const guessed = needsOf(topology, { needs: service.mayNeed ?? [] });
     ordered.set(name, {
-      ...{ service, requires, onlyHere, needs: vital, guesses: guessed.vital },
+      service,
+      requires,
+      onlyHere,
+      needs: vital,
+      guesses: guessed.vital,
       helpful: [...helpful, ...guessed.helpful],
       isFound: topology.isFound === true,
     });

@@ -99,6 +99,12 @@ export const closure = <T>(starts: Iterable<T>, next: (one: T) => Iterable<T>): 
   return [...found];
 };
 
+/** The units that `unit` starts after: by its own After=, or by the Before= of a first-boot step. */
+export const predecessorsOf = (topology: Topology, unit: UnitName): readonly UnitName[] => [
+  ...(ownerOfUnit(topology, unit)?.after ?? []),
+  ...topology.firstBoot.steps.flatMap((step) => (step.before.includes(unit) ? step.unit : [])),
+];
+
 /** What a unit requires directly. */
 export const requirementsOf = (topology: Topology, unit: UnitName): readonly UnitName[] =>
   ownerOfUnit(topology, unit)?.requires ?? [];

@@ -1,6 +1,6 @@
 /** Asks a node for the tasks, open files, sockets and routes of its failing instances. It needs no rights, and knows no program by its name. */
 import { isIP } from 'node:net';
-import { sampleNodesOf } from '../../diagnose/clues/sample-nodes.ts';
+import { sampleNodesOf } from '../../diagnose/clues/clues.ts';
 import {
   findingOf,
   hostNameOf,

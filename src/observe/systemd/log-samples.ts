@@ -1,6 +1,6 @@
 /** Asks a node's journal what the units of a fault have logged since it began, and what they log while they are healthy. */
 
-import { sampleNodesOf } from '../../diagnose/clues/sample-nodes.ts';
+import { sampleNodesOf } from '../../diagnose/clues/clues.ts';
 import { type AgedLine, sampleOf } from '../../diagnose/logs/new-lines.ts';
 import { isAgeUnknown } from '../../diagnose/reasons/cause-text.ts';
 import { hasSubject, instanceSubject } from '../../model/cause.ts';

@@ -14,6 +14,7 @@ import { instancesAmong, logLinesOn, subjectStep, unitNameAt } from '../../../mo
 import { plural } from '../../../model/text/durations.ts';
 import type { ServiceName, UnitName } from '../../../model/topology.ts';
 import { isIdle } from '../../../model/unit.ts';
+import { WARNING } from '../../logs/model.ts';
 import { causeText } from '../../reasons/cause-text.ts';
 import { reasonText } from '../../reasons/text.ts';
 import type { Root } from '../parts/rule.ts';
@@ -23,9 +24,6 @@ import { createTracer, type NextLink } from './trace.ts';
 
 /** A limit against endless chains; no real chain is as long as this. */
 const MOST_LINKS = 12;
-/** syslog priority: warning and worse. */
-const WARNING = 4;
-
 /**
  * The most telling log line since the unit's newest start: its own last warning, else any last warning, else the last
  * line.

@@ -8,7 +8,7 @@ import type { InstanceState, JudgedCluster, ServiceState } from '../../../model/
 import type { InstanceId } from '../../../model/inventory.ts';
 import { instancesAmong, isOutOfReach, membersOf } from '../../../model/lookup.ts';
 import type { ServiceName } from '../../../model/topology.ts';
-import { isFunctionLost } from '../../health/rollup.ts';
+import { servesNobody } from '../../health/rollup.ts';
 import { concurrentLeadersOf } from '../../health/split.ts';
 import { ourSideFaultOf } from '../../reasons/our-side.ts';
 import { instanceRoot, type Root } from '../parts/rule.ts';
@@ -56,16 +56,10 @@ const serviceRoots = (service: ServiceState, cluster: JudgedCluster, tracer: Tra
   return isSound ? [groupRoot(name)] : [];
 };
 
-/** The service serves nobody: its quorum is lost, it has two leaders, or none of its instances works. */
-const isLost = (service: ServiceState, cluster: JudgedCluster): boolean => {
-  if (service.verdict !== 'down' && service.verdict !== 'blocked') return false;
-  if (concurrentLeadersOf(service).length > 0) return true;
-  const members = membersOf(cluster, service.name);
-  return isFunctionLost(
-    members.map((member) => ({ ...member, unreachable: isOutOfReach(cluster, member.node) })),
-    service.quorum,
-  );
-};
+/** The service is down or blocked, and has two leaders or no instance that works. */
+const isLost = (service: ServiceState, cluster: JudgedCluster): boolean =>
+  (service.verdict === 'down' || service.verdict === 'blocked') &&
+  (concurrentLeadersOf(service).length > 0 || servesNobody(cluster, service));
 
 const lostServices = (cluster: JudgedCluster): readonly ServiceName[] =>
   cluster.verdict === 'down' || cluster.verdict === 'degraded'

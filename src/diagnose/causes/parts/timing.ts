@@ -100,7 +100,7 @@ export const stoppedAt = (
 };
 
 /** How well our clock and that of a node can be compared, ms. */
-const UNCERTAIN_MS = 1000;
+export const UNCERTAIN_MS = 1000;
 
 type Dated = { readonly changed: ChangeInterval; readonly beforeStartMs: number | undefined };
 

@@ -1,6 +1,6 @@
 /** Causes that only the nodes' kernels tell: every check from here passes. */
 import { expect, test } from 'vitest';
-import { doubtAbout } from '../../../../src/act/plan/vote-forecast.ts';
+import { doubtAbout } from '../../../../src/act/plan/forecast.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import type { ProcessStats } from '../../../../src/model/process-stats.ts';
 import { noServer, shop, topologyOf } from '../shop.ts';
