@@ -1,6 +1,6 @@
 /** The next steps as the screen, `status` and the keys have them: no step has an action that the guard would refuse. Pure. */
 
-import { nextSteps, RUNNING } from '../../diagnose/next-steps/next-steps.ts';
+import { nextSteps, RUNNING } from '../../diagnose/clues/next-steps.ts';
 import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
 import type { ActionRequest } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';

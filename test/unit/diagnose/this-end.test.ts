@@ -4,8 +4,8 @@
  */
 
 import { describe, expect, test } from 'vitest';
+import { nextSteps } from '../../../src/diagnose/clues/next-steps.ts';
 import { requestPath } from '../../../src/diagnose/impact/request-path.ts';
-import { nextSteps } from '../../../src/diagnose/next-steps/next-steps.ts';
 import type { ProbeFailureKind, SshFailure, UnitFacts } from '../../../src/model/observation.ts';
 import { named } from '../../helpers/subjects.ts';
 import {

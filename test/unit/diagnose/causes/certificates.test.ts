@@ -1,7 +1,7 @@
 /** Faults that share one certificate, and nodes that answer with the certificate of another node. */
 
 import { describe, expect, test } from 'vitest';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { nextSteps } from '../../../../src/diagnose/clues/next-steps.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { Certificate, ProbeFailureKind, ProbeResult } from '../../../../src/model/observation.ts';

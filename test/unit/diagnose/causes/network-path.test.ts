@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from 'vitest';
 import { evidenceFor } from '../../../../src/diagnose/causes/engine/evidence.ts';
+import { nextSteps } from '../../../../src/diagnose/clues/next-steps.ts';
 import { diffEvents } from '../../../../src/diagnose/events.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
 import { evidenceText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { subjectName } from '../../../../src/model/cause.ts';

@@ -1,13 +1,13 @@
 /** Real journals of Debian 12, after a typo in a configuration file or the loss of a program. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { nextSteps } from '../../../../src/diagnose/clues/next-steps.ts';
 import {
   type AgedLine,
   type FaultOnset,
   sampleOf,
   templateOf,
 } from '../../../../src/diagnose/logs/new-lines.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import { parseAgedLines } from '../../../../src/observe/systemd/log-samples.ts';
 import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../world.ts';

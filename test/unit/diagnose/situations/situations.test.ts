@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { statusSchema } from '../../../../scripts/status-schema.ts';
 import { statusJson } from '../../../../src/commands/status/json.ts';
 import { statusText } from '../../../../src/commands/status/output.ts';
-import { nextSteps } from '../../../../src/diagnose/next-steps/next-steps.ts';
+import { nextSteps } from '../../../../src/diagnose/clues/next-steps.ts';
 import type { RootCause } from '../../../../src/model/cause.ts';
 import { subjectName } from '../../../../src/model/cause.ts';
 import { schemaJudge } from '../../../helpers/schema-judge.ts';

@@ -12,12 +12,10 @@ import { topologyOn } from '../../model/topology/same-unit.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { networkBehind } from '../causes/engine/network.ts';
 import { ruleFor } from '../causes/rules.ts';
-import { undoText } from '../clues/changes.ts';
-import { differencesOf } from '../clues/differences.ts';
 import { deadUnits } from '../health/units-to-start.ts';
-import { withObstacles } from './obstacles.ts';
-import { orderSteps } from './order.ts';
-import { leftToManagers } from './placed.ts';
+import { withObstacles } from '../next-steps/obstacles.ts';
+import { orderSteps } from '../next-steps/order.ts';
+import { leftToManagers } from '../next-steps/placed.ts';
 import {
   atService,
   before,
@@ -28,8 +26,10 @@ import {
   type Proposal,
   proposedUnit,
   startPosition,
-} from './proposal.ts';
-import { awaitedMembers, waitingFirst } from './waiting.ts';
+} from '../next-steps/proposal.ts';
+import { awaitedMembers, waitingFirst } from '../next-steps/waiting.ts';
+import { undoText } from './changes.ts';
+import { differencesOf } from './differences.ts';
 
 export const RUNNING = { active: 'active', sub: 'running', result: 'success', job: 0 } as const;
 
