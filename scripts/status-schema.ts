@@ -418,12 +418,12 @@ const nextStep = z.strictObject({
   action: z
     .strictObject({ verb: z.enum(['restart', 'rerun', 'bring-up']), target })
     .optional()
-    .describe('what the console can do; absent: by hand'),
+    .describe('what the console can do; absent: a manual step'),
   words: z.string(),
   why: z.string(),
   lastResort: z.boolean(),
   nodes: z.array(node),
-  expectedMs: z.number().optional().describe('documented time until what it starts is back, ms'),
+  expectedMs: z.number().optional().describe('expected time until what it starts is back, ms'),
   regains: z.array(service).describe('services that have their quorum again with it'),
   clears: z.number().describe('instances that are well again with it'),
 });

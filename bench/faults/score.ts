@@ -114,11 +114,11 @@ const firstCause = (header: Header): string => {
   return `${sentenceIn(header)} ${first}`.replaceAll('\n', ' ');
 };
 
-/** "free space on /var/lib: mariadb@node01 by hand"; undefined if the header has none. */
+/** "free space on /var/lib: mariadb@node01 manual"; undefined if the header has none. */
 export const firstStep = ({ lines }: Header): string | undefined =>
   lines.find((line) => line.startsWith('NEXT '))?.replace(/^NEXT (?:1 )?/u, '');
 
-export const isByHand = (step: string): boolean => step.includes('by hand');
+export const isByHand = (step: string): boolean => / manual\b/u.test(step);
 
 const fits = (pattern: RegExp | undefined, text: string, { changed }: Fault): boolean =>
   (pattern?.test(text) ?? false) || (changed !== undefined && text.includes(changed));

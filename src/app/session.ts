@@ -191,7 +191,7 @@ export const createSession = ({
   };
   const audit = lazyAudit(config, clock, (text) => store.dispatch({ kind: 'notice', text, tone: 'bad' }));
   const shells = createShells(
-    withGate(gate, { wayTo: links?.shell, audit, cluster: inventory.cluster, clock }),
+    withGate(gate, { routeTo: links?.shell, audit, cluster: inventory.cluster, clock }),
   );
   const self = thisProcess();
   const others =

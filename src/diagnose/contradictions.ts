@@ -15,7 +15,7 @@ import { nodeTimeAt } from './facts/node-clock.ts';
 import { contradiction as unitContradiction } from './health/unit-verdict.ts';
 import { reasonText } from './reasons/text.ts';
 
-/** When one of its checks last passed, by our clock; -Infinity if none ever did. */
+/** When one of the instance's checks last passed, by our clock; -Infinity if none ever did. */
 const lastHealthyMs = ({ checks }: InstanceState, { facts }: JudgedCluster): number =>
   Math.max(...checks.map(({ id }) => facts.checks.get(id)?.lastOk?.atMs ?? Number.NEGATIVE_INFINITY));
 
@@ -52,14 +52,14 @@ const withoutParent = (
   });
 };
 
-/** Not down, and its unit is loaded and active if it is known: nothing can contradict. */
-const isPlain = ({ unit, verdict }: InstanceState): boolean =>
+/** The instance is not down, and its unit is loaded and active if it is known: nothing can contradict. */
+const hasNothingToContradict = ({ unit, verdict }: InstanceState): boolean =>
   verdict !== 'down' && (unit === undefined || (isUp(unit) && isLoaded(unit)));
 
 /** systemd and the endpoint contradict each other. */
 const withUnit = (instance: InstanceState, cluster: JudgedCluster): readonly Contradiction[] => {
   const { id, unit, verdict, reason, checks } = instance;
-  if (unit === undefined || isPlain(instance) || reason?.kind === 'process') return [];
+  if (unit === undefined || hasNothingToContradict(instance) || reason?.kind === 'process') return [];
   // An answer from before the unit went down is no contradiction.
   const clock = cluster.facts.clocks.get(instance.node) ?? [];
   const answeredMs = nodeTimeAt(clock, lastHealthyMs(instance, cluster));
@@ -90,7 +90,7 @@ const ofGroup = (service: Service, cluster: JudgedCluster): Contradiction[] =>
     return [{ id: `sizes:${service.name}`, kind: 'sizes', words, instances }];
   });
 
-const fits = (pattern: string, name: string): boolean => {
+const matchesName = (pattern: string, name: string): boolean => {
   const [one, other] = [pattern.toLowerCase(), name.toLowerCase()];
   // A star matches one label.
   return one.startsWith('*.')
@@ -99,7 +99,7 @@ const fits = (pattern: string, name: string): boolean => {
 };
 
 const isNamed = (certificate: Certificate, host: readonly string[]): boolean =>
-  certificateNames(certificate).some((pattern) => host.some((name) => fits(pattern, name)));
+  certificateNames(certificate).some((pattern) => host.some((name) => matchesName(pattern, name)));
 
 const namesOf = ({ name, address, serverName, ssh }: ClusterNode): readonly string[] =>
   [name, address, serverName, ssh].filter((one) => one !== undefined);

@@ -129,7 +129,7 @@ const findingsOf = (
 /** A topology that never says what starts after what is not wrong about it. The same holds for each kind of dependency. */
 const describedIn = (topology: Topology): ((one: Finding) => boolean) => {
   const units = ownersIn(topology);
-  const says = {
+  const described = {
     order: units.some(({ after }) => after.length > 0),
     weak: units.some(({ wants }) => wants.length > 0),
     strong: units.some(({ requires }) => requires.length > 0),
@@ -139,8 +139,8 @@ const describedIn = (topology: Topology): ((one: Finding) => boolean) => {
     // Nobody writes down all ties of the operating system.
     if (kind === 'extra' && (minor.has(unit) || minor.has(on))) return false;
     if (kind !== 'extra' || found === undefined) return true;
-    if (found === 'after') return says.order;
-    return RANK[found] < RANK.requires ? says.weak : says.strong;
+    if (found === 'after') return described.order;
+    return RANK[found] < RANK.requires ? described.weak : described.strong;
   };
 };
 
@@ -187,7 +187,7 @@ export const findDrift = ({ topology, inventory, relations }: DriftInput): reado
 /** How to fix any difference. */
 export const DRIFT_REMEDY = 'correct the unit file or the topology; then systemctl daemon-reload on the node';
 
-const SAYS: Readonly<Record<Relation, string>> = {
+const RELATION_WORDS: Readonly<Record<Relation, string>> = {
   wants: 'wants',
   'part-of': 'is part of',
   requires: 'requires',
@@ -197,7 +197,9 @@ const SAYS: Readonly<Record<Relation, string>> = {
 };
 
 const relationText = ({ unit, on }: Drift, relation: Relation | undefined): string =>
-  [unitLabel(unit), relation === undefined ? 'depends on' : SAYS[relation], unitLabel(on)].join(' ');
+  [unitLabel(unit), relation === undefined ? 'depends on' : RELATION_WORDS[relation], unitLabel(on)].join(
+    ' ',
+  );
 
 /**
  * "flaredb requires chainfire: missing on node02"; `where` is "on node02", or empty when the context already names the
@@ -206,16 +208,16 @@ const relationText = ({ unit, on }: Drift, relation: Relation | undefined): stri
 export const driftText = (drift: Drift, where = ''): string => {
   const { kind, expected, found } = drift;
   const place = where === '' ? '' : ` ${where}`;
-  const says = found === undefined ? '' : SAYS[found];
+  const described = found === undefined ? '' : RELATION_WORDS[found];
   switch (kind) {
     case 'missing':
       return `${relationText(drift, expected)}: missing${place}`;
     case 'extra':
       return `${relationText(drift, found)}${place}: not in the topology`;
     case 'weaker':
-      return `${relationText(drift, expected)}: only ${says} it${place}`;
+      return `${relationText(drift, expected)}: only ${described} it${place}`;
     case 'stronger':
-      return `${relationText(drift, expected)}: ${says} it${place}`;
+      return `${relationText(drift, expected)}: ${described} it${place}`;
     default:
       return kind satisfies never;
   }

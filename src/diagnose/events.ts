@@ -31,7 +31,7 @@ const nodeChange = (before: NodeState | undefined, node: NodeState): Change[] =>
   return [{ subject: { kind: 'node', name: node.name }, from: before?.verdict, to: node.verdict, reason }];
 };
 
-/** Nothing is known yet: it, or one of its checks, was never looked at, or is asked again after a silence. */
+/** Nothing is known yet: the instance, or one of its checks, was never looked at, or is asked again after a silence. */
 const isUnseen = (instance: InstanceState | undefined): boolean =>
   instance === undefined ||
   (instance.verdict === 'unknown' &&
@@ -49,10 +49,10 @@ const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: 
   if (before?.verdict === instance.verdict && !(wasCoveredByNode && isTrouble)) return [];
   // The node became unreachable or came back. That is its own event; a healthy instance that reappears needs none.
   const cameBackFine = instance.verdict === 'ok' && wasCoveredByNode;
-  const isFirstLook = isUnseen(instance) || (isUnseen(before) && !isTrouble);
+  const isFirstResult = isUnseen(instance) || (isUnseen(before) && !isTrouble);
   // The lag of this console is one event, that of the cluster.
   const isLag = isOld(next, instance) || (isOld(previous, before) && !isTrouble);
-  if (cameBackFine || isFirstLook || isLag) return [];
+  if (cameBackFine || isFirstResult || isLag) return [];
   return [
     {
       subject: instanceSubject(instance),
@@ -72,7 +72,7 @@ const quorumStatus = (service: ServiceState | undefined): string | undefined => 
 };
 
 /** New checks of a service that runs, such as those just found, have no answer yet: that is no change. */
-const isFirstAsked = (next: Cluster, instances: Iterable<InstanceId>): boolean =>
+const awaitsFirstAnswers = (next: Cluster, instances: Iterable<InstanceId>): boolean =>
   [...instances].every((id) => next.instances.get(id)?.ageMs === undefined);
 
 const serviceChange = (before: ServiceState | undefined, service: ServiceState, next: Cluster): Change[] => {
@@ -80,7 +80,7 @@ const serviceChange = (before: ServiceState | undefined, service: ServiceState, 
   const was = quorumStatus(before);
   if (status === undefined || status === was) return [];
   const wasSeen = was !== undefined && was !== 'unknown';
-  if (status === 'unknown' && (!wasSeen || isFirstAsked(next, service.instances))) return [];
+  if (status === 'unknown' && (!wasSeen || awaitsFirstAnswers(next, service.instances))) return [];
   if (status === 'held' && !wasSeen && service.verdict === 'unknown') return [];
   return [
     {
@@ -103,7 +103,7 @@ const moveOf = (before: ServiceState | undefined, { name, placed, verdict }: Ser
 
 const clusterChange = (previous: Cluster | undefined, next: Cluster): Change[] =>
   previous?.verdict === next.verdict ||
-  (next.verdict === 'unknown' && (previous === undefined || isFirstAsked(next, next.instances.keys())))
+  (next.verdict === 'unknown' && (previous === undefined || awaitsFirstAnswers(next, next.instances.keys())))
     ? []
     : [
         {
@@ -121,8 +121,9 @@ const contradictionChanges = (previous: Cluster | undefined, next: Cluster): Cha
   return next.contradictions.flatMap(({ id, kind, instances, words }): Change[] => {
     const instance = next.instances.get(instances[0] ?? '@');
     // An instance that is down, a split group and a member that reports another group size have their own events.
-    const isOdd = kind === 'sizes' && instances.some((one) => next.instances.get(one)?.split === kind);
-    const isEvent = kind === 'active-but-silent' || kind === 'two-leaders' || isOdd;
+    const isSizeDispute =
+      kind === 'sizes' && instances.some((one) => next.instances.get(one)?.split === kind);
+    const isEvent = kind === 'active-but-silent' || kind === 'two-leaders' || isSizeDispute;
     if (known.has(id) || isEvent || instance === undefined) return [];
     const { verdict } = instance;
     return [{ subject: instanceSubject(instance), from: verdict, to: verdict, reason: words }];
@@ -142,7 +143,7 @@ const repeated = (cluster: Cluster | undefined): readonly RootCause[] =>
   cluster?.causes.filter(({ rhythm }) => (rhythm?.count ?? 0) > EPISODES_TO_RECUR) ?? [];
 
 /** After its first episodes, a fault that comes again and again has two events: that it does, and that it no longer does. */
-const toldOnce = (
+const withoutRepeats = (
   changes: readonly Change[],
   previous: Cluster | undefined,
   next: Cluster,
@@ -152,7 +153,7 @@ const toldOnce = (
   const isIn = (some: readonly RootCause[], { id }: RootCause): boolean => some.some((one) => one.id === id);
   const going = [...before, ...now].filter((cause) => isIn(previous.causes, cause) && isIn(now, cause));
   const isAll = [...previous.causes, ...next.causes].every((cause) => isIn(going, cause));
-  const say = (reason: string): Change => ({
+  const clusterEvent = (reason: string): Change => ({
     subject: { kind: 'cluster' },
     from: previous.verdict,
     to: next.verdict,
@@ -161,11 +162,13 @@ const toldOnce = (
   return [
     ...now
       .filter((one) => !isIn(before, one))
-      .map((one) => say(`${one.where} fails again and again: ${causeText(one)}`)),
+      .map((one) => clusterEvent(`${one.where} fails again and again: ${causeText(one)}`)),
     ...before
       .filter((one) => !isIn(now, one) && previous.verdict === next.verdict)
       .map((one) =>
-        say(`${one.where} ${isIn(next.causes, one) ? 'now fails for good' : 'no longer comes and goes'}`),
+        clusterEvent(
+          `${one.where} ${isIn(next.causes, one) ? 'now fails for good' : 'no longer comes and goes'}`,
+        ),
       ),
     ...changes.filter((change) =>
       change.subject.kind === 'cluster'
@@ -196,7 +199,7 @@ export const diffEvents = (previous: Cluster | undefined, next: Cluster, nextSeq
     }
   }
   changes.push(...contradictionChanges(previous, next), ...clusterChange(previous, next));
-  return toldOnce(changes, previous, next).map((change, index) => ({
+  return withoutRepeats(changes, previous, next).map((change, index) => ({
     seq: nextSeq + index,
     atMs: next.atMs,
     ...change,

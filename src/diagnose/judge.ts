@@ -23,12 +23,10 @@ import { buildHeadline } from './headline/headline.ts';
 import { isStepCause } from './health/failed-steps.ts';
 import { takesNoWrites } from './health/host-faults.ts';
 import type { JudgeInput } from './health/judge-input.ts';
-import type { JudgedInstance } from './health/judge-instance.ts';
-import { judgeUnits } from './health/judge-instance.ts';
+import { type JudgedInstance, judgeUnits } from './health/judge-instance.ts';
 import { judgeServices } from './health/judge-services.ts';
 import { withNextStart } from './health/next-start.ts';
-import { contextJudge } from './health/node-contexts.ts';
-import { judgeNode } from './health/node-verdict.ts';
+import { contextJudge, judgeNode } from './health/node-verdict.ts';
 import { withoutStaleHealth } from './health/old-answers.ts';
 import { countVerdicts, judgeCluster, worst } from './health/rollup.ts';
 import { withSplit } from './health/split.ts';
@@ -45,15 +43,15 @@ const downSince = (
   return verdict === 'starting' || verdict === 'late' ? before?.downSinceMs : undefined;
 };
 
-/** The state to show for a reading; the same object as before when it shows the same. */
-const toState = (reading: JudgedInstance, { previous, nowMs }: JudgeInput): InstanceState => {
-  const before = previous?.instances.get(reading.id);
+/** The state to show for a judged instance; the same object as before when it shows the same. */
+const toState = (instance: JudgedInstance, { previous, nowMs }: JudgeInput): InstanceState => {
+  const before = previous?.instances.get(instance.id);
   // The fields that only the judgement uses are left out: some of them change at every poll.
   const { explainable, waiting, brokenLinks, raftSeenMs, yields, upMs, unreachable, overdue, ...shown } =
-    reading;
+    instance;
   const { blockedBy, left, unmet, ...rest } = shown;
-  const isSame = before?.verdict === reading.verdict;
-  const downSinceMs = downSince(reading, before, nowMs);
+  const isSame = before?.verdict === instance.verdict;
+  const downSinceMs = downSince(instance, before, nowMs);
   return share(before, {
     ...rest,
     ...(blockedBy ? { blockedBy } : left ? { left } : unmet !== undefined && { unmet }),
@@ -134,7 +132,7 @@ export const judge = (input: JudgeInput): Cluster => {
   const places = placesOf(topology, inventory);
   const cache = cacheFor(input, places);
   const contexts = cache.contexts(contextJudge(input, places));
-  const readings = cache.readings(contexts, ({ id, checks, service, node }, nodeContext) =>
+  const unexplained = cache.unexplained(contexts, ({ id, checks, service, node }, nodeContext) =>
     judgeUnits({
       id,
       checkIds: checks,
@@ -153,7 +151,7 @@ export const judge = (input: JudgeInput): Cluster => {
     input,
     places,
     contexts,
-    readings.map(({ reading }) => reading),
+    unexplained.map(({ instance }) => instance),
   );
   const members = results.flatMap(({ state, members: own }) => withNextStart(withSplit(own, state), facts));
   const services = new Map(results.map(({ state }) => [state.name, state]));
@@ -201,7 +199,7 @@ export const judge = (input: JudgeInput): Cluster => {
     insecure: shown.list.some((instance) => instance.insecure),
   };
   const present = findCauses(judged);
-  // What is only supposed is no episode of a fault.
+  // A hypothetical state is no episode of a fault.
   const { series, ...all } = input.isHypothetical
     ? { ...present, series: [] }
     : withSeries(present, judged, previous?.series ?? []);
@@ -218,6 +216,6 @@ export const judge = (input: JudgeInput): Cluster => {
     headline: share(previous?.headline, buildHeadline(told, found)),
   };
   const state = input.isHypothetical ? excused : withoutStaleHealth(excused);
-  cache.keep(state, { contexts, readings, members, instances: caused, nodes: [...nodes.values()] });
+  cache.keep(state, { contexts, unexplained, members, instances: caused, nodes: [...nodes.values()] });
   return state;
 };

@@ -147,7 +147,7 @@ export const planSchema = z.object({
   hazards: z.array(z.string()).optional(),
   /** What else systemd does by the settings of the units, one sentence each. Absent if there is nothing. */
   effects: z.array(z.string()).optional(),
-  /** Documented time until all of these units are back, ms. */
+  /** Expected time until all of these units are back, ms. */
   expectedMs: number,
   quorum: z.array(forecastSchema),
   /** What users lose during the action, or from then on, in sentences; empty if nothing that works now is lost. */
@@ -190,7 +190,7 @@ const partSchema = z.object({
   step: number,
   of: number,
 });
-/** Which step of which rollout a job is. */
+/** Which step of which rollout an action is. */
 export type RolloutPart = Shape<typeof partSchema>;
 
 export const actionSchema = z.object({
@@ -209,7 +209,7 @@ export const actionSchema = z.object({
   endedAtMs: maybe,
   outcome: outcomeSchema.optional(),
   /** The command has returned and left systemd no job; only the recovery is still tracked. */
-  isOver: z.literal(true).optional(),
+  hasReturned: z.literal(true).optional(),
   /** The action has ended, and nothing was sent to the node. */
   isUnsent: z.literal(true).optional(),
   /** InvocationIDs of the runs that the action started, by unit, added as they are seen. */

@@ -77,7 +77,7 @@ export type SharedTag = {
 export type RootCause<Details = object | undefined> = {
   /** Stays the same as long as the first subject does. */
   readonly id: CauseId;
-  /** That of its rule, in `diagnose/causes/`. */
+  /** The kind of its rule, in `diagnose/causes/`. */
   readonly kind: string;
   /** The effect on the cluster. `down`: a service serves nobody because of it. `unknown`: there is no data to tell. */
   readonly verdict: 'down' | 'degraded' | 'late' | 'starting' | 'unknown';
@@ -96,14 +96,14 @@ export type RootCause<Details = object | undefined> = {
   readonly obstacle?: string;
   /** When its verdict began. */
   readonly sinceMs: number;
-  /** It is older than our data. systemd or the certificate tells since when. */
+  /** The fault began before the console started. `sinceMs` comes from systemd or the certificate. */
   readonly isOlder?: true;
   /** When the first of its subjects changed. */
   readonly changed: ChangeInterval;
   readonly shared?: SharedTag;
-  /** Set if it comes again and again. It keeps its id between the episodes. */
+  /** Set for a recurring fault. The cause keeps its id between the episodes. */
   readonly rhythm?: Recurrence;
-  /** Its services lacked this one until a moment ago, and still recover. */
+  /** The services of the cause lacked this service until a moment ago, and still recover. */
   readonly after?: ServiceName;
   /** Planned work covers all of it: it ranks last, has no steps and pages nobody. */
   readonly isPlanned?: true;

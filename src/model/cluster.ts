@@ -220,7 +220,7 @@ export type InstanceState = {
   /** Total time of the slowest check at its last poll, ms. */
   readonly latencyMs?: number;
   readonly raft?: RaftRole;
-  /** Its last answer said that it has no vote in its group; kept while it is silent. */
+  /** The member's last answer said that it has no vote in its group; kept while it is silent. */
   readonly voteless?: true;
   /** Time of the poll that first showed this Raft role and cluster size. */
   readonly raftSinceMs?: number;
@@ -277,7 +277,7 @@ export type Placed = {
   readonly manager?: ManagerName;
   /** Where it runs, or ran when it was last complete: several for a clone, none until it was seen to run. */
   readonly nodes: readonly NodeName[];
-  /** It was seen to move or to have a standby, so a second copy is one too many. */
+  /** The service was seen to move or to have a standby, so a second copy is one too many. */
   readonly isSingle: boolean;
   /** The nodes on which it runs; set only while these are too many. */
   readonly copies?: readonly NodeName[];
@@ -392,7 +392,7 @@ export type CauseParts = {
   readonly log?: string;
   /** "42 s". */
   readonly age: string;
-  /** It began before anybody watched, so it was not "first seen" then. */
+  /** The fault began before anybody watched, so it was not "first seen" then. */
   readonly isOlder?: true;
 };
 

@@ -1,4 +1,4 @@
-/** The second question: what a node finds out about its failing instances when it is asked to look for itself. */
+/** What a node finds out about its failing instances when it is asked to look for itself. */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
@@ -22,7 +22,7 @@ export type Socket = Shape<typeof socketSchema>;
 const useSchema = z.object({ used: z.number(), limit: z.number() });
 export type LimitUse = Shape<typeof useSchema>;
 
-/** What is absent could not be asked. */
+/** What a node has found about one failing instance. Absent fields could not be read. */
 const unitDiagnosticsSchema = z.object({
   service: z.string(),
   /** When it was asked, by our clock. */

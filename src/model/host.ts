@@ -15,7 +15,7 @@ const fileSystemSchema = z.object({
   /** Absent where the file system has no fixed number of inodes. */
   freeInodes: maybe,
   isReadOnly: z.literal(true).optional(),
-  /** It was mounted read-only, so that this alone is no fault. */
+  /** The file system was mounted read-only on purpose, so that this alone is no fault. */
   isChosen: z.literal(true).optional(),
 });
 export type FileSystem = Shape<typeof fileSystemSchema>;
@@ -76,7 +76,7 @@ export const hostHistorySchema = z.object({
   now: hostSchema,
   /** The used share of all cores since the answer before, in percent. */
   cpu: maybe,
-  /** It takes more to begin than to go on, so that the readings before count, too. */
+  /** What the host is short of. A shortage has a higher limit to begin than to go on, so earlier answers count, too. */
   lacks: z.array(lackSchema).optional(),
   /** Older facts, which show how the disks fill up. */
   before: hostSchema.optional(),
@@ -94,7 +94,7 @@ export type DiskFault = {
   /** The services that keep their data there. */
   readonly services: readonly ServiceName[];
   readonly ms?: number;
-  /** It is as somebody wants it: a fault only for a service that fails. */
+  /** The file system is read-only on purpose: a fault only for a service that fails. */
   readonly isChosen?: true;
 };
 

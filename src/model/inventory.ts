@@ -24,7 +24,7 @@ export type ClusterNode = {
   /** The name that the node's certificate must carry; the address when absent. */
   readonly serverName?: string;
   readonly tags: readonly string[];
-  /** The way of its checks, from this host or from the node itself; absent when nobody has written it. */
+  /** The route of its checks, from this host or from the node itself; absent when nobody has written it. */
   readonly via?: 'direct' | 'ssh';
 };
 

@@ -114,7 +114,7 @@ export const unitNotes = (facts: UnitFacts): readonly UnitNote[] => [
         {
           how: 'reload-failed' as const,
           advice:
-            'its reload failed, so it runs with its old configuration: mend the new one before a restart',
+            'its reload failed, so it runs with its old configuration: fix the new one before a restart',
         },
       ]
     : []),

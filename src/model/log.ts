@@ -1,4 +1,4 @@
-/** What the journal of a node tells of its units. */
+/** What the journal of a node reports its units. */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
@@ -23,5 +23,5 @@ export const logSampleSchema = z.object({
   /** Its other warnings and errors since the fault began, and systemd's lines, oldest first. */
   lines: z.array(logLineSchema),
 });
-/** What the journal tells of a unit that has a fault, or of a healthy peer. */
+/** What the journal reports a unit that has a fault, or of a healthy peer. */
 export type LogSample = Shape<typeof logSampleSchema>;

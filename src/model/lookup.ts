@@ -40,7 +40,7 @@ export const instanceAt = (
   { service, node }: Place,
 ): InstanceState | undefined => instances.get(instanceId(service, node));
 
-/** The unit that tells how an instance is, the worst of several; without data from systemd, the documented one. */
+/** The unit that tells how an instance is, the worst of several; without data from systemd, the expected one. */
 export const unitNameAt = (
   cluster: Pick<JudgedCluster, 'topology' | 'instances'>,
   place: Place,
@@ -68,7 +68,7 @@ export const isSymptomStep = (
 export const isOverdue = ({ nodes }: Pick<JudgedCluster, 'nodes'>, { id, node }: InstanceState): boolean =>
   nodes.get(node)?.overdue?.instances.includes(id) === true;
 
-/** Those of the subjects that are instances. */
+/** The instances among the subjects. */
 export const instancesAmong = (
   cluster: WithInstances,
   subjects: readonly Subject[],
@@ -102,7 +102,7 @@ export const subjectUnit = (cluster: JudgedCluster, subject: Subject): UnitFacts
   return unit === undefined || subject.kind === 'service' ? undefined : unitOn(cluster, subject.node, unit);
 };
 
-/** It does not run, and should not: its service is placed on another node. */
+/** The instance does not run, and should not: its service is placed on another node. */
 export const isStandby = (instance: Pick<InstanceState, 'reason'> | undefined): boolean =>
   instance?.reason?.kind === 'standby';
 
@@ -123,7 +123,7 @@ export const membersOf = (cluster: WithInstances, service: ServiceName): readonl
   return all.some(isStandby) ? all.filter((one) => !isStandby(one)) : all;
 };
 
-/** The way of the last checks; undefined before the first. A check with its own `host` says nothing of the others. */
+/** The route of a node's last checks, ignoring those with their own `host`; undefined before the first. */
 export const checkRouteOf = (
   node: NodeName,
   { checks }: Pick<ClusterFacts, 'checks'>,

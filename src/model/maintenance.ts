@@ -20,7 +20,7 @@ export const MAX_MAINTENANCE_MS = 7 * 24 * DEFAULT_MAINTENANCE_MS;
 
 type Observed = Pick<JudgedCluster, 'facts' | 'atMs'>;
 
-/** It has not been started since this run. systemd forgets the run of a stopped unit that nothing refers to. */
+/** The unit has not been started since this run. systemd forgets the run of a stopped unit that nothing refers to. */
 const isDownSince = (unit: UnitFacts | undefined, run: string | undefined): boolean =>
   unit !== undefined &&
   run !== undefined &&

@@ -23,7 +23,7 @@ const unitManifestSchema = z.object({
   package: z.object({ name: z.string(), version: z.string() }).optional(),
   /** There is no file at the path of its program, which is still among the parts. */
   isProgramMissing: z.literal(true).optional(),
-  /** It may have more files of configuration: they were too many, too slow to list, or in a closed folder. */
+  /** The unit may have more files of configuration: they were too many, too slow to list, or in a closed folder. */
   isPartial: z.literal(true).optional(),
 });
 export type UnitManifest = Shape<typeof unitManifestSchema>;

@@ -31,7 +31,7 @@ export const failureKindSchema = z.enum([
   'tls-expired',
   'tls-untrusted',
   'tls-name',
-  /** It answers, but not with TLS. */
+  /** The port answers, but not with TLS. */
   'no-tls',
   /** A new connection fails, while an old one gets answers. */
   'only-old',
@@ -182,7 +182,7 @@ const unitEndSchema = z.object({
   exitCode: maybe,
   /** `ExecMainCode`: 1 exited, 2 killed, 3 dumped core. */
   exitHow: maybe,
-  /** Known for a unit that is not well, as far as systemd tells it. */
+  /** Known for a unit that is not healthy, as far as systemd tells it. */
   memory: unitMemorySchema.optional(),
   /** Known for a unit that failed although its main process did not. */
   failedCommand: failedCommandSchema.optional(),
@@ -349,7 +349,7 @@ export const snapshotSchema = z.object({
 export type NodeUnits = Shape<typeof snapshotSchema>;
 
 const startLimitSchema = z.object({ starts: number, withinMs: number });
-/** How often systemd starts a unit within a time, by hand or on its own: `StartLimitBurst=`, `StartLimitIntervalSec=`. */
+/** How often systemd starts a unit within a time, manually or on its own: `StartLimitBurst=`, `StartLimitIntervalSec=`. */
 export type StartLimit = Shape<typeof startLimitSchema>;
 
 const relationsSchema = z.object({
@@ -372,7 +372,7 @@ export type UnitRelations = Shape<typeof relationsSchema>;
 const unitSettingsSchema = z.object({
   unit: z.string(),
   load: z.string(),
-  /** It was neither inactive nor failed when it was read. */
+  /** The unit was neither inactive nor failed when it was read. */
   isActive: z.boolean(),
   /** The words of each property in `propagation.ts` that is not off, by its name. */
   values: mapOf(z.string(), units),
@@ -434,7 +434,7 @@ export const nodeAnswersSchema = z.object({
   /** Oldest first. */
   changes: changesSchema,
 });
-/** What a node answers to the questions of which only the latest answer counts. `answers.ts` has one row for each. */
+/** What a node answers to the collectors of which only the latest answer counts. `answers.ts` has one row for each. */
 export type NodeAnswers = Shape<typeof nodeAnswersSchema>;
 
 export type AnswerObservation<Name extends keyof NodeAnswers = keyof NodeAnswers> = {

@@ -27,9 +27,9 @@ export const processStatsSchema = z.object({
   addresses: z.array(z.string()),
   /** Where its programs want to connect, and get neither an answer nor a refusal. */
   unanswered: z.array(endpointSchema),
-  /** Of its ssh connections, as TCP measures it, in whole half seconds. Absent if it is below the first. */
+  /** The TCP round trip of the node's ssh connections, in whole half seconds; absent below half a second. */
   roundTripMs: z.number().optional(),
-  /** The node's command filter has refused the question. The lists are empty then. */
+  /** The node's command filter has refused the command. The lists are empty then. */
   isRefused: z.literal(true).optional(),
 });
 export type ProcessStats = Shape<typeof processStatsSchema>;

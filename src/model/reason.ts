@@ -36,10 +36,10 @@ export type SkippedBy = 'condition' | 'assertion';
 
 export type UnitNoteKind = 'reload-failed' | 'changed-on-disk' | 'disabled' | 'unreadable' | 'until-logout';
 
-/** How long a start has taken, and its documented time, ms. */
-export type StartProgress = { readonly elapsedMs: number; readonly documentedMs: number };
+/** How long a start has taken, and its expected time, ms. */
+export type StartProgress = { readonly elapsedMs: number; readonly expectedMs: number };
 
-/** It starts after other units; `unit` is set if it is known which one. */
+/** The unit starts after other units; `unit` is set if it is known which one. */
 export type Waiting = { readonly kind: 'waiting'; readonly unit?: UnitName };
 
 /** Reasons of a single check. */
@@ -131,11 +131,11 @@ export type UnitReason =
   | { readonly kind: 'just-active' }
   /** systemd's `ActiveState`, for a service without checks. */
   | { readonly kind: 'active-state'; readonly state: string }
-  /** It runs, but needs attention, or systemctl cannot show the unit. */
+  /** The unit runs, but needs attention, or systemctl cannot show the unit. */
   | { readonly kind: 'unit-note'; readonly how: UnitNoteKind }
-  /** It runs, but its next start will fail: `peer` fails to start with the same file. Without one, the file is gone. */
+  /** The unit's next start will fail: `peer` fails with the same file or, without `peer`, the file is gone. */
   | { readonly kind: 'next-start'; readonly path: string; readonly peer?: NodeName }
-  /** It works, although systemd reports this state of the unit. */
+  /** The service works, although systemd reports this state of the unit. */
   | { readonly kind: 'contradicted'; readonly unit: LoadFaultKind | 'failed' | 'restarting' | 'stopped' };
 
 /**
@@ -156,7 +156,7 @@ export type OurSideFault =
 
 /** Reasons of an instance. */
 export type InstanceReason =
-  /** Its checks fail because of a fault on our side, so nothing is known about it. */
+  /** The instance's checks fail because of a fault on our side, so nothing is known about it. */
   | { readonly kind: 'this-end'; readonly fault: OurSideFault; readonly because: Reason | undefined }
   /** `checks` of `total` have a problem; `first` describes the first of them. */
   | {
@@ -181,14 +181,14 @@ export type InstanceReason =
   | { readonly kind: 'process'; readonly fault: ProcessFault['fault'] | 'frozen'; readonly limit?: number }
   /** New connections from these nodes get neither an answer nor a refusal. */
   | { readonly kind: 'unheard'; readonly from: readonly NodeName[]; readonly port: number }
-  /** It fails on a node that cannot store its data. */
+  /** The instance fails on a node that cannot store its data. */
   | { readonly kind: 'host'; readonly fault: DiskFault }
   | { readonly kind: 'node-unreachable'; readonly power?: PowerTransition }
   /**
-   * It stopped answering. It is not known yet whether the node or the network is the reason, so it is checked again.
+   * The instance stopped answering. It is not known yet whether the node or the network is the reason, so it is checked again.
    */
   | { readonly kind: 'asked-again' }
-  /** It does not answer, and is judged once its node's systemd has been polled. */
+  /** The instance does not answer, and is judged once its node's systemd has been polled. */
   | { readonly kind: 'systemd-not-asked'; readonly because: Reason | undefined }
   /** Without this first-boot step it never joined its group (`join`) or was never set up (`setup`). */
   | {
@@ -202,7 +202,7 @@ export type InstanceReason =
   /** `ms`: the time until the certificate ends, or since it ended. */
   | { readonly kind: 'certificate-ends'; readonly in: 'future' | 'past'; readonly ms: number }
   | { readonly kind: 'blocked'; readonly by?: ServiceName }
-  /** It follows this leader in name, but lacks what that one wrote a while ago. */
+  /** The replica follows this leader in name, but lacks what that one wrote a while ago. */
   | { readonly kind: 'replica-behind'; readonly leader: NodeName }
   | { readonly kind: 'two-leaders'; readonly nodes: readonly NodeName[] }
   /** These members report another group size than the rest; `sizes` holds what each member reports. */
@@ -272,7 +272,7 @@ export type NodeReason =
       readonly failedUnits?: readonly UnitName[];
     };
 
-/** What the second question has found. */
+/** What the diagnostics collector has found. */
 export type DiagnosticFinding =
   /** Its node would accept connections, and none arrives. `from`: the nodes that try in vain. */
   | { readonly kind: 'filtered'; readonly port: number; readonly from?: readonly NodeName[] }
@@ -305,7 +305,7 @@ export type CauseReason =
   | SlowLinkFault
   | DiagnosticFinding
   | { readonly kind: 'cut-off'; readonly from: readonly NodeName[] }
-  /** It works between two episodes. `why`: what the last one said. */
+  /** The service works between two episodes. `why`: what the last one said. */
   | { readonly kind: 'recurs'; readonly why: string }
   | { readonly kind: 'each-leads' }
   | { readonly kind: 'step-holds'; readonly because: Reason; readonly steps: number }

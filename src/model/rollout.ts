@@ -61,7 +61,7 @@ export const rolloutPlanSchema = z.object({
   users: z.array(z.string()),
   /** How long the rollout waits at a gate before it stops, ms. */
   gateMs: number,
-  /** Documented time of the whole rollout, ms. */
+  /** Expected time of the whole rollout, ms. */
   expectedMs: number,
   /** Why it may not run; empty if it may. */
   refusals: z.array(z.string()),

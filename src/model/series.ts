@@ -25,12 +25,12 @@ export const quietMsOf = (everyMs: number | undefined): number =>
 
 /** What is remembered of a cause, to know it when it comes again. Times by our clock, ms. */
 export type FaultSeries = Recurrence & {
-  /** That of its cause. */
+  /** The kind of its cause. */
   readonly kind: string;
   readonly subjects: readonly Subject[];
   readonly nodes: readonly NodeName[];
   readonly services: readonly ServiceName[];
-  /** What its cause said. */
+  /** The text of its cause's reason. */
   readonly why: string;
   /** When it was seen to work again; absent during an episode. */
   readonly endedMs?: number;

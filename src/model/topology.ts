@@ -102,7 +102,7 @@ export type Service = UnitDependencies & {
   readonly type?: UnitType;
   readonly ports: readonly Port[];
   readonly dataDir?: string;
-  /** Documented start time in ms and, if documented, the service from whose start it counts. */
+  /** Expected start time in ms and, if documented, the service from whose start it counts. */
   readonly startMs: number;
   readonly startAfter?: ServiceName;
   readonly timeoutStartMs?: number;
@@ -126,11 +126,11 @@ export type Service = UnitDependencies & {
    */
   readonly replication?: 'async' | 'sync';
   readonly checks: readonly CheckSpec[];
-  /** What is not known of it, each with the step by which an operator changes that. */
+  /** What is not known of the service, each with the step by which an operator changes that. */
   readonly unanswered?: readonly string[];
-  /** It belongs to the operating system. */
+  /** The service belongs to the operating system. */
   readonly system?: boolean;
-  /** It need not run: only its failure is a fault. */
+  /** The service is a job and need not run: only its failure is a fault. */
   readonly job?: boolean;
   readonly impact: readonly ImpactRow[];
   readonly mitigations: readonly Mitigation[];

@@ -45,17 +45,17 @@ export const phaseOf = ({ active, sub }: Active): UnitPhase => {
 
 // Each of these is false for a unit of which nothing is known.
 
-/** It runs, and does not reload. */
+/** The unit runs, and does not reload. */
 export const isRunning = (unit: Active | undefined): boolean => unit?.active === 'active';
 
 /** A service that runs, and not one that stays active after its process has ended. */
 export const hasProcesses = (unit: Active): boolean => isRunning(unit) && unit.sub === 'running';
 
-/** It runs or reloads. */
+/** The unit runs or reloads. */
 export const isUp = (unit: Active | undefined): boolean =>
   unit !== undefined && (isRunning(unit) || phaseOf(unit) === 'reloading');
 
-/** It starts, or is between two tries. */
+/** The unit starts, or is between two tries. */
 export const isActivating = (unit: Active | undefined): boolean => unit?.active === 'activating';
 
 export const isBetweenTries = (unit: Active | undefined): boolean =>
@@ -63,7 +63,7 @@ export const isBetweenTries = (unit: Active | undefined): boolean =>
 
 export const isStopping = (unit: Active | undefined): boolean => unit?.active === 'deactivating';
 
-/** It has failed and systemd has marked it so. See `isFailing` for one that systemd still tries. */
+/** The unit has failed and systemd has marked it so. See `isFailing` for one that systemd still tries. */
 export const hasFailed = (unit: Active | undefined): boolean => unit?.active === 'failed';
 
 export const isInactive = (unit: Active | undefined): boolean => unit?.active === 'inactive';
@@ -71,7 +71,7 @@ export const isInactive = (unit: Active | undefined): boolean => unit?.active ==
 /** systemd will start it again. From 254 on, a unit is inactive or failed for a moment before that. */
 export const awaitsAutoRestart = ({ sub }: UnitFacts): boolean => sub.includes('auto-restart');
 
-/** Its start has got as far as `ExecStart=`. */
+/** The unit's start has got as far as `ExecStart=`. */
 export const runsMainCommand = ({ sub }: UnitFacts): boolean => sub === 'start';
 
 type Load = { readonly load?: string };
@@ -95,7 +95,7 @@ export const isUnreadable = (unit: Load | undefined): boolean => unit?.load === 
 /** An instance of a template that systemd has dropped from its memory. */
 export const isUnloaded = (unit: Load | undefined): boolean => unit?.load === 'unloaded';
 
-/** It belongs to an account whose own systemd does not run. */
+/** The unit belongs to an account whose own systemd does not run. */
 export const lacksManager = (unit: Load | undefined): boolean => unit?.load === 'no-manager';
 
 /** The node has the unit, and tells how it is. */
@@ -118,11 +118,11 @@ export const isEnabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
 export const isChosenAtBoot = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
   unitFile === 'enabled' || unitFile === 'disabled';
 
-/** Its file is masked. If it still runs, systemd goes on calling it loaded. */
+/** The unit's file is masked. If it still runs, systemd goes on calling it loaded. */
 export const hasMaskedFile = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
   unitFile?.startsWith('masked') === true;
 
-/** It cannot be enabled: other units pull it in. */
+/** The unit cannot be enabled: other units pull it in. */
 export const isStatic = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean => unitFile === 'static';
 
 /** systemd made its file from something else, such as a script in `/etc/init.d`. */
@@ -139,7 +139,7 @@ type Result = Pick<UnitEnd, 'result' | 'exitCode' | 'exitHow'>;
 /** Also true while it starts again: at each start systemd resets the result of the run before. */
 export const hasSucceeded = ({ result }: Result): boolean => result === 'success';
 
-/** Its last run failed because a command exited with an error. */
+/** The unit's last run failed because a command exited with an error. */
 export const exitedWithError = ({ result }: Result): boolean => result === 'exit-code';
 
 /** From systemd 262 on this replaces the result of the last run. */
@@ -196,7 +196,7 @@ export const hasJob = ({ job = 0 }: UnitFacts): boolean => job > 0;
 export const isOnCall = ({ active, triggers = [] }: UnitFacts): boolean =>
   active === 'inactive' && triggers.some(isArmed);
 
-/** It does its work and ends, again and again: a backup, a renewal of certificates. */
+/** The unit does its work and ends, again and again: a backup, a renewal of certificates. */
 export const isRecurring = ({ type, triggers }: UnitFacts): boolean =>
   type === 'oneshot' && triggers !== undefined;
 
@@ -228,19 +228,19 @@ export const RESTARTS_TO_LOOP = 2;
 /** systemd has restarted it repeatedly: being up now is no sign that it stays up. */
 export const isLooping = (unit: UnitFacts): boolean => (unit.restarts ?? 0) >= RESTARTS_TO_LOOP;
 
-/** It comes up and crashes again and again. It counts as down while it is up, too, unless it works for a while each time. */
+/** The unit comes up and crashes again and again. It counts as down while it is up, too, unless it works for a while each time. */
 export const isCrashing = ({ active, crashes }: UnitFacts): boolean =>
   active !== 'failed' && (crashes?.count ?? 0) >= RESTARTS_TO_LOOP && !crashes?.isPaused;
 
-/** It starts once more, after it has failed repeatedly. */
+/** The unit starts once more, after it has failed repeatedly. */
 export const isRetrying = (unit: UnitFacts): boolean =>
   unit.active === 'activating' && !isBetweenTries(unit) && isLooping(unit);
 
-/** It failed repeatedly, and its next attempt waits for the units in After=, which may fail as well. */
+/** The unit failed repeatedly, and its next attempt waits for the units in After=, which may fail as well. */
 export const isHeldBetweenTries = (unit: UnitFacts): boolean =>
   unit.active === 'inactive' && hasJob(unit) && isLooping(unit) && !['success', ''].includes(unit.result);
 
-/** It failed, or it is in a series of failing attempts. */
+/** The unit failed, or it is in a series of failing attempts. */
 export const isFailing = (unit: UnitFacts): boolean =>
   unit.active === 'failed' ||
   isCrashing(unit) ||
@@ -257,7 +257,7 @@ export const wasDropped = (unit: UnitFacts): boolean =>
   unit.unitFile === 'enabled' &&
   [unit.inactiveExitMs, unit.activeEnterMs, unit.inactiveEnterMs, unit.conditionMs].every((ms) => !ms);
 
-/** It does no work, and waiting will not help: nothing starts it, or systemd's next attempt would fail like the last. */
+/** The unit does no work, and waiting will not help: nothing starts it, or systemd's next attempt would fail like the last. */
 export const staysDown = (unit: UnitFacts): boolean => isDownForGood(unit) || isFailing(unit);
 
 /** systemd is working on the unit, or will. */

@@ -27,13 +27,13 @@ export const isVotelessRole = (role: RaftRole): boolean => role === 'learner' ||
 
 type Member = Pick<InstanceState, 'raft' | 'voteless'>;
 
-/** It counts towards the majority. Every member does unless it has said otherwise; silence changes nothing. */
+/** The member counts towards the majority. Every member does unless it has said otherwise; silence changes nothing. */
 export const isVoter = ({ voteless }: Member): boolean => voteless !== true;
 
-/** It answers and has a vote; a candidate gives it to itself. */
+/** The member answers and has a vote; a candidate gives it to itself. */
 export const isVoting = ({ raft }: Member): boolean => raft !== undefined && !isVotelessRole(raft);
 
-/** It has a vote, and leads or follows a leader. */
+/** The member has a vote, and leads or follows a leader. */
 export const leadsOrFollows = ({ raft }: Member): boolean => raft === 'leader' || raft === 'follower';
 
 /**

@@ -146,10 +146,10 @@ export const toggledBoot = (
 const nodeText = ({ node, done, entries, at }: NodeBoot): string =>
   `${node} boot: ${done} of ${entries.length} steps done${at === undefined ? '' : `, ${at.name} ${at.words}`}`;
 
-const stepText = ({ name, documentedMs, slowest }: DriftRow): string =>
+const stepText = ({ name, expectedMs, slowest }: DriftRow): string =>
   [
     name,
-    documentedMs === undefined ? '' : `documented ${formatTook(documentedMs)}`,
+    expectedMs === undefined ? '' : `expected ${formatTook(expectedMs)}`,
     slowest === undefined ? '' : `slowest ${formatTook(slowest.tookMs)} on ${slowest.node}`,
   ]
     .filter((part) => part !== '')

@@ -18,7 +18,7 @@ describe('the walk through a first boot', () => {
     await session.until(/waiting for flaredb on node0\d: starting 0:\d\d of 0:15/);
     await session.until(/chainfire ●●● 3 of 3/);
     await session.until(/▾ node0\d .* holds things up/);
-    await session.until(/Ready after \d:\d\d[\s\S]*DOCUMENTED +FASTEST +SLOWEST/, 60_000);
+    await session.until(/Ready after \d:\d\d[\s\S]*EXPECTED +FASTEST +SLOWEST/, 60_000);
     session.press('g', 'j', 'enter');
     await session.until(/▾ node02[\s\S]*● chainfire +█+/);
     session.press('1');

@@ -138,7 +138,7 @@ describe('a changed configuration', () => {
       /^[\d-]+ [\d:]+ {2}configuration {2}old configuration kept: \S+:\d+: adress: unknown key "adress"/m,
     );
     change(() => good);
-    await session.until(/configuration {2}its mistake is mended/);
+    await session.until(/configuration {2}its mistake is fixed/);
     expect(session.text()).not.toMatch(/the changed configuration holds now/);
     change((text) => text.replace('poll:', '  - { name: node04, address: 127.0.0.9, ssh: false }\npoll:'));
     await session.until(/configuration {2}the changed configuration holds now/);

@@ -95,7 +95,7 @@ describe('a healthy cluster', () => {
     session = openConsole({ args: ['--config', files.configFile], columns: 80, rows: 24 });
     await session.until(/\? Chainfire cannot be checked/);
     session.press('N');
-    await session.until(/NEXT {2}1 step, by hand[\s\S]*correct the port of chainfire/);
+    await session.until(/NEXT {2}1 step, manual[\s\S]*correct the port of chainfire/);
     expect(session.text()).not.toMatch(/restart \w+ on/u);
   });
 });

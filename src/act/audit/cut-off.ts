@@ -20,7 +20,7 @@ export type CutOffRollout = {
 /** After a day, nobody wants to go on with it unseen. */
 const KEPT_MS = 24 * 3_600_000;
 
-/** Its own step has worked, somebody has done the same since, or a later rollout has it and has not ended. */
+/** The target is done: its step or a later action has worked, or a later rollout has it and has not ended. */
 const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditEntry[]): boolean =>
   entries.some(
     (entry) =>
@@ -33,8 +33,9 @@ const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditE
   );
 
 /**
- * The newest such rollout; undefined if there is none. `entries`: oldest first. `isGone`: the process that wrote a record
- * is known to have ended. A rollout that failed or that the operator ended has told its result, and does not count.
+ * The newest rollout that was cut off; undefined if there is none. `entries`: oldest first. `isGone`: the process that
+ * wrote a record is known to have ended. A rollout that failed or that the operator ended has reported its result, and
+ * does not count.
  */
 export const cutOffRollout = (
   entries: readonly AuditEntry[],

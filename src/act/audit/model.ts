@@ -12,7 +12,7 @@ export type Operator = { readonly name: string; readonly sudoUser?: string; read
 export const personOf = ({ name, sudoUser }: Operator): string => sudoUser ?? name;
 
 type ActionCommon = {
-  /** The id of the job; its intent and its outcome share it. */
+  /** The id of the action; its intent and its outcome share it. */
   readonly id: string;
   /** UTC, ISO 8601 with ms. */
   readonly ts: string;
@@ -61,7 +61,7 @@ export type RolloutRecord =
       readonly outcome: 'done' | 'stopped';
       readonly words: string;
       readonly durationMs: number;
-      /** It stopped only because its console ended. */
+      /** The rollout stopped only because its console ended. */
       readonly left?: true;
     });
 
@@ -114,7 +114,7 @@ export type AuditRecord =
       readonly phase: 'intent';
       readonly takesAlong: readonly UnitName[];
       readonly starts: readonly UnitName[];
-      /** Documented time until all of the units are back, ms. */
+      /** Expected time until all of the units are back, ms. */
       readonly expectedMs: number;
       /**
        * The runs before the command, for all affected units. An empty text: the unit had not run yet. Absent: not
@@ -191,7 +191,7 @@ export type AuditEntry = RecordIdentity & {
   readonly verb: string;
   readonly own?: string;
   readonly target: string;
-  /** Those of a rollout, in the planned order; absent for a single action. */
+  /** The targets of a rollout, in the planned order; absent for a single action. */
   readonly targets?: readonly string[];
   /** How many targets of a rollout run at a time. */
   readonly batch?: number;

@@ -63,7 +63,7 @@ export const recentActs = (
     .map(({ words }) => words);
 };
 
-/** A command that a console sent, known from its audit log or its jobs. */
+/** A command that a console sent, known from its audit log or its own actions. */
 export type SentAct = {
   readonly node: NodeName;
   readonly atMs: number;
@@ -124,7 +124,7 @@ const whatText = (node: NodeName, [first, ...more]: readonly string[]): string =
   return more.length === 0 ? `${name}@${node}` : `${name} and ${more.length} more on ${node}`;
 };
 
-/** Without the commands that consoles sent. */
+/** The commands in the sudo log that no console has sent. */
 export const manualActs = (acts: readonly SudoAct[], sent: readonly SentAct[]): readonly SudoAct[] =>
   acts.filter((act) => !isSent(act, sent) && !isPreparation(act, acts));
 

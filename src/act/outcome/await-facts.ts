@@ -74,7 +74,7 @@ type WatchOptions<S extends RecoveryStatus> = FactsSource & {
   readonly status: (sinceMs: number) => S;
   /** Wall time from which polls count, ms. */
   readonly sinceMs: number;
-  /** How long it must stay healthy, ms; after that, one more successful poll is needed. */
+  /** How long the target must stay healthy, ms; after that, one more successful poll is needed. */
   readonly stableMs: number;
   /** Counts only while this process runs, not while the machine sleeps. */
   readonly timeoutMs: number;

@@ -4,7 +4,7 @@
  */
 
 import { missingUnit } from '../../diagnose/next-steps/obstacles.ts';
-import { whySkipped } from '../../diagnose/next-steps/skipped-text.ts';
+import { whySkipped } from '../../diagnose/next-steps/start-warnings.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { ActionTarget, Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';

@@ -2,7 +2,7 @@
 
 import { stillSplit } from '../../diagnose/health/split.ts';
 import { nextTryMs } from '../../diagnose/health/unit-verdict.ts';
-import { whySkipped } from '../../diagnose/next-steps/skipped-text.ts';
+import { whySkipped } from '../../diagnose/next-steps/start-warnings.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import type { Plan, Verb } from '../../model/action.ts';
 import { unitLabel, withRemedy } from '../../model/actions/action-name.ts';

@@ -32,13 +32,13 @@ export type RecoveryStatus = {
   readonly moving: boolean;
   /** Time of the oldest poll that `green` relies on; a later one confirms the recovery. */
   readonly seenMs: number;
-  /** Why it is not green, as text; empty when it is. */
+  /** Why the instance is not green, as text; empty when it is. */
   readonly reason: string;
   /** `reason` without details that change from poll to poll. */
   readonly stage: string;
-  /** It is not green only because data is missing: nothing says that it is unhealthy. */
+  /** The instance is not green only because data is missing: nothing says that it is unhealthy. */
   readonly unseen: boolean;
-  /** It will not recover by itself, so waiting is useless. */
+  /** The instance will not recover by itself, so waiting is useless. */
   readonly hopeless?: boolean;
 };
 

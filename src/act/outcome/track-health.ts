@@ -1,4 +1,4 @@
-/** Tracks what was started or restarted, an instance or several units of a node, until it is healthy and stays so. */
+/** Tracks a start, a restart or an own command until the affected units are healthy and stay so. */
 
 import { verbs } from '../../model/actions/verbs.ts';
 import { instanceId } from '../../model/inventory.ts';

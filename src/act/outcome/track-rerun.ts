@@ -38,7 +38,7 @@ import {
 } from './tracking.ts';
 import { factsIn, isNewRun, type RunStatus, runStatus } from './unit-run.ts';
 
-/** The units that require it, directly or indirectly, then those ordered after it. */
+/** The units that require `unit`, directly or indirectly, then those ordered after it. */
 const behind = (topology: Topology, unit: UnitName): readonly UnitName[] => {
   const own = topology.firstBoot.steps.find((step) => step.unit === unit);
   const after = [...topology.services, ...topology.firstBoot.steps].filter((other) =>
@@ -101,7 +101,7 @@ type RunEnd =
       readonly kind: 'late';
       readonly words: string;
       readonly unseen: boolean;
-      /** It was started, and takes its time. */
+      /** The unit was started, and takes its time. */
       readonly isAtWork: boolean;
     };
 

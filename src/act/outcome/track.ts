@@ -26,7 +26,6 @@ import { commandMs, type RunnerOptions, watchMs } from '../run/runner-options.ts
 import { awaitFacts } from './await-facts.ts';
 import { unitsSummary } from './bring-up.ts';
 import { stoppedInText } from './outcome-text.ts';
-import { SETTINGS } from './settings.ts';
 import { trackGroup, trackHealth, trackOwn } from './track-health.ts';
 import { trackRerun } from './track-rerun.ts';
 import {
@@ -39,7 +38,7 @@ import {
   sourceOf,
   type Tracking,
 } from './tracking.ts';
-import { factsIn, isNewRun } from './unit-run.ts';
+import { factsIn, isNewRun, SETTINGS } from './unit-run.ts';
 
 const NO_DATA = 'no systemd data since then';
 
@@ -67,8 +66,8 @@ const awaitGoal = async (options: RunnerOptions, tracked: Tracking, goal: Goal):
       snapshot && [...plan.units, ...plan.takesAlong].flatMap((name) => factsIn(snapshot, name) ?? []);
     seen = units ?? seen;
     const open = units?.find((unit) => !goal.isReached(unit));
-    const isOver = units !== undefined && open === undefined;
-    if (isOver || clock.served() - fromMs >= goal.timeoutMs)
+    const haveAllReached = units !== undefined && open === undefined;
+    if (haveAllReached || clock.served() - fromMs >= goal.timeoutMs)
       return { kind: 'end', end: goal.end(units, seen) };
     const why = open === undefined ? NO_DATA : goal.waitsFor(open);
     say(`${lostText(lost)}${why}, ${formatElapsed(clock.monotonic() - sent.monotonicMs)}`, why);

@@ -3,6 +3,7 @@
  * Pure.
  */
 
+import type { Verb } from '../../model/action.ts';
 import type { ClusterFacts } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
@@ -13,7 +14,9 @@ import {
   hasSucceeded,
   isActivating,
   isBetweenTries,
+  isEnabled,
   isInactive,
+  isMissing,
   isOutOfService,
   isStartDone,
   isStopping,
@@ -81,4 +84,37 @@ export const runStatus = (facts: ClusterFacts, run: TrackedRun): RunStatus => {
   }
   if (run.isCertain && isOutOfService(unit)) return { kind: 'refused', unit, snapshot };
   return { kind: 'open', words: 'not started yet', unit };
+};
+
+type Setting = {
+  readonly isReached: (unit: UnitFacts) => boolean;
+  /** Continues the name of a unit that has not reached it. */
+  readonly still: string;
+  readonly done: string;
+  /** Why it is no success although the unit has reached it; usually undefined. */
+  readonly harm?: (unit: UnitFacts) => string | undefined;
+};
+
+/** What a unit looks like once a verb that only changes a setting has worked. */
+export const SETTINGS: Readonly<Partial<Record<Verb, Setting>>> = {
+  'daemon-reload': {
+    isReached: (unit) => !unit.needsReload,
+    still: 'still differs from its file',
+    done: 'unit files read: systemd has what is on disk',
+  },
+  enable: { isReached: isEnabled, still: 'is still not enabled', done: 'enabled: it starts at boot' },
+  disable: {
+    isReached: (unit) => !isEnabled(unit),
+    still: 'is still enabled',
+    done: 'disabled: at boot it starts only if another unit needs it',
+    harm: (unit) =>
+      isMissing(unit)
+        ? `systemd no longer knows ${unit.unit}: enable it by its real name, or by the path of its file`
+        : undefined,
+  },
+  thaw: {
+    isReached: (unit) => !unit.isFrozen && !unit.isSuspended,
+    still: 'is still frozen or suspended',
+    done: 'thawed: it goes on',
+  },
 };

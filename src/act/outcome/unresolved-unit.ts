@@ -3,7 +3,7 @@
  * with what other actions did. Pure.
  */
 
-import { whySkipped } from '../../diagnose/next-steps/skipped-text.ts';
+import { whySkipped } from '../../diagnose/next-steps/start-warnings.ts';
 import { resultText } from '../../diagnose/reasons/unit-end.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
@@ -13,14 +13,13 @@ import { stepByName } from '../../model/topology/graph.ts';
 import type { Topology } from '../../model/topology.ts';
 import { hasFailed, hasJob, isFailing, isIdle, isInactive, isStopping, wasKilled } from '../../model/unit.ts';
 import type { AuditEntry } from '../audit/model.ts';
-import { SETTINGS } from './settings.ts';
-import { runEnd } from './unit-run.ts';
+import { runEnd, SETTINGS } from './unit-run.ts';
 
 /**
  * A run that begins later than this after the command, or than three times the expected duration, may have another
  * cause.
  */
-const BY_IT_MS = 120_000;
+const ATTRIBUTION_MS = 120_000;
 /** Tolerance for comparing the node's clock with the console's, which relies on a single snapshot. */
 const SLACK_MS = 2000;
 
@@ -54,7 +53,8 @@ export const sinceSent = (
     ? undefined
     : snapshot.atMs - (snapshot.monotonicMs - atMs) - entry.atMs;
 
-const isLate = ({ expectedMs }: AuditEntry, ms: number): boolean => ms > Math.max(BY_IT_MS, 3 * expectedMs);
+const isLate = ({ expectedMs }: AuditEntry, ms: number): boolean =>
+  ms > Math.max(ATTRIBUTION_MS, 3 * expectedMs);
 
 type Effect = {
   readonly unit: UnitFacts;
@@ -97,17 +97,17 @@ const byAnother = (
 };
 
 /** The result for a unit without a new run: systemd may have stopped it and then skipped or cancelled its start. */
-const withoutRun = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
-  const stoppedMs = sinceSent(seen, unit.inactiveEnterMs);
-  const triedMs = sinceSent(seen, unit.conditionMs);
+const withoutRun = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
+  const stoppedMs = sinceSent(lookup, unit.inactiveEnterMs);
+  const triedMs = sinceSent(lookup, unit.conditionMs);
   const isSince = (ms: number | undefined): boolean => ms !== undefined && ms >= -SLACK_MS;
   if (!isIdle(unit) || (!isSince(stoppedMs) && !isSince(triedMs))) return { kind: 'same' };
-  const others = byAnother(seen, { unit, afterMs: stoppedMs ?? triedMs });
+  const others = byAnother(lookup, { unit, afterMs: stoppedMs ?? triedMs });
   if (others !== undefined) return others;
   const why = isSince(triedMs) ? whySkipped(unit) : undefined;
   // A first-boot step whose condition is not met has usually done its work.
-  const isStep = stepByName(seen.topology, unit.unit) !== undefined;
-  if (why !== undefined && isStep && !seen.entry.units.includes(unit.unit)) return { kind: 'done' };
+  const isStep = stepByName(lookup.topology, unit.unit) !== undefined;
+  if (why !== undefined && isStep && !lookup.entry.units.includes(unit.unit)) return { kind: 'done' };
   return {
     kind: 'failed',
     why: `${unitLabel(unit.unit)} was not started${why === undefined ? ' again' : `: ${why}`}`,
@@ -115,23 +115,23 @@ const withoutRun = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
 };
 
 /** The result for a unit that should have got a new run. */
-export const runOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
-  const { entry, topology } = seen;
+export const runOutcome = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
+  const { entry, topology } = lookup;
   const name = unitLabel(unit.unit);
   const before = entry.before.get(unit.unit);
   const run = unit.invocation ?? '';
-  const begunMs = sinceSent(seen, unit.inactiveExitMs);
+  const begunMs = sinceSent(lookup, unit.inactiveExitMs);
   const isNew =
     run !== '' && (before === undefined ? begunMs !== undefined && begunMs >= -SLACK_MS : run !== before);
   if (hasJob(unit)) return { kind: 'open', why: `systemd still has a job for ${name}` };
-  if (!isNew) return withoutRun(seen, unit);
+  if (!isNew) return withoutRun(lookup, unit);
   if (begunMs !== undefined && begunMs < -SLACK_MS) {
     return { kind: 'unclear', why: `${name} was started again before the command` };
   }
   if (begunMs !== undefined && isLate(entry, begunMs)) {
     return { kind: 'unclear', why: `the run of ${name} began ${formatAge(begunMs)} after the command` };
   }
-  const others = byAnother(seen, { unit, run, afterMs: begunMs });
+  const others = byAnother(lookup, { unit, run, afterMs: begunMs });
   if (others !== undefined) return others;
   const end = runEnd(unit, stepByName(topology, unit.unit)?.remainAfterExit === false);
   switch (end) {
@@ -158,20 +158,21 @@ const isOtherRun = ({ entry }: UnresolvedAction, { unit, invocation = '' }: Unit
   return before !== '' && invocation !== '' && invocation !== before;
 };
 
-export const stopOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
-  const { entry } = seen;
+export const stopOutcome = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
+  const { entry } = lookup;
   const name = unitLabel(unit.unit);
   if (hasJob(unit)) return { kind: 'open', why: `systemd still has a job for ${name}` };
   if (isInactive(unit) || hasFailed(unit)) {
-    const endedMs = sinceSent(seen, unit.inactiveEnterMs);
-    if (isOtherRun(seen, unit)) return { kind: 'unclear', why: `${name} was started again and then stopped` };
+    const endedMs = sinceSent(lookup, unit.inactiveEnterMs);
+    if (isOtherRun(lookup, unit))
+      return { kind: 'unclear', why: `${name} was started again and then stopped` };
     if (endedMs !== undefined && endedMs < -SLACK_MS) {
       return { kind: 'unclear', why: `${name} stopped before the command` };
     }
     if (endedMs !== undefined && isLate(entry, endedMs)) {
       return { kind: 'unclear', why: `${name} stopped ${formatAge(endedMs)} after the command` };
     }
-    const others = byAnother(seen, { unit, afterMs: endedMs });
+    const others = byAnother(lookup, { unit, afterMs: endedMs });
     if (others !== undefined) return others;
     return hasFailed(unit)
       ? { kind: 'failed', why: `${name} ${resultText(unit) || 'failed'}`, run: unit.invocation ?? '' }
@@ -184,13 +185,15 @@ export const stopOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcom
     : { kind: 'unclear', why: `${name} was started again` };
 };
 
-export const resetOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
+export const resetOutcome = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   const name = unitLabel(unit.unit);
   if (!isFailing(unit)) {
     // A new start also clears the failed state.
-    return isOtherRun(seen, unit) ? { kind: 'unclear', why: `${name} was started again` } : { kind: 'done' };
+    return isOtherRun(lookup, unit)
+      ? { kind: 'unclear', why: `${name} was started again` }
+      : { kind: 'done' };
   }
-  return unit.invocation === seen.entry.before.get(unit.unit)
+  return unit.invocation === lookup.entry.before.get(unit.unit)
     ? { kind: 'same' }
     : { kind: 'unclear', why: `${name} was started again and failed` };
 };
@@ -205,8 +208,8 @@ export const reloadOutcome = (_: UnresolvedAction, unit: UnitFacts): UnitOutcome
 };
 
 /** A killed unit counts as failed, which is what was asked for. */
-export const killOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
-  const outcome = stopOutcome(seen, unit);
+export const killOutcome = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
+  const outcome = stopOutcome(lookup, unit);
   return outcome.kind === 'failed' && wasKilled(unit) ? { kind: 'done' } : outcome;
 };
 
@@ -219,10 +222,10 @@ export const settingOutcome = ({ entry: { verb } }: UnresolvedAction, unit: Unit
 };
 
 /** Which job it was is not known any more: a job may also have ended by itself. */
-export const cancelOutcome = (seen: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
+export const cancelOutcome = (lookup: UnresolvedAction, unit: UnitFacts): UnitOutcome => {
   const name = unitLabel(unit.unit);
   if (hasJob(unit)) return { kind: 'unclear', why: `systemd has a job for ${name}` };
-  return isOtherRun(seen, unit)
+  return isOtherRun(lookup, unit)
     ? { kind: 'unclear', why: `${name} was started, so its job may have ended by itself` }
     : { kind: 'done' };
 };

@@ -57,11 +57,11 @@ const OUTCOMES: Readonly<Record<ActionOutcome, true>> = {
 };
 const isOutcome = (word: string): word is ActionOutcome => Object.hasOwn(OUTCOMES, word);
 
-/** The job of an audit entry; undefined when the entry is not an action with a verb. */
-const jobOf = (
+/** The action of an audit entry; undefined when the entry is not an action with a verb. */
+const actionOf = (
   entry: AuditEntry,
   topology: Topology,
-  finding: Resolution | undefined,
+  resolution: Resolution | undefined,
 ): Action | undefined => {
   if (!isVerb(entry.verb)) return undefined;
   const { user, end } = entry;
@@ -71,13 +71,13 @@ const jobOf = (
     from: personOf(user),
     startedAtMs: entry.atMs,
   };
-  if (finding === undefined) {
+  if (resolution === undefined) {
     if (end === undefined) return undefined;
     const outcome = isOutcome(end.outcome) ? end.outcome : 'unknown';
     return { ...lead, phase: 'done', endedAtMs: end.atMs, outcome, words: end.words, runs: end.runs };
   }
-  const elsewhere = finding.kind === 'elsewhere' ? ({ isWatchedElsewhere: true } as const) : {};
-  return { ...lead, ...elsewhere, phase: 'watching', words: finding.words };
+  const elsewhere = resolution.kind === 'elsewhere' ? ({ isWatchedElsewhere: true } as const) : {};
+  return { ...lead, ...elsewhere, phase: 'watching', words: resolution.words };
 };
 
 const recordOf = (
@@ -148,7 +148,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     const end = { ...found, atMs: nowMs, resolved: true, left: false };
     entries = entries.map((other) => (other.id === entry.id ? { ...other, end } : other));
     const kept = written === undefined || written.ok ? '' : ` (not in the audit: ${written.problem})`;
-    const action = jobOf(entry, topology, found);
+    const action = actionOf(entry, topology, found);
     if (action === undefined) return;
     const { outcome, words, runs } = found;
     report({ ...action, phase: 'done', endedAtMs: nowMs, outcome, words: `${words}${kept}`, runs });
@@ -161,11 +161,11 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
       const sinceMs = shown.get(entry.id);
       if (!isUnresolved(entry, options.inventory, nowMs)) {
         // Another console, or the one that ran the action, has recorded the result.
-        if (sinceMs !== undefined && entry.end !== undefined) report(jobOf(entry, topology, undefined));
+        if (sinceMs !== undefined && entry.end !== undefined) report(actionOf(entry, topology, undefined));
         continue;
       }
       if (sinceMs === undefined) shown.set(entry.id, nowMs);
-      const finding = resolutionOf(entry, {
+      const resolution = resolutionOf(entry, {
         topology: topologyAt(options, entry.node),
         cluster: options.cluster(),
         nowMs,
@@ -174,17 +174,17 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
         isRunning: ({ pid, start }) => isRunning(pid, start),
         entries,
       });
-      if (finding.kind === 'found') void recordEnd(entry, finding);
-      else report(jobOf(entry, topology, finding));
+      if (resolution.kind === 'found') void recordEnd(entry, resolution);
+      else report(actionOf(entry, topology, resolution));
     }
   };
 
-  let told: { readonly rollout: CutOffRollout | undefined } | undefined;
-  const tellCutOff = async (): Promise<void> => {
+  let lastCutOff: { readonly rollout: CutOffRollout | undefined } | undefined;
+  const reportCutOff = async (): Promise<void> => {
     const isGone = ({ host, pid, start }: Writer): boolean => host === self.host && !isRunning(pid, start);
     const found = { rollout: cutOffRollout(entries, options.inventory, clock.now(), isGone) };
-    if (isDeepStrictEqual(found, told)) return;
-    told = found;
+    if (isDeepStrictEqual(found, lastCutOff)) return;
+    lastCutOff = found;
     await options.onCutOff?.(found.rollout);
   };
 
@@ -197,7 +197,7 @@ export const watchUnresolved = (options: UnresolvedOptions): UnresolvedWatch => 
     }
     if (closed) return;
     check();
-    await tellCutOff();
+    await reportCutOff();
   };
 
   // One check at a time, however slow the disk is.

@@ -62,7 +62,7 @@ export type AffectedUnits = Pick<
 
 const isStopped = (unit: UnitFacts | undefined): boolean => unit !== undefined && isDownForGood(unit);
 
-/** Its timer or socket starts it when there is something to do. */
+/** A timer or socket starts the unit when there is something to do. */
 const isWaiting = (unit: UnitFacts | undefined): boolean => unit !== undefined && isOnCall(unit);
 
 /** Leaves out the units of services that the node does not run. */
@@ -109,7 +109,7 @@ const isMeant = (verb: Verb, unit: UnitFacts | undefined): boolean => {
   return isFailing(unit) || (verb === 'restart' && isDownForGood(unit));
 };
 
-/** One that is masked or does not exist must not keep the others from a start. All of them, if none can start. */
+/** A unit that is masked or does not exist must not keep the others from a start. All of them, if none can start. */
 const startable = (units: readonly UnitName[], factsOf: FactsOf): readonly UnitName[] => {
   const found = units.filter((name) => {
     const unit = factsOf(name);

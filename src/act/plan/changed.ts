@@ -1,6 +1,6 @@
 /** Finds what has become worse about an action since the operator confirmed it. Pure. */
 
-import { skippedText } from '../../diagnose/next-steps/skipped-text.ts';
+import { skippedText } from '../../diagnose/next-steps/start-warnings.ts';
 import type { Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
@@ -25,7 +25,11 @@ const concurrencyText = (fresh: Plan, shown: Plan, nowMs: number): readonly stri
 };
 
 /** Units that the action would now stop or start in addition to those shown. */
-const unsaid = (does: string, now: readonly UnitName[], shown: readonly UnitName[]): readonly string[] => {
+const additionalUnits = (
+  does: string,
+  now: readonly UnitName[],
+  shown: readonly UnitName[],
+): readonly string[] => {
   const more = now.filter((unit) => !shown.includes(unit));
   return more.length === 0
     ? []
@@ -50,7 +54,7 @@ export const changedSince = (shown: Plan, fresh: Plan, nowMs: number): readonly 
   return [
     // Their risk needs no second sentence.
     ...(news.length > 0 ? news : concurrencyText(fresh, shown, nowMs)),
-    ...unsaid('stop', stops, [...shown.units, ...shown.takesAlong]),
-    ...unsaid('start', fresh.starts, [...shown.units, ...shown.starts]),
+    ...additionalUnits('stop', stops, [...shown.units, ...shown.takesAlong]),
+    ...additionalUnits('start', fresh.starts, [...shown.units, ...shown.starts]),
   ];
 };

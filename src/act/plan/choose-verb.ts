@@ -24,12 +24,12 @@ const betterVerb = (cluster: Cluster, asked: Verb, target: ActionTarget): Chosen
   if (asked !== 'start') return undefined;
   if (target.kind === 'node') {
     // The boot target leaves a failed service down. A start by name resets it first.
-    const { site, reach } = askGuard(cluster, { verb: 'start', target });
-    return reach.units.some((name) => hasFailed(unitIn(site.snapshot, name))) ? undefined : BRING_UP;
+    const { context, affected } = askGuard(cluster, { verb: 'start', target });
+    return affected.units.some((name) => hasFailed(unitIn(context.snapshot, name))) ? undefined : BRING_UP;
   }
   if (unit === undefined || !(isJob || awaitsAutoRestart(unit))) return undefined;
   // A rerun restarts the units that require its own, and a start must interrupt nothing.
-  if (askGuard(cluster, { verb: 'rerun', target }).reach.takesAlong.length > 0) return undefined;
+  if (askGuard(cluster, { verb: 'rerun', target }).affected.takesAlong.length > 0) return undefined;
   return isJob ? ONE_SHOT : RETRIED;
 };
 

@@ -77,7 +77,7 @@ const mayRerun = (unit: UnitFacts, what: string, isStep: boolean): true | string
 const mayCancel = (unit: UnitFacts, what: string): true | string =>
   hasJob(unit) ? true : `systemd has no job for ${what}`;
 
-/** A timer or a socket starts it, so only its work under way can be stopped. */
+/** A timer or a socket starts the unit, so only its work under way can be stopped. */
 const isTriggered = (unit: UnitFacts): boolean => isOnCall(unit) || isRecurring(unit);
 
 export type FittingState = {
@@ -168,7 +168,7 @@ export const eligibility = ({ verb, target }: ActionRequest, unit: UnitFacts): t
   return isRecurring(unit) && !hasFailed(unit) ? workInstead(what) : true;
 };
 
-/** The same for a whole node. `units`: those that the verb would stop, start or reset there. */
+/** `eligibility` for a whole node. `units`: those that the verb would stop, start or reset there. */
 export const nodeEligibility = (
   verb: Verb,
   node: NodeName,

@@ -21,7 +21,7 @@ export const consideredSteps = (cluster: Cluster): readonly NextStep[] => {
   return sure.length > 0 ? sure : steps;
 };
 
-/** It would start a unit that somebody keeps down as planned work. */
+/** The plan would start a unit that somebody keeps down as planned work. */
 const undoesWork = (
   cluster: Cluster,
   { target: { node }, starts }: Pick<Plan, 'target' | 'starts'>,
@@ -41,17 +41,17 @@ export const whyUnproved = (
 ): string | undefined =>
   undoesWork(cluster, plan) ? 'it would start a unit that is down as planned work' : plan.hazards?.[0];
 
-/** The same without a whole plan. */
+/** `whyUnproved` for an action that has no plan yet. */
 export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string | undefined => {
-  const { site, reach } = askGuard(cluster, action);
+  const { context, affected } = askGuard(cluster, action);
   // A restart starts what its unit requires or wants, as a start does.
   const pulled = verbs[action.verb].needsHealth
-    ? pulledIn(site, reach.units, (unit) => newestFacts(site, unit))
+    ? pulledIn(context, affected.units, (unit) => newestFacts(context, unit))
     : [];
   return whyUnproved(cluster, {
     ...action,
-    starts: [...reach.starts, ...pulled],
-    hazards: hazardsOf({ ...site, ...reach }),
+    starts: [...affected.starts, ...pulled],
+    hazards: hazardsOf({ ...context, ...affected }),
   });
 };
 

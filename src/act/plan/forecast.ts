@@ -103,7 +103,7 @@ const countedMembers = (cluster: Cluster, service: Service): readonly InstanceSt
   return members.filter(members.some(leadsOrFollows) ? leadsOrFollows : isVoting);
 };
 
-/** Those of the counted members that still answer in the state `during`. */
+/** The counted members that still answer in the state `during`. */
 const remainingMembers = (cluster: Cluster, during: Cluster, service: Service): readonly InstanceState[] => {
   const answering = new Set(
     membersWithRoles(during, service)
@@ -134,12 +134,12 @@ const holdsVote = (cluster: Cluster, service: Service, node: NodeName): boolean 
 };
 
 /** An open port, or a list of members, is the same with a leader and without one. */
-const tellsHealth = (check: CheckSpec): boolean => {
+const reportsHealth = (check: CheckSpec): boolean => {
   const fields = fieldsOf(check);
   return check.kind !== 'tcp' && (fields.length === 0 || fields.some(({ role }) => role !== 'cluster-size'));
 };
 
-/** The answer that calls it a follower also says that it does not work: a stopped replica, a member that recovers. */
+/** The member calls itself a follower, and also says that it does not work: it is stopped, or recovers. */
 const followsInName = (service: Service, { raft, checks }: InstanceState): boolean =>
   raft === 'follower' &&
   checks.some(
@@ -171,10 +171,10 @@ export const doubtAbout = (
   remaining: readonly InstanceState[],
 ): string | undefined => {
   const needsMajority = service.quorum?.votes === undefined;
-  if (needsMajority && !service.checks.some(tellsHealth)) return 'no check tells who votes';
-  const unwell = remaining.filter((member) => followsInName(service, member)).map(({ node }) => node);
-  const sure = remaining.length - unwell.length;
-  if (unwell.length > 0 && sure < needed) return `${named(unwell)} may not vote while unhealthy`;
+  if (needsMajority && !service.checks.some(reportsHealth)) return 'no check tells who votes';
+  const unhealthy = remaining.filter((member) => followsInName(service, member)).map(({ node }) => node);
+  const sure = remaining.length - unhealthy.length;
+  if (unhealthy.length > 0 && sure < needed) return `${named(unhealthy)} may not vote while unhealthy`;
   const all = membersOf(cluster, service.name);
   // A member goes on calling itself a follower for a while after it was cut off.
   const apart = all.flatMap(({ node, reason }) =>
@@ -232,7 +232,7 @@ const forecast = (
 
 export type ActionCosts = Pick<Plan, 'quorum' | 'users' | 'risk'>;
 
-/** Users have less of it than now, even if only redundancy is lost. */
+/** Users have less of the capability than now, even if only redundancy is lost. */
 const isLess = ({ before, during }: CapabilityChange): boolean =>
   before !== 'unknown' && during !== 'unknown' && during !== 'starting' && isWorse(during, before);
 
@@ -256,18 +256,18 @@ const usersOf = (spec: VerbSpec, found: Consequences): readonly string[] => {
   const { topology } = during;
   const capabilities = newlyWorse(spec, found.capabilities, during.capabilities);
   const effects = newlyWorse(spec, found.effects, judgeEffects(during));
-  const said = newEffects(found);
-  const isFelt = said.length > 0 || found.capabilities.some(isWorsened);
+  const sentences = newEffects(found);
+  const isNoticed = sentences.length > 0 || found.capabilities.some(isWorsened);
   // While users lose something, it does not matter what one more failure would do.
-  const states = isFelt ? capabilities : [...capabilities, ...effects];
+  const states = isNoticed ? capabilities : [...capabilities, ...effects];
   const line =
-    isFelt && !found.capabilities.some(isWorsened)
+    isNoticed && !found.capabilities.some(isWorsened)
       ? undefined
       : usersLines(topology, states, unreachable.length === 0, topologyLossText(during, capabilities))[0];
   const doubt = doubtText(topology, found);
-  // The question takes an empty list for "no new user impact".
-  if (line === undefined) return said.length > 0 || doubt === undefined ? said : [doubt];
-  return [isFelt || doubt !== undefined ? line : noImpactYetText(line), ...said];
+  // The confirmation takes an empty list for "no new user impact".
+  if (line === undefined) return sentences.length > 0 || doubt === undefined ? sentences : [doubt];
+  return [isNoticed || doubt !== undefined ? line : noImpactYetText(line), ...sentences];
 };
 
 const isTaken = ({ before, during }: CapabilityChange): boolean =>

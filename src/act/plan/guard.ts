@@ -36,12 +36,12 @@ type GuardInput = ActionContext &
 const missing = ({ topology, known, cluster, units, snapshot }: GuardInput): string[] => {
   const [unit = ''] = units;
   if (known === undefined || snapshot === undefined) return [];
-  const { readings } = readNode(cluster, known);
+  const { rawEntries } = readNode(cluster, known);
   return requirementsOf(topology, unit).flatMap((required) => {
-    const reading = readings.find((one) => one.unit === required);
-    if (reading === undefined || reading.state === 'done') return [];
-    const words = reading.words === '' ? '' : `: ${reading.words}`;
-    return [`${reading.name} on ${known.name} is not up${words}`];
+    const raw = rawEntries.find((one) => one.unit === required);
+    if (raw === undefined || raw.state === 'done') return [];
+    const words = raw.words === '' ? '' : `: ${raw.words}`;
+    return [`${raw.name} on ${known.name} is not up${words}`];
   });
 };
 
@@ -217,8 +217,11 @@ export const refusalsFor = (input: GuardInput): string[] => {
   // An action whose result is only being watched does not block a new one, which waits for it or runs beside it.
   // Actions of other consoles are shown, but are no reason to refuse: their console may be gone and never end them.
   const busy = running.find(
-    (job) =>
-      job.plan.target.node === node && job.phase !== 'done' && job.from === undefined && !isIdleAction(job),
+    (action) =>
+      action.plan.target.node === node &&
+      action.phase !== 'done' &&
+      action.from === undefined &&
+      !isIdleAction(action),
   );
   // systemd is not asked to run an own command, which may be the remedy for such a unit.
   const isOfUnits = !input.own && !verbs[input.verb].namesNothing;

@@ -4,18 +4,18 @@
  */
 
 import { reportsRoles } from '../../diagnose/health/quorum.ts';
-import type { Action, Risk } from '../../model/action.ts';
+import type { Action, Plan, Risk } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import type { InstanceState } from '../../model/cluster.ts';
-import { membersOf } from '../../model/lookup.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { membersOf, unitOn } from '../../model/lookup.ts';
+import { serviceByUnit } from '../../model/topology/graph.ts';
 import { hasUnit } from '../../model/topology/service-units.ts';
-import type { Service } from '../../model/topology.ts';
+import { PEER_PORT, type Service, type UnitName } from '../../model/topology.ts';
 import { isDownForGood, isUp } from '../../model/unit.ts';
 import type { ActionContext, AffectedUnits } from './affected-units.ts';
 import { managedHazards } from './managed.ts';
-import { probableGroupHazards } from './probable-group.ts';
 import { sideEffectsOf } from './side-effects.ts';
-import { untriedFileHazards } from './untried-files.ts';
 
 /** An action with the units that it affects, and the actions that have not ended yet. */
 type HazardInput = ActionContext & AffectedUnits & { readonly running?: readonly Action[] };
@@ -23,11 +23,11 @@ type HazardInput = ActionContext & AffectedUnits & { readonly running?: readonly
 /** The risk of a plan that has hazards and no higher risk. */
 export const HAZARD: Risk = { kind: 'hazard' };
 
-/** The sentence names no age: a hazard whose words have changed refuses an action that was confirmed. */
+/** The text names no age, because a hazard whose text changes refuses an action that was confirmed. */
 const oldAnswerHazards = ({ cluster }: ActionContext): readonly string[] =>
   cluster.oldMs === undefined ? [] : ['the answers of the nodes are too old to prove this safe'];
 
-/** A group that needs a majority acknowledges only what a majority has, and elects no leader that lacks it. */
+/** A failover may lose acknowledged writes. A majority cannot: it elects no leader that lacks them. */
 const isAsync = (service: Service): boolean => {
   const { replication, quorum } = service;
   const needsMajority = quorum !== undefined && quorum.votes === undefined;
@@ -58,6 +58,78 @@ const failoverHazards = (input: ActionContext & AffectedUnits): readonly string[
       return `a replica of ${name} is not seen to be current: ${loss}`;
     // Only an orderly stop sends the last writes to the replicas.
     return verb === 'kill' ? `the primary of ${name} gets no time to feed its replicas: ${loss}` : [];
+  });
+};
+
+/** The port on which the members of a probable group talk; undefined for other services, and for a known group. */
+export const peerPortOf = ({ quorum, ports }: Service): number | undefined =>
+  quorum === undefined ? ports.find(({ name }) => name === PEER_PORT)?.port : undefined;
+
+/**
+ * The members may need each other, which is a guess, and the action interrupts one, while another is missing or no
+ * majority would be left.
+ */
+const probableGroupHazards = (
+  input: ActionContext & AffectedUnits & { readonly running?: readonly Action[] },
+): readonly string[] => {
+  const { cluster, topology, verb, target, running = [] } = input;
+  if (!verbs[verb].interrupts) return [];
+  return topology.services.flatMap((service) => {
+    const port = peerPortOf(service);
+    const isHit = ({ units, takesAlong }: Record<'units' | 'takesAlong', readonly UnitName[]>): boolean =>
+      [...units, ...takesAlong].some((unit) => hasUnit(service, unit));
+    if (port === undefined || !isHit(input)) return [];
+    const members = membersOf(cluster, service.name);
+    const own = members.find(({ node }) => node === target.node);
+    if (own === undefined || (own.unit !== undefined && !isUp(own.unit))) return [];
+    const isTaken = ({ node }: InstanceState): boolean =>
+      running.some(
+        ({ phase, plan }) =>
+          phase !== 'done' && plan.target.node === node && verbs[plan.verb].interrupts && isHit(plan),
+      );
+    const left = members.filter((one) => one !== own && one.verdict === 'ok' && !isTaken(one)).length;
+    const isSpare = 2 * left > members.length || own.verdict === 'down' || members.length === 1;
+    if (left === members.length - 1 && isSpare) return [];
+    return `too few members of ${service.name} would be healthy, and they may need each other (a guess: they talk on port ${port})`;
+  });
+};
+
+type Restart = Pick<Plan, 'verb' | 'target' | 'units' | 'takesAlong'>;
+
+/** The running units that the action restarts, each with the paths that have changed since its process started. */
+export const untriedFiles = (
+  cluster: Cluster,
+  { verb, target: { node }, units, takesAlong }: Restart,
+): readonly { readonly unit: UnitName; readonly paths: readonly string[] }[] =>
+  (verb === 'restart' || verb === 'rerun' ? (cluster.facts.manifest.get(node)?.units ?? []) : []).flatMap(
+    ({ unit, invocation, parts }) => {
+      const now = unitOn(cluster, node, unit);
+      const paths = parts.flatMap(({ path, isNewer }) => (isNewer ? path : []));
+      const isRestarted =
+        [...units, ...takesAlong].includes(unit) && isUp(now) && now?.invocation === invocation;
+      return isRestarted && paths.length > 0 ? { unit, paths } : [];
+    },
+  );
+
+/** A restart tries such files at the users' cost, unless another instance works and nothing on the node needs this one. */
+const untriedFileHazards = (input: ActionContext & AffectedUnits): readonly string[] => {
+  const { cluster, topology, known, target, takesAlong } = input;
+  return untriedFiles(cluster, input).flatMap(({ unit }) => {
+    const service = serviceByUnit(topology, unit);
+    if (service === undefined) return [];
+    const members = membersOf(cluster, service.name);
+    const works = members.filter(({ verdict }) => verdict === 'ok').map(({ node }) => node);
+    // A new file may be the repair of an instance that does not work.
+    if (!works.includes(target.node)) return [];
+    const isNeededHere =
+      service.impact.some(({ perNode }) => perNode) ||
+      takesAlong.some((other) => other !== unit && serviceByUnit(topology, other) !== undefined) ||
+      topology.services.some(
+        ({ name, sameNode }) => known?.services.includes(name) && sameNode?.includes(service.name),
+      );
+    return works.length > 1 && !isNeededHere
+      ? []
+      : `${unitLabel(unit)} on ${target.node} would start with changed files, and nothing stands in if that fails`;
   });
 };
 

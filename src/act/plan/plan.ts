@@ -37,7 +37,7 @@ export type PlanInput = ActionRequest & {
 /**
  * Unfinished actions of other consoles that affect the same units on this node or interrupt the same service elsewhere.
  */
-const besideOf = (
+const foreignActionsOf = (
   input: PlanInput,
   interrupts: boolean,
   units: readonly UnitName[],
@@ -57,8 +57,8 @@ const besideOf = (
 };
 
 /**
- * Those of the units whose conditions are not met. First-boot steps that the action takes along do not count: their
- * work is done, and such a condition often says so.
+ * The units whose conditions are not met. First-boot steps that the action takes along do not count: their work is
+ * done, and such a condition often says so.
  */
 const skippedIn = (
   { cluster, target }: PlanInput,
@@ -84,7 +84,7 @@ export const guardedAction = (request: PlanInput) => {
   const spec = verbs[verb];
   const known = nodeByName(cluster.inventory, node);
   const topology = topologyOn(cluster.topology, known);
-  const site: ActionContext = {
+  const context: ActionContext = {
     verb,
     target,
     own,
@@ -93,8 +93,8 @@ export const guardedAction = (request: PlanInput) => {
     known,
     snapshot: cluster.facts.units.get(node),
   };
-  const { reach, stops, effects, refusals: bySystemd } = sideEffectsOf(site, affectedUnitsOf(site));
-  const { units, takesAlong, starts } = reach;
+  const { affected, stops, effects, refusals: bySystemd } = sideEffectsOf(context, affectedUnitsOf(context));
+  const { units, takesAlong, starts } = affected;
   const about = [...units, ...takesAlong, ...starts];
   const comesBack = spec.needsHealth ? about : [];
   // The account's own systemd obeys it without sudo.
@@ -102,12 +102,12 @@ export const guardedAction = (request: PlanInput) => {
   const rights = isOwn || own ? undefined : cluster.facts.rights.get(node);
   // Targets have no start limit.
   const limited = comesBack.filter((unit) => !unit.endsWith('.target'));
-  const account = isOwn ? (newestFacts(site, units[0] ?? '')?.account ?? { lingers: false }) : undefined;
+  const account = isOwn ? (newestFacts(context, units[0] ?? '')?.account ?? { lingers: false }) : undefined;
   const mode = !sudo || isOwn || own ? 'none' : request.sudoAsks ? 'asks' : 'silent';
-  const names = spec.namesJobs ? jobIds(reach.pending, units) : units;
+  const names = spec.namesJobs ? jobIds(affected.pending, units) : units;
   const isResumed =
     verb === 'thaw' &&
-    units.every((unit) => newestFacts(site, unit)?.isSuspended && !newestFacts(site, unit)?.isFrozen);
+    units.every((unit) => newestFacts(context, unit)?.isSuspended && !newestFacts(context, unit)?.isFrozen);
   const commands = own
     ? [ownCommandWords(own)]
     : verbCommands(isResumed ? RESUME : spec, {
@@ -116,8 +116,8 @@ export const guardedAction = (request: PlanInput) => {
         sudo: mode,
         account,
       });
-  const refusals = [...refusalsFor({ ...site, ...reach, commands, rights, running }), ...bySystemd];
-  return { site, reach, stops, effects, about, comesBack, mode, commands, refusals };
+  const refusals = [...refusalsFor({ ...context, ...affected, commands, rights, running }), ...bySystemd];
+  return { context, affected, stops, effects, about, comesBack, mode, commands, refusals };
 };
 
 /** Plans one action from its arguments alone. `refusals` says why it may not run. */
@@ -125,16 +125,18 @@ export const planAction = (request: PlanInput): Plan => {
   const { cluster, verb, target, ssh, gone = [] } = request;
   const { node } = target;
   const spec = verbs[verb];
-  const { site, reach, stops, effects, about, comesBack, mode, commands, refusals } = guardedAction(request);
-  const { known, topology } = site;
-  const { units, takesAlong, starts } = reach;
+  const { context, affected, stops, effects, about, comesBack, mode, commands, refusals } =
+    guardedAction(request);
+  const { known, topology } = context;
+  const { units, takesAlong, starts } = affected;
   const skips = spec.needsHealth ? skippedIn(request, units, about) : [];
 
   const out = spec.interrupts ? [...units, ...takesAlong] : spec.pullsIn ? [...units, ...starts] : [];
   const reboots = request.own?.reboots === true;
   const staysDown = (unit: UnitName): boolean =>
-    staysDownFor(cluster, node, unit) !== undefined || (reboots && isDisabled(newestFacts(site, unit) ?? {}));
-  const { costs, behind } = turnOf(request, { verb, target, ...reach }, (beside) => {
+    staysDownFor(cluster, node, unit) !== undefined ||
+    (reboots && isDisabled(newestFacts(context, unit) ?? {}));
+  const { costs, behind } = turnOf(request, { verb, target, ...affected }, (beside) => {
     // Nothing is known of what such a node is for.
     if (reboots && out.length === 0) return { quorum: [], users: [], risk: { kind: 'system' } };
     const scope: ForecastScope = { cluster, gone, node, running: beside };
@@ -145,16 +147,16 @@ export const planAction = (request: PlanInput): Plan => {
     const asStop = { ...spec, interrupts: true, leavesDown: true } as const;
     return withStopped(costs, forecastCosts(scope, asStop, [...stopped, ...stops]));
   });
-  const hazards = hazardsOf({ ...site, ...reach, running: request.running });
+  const hazards = hazardsOf({ ...context, ...affected, running: request.running });
   const { risk = hazards.length > 0 ? HAZARD : undefined, ...rest } = costs;
-  const beside = besideOf(request, spec.interrupts === true, about);
+  const beside = foreignActionsOf(request, spec.interrupts === true, about);
 
   return {
     verb,
     target,
     ...(request.own && { own: request.own }),
     unit: units[0] ?? topology.firstBoot.ready.unit,
-    ...reach,
+    ...affected,
     commands,
     commandLines: commands.map((command) =>
       mode === 'asks'

@@ -66,13 +66,13 @@ export const bothRisks = (one: Risk, other: Risk): Risk => {
 };
 
 /** "alice on jump2 has been restarting chainfire@node01 for 12 s". */
-const besideText = ({ from, verb, target, sinceMs }: ForeignAction, nowMs: number): string =>
+const foreignActionText = ({ from, verb, target, sinceMs }: ForeignAction, nowMs: number): string =>
   `${from} has been ${verbs[verb].doing} ${targetName(target)} for ${formatAge(Math.max(0, nowMs - sinceMs))}`;
 
 /** The concurrent actions on the targets of these plans, each once. */
 export const foreignActionTexts = (plans: readonly Plan[], nowMs: number): readonly string[] => [
   ...new Map(
-    plans.flatMap(({ beside = [] }) => beside.map((one) => [one.id, besideText(one, nowMs)] as const)),
+    plans.flatMap(({ beside = [] }) => beside.map((one) => [one.id, foreignActionText(one, nowMs)] as const)),
   ).values(),
 ];
 
@@ -85,6 +85,6 @@ export const foreignActionsSentence = (
   risk: Risk | undefined,
   nowMs: number,
 ): string => {
-  const who = sentenceList(actions.map((one) => besideText(one, nowMs)));
+  const who = sentenceList(actions.map((one) => foreignActionText(one, nowMs)));
   return who === '' || risk === undefined ? who : `${who}, and this would ${riskWords(risk).would} now`;
 };

@@ -48,7 +48,7 @@ const labels = (units: readonly UnitName[]): string =>
     ...(units.length > NAMED_MAX ? ['others'] : []),
   ]);
 
-/** It runs no process, so that nothing is lost with it. */
+/** The unit runs no process, so that nothing is lost with it. */
 const isPassive = (unit: UnitName): boolean => /\.(?:target|socket|timer|path)$/u.test(unit);
 
 const unforeseen = (name: string, setting: string): Finding => [
@@ -62,7 +62,7 @@ const unread = (units: readonly UnitName[]): readonly Finding[] =>
 const gets = ({ jobs }: Context, unit: UnitName, ...types: readonly JobType[]): boolean =>
   jobs.some((job) => job.unit === unit && types.includes(job.type));
 
-/** Those of the units that run, and that the action does not stop. One that was not read may run. */
+/** The units among `units` that run, and that the action does not stop. One that was not read may run. */
 const running = (context: Context, units: readonly UnitName[]): readonly UnitName[] =>
   units.filter((unit) => context.all.get(unit)?.isActive !== false && !gets(context, unit, 'stop', 'kill'));
 
@@ -274,28 +274,29 @@ const findingsOf = (input: Input): { jobs: readonly UnitJob[]; findings: readonl
 
 /**
  * Empty until the node has been asked. That happens when a plan is shown, and again before its command is sent.
- * - `reach`: the plan's units, with the watched ones that go along although the topology does not say so.
+ * - `affected`: the plan's units, with the watched ones that go along although the topology does not say so.
  * - `stops`: watched units that an action leaves stopped although it is no stop.
  */
-export const sideEffectsOf = (site: ActionContext, reach: AffectedUnits) => {
-  const { jobs, findings } = findingsOf({ ...site, ...reach });
+export const sideEffectsOf = (context: ActionContext, affected: AffectedUnits) => {
+  const { jobs, findings } = findingsOf({ ...context, ...affected });
   const sentences = (wanted: Finding[0]): readonly string[] => [
     ...new Set(findings.flatMap(([kind, sentence]) => (kind === wanted ? [sentence] : []))),
   ];
   const watched = (wanted: JobType): readonly UnitName[] =>
     jobs
       .filter(
-        ({ unit, type }) => type === wanted && unitIn(site.snapshot, unit) && !reach.units.includes(unit),
+        ({ unit, type }) =>
+          type === wanted && unitIn(context.snapshot, unit) && !affected.units.includes(unit),
       )
       .map(({ unit }) => unit);
-  const isStop = verbs[site.verb].leavesDown;
-  const started = site.verb === 'start' ? watched('start') : [];
+  const isStop = verbs[context.verb].leavesDown;
+  const started = context.verb === 'start' ? watched('start') : [];
   return {
-    reach: {
-      ...reach,
-      takesAlong: [...new Set([...reach.takesAlong, ...watched(isStop ? 'stop' : 'restart')])],
+    affected: {
+      ...affected,
+      takesAlong: [...new Set([...affected.takesAlong, ...watched(isStop ? 'stop' : 'restart')])],
       starts: [
-        ...new Set([...reach.starts, ...started.filter((unit) => serviceByUnit(site.topology, unit))]),
+        ...new Set([...affected.starts, ...started.filter((unit) => serviceByUnit(context.topology, unit))]),
       ],
     },
     stops: isStop ? [] : watched('stop'),

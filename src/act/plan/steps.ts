@@ -55,8 +55,8 @@ export const askGuard = (cluster: Cluster, action: ActionRequest) =>
   guardedAction({ ...action, cluster, sudo: cluster.facts.rights.get(action.target.node)?.by === 'sudo' });
 
 /** Why the console does not do the action as a step; undefined if it does. */
-const objectionTo = ({ site, reach, refusals }: ReturnType<typeof askGuard>): string | undefined =>
-  refusals[0] ?? managedHazards({ ...site, ...reach })[0];
+const objectionTo = ({ context, affected, refusals }: ReturnType<typeof askGuard>): string | undefined =>
+  refusals[0] ?? managedHazards({ ...context, ...affected })[0];
 
 /** Why steps would be refused, by their ids. Each is judged as if those before it had worked. */
 const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<string, string> => {
@@ -66,15 +66,15 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
     if (action === undefined) continue;
     const before = up.get(action.target.node) ?? [];
     const guarded = askGuard(whenUp(cluster, action, before), action);
-    const { reach } = guarded;
+    const { affected } = guarded;
     const work =
       maintenanceFor(cluster, action.target) ??
-      [...reach.units, ...reach.starts].flatMap(
+      [...affected.units, ...affected.starts].flatMap(
         (unit) => maintenanceOnUnit(cluster, action.target.node, unit) ?? [],
       )[0];
     const refusal = work === undefined ? objectionTo(guarded) : `planned work ${workOwner(work)}`;
     if (refusal !== undefined) refused.set(id, refusal);
-    else up.set(action.target.node, [...before, ...reach.units, ...reach.starts]);
+    else up.set(action.target.node, [...before, ...affected.units, ...affected.starts]);
   }
   return refused;
 };

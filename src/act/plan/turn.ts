@@ -13,8 +13,8 @@ import { isHigherRisk } from './risk.ts';
 type Touching = Pick<Plan, 'verb' | 'target' | 'units' | 'takesAlong' | 'starts'>;
 
 /** An action of this console that is not sending anything: it is only watched, or waits itself. */
-export const isIdleAction = ({ phase, from, isOver }: Action): boolean =>
-  from === undefined && (phase === 'waiting' || (phase === 'watching' && isOver === true));
+export const isIdleAction = ({ phase, from, hasReturned }: Action): boolean =>
+  from === undefined && (phase === 'waiting' || (phase === 'watching' && hasReturned === true));
 
 const touched = ({ units, takesAlong, starts }: Touching): readonly UnitName[] => [
   ...units,

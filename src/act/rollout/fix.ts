@@ -21,9 +21,8 @@ import { planAction } from '../plan/plan.ts';
 import { actionsFor, askGuard, betweenTries, plannedSteps, whenUp, withUnits } from '../plan/steps.ts';
 import { highestRisk, withRestoredVotes, worstOf } from './forecast.ts';
 import { type Baseline, baselineOf } from './health-gate.ts';
-import { inOrder, roleOf } from './order.ts';
+import { inOrder, isHarmless, roleOf, stageMs, stagesOf } from './order.ts';
 import { gateMsOf, type Planning, planRollout, TARGETS_MAX, unfinishedRollout } from './plan.ts';
-import { isHarmless, stageMs, stagesOf } from './stages.ts';
 
 /** The actions that the fix considers. Among last resorts, a leader comes last. */
 export const fixActions = (cluster: Cluster): readonly ActionRequest[] => {
@@ -133,7 +132,7 @@ const covers = (cluster: Cluster, { target, starts }: Plan, wanted: ActionReques
 
 /** The plan with the commands that were shown, for those of its units that still need them; or why it does not run now. */
 const asOfNow = (cluster: Cluster, shown: Plan, wanted = fixActions(cluster)): Plan | string => {
-  const { reach, refusals } = askGuard(cluster, shown);
+  const { affected, refusals } = askGuard(cluster, shown);
   if (!wanted.some((action) => covers(cluster, shown, action))) {
     const refused = plannedSteps(cluster).find(
       ({ isRefused, about }) => isRefused && about && targetName(about) === targetName(shown.target),
@@ -144,9 +143,9 @@ const asOfNow = (cluster: Cluster, shown: Plan, wanted = fixActions(cluster)): P
   if (why !== undefined) return why;
   // Behind a unit that keeps failing, others are queued at one moment and stopped at the next.
   const queued = shown.leavesStopped.filter(
-    (unit) => reach.takesAlong.includes(unit) && !isUp(unitOn(cluster, shown.target.node, unit)),
+    (unit) => affected.takesAlong.includes(unit) && !isUp(unitOn(cluster, shown.target.node, unit)),
   );
-  const starts = shown.starts.filter((unit) => reach.starts.includes(unit));
+  const starts = shown.starts.filter((unit) => affected.starts.includes(unit));
   return { ...shown, starts, takesAlong: [...shown.takesAlong, ...queued] };
 };
 

@@ -9,7 +9,7 @@ import { HAZARD } from '../plan/hazards.ts';
 import { bothRisks, isHigherRisk, riskRank } from '../plan/risk.ts';
 
 /** The quorum groups in which a step restores a vote that is missing now. */
-const mends = (topology: Topology, { plan, role }: PlannedStep): readonly ServiceName[] =>
+const restoredGroups = (topology: Topology, { plan, role }: PlannedStep): readonly ServiceName[] =>
   role === 'down'
     ? plan.quorum
         .filter(({ during, after }) => after > during)
@@ -20,7 +20,7 @@ const mends = (topology: Topology, { plan, role }: PlannedStep): readonly Servic
         })
     : [];
 
-const mended = (forecast: QuorumForecast, votes: number): QuorumForecast => {
+const withMoreVotes = (forecast: QuorumForecast, votes: number): QuorumForecast => {
   const { expected, needed } = forecast;
   const more = (of: number): number => Math.min(expected, of + votes);
   const during = Math.min(more(forecast.now), forecast.during + votes);
@@ -47,10 +47,10 @@ export const withRestoredVotes = (topology: Topology, plan: Plan, before: readon
         role === 'down' && target.kind === 'instance' && target.service === service,
     );
   if (risk?.kind === 'last-instance' && plan.skips === undefined && risk.titles.every(isBack)) return rest;
-  const healed = before.flatMap((step) => mends(topology, step));
-  if (healed.length === 0) return plan;
+  const restored = before.flatMap((step) => restoredGroups(topology, step));
+  if (restored.length === 0) return plan;
   const quorum = plan.quorum.map((forecast) =>
-    mended(forecast, healed.filter((service) => service === forecast.service).length),
+    withMoreVotes(forecast, restored.filter((service) => service === forecast.service).length),
   );
   const broke = plan.quorum.some(({ breaks }) => breaks);
   // Units that stay stopped are a risk that no restored vote removes.

@@ -46,18 +46,18 @@ const votersOf = (cluster: Cluster, { service, needed }: QuorumState): ReadonlyS
   new Set(votesAmong(membersOf(cluster, service), needed).map(({ node }) => node));
 
 /**
- * Records the present state. Keeps what was better in `before` and counts the votes of `mended` targets: the next batch
+ * Records the present state. Keeps what was better in `before` and counts the votes of `fixed` targets: the next batch
  * relies on what earlier ones restored.
  */
 export const baselineOf = (
   cluster: Cluster,
   before?: Baseline,
-  mended: readonly ActionTarget[] = [],
+  fixed: readonly ActionTarget[] = [],
 ): Baseline => {
   const quorums = [...cluster.services.values()].flatMap(({ name, quorum }) => {
     if (quorum === undefined) return [];
     const known = before?.quorums.get(name);
-    const own = mended.filter(
+    const own = fixed.filter(
       (target) =>
         target.kind === 'instance' && target.service === name && quorum.members.includes(target.node),
     );
@@ -71,15 +71,15 @@ export const baselineOf = (
   const healthy = [...cluster.instances.values()]
     .filter(({ verdict }) => verdict === 'ok')
     .map(({ id }) => id);
-  const isMended = ({ service, node }: InstanceState): boolean =>
-    mended.some(
+  const isFixed = ({ service, node }: InstanceState): boolean =>
+    fixed.some(
       (target) => target.node === node && (target.kind !== 'instance' || target.service === service),
     );
   // What the rollout has restarted must catch up, too, unless no replica is ever seen to.
   const isProvable = ({ service }: InstanceState): boolean =>
     membersOf(cluster, service).some((one) => isCurrent(one) || before?.current.has(one.id));
   const current = [...cluster.instances.values()]
-    .filter((one) => isCurrent(one) || (one.replica !== undefined && isMended(one) && isProvable(one)))
+    .filter((one) => isCurrent(one) || (one.replica !== undefined && isFixed(one) && isProvable(one)))
     .map(({ id }) => id);
   return {
     current: new Set([...(before?.current ?? []), ...current]),

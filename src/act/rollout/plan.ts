@@ -66,13 +66,13 @@ export const unfinishedRollout = (
   return other === undefined ? [] : [`${rolloutName(other.plan)} is still running`];
 };
 
-/** It does no work, and systemd's next attempt would fail like the last ones. */
+/** The target does no work, and systemd's next attempt would fail like the last ones. */
 const isTargetDown = (cluster: Cluster, target: ActionTarget): boolean => {
   const unit = target.kind === 'instance' ? instanceAt(cluster, target)?.unit : undefined;
   return unit !== undefined && staysDown(unit);
 };
 
-/** Its group has its quorum as soon as this member is back, whatever the others do. */
+/** The target's group has its quorum as soon as this member is back, whatever the others do. */
 const oneIsEnough = ({ services }: Cluster, target: ActionTarget): boolean => {
   const quorum = target.kind === 'instance' ? services.get(target.service)?.quorum : undefined;
   return quorum === undefined || quorum.votes + 1 >= quorum.needed;

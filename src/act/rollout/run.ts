@@ -19,9 +19,8 @@ import { RECOVERING, stepLabel } from '../plan/rollout-text.ts';
 import type { ExecuteOptions, Runner } from '../run/run.ts';
 import { dueStep, fixBaseline, hasOutageEnded, isRecovering, whyNotNow } from './fix.ts';
 import { type Baseline, baselineOf, type Gate, gateStatus } from './health-gate.ts';
-import { inOrder, roleOf } from './order.ts';
+import { inOrder, isHarmless, roleOf } from './order.ts';
 import { createProgress, type Progress } from './progress.ts';
-import { isHarmless } from './stages.ts';
 
 const NAMED_MAX = 4;
 /** How long a fix waits for the checks to follow its last step, if nothing is seen to recover. */
@@ -281,8 +280,8 @@ export const createRollouts = (options: RolloutsOptions): Rollouts => {
       if (actions.some(({ outcome }) => outcome !== 'succeeded')) {
         return stopped(progress, `stopped: ${failedPartText(plan, progress.now().steps)}`);
       }
-      const mended = actions.map((action) => action.plan.target);
-      baseline = baselineOf(options.cluster(), baseline, mended);
+      const fixed = actions.map((action) => action.plan.target);
+      baseline = baselineOf(options.cluster(), baseline, fixed);
     }
   };
 

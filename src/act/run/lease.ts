@@ -40,7 +40,7 @@ export const notePrefix = ({ host, pid, start = '' }: Writer): string =>
 
 const pathOf = (name: string): string => `${PLACE}/${name}`;
 
-export type Noted = {
+export type NoteContent = {
   /** File name of the note. */
   readonly name: string;
   /** Id of the action. */
@@ -51,7 +51,7 @@ export type Noted = {
 };
 
 /** `ageMs`: time since the action began. */
-const noteText = ({ id, plan, user, host }: Noted, ageMs: number): string => {
+const noteText = ({ id, plan, user, host }: NoteContent, ageMs: number): string => {
   const fields = new URLSearchParams({
     verb: plan.verb,
     target: targetName(plan.target),
@@ -66,12 +66,12 @@ const noteText = ({ id, plan, user, host }: Noted, ageMs: number): string => {
 };
 
 /** Creates the note or renews it. */
-export const writeCommand = (noted: Noted, ageMs: number): readonly string[] => [
+export const writeCommand = (content: NoteContent, ageMs: number): readonly string[] => [
   'ln',
   '-sfT',
   '--',
-  noteText(noted, ageMs),
-  pathOf(noted.name),
+  noteText(content, ageMs),
+  pathOf(content.name),
 ];
 
 const LIST = [
@@ -100,7 +100,7 @@ export const isInForce = ({ ageMs }: Pick<Note, 'ageMs'>): boolean => Math.abs(a
 
 const NOTE = /^(\d{1,12})(?:\.\d+)? (plasmatop-[A-Za-z0-9.-]{1,100}) (.*)$/u;
 
-const jobOf = (
+const actionOf = (
   name: string,
   text: string,
   topology: Topology,
@@ -144,7 +144,7 @@ export const readNotes = (
     if (notes.length >= MAX_NOTES) break;
     const [, seconds = '', name = '', text = ''] = NOTE.exec(line) ?? [];
     const ageMs = (Number(clock) - Number(seconds)) * 1000;
-    const action = name === '' ? undefined : jobOf(name, text, topology, own, nowMs - ageMs);
+    const action = name === '' ? undefined : actionOf(name, text, topology, own, nowMs - ageMs);
     if (action !== undefined && isInForce({ ageMs })) notes.push({ name, ageMs, action });
   }
   return notes;

@@ -15,7 +15,7 @@ import {
   LEASE_MS,
   listCommand,
   type Note,
-  type Noted,
+  type NoteContent,
   notePrefix,
   readNotes,
   removeCommand,
@@ -117,7 +117,7 @@ export const createLeases = (options: LeaseOptions): Leases => {
 
   const take: Leases['take'] = async (id, plan, isFree) => {
     made += 1;
-    const noted: Noted = { name: `${own}${made}`, id, plan, user, host: self.host };
+    const noted: NoteContent = { name: `${own}${made}`, id, plan, user, host: self.host };
     ours.add(noted.name);
     const begunMs = clock.monotonic();
     const write = (): readonly string[] => writeCommand(noted, clock.monotonic() - begunMs);

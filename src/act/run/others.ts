@@ -29,7 +29,7 @@ type Open = { readonly entry: AuditEntry; readonly action: Action };
  * The action has expired: it began or ended longer ago than a note is valid, and no process on this host watches it.
  * New snapshots show its effect by then.
  */
-const isOver = ({ atMs, writer, end }: AuditEntry, host: string, nowMs: number): boolean => {
+const hasExpired = ({ atMs, writer, end }: AuditEntry, host: string, nowMs: number): boolean => {
   const isWatched = end === undefined && writer?.host === host && isRunning(writer.pid, writer.start);
   return !isWatched && nowMs - (end?.atMs ?? atMs) > LEASE_MS;
 };
@@ -64,7 +64,9 @@ export const createOthers = (options: LeaseOptions & { readonly auditFile: strin
   };
   const open = (): readonly Action[] => {
     const nowMs = clock.now();
-    const known = audited.filter(({ entry }) => !isOver(entry, self.host, nowMs)).map(({ action }) => action);
+    const known = audited
+      .filter(({ entry }) => !hasExpired(entry, self.host, nowMs))
+      .map(({ action }) => action);
     const isNew = (action: Action): boolean =>
       !ended.has(action.id) && known.every(({ id }) => id !== action.id);
     return [...known, ...leases.others().filter(isNew)];

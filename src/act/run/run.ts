@@ -56,9 +56,9 @@ export type ExecuteOptions = { readonly reason?: string; readonly part?: Rollout
 
 export type Runner = {
   /** Runs the plan to its end; never rejects. The action holds the result. */
-  readonly execute: (plan: Plan, asked?: ExecuteOptions) => Promise<Action>;
+  readonly execute: (plan: Plan, request?: ExecuteOptions) => Promise<Action>;
   /** Why the plan would be refused now; empty when it would run. */
-  readonly objections: (plan: Plan, asked: ExecuteOptions) => readonly string[];
+  readonly objections: (plan: Plan, request: ExecuteOptions) => readonly string[];
   /** Stops sending and watching; what was sent goes on under systemd. */
   readonly cancel: (id: string) => void;
   /** The unfinished actions. */
@@ -109,7 +109,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
 
   const update = (
     id: string,
-    change: Partial<Pick<Action, 'phase' | 'words' | 'stage' | 'runs' | 'startedAtMs' | 'isOver'>>,
+    change: Partial<Pick<Action, 'phase' | 'words' | 'stage' | 'runs' | 'startedAtMs' | 'hasReturned'>>,
   ): void => {
     const entry = actions.get(id);
     const next = entry && { ...entry.action, ...change };
@@ -141,11 +141,11 @@ export const createRunner = (options: RunnerOptions): Runner => {
     return { against, behind: fresh.behind ?? [] };
   };
 
-  /** Resolves when `isOver` returns true, checked whenever a action changes, or when the signal aborts. */
-  const awaitActions = (isOver: () => boolean, signal: AbortSignal): Promise<void> =>
+  /** Resolves when `isDone` returns true, checked whenever an action changes, or when the signal aborts. */
+  const awaitActions = (isDone: () => boolean, signal: AbortSignal): Promise<void> =>
     new Promise((resolve) => {
       const check = (): void => {
-        if (!signal.aborted && !isOver()) return;
+        if (!signal.aborted && !isDone()) return;
         onMoved.delete(check);
         resolve();
       };
@@ -161,7 +161,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
   const awaitTurn = async (
     id: string,
     plan: Plan,
-    asked: ExecuteOptions,
+    request: ExecuteOptions,
     signal: AbortSignal,
   ): Promise<readonly string[]> => {
     const earlier = running().filter((action) => action.id !== id);
@@ -176,7 +176,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
         update(id, { phase: 'waiting', words: 'waits for another command on this node' });
         await awaitActions(() => !isSending(), signal);
       }
-      const { against, behind } = recheck(plan, asked, stillRunning(earlier));
+      const { against, behind } = recheck(plan, request, stillRunning(earlier));
       if (against.length > 0 || signal.aborted) return against;
       if (behind.length === 0) {
         update(id, { phase: 'audit', words: WRITING, startedAtMs: clock.now() });
@@ -246,12 +246,12 @@ export const createRunner = (options: RunnerOptions): Runner => {
       },
     });
     if (result.kind === 'ended') return result;
-    const over =
+    const returned =
       result.lost === undefined && !isHandedOver(plan.verb) && !plan.own?.reboots
-        ? ({ isOver: true } as const)
+        ? ({ hasReturned: true } as const)
         : {};
     const say = (words: string, stage = words): void =>
-      update(id, { phase: 'watching', words, stage, ...over });
+      update(id, { phase: 'watching', words, stage, ...returned });
     const tracked = await track(options, {
       plan,
       sent,
@@ -269,7 +269,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     return result.lost === undefined ? { ...end, exitCode: 0 } : end;
   };
 
-  const closeJob = (action: Action, end: ActionEnd): Action => {
+  const closeAction = (action: Action, end: ActionEnd): Action => {
     const done: Action = {
       ...(actions.get(action.id)?.action ?? action),
       phase: 'done',
@@ -285,26 +285,26 @@ export const createRunner = (options: RunnerOptions): Runner => {
     return done;
   };
 
-  const execute = async (plan: Plan, asked: ExecuteOptions): Promise<Action> => {
+  const execute = async (plan: Plan, request: ExecuteOptions): Promise<Action> => {
     const id = newId();
     const begunMs = clock.monotonic();
     const action: Action = {
       id,
       plan,
-      part: asked.part,
+      part: request.part,
       phase: 'audit',
       startedAtMs: clock.now(),
       words: WRITING,
     };
-    const refuse = (words: string): Action => closeJob(action, { outcome: 'refused', words });
+    const refuse = (words: string): Action => closeAction(action, { outcome: 'refused', words });
     let earlier = running();
-    let now = recheck(plan, asked, earlier);
+    let now = recheck(plan, request, earlier);
     const link = options.links.link(plan.target.node);
     if (now.against.length > 0) {
       // The effects of another console's action can be visible before its note is, and it may be over by now.
-      if (policyObjections(options, asked.reason).length === 0) await options.others?.refresh();
+      if (policyObjections(options, request.reason).length === 0) await options.others?.refresh();
       earlier = running();
-      now = recheck(plan, asked, earlier);
+      now = recheck(plan, request, earlier);
     }
     if (now.against.length > 0) return refuse(now.against.join('; '));
     if (link === undefined) return refuse(`no ssh to ${plan.target.node}`);
@@ -312,12 +312,12 @@ export const createRunner = (options: RunnerOptions): Runner => {
     actions.set(id, { action, abort });
     if (now.behind.length === 0) report(action);
     else {
-      const against = await awaitTurn(id, plan, asked, abort.signal);
-      if (abort.signal.aborted) return closeJob(action, { outcome: 'cancelled', words: TAKEN_BACK });
+      const against = await awaitTurn(id, plan, request, abort.signal);
+      if (abort.signal.aborted) return closeAction(action, { outcome: 'cancelled', words: TAKEN_BACK });
       if (against.length > 0) return refuse(against.join('; '));
     }
 
-    const objections = (): readonly string[] => recheck(plan, asked, stillRunning(earlier)).against;
+    const objections = (): readonly string[] => recheck(plan, request, stillRunning(earlier)).against;
     const needsSudo = plan.commands.some(([first]) => first === 'sudo');
     const secret = needsSudo ? await options.password?.inputFor(link, abort.signal) : undefined;
     if (secret?.ok === false) return refuse(secret.words);
@@ -330,7 +330,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     const { takesAlong, starts, expectedMs } = plan;
     const intent: AuditRecord = {
       phase: 'intent',
-      ...record(id, plan, asked),
+      ...record(id, plan, request),
       takesAlong,
       starts,
       expectedMs,
@@ -346,7 +346,7 @@ export const createRunner = (options: RunnerOptions): Runner => {
     const { runs } = actions.get(id)?.action ?? action;
     const kept = await audit.write({
       phase: 'outcome',
-      ...record(id, plan, asked),
+      ...record(id, plan, request),
       outcome: end.outcome,
       words: end.words,
       durationMs: Math.round(clock.monotonic() - begunMs),
@@ -355,14 +355,14 @@ export const createRunner = (options: RunnerOptions): Runner => {
       ...(runs === undefined ? {} : { runs: Object.fromEntries(runs) }),
     });
     await claim.end(end);
-    if (kept.ok) return closeJob(action, end);
-    return closeJob(action, { ...end, words: `${end.words} (not in the audit: ${kept.problem})` });
+    if (kept.ok) return closeAction(action, end);
+    return closeAction(action, { ...end, words: `${end.words} (not in the audit: ${kept.problem})` });
   };
 
   return {
-    objections: (plan, asked) => recheck(plan, asked, running()).against,
-    execute: (plan, asked = {}) => {
-      const done = execute(plan, asked).finally(() => executing.delete(done));
+    objections: (plan, request) => recheck(plan, request, running()).against,
+    execute: (plan, request = {}) => {
+      const done = execute(plan, request).finally(() => executing.delete(done));
       executing.add(done);
       return done;
     },

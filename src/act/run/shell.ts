@@ -36,7 +36,7 @@ export type Shells = {
 
 export type ShellsOptions = Policy & {
   /** Undefined when ssh is off in the configuration. */
-  readonly wayTo: ((node: NodeName) => ShellRoute) | undefined;
+  readonly routeTo: ((node: NodeName) => ShellRoute) | undefined;
   readonly audit: Pick<Audit, 'write'>;
   readonly cluster: string;
   readonly clock: Clock;
@@ -47,7 +47,7 @@ const refused = (text: string): ShellNotice => ({ text, tone: 'refused' });
 type Ended = Pick<Extract<ShellRecord, { readonly phase: 'outcome' }>, 'outcome' | 'words' | 'exitCode'>;
 
 export const createShells = (options: ShellsOptions): Shells => {
-  const { wayTo, audit, cluster, clock } = options;
+  const { routeTo, audit, cluster, clock } = options;
   const open = new Set<Promise<ShellNotice>>();
   let opened = 0;
 
@@ -55,7 +55,7 @@ export const createShells = (options: ShellsOptions): Shells => {
     node: NodeName,
     end: ChildEnd,
     tookMs: number,
-    way: Extract<ShellRoute, { readonly ok: true }>,
+    route: Extract<ShellRoute, { readonly ok: true }>,
   ): Promise<Ended> => {
     const after = `after ${formatElapsed(tookMs)}`;
     const name = `shell on ${node}`;
@@ -66,7 +66,7 @@ export const createShells = (options: ShellsOptions): Shells => {
         return { outcome: 'failed', words: `${name}: ssh was ended by ${end.signal} ${after}` };
       case 'exited': {
         // ssh exits with 255 when the connection fails, but the remote shell may exit with 255 as well.
-        const failure = end.code === 255 ? await way.lost() : undefined;
+        const failure = end.code === 255 ? await route.lost() : undefined;
         if (failure !== undefined) {
           return { outcome: 'failed', words: `${name} lost ${after}: ${failure.detail}`, exitCode: end.code };
         }
@@ -80,9 +80,9 @@ export const createShells = (options: ShellsOptions): Shells => {
   const openOne: Shells['open'] = async (node, run, reason) => {
     const [against] = policyObjections(options, reason);
     if (against !== undefined) return refused(against);
-    if (wayTo === undefined) return refused('ssh is off in the configuration');
-    const way = wayTo(node);
-    if (!way.ok) return refused(`no shell on ${node}: ${way.reason}`);
+    if (routeTo === undefined) return refused('ssh is off in the configuration');
+    const route = routeTo(node);
+    if (!route.ok) return refused(`no shell on ${node}: ${route.reason}`);
     opened += 1;
     const record = {
       id: `${new Date(clock.now()).toISOString()}-${process.pid}-shell-${opened}`,
@@ -90,16 +90,16 @@ export const createShells = (options: ShellsOptions): Shells => {
       verb: 'shell',
       target: node,
       node,
-      commands: [way.words],
+      commands: [route.words],
       ...(reason === undefined || reason.trim() === '' ? {} : { reason }),
     } as const;
     const ts = (): string => new Date(clock.now()).toISOString();
     const written = await audit.write({ phase: 'intent', ts: ts(), ...record });
     if (!written.ok) return refused(`no shell: ${written.problem} – ${written.remedy}`);
     const begunMs = clock.monotonic();
-    const end = await run(way.words, `plasmatop: shell on ${node}, exit or Ctrl-D to return`);
+    const end = await run(route.words, `plasmatop: shell on ${node}, exit or Ctrl-D to return`);
     const durationMs = Math.round(clock.monotonic() - begunMs);
-    const ended = await endOf(node, end, durationMs, way);
+    const ended = await endOf(node, end, durationMs, route);
     const kept = await audit.write({ phase: 'outcome', ts: ts(), ...record, ...ended, durationMs });
     const text = kept.ok ? ended.words : `${ended.words} (not in the audit: ${kept.problem})`;
     return { text, tone: ended.outcome === 'ended' ? 'info' : 'bad' };

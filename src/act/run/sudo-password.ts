@@ -32,7 +32,7 @@ export const createSudoPassword = (ask: AskPassword): SudoPassword => {
     doubt: (node) => tried.delete(node),
     inputFor: async (link, signal) => {
       const { node } = link;
-      // Actions on several nodes at once share one question.
+      // Actions on several nodes at once share one prompt.
       asked ??= ask(`sudo on ${node} asks for your password: `);
       const mine = asked;
       const forget = (): void => {

@@ -50,11 +50,11 @@ const runCommand = async (
 
 /** Returns the function that ends it. */
 export const notifyOn = ({ store, config }: App, { env, stdout, stopped }: CommandContext): (() => void) => {
-  let told = NO_ALERTS;
+  let alerts = NO_ALERTS;
   return store.subscribe(({ cluster, inventory }, before) => {
     if (cluster === before.cluster) return;
-    const next = nextAlert(told, cluster);
-    told = next.told;
+    const next = nextAlert(alerts, cluster);
+    alerts = next.state;
     const { alert } = next;
     if (alert === undefined) return;
     const { notify, file: written = '/' } = config();

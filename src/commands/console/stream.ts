@@ -55,7 +55,7 @@ export const asStream = (
     const unsubscribe = app.store.subscribe(({ events, cluster, config }) => {
       if (config !== lastStatus) {
         if (config?.kind === 'bad') report(keptText(config));
-        else if (lastStatus?.kind === 'bad') report('its mistake is mended');
+        else if (lastStatus?.kind === 'bad') report('its mistake is fixed');
         lastStatus = config;
       }
       for (const event of events.filter(({ seq }) => seq > lastSeq).reverse()) {

@@ -10,7 +10,7 @@ import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { ViewData } from '../../observe/poll/collectors.ts';
 import { nodeCollectors } from '../../observe/poll/node-collector.ts';
 import type { Unrecorded } from '../../views/report/journal-blocks.ts';
-import type { Told } from '../../views/report/report.ts';
+import type { ReportInput } from '../../views/report/report.ts';
 import type { CommandContext } from '../command.ts';
 import { firstDataMs, openLinks } from '../live.ts';
 
@@ -66,18 +66,18 @@ export const isWithin = (atMs: number, { fromMs, toMs = Number.POSITIVE_INFINITY
   atMs >= fromMs - AROUND_MS && atMs <= toMs + AROUND_MS;
 
 /** With the lesser troubles around it: one of them may be a part of its cause. */
-const troubledIn = ({ causes, fromMs, toMs, wellMs }: Told['incident']): Span => ({
+const troubledIn = ({ causes, fromMs, toMs, wellMs }: ReportInput['incident']): Span => ({
   fromMs: Math.min(fromMs, ...causes.map((cause) => cause.fromMs)),
   toMs: wellMs ?? toMs,
 });
 
 /** Adds what was done by hand on the nodes, where nothing else tells who stopped or started something. */
 export const withActsByHand = async (
-  told: readonly Told[],
+  told: readonly ReportInput[],
   audit: readonly AuditEntry[],
   config: Config,
   context: CommandContext,
-): Promise<readonly Told[]> => {
+): Promise<readonly ReportInput[]> => {
   const nodes = told.flatMap(({ incident, acts }) => nodesToAsk(incident.causes, acts));
   const fromMs = Math.min(...told.map(({ incident }) => troubledIn(incident).fromMs)) - AROUND_MS;
   const answers = await collectSince(config, nodes, 'sudo-log', fromMs, context);

@@ -23,7 +23,7 @@ import type { Rollout } from '../../model/rollout.ts';
 import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
 import { toHtml, toMarkdown } from '../../views/report/document.ts';
 import type { Unrecorded } from '../../views/report/journal-blocks.ts';
-import { type KeyMoment, reportBlocks, reportTitle, type Told } from '../../views/report/report.ts';
+import { type KeyMoment, type ReportInput, reportBlocks, reportTitle } from '../../views/report/report.ts';
 import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } from '../command.ts';
 import { file, nodes, TIMES, time } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
@@ -51,7 +51,7 @@ const tell = async (
   recording: Recording,
   span: Span,
   audit: readonly AuditEntry[],
-): Promise<Told | undefined> => {
+): Promise<ReportInput | undefined> => {
   const { add, incident } = createIncident();
   const actions = new Map<string, Action>();
   const rollouts = new Map<string, Rollout>();
@@ -133,10 +133,10 @@ const tellAll = async (
   recording: Recording,
   fromMs: number,
   audit: readonly AuditEntry[],
-): Promise<readonly Told[]> => {
+): Promise<readonly ReportInput[]> => {
   const troubles = await troublesIn(recording);
   const spans = troubles.filter(({ toMs = Number.POSITIVE_INFINITY }) => toMs >= fromMs);
-  const told: Told[] = [];
+  const told: ReportInput[] = [];
   for (const span of spans) {
     const one = await tell(recording, span, audit);
     if (one !== undefined) told.push(one);

@@ -119,7 +119,7 @@ const nextLines = (cluster: Cluster): readonly string[] => {
   const rows = steps.map(({ action, words, why, expectedMs, clears, lastResort }, index) => [
     `  ${index + 1}`,
     words,
-    action === undefined ? 'by hand' : expectedMs ? formatElapsed(expectedMs) : '-',
+    action === undefined ? 'manual' : expectedMs ? formatElapsed(expectedMs) : '-',
     clears === 0 ? '-' : `fixes ${plural(clears, 'instance')}`,
     lastResort ? `${why}; last resort` : why,
   ]);

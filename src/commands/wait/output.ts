@@ -128,8 +128,10 @@ export const textWriter = (options: WriterOptions): WaitWriter => {
   };
 };
 
-const itemJson = (item: WaitItem) =>
-  pick(item, 'what', 'node', 'name', 'unit', 'state', 'words', 'elapsedMs', 'documentedMs');
+const itemJson = (item: WaitItem) => ({
+  ...pick(item, 'what', 'node', 'name', 'unit', 'state', 'words', 'elapsedMs'),
+  documentedMs: item.expectedMs,
+});
 
 /** Lines for programs, as described in docs/wait.md. */
 export const jsonWriter = ({ title }: WriterOptions): WaitWriter => ({

@@ -5,9 +5,15 @@ import { suggestName } from '../../config/topology/names.ts';
 import type { Config } from '../../config/types.ts';
 import { bootProgress } from '../../diagnose/first-boot/progress.ts';
 import type { WaitMemory } from '../../diagnose/wait/final.ts';
-import { holderOf, remedyFor } from '../../diagnose/wait/holder.ts';
 import type { FinalFailure, WaitGoal, WaitOutcome } from '../../diagnose/wait/model.ts';
-import { changesSince, isLookedAt, type Reported, waitState } from '../../diagnose/wait/state.ts';
+import {
+  changesSince,
+  holderOf,
+  isLookedAt,
+  type Reported,
+  remedyFor,
+  waitState,
+} from '../../diagnose/wait/state.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
 import { afterServed } from '../../lib/served.ts';
 import type { Cluster } from '../../model/cluster.ts';

@@ -15,7 +15,7 @@ import { chooseCommands } from './choose-commands.ts';
 import { markClosed, withOddOneOut } from './closed-ports.ts';
 import { withoutOddNodes } from './describe.ts';
 import { type DraftService, draftOf, type Names, type NodeFindings } from './draft.ts';
-import { askGroup, groupsIn, type Said, withTold } from './groups.ts';
+import { askGroup, type GroupAnswer, groupsIn, withTold } from './groups.ts';
 import { countedWays, isCounted, joined, withinCluster, withLater } from './later.ts';
 import {
   connectionsLine,
@@ -123,7 +123,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   /** Once the first search is over, services keep their names, and with them their past. */
   let names: Names = new Map();
   let counted: ReadonlySet<string> = new Set();
-  const memberships = new Map<UnitName, Map<NodeName, Said>>();
+  const memberships = new Map<UnitName, Map<NodeName, GroupAnswer>>();
   /** Members that gave no answer. They are asked again when there is news. */
   const mute = new Set<string>();
   const unitsOf = async (name: NodeName): Promise<readonly FoundUnit[] | undefined> => {
@@ -198,7 +198,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   const place = async (service: DraftService): Promise<void> => {
     const { name, unit, known: software, ports, isUnplaced } = service;
     if (software?.group === undefined || (ports.size < 2 && !isUnplaced)) return;
-    const said = memberships.get(unit.unit) ?? new Map<NodeName, Said>();
+    const said = memberships.get(unit.unit) ?? new Map<NodeName, GroupAnswer>();
     const asked = membersOf(service).filter(
       ({ node }) => !said.has(node) && !mute.has(`${node} ${unit.unit}`),
     );

@@ -16,10 +16,10 @@ import type { Group, Groups } from './group-units.ts';
  * What a member says of its group: the name of the group, or the ids of its members. Those who have anything in common
  * belong together. It stays the same while the network is cut, when each side may have other connections and roles.
  */
-export type Said = { readonly name?: string; readonly ids: readonly string[] };
+export type GroupAnswer = { readonly name?: string; readonly ids: readonly string[] };
 
 /** By unit, the members that have answered, in the order of their first answers. */
-export type Memberships = ReadonlyMap<UnitName, ReadonlyMap<NodeName, Said>>;
+export type Memberships = ReadonlyMap<UnitName, ReadonlyMap<NodeName, GroupAnswer>>;
 
 const LABEL_CHARS = 40;
 
@@ -31,7 +31,7 @@ export const askGroup = async (
   portOf: (port: number) => number,
   prober: Prober,
   signal: AbortSignal,
-): Promise<Said | undefined> => {
+): Promise<GroupAnswer | undefined> => {
   const how = known?.group;
   if (how === undefined) return undefined;
   const ask = (check: WrittenCheck) => prober.probe(targetOf(service, member, check), signal);
@@ -58,7 +58,7 @@ export const askGroup = async (
 type Gathered = { readonly nodes: NodeName[]; readonly ids: Set<string>; readonly name: string | undefined };
 
 /** Joins those who have a member or a name in common. The group of the first that answered comes first. */
-const groupsAmong = (said: ReadonlyMap<NodeName, Said>): readonly Gathered[] => {
+const groupsAmong = (said: ReadonlyMap<NodeName, GroupAnswer>): readonly Gathered[] => {
   let groups: readonly Gathered[] = [];
   for (const [node, { ids, name }] of said) {
     const own = groups.filter((group) => ids.some((id) => group.ids.has(id)));

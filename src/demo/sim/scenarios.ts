@@ -97,7 +97,7 @@ export const scenarios: readonly ScenarioEntry[] = [
   {
     name: 'quorum-loss',
     minNodes: 1,
-    description: 'chainfire crash-loops on a majority of nodes; a restart by hand brings it back',
+    description: 'chainfire crash-loops on a majority of nodes; a manual restart brings it back',
   },
   { name: 'node-loss', minNodes: 2, description: 'the second node loses power and no longer answers' },
   {

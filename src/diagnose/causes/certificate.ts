@@ -18,13 +18,14 @@ type CertificateDetails = {
   readonly certificates: number;
 };
 
-const BAD: Readonly<Record<TlsFailure, readonly [one: string, many: string]>> = {
+const FAILURE_WORDS: Readonly<Record<TlsFailure, readonly [one: string, many: string]>> = {
   'tls-expired': ['has expired', 'have expired'],
   'tls-untrusted': ['is not trusted', 'are not trusted'],
   'tls-name': ['names another host', 'name other hosts'],
 };
 
-const isTls = (kind: ProbeFailureKind | undefined): kind is TlsFailure => kind !== undefined && kind in BAD;
+const isTls = (kind: ProbeFailureKind | undefined): kind is TlsFailure =>
+  kind !== undefined && kind in FAILURE_WORDS;
 
 /** `key`: which certificate is at fault, if that is known. */
 type TlsFault = { readonly failure: TlsFailure; readonly key: string | undefined };
@@ -100,7 +101,7 @@ export const certificate: CauseRule<CertificateDetails> = {
   headline: (cause, cluster, isDecisive) => {
     if (cause.services.length <= 1) return instancesHeadline(cause, cluster);
     const failure = failureIn(cause);
-    const [one, many] = failure === undefined ? ['is wrong', 'are wrong'] : BAD[failure];
+    const [one, many] = failure === undefined ? ['is wrong', 'are wrong'] : FAILURE_WORDS[failure];
     const whose = placeText(cause, cluster.nodes.size);
     const what =
       cause.details.certificates === 1

@@ -1,4 +1,4 @@
-/** Causes in the network that the nodes themselves tell: they do not reach each other, or a link is slow. */
+/** Network faults that the nodes report: they do not reach each other, or a link is slow. */
 
 import { instanceSubject, nodeSubject } from '../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../model/cluster.ts';
@@ -12,24 +12,24 @@ import { type CauseDraft, type CauseRule, oncePerCluster, RANK, ruleRoot } from 
 import { instancesHeadline } from './parts/sentences.ts';
 import { earliestSince, nodeChange, pollBefore } from './parts/timing.ts';
 
-/** The connections of one node to an instance on another. `isOfNode`: it reaches nothing else there either. */
+/** Failing connections from a node to an instance. `isWholeNode`: all else on that node is silent, too. */
 type Flow = {
   readonly from: NodeName;
   readonly to: InstanceState;
   readonly port: number;
-  readonly isOfNode: boolean;
+  readonly isWholeNode: boolean;
 };
 
 /**
- * `node` is at one end of the flows. `isOfService`: only one service is silent, so the rest of its nodes may well be
+ * `node` is at one end of the flows. `isSingleService`: only one service is silent, so the rest of its nodes may well be
  * reached.
  */
-type Cut = { readonly node: NodeName; readonly flows: readonly Flow[]; readonly isOfService: boolean };
+type Cut = { readonly node: NodeName; readonly flows: readonly Flow[]; readonly isSingleService: boolean };
 
 const endsOf = ({ from, to }: Flow): readonly NodeName[] => [to.node, from];
 
 const isOneService = (flows: readonly Flow[]): boolean =>
-  new Set(flows.map(({ to }) => to.service)).size === 1 && !flows.some(({ isOfNode }) => isOfNode);
+  new Set(flows.map(({ to }) => to.service)).size === 1 && !flows.some(({ isWholeNode }) => isWholeNode);
 
 /** Explains the flows with few nodes: first the one that has part in most. Of two ends, the silent one is taken. */
 const cutsAmong = (flows: readonly Flow[]): readonly Cut[] => {
@@ -39,9 +39,9 @@ const cutsAmong = (flows: readonly Flow[]): readonly Cut[] => {
   const [node] = most;
   const own = flows.filter((flow) => endsOf(flow).includes(node));
   const rest = flows.filter((flow) => !own.includes(flow));
-  if (rest.length > 0 && isOneService(flows)) return [{ node, flows, isOfService: true }];
+  if (rest.length > 0 && isOneService(flows)) return [{ node, flows, isSingleService: true }];
   const isBothWays = own.some(({ from }) => from === node) && own.some(({ to }) => to.node === node);
-  return [{ node, flows: own, isOfService: isOneService(own) && !isBothWays }, ...cutsAmong(rest)];
+  return [{ node, flows: own, isSingleService: isOneService(own) && !isBothWays }, ...cutsAmong(rest)];
 };
 
 const isHostSilent = ({ facts: { processStats } }: JudgedCluster, from: NodeName, to: NodeName): boolean =>
@@ -60,10 +60,10 @@ const cutsIn = oncePerCluster((cluster) =>
               from,
               to: one,
               port: reason.port,
-              isOfNode: isHostSilent(cluster, from, node),
+              isWholeNode: isHostSilent(cluster, from, node),
             }))
           : []),
-        ...unreachedBy(one, cluster).map((flow) => ({ ...flow, from: node, isOfNode: true })),
+        ...unreachedBy(one, cluster).map((flow) => ({ ...flow, from: node, isWholeNode: true })),
       ];
     }),
   ),
@@ -71,19 +71,19 @@ const cutsIn = oncePerCluster((cluster) =>
 
 const cutRoot = ({ node }: Cut) => ruleRoot('cut', node);
 
-const waitsOn = ({ node, flows, isOfService }: Cut, here: NodeName): boolean =>
-  flows.some(({ from }) => from === here) || (!isOfService && node === here);
+const waitsOn = ({ node, flows, isSingleService }: Cut, here: NodeName): boolean =>
+  flows.some(({ from }) => from === here) || (!isSingleService && node === here);
 
 const distinct = (nodes: readonly NodeName[]): readonly NodeName[] => [...new Set(nodes)].toSorted();
 
 const draftCut = (cut: Cut, cluster: JudgedCluster): CauseDraft => {
-  const { node, flows, isOfService } = cut;
+  const { node, flows, isSingleService } = cut;
   const silent = [...new Set(flows.map(({ to }) => to))];
   const sinceMs = earliestSince(silent);
   const changed = pollBefore(sinceMs, cluster.options);
   const common = { sinceMs, roots: [cutRoot(cut)] };
   const isFiltered = flows.every(({ to, port }) => isOpenAt(unitDiagnosticsOf(to, cluster), port));
-  if (isOfService)
+  if (isSingleService)
     return {
       ...common,
       subjects: silent.map(instanceSubject),
@@ -176,7 +176,7 @@ export const slowLink: CauseRule = {
     [...cluster.nodes.values()].flatMap(({ name, sinceMs }) => {
       const reason = slowFault(name, cluster);
       if (reason === undefined) return [];
-      // The kernel averages its round trips, so the checks tell sooner when it began.
+      // The kernel averages its round trips, so the checks date the fault better.
       const here = [...cluster.instances.values()].filter(
         ({ node, verdict }) => node === name && verdict !== 'ok',
       );

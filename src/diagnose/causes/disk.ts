@@ -15,12 +15,12 @@ import { type CauseDraft, type CauseRule, RANK, type Root, ruleRoot } from './pa
 import { instancesHeadline, placeText } from './parts/sentences.ts';
 import { earliestSince, pollBefore } from './parts/timing.ts';
 
-/** A disk that more services share is a matter of the node. */
+/** A disk that more services than this share is reported as a fault of the node. */
 const NAMED_MAX = 2;
 
 const diskRoot = (node: string, { mount }: DiskFault): Root => ruleRoot('disk', `${node} ${mount}`);
 
-/** Undefined unless the instance runs on such a disk. */
+/** The root for an instance that runs on a disk that takes no writes; else undefined. */
 const rootBelow = ({ verdict, reason, unit, node }: InstanceState): Root | undefined =>
   reason?.kind === 'host' &&
   takesNoWrites(reason.fault) &&

@@ -1,4 +1,4 @@
-/** The causes that the second question has found. The step follows from the answer, and none of them is a guess. */
+/** The causes that the diagnostics collector has found. The step follows from the answer, and none of them is a guess. */
 
 import { instanceSubject } from '../../model/cause.ts';
 import { instancesAmong } from '../../model/lookup.ts';
@@ -47,7 +47,7 @@ const ruleOf = (kind: DiagnosticFinding['kind']): CauseRule => ({
     const instances = instancesAmong(cluster, cause.subjects);
     const found = instances[0] && findingOf(instances[0], cluster);
     if (found === undefined) return [];
-    const mend = manualStep(
+    const fix = manualStep(
       cause,
       cluster,
       remedyOf(found, listNodes(cause.nodes), firstAndOthers(instances)),
@@ -57,7 +57,7 @@ const ruleOf = (kind: DiagnosticFinding['kind']): CauseRule => ({
     const reruns = (kind === 'port-held' ? instances : []).flatMap((one) =>
       isActivating(one.unit) ? [] : (actionStep(cause, cluster, 'rerun', instanceSubject(one)) ?? []),
     );
-    return reruns.length === 0 ? [mend] : [{ ...mend, position: before([mend]), brings: [] }, ...reruns];
+    return reruns.length === 0 ? [fix] : [{ ...fix, position: before([fix]), brings: [] }, ...reruns];
   },
 });
 

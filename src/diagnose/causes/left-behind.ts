@@ -29,12 +29,16 @@ type LeftOnNode = {
   readonly harmless: boolean;
 };
 
-type Here = readonly (readonly [Service, InstanceState])[];
+type NodeInstances = readonly (readonly [Service, InstanceState])[];
 
 const ROOT = ruleRoot('left');
 
-/** Down because of one of `units`: not at fault itself, but nothing will start it either. */
-const isCarried = (instance: InstanceState, units: ReadonlySet<UnitName>, here: Here): boolean => {
+/** The instance is down because one of `units` is: not at fault itself, but nothing will start it either. */
+const isStoppedWith = (
+  instance: InstanceState,
+  units: ReadonlySet<UnitName>,
+  here: NodeInstances,
+): boolean => {
   const { blockedBy, unit } = instance;
   const blocker = here.find(([service]) => service.name === blockedBy?.service)?.[0];
   return unit !== undefined && isIdle(unit) && blocker !== undefined && units.has(blocker.unit);
@@ -42,7 +46,7 @@ const isCarried = (instance: InstanceState, units: ReadonlySet<UnitName>, here: 
 
 const leftOn = ({ name: node, steps }: NodeState, cluster: JudgedCluster): LeftOnNode => {
   const { topology } = cluster;
-  const here: Here = topology.services.flatMap((service) => {
+  const here: NodeInstances = topology.services.flatMap((service) => {
     const instance = instanceAt(cluster, { service: service.name, node });
     return instance === undefined ? [] : [[service, instance] as const];
   });
@@ -53,7 +57,7 @@ const leftOn = ({ name: node, steps }: NodeState, cluster: JudgedCluster): LeftO
   let size: number;
   do {
     size = units.size;
-    for (const [{ unit }, instance] of here) if (isCarried(instance, units, here)) units.add(unit);
+    for (const [{ unit }, instance] of here) if (isStoppedWith(instance, units, here)) units.add(unit);
     for (const step of steps) if (step.by !== undefined && units.has(step.by)) units.add(step.unit);
   } while (units.size > size);
 

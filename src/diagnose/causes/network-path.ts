@@ -40,7 +40,7 @@ const overdueOn = (node: NodeName, { nodes, instances }: JudgedCluster): readonl
 const hasNoMemory = (node: NodeName, { nodes }: JudgedCluster): boolean =>
   nodes.get(node)?.hostFaults.some(({ kind }) => kind === 'memory') === true;
 
-/** Its processes wait nearly all the time until a processor is free. */
+/** The node's processes wait nearly all the time until a processor is free. */
 const hasNoCpu = (node: NodeName, { facts, atMs }: JudgedCluster): boolean =>
   isOverloaded(facts.hosts.get(node), atMs);
 

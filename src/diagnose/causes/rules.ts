@@ -10,10 +10,9 @@ import { noLeader, split } from './group.ts';
 import { leftBehind } from './left-behind.ts';
 import { networkPath } from './network-path.ts';
 import type { CauseRule } from './parts/rule.ts';
-import { late, starting } from './starting.ts';
 import { thisEnd } from './this-end.ts';
 import { duplicate, recurring, shutOut, slow, stuckProcess, unhealthy } from './unhealthy.ts';
-import { failed, noUnit, skipped, stopped } from './unit-down.ts';
+import { failed, late, noUnit, skipped, starting, stopped } from './unit-down.ts';
 import { booting, unreachable } from './unreachable.ts';
 
 /** Where several rules recognise a failure, the first one has it. `unhealthy` takes whatever is left. */

@@ -49,7 +49,7 @@ const faultReason = (
 };
 
 /** Healthy services that require the one that cannot be checked suggest that it works, too. */
-const witnessText = ({ services: [name = '', ...others] }: RootCause, cluster: JudgedCluster): string => {
+const dependentsText = ({ services: [name = '', ...others] }: RootCause, cluster: JudgedCluster): string => {
   const titles = new Set(
     dependentsOf(cluster.topology, name).flatMap((dependent) => {
       const found = placedService(cluster, dependent.service);
@@ -104,12 +104,12 @@ export const thisEnd: CauseRule<{ readonly fault: OurSideFault }> = {
     const sentences = OUR_SIDE_FAULTS[details.fault].sentences({
       hosts,
       ports,
-      said: reasonText(because),
+      checkText: reasonText(because),
       where: onNodes(nodes, cluster.nodes.size),
       only: services.length === 1 ? placedService(cluster, services[0])?.title : undefined,
       unseen: `${count} ${count === 1 ? 'instance is' : 'instances are'} not checked.`,
     });
-    return { rank: RANK.unchecked, sentence: sentences, users: witnessText(cause, cluster) };
+    return { rank: RANK.unchecked, sentence: sentences, users: dependentsText(cause, cluster) };
   },
 
   // A single step, however many services cannot be checked. It changes nothing on a node.

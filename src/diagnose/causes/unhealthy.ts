@@ -1,4 +1,4 @@
-/** Causes where the endpoint is slow or fails, and nothing tells why. A restart is only worth a try. */
+/** Causes where the unit runs, but the service is slow, stuck, shut out, duplicated, or fails its checks. */
 
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import { instanceSubject, type RootCause } from '../../model/cause.ts';
@@ -54,7 +54,7 @@ export const slow: CauseRule = {
 };
 
 /** In rescue mode systemd has stopped everything, itself included: each service only refuses its connections. */
-const muteSystemd = ({ node }: InstanceState, { nodes }: JudgedCluster): string | undefined => {
+const systemdFailure = ({ node }: InstanceState, { nodes }: JudgedCluster): string | undefined => {
   const link = nodes.get(node)?.link;
   return link?.state === 'failed' && isSystemdSilent(link) ? link.failure.detail : undefined;
 };
@@ -67,7 +67,7 @@ export const unhealthy: CauseRule = {
     ...readRunningLogs(draft, cluster),
     // A single service may as well have failed by itself on a host that has no systemd.
     ...(draft.instances.length > 1 && {
-      obstacle: unanimous(draft.instances.map((one) => muteSystemd(one, cluster))),
+      obstacle: unanimous(draft.instances.map((one) => systemdFailure(one, cluster))),
     }),
   }),
   headline: instancesHeadline,

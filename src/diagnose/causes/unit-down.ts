@@ -1,17 +1,20 @@
-/** Causes that systemd reports: the unit of an instance cannot be loaded, has failed, was skipped or is stopped. */
+/**
+ * Causes that systemd reports: the unit of an instance cannot be loaded, has failed, was skipped is stopped, or is
+ * still starting.
+ */
 
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import type { RootCause, Subject } from '../../model/cause.ts';
 import type { Cluster, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { loadFault, SKIP_SETTING } from '../../model/load-faults.ts';
-import { instanceAt, subjectUnit } from '../../model/lookup.ts';
+import { instanceAt, instancesAmong, subjectUnit } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { isFailing, isIdle, skippedBy, unmetNow, wasKilled } from '../../model/unit.ts';
 import { errorLine, gaveUp } from '../logs/error-line.ts';
 import { knownLine } from '../logs/known-errors.ts';
 import { newLinesOn } from '../logs/new-lines.ts';
 import { knownFailure, missingUnit, withObstacles } from '../next-steps/obstacles.ts';
-import { actionStep, manualStepOn, type Proposal } from '../next-steps/proposal.ts';
+import { actionStep, manualStep, manualStepOn, type Proposal, readLog } from '../next-steps/proposal.ts';
 import { commonLine, unanimous } from './parts/instances.ts';
 import type { CauseDraft, CauseRule } from './parts/rule.ts';
 import { instancesHeadline } from './parts/sentences.ts';
@@ -44,13 +47,13 @@ const startAlone = (cause: RootCause, cluster: Cluster, subject: Subject): Propo
     : restart;
 };
 
-/** Somebody may have mended the file, and systemd still has the old one. */
+/** Somebody may have fixed the file, and systemd still has the old one. */
 const readChangedFile = (cause: RootCause, cluster: Cluster, subject: Subject): Proposal | undefined => {
   const step = actionStep(cause, cluster, 'daemon-reload', subject);
   return step && { ...step, why: 'its unit file has changed on disk' };
 };
 
-/** Reruns failed units, after whatever has to be mended first. */
+/** Reruns failed units, after whatever has to be fixed first. */
 export const rerunFailed = (cause: RootCause, cluster: Cluster): readonly Proposal[] =>
   withObstacles(
     cluster,
@@ -133,7 +136,7 @@ export const skipped: CauseRule = {
 const missingRequirement = ({ node, unit }: InstanceState, cluster: JudgedCluster): string | undefined =>
   unit && missingUnit(cluster.facts, node, unit.unit)?.why;
 
-/** The unit stops or is stopped, and nothing will start it. */
+/** The unit is stopping or stopped, and nothing will start it. */
 export const stopped: CauseRule = {
   kind: 'stopped',
   hasUnitsDown: true,
@@ -151,4 +154,29 @@ export const stopped: CauseRule = {
   }),
   headline: instancesHeadline,
   start: startAlone,
+};
+
+/** An instance's start takes much longer than it should. */
+export const late: CauseRule = {
+  kind: 'late',
+  verdict: 'late',
+  passes: true,
+  fault: ({ verdict }) => (verdict === 'late' ? { reason: { kind: 'start-overdue' } } : undefined),
+  headline: () => undefined,
+  steps: (cause, cluster) => {
+    const instances = instancesAmong(cluster, cause.subjects);
+    return [manualStep(cause, cluster, readLog(instances), instances)];
+  },
+};
+
+/** Something fails for want of an instance that starts, or of a quorum that forms. There is nothing to do but wait. */
+export const starting: CauseRule = {
+  kind: 'starting',
+  verdict: 'starting',
+  passes: true,
+  isUnderWay: true,
+  isOfGroup: true,
+  fault: ({ verdict }) => (verdict === 'starting' ? { reason: { kind: 'still-starting' } } : undefined),
+  groupFault: ({ quorum }) => quorum?.standing === 'forming',
+  headline: () => undefined,
 };

@@ -83,7 +83,7 @@ export const unreachable: CauseRule = {
     const tightest = tightestQuorum(cluster);
     const holds = tightest === undefined ? '' : ` Quorum holds, ${tightest.votes} of ${tightest.expected}.`;
     const gone = `${capitalPlaceText(cause, cluster)} ${areUnreachable(cause)}`;
-    // It was gone before its services could be found, and it may have been the only one to run some.
+    // The node was gone before its services could be found, and it may have been the only one to run some.
     if (hidden === 0 && cluster.topology.isFound)
       return {
         rank: RANK.unreachable,

@@ -65,23 +65,24 @@ export const namesOneOf = (units: readonly UnitName[]): ((change: Change) => boo
       .some((word) => names.has(word) || stems.has(word) || names.has(word.split(/[-_]/u)[0] ?? ''));
 };
 
-/** A command, and what does not name the cause, counts only for so long. */
-const JUST_MS = 120_000;
+/** How long before a fault a command counts, or a change that does not name the failing unit. */
+const IMMEDIATE_MS = 120_000;
 const RECENT_MS = 900_000;
 const BRIEF_MS = 10_000;
 const AT_ONCE_MS = 3000;
 const MANY = 10;
 /** A link that enables a unit matters only at the next boot. */
 const ENABLES = /\.wants\//u;
-const OF_THE_NETWORK = /^(?:nft|ip6?tables[\w-]*|ufw|firewall-cmd|tc|ip|nmcli|netplan|sysctl) /u;
-const ENDS = /^(?:p?kill|killall|rm|reboot|poweroff|shutdown)\b|^systemctl .*\b(?:stop|kill|freeze|mask)\b/u;
+const NETWORK_COMMAND = /^(?:nft|ip6?tables[\w-]*|ufw|firewall-cmd|tc|ip|nmcli|netplan|sysctl) /u;
+const STOP_COMMAND =
+  /^(?:p?kill|killall|rm|reboot|poweroff|shutdown)\b|^systemctl .*\b(?:stop|kill|freeze|mask)\b/u;
 
 const beganMs = ({ changed, isOlder }: RootCause): number => changed.toMs - (isOlder ? UNCERTAIN_MS : 0);
 
-type Asked = { readonly node: NodeName; readonly units: readonly UnitName[] };
+type NodeWithUnits = { readonly node: NodeName; readonly units: readonly UnitName[] };
 
-/** The nodes of the cause that have told their changes, each with its units. */
-const askedOf = ({ nodes, subjects }: RootCause, cluster: Cluster): readonly Asked[] => {
+/** The nodes of the cause that have reported their changes, each with its units. */
+const nodesWithChanges = ({ nodes, subjects }: RootCause, cluster: Cluster): readonly NodeWithUnits[] => {
   const byNode = Map.groupBy(subjects, subjectNode);
   return nodes
     .filter((node) => cluster.facts.changes.has(node))
@@ -91,17 +92,21 @@ const askedOf = ({ nodes, subjects }: RootCause, cluster: Cluster): readonly Ask
     }));
 };
 
-const timesOf = (cluster: Cluster, { node, units }: Asked, time: 'inactiveExitMs' | 'activeEnterMs') =>
+const timesOf = (
+  cluster: Cluster,
+  { node, units }: NodeWithUnits,
+  time: 'inactiveExitMs' | 'activeEnterMs',
+) =>
   units.flatMap((unit) => {
     const onNodeMs = unitOn(cluster, node, unit)?.[time];
     return (onNodeMs && ourTimeAt(cluster.facts.clocks.get(node) ?? [], onNodeMs)) || [];
   });
 
 /** The changes of one node up to `untilMs` that touch the cause. */
-const touching = (
+const relatedChanges = (
   cause: RootCause,
   cluster: Cluster,
-  { node, units }: Asked,
+  { node, units }: NodeWithUnits,
   untilMs: number,
 ): readonly Change[] => {
   const { facts } = cluster;
@@ -127,7 +132,7 @@ const touching = (
   // A file may lie unread for days, until a start reads it. If the unit has run with it since, it is no news.
   const isFirstRead = ({ kind, atMs }: Change): boolean =>
     (kind === 'file' || kind === 'package') &&
-    timesOf(cluster, { node, units }, 'inactiveExitMs').some((startMs) => startMs > untilMs - JUST_MS) &&
+    timesOf(cluster, { node, units }, 'inactiveExitMs').some((startMs) => startMs > untilMs - IMMEDIATE_MS) &&
     (isBrief || timesOf(cluster, { node, units }, 'activeEnterMs').some((upMs) => upMs < atMs));
   const isOfNode = units.length === 0 || ruleFor(cause).isOfNetwork === true || cause.reason?.kind === 'host';
   const all = changesOn(facts, node);
@@ -140,43 +145,43 @@ const touching = (
     if (ageMs < -UNCERTAIN_MS || change.kind === 'daemon-reload' || ENABLES.test(subjectText(change)))
       return false;
     if (isOwn(change)) {
-      const limitMs = change.kind === 'sudo' || isOneOfMany(change) ? JUST_MS : RECENT_MS;
+      const limitMs = change.kind === 'sudo' || isOneOfMany(change) ? IMMEDIATE_MS : RECENT_MS;
       return ageMs < limitMs || isFirstRead(change);
     }
     if (change.kind === 'scheduled-shutdown') return units.length === 0;
     const command = change.kind === 'sudo' ? change.command : '';
     // A pattern or a process id names no unit, but its effect comes at once.
-    if (ENDS.test(command) && ageMs < AT_ONCE_MS) return true;
-    const isWide = change.kind === 'boot' || OF_THE_NETWORK.test(command);
-    return ageMs < JUST_MS && (isWide || (isOfNode && !isOneOfMany(change)));
+    if (STOP_COMMAND.test(command) && ageMs < AT_ONCE_MS) return true;
+    const affectsWholeNode = change.kind === 'boot' || NETWORK_COMMAND.test(command);
+    return ageMs < IMMEDIATE_MS && (affectsWholeNode || (isOfNode && !isOneOfMany(change)));
   });
   // A package brings its files.
   const packages = all.filter(({ kind }) => kind === 'package');
-  const bringer = ({ kind, atMs }: Change): Change | undefined => {
+  const packageOf = ({ kind, atMs }: Change): Change | undefined => {
     const then =
       kind === 'file' ? packages.filter((one) => atMs >= one.atMs && atMs < one.atMs + 10_000) : [];
     return then.find((one) => found.includes(one)) ?? then.at(-1);
   };
-  return [...new Set(found.map((change) => bringer(change) ?? change))];
+  return [...new Set(found.map((change) => packageOf(change) ?? change))];
 };
 
-/** A boot, a reload or a restart only puts to work what was changed before it. */
-const isTelling = (change: Change): boolean =>
+/** The change may cause a fault by itself. A boot, a reload or a restart only applies earlier changes. */
+const isLikelyCause = (change: Change): boolean =>
   change.kind === 'sudo'
-    ? ENDS.test(change.command) || OF_THE_NETWORK.test(change.command)
+    ? STOP_COMMAND.test(change.command) || NETWORK_COMMAND.test(change.command)
     : change.kind !== 'boot' && change.kind !== 'failed-reload';
 
 export type NodeChange = { readonly node: NodeName; readonly change: Change };
 
-/** The changes that touch the cause and came before it. The most telling come first, and of those the newest. */
+/** The changes that touch the cause and came before it. The most relevant come first, and of those the newest. */
 const changesBefore = (cause: RootCause, cluster: Cluster): readonly NodeChange[] =>
-  askedOf(cause, cluster)
+  nodesWithChanges(cause, cluster)
     .flatMap((one) =>
-      touching(cause, cluster, one, beganMs(cause)).map((change) => ({ node: one.node, change })),
+      relatedChanges(cause, cluster, one, beganMs(cause)).map((change) => ({ node: one.node, change })),
     )
     .toSorted(
       ({ change: one }, { change: other }) =>
-        Number(isTelling(other)) - Number(isTelling(one)) || other.atMs - one.atMs,
+        Number(isLikelyCause(other)) - Number(isLikelyCause(one)) || other.atMs - one.atMs,
     );
 
 /** "hardening.conf changed 1 s before, on both nodes"; undefined if no change touches the cause. */
@@ -185,11 +190,11 @@ export const lastChangeText = (cause: RootCause, cluster: Cluster): string | und
   if (last === undefined) return undefined;
   const text = changeText(last.change);
   // A change that goes from node to node reaches the second after the first has failed.
-  const asked = askedOf(cause, cluster);
+  const asked = nodesWithChanges(cause, cluster);
   const having = asked.filter(({ node, units }) => {
     const own = cause.services.flatMap((service) => instanceAt(cluster, { service, node }) ?? []);
     return [beganMs(cause), ...own.map(unhealthySince)].some((untilMs) =>
-      touching(cause, cluster, { node, units }, untilMs).some((change) => changeText(change) === text),
+      relatedChanges(cause, cluster, { node, units }, untilMs).some((change) => changeText(change) === text),
     );
   });
   const age = formatAge(beganMs(cause) - last.change.atMs);
@@ -204,14 +209,17 @@ export const lastChangeText = (cause: RootCause, cluster: Cluster): string | und
 
 /** How to take back the last change of a file or package that the present start has read; usually undefined. */
 export const undoText = (cause: RootCause, cluster: Cluster): string | undefined => {
-  const beforeStart = (one: Asked): readonly Change[] => {
+  const beforeStart = (one: NodeWithUnits): readonly Change[] => {
     const [startMs] = timesOf(cluster, one, 'inactiveExitMs');
-    // It has worked with the change.
-    if (startMs === undefined || (!isAgeUnknown(cause, cluster.facts) && beganMs(cause) - startMs > JUST_MS))
+    // The unit has worked with the change.
+    if (
+      startMs === undefined ||
+      (!isAgeUnknown(cause, cluster.facts) && beganMs(cause) - startMs > IMMEDIATE_MS)
+    )
       return [];
-    return touching(cause, cluster, one, Math.min(startMs, beganMs(cause)));
+    return relatedChanges(cause, cluster, one, Math.min(startMs, beganMs(cause)));
   };
-  const changes = askedOf(cause, cluster).flatMap(beforeStart);
+  const changes = nodesWithChanges(cause, cluster).flatMap(beforeStart);
   return changes
     .toSorted((one, other) => other.atMs - one.atMs)
     .flatMap((change) => {

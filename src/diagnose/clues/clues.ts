@@ -19,7 +19,7 @@ export const cluesOf = (cause: RootCause, cluster: Cluster): readonly Clue[] =>
     ] as const
   ).flatMap(([label, text]) => (text === undefined ? [] : [{ label, text }]));
 
-/** So many of each side: a fault of a thousand nodes costs no more than one of ten. */
+/** How many failing and how many healthy nodes are asked: a fault of a thousand nodes costs no more than one of ten. */
 const SAMPLE_NODES = 5;
 
 const choose = ({ nodes, services }: RootCause, { instances }: Cluster): readonly NodeName[] => {
@@ -33,7 +33,7 @@ const choose = ({ nodes, services }: RootCause, { instances }: Cluster): readonl
   ];
 };
 
-/** Every node asks whether it is one, and choosing takes a look at all instances. */
+/** Cached, because each node's collector needs the choice, which looks at all instances. */
 const chosen = new WeakMap<Cluster, Map<RootCause, readonly NodeName[]>>();
 
 /** Some nodes of each cause, and some on which its services work. What only starts is no fault. */

@@ -6,7 +6,7 @@ import { formatLatency } from '../../model/text/durations.ts';
 import { isUp } from '../../model/unit.ts';
 import { hostNameOf, needsDiagnostics, unitDiagnosticsOf } from '../health/findings.ts';
 
-const UNTOLD = 'could not ask';
+const NO_ANSWER = 'could not ask';
 
 const END: Readonly<Record<Connection, string>> = {
   accepted: 'connects',
@@ -24,12 +24,12 @@ const holdersText = (sockets: readonly Socket[]): string =>
     .join('; ') || 'nobody listens';
 
 const amountText = (use: LimitUse | undefined): string =>
-  use === undefined ? UNTOLD : `${use.used} of ${use.limit}`;
+  use === undefined ? NO_ANSWER : `${use.used} of ${use.limit}`;
 
 const triesText = (tries: UnitDiagnostics['tries']): string =>
   tries.map(({ node, port, end }) => `${node}:${port} ${END[end]}`).join(', ') || 'not asked';
 
-/** Pairs of a question and its answer; none for an instance that is well, or that was stopped. */
+/** Pairs of a label and what the node has found; none for an instance that is healthy, or that was stopped. */
 export const diagnosticsRows = (
   instance: InstanceState,
   cluster: Cluster,
@@ -38,9 +38,9 @@ export const diagnosticsRows = (
   const unitDiagnostics = unitDiagnosticsOf(instance, cluster);
   if (unitDiagnostics === undefined) return needsDiagnostics(instance) ? [['its ports', 'not asked']] : [];
   const { sockets, tries } = unitDiagnostics;
-  const holders = sockets === undefined ? UNTOLD : holdersText(sockets);
-  const told = cluster.facts.processStats.get(node);
-  const processStats = told?.isRefused ? undefined : told;
+  const holders = sockets === undefined ? NO_ANSWER : holdersText(sockets);
+  const answer = cluster.facts.processStats.get(node);
+  const processStats = answer?.isRefused ? undefined : answer;
   if (!isUp(unit)) return [['its ports', holders]];
   const isSuspended = processStats?.processes.some(
     (one) => one.invocation === unit?.invocation && one.fault === 'suspended',
@@ -56,9 +56,9 @@ export const diagnosticsRows = (
     ['to itself', triesText(tries.filter((one) => one.node === node))],
     ['to others', triesText(tries.filter((one) => one.node !== node))],
     ['names', names.join(', ') || 'not asked'],
-    ['process', processStats === undefined ? UNTOLD : state],
+    ['process', processStats === undefined ? NO_ANSWER : state],
     ['open files', amountText(unitDiagnostics.files)],
     ['tasks', amountText(unitDiagnostics.tasks)],
-    ['round trip', processStats === undefined ? UNTOLD : trip],
+    ['round trip', processStats === undefined ? NO_ANSWER : trip],
   ];
 };

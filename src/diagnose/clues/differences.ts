@@ -10,43 +10,43 @@ import { ABSENT, REPLACED, type Trait, traitsOf, type UnitOnNode } from './trait
 
 /** The nodes of one side, as the subject of a sentence. */
 type Side = { readonly name: string; readonly count: number };
-type Sides = { readonly odd: Side; readonly sound: Side; readonly areAllCompared: boolean };
+type Sides = { readonly faulty: Side; readonly healthy: Side; readonly areAllCompared: boolean };
 
 const verb = ({ count }: Side, one: string, many: string): string => (count === 1 ? one : many);
 /** Undefined unless the trait has one value where the service works, and never that value where it fails. */
 const traitText = ({ kind, name, values, paths }: Trait, sides: Sides): string | undefined => {
-  const { odd, sound } = sides;
-  const own = values.slice(0, odd.count);
-  const usual = unanimous(values.slice(odd.count));
-  // systemd tells of a drop-in that the account may not read.
+  const { faulty, healthy } = sides;
+  const own = values.slice(0, faulty.count);
+  const usual = unanimous(values.slice(faulty.count));
+  // systemd reports a drop-in that the account may not read.
   const isKnown = !own.includes(undefined) || (kind === 'drop-in' && usual === ABSENT);
   if (usual === undefined || own.includes(usual) || !isKnown) return undefined;
-  const has = `${odd.name} ${verb(odd, 'has', 'have')}`;
+  const has = `${faulty.name} ${verb(faulty, 'has', 'have')}`;
   const only = (text: string): string =>
-    sides.areAllCompared && sound.count > 1 ? `only ${text}` : `${text}, unlike ${sound.name}`;
+    sides.areAllCompared && healthy.count > 1 ? `only ${text}` : `${text}, unlike ${healthy.name}`;
   const value = unanimous(own);
   if (usual === ABSENT) return only(`${has} ${name}`);
-  if (value === ABSENT) return only(`${odd.name} ${verb(odd, 'lacks', 'lack')} ${name}`);
-  if (kind === 'program') return `${name} differs on ${odd.name}`;
+  if (value === ABSENT) return only(`${faulty.name} ${verb(faulty, 'lacks', 'lack')} ${name}`);
+  if (kind === 'program') return `${name} differs on ${faulty.name}`;
   // Two nodes alone do not show whether such a thing differs between all nodes, as a file with an address does.
-  const isTelling = sound.count > 1 || (odd.count > 1 && value !== undefined);
-  if (paths !== undefined) return isTelling ? `${name} differs on ${odd.name}` : undefined;
-  if (value === undefined) return kind === 'package' ? `the package differs on ${odd.name}` : undefined;
+  const isSignificant = healthy.count > 1 || (faulty.count > 1 && value !== undefined);
+  if (paths !== undefined) return isSignificant ? `${name} differs on ${faulty.name}` : undefined;
+  if (value === undefined) return kind === 'package' ? `the package differs on ${faulty.name}` : undefined;
   if (kind === 'package') {
     const prefix = value.slice(0, value.indexOf(' ') + 1);
-    return `${has} ${value}, ${sound.name} ${usual.startsWith(prefix) ? usual.slice(prefix.length) : usual}`;
+    return `${has} ${value}, ${healthy.name} ${usual.startsWith(prefix) ? usual.slice(prefix.length) : usual}`;
   }
   if (kind === 'running') {
-    const old = value === REPLACED ? odd : sound;
+    const old = value === REPLACED ? faulty : healthy;
     return `${old.name} still ${verb(old, 'runs', 'run')} the old program`;
   }
-  if (!isTelling) return undefined;
+  if (!isSignificant) return undefined;
   return kind === 'kernel'
-    ? `${has} kernel ${value}, ${sound.name} ${usual}`
-    : `the unit is ${value} on ${odd.name}, ${usual} on ${sound.name}`;
+    ? `${has} kernel ${value}, ${healthy.name} ${usual}`
+    : `the unit is ${value} on ${faulty.name}, ${usual} on ${healthy.name}`;
 };
 
-/** What sets the nodes of the cause apart, the most telling first. */
+/** What sets the nodes of the cause apart, the most relevant first. */
 export const differencesOf = (
   cause: RootCause,
   cluster: Cluster,
@@ -62,7 +62,7 @@ export const differencesOf = (
       ({ node, verdict, because, unit: facts }) =>
         verdict === 'ok' || (!cause.nodes.includes(node) && because === cause.id && isRunning(facts)),
     );
-    const specimen = (member: InstanceState): readonly UnitOnNode[] => {
+    const unitOnNode = (member: InstanceState): readonly UnitOnNode[] => {
       const { node } = member;
       const answer = cluster.facts.manifest.get(node);
       if (answer === undefined || answer.atMs < onsetMs) return [];
@@ -78,16 +78,16 @@ export const differencesOf = (
       const parts = isSameRun ? manifest.parts : manifest.parts.map(({ isNewer: _, ...part }) => part);
       return [{ node, manifest: { ...manifest, parts }, kernel, enablement: now?.unitFile }];
     };
-    const [odd, sound] = [failing.flatMap(specimen), working.flatMap(specimen)];
-    if (odd.length === 0 || sound.length === 0) return [];
-    const areAllCompared = odd.length + sound.length === members.length;
+    const [faulty, healthy] = [failing.flatMap(unitOnNode), working.flatMap(unitOnNode)];
+    if (faulty.length === 0 || healthy.length === 0) return [];
+    const areAllCompared = faulty.length + healthy.length === members.length;
     const sideOf = (some: readonly UnitOnNode[]): Side => ({
       name: listNodes(some.map(({ node }) => node)),
       count: some.length,
     });
-    const others = sound.length > 1 && { name: `${areAllCompared ? 'the' : sound.length} others` };
-    const sides = { odd: sideOf(odd), sound: { ...sideOf(sound), ...others }, areAllCompared };
-    return traitsOf([...odd, ...sound]).flatMap((trait) => {
+    const others = healthy.length > 1 && { name: `${areAllCompared ? 'the' : healthy.length} others` };
+    const sides = { faulty: sideOf(faulty), healthy: { ...sideOf(healthy), ...others }, areAllCompared };
+    return traitsOf([...faulty, ...healthy]).flatMap((trait) => {
       const text = traitText(trait, sides);
       return text === undefined ? [] : { ...trait, text };
     });

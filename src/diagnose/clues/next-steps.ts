@@ -1,17 +1,21 @@
 /** Collects what the rules propose to do about their causes, and adds the bring-up of each node that needs one. */
 
 import { unitLabel } from '../../model/actions/action-name.ts';
-import type { RootCause } from '../../model/cause.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import { instanceSubject, type RootCause } from '../../model/cause.ts';
+import type { Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import type { ClusterNode, NodeName } from '../../model/inventory.ts';
-import { instanceAt, instancesAmong, nodeByName, sshFailureOf } from '../../model/lookup.ts';
+import { instanceAt, instancesAmong, membersOf, nodeByName, sshFailureOf } from '../../model/lookup.ts';
 import type { NodeUnits, SshFailure } from '../../model/observation.ts';
-import { listNames, onNodes } from '../../model/text/name-lists.ts';
-import { expectedMs, serviceByUnit } from '../../model/topology/graph.ts';
+import { formatElapsed, plural } from '../../model/text/durations.ts';
+import { listNames, listNodes, onNodes } from '../../model/text/name-lists.ts';
+import { expectedMs, hardClosure, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyOn } from '../../model/topology/same-unit.ts';
-import type { UnitName } from '../../model/topology.ts';
+import type { ServiceName, UnitName } from '../../model/topology.ts';
+import { elapsedOnNode, isUp } from '../../model/unit.ts';
 import { networkBehind } from '../causes/engine/network.ts';
 import { ruleFor } from '../causes/rules.ts';
+import { recoversAfter, rejoinMs } from '../health/blocked.ts';
+import { isBooting } from '../health/power.ts';
 import { deadUnits } from '../health/units-to-start.ts';
 import { withObstacles } from '../next-steps/obstacles.ts';
 import { orderSteps } from '../next-steps/order.ts';
@@ -25,9 +29,9 @@ import {
   type NextStep,
   type Proposal,
   proposedUnit,
+  readLog,
   startPosition,
 } from '../next-steps/proposal.ts';
-import { awaitedMembers, waitingFirst } from '../next-steps/waiting.ts';
 import { undoText } from './changes.ts';
 import { differencesOf } from './differences.ts';
 
@@ -111,17 +115,17 @@ const withUndo = (cause: RootCause, cluster: Cluster, steps: readonly Proposal[]
   return [{ ...step, id: `undo ${step.id}`, position: before(steps, 'undo'), brings: [] }, ...steps];
 };
 
-type Barred = 'off' | SshFailure;
+type SshObstacle = 'off' | SshFailure;
 
 /** Why no action can run on a node; undefined if it can, or while its connection is being made. */
-const barredOn = (cluster: Cluster, node: NodeName): Barred | undefined => {
+const sshObstacleOn = (cluster: Cluster, node: NodeName): SshObstacle | undefined => {
   if (nodeByName(cluster.inventory, node)?.ssh === undefined) return 'off';
   const link = cluster.nodes.get(node)?.link;
   return sshFailureOf(link);
 };
 
-const wordsOf = (
-  why: Barred,
+const sshStepText = (
+  why: SshObstacle,
   where: string,
   [node = '']: readonly NodeName[],
 ): Pick<Proposal, 'words' | 'why' | 'action'> => {
@@ -136,23 +140,23 @@ const wordsOf = (
 };
 
 /** A last resort would be a guess, and a bring-up starts everything that is down. */
-const isReplaced = ({ one, why }: { readonly one: Proposal; readonly why: Barred }): boolean =>
+const isReplaced = ({ one, why }: { readonly one: Proposal; readonly why: SshObstacle }): boolean =>
   one.lastResort || (why !== 'off' && why.kind === 'no-systemd');
 
 /** Adds the steps that repair ssh, and removes the last resorts on those nodes. */
 const withSshFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] => {
   const barred = proposals.flatMap((one) => {
     const [node = ''] = one.nodes;
-    const why = one.action === undefined ? undefined : barredOn(cluster, node);
+    const why = one.action === undefined ? undefined : sshObstacleOn(cluster, node);
     return why === undefined ? [] : [{ one, why }];
   });
   if (barred.length === 0) return proposals;
-  const ways = Map.groupBy(barred, ({ one, why }) => {
+  const byObstacle = Map.groupBy(barred, ({ one, why }) => {
     if (why === 'off') return why;
     if (why.kind === 'no-systemd') return `${why.kind} ${one.nodes[0]}`;
     return `${why.kind}${why.atJump ? ' jump-host' : ''}`;
   });
-  const first = [...ways].flatMap(([key, found]): Proposal[] => {
+  const first = [...byObstacle].flatMap(([key, found]): Proposal[] => {
     const [{ one, why } = {}] = found;
     if (one === undefined || why === undefined) return [];
     const concerned = new Set(found.flatMap((each) => each.one.nodes));
@@ -163,7 +167,7 @@ const withSshFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonl
         cause: one.cause,
         nodes,
         lastResort: false,
-        ...wordsOf(why, onNodes(nodes, cluster.inventory.nodes.length), nodes),
+        ...sshStepText(why, onNodes(nodes, cluster.inventory.nodes.length), nodes),
         // All other steps on the node need ssh.
         position: atService(-1),
         brings: found.flatMap((each) => (isReplaced(each) ? each.one.brings : [])),
@@ -172,6 +176,124 @@ const withSshFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonl
   });
   const replaced = new Set(barred.filter(isReplaced).map(({ one }) => one));
   return [...first, ...proposals.filter((one) => !replaced.has(one))];
+};
+
+const isComing = (instance: InstanceState): boolean => instance.verdict === 'starting' || isBooting(instance);
+
+const ofGroup = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => {
+  const { topology } = cluster;
+  const { service, votes, expected, needed } = quorum;
+  const coming = membersOf(cluster, service).filter(isComing);
+  const cause =
+    cluster.causes.find(({ services }) => services.includes(service)) ??
+    cluster.causes.find(({ nodes }) => coming.some(({ node }) => nodes.includes(node)));
+  if (coming.length === 0 || cause === undefined) return [];
+  const nodes = coming.map(({ node }) => node);
+  const [first] = coming;
+  const about = first && instanceSubject(first);
+  const position = {
+    ...atService(topology.services.findIndex(({ name }) => name === service)),
+    phase: 'wait',
+  } as const;
+  // From then on, a start counts as late.
+  const lateMs = 2 * (serviceByName(topology, service)?.startMs ?? 0);
+  return [
+    {
+      id: `wait ${service}`,
+      cause: cause.id,
+      words: `wait for ${service} on ${listNodes(nodes)}`,
+      why: votes < needed ? `${votes} of ${plural(expected, 'vote')}, ${needed} needed` : 'no leader yet',
+      lastResort: false,
+      isWait: true,
+      nodes,
+      position,
+      brings: coming,
+    },
+    {
+      id: `await ${service}`,
+      cause: cause.id,
+      words: readLog(coming),
+      ...(about && { about }),
+      why: `if not up after ${formatElapsed(lateMs)}: do the members reach each other?`,
+      lastResort: true,
+      nodes,
+      position,
+      brings: [],
+    },
+  ];
+};
+
+/** For each group that cannot work until more of its members have started, except those that need another such group. */
+const awaitedMembers = (cluster: Cluster): readonly Proposal[] => {
+  const quorums = [...cluster.services.values()].flatMap(({ quorum }) =>
+    quorum?.standing === 'lost' || quorum?.standing === 'forming' ? [quorum] : [],
+  );
+  const names = new Set(quorums.map(({ service }) => service));
+  return quorums
+    .filter(({ service }) => !hardClosure(cluster.topology, service).some((name) => names.has(name)))
+    .flatMap((quorum) => ofGroup(cluster, quorum));
+};
+
+/** The nodes on which the service starts or has just started. */
+const newOn = (cluster: Cluster, service: ServiceName): readonly NodeName[] => {
+  const withinMs = rejoinMs(serviceByName(cluster.topology, service));
+  return membersOf(cluster, service).flatMap(({ node, unit, verdict }) => {
+    if (verdict === 'starting') return [node];
+    const snapshot = cluster.facts.units.get(node);
+    if (snapshot === undefined || unit === undefined || !isUp(unit)) return [];
+    const upMs = elapsedOnNode(snapshot, unit.activeEnterMs, cluster.atMs);
+    return upMs !== undefined && upMs < withinMs ? [node] : [];
+  });
+};
+
+const whatFor = (cluster: Cluster, service: ServiceName): Pick<Proposal, 'words' | 'why'> => {
+  const after = recoversAfter(cluster.services.get(service));
+  return after === undefined
+    ? {
+        words: `wait for ${service} on ${listNodes(newOn(cluster, service))}`,
+        why: 'it has just started; what needs it follows',
+      }
+    : { words: `wait for ${service}`, why: `${after} is back; ${service} follows` };
+};
+
+const waitFor = (
+  cluster: Cluster,
+  service: ServiceName,
+  instead: readonly [Proposal, ...Proposal[]],
+): Proposal => ({
+  id: `wait ${service}`,
+  cause: instead[0].cause,
+  ...whatFor(cluster, service),
+  lastResort: false,
+  nodes: [...new Set(instead.flatMap((one) => one.nodes))],
+  isWait: true,
+  position: earliest(instead.map(({ position }) => position)),
+  brings: [...new Set(instead.flatMap(({ brings }) => brings))],
+});
+
+/** Replaces each last resort whose service recovers, or where it or one that it needs has only just started. */
+const waitingFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] => {
+  const awaited = new Map<ServiceName, [Proposal, ...Proposal[]]>();
+  const rest = proposals.filter((one) => {
+    const target = one.lastResort ? one.action?.target : undefined;
+    if (target?.kind !== 'instance') return true;
+    // What the others need comes last in the closure.
+    const needs = [target.service, ...hardClosure(cluster.topology, target.service)];
+    const isRecovering = recoversAfter(cluster.services.get(target.service)) !== undefined;
+    const service = isRecovering ? target.service : needs.findLast((name) => newOn(cluster, name).length > 0);
+    if (service === undefined) return true;
+    const known = awaited.get(service);
+    if (known === undefined) awaited.set(service, [one]);
+    else known.push(one);
+    return false;
+  });
+  const waits = [...awaited].map(([service, instead]) => waitFor(cluster, service, instead));
+  const waited = new Map(waits.map((wait) => [wait.id, wait]));
+  const merged = rest.map((one) => {
+    const same = waited.get(one.id);
+    return same === undefined ? one : { ...one, brings: [...new Set([...one.brings, ...same.brings])] };
+  });
+  return [...waits.filter(({ id }) => !rest.some((one) => one.id === id)), ...merged];
 };
 
 /** Why some of the steps may not run in this order, by their ids. */
@@ -184,10 +306,10 @@ const guarded = (cluster: Cluster, proposals: readonly Proposal[], guard?: Guard
   if (refused === undefined || refused.size === 0) return steps;
   const rest = proposals.map((one): Proposal => {
     const why = refused.get(one.id);
-    const { action, expectedMs: _, ...byHand } = one;
+    const { action, expectedMs: _, ...withoutAction } = one;
     return why === undefined || action === undefined
       ? one
-      : { ...byHand, about: action.target, why, isRefused: true };
+      : { ...withoutAction, about: action.target, why, isRefused: true };
   });
   return guarded(cluster, rest, guard);
 };
@@ -203,7 +325,7 @@ export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] 
     const rule = ruleFor(cause);
     const steps = rule.steps?.(cause, cluster) ?? [];
     if (networkBehind(cause, cluster.causes, cluster) === undefined) return withUndo(cause, cluster, steps);
-    // A restart does not mend the network, and may cost a vote.
+    // A restart does not fix the network, and may cost a vote.
     return rule.isOfGroup ? [] : steps.filter(({ lastResort }) => !lastResort);
   });
   const reruns = direct.filter(({ action }) => action?.verb === 'rerun');

@@ -33,9 +33,9 @@ export type Trait = {
   readonly kind: (typeof KINDS)[number];
   /** "override.conf", "the program nginx", "kernel". */
   readonly name: string;
-  /** For each specimen, in their order. Undefined: not known. The value of a file is its hash. */
+  /** For each of the compared units, in their order. Undefined: not known. The value of a file is its hash. */
   readonly values: readonly (string | undefined)[];
-  /** Only for a file: where each specimen has it. */
+  /** Only for a file: its path on each node. */
   readonly paths?: readonly (string | undefined)[];
 };
 
@@ -45,15 +45,15 @@ const keyOf = ({ role, path }: ManifestPart, node: NodeName): string =>
     ? role
     : `${role} ${path.replace(/^\/nix\/store\/\w{32}-/u, '').replaceAll(node, '*')}`;
 
-const fileTraits = (specimens: readonly UnitOnNode[]): readonly Trait[] => {
-  const files = specimens.map(
+const fileTraits = (units: readonly UnitOnNode[]): readonly Trait[] => {
+  const files = units.map(
     ({ manifest, node }) => new Map(manifest.parts.map((part) => [keyOf(part, node), part])),
   );
   return [...new Map(files.flatMap((parts) => [...parts]))].map(([key, { role, path }]) => ({
     kind: role,
     name: role === 'program' ? `the program ${path.split('/').at(-1)}` : fileName(path),
     paths: files.map((parts) => parts.get(key)?.path),
-    values: specimens.map(({ manifest }, index) => {
+    values: units.map(({ manifest }, index) => {
       const part = files[index]?.get(key);
       if (role === 'program') return manifest.isProgramMissing ? ABSENT : part?.hash;
       if (part !== undefined) return part.hash;
@@ -62,14 +62,14 @@ const fileTraits = (specimens: readonly UnitOnNode[]): readonly Trait[] => {
   }));
 };
 
-export const traitsOf = (specimens: readonly UnitOnNode[]): readonly Trait[] => {
+export const traitsOf = (units: readonly UnitOnNode[]): readonly Trait[] => {
   const trait = (kind: Trait['kind'], read: (one: UnitOnNode) => string | undefined): Trait => ({
     kind,
     name: kind,
-    values: specimens.map(read),
+    values: units.map(read),
   });
   return [
-    ...fileTraits(specimens),
+    ...fileTraits(units),
     trait(
       'package',
       ({ manifest }) => manifest.package && `${manifest.package.name} ${manifest.package.version}`,

@@ -17,7 +17,7 @@ export type AnswerVerdict = {
   readonly clusterSize?: number;
 };
 
-/** It answered, but not as expected. All other kinds of failure count towards down. */
+/** The service answered, but not as expected. All other kinds of failure count towards down. */
 export const isAnswer = (kind: ProbeFailureKind | undefined): boolean => kind === 'status' || kind === 'body';
 
 /** No service answered. The remaining kinds have a cause of their own: a certificate or a broken server. */
@@ -77,7 +77,7 @@ export const hasFault = (field: BodyField, json: Readonly<Record<string, JsonSca
 };
 
 /** What the topology says of a fault. */
-const toldOf = ({ otherwise, means = otherwise, refuses, remedy }: BodyField) => ({
+const faultDetailsOf = ({ otherwise, means = otherwise, refuses, remedy }: BodyField) => ({
   ...(means !== undefined && { means }),
   ...(refuses && { refuses }),
   ...(remedy !== undefined && { remedy }),
@@ -90,9 +90,9 @@ const isWantedRole = ({ oneOf }: BodyField, role: RaftRole): boolean =>
 const isWord = (value: string): boolean => !/^(?:true|false|[\d.+-]*)$/u.test(value);
 
 /** The word that the topology gives for what a member says; undefined if it gives none. */
-const roleWord = ({ roles }: BodyField, said: string): string | undefined => {
-  if (roles === undefined) return said;
-  return Object.hasOwn(roles, said) ? roles[said] : undefined;
+const roleWord = ({ roles }: BodyField, answered: string): string | undefined => {
+  if (roles === undefined) return answered;
+  return Object.hasOwn(roles, answered) ? roles[answered] : undefined;
 };
 
 const readFields = (
@@ -114,20 +114,20 @@ const readFields = (
         // An answer without the field still proves that the service runs: it is mentioned, but is not a failure.
         if (value === undefined) missing = field.name;
         else if (!isExpected(field, value)) {
-          const said = String(value);
-          const isNamed = fields.filter(({ role }) => role === 'status').length > 1 || !isWord(said);
+          const answered = String(value);
+          const isNamed = fields.filter(({ role }) => role === 'status').length > 1 || !isWord(answered);
           statusFlaw = {
             kind: 'status',
-            value: said,
+            value: answered,
             ...(isNamed && { field: field.name }),
-            ...toldOf(field),
+            ...faultDetailsOf(field),
           };
         }
         break;
       case 'fault':
         // Not the value itself, which may be another one in each answer.
         if (hasFault(field, json))
-          statusFlaw = { kind: 'status', value: 'reported', field: field.name, ...toldOf(field) };
+          statusFlaw = { kind: 'status', value: 'reported', field: field.name, ...faultDetailsOf(field) };
         break;
       case 'link':
         if (value === undefined || isExpected(field, value)) break;
@@ -135,9 +135,9 @@ const readFields = (
         if (field.service !== undefined) brokenLinks.push(field.service);
         break;
       case 'raft': {
-        const said = value === undefined ? undefined : String(value);
-        const reported = said === undefined ? undefined : roleWord(field, said);
-        // An earlier field has told the role, or a later one may.
+        const answered = value === undefined ? undefined : String(value);
+        const reported = answered === undefined ? undefined : roleWord(field, answered);
+        // An earlier field has given the role, or a later one may.
         if (raft !== undefined || isInactive || (field.roles !== undefined && reported === undefined)) break;
         if (reported?.toLowerCase() === INACTIVE) {
           isInactive = true;
@@ -206,7 +206,7 @@ const readAnew = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
 };
 
 /** Each result is read four times on its way to the screen, and most have the very answer of the one before. */
-const readings = new WeakMap<Answer, { readonly spec: CheckSpec; readonly reading: AnswerVerdict }>();
+const cache = new WeakMap<Answer, { readonly spec: CheckSpec; readonly verdict: AnswerVerdict }>();
 
 /**
  * Reads a poll that brought an answer, expected or not. A 503 with a JSON body is read like a 200, because the body
@@ -214,11 +214,11 @@ const readings = new WeakMap<Answer, { readonly spec: CheckSpec; readonly readin
  */
 export const readAnswer = (spec: CheckSpec, result: ProbeResult): AnswerVerdict => {
   if (!result.ok || result.answer.kind !== 'http') return readAnew(spec, result);
-  const known = readings.get(result.answer);
-  if (known?.spec === spec) return known.reading;
-  const reading = readAnew(spec, result);
-  readings.set(result.answer, { spec, reading });
-  return reading;
+  const known = cache.get(result.answer);
+  if (known?.spec === spec) return known.verdict;
+  const verdict = readAnew(spec, result);
+  cache.set(result.answer, { spec, verdict });
+  return verdict;
 };
 
 /** The fault that an answer names, also if it is that of the first of several checks. */

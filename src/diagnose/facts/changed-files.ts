@@ -1,4 +1,4 @@
-/** Corrects systemd's `NeedDaemonReload`, which is wrong in both directions, by what the node tells of its files. Pure. */
+/** Corrects systemd's `NeedDaemonReload`, which is wrong in both directions, by what the node reports its files. Pure. */
 
 import type { HostFacts } from '../../model/host.ts';
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';

@@ -17,32 +17,32 @@ import {
 
 /** A unit that crashes more often does no work in between, ms. */
 const LOOP_MS = 15_000;
-/** Any other works again once it has been up for this long, ms. */
+/** A unit that crashes less often counts as working once it has been up for this long, ms. */
 const PAUSE_MS = 5000;
-/** The same where it is not known how often it crashes, ms. */
+/** `PAUSE_MS` for a unit whose time between crashes is not known, ms. */
 const UNSURE_PAUSE_MS = 30_000;
 
 /** The series after the unit has been up for `upMs`; undefined if it is over. */
-const after = (upMs: number, { isPaused: _, ...series }: CrashSeries): CrashSeries | undefined => {
+const afterUptime = (upMs: number, { isPaused: _, ...series }: CrashSeries): CrashSeries | undefined => {
   const everyMs = everyMsOf(series) ?? series.gapMs;
-  // Without a rhythm, the journal may yet tell one.
+  // If the time between crashes is not known, the journal may yet show it.
   if (upMs >= (everyMs === undefined ? APART_MS : quietMsOf(everyMs))) return undefined;
   const isPaused = everyMs === undefined ? upMs >= UNSURE_PAUSE_MS : upMs >= PAUSE_MS && everyMs >= LOOP_MS;
   return isPaused ? { ...series, isPaused: true } : series;
 };
 
 /** A series that began before the first snapshot: systemd's counter shows how many crashes there were, but not when. */
-const begun = (unit: UnitFacts, nowMs: number): CrashSeries | undefined => {
+const seriesBeforeStart = (unit: UnitFacts, nowMs: number): CrashSeries | undefined => {
   const { restarts = 0, activeExitMs: lastMs } = unit;
   const isRecent = lastMs !== undefined && nowMs - lastMs < APART_MS;
   return restarts >= RESTARTS_TO_LOOP && isRecent ? { restarts, count: restarts, lastMs } : undefined;
 };
 
-const continued = (unit: UnitFacts, known: UnitFacts): CrashSeries | undefined => {
+const continuedSeries = (unit: UnitFacts, known: UnitFacts): CrashSeries | undefined => {
   const { crashes: series } = known;
   const { restarts = 0, activeExitMs } = unit;
   const isNewRun = unit.invocation !== known.invocation;
-  // systemd counts its own restarts only. systemd 252 keeps the count after a restart by hand, 257 resets it.
+  // systemd counts its own restarts only. systemd 252 keeps the count after a manual restart, 257 resets it.
   if (isNewRun && restarts <= (series?.restarts ?? known.restarts ?? 0)) return undefined;
   const isCrash = (isNewRun || isBetweenTries(unit)) && activeExitMs !== undefined;
   const end = isBetweenTries(unit) ? endOf(unit) : series?.end;
@@ -70,9 +70,13 @@ export const withCrashes = (
 ): UnitFacts => {
   if (nowMs === undefined) return unit;
   // A oneshot is up because it has ended well, after however many tries.
-  const isOver = unit.type === 'oneshot' || isIdle(unit) || (hasFailed(unit) && !awaitsAutoRestart(unit));
-  const series = isOver ? undefined : known === undefined ? begun(unit, nowMs) : continued(unit, known);
-  const crashes = series && after(isUp(unit) ? nowMs - (unit.activeEnterMs ?? 0) : 0, series);
+  const hasEnded = unit.type === 'oneshot' || isIdle(unit) || (hasFailed(unit) && !awaitsAutoRestart(unit));
+  const series = hasEnded
+    ? undefined
+    : known === undefined
+      ? seriesBeforeStart(unit, nowMs)
+      : continuedSeries(unit, known);
+  const crashes = series && afterUptime(isUp(unit) ? nowMs - (unit.activeEnterMs ?? 0) : 0, series);
   return crashes === undefined ? unit : { ...unit, crashes };
 };
 

@@ -45,13 +45,13 @@ export const emptyFacts = (
   ...mapAnswers(() => new Map()),
 });
 
-/** A node and the way to it. With another ssh target or route it counts as a different machine. */
-type Known = { readonly name: NodeName; readonly id?: string; readonly ssh?: string };
+/** A node and the route to it. With another ssh target or route it counts as a different machine. */
+type NodeRoute = { readonly name: NodeName; readonly id?: string; readonly ssh?: string };
 
-type Changed = { readonly before: readonly Known[]; readonly now: readonly Known[] };
+type NodeChange = { readonly before: readonly NodeRoute[]; readonly now: readonly NodeRoute[] };
 
 /** The nodes that exist before and after the change, with the same ssh target. */
-export const stayingNodes = ({ before, now }: Changed): ReadonlySet<NodeName> =>
+export const stayingNodes = ({ before, now }: NodeChange): ReadonlySet<NodeName> =>
   new Set(
     now.flatMap(({ name, id, ssh }) => {
       const known = before.find((node) => node.name === name);
@@ -60,7 +60,7 @@ export const stayingNodes = ({ before, now }: Changed): ReadonlySet<NodeName> =>
   );
 
 /** The target without its schedule and thresholds. Two targets that are equal in this send the same request. */
-const askedOf = ({ spec, ...target }: CheckTarget) => {
+const requestOf = ({ spec, ...target }: CheckTarget) => {
   const {
     slowMs: _slow,
     intervalMs: _interval,
@@ -76,7 +76,7 @@ const askedOf = ({ spec, ...target }: CheckTarget) => {
 export const carriedFacts = (
   facts: ClusterFacts,
   targets: readonly CheckTarget[],
-  nodes: Changed,
+  nodes: NodeChange,
 ): ClusterFacts => {
   const staying = stayingNodes(nodes);
   const kept = <T>(of: ReadonlyMap<NodeName, T>): ReadonlyMap<NodeName, T> =>
@@ -90,8 +90,11 @@ export const carriedFacts = (
         if (known === undefined) return [id, empty];
         if (share(known.target, empty.target) === known.target) return [id, known];
         // Only the schedule or a threshold has changed: the old results stay valid and are judged anew.
-        const asks = askedOf(known.target);
-        return [id, share(asks, askedOf(empty.target)) === asks ? { ...known, target: empty.target } : empty];
+        const asks = requestOf(known.target);
+        return [
+          id,
+          share(asks, requestOf(empty.target)) === asks ? { ...known, target: empty.target } : empty,
+        ];
       }),
     ),
     units: kept(facts.units),
@@ -166,7 +169,7 @@ const goneAt = (
 };
 
 /** While a link reconnects, it keeps the reason of the last failure and the time when the last connection ended. */
-const retried = (known: LinkState | undefined, link: LinkState): LinkState => {
+const withLinkHistory = (known: LinkState | undefined, link: LinkState): LinkState => {
   if (link.state === 'none') return link;
   const goneMs = goneAt(known, link);
   const next = goneMs === undefined ? link : { ...link, goneMs };
@@ -181,7 +184,7 @@ const isNewAnswer = <Name extends AnswerName>(
   { kind, answer }: AnswerObservation<Name>,
 ): boolean => known === undefined || (REPLACES[kind](answer) && share(known, answer) !== known);
 
-/** Undefined if the snapshot says so already. */
+/** Marks the units whose main process a signal has stopped, unknown to systemd. Undefined: no change. */
 const withSuspended = (
   snapshot: NodeUnits | undefined,
   processStats: ProcessStats | undefined,
@@ -201,8 +204,9 @@ const claimsIn = (result: ProbeResult | undefined): readonly string[] =>
     : [];
 
 /**
- * The result of a command, as a failure if another member prints the same line `holds …`. That one must have said so
- * between two such answers of this one: otherwise a handover between two polls would count.
+ * Finds what two nodes hold although only one may, such as a floating address: the result of a command becomes a
+ * failure if another member prints the same line `holds …`. The other must have printed it between two such answers of
+ * this member: otherwise a handover between two polls would count.
  */
 const unlessHeldTwice = (
   { target, last }: CheckFacts,
@@ -215,10 +219,10 @@ const unlessHeldTwice = (
   if (kept.length === 0) return result;
   // A failure is repeated at once, before the other is asked again.
   const sinceMs = last.ok ? last.atMs : result.atMs - 2 * (spec.intervalMs ?? COMMAND_INTERVAL_MS);
-  for (const { target: other, last: said } of checks.values()) {
-    if (other.service !== service || other.node === node || said === undefined || said.atMs < sinceMs)
+  for (const { target: other, last: theirs } of checks.values()) {
+    if (other.service !== service || other.node === node || theirs === undefined || theirs.atMs < sinceMs)
       continue;
-    const claim = claimsIn(said).find((one) => kept.includes(one));
+    const claim = claimsIn(theirs).find((one) => kept.includes(one));
     if (claim !== undefined)
       return {
         ...result,
@@ -274,8 +278,8 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
         break;
       }
       case 'link': {
-        set('links', node, retried(next.links.get(node), observation.link));
-        // Nobody would tell when these connections work again.
+        set('links', node, withLinkHistory(next.links.get(node), observation.link));
+        // Without ssh, nobody would report when these connections work again.
         const processStats = observation.link.state === 'up' ? undefined : next.processStats.get(node);
         if (processStats?.unanswered.length || processStats?.roundTripMs)
           set('processStats', node, {
@@ -311,8 +315,8 @@ export const observe = (facts: ClusterFacts, observations: readonly Observation[
       }
     }
     if (observation.kind === 'units' || observation.kind === 'log') {
-      const calm = withoutStoppedSeries(next.units.get(node), next.pushed.get(node)?.logs);
-      if (calm !== undefined) set('units', node, calm);
+      const withoutSeries = withoutStoppedSeries(next.units.get(node), next.pushed.get(node)?.logs);
+      if (withoutSeries !== undefined) set('units', node, withoutSeries);
     }
     const marked = withSuspended(next.units.get(node), next.processStats.get(node));
     if (marked !== undefined) set('units', node, marked);

@@ -13,7 +13,7 @@ const isDisk = ({ mounts: [mount = ''], sizeKib, isChosen }: FileSystem): boolea
   sizeKib >= SMALLEST_DISK_KIB &&
   !/^\/(?:dev|run|sys|proc|boot|snap)(?:\/|$)/u.test(mount);
 
-/** Even a container tells its load: so the node does not answer this question. */
+/** The node has reported nothing about itself; even a container would report its load. */
 export const isSilent = ({ fileSystems, load, memoryKib }: HostFacts): boolean =>
   fileSystems.length === 0 && load === undefined && memoryKib === undefined;
 
@@ -59,7 +59,7 @@ export const withSample = (hour: readonly HostSample[], host: HostFacts): readon
   ];
 };
 
-/** A slope is told from readings that are at least this far apart. */
+/** How fast a disk fills is computed from answers that are at least this far apart. */
 export const SLOPE_MS = 600_000;
 
 /** Older readings say little of what happens now. */
@@ -81,7 +81,7 @@ const WAITS_PERCENT = 40;
 /** Some process waits for a processor nearly all the time. */
 const BUSY_PERCENT = 90;
 
-/** A lack is over when this much less is waited for, or left over. Else it would come and go near its limit. */
+/** A shortage ends only this factor away from its limit, so that it does not come and go near it. */
 const CLEARLY = 1.5;
 
 /** `by`: how far the limits are exceeded. */
@@ -115,7 +115,7 @@ export const withReading = (known: HostHistory | undefined, now: HostFacts): Hos
   const present = { now, lacks, hour, ...(cpu !== undefined && { cpu }) };
   const { before = known?.now, between } = known ?? {};
   const ageMs = now.atMs - (before?.atMs ?? Number.NaN);
-  // Not so, either, if the clock was set back.
+  // There is no older answer, or the clock was set back.
   if (!(ageMs >= 0)) return present;
   if (ageMs >= SLOPE_MAX_MS) return { ...present, before: between ?? known?.now };
   return { ...present, before, between: between ?? (ageMs >= SLOPE_MAX_MS / 2 ? now : undefined) };

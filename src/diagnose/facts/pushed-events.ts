@@ -38,7 +38,7 @@ export const withUnit = (snapshot: NodeUnits, pushed: UnitFacts, atMs: number): 
   if (known === undefined || isNewer(known, pushed)) return snapshot;
   const { monotonicMs } = snapshot;
   const nowMs = monotonicMs && Math.max(monotonicMs, pushed.stateChangeMs ?? 0);
-  // No signal tells of changed files, and what the snapshot said of them has been corrected.
+  // No signal reports changed files, and what the snapshot said of them has been corrected.
   const { needsReload } = known;
   const next = pushed.needsReload === needsReload ? pushed : { ...pushed, needsReload };
   return {

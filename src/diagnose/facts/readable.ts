@@ -16,7 +16,7 @@ export const unreadResult = ({ atMs, phases }: ProbeResult, why: unknown): Probe
   failure: { kind: 'unread', detail: unreadText(why) },
 });
 
-/** The same for an answer over ssh. */
+/** The failure for an answer over ssh that could not be read. */
 export const unreadFailure = (why: unknown): SshFailure => ({
   kind: 'no-systemd',
   detail: unreadText(why),

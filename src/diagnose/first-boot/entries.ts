@@ -53,7 +53,7 @@ export type RawBootEntry = Omit<BootEntry, 'expected' | 'waitsFor'> & {
 
 export type RawNodeBoot = {
   readonly over: boolean;
-  readonly readings: readonly RawBootEntry[];
+  readonly rawEntries: readonly RawBootEntry[];
   /** When the first unit of the boot started, on the node's clock. */
   readonly begunMs: number | undefined;
 };
@@ -81,7 +81,7 @@ const bootUnits = (topology: Topology, node: ClusterNode): BootUnit[] => {
   return [...chained, { unit: ready.unit, name: 'ready', inChain: true }, ...beside];
 };
 
-/** It was down before its current start, so its times are not those of its first start. */
+/** The unit was down before its current start, so its times are not those of its first start. */
 const wasDown = (unit: UnitFacts): boolean => (unit.inactiveEnterMs ?? 0) > 0;
 
 const firstStart = (units: readonly UnitFacts[]): number | undefined => {
@@ -137,8 +137,8 @@ const stateOf = (
     case 'reloading':
       return 'done';
     case 'starting': {
-      const documentedMs = of.startMs;
-      const isLate = documentedMs !== undefined && startingMs !== undefined && startingMs > 2 * documentedMs;
+      const expectedMs = of.startMs;
+      const isLate = expectedMs !== undefined && startingMs !== undefined && startingMs > 2 * expectedMs;
       return isLate ? 'late' : 'starting';
     }
     case 'inactive':
@@ -149,13 +149,13 @@ const stateOf = (
   }
 };
 
-/** "0:07 of 0:15"; without a documented time only the first part. */
-const progressText = (elapsedMs: number | undefined, documentedMs: number | undefined): string =>
+/** "0:07 of 0:15"; without an expected time only the first part. */
+const progressText = (elapsedMs: number | undefined, expectedMs: number | undefined): string =>
   elapsedMs === undefined
     ? ''
-    : documentedMs === undefined
+    : expectedMs === undefined
       ? formatElapsed(elapsedMs)
-      : `${formatElapsed(elapsedMs)} of ${formatElapsed(documentedMs)}`;
+      : `${formatElapsed(elapsedMs)} of ${formatElapsed(expectedMs)}`;
 
 const doneText = (unit: UnitFacts, isOfBoot: boolean, elapsedMs: number | undefined): string => {
   const restarts = unit.restarts ?? 0;
@@ -246,7 +246,7 @@ const readUnit = (
     beginMs,
     endMs,
     elapsedMs,
-    documentedMs: of.startMs,
+    expectedMs: of.startMs,
     ...entryTextOf(unit, of, state, elapsedMs, isOfBoot, context),
     isActiveAtOnce: isAtOnce,
     isQueued: isToStart(unit, snapshot),
@@ -258,7 +258,7 @@ const unseen = ({ unit, name, inChain, of }: BootUnit): RawBootEntry => ({
   name,
   inChain,
   state: 'unknown',
-  documentedMs: of?.startMs,
+  expectedMs: of?.startMs,
   ...entryText('no data yet'),
   isActiveAtOnce: isActiveAtOnce(of?.type),
   isQueued: true,
@@ -273,9 +273,9 @@ const target = (boot: BootUnit, isDone: boolean, atMs: number | undefined, words
 });
 
 /** The last entry, `ready`, is done when all others are done and systemd has nothing else to start. */
-const readReady = (boot: BootUnit, readings: readonly RawBootEntry[], over: boolean): RawBootEntry => {
-  const isAll = readings.every((reading) => reading.state === 'done');
-  const ends = readings.flatMap((reading) => reading.endMs ?? reading.beginMs ?? []);
+const readReady = (boot: BootUnit, rawEntries: readonly RawBootEntry[], over: boolean): RawBootEntry => {
+  const isAll = rawEntries.every((raw) => raw.state === 'done');
+  const ends = rawEntries.flatMap((raw) => raw.endMs ?? raw.beginMs ?? []);
   const endMs = ends.length === 0 ? undefined : Math.max(...ends);
   return target(boot, isAll && over, endMs, isAll ? 'waits for units that are not watched' : '');
 };
@@ -288,7 +288,7 @@ export const readNode = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
   const topology = topologyOn(cluster.topology, node);
   const snapshot = cluster.facts.units.get(node.name);
   const boots = bootUnits(topology, node);
-  if (snapshot === undefined) return { over: false, readings: boots.map(unseen), begunMs: undefined };
+  if (snapshot === undefined) return { over: false, rawEntries: boots.map(unseen), begunMs: undefined };
   const facts = new Map(snapshot.units.map((unit) => [unit.unit, unit]));
   const over = isBootOver(snapshot);
   const begunMs = firstStart(boots.flatMap(({ unit }) => facts.get(unit) ?? []));
@@ -304,7 +304,7 @@ export const readNode = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
     },
   };
   const { ready } = topology.firstBoot;
-  const readings = boots.flatMap((boot): RawBootEntry[] => {
+  const rawEntries = boots.flatMap((boot): RawBootEntry[] => {
     if (boot.unit === ready.unit) return [];
     // All units of the boot are ordered after the targets at the start of the chain.
     if (boot.of === undefined) {
@@ -323,7 +323,7 @@ export const readNode = (cluster: Cluster, node: ClusterNode): RawNodeBoot => {
     return [readUnit(boot, boot.of, unit, context)];
   });
   const last = boots.find((boot) => boot.unit === ready.unit);
-  const end = last === undefined ? [] : [readReady(last, readings, over)];
-  const chain = readings.filter((reading) => reading.inChain);
-  return { over, begunMs, readings: [...chain, ...end, ...readings.filter((one) => !one.inChain)] };
+  const end = last === undefined ? [] : [readReady(last, rawEntries, over)];
+  const chain = rawEntries.filter((raw) => raw.inChain);
+  return { over, begunMs, rawEntries: [...chain, ...end, ...rawEntries.filter((one) => !one.inChain)] };
 };

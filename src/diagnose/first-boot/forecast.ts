@@ -8,7 +8,7 @@ import type { Topology, UnitName } from '../../model/topology.ts';
 import type { RawBootEntry } from './entries.ts';
 import type { BootEntry, BootState } from './model.ts';
 
-/** The time of a unit without a documented one, and the time left for a unit that has used up its documented one. */
+/** The time of a unit without an expected one, and the time left for a unit that has used up its expected one. */
 const QUICK_MS = 1000;
 
 export type Forecast = {
@@ -32,37 +32,37 @@ type Edges = {
   readonly needs: readonly UnitName[];
 };
 
-const edgesOf = (topology: Topology, reading: RawBootEntry, all: readonly RawBootEntry[]): Edges => {
+const edgesOf = (topology: Topology, raw: RawBootEntry, all: readonly RawBootEntry[]): Edges => {
   const { ready } = topology.firstBoot;
-  if (reading.unit === ready.unit) {
+  if (raw.unit === ready.unit) {
     return { after: [], needs: all.map((one) => one.unit).filter((unit) => unit !== ready.unit) };
   }
-  const of = ownerOfUnit(topology, reading.unit);
+  const of = ownerOfUnit(topology, raw.unit);
   if (of === undefined) return { after: [], needs: [] };
 
   // A step itself waits for the service that it sets up.
   const set = isStep(of) ? serviceByName(topology, of.service ?? '') : undefined;
   return {
-    after: [...predecessorsOf(topology, reading.unit), ...of.requires],
+    after: [...predecessorsOf(topology, raw.unit), ...of.requires],
     needs: set === undefined ? [] : [set.unit],
   };
 };
 
-const ownMs = (reading: RawBootEntry): number => {
-  switch (reading.state) {
+const ownMs = (raw: RawBootEntry): number => {
+  switch (raw.state) {
     case 'done':
       return 0;
     case 'starting':
     case 'late':
-      return Math.max((reading.documentedMs ?? 0) - (reading.elapsedMs ?? 0), QUICK_MS);
+      return Math.max((raw.expectedMs ?? 0) - (raw.elapsedMs ?? 0), QUICK_MS);
     case 'unknown':
     case 'waiting':
-      return reading.isQueued ? (reading.documentedMs ?? QUICK_MS) : Number.POSITIVE_INFINITY;
+      return raw.isQueued ? (raw.expectedMs ?? QUICK_MS) : Number.POSITIVE_INFINITY;
     case 'failed':
     case 'left-behind':
       return Number.POSITIVE_INFINITY;
     default:
-      return reading.state satisfies never;
+      return raw.state satisfies never;
   }
 };
 
@@ -74,52 +74,52 @@ const later = (one: Forecast | undefined, other: Forecast, when: When): Forecast
 /** The forecast of every entry of one node. Always ends: a dependency that closes a cycle is not followed. */
 export const forecastOf = (
   topology: Topology,
-  readings: readonly RawBootEntry[],
+  rawEntries: readonly RawBootEntry[],
 ): Map<UnitName, Forecast> => {
-  const byUnit = new Map(readings.map((reading) => [reading.unit, reading]));
+  const byUnit = new Map(rawEntries.map((raw) => [raw.unit, raw]));
   const found = new Map<UnitName, Forecast>();
   const entered = new Set<UnitName>();
 
   const longest = (units: readonly UnitName[], when: When): Forecast | undefined => {
     let worst: Forecast | undefined;
     for (const unit of units) {
-      const reading = byUnit.get(unit);
-      const forecast = reading === undefined || reading.state === 'done' ? undefined : visit(reading);
+      const raw = byUnit.get(unit);
+      const forecast = raw === undefined || raw.state === 'done' ? undefined : visit(raw);
       if (forecast !== undefined && forecast[when] > 0) worst = later(worst, forecast, when);
     }
     return worst;
   };
 
-  const visit = (reading: RawBootEntry): Forecast | undefined => {
-    const known = found.get(reading.unit);
-    if (known !== undefined || entered.has(reading.unit)) return known;
-    entered.add(reading.unit);
-    const forecast = forecastFor(reading);
-    found.set(reading.unit, forecast);
+  const visit = (raw: RawBootEntry): Forecast | undefined => {
+    const known = found.get(raw.unit);
+    if (known !== undefined || entered.has(raw.unit)) return known;
+    entered.add(raw.unit);
+    const forecast = forecastFor(raw);
+    found.set(raw.unit, forecast);
     return forecast;
   };
 
-  const forecastFor = (reading: RawBootEntry): Forecast => {
-    if (reading.state === 'done') return { beginsInMs: 0, endsInMs: 0, releasesInMs: 0, holder: reading };
-    const { after, needs } = edgesOf(topology, reading, readings);
-    const hasBegun = reading.state === 'starting' || reading.state === 'late' || reading.state === 'failed';
+  const forecastFor = (raw: RawBootEntry): Forecast => {
+    if (raw.state === 'done') return { beginsInMs: 0, endsInMs: 0, releasesInMs: 0, holder: raw };
+    const { after, needs } = edgesOf(topology, raw, rawEntries);
+    const hasBegun = raw.state === 'starting' || raw.state === 'late' || raw.state === 'failed';
     const first = hasBegun ? undefined : longest(after, 'releasesInMs');
     const needed = longest(needs, 'endsInMs');
     const freeInMs = first?.releasesInMs ?? 0;
     const allInMs = Math.max(freeInMs, needed?.endsInMs ?? 0);
     const isHeldByNeed = needed !== undefined && needed.endsInMs > freeInMs;
-    const holder = hasBegun ? reading : ((isHeldByNeed ? needed : first)?.holder ?? reading);
-    const isReady = reading.unit === topology.firstBoot.ready.unit;
+    const holder = hasBegun ? raw : ((isHeldByNeed ? needed : first)?.holder ?? raw);
+    const isReady = raw.unit === topology.firstBoot.ready.unit;
     const beginsInMs = isReady ? allInMs : freeInMs;
-    const endsInMs = isReady ? allInMs : allInMs + ownMs(reading);
+    const endsInMs = isReady ? allInMs : allInMs + ownMs(raw);
     // systemd does not wait for a unit that it will not start.
-    const isIdle = reading.state === 'left-behind' || (reading.state === 'waiting' && !reading.isQueued);
-    const isReleased = reading.isActiveAtOnce && Number.isFinite(endsInMs);
+    const isIdle = raw.state === 'left-behind' || (raw.state === 'waiting' && !raw.isQueued);
+    const isReleased = raw.isActiveAtOnce && Number.isFinite(endsInMs);
     const releasesInMs = isIdle && !isReady ? 0 : isReleased ? beginsInMs : endsInMs;
     return { beginsInMs, endsInMs, releasesInMs, holder };
   };
 
-  for (const reading of readings) visit(reading);
+  for (const raw of rawEntries) visit(raw);
   return found;
 };
 
@@ -127,15 +127,15 @@ const isOpen = (state: BootState): boolean => state === 'waiting' || state === '
 
 /** `elapsedMs` is the time since the node's boot began; undefined when not known. */
 export const buildEntries = (
-  readings: readonly RawBootEntry[],
+  rawEntries: readonly RawBootEntry[],
   forecasts: ReadonlyMap<UnitName, Forecast>,
   elapsedMs: number | undefined,
 ): BootEntry[] =>
-  readings.map((reading): BootEntry => {
-    const { isActiveAtOnce: _, isQueued, ...entry } = reading;
+  rawEntries.map((raw): BootEntry => {
+    const { isActiveAtOnce: _, isQueued, ...entry } = raw;
     const { unit, state, beginMs } = entry;
     const forecast = forecasts.get(unit);
-    const holder = forecast?.holder ?? reading;
+    const holder = forecast?.holder ?? raw;
     const isHeld = state === 'waiting' && isQueued && holder.unit !== unit;
     const waits = `waits for ${holder.name}: ${holder.words}`;
     // When a failure ends is not known, and so neither is when the entries after it start.

@@ -23,7 +23,7 @@ export type BootEntry = {
   readonly endMs?: number;
   /** How long it has been starting, or how long the start took; absent when systemd cannot tell. */
   readonly elapsedMs?: number;
-  readonly documentedMs?: number;
+  readonly expectedMs?: number;
   /** When it is expected to start and end; absent once done, and when it waits for a failed entry. */
   readonly expected?: { readonly beginMs: number; readonly endMs: number };
   /** The entry that ultimately holds this one up, which need not be its direct predecessor. */
@@ -52,7 +52,7 @@ export type NodeBoot = {
   /** When the boot began, and when it was or will be complete; on our clock. */
   readonly begunAtMs?: number;
   readonly readyAtMs?: number;
-  /** It booted long before the newest boot and is no part of that. */
+  /** The node booted long before the newest boot and is no part of that. */
   readonly earlier: boolean;
   /** The cluster's readiness waits for this node: it is clearly the last. */
   readonly last: boolean;
@@ -68,11 +68,11 @@ export type Holder = {
   readonly words: string;
 };
 
-/** One entry across all nodes, compared with its documented time. */
+/** One entry across all nodes, compared with its expected time. */
 export type DriftRow = {
   readonly unit: UnitName;
   readonly name: string;
-  readonly documentedMs?: number;
+  readonly expectedMs?: number;
   readonly fastestMs?: number;
   readonly slowest?: { readonly node: NodeName; readonly tookMs: number };
   /** How many nodes have the entry, and on how many it is done. */
@@ -97,12 +97,12 @@ export type BootProgress = {
   readonly past: boolean;
   /** From the start of the first node's boot until the last node is ready; only when ready. */
   readonly tookMs?: number;
-  /** The entry that exceeds its documented time by most; when none does, the one that took longest. */
+  /** The entry that exceeds its expected time by most; when none does, the one that took longest. */
   readonly slowest?: {
     readonly name: string;
     readonly node: NodeName;
     readonly tookMs: number;
-    readonly documentedMs: number;
+    readonly expectedMs: number;
   };
   readonly drift: readonly DriftRow[];
 };

@@ -17,7 +17,7 @@ import type { BootEntry, BootPhase, BootProgress, DriftRow, Holder, NodeBoot } f
 const driftOf = (nodes: readonly NodeBoot[]): DriftRow[] => {
   const all = nodes.flatMap(({ node, entries }) => entries.map((entry) => ({ node, ...entry })));
   return [...Map.groupBy(all, ({ unit }) => unit)].flatMap(([unit, entries]) => {
-    const { name, documentedMs } = entries.at(-1) ?? {};
+    const { name, expectedMs } = entries.at(-1) ?? {};
     if (name === undefined || unit.endsWith('.target')) return [];
     const done = entries.filter(({ state }) => state === 'done');
     const times = done
@@ -26,7 +26,7 @@ const driftOf = (nodes: readonly NodeBoot[]): DriftRow[] => {
     const open = entries.find(({ state }) => state !== 'done');
     const undone = open && pick(open, 'node', 'state', 'words');
     const [slowest, fastestMs] = [times[0], times.at(-1)?.tookMs];
-    return { unit, name, documentedMs, fastestMs, slowest, nodes: entries.length, done: done.length, undone };
+    return { unit, name, expectedMs, fastestMs, slowest, nodes: entries.length, done: done.length, undone };
   });
 };
 
@@ -42,10 +42,10 @@ const bootOn = (node: ClusterNode, cluster: Cluster): OwnBoot => {
   const { facts, atMs: nowMs } = cluster;
   const topology = topologyOn(cluster.topology, node);
   const snapshot = facts.units.get(node.name);
-  const { over, readings, begunMs } = readNode(cluster, node);
+  const { over, rawEntries, begunMs } = readNode(cluster, node);
   const elapsedMs = snapshot && elapsedOnNode(snapshot, begunMs, nowMs);
-  const forecasts = forecastOf(topology, readings);
-  const entries = buildEntries(readings, forecasts, elapsedMs);
+  const forecasts = forecastOf(topology, rawEntries);
+  const entries = buildEntries(rawEntries, forecasts, elapsedMs);
   const ready = entries.find((entry) => entry.unit === topology.firstBoot.ready.unit);
   const forecast = ready === undefined ? undefined : forecasts.get(ready.unit);
   const at =
@@ -122,8 +122,8 @@ const etaOf = (nodes: readonly NodeBoot[], cluster: Cluster): number | undefined
   );
   const whole = coming.map((node) => {
     const topology = topologyOn(cluster.topology, node);
-    const { readings } = readNode(cluster, node);
-    return forecastOf(topology, readings).get(topology.firstBoot.ready.unit)?.endsInMs ?? 0;
+    const { rawEntries } = readNode(cluster, node);
+    return forecastOf(topology, rawEntries).get(topology.firstBoot.ready.unit)?.endsInMs ?? 0;
   });
   const isSeenReady = seen.every((node) => node.done === node.entries.length);
   // When all known nodes are ready, there is no estimate for a node that has not appeared yet.
@@ -159,14 +159,14 @@ const tookOf = (nodes: readonly NodeBoot[]): number | undefined => {
   return Math.max(0, Math.max(...ready) - Math.min(...begun));
 };
 
-/** The entry that exceeds its documented time by most; when none does, the one that took longest. */
+/** The entry that exceeds its expected time by most; when none does, the one that took longest. */
 const slowestOf = (drift: readonly DriftRow[]): BootProgress['slowest'] => {
-  const taken = drift.flatMap(({ name, slowest, documentedMs }) =>
-    slowest === undefined || documentedMs === undefined ? [] : [{ name, ...slowest, documentedMs }],
+  const taken = drift.flatMap(({ name, slowest, expectedMs }) =>
+    slowest === undefined || expectedMs === undefined ? [] : [{ name, ...slowest, expectedMs }],
   );
-  const late = taken.filter((entry) => entry.tookMs > entry.documentedMs);
+  const late = taken.filter((entry) => entry.tookMs > entry.expectedMs);
   const weight = (entry: (typeof taken)[number]): number =>
-    late.length > 0 ? entry.tookMs - entry.documentedMs : entry.tookMs;
+    late.length > 0 ? entry.tookMs - entry.expectedMs : entry.tookMs;
   return taken.toSorted((a, b) => weight(b) - weight(a))[0];
 };
 

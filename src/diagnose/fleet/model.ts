@@ -3,10 +3,10 @@ import type { Verdict } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { ServiceName } from '../../model/topology.ts';
 
-/** One series in the answer to a question: its labels and its present value. */
+/** One series in the answer to a query: its labels and its present value. */
 export type Sample = { readonly labels: Readonly<Record<string, string>>; readonly value: number };
 
-/** What is asked. The answers to those that end in `List` name each node, or only count them if there are too many. */
+/** The queries to Prometheus. Those that end in `List` name each node, or count them if there are too many. */
 export type QueryName =
   /** How many nodes Prometheus scrapes, by group. */
   | 'nodes'
@@ -63,7 +63,7 @@ export type FaultKind =
   | 'no-node'
   | 'no-data';
 
-/** These leave open whether the service works, so they say less than a probe that fails. */
+/** These faults leave open whether the service works, so they say less than a probe that fails. */
 export const VAGUE_FAULTS: readonly FaultKind[] = ['unprobed', 'unreported', 'stale', 'no-data'];
 
 /** A service that is not known to work, on one node or, where there are too many to name, on `count` nodes of a group. */

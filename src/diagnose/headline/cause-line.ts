@@ -10,7 +10,7 @@ import { joined } from '../reasons/row.ts';
 const leadMs = (one: ChangeInterval, other: ChangeInterval): number | undefined =>
   one.toMs >= other.fromMs ? undefined : (other.fromMs + other.toMs - one.fromMs - one.toMs) / 2;
 
-/** The same for the next of several others. */
+/** `leadMs` to the earliest of several others. */
 const leastLeadMs = (one: RootCause, others: readonly RootCause[]): number | undefined => {
   const leads = others.flatMap((other) => leadMs(one.changed, other.changed) ?? []);
   return leads.length < others.length ? undefined : Math.min(...leads);

@@ -88,7 +88,7 @@ const hostNote = ({ nodes }: JudgedCluster): string | undefined => {
   return `${first.name} · ${hostFaultText(first.fault)}${more}`;
 };
 
-/** Such nodes would not tell of a suspended process or of a cut between them. */
+/** Names the nodes that refuse the process stats: a suspended process or a network cut would go unseen. */
 const refusalNote = ({ nodes, facts }: JudgedCluster): string | undefined => {
   const names = [...nodes.keys()].filter((name) => facts.processStats.get(name)?.isRefused);
   if (names.length === 0) return undefined;
@@ -117,7 +117,7 @@ const certificateSoonest = (instances: readonly InstanceState[]): string | undef
     : `${soonest.service} on ${soonest.node} · ${reasonText(soonest.reason)}`;
 };
 
-/** How deep the knowledge goes; undefined if all of them answer a health check. */
+/** What "healthy" rests on for these services; undefined if all of them answer a health check. */
 const depthOf = (services: readonly Service[]): string | undefined => {
   const asked = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
   const unasked = services.filter(({ checks }) => checks.length === 0).length;
@@ -234,7 +234,7 @@ const hasLoss = ({ topology, services, capabilities }: JudgedCluster): boolean =
       (verdict === 'down' || verdict === 'blocked') && !isSystemOrJob(serviceByName(topology, name)),
   );
 
-const besidePlanned = (headline: Headline, cluster: JudgedCluster, found: FoundCauses): Headline => {
+const besideMaintenance = (headline: Headline, cluster: JudgedCluster, found: FoundCauses): Headline => {
   const { causes, because } = found;
   if (headline.verdict === 'ok' || activeMaintenance(cluster).length === 0) return headline;
   if (causes.some(({ isPlanned }) => !isPlanned) || hasLoss(cluster)) return headline;
@@ -284,7 +284,7 @@ const recoveringLine = (topology: Topology, { causes }: HeadlineCandidate): read
 export const buildHeadline = (cluster: JudgedCluster, found: FoundCauses): Headline => {
   const here = lagText(cluster.options.lag, cluster.nodes.size) ?? slowNote(instancesOf(cluster));
   return {
-    ...besidePlanned(clusterLines(cluster, found), cluster, found),
+    ...besideMaintenance(clusterLines(cluster, found), cluster, found),
     ...(here === undefined ? {} : { here }),
   };
 };
@@ -309,8 +309,8 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
   const [top] = ranked;
   if (top !== undefined) {
     const impact = top.withoutData === true ? [] : usersTexts(topology, cluster, top.causes);
-    const told = isAside(top, topology) ? 'Whether users notice is not known.' : top.users;
-    const users = impact.length > 0 || told === undefined ? impact : [told];
+    const ownText = isAside(top, topology) ? 'Whether users notice is not known.' : top.users;
+    const users = impact.length > 0 || ownText === undefined ? impact : [ownText];
     const all = maintenanceLast(faultsOf(ranked, found));
     const present = all.filter((cause) => !ruleFor(cause).isPaused && !cause.isPlanned);
     const root = top.causes.length > 0 && present.length > 0 ? likelyRoot(present, cluster) : undefined;

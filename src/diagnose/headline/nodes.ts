@@ -1,4 +1,4 @@
-/** Headlines about nodes where no service has failed: a node that cannot be read, and failed units beside the services. */
+/** Headlines and notes while no service has failed: ssh fails, all is slow, or other units have failed. */
 
 import type { Cluster, Headline, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
@@ -70,9 +70,9 @@ export const unreadNodes = ({ nodes }: JudgedCluster): Headline | undefined => {
     const failure = verdict === 'unknown' ? sshFailureOf(link) : undefined;
     return failure === undefined ? [] : [{ name, failure }];
   });
-  // A refused login says more than a silence, and the operator can mend it from here.
-  const told = unread.find(({ failure }) => failure.kind !== 'timeout') ?? unread[0];
-  if (told === undefined) return undefined;
+  // A refused login says more than a silence, and the operator can fix it from here.
+  const reported = unread.find(({ failure }) => failure.kind !== 'timeout') ?? unread[0];
+  if (reported === undefined) return undefined;
   const names = unread.map(({ name }) => name);
   const what =
     names.length === nodes.size && nodes.size > 1
@@ -80,9 +80,9 @@ export const unreadNodes = ({ nodes }: JudgedCluster): Headline | undefined => {
       : `${onNodes(names, nodes.size)} cannot be read over ssh`;
   return {
     verdict: 'unknown',
-    ...worded([`${what}: ${sshWords(told.failure)}.`, `${what}.`]),
-    cause: `ssh to ${told.name} · ${told.failure.detail}`,
-    remedy: told.failure.remedy,
+    ...worded([`${what}: ${sshWords(reported.failure)}.`, `${what}.`]),
+    cause: `ssh to ${reported.name} · ${reported.failure.detail}`,
+    remedy: reported.failure.remedy,
   };
 };
 

@@ -62,14 +62,14 @@ const twoLeaders = (title: string, nodes: readonly string[]): CauseHeadline => (
 const allDown = (service: PlacedService, [cause, ...others]: readonly RootCause[]): CauseHeadline => {
   const { name, title, members } = service;
   const refusing = members.filter(saysItRefuses);
-  const told = soleCheckReason(commonReason(refusing));
+  const refusal = soleCheckReason(commonReason(refusing));
   // The others may be well, as the replicas of a primary that takes no changes.
-  if (told !== undefined) {
+  if (refusal !== undefined) {
     const where = onNodes(
       refusing.map(({ node }) => node),
       members.length,
     );
-    return { rank: RANK.down, sentence: `${title} fails on ${where}: ${reasonText(told)}.` };
+    return { rank: RANK.down, sentence: `${title} fails on ${where}: ${reasonText(refusal)}.` };
   }
   const down = members.filter(({ verdict }) => verdict === 'down');
   const obstacle = others.length === 0 && cause?.services.includes(name) ? cause.obstacle : undefined;
@@ -107,7 +107,7 @@ const lostService = (service: PlacedService, found: FoundCauses): HeadlineCandid
 };
 
 /** Worst first. */
-const FELT: readonly CapabilityStatus[] = ['lost', 'degraded', 'at-risk'];
+const AFFECTED: readonly CapabilityStatus[] = ['lost', 'degraded', 'at-risk'];
 
 /** Adds the services that cannot work without these, directly or through others, though they may still answer. */
 const withDependents = (topology: Topology, lost: readonly ServiceName[]): ReadonlySet<ServiceName> => {
@@ -121,8 +121,8 @@ const withDependents = (topology: Topology, lost: readonly ServiceName[]): Reado
 };
 
 /**
- * What it costs users: how many capabilities it takes away, degrades and puts at risk. Of equal losses, that of a critical
- * service costs more.
+ * What the candidate costs users: how many capabilities it takes away, degrades and puts at risk. Of equal losses, that
+ * of a critical service costs more.
  */
 const countCost = ({ causes }: HeadlineCandidate, cluster: JudgedCluster): readonly number[] => {
   const { topology, capabilities, instances } = cluster;
@@ -137,7 +137,7 @@ const countCost = ({ causes }: HeadlineCandidate, cluster: JudgedCluster): reado
     topology,
     capabilities.filter(({ because }) => because.some((name) => services.has(name))),
   );
-  const [lost = 0, ...less] = FELT.map((status) => felt.filter(({ state }) => state === status).length);
+  const [lost = 0, ...less] = AFFECTED.map((status) => felt.filter(({ state }) => state === status).length);
   return [lost, lost > 0 && isCritical ? 1 : 0, ...less];
 };
 

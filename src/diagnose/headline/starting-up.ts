@@ -9,7 +9,7 @@ import type { ServiceName } from '../../model/topology.ts';
 import { isInactive } from '../../model/unit.ts';
 import { reasonText } from '../reasons/text.ts';
 
-/** It has begun to start, and does not wait for other units any more. */
+/** The instance has begun to start, and does not wait for other units any more. */
 const hasBegun = (instance: InstanceState): boolean => !isInactive(instance.unit);
 
 /**

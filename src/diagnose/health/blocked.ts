@@ -27,21 +27,21 @@ const OWN_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
 ]);
 
 /**
- * Its unit, its process or its disk shows the fault, and not only a check: a check also fails for want of something else.
- * Such an instance comes first among the causes, and explains those that use it on its node.
+ * The instance's unit, process or disk shows the fault, and not only a check: a check also fails for want of something
+ * else. Such an instance comes first among the causes, and explains those that use it on its node.
  */
 export const showsOwnFault = ({ reason }: Pick<InstanceState, 'reason'>): boolean =>
   OWN_FAULTS.has(reason?.kind);
 
-/** While both are starting, the verdict `starting` is enough. */
-const isInTheWay = ({ verdict }: JudgedInstance, { waiting }: JudgedInstance): boolean =>
+/** The first instance keeps the second from working. While both are starting, the verdict `starting` is enough. */
+const blocks = ({ verdict }: JudgedInstance, { waiting }: JudgedInstance): boolean =>
   verdict === 'down' || verdict === 'late' || verdict === 'blocked' || (verdict === 'starting' && !waiting);
 
 /**
  * A dependency whose checks time out, though systemd reports it as active, does not explain a unit that systemd itself
  * reports as failed.
  */
-const isBeside = (dependency: JudgedInstance, { unit }: JudgedInstance): boolean =>
+const isUnrelatedTimeout = (dependency: JudgedInstance, { unit }: JudgedInstance): boolean =>
   dependency.overdue && unit !== undefined && isFailing(unit);
 
 /** The whole service is out of work: no node can use it. */
@@ -59,15 +59,15 @@ const isUnready = ({ quorum }: ServiceState): boolean =>
 export const isServing = (service: ServiceState | undefined): boolean =>
   service !== undefined && !isGone(service) && !isUnready(service);
 
-/** A service that it is known to need has lost its quorum. */
+/** A service that this one is known to need has lost its quorum. */
 export const needsLostQuorum = ({ needs }: DependencyOrder, serviceOf: VerdictsSoFar['service']): boolean =>
   needs.some((name) => serviceOf(name)?.quorum?.standing === 'lost');
 
-const servesNobody = (service: ServiceState, reading: JudgedInstance): boolean =>
-  isGone(service) || (!reading.waiting && isUnready(service));
+const servesNobody = (service: ServiceState, instance: JudgedInstance): boolean =>
+  isGone(service) || (!instance.waiting && isUnready(service));
 
 const blockerIn = (
-  reading: JudgedInstance,
+  instance: JudgedInstance,
   dependency: ServiceName,
   judged: VerdictsSoFar,
 ): Blocker | undefined => {
@@ -77,12 +77,12 @@ const blockerIn = (
   const { quorum } = service;
   if (quorum?.standing === 'lost') return { service: dependency };
   const neighbour = judged.neighbour(dependency);
-  if (neighbour !== undefined && isBeside(neighbour, reading)) return undefined;
-  if (neighbour !== undefined && isInTheWay(neighbour, reading)) {
-    return { service: dependency, node: reading.node };
+  if (neighbour !== undefined && isUnrelatedTimeout(neighbour, instance)) return undefined;
+  if (neighbour !== undefined && blocks(neighbour, instance)) {
+    return { service: dependency, node: instance.node };
   }
-  if (neighbour !== undefined && (quorum?.standing !== 'forming' || reading.waiting)) return undefined;
-  return servesNobody(service, reading) ? { service: dependency } : undefined;
+  if (neighbour !== undefined && (quorum?.standing !== 'forming' || instance.waiting)) return undefined;
+  return servesNobody(service, instance) ? { service: dependency } : undefined;
 };
 
 /**
@@ -101,7 +101,7 @@ export const lackOf = (
   return cutOff?.lacks ?? gone?.name;
 };
 
-/** The services that it needs and that may explain what has happened to its unit; guesses last. */
+/** The dependencies that may explain what has happened to the instance's unit; guesses last. */
 const suspects = (
   { verdict, unit }: JudgedInstance,
   { needs, guesses }: DependencyOrder,
@@ -115,7 +115,7 @@ const suspects = (
 
 /** The instance on the same node, if this one uses it and it does not work. */
 const blockerHere = (
-  reading: JudgedInstance,
+  instance: JudgedInstance,
   name: ServiceName,
   judged: VerdictsSoFar,
 ): Blocker | undefined => {
@@ -123,7 +123,7 @@ const blockerHere = (
   if (neighbour === undefined) return undefined;
   const failsAll = neighbour.explainable && neighbour.checks.every(({ verdict }) => verdict !== 'ok');
   const isBroken = neighbour.verdict === 'degraded' && (failsAll || showsOwnFault(neighbour));
-  return isBroken ? { service: name, node: reading.node } : blockerIn(reading, name, judged);
+  return isBroken ? { service: name, node: instance.node } : blockerIn(instance, name, judged);
 };
 
 /**
@@ -131,49 +131,49 @@ const blockerHere = (
  * then anywhere, then what its own answer reports as disconnected. Wants= alone explains nothing. Undefined: the instance is healthy, or is a cause itself.
  */
 export const blockerOf = (
-  reading: JudgedInstance,
+  instance: JudgedInstance,
   dependencyOrder: DependencyOrder,
   judged: VerdictsSoFar,
 ): Blocker | undefined => {
-  if (!reading.explainable) return undefined;
-  if (dependencyOrder.isFound && reading.unit !== undefined && wasKilled(reading.unit)) return undefined;
+  if (!instance.explainable) return undefined;
+  if (dependencyOrder.isFound && instance.unit !== undefined && wasKilled(instance.unit)) return undefined;
   for (const dependency of dependencyOrder.requires) {
     if (dependencyOrder.onlyHere.has(dependency) && judged.neighbour(dependency) === undefined) continue;
-    const blocker = blockerIn(reading, dependency, judged);
+    const blocker = blockerIn(instance, dependency, judged);
     if (blocker !== undefined) return blocker;
   }
-  const suspected = suspects(reading, dependencyOrder);
+  const suspected = suspects(instance, dependencyOrder);
   for (const needed of suspected.filter((name) => dependencyOrder.service.sameNode?.includes(name))) {
-    const blocker = blockerHere(reading, needed, judged);
+    const blocker = blockerHere(instance, needed, judged);
     if (blocker !== undefined) return blocker;
   }
   for (const needed of suspected) {
     const service = judged.service(needed);
-    if (service !== undefined && service.instances.length > 0 && servesNobody(service, reading))
+    if (service !== undefined && service.instances.length > 0 && servesNobody(service, instance))
       return { service: needed };
     // What stands between may notice later that it can do nothing, such as a database without the store of its locks.
-    if (service?.lacks !== undefined && reading.verdict === 'degraded') return { service: service.lacks };
+    if (service?.lacks !== undefined && instance.verdict === 'degraded') return { service: service.lacks };
   }
-  for (const needed of reading.verdict === 'degraded' ? dependencyOrder.helpful : []) {
+  for (const needed of instance.verdict === 'degraded' ? dependencyOrder.helpful : []) {
     const service = judged.service(needed);
     if (service !== undefined && service.instances.length > 0 && isGone(service)) return { service: needed };
   }
-  for (const linked of reading.brokenLinks) {
-    const blocker = blockerIn(reading, linked, judged);
+  for (const linked of instance.brokenLinks) {
+    const blocker = blockerIn(instance, linked, judged);
     if (blocker !== undefined) return blocker;
     const service = judged.service(linked);
-    if (service !== undefined && servesNobody(service, reading)) return { service: linked };
+    if (service !== undefined && servesNobody(service, instance)) return { service: linked };
   }
   return undefined;
 };
 
 /** A hard dependency on the same node that is down although this instance is healthy; undefined: no contradiction. */
 export const ignoredDependency = (
-  reading: JudgedInstance,
+  instance: JudgedInstance,
   dependencyOrder: DependencyOrder,
   judged: VerdictsSoFar,
 ): ServiceName | undefined =>
-  reading.verdict === 'ok'
+  instance.verdict === 'ok'
     ? dependencyOrder.requires.find((name) => judged.neighbour(name)?.verdict === 'down')
     : undefined;
 
@@ -206,7 +206,7 @@ export const recoveryOf = (
   const known = missing === undefined ? before.recovers : undefined;
   const after = known?.after ?? (missing && (previous?.services.get(missing)?.recovers?.after ?? missing));
   if (after === undefined) return undefined;
-  // It may have started already before the other one works.
+  // This service may have started already before the other one works.
   if (!isBack(after)) return { after };
   const sinceMs = known?.sinceMs ?? nowMs;
   return nowMs - sinceMs < rejoinMs(service) ? { after, sinceMs } : undefined;

@@ -85,7 +85,7 @@ const LATE_SHARE = 1 / 4;
 export const slowLimitMs = ({ target }: Pick<CheckFacts, 'target'>): number =>
   target.spec.slowMs ?? DEFAULT_SLOW_MS;
 
-/** It took too long, and this process was not to blame for that. */
+/** The check took too long, and this process was not to blame for that. */
 export const tookTooLong = (check: Pick<CheckFacts, 'target'>, { totalMs, lateMs = 0 }: Phases): boolean =>
   totalMs > slowLimitMs(check) && lateMs < LATE_SHARE * totalMs;
 
@@ -236,14 +236,14 @@ export const isRefusal = (reason: Reason | undefined): boolean =>
     REFUSALS.test(reason.code ?? '') &&
     // A member without a leader may be in an election; the quorum state decides about that.
     reason.flaws.every(({ kind }) => kind !== 'no-leader')) ||
-  // It refused before, and fails now, but not often enough yet to count as silent.
+  // The service refused before, and fails now, but not often enough yet to count as silent.
   (reason?.kind === 'failing' && reason.after === 'refusal');
 
-/** It says itself that it takes no clients, or no writes. Without a leader it may only be in an election. */
+/** The instance says itself that it takes no clients, or no writes. Without a leader it may only be in an election. */
 export const saysItRefuses = ({ verdict, checks, raft }: Omit<Instance, 'unreachable'>): boolean =>
   verdict === 'degraded' && raft !== 'candidate' && checks.some(({ reason }) => namedFault(reason)?.refuses);
 
-/** It says so, or every check is answered with a refusal: the instance runs, but turns its callers away. */
+/** The instance runs, but turns its callers away: it says so, or every check is answered with a refusal. */
 export const isRefusing = (instance: Omit<Instance, 'unreachable'>): boolean => {
   const { verdict, checks } = instance;
   if (saysItRefuses(instance)) return true;
@@ -252,14 +252,14 @@ export const isRefusing = (instance: Omit<Instance, 'unreachable'>): boolean => 
 
 type Instance = Pick<InstanceState, 'verdict' | 'checks' | 'raft'> & { readonly unreachable: boolean };
 
-/** It does no work: it is down, blocked, unreachable, or refuses every request. */
+/** The instance does no work: it is down, blocked, unreachable, or refuses every request. */
 export const isOutOfWork = (instance: Instance): boolean =>
   instance.verdict === 'down' ||
   instance.verdict === 'blocked' ||
   instance.unreachable ||
   isRefusing(instance);
 
-/** None of them does the work of the service. Followers cannot do it for a leader that refuses. */
+/** None of the members does the work of the service. Followers cannot do it for a leader that refuses. */
 export const areAllOutOfWork = (members: readonly Instance[]): boolean => {
   const isLeaderRefusing = members.some((one) => one.raft === 'leader' && saysItRefuses(one));
   return members.every(

@@ -113,12 +113,12 @@ export const findFailedUnits = (
 ): FailedUnits => {
   if (snapshot === undefined) return NONE_FAILED;
   const leftOut = unitSet(ignored);
-  const isTold = (unit: UnitName): boolean => !leftOut.has(unit);
+  const isReported = (unit: UnitName): boolean => !leftOut.has(unit);
   const failed = snapshot.units.filter(hasFailed).map(({ unit }) => unit);
-  const watched = failed.filter(isTold);
+  const watched = failed.filter(isReported);
   const listed = host?.failedUnits ?? [];
   const isOther = (name: UnitName): boolean => unitIn(snapshot, name) === undefined;
-  const others = listed.filter(isOther).filter(isTold);
+  const others = listed.filter(isOther).filter(isReported);
   const isUnnamed =
     (isSystemDegraded(snapshot) && failed.length + listed.length === 0) ||
     (listed.length >= FAILED_UNITS_KEPT && others.length === 0);

@@ -1,4 +1,4 @@
-/** Reads the answers to the second question. Each finding tells two causes apart that look the same to a check. Pure. */
+/** Reads the answers to the diagnostics collector. Each finding tells two causes apart that look the same to a check. Pure. */
 
 import type { CheckFacts, InstanceState, JudgedCluster } from '../../model/cluster.ts';
 import type { Socket, UnitDiagnostics } from '../../model/diagnostics.ts';
@@ -9,18 +9,18 @@ import type { Topology } from '../../model/topology.ts';
 import { isFailing, isUp } from '../../model/unit.ts';
 import { showsOwnFault } from './blocked.ts';
 
-/** It is tried beside the port of a partner, which may be closed to other nodes on purpose. */
+/** This port is tried beside the port of a partner, which may be closed to other nodes on purpose. */
 export const SSH_PORT = 22;
 
 const failingChecks = ({ checks }: InstanceState, { facts }: JudgedCluster): readonly CheckFacts[] =>
   checks.flatMap(({ id, verdict }) => (verdict === 'ok' ? [] : (facts.checks.get(id) ?? [])));
 
-/** systemd does not tell what is wrong with it, or its unit fails. */
+/** The instance's unit is failing, or is up while the instance is not healthy. */
 export const needsDiagnostics = ({ verdict, unit }: InstanceState): boolean =>
   unit !== undefined &&
   (isFailing(unit) || (isUp(unit) && ['down', 'degraded', 'blocked'].includes(verdict)));
 
-/** The answer about its present fault. One about another run, or from before its checks began to fail, does not count. */
+/** The diagnostics of the instance's present fault; undefined if they are of another run, or too old. */
 export const unitDiagnosticsOf = (
   instance: InstanceState,
   cluster: JudgedCluster,
@@ -33,7 +33,7 @@ export const unitDiagnosticsOf = (
   return isSameRun && (began.length === 0 || Math.min(...began) <= found.atMs) ? found : undefined;
 };
 
-/** The instances on other nodes that it talks to: the members of its group, and what it needs and has not beside it. */
+/** The instances on other nodes that this one talks to: its group, and dependencies that are not local. */
 export const partnersOf = (
   { service, node }: InstanceState,
   cluster: JudgedCluster,
@@ -46,7 +46,7 @@ export const partnersOf = (
   return [...peers, ...away.flat()].filter((one) => one.node !== node);
 };
 
-/** It runs, and its checks complain, hang or are slow: they may do so for want of the other side. */
+/** The instance runs, and its checks report a problem, hang or are slow: they may do so for want of the other side. */
 export const mayLackPartner = (instance: InstanceState): boolean =>
   isUp(instance.unit) &&
   !showsOwnFault(instance) &&
@@ -157,7 +157,7 @@ const shouldConnect = (from: string, to: string, port: number, cluster: JudgedCl
   );
 };
 
-/** Its partners on the nodes to which none of its node's tries got through, although this host reaches them. */
+/** The partners that this host reaches, but to whose nodes no attempt from the instance's node got through. */
 export const unreachedBy = (
   instance: InstanceState,
   cluster: JudgedCluster,

@@ -23,8 +23,8 @@ const NOTHING_SHARE = 1 / 50;
 const NOTHING_KIB = 16 * 1024;
 /** From here on, certificates, leases and the order of log lines suffer. */
 const CLOCK_MS = 5000;
-type Readings = Pick<HostHistory, 'now' | 'before' | 'between'>;
-type Lacking = Pick<HostHistory, 'now' | 'lacks'>;
+type HostAnswers = Pick<HostHistory, 'now' | 'before' | 'between'>;
+type HostShortages = Pick<HostHistory, 'now' | 'lacks'>;
 
 const isWithin = (path: string, mount: string): boolean =>
   mount === '/' || path === mount || path.startsWith(`${mount}/`);
@@ -39,7 +39,7 @@ export const mountAbove = (
     .toSorted((one, other) => other.length - one.length)[0];
 
 /** The file system that holds a folder. Undefined if another host holds it. */
-const holding = (path: string, host: HostFacts): FileSystem | undefined => {
+const fileSystemOf = (path: string, host: HostFacts): FileSystem | undefined => {
   const linked = host.linkedFolders?.find(({ folder }) => folder === path);
   const mount = linked?.mount ?? mountAbove(path, host) ?? '';
   // A mount that hangs is missing among the file systems, and the one above it does not hold the folder.
@@ -48,8 +48,8 @@ const holding = (path: string, host: HostFacts): FileSystem | undefined => {
   return host.fileSystems.find(({ mounts }) => mounts.includes(mount));
 };
 
-/** By the slope of the last minutes; undefined if it does not fill up soon. */
-const fullInMs = (fileSystem: FileSystem, { now, before }: Readings): number | undefined => {
+/** When the file system will be full, at the rate of the last minutes; undefined if it does not fill up soon. */
+const fullInMs = (fileSystem: FileSystem, { now, before }: HostAnswers): number | undefined => {
   const [mount] = fileSystem.mounts;
   const old = before?.fileSystems.find(({ mounts }) => mounts[0] === mount);
   if (before === undefined || old === undefined || now.atMs - before.atMs < SLOPE_MS) return undefined;
@@ -68,12 +68,12 @@ const usedUp = ({ freeKib, sizeKib, freeInodes }: FileSystem): 'full' | 'no-inod
 
 const kindOf = (
   fileSystem: FileSystem,
-  readings: Readings,
+  history: HostAnswers,
 ): Pick<DiskFault, 'kind' | 'ms' | 'isChosen'> | undefined => {
   if (fileSystem.isReadOnly) return { kind: 'read-only', ...(fileSystem.isChosen && { isChosen: true }) };
   const kind = usedUp(fileSystem);
   if (kind !== undefined) return { kind };
-  const ms = fullInMs(fileSystem, readings);
+  const ms = fullInMs(fileSystem, history);
   return ms === undefined ? undefined : { kind: 'filling', ms };
 };
 
@@ -88,7 +88,7 @@ export const usedUpDisks = ({ fileSystems }: HostFacts): readonly DiskFault[] =>
  * What most clocks show, as a distance from this host's, which counts as one of them: if all nodes agree against it, its
  * own clock is wrong. Of two that differ, this host's counts.
  */
-export const commonClockMs = (hosts: Iterable<Readings>, nowMs: number): number => {
+export const commonClockMs = (hosts: Iterable<HostAnswers>, nowMs: number): number => {
   const all = [0, ...[...hosts].flatMap((host) => (isFresh(host, nowMs) ? (host.now.clockMs ?? []) : []))];
   if (all.every((ms) => Math.abs(ms) < CLOCK_MS)) return 0;
   const sorted = all.toSorted((one, other) => one - other);
@@ -97,62 +97,66 @@ export const commonClockMs = (hosts: Iterable<Readings>, nowMs: number): number 
 };
 
 export const clockFaultsOf = (
-  readings: Readings | undefined,
+  history: HostAnswers | undefined,
   commonMs: number,
   nowMs: number,
 ): readonly ClockFault[] => {
-  if (readings === undefined || !isFresh(readings, nowMs)) return [];
-  const ms = Math.round(((readings.now.clockMs ?? commonMs) - commonMs) / 1000) * 1000;
+  if (history === undefined || !isFresh(history, nowMs)) return [];
+  const ms = Math.round(((history.now.clockMs ?? commonMs) - commonMs) / 1000) * 1000;
   return Math.abs(ms) >= CLOCK_MS ? [{ kind: 'clock', ms }] : [];
 };
 
-const isLacking = (lack: ScarceResource, readings: Lacking | undefined, nowMs: number): boolean =>
-  readings?.lacks?.includes(lack) === true && isFresh(readings, nowMs);
+const isLacking = (lack: ScarceResource, history: HostShortages | undefined, nowMs: number): boolean =>
+  history?.lacks?.includes(lack) === true && isFresh(history, nowMs);
 
-export const memoryFaultsOf = (readings: Lacking | undefined, nowMs: number): readonly MemoryFault[] =>
-  isLacking('memory', readings, nowMs) ? [{ kind: 'memory' }] : [];
+export const memoryFaultsOf = (history: HostShortages | undefined, nowMs: number): readonly MemoryFault[] =>
+  isLacking('memory', history, nowMs) ? [{ kind: 'memory' }] : [];
 
 /** A folder is not named beside the mount that it is on. */
-export const hangFaultsOf = (readings: Readings | undefined, nowMs: number): readonly HangFault[] => {
-  const paths = readings !== undefined && isFresh(readings, nowMs) ? readings.now.hangingPaths : undefined;
+export const hangFaultsOf = (history: HostAnswers | undefined, nowMs: number): readonly HangFault[] => {
+  const paths = history !== undefined && isFresh(history, nowMs) ? history.now.hangingPaths : undefined;
   if (paths?.length === 0) return [{ kind: 'hanging' }];
   return (paths ?? [])
     .filter((path) => !paths?.some((other) => other !== path && isWithin(path, other)))
     .map((path) => ({ kind: 'hanging', path }));
 };
 
-export const shutdownFaultsOf = (readings: Readings | undefined, nowMs: number): readonly ShutdownFault[] =>
-  readings?.now.shutdown !== undefined && isFresh(readings, nowMs)
-    ? [{ kind: 'shutdown', ...readings.now.shutdown }]
+export const shutdownFaultsOf = (
+  history: HostAnswers | undefined,
+  nowMs: number,
+): readonly ShutdownFault[] =>
+  history?.now.shutdown !== undefined && isFresh(history, nowMs)
+    ? [{ kind: 'shutdown', ...history.now.shutdown }]
     : [];
 
-/** No fault by itself: a healthy node may work to capacity. */
-export const isOverloaded = (readings: Lacking | undefined, nowMs: number): boolean =>
-  isLacking('cpu', readings, nowMs);
+/** The node's CPU is overloaded. That is no fault by itself: a healthy node may work to capacity. */
+export const isOverloaded = (history: HostShortages | undefined, nowMs: number): boolean =>
+  isLacking('cpu', history, nowMs);
 
 /** Nothing can be written there now, and nobody wants it so. */
 export const takesNoWrites = (fault: HostFault): fault is DiskFault =>
   'mount' in fault && fault.kind !== 'filling' && fault.isChosen !== true;
 
 /** Views of the kernel, media, and what belongs to one login or container. */
-const NO_MATTER = /^\/(?:proc|sys|dev|run|snap|media|var\/lib\/(?:kubelet|docker|containers))\/./u;
+const IGNORED_MOUNTS = /^\/(?:proc|sys|dev|run|snap|media|var\/lib\/(?:kubelet|docker|containers))\/./u;
 
 /** The faults of the file systems on which these services keep data, then those of the others: somebody writes there. */
 export const diskFaultsOf = (
-  readings: Readings | undefined,
+  history: HostAnswers | undefined,
   services: readonly Service[],
   nowMs: number,
 ): readonly DiskFault[] => {
-  if (readings === undefined || !isFresh(readings, nowMs)) return [];
-  const held = Map.groupBy(services, (service) => holding(dataFolder(service), readings.now));
+  if (history === undefined || !isFresh(history, nowMs)) return [];
+  const held = Map.groupBy(services, (service) => fileSystemOf(dataFolder(service), history.now));
   const faults = [...held].flatMap(([fileSystem, here]): DiskFault[] => {
-    const found = fileSystem && kindOf(fileSystem, readings);
+    const found = fileSystem && kindOf(fileSystem, history);
     if (fileSystem === undefined || found === undefined) return [];
     return [{ ...found, mount: fileSystem.mounts[0] ?? '/', services: here.map(({ name }) => name) }];
   });
-  const others = readings.now.fileSystems.flatMap((fileSystem): DiskFault[] => {
+  const others = history.now.fileSystems.flatMap((fileSystem): DiskFault[] => {
     const [mount = '/'] = fileSystem.mounts;
-    const found = held.has(fileSystem) || NO_MATTER.test(mount) ? undefined : kindOf(fileSystem, readings);
+    const found =
+      held.has(fileSystem) || IGNORED_MOUNTS.test(mount) ? undefined : kindOf(fileSystem, history);
     return found === undefined ? [] : [{ ...found, mount, services: [] }];
   });
   return [...faults, ...others.filter(takesNoWrites)];

@@ -48,16 +48,16 @@ export type NodeContext = {
   readonly isUndecided: boolean;
   readonly hostFaults: readonly HostFault[];
   readonly processes: readonly ProcessFault[];
-  /** Its services whose port another unit holds. What answers there is not the service. */
+  /** The node's services whose port another unit holds. What answers there is not the service. */
   readonly displaced: readonly ServiceName[];
-  /** Its services to which other nodes connect in vain. */
+  /** The node's services to which other nodes connect in vain. */
   readonly unheard: readonly {
     readonly service: ServiceName;
     readonly from: readonly NodeName[];
     readonly port: number;
   }[];
   readonly failed: FailedUnits;
-  /** Its ssh connection does not work or has brought nothing yet, or its services could not be found. */
+  /** The node's ssh connection does not work or has brought nothing yet, or its services could not be found. */
   readonly isUnread: boolean;
   /** The node's first-boot steps that have a problem. */
   readonly steps: readonly StepState[];
@@ -86,7 +86,7 @@ export type InstanceVerdict = {
   readonly reason: Reason | undefined;
   /** A failing dependency may be the cause of its failure. */
   readonly explainable: boolean;
-  /** It is starting and has time left: a dependency that is starting, too, does not block it. */
+  /** The instance is starting and has time left: a dependency that is starting, too, does not block it. */
   readonly waiting: boolean;
   readonly left?: LeftBehind;
   readonly unmet?: UnitName;

@@ -43,20 +43,18 @@ const unitDown = ({ state }: JudgedCheck): JudgedCheck => ({
 });
 
 /**
- * Turns a check's reading into silence when its last pass is older than its unit's stop, or when its newest poll
- * failed: systemd confirms the failure, so no further polls are needed. A pass after the stop stays valid.
+ * Counts a check as silent when its last pass is older than its unit's stop, or when its newest poll failed: systemd
+ * confirms the failure, so no further polls are needed. A pass after the stop stays valid.
  */
-const withoutStalePass = (input: InstanceInput, reading: JudgedCheck): JudgedCheck => {
-  const { status, readAtMs, state } = reading;
+const withoutStalePass = (input: InstanceInput, check: JudgedCheck): JudgedCheck => {
+  const { status, readAtMs, state } = check;
   // The snapshot may be of any age: time alone does not make an outdated pass valid again.
   const unit = unitIn(input.snapshot, input.service.unit);
-  if (unit === undefined || !isOutOfService(unit)) return reading;
+  if (unit === undefined || !isOutOfService(unit)) return check;
   // A command ends in some way without the service, too. That is no answer of the service.
   if (input.checks.get(state.id)?.target.spec.kind === 'command')
-    return isOnCall(unit) || freshPoll(input.snapshot, input.nowMs) === undefined
-      ? reading
-      : unitDown(reading);
-  if (status !== 'passing' && status !== 'pending') return reading;
+    return isOnCall(unit) || freshPoll(input.snapshot, input.nowMs) === undefined ? check : unitDown(check);
+  if (status !== 'passing' && status !== 'pending') return check;
   const pushedMs = input.snapshot?.pushedMs?.get(unit.unit) ?? Number.NEGATIVE_INFINITY;
   const onNodeMs = readAtMs === undefined ? undefined : nodeTimeAt(input.clock, readAtMs);
   const isOld =
@@ -65,7 +63,7 @@ const withoutStalePass = (input: InstanceInput, reading: JudgedCheck): JudgedChe
   const last = input.checks.get(state.id)?.last;
   // A snapshot much older than a single failure does not confirm it.
   const isSilent = last?.ok === false && freshPoll(input.snapshot, last.atMs) !== undefined;
-  return isOld || isSilent ? unitDown(reading) : reading;
+  return isOld || isSilent ? unitDown(check) : check;
 };
 
 /** An instance judged without its dependencies. What blocks it, and since when it has its verdict, is added later. */
@@ -74,11 +72,11 @@ export type JudgedInstance = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
     readonly brokenLinks: readonly ServiceName[];
     /** When the poll was made that showed the Raft role. */
     readonly raftSeenMs?: number;
-    /** It says that it leads, but also that it does not work: it may be giving way to another leader. */
+    /** The member says that it leads, but also that it does not work: it may be giving way to another leader. */
     readonly yields?: true;
     /** How long its unit has been active, ms; undefined when systemd did not report it. */
     readonly upMs?: number;
-    /** Its node is unreachable: its verdict is unknown, and its vote does not count. */
+    /** The instance's node is unreachable: its verdict is unknown, and its vote does not count. */
     readonly unreachable: boolean;
     /** No check of its node is answered in time, though systemd reports its unit as active. */
     readonly overdue: boolean;
@@ -105,11 +103,11 @@ const unchecked = (input: InstanceInput, unit: UnitFacts | undefined): InstanceV
 const LONG_STOP_MS = 10_000;
 
 /** The verdict for an instance that answers for now: its unit keeps crashing, or systemd has been stopping it for long. */
-const notForLong = (
+const verdictIfEnding = (
   { service, snapshot, nowMs }: InstanceInput,
-  readings: readonly JudgedCheck[],
+  results: readonly JudgedCheck[],
 ): InstanceVerdict | undefined => {
-  const answers = readings.filter(({ status }) => status === 'passing' || status === 'answering');
+  const answers = results.filter(({ status }) => status === 'passing' || status === 'answering');
   const answeredMs = Math.max(...answers.map(({ readAtMs = 0 }) => readAtMs));
   // Only a newer answer outdates the snapshot: time alone does not make the instance healthy.
   const known = answers.length === 0 ? undefined : freshPoll(snapshot, answeredMs);
@@ -123,37 +121,37 @@ const notForLong = (
 
 const judgeTogether = (
   input: InstanceInput,
-  readings: readonly JudgedCheck[],
+  results: readonly JudgedCheck[],
   unit: UnitFacts | undefined,
 ): InstanceVerdict => {
   // The kernel accepts connections for a frozen unit, so that a check of its port passes.
-  if (readings.length === 0 || unit?.isFrozen) return unchecked(input, unit);
+  if (results.length === 0 || unit?.isFrozen) return unchecked(input, unit);
   if (unit && isFailing(unit) && input.nodeContext.displaced.includes(input.service.name))
     return unchecked(input, unit);
-  const soonDown = notForLong(input, readings);
+  const soonDown = verdictIfEnding(input, results);
   if (soonDown !== undefined) return soonDown;
-  const bad = readings.filter((reading) => reading.status === 'answering' || reading.status === 'silent');
-  const silent = readings.filter((reading) => reading.status === 'silent');
-  const passing = readings.filter((reading) => reading.status === 'passing');
+  const bad = results.filter((check) => check.status === 'answering' || check.status === 'silent');
+  const silent = results.filter((check) => check.status === 'silent');
+  const passing = results.filter((check) => check.status === 'passing');
 
-  if (passing.length === readings.length) {
+  if (passing.length === results.length) {
     const against = unit && contradiction(unit);
     return plainVerdict(
       'ok',
-      against ?? readings.find(({ state }) => state.reason !== undefined)?.state.reason,
+      against ?? results.find(({ state }) => state.reason !== undefined)?.state.reason,
     );
   }
-  const excused = awaitingFirstPoll(input, readings) ?? (unit && comingUp(input, unit, readings));
+  const excused = awaitingFirstPoll(input, results) ?? (unit && comingUp(input, unit, results));
   if (excused !== undefined) return excused;
 
   const answers = bad.length > silent.length;
   if (answers || (silent.length > 0 && passing.length > 0)) {
-    const reason = joinChecks(bad, readings.length);
-    // A question may hang for want of another service, but no port closes because of that.
-    const explainable = (answers || !bad.some(isRefused)) && bad.every((reading) => reading.explainable);
+    const reason = joinChecks(bad, results.length);
+    // A request may hang for want of another service, but no port closes because of that.
+    const explainable = (answers || !bad.some(isRefused)) && bad.every((check) => check.explainable);
     return { verdict: 'degraded', reason, explainable, waiting: false };
   }
-  const unknown = readings.find((reading) => reading.status === 'unseen' || reading.status === 'stale');
+  const unknown = results.find((check) => check.status === 'unseen' || check.status === 'stale');
   const why = passing.length === 0 ? fromUnit(input, unit) : undefined;
   if (unknown !== undefined) {
     // A fault that systemd still reports stays while the checks that replace the old ones are first asked.
@@ -161,12 +159,12 @@ const judgeTogether = (
     return (isSame && unknown.status === 'unseen' && why) || plainVerdict('unknown', unknown.state.reason);
   }
   if (why !== undefined) return why;
-  const pending = readings.find((reading) => reading.status === 'pending');
+  const pending = results.find((check) => check.status === 'pending');
   if (pending !== undefined) return plainVerdict('unknown', pending.state.reason);
   const [first] = silent;
   return {
     ...plainVerdict('down', first?.state.reason),
-    explainable: silent.every((reading) => reading.explainable),
+    explainable: silent.every((check) => check.explainable),
   };
 };
 
@@ -215,13 +213,13 @@ type MutableInstance = { -readonly [K in keyof JudgedInstance]: JudgedInstance[K
  */
 const forWantOfStep = (
   input: InstanceInput,
-  words: InstanceVerdict,
+  judged: InstanceVerdict,
   unit: UnitFacts | undefined,
 ): InstanceVerdict => {
-  if (words.verdict !== 'degraded' || !words.explainable || !unit || !isUp(unit)) return words;
+  if (judged.verdict !== 'degraded' || !judged.explainable || !unit || !isUp(unit)) return judged;
   const { steps } = input.nodeContext;
   const step = faultyStep(steps, input.service.name) ?? heldStep(steps, input.service.name);
-  if (step === undefined) return words;
+  if (step === undefined) return judged;
   const holder = steps.find((other) => other.unit === step.by);
   const because: Reason =
     step.state === 'held'
@@ -229,7 +227,7 @@ const forWantOfStep = (
       : step.reason;
   const lacks = input.service.quorum === undefined ? 'setup' : 'join';
   const reason: Reason = { kind: 'unmet-step', lacks, step: { name: step.name, because } };
-  return { ...words, reason, unmet: step.unit };
+  return { ...judged, reason, unmet: step.unit };
 };
 
 /**
@@ -239,24 +237,24 @@ const forWantOfStep = (
  */
 const forWantOfDisk = (
   { nodeContext, service }: InstanceInput,
-  words: InstanceVerdict,
+  judged: InstanceVerdict,
   unit: UnitFacts | undefined,
 ): InstanceVerdict => {
   const fault = nodeContext.hostFaults
     .filter((one) => 'mount' in one)
     .find(({ kind, services }) => kind !== 'filling' && services.includes(service.name));
-  if (fault === undefined) return words;
+  if (fault === undefined) return judged;
   const reason = { kind: 'host', fault } as const;
-  const isDown = words.verdict === 'down' && unit !== undefined;
-  if (isDown && isFailing(unit)) return { ...words, reason };
-  if (fault.isChosen) return words;
-  if (words.verdict === 'ok') return plainVerdict('degraded', reason);
+  const isDown = judged.verdict === 'down' && unit !== undefined;
+  if (isDown && isFailing(unit)) return { ...judged, reason };
+  if (fault.isChosen) return judged;
+  if (judged.verdict === 'ok') return plainVerdict('degraded', reason);
   const hangs = isDown && isUp(unit) && !nodeContext.allTimedOut;
-  return hangs || (words.verdict === 'degraded' && words.explainable) ? { ...words, reason } : words;
+  return hangs || (judged.verdict === 'degraded' && judged.explainable) ? { ...judged, reason } : judged;
 };
 
 /** A warning about a healthy instance, the most urgent one first; usually undefined. */
-const noteOf = (
+const warningOf = (
   input: InstanceInput,
   unit: UnitFacts | undefined,
   notAfterMs: number | undefined,
@@ -310,39 +308,39 @@ const leadsInName = ({ quorum }: Service, { status, state, raft }: JudgedCheck):
   raft === 'leader';
 
 const addDetails = (
-  growing: MutableInstance,
+  result: MutableInstance,
   input: InstanceInput,
   facts: readonly CheckFacts[],
-  readings: readonly JudgedCheck[],
+  results: readonly JudgedCheck[],
 ): void => {
   const { snapshot, options, nowMs, nodeContext, before } = input;
   const seenMs = highest(facts.flatMap(({ last }) => last?.atMs ?? []));
   if (seenMs !== undefined) {
     const everyMs = signalsEveryMs(input.service, options);
-    growing.ageMs = Math.floor(Math.max(0, nowMs - seenMs) / everyMs) * everyMs;
+    result.ageMs = Math.floor(Math.max(0, nowMs - seenMs) / everyMs) * everyMs;
   }
-  for (const reading of readings) {
-    if (reading.clusterSize !== undefined) growing.clusterSize = reading.clusterSize;
+  for (const check of results) {
+    if (check.clusterSize !== undefined) result.clusterSize = check.clusterSize;
     // A member that keeps crashing has no vote to count on, even while it answers.
-    if (!nodeContext.reachable || growing.verdict === 'down' || reading.raft === undefined) continue;
-    const isNominal = leadsInName(input.service, reading);
-    if (isNominal && readings.some(isRefused)) continue;
-    if (isNominal) growing.yields = true;
-    growing.raft = reading.raft;
-    if (reading.readAtMs !== undefined) growing.raftSeenMs = reading.readAtMs;
+    if (!nodeContext.reachable || result.verdict === 'down' || check.raft === undefined) continue;
+    const isNominal = leadsInName(input.service, check);
+    if (isNominal && results.some(isRefused)) continue;
+    if (isNominal) result.yields = true;
+    result.raft = check.raft;
+    if (check.readAtMs !== undefined) result.raftSeenMs = check.readAtMs;
   }
-  const sinceMs = growing.raft && raftSince(growing, before);
-  if (sinceMs !== undefined) growing.raftSinceMs = sinceMs;
-  const role = input.service.quorum && (growing.raft ?? lastRole(facts));
-  if (role !== undefined && isVotelessRole(role)) growing.voteless = true;
-  if (snapshot === undefined || growing.unit === undefined) return;
-  const provenMs = provenStart(input, growing.unit, growing.verdict === 'ok');
-  if (provenMs !== undefined) growing.provenMs = provenMs;
-  const upMs = elapsedOnNode(snapshot, growing.unit.activeEnterMs, nowMs);
-  if (upMs !== undefined) growing.upMs = upMs;
+  const sinceMs = result.raft && raftSince(result, before);
+  if (sinceMs !== undefined) result.raftSinceMs = sinceMs;
+  const role = input.service.quorum && (result.raft ?? lastRole(facts));
+  if (role !== undefined && isVotelessRole(role)) result.voteless = true;
+  if (snapshot === undefined || result.unit === undefined) return;
+  const provenMs = provenStart(input, result.unit, result.verdict === 'ok');
+  if (provenMs !== undefined) result.provenMs = provenMs;
+  const upMs = elapsedOnNode(snapshot, result.unit.activeEnterMs, nowMs);
+  if (upMs !== undefined) result.upMs = upMs;
 };
 
-/** Its last poll brought back a problem: a wrong answer, or a refusal. */
+/** The check's last poll brought back a problem: a wrong answer, or a refusal. */
 const answersUnhealthy = ({ checks }: InstanceInput, { status, state }: JudgedCheck): boolean => {
   const last = checks.get(state.id)?.last;
   if (last === undefined) return false;
@@ -350,13 +348,12 @@ const answersUnhealthy = ({ checks }: InstanceInput, { status, state }: JudgedCh
   return last.ok ? status === 'answering' : status !== 'passing' && !isUnreachable(last.failure.kind);
 };
 
-/** Only silence speaks against it: neither an answer nor systemd's data about its unit shows a problem. */
+/** Only silence speaks against the instance: neither an answer nor systemd's data about its unit shows a problem. */
 const isOnlySilent = (
   input: InstanceInput,
-  readings: readonly JudgedCheck[],
+  results: readonly JudgedCheck[],
   unit: UnitFacts | undefined,
-): boolean =>
-  !readings.some((reading) => answersUnhealthy(input, reading)) && fromUnit(input, unit) === undefined;
+): boolean => !results.some((check) => answersUnhealthy(input, check)) && fromUnit(input, unit) === undefined;
 
 /**
  * Judges one instance on its own facts. Ages are rounded to whole poll intervals, so that the state of a healthy
@@ -365,51 +362,51 @@ const isOnlySilent = (
 const judgeInstance = (input: InstanceInput): JudgedInstance => {
   const { id, checkIds, service, node, nodeContext, options, nowMs } = input;
   const facts = checkIds.flatMap((check) => input.checks.get(check) ?? []);
-  const readings = checkIds.map((check, index) => {
+  const results = checkIds.map((check, index) => {
     const name = service.checks[index]?.id ?? '';
     return withoutStalePass(input, judgeCheck(check, name, input.checks.get(check), options, nowMs));
   });
   const unit = unitIn(freshPoll(input.snapshot, nowMs), service.unit);
   const found = nodeContext.reachable
-    ? forWantOfStep(input, judgeTogether(input, readings, unit), unit)
+    ? forWantOfStep(input, judgeTogether(input, results, unit), unit)
     : plainVerdict('unknown', {
         kind: 'node-unreachable',
         ...(nodeContext.power && { power: nodeContext.power }),
       });
   // While the cause of the silence is undecided, neither the silence nor an older answer counts.
-  const isOpen = nodeContext.reachable && nodeContext.isUndecided && found.verdict !== 'ok';
-  const words =
-    isOpen && isOnlySilent(input, readings, unit)
+  const isUndecided = nodeContext.reachable && nodeContext.isUndecided && found.verdict !== 'ok';
+  const judged =
+    isUndecided && isOnlySilent(input, results, unit)
       ? plainVerdict('unknown', { kind: 'asked-again' })
       : withProcessStats(input, forWantOfDisk(input, found, unit), unit);
-  const isOk = words.verdict === 'ok';
+  const isOk = judged.verdict === 'ok';
   const latencyMs = highest(facts.flatMap(({ last }) => (last?.ok ? Math.round(last.phases.totalMs) : [])));
   const notAfterMs = certificateEnd(facts);
-  const looked = readings.filter((reading) => reading.status !== 'unseen');
+  const looked = results.filter((check) => check.status !== 'unseen');
 
-  const growing: MutableInstance = {
+  const result: MutableInstance = {
     id,
     service: service.name,
     node,
-    verdict: words.verdict,
-    word: isOk ? okLabel(service, unit, latencyMs) : reasonCell(words.reason),
-    reason: isOk ? (words.reason ?? noteOf(input, unit, notAfterMs)) : words.reason,
-    explainable: words.explainable,
-    waiting: words.waiting,
+    verdict: judged.verdict,
+    word: isOk ? okLabel(service, unit, latencyMs) : reasonCell(judged.reason),
+    reason: isOk ? (judged.reason ?? warningOf(input, unit, notAfterMs)) : judged.reason,
+    explainable: judged.explainable,
+    waiting: judged.waiting,
     unreachable: !nodeContext.reachable && !nodeContext.isUndecided,
-    overdue: nodeContext.allTimedOut && words.verdict === 'down' && unit !== undefined && isUp(unit),
-    stale: looked.length > 0 && looked.every((reading) => reading.status === 'stale'),
-    checks: readings.map((reading) => reading.state),
-    brokenLinks: readings.flatMap((reading) => reading.brokenLinks),
+    overdue: nodeContext.allTimedOut && judged.verdict === 'down' && unit !== undefined && isUp(unit),
+    stale: looked.length > 0 && looked.every((check) => check.status === 'stale'),
+    checks: results.map((check) => check.state),
+    brokenLinks: results.flatMap((check) => check.brokenLinks),
     insecure: facts.some((one) => one.last?.insecure === true),
   };
-  if (latencyMs !== undefined) growing.latencyMs = latencyMs;
-  if (notAfterMs !== undefined) growing.certificateNotAfterMs = notAfterMs;
-  if (unit !== undefined) growing.unit = unit;
-  if (words.left !== undefined) growing.left = words.left;
-  if (words.unmet !== undefined) growing.unmet = words.unmet;
-  addDetails(growing, input, facts, readings);
-  return growing;
+  if (latencyMs !== undefined) result.latencyMs = latencyMs;
+  if (notAfterMs !== undefined) result.certificateNotAfterMs = notAfterMs;
+  if (unit !== undefined) result.unit = unit;
+  if (judged.left !== undefined) result.left = judged.left;
+  if (judged.unmet !== undefined) result.unmet = judged.unmet;
+  addDetails(result, input, facts, results);
+  return result;
 };
 
 type JudgedUnit = { readonly unit: UnitFacts; readonly found: InstanceVerdict | undefined };
@@ -439,11 +436,12 @@ export const judgeUnits = (input: InstanceInput): JudgedInstance => {
   const others = units.filter((one) => !isBad(one));
   const standing = others.find(({ unit }) => isUp(unit)) ?? others[0] ?? worst;
   if (standing === undefined) return judgeInstance(input);
-  const reading = judgeInstance({ ...input, service: { ...service, unit: standing.unit.unit } });
-  const isTold = reading.verdict === 'ok' || reading.verdict === 'degraded' || reading.verdict === 'down';
-  if (worst === undefined || standing === worst || !isTold) return reading;
+  const instance = judgeInstance({ ...input, service: { ...service, unit: standing.unit.unit } });
+  const hasClearVerdict =
+    instance.verdict === 'ok' || instance.verdict === 'degraded' || instance.verdict === 'down';
+  if (worst === undefined || standing === worst || !hasClearVerdict) return instance;
   const first = { unit: worst.unit.unit, because: worst.found?.reason };
   const reason: Reason = { kind: 'units', down: bad.length, total: units.length, first };
-  const verdict = reading.verdict === 'ok' ? 'degraded' : reading.verdict;
-  return { ...reading, verdict, reason, word: reasonCell(reason), unit: worst.unit };
+  const verdict = instance.verdict === 'ok' ? 'degraded' : instance.verdict;
+  return { ...instance, verdict, reason, word: reasonCell(reason), unit: worst.unit };
 };

@@ -1,6 +1,7 @@
 /** Judges the services in dependency order, so that a failing dependency can explain its dependents. */
 
-import type { ClusterFacts, JudgeOptions, ServiceState } from '../../model/cluster.ts';
+import { fieldsOf, valuesOf } from '../../model/checks/kinds.ts';
+import type { Cluster, ClusterFacts, JudgeOptions, ReplicaState, ServiceState } from '../../model/cluster.ts';
 import { isStandby } from '../../model/lookup.ts';
 import { type DependencyOrder, dependencyOrderOf } from '../../model/topology/dependency-order.ts';
 import { dependentsOf, isHard, isSystemOrJob } from '../../model/topology/graph.ts';
@@ -8,6 +9,7 @@ import { type Placements, placementsIn } from '../../model/topology/placements.t
 import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { ourTimeAt } from '../facts/node-clock.ts';
 import { ourSideFaultOf } from '../reasons/our-side.ts';
+import { reasonCell } from '../reasons/text.ts';
 import {
   blockerOf,
   ignoredDependency,
@@ -24,7 +26,6 @@ import { ourSideFaultsOf, withOurSideFault } from './our-side.ts';
 import { placedOf, withPlacement } from './placed.ts';
 import { hasBootGrace } from './power.ts';
 import { judgeQuorum } from './quorum.ts';
-import { withReplication } from './replication.ts';
 import { judgeService } from './rollup.ts';
 
 /**
@@ -57,35 +58,112 @@ const judgingOrder = (
   return services.toSorted((a, b) => (since.get(b.name) ?? 0) - (since.get(a.name) ?? 0));
 };
 
+/** A replica that is this late is no longer proved to be current. */
+const CURRENT_MS = 3000;
+/** A replica that is this late is a fault. After a failover, Patroni's replicas may need 15 s to follow the new leader. */
+const BEHIND_MS = 20_000;
+
+/** What a member's newest answer says. `replicas`: how many it feeds; undefined if its check does not ask that. */
+type Progress = { readonly position: number; readonly atMs: number; readonly replicas: number | undefined };
+
+const progressOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Progress | undefined =>
+  checks.flatMap(({ id }): Progress | readonly [] => {
+    const { target, last } = facts.checks.get(id) ?? {};
+    if (target === undefined || last?.ok !== true) return [];
+    const values = valuesOf(last.answer) ?? {};
+    const numbers = (role: string): readonly number[] =>
+      fieldsOf(target.spec).flatMap((field) =>
+        field.role === role ? Number(values[field.name] ?? Number.NaN) : [],
+      );
+    const positions = numbers('position').filter(Number.isFinite);
+    const replicas = numbers('replicas').map((count) => count || 0)[0];
+    return positions.length === 0 ? [] : { position: Math.max(...positions), atMs: last.atMs, replicas };
+  })[0];
+
+const unproved = (before: ReplicaState | undefined): ReplicaState['standing'] =>
+  before === undefined || before.standing === 'new' ? 'new' : 'unproved';
+
+/** `isFed`: the leader feeds as many replicas as follow it, or does not say. */
+const judgeReplica = (
+  own: Progress,
+  leader: Progress,
+  isFed: boolean,
+  before: ReplicaState | undefined,
+): ReplicaState => {
+  const inTime = isFed ? 'current' : unproved(before);
+  if (own.position >= leader.position) return { standing: inTime };
+  const { standing = 'new', owes } = before ?? {};
+  const next = { position: leader.position, atMs: leader.atMs, from: own.position };
+  if (owes === undefined) return { standing: standing === 'current' ? inTime : standing, owes: next };
+  const lateMs = own.atMs - owes.atMs;
+  if (own.position >= owes.position) {
+    // A replica that is always late reaches each position in the end, and stays what it was.
+    const isLate =
+      standing === 'behind' ? lateMs >= BEHIND_MS : standing !== 'current' && lateMs >= 2 * CURRENT_MS;
+    return { standing: isLate ? standing : inTime, owes: next };
+  }
+  // Without a past, as in `status`, two signs stand in for the time: it does not move, and the leader misses a replica.
+  const isStalled = standing === 'new' && !isFed && lateMs > 0 && own.position === owes.from;
+  if (standing === 'behind' || lateMs >= BEHIND_MS || isStalled) return { standing: 'behind', owes };
+  return { standing: standing === 'current' && lateMs < CURRENT_MS ? inTime : unproved(before), owes };
+};
+
+const tellsPositions = ({ checks }: Service): boolean =>
+  checks.some((check) => fieldsOf(check).some(({ role }) => role === 'position'));
+
+/** The members of one service, each with its `replica` state. One that is behind is degraded, and has no vote. */
+const withReplication = (
+  service: Service,
+  members: readonly JudgedInstance[],
+  facts: ClusterFacts,
+  previous: Cluster | undefined,
+): readonly JudgedInstance[] => {
+  if (!tellsPositions(service)) return members;
+  const [leader, rival] = members.filter(({ raft }) => raft === 'leader');
+  const ahead = leader && rival === undefined ? progressOf(leader, facts) : undefined;
+  const isFed = (ahead?.replicas ?? Infinity) >= members.filter(({ raft }) => raft === 'follower').length;
+  return members.map((member): JudgedInstance => {
+    const before = previous?.instances.get(member.id)?.replica;
+    if (member === leader) return { ...member, replica: { standing: 'unproved' } };
+    const own = member.raft === 'follower' ? progressOf(member, facts) : undefined;
+    const replica = own && ahead ? judgeReplica(own, ahead, isFed, before) : { standing: unproved(before) };
+    if (replica.standing !== 'behind' || leader === undefined) return { ...member, replica };
+    const { raft: _, ...voteless } = member;
+    if (member.verdict !== 'ok') return { ...voteless, replica };
+    const reason = { kind: 'replica-behind', leader: leader.node } as const;
+    return { ...voteless, replica, verdict: 'degraded', word: reasonCell(reason), reason };
+  });
+};
+
 /** A judged service, with its instances in placement order. */
 export type JudgedService = {
   readonly state: ServiceState;
   readonly members: readonly JudgedInstance[];
 };
 
-/** The reading after its dependencies are considered. */
+/** The instance after its dependencies are considered. */
 const explained = (
-  reading: JudgedInstance,
+  instance: JudgedInstance,
   dependencyOrder: DependencyOrder,
   judged: VerdictsSoFar,
 ): JudgedInstance => {
-  const blockedBy = blockerOf(reading, dependencyOrder, judged);
+  const blockedBy = blockerOf(instance, dependencyOrder, judged);
   if (blockedBy !== undefined) {
     // Such as a program without its cache, as long as it does not turn its callers away.
-    const isOnlyWorse = dependencyOrder.helpful.includes(blockedBy.service) && !isOutOfWork(reading);
-    if (isOnlyWorse) return { ...reading, blockedBy };
+    const isOnlyWorse = dependencyOrder.helpful.includes(blockedBy.service) && !isOutOfWork(instance);
+    if (isOnlyWorse) return { ...instance, blockedBy };
     return {
-      ...reading,
+      ...instance,
       verdict: 'blocked',
       word: 'blocked',
       reason: { kind: 'blocked', by: blockedBy.service },
       blockedBy,
     };
   }
-  const ignored = ignoredDependency(reading, dependencyOrder, judged);
+  const ignored = ignoredDependency(instance, dependencyOrder, judged);
   return ignored === undefined
-    ? reading
-    : { ...reading, reason: { kind: 'despite-service', service: ignored } };
+    ? instance
+    : { ...instance, reason: { kind: 'despite-service', service: ignored } };
 };
 
 /** Judges one service. `judgedSoFar` contains all services that it depends on. */
@@ -93,13 +171,13 @@ const judgeOne = (
   input: JudgeInput,
   dependencyOrder: DependencyOrder,
   places: Placements,
-  readings: readonly JudgedInstance[],
+  instances: readonly JudgedInstance[],
   judgedSoFar: ReadonlyMap<ServiceName, JudgedService>,
 ): JudgedService => {
   const { topology, facts, options, nowMs, previous } = input;
   const { service, requires } = dependencyOrder;
   const here = placementsIn(places, service.name);
-  const alone = here.places.flatMap(({ index }) => readings[index] ?? []);
+  const alone = here.places.flatMap(({ index }) => instances[index] ?? []);
   const placed = placedOf(input, service, alone);
   const own =
     placed === undefined
@@ -119,12 +197,13 @@ const judgeOne = (
     judgedSoFar.get(name)?.members.some((member) => member.verdict === 'down'),
   );
   const members = here.places.flatMap(({ at }, slot): JudgedInstance | readonly [] => {
-    const reading = own[slot];
-    if (reading === undefined) return [];
-    if (isStandby(reading)) return reading;
+    const instance = own[slot];
+    if (instance === undefined) return [];
+    if (isStandby(instance)) return instance;
     // The usual case: nothing needs an explanation, and no dependency is down.
-    if ((!reading.explainable && !isAnyDown) || ourSideFaultOf(reading.reason) !== undefined) return reading;
-    return explained(reading, dependencyOrder, {
+    if ((!instance.explainable && !isAnyDown) || ourSideFaultOf(instance.reason) !== undefined)
+      return instance;
+    return explained(instance, dependencyOrder, {
       service: (name) => judgedSoFar.get(name)?.state,
       neighbour: (name) => judgedSoFar.get(name)?.members[placementsIn(places, name).slots[at] ?? -1],
     });
@@ -168,15 +247,15 @@ export const judgeServices = (
   alone: readonly JudgedInstance[],
 ): readonly JudgedService[] => {
   const { topology, facts } = input;
-  const faults = ourSideFaultsOf({ topology, facts, places: places.all, readings: alone, contexts });
-  const readings = alone.map((reading, index) => {
+  const faults = ourSideFaultsOf({ topology, facts, places: places.all, instances: alone, contexts });
+  const instances = alone.map((instance, index) => {
     const fault = faults.get(index);
-    return fault === undefined ? reading : withOurSideFault(reading, fault);
+    return fault === undefined ? instance : withOurSideFault(instance, fault);
   });
   const silentSince = (name: ServiceName): number | undefined => {
     const down = placementsIn(places, name).places.flatMap(({ index }) => {
-      const reading = readings[index];
-      return reading?.verdict === 'down' ? lastWorked(reading, facts, input.options) : [];
+      const instance = instances[index];
+      return instance?.verdict === 'down' ? lastWorked(instance, facts, input.options) : [];
     });
     return down.length === 0 ? undefined : Math.max(...down);
   };
@@ -185,7 +264,7 @@ export const judgeServices = (
   for (const dependencyOrder of dependencyOrderOf(topology, entries)) {
     judgedSoFar.set(
       dependencyOrder.service.name,
-      judgeOne(input, dependencyOrder, places, readings, judgedSoFar),
+      judgeOne(input, dependencyOrder, places, instances, judgedSoFar),
     );
   }
   return topology.services.flatMap(({ name }) => judgedSoFar.get(name) ?? []);

@@ -20,7 +20,7 @@ const TOGETHER_MS = 600_000;
 const manifestOf = (facts: ClusterFacts, { node, unit }: Member): UnitManifest | undefined =>
   facts.manifest.get(node)?.units.find((one) => one.unit === unit?.unit);
 
-/** What was said of its program holds only for the run that it was said of. */
+/** The member's manifest, if it was read during the present run of its unit. */
 const ofThisRun = (facts: ClusterFacts, member: Member): UnitManifest | undefined => {
   const manifest = manifestOf(facts, member);
   return manifest?.invocation === member.unit?.invocation ? manifest : undefined;
@@ -43,7 +43,7 @@ const isUntried = (facts: ClusterFacts, member: Member, part: ManifestPart): boo
   return startedMs && writtenMs ? writtenMs > startedMs : undefined;
 };
 
-/** Both have this part: by its hash, by the version of its package or, lacking these, by when it was written. */
+/** Both members have the same file: by its hash, by its package's version, or else by when it was written. */
 const isShared = (facts: ClusterFacts, one: Member, other: Member, part: ManifestPart): boolean => {
   const [ours, theirs] = [manifestOf(facts, one), manifestOf(facts, other)];
   const same = theirs?.parts.find(({ path }) => path === part.path);

@@ -1,6 +1,6 @@
 /**
- * Takes the green from answers that this process's own lag has let grow old. It runs after the judgement, in which the lag
- * excuses their age: so an old answer raises no alarm, and proves no health either. Pure.
+ * Turns `ok` into `unknown` where it rests on answers that this process's own lag has let grow old. It runs after the
+ * judgement, in which the lag excuses their age: so an old answer raises no alarm, and proves no health either. Pure.
  */
 
 import type { Cluster, Headline, InstanceState, Verdict } from '../../model/cluster.ts';

@@ -1,6 +1,6 @@
 /**
  * Finds failing checks that are caused by this end: this host, the network path to the nodes, or the configuration.
- * Taking these services for down would make an operator restart what runs. This step uses each instance's own reading,
+ * Taking these services for down would make an operator restart what runs. This step uses each instance's own verdict,
  * before any dependency is considered.
  */
 
@@ -21,7 +21,7 @@ type Input = {
   readonly facts: ClusterFacts;
   readonly places: readonly Placement[];
   /** By placement index. */
-  readonly readings: readonly JudgedInstance[];
+  readonly instances: readonly JudgedInstance[];
   /** By node index. */
   readonly contexts: readonly NodeContext[];
 };
@@ -29,9 +29,9 @@ type Input = {
 /** An instance that fails although systemd, where it could be asked, finds nothing wrong with its unit. */
 type Failing = {
   readonly place: Placement;
-  readonly reading: JudgedInstance;
+  readonly instance: JudgedInstance;
   /** How all of its failing checks fail; undefined when they fail differently, or when one answers. */
-  readonly way: ProbeFailureKind | 'slow' | undefined;
+  readonly failure: ProbeFailureKind | 'slow' | undefined;
 };
 
 /** How long dependents of a failed service may stay healthy on what they have cached, ms. */
@@ -39,27 +39,27 @@ const NOTICED_MS = 10_000;
 /** Fewer slow services than this may be slow for reasons of their own. */
 const LEAST_SLOW_SERVICES = 3;
 
-const isPlausible = ({ unit }: JudgedInstance): boolean =>
+const unitLooksFine = ({ unit }: JudgedInstance): boolean =>
   unit === undefined || (isUp(unit) && loadFault(unit) === undefined);
 
-const wayOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Failing['way'] => {
-  const ways = new Set(
-    checks.flatMap(({ id, verdict, reason }): readonly Failing['way'][] => {
+const commonFailureOf = ({ checks }: JudgedInstance, facts: ClusterFacts): Failing['failure'] => {
+  const failures = new Set(
+    checks.flatMap(({ id, verdict, reason }): readonly Failing['failure'][] => {
       if (verdict === 'ok') return [];
       if (verdict === 'degraded') return [reason?.kind === 'slow' ? 'slow' : undefined];
       const last = facts.checks.get(id)?.last;
       return [last === undefined || last.ok || verdict === 'unknown' ? undefined : last.failure.kind];
     }),
   );
-  const [way] = ways;
-  return ways.size === 1 ? way : undefined;
+  const [failure] = failures;
+  return failures.size === 1 ? failure : undefined;
 };
 
-const failingIn = ({ facts, places, readings }: Input): readonly Failing[] =>
+const failingIn = ({ facts, places, instances }: Input): readonly Failing[] =>
   places.flatMap((place) => {
-    const reading = readings[place.index];
-    if (reading === undefined || (reading.verdict !== 'down' && reading.verdict !== 'degraded')) return [];
-    return isPlausible(reading) ? [{ place, reading, way: wayOf(reading, facts) }] : [];
+    const instance = instances[place.index];
+    if (instance === undefined || (instance.verdict !== 'down' && instance.verdict !== 'degraded')) return [];
+    return unitLooksFine(instance) ? [{ place, instance, failure: commonFailureOf(instance, facts) }] : [];
   });
 
 const OF_TLS: Readonly<Partial<Record<ProbeFailureKind, OurSideFault>>> = {
@@ -69,7 +69,7 @@ const OF_TLS: Readonly<Partial<Record<ProbeFailureKind, OurSideFault>>> = {
   protocol: 'handshake',
 };
 
-/** Why its HTTPS checks fail in TLS; undefined when one gets through, or fails for another reason. */
+/** Why the instance's HTTPS checks fail in TLS; undefined when one gets through, or fails for another reason. */
 const tlsFaultOf = ({ service, checks }: Placement, facts: ClusterFacts): OurSideFault | undefined => {
   const found = checks.flatMap((id, index): readonly (OurSideFault | undefined)[] => {
     if (service.checks[index]?.kind.startsWith('https') !== true) return [];
@@ -83,11 +83,11 @@ const usesTls = ({ service }: Placement): boolean =>
   service.checks.some(({ kind }) => kind.startsWith('https'));
 
 /** No HTTPS check on any node gets through TLS: what the checks have in common is this host. */
-const isTlsEverywhere = ({ places, facts, readings }: Input, failing: readonly Failing[]): boolean => {
+const isTlsEverywhere = ({ places, facts, instances }: Input, failing: readonly Failing[]): boolean => {
   const isFailing = new Set(failing.map(({ place }) => place.index));
   const asked = places.filter((place) => {
-    const reading = readings[place.index];
-    return usesTls(place) && reading !== undefined && isPlausible(reading) && !reading.unreachable;
+    const instance = instances[place.index];
+    return usesTls(place) && instance !== undefined && unitLooksFine(instance) && !instance.unreachable;
   });
   return (
     new Set(asked.map(({ service }) => service)).size > 1 &&
@@ -109,7 +109,9 @@ const isSilentEverywhere = ({ places, contexts }: Input): boolean => {
  * active.
  */
 const isRefusedEverywhere = ({ places }: Input, failing: readonly Failing[]): boolean => {
-  const refused = failing.filter(({ way, reading }) => way === 'refused' && reading.unit !== undefined);
+  const refused = failing.filter(
+    ({ failure, instance }) => failure === 'refused' && instance.unit !== undefined,
+  );
   return (
     new Set(refused.map(({ place }) => place.service)).size > 1 &&
     refused.length === places.filter(({ checks }) => checks.length > 0).length
@@ -118,7 +120,7 @@ const isRefusedEverywhere = ({ places }: Input, failing: readonly Failing[]): bo
 
 /** On every node, at least half of the instances with checks answer, but too slowly. */
 const isSlowEverywhere = ({ places }: Input, failing: readonly Failing[]): boolean => {
-  const slow = failing.filter(({ way }) => way === 'slow');
+  const slow = failing.filter(({ failure }) => failure === 'slow');
   if (new Set(slow.map(({ place }) => place.service)).size < LEAST_SLOW_SERVICES) return false;
   const on = Map.groupBy(
     places.filter(({ checks }) => checks.length > 0),
@@ -149,12 +151,12 @@ const beganAt = (members: readonly Failing[], facts: ClusterFacts) => {
  * fail. An active unit alone proves nothing.
  */
 const isContradicted = (input: Input, members: readonly Failing[]): boolean => {
-  const { topology, facts, places, readings } = input;
+  const { topology, facts, places, instances } = input;
   const [first] = members;
   if (first === undefined) return false;
   const { service } = first.place;
   const seen = places.filter(
-    (place) => place.service === service && readings[place.index]?.unreachable !== true,
+    (place) => place.service === service && instances[place.index]?.unreachable !== true,
   );
   if (members.length !== seen.length) return false;
   const hard = new Set<ServiceName>(
@@ -164,13 +166,13 @@ const isContradicted = (input: Input, members: readonly Failing[]): boolean => {
   const { sinceMs, hasPassed } = beganAt(members, facts);
   // A service that answered before and now times out hangs: its port was right.
   // And where new clients are shut out, dependents go on with the connections that they have.
-  if (hasPassed && (first.way === 'timeout' || isShutOut(first.way))) return false;
+  if (hasPassed && (first.failure === 'timeout' || isShutOut(first.failure))) return false;
   const fromMs = hasPassed ? sinceMs + NOTICED_MS : Number.NEGATIVE_INFINITY;
   const isHealthy = (place: Placement): boolean =>
-    readings[place.index]?.verdict === 'ok' &&
+    instances[place.index]?.verdict === 'ok' &&
     place.checks.every((id) => (facts.checks.get(id)?.lastOk?.atMs ?? Number.NEGATIVE_INFINITY) >= fromMs);
   const isAgainst = ({ index }: Placement): boolean =>
-    readings[index]?.brokenLinks.includes(service.name) === true;
+    instances[index]?.brokenLinks.includes(service.name) === true;
   return (
     dependants.length > 0 &&
     !dependants.some(isAgainst) &&
@@ -179,20 +181,20 @@ const isContradicted = (input: Input, members: readonly Failing[]): boolean => {
 };
 
 /** The fault of a single instance whose request never left this host. */
-const ownFault = ({ way, place }: Failing, { contexts, facts }: Input): OurSideFault | undefined => {
-  if (way === 'dns') return 'name';
+const ownFault = ({ failure, place }: Failing, { contexts, facts }: Input): OurSideFault | undefined => {
+  if (failure === 'dns') return 'name';
   // Without its ssh connection, a refusal or a silence is that of sshd or of a jump host, and says nothing of the service.
   const isOverSsh = place.checks.every((id) => {
     const { last } = facts.checks.get(id) ?? {};
     return last?.ok !== false || last.fromNode !== undefined;
   });
-  const isUnanswered = way === 'refused' || way === 'timeout' || way === 'unreachable';
-  if (way === 'ssh' || (isUnanswered && isOverSsh && facts.links.get(place.node)?.state !== 'up'))
+  const isUnanswered = failure === 'refused' || failure === 'timeout' || failure === 'unreachable';
+  if (failure === 'ssh' || (isUnanswered && isOverSsh && facts.links.get(place.node)?.state !== 'up'))
     return 'ssh';
   const nodeContext = contexts[place.at];
   // The node answers over ssh. If another check got through, there is a route, and a firewall on the node rejects this
   // one.
-  return way === 'unreachable' && nodeContext?.reachable === true && !nodeContext.answers
+  return failure === 'unreachable' && nodeContext?.reachable === true && !nodeContext.answers
     ? 'route'
     : undefined;
 };
@@ -208,30 +210,33 @@ export const ourSideFaultsOf = (input: Input): ReadonlyMap<number, OurSideFault>
       if (fault !== undefined) found.set(one.place.index, fault);
     }
   };
-  const ofTls = ({ way }: Failing): OurSideFault | undefined =>
-    way === undefined || way === 'slow' ? undefined : OF_TLS[way];
+  const ofTls = ({ failure }: Failing): OurSideFault | undefined =>
+    failure === undefined || failure === 'slow' ? undefined : OF_TLS[failure];
 
   mark(failing, (one) => ownFault(one, input));
-  if (isSilentEverywhere(input)) mark(failing, ({ way }) => (way === 'timeout' ? 'silence' : undefined));
+  if (isSilentEverywhere(input))
+    mark(failing, ({ failure }) => (failure === 'timeout' ? 'silence' : undefined));
   if (isTlsEverywhere(input, failing)) mark(failing, ({ place }) => tlsFaultOf(place, input.facts));
   if (isRefusedEverywhere(input, failing)) mark(failing, () => 'port');
-  if (isSlowEverywhere(input, failing)) mark(failing, ({ way }) => (way === 'slow' ? 'slow' : undefined));
+  if (isSlowEverywhere(input, failing))
+    mark(failing, ({ failure }) => (failure === 'slow' ? 'slow' : undefined));
   for (const members of Map.groupBy(failing, ({ place }) => place.service).values()) {
     const [first] = members;
-    const isAlike = first?.way !== undefined && members.every(({ way }) => way === first.way);
-    if (!isAlike || first.way === 'slow' || first.way === 'hung' || found.has(first.place.index)) continue;
+    const isAlike = first?.failure !== undefined && members.every(({ failure }) => failure === first.failure);
+    if (!isAlike || first.failure === 'slow' || first.failure === 'hung' || found.has(first.place.index))
+      continue;
     const fault =
-      ofTls(first) ?? (first.way === 'tls-expired' || first.way === 'too-large' ? undefined : 'port');
+      ofTls(first) ?? (first.failure === 'tls-expired' || first.failure === 'too-large' ? undefined : 'port');
     if (fault !== undefined && isContradicted(input, members)) mark(members, () => fault);
   }
   return found;
 };
 
-/** The reading corrected for a fault at this end: `ok` when the service is merely slow, else `unknown`. */
-export const withOurSideFault = (reading: JudgedInstance, fault: OurSideFault): JudgedInstance => ({
-  ...reading,
+/** The instance corrected for a fault at this end: `ok` when the service is merely slow, else `unknown`. */
+export const withOurSideFault = (instance: JudgedInstance, fault: OurSideFault): JudgedInstance => ({
+  ...instance,
   verdict: fault === 'slow' ? 'ok' : 'unknown',
-  reason: { kind: 'this-end', fault, because: reading.reason },
+  reason: { kind: 'this-end', fault, because: instance.reason },
   explainable: false,
   waiting: false,
 });

@@ -31,7 +31,7 @@ const OVERLAP_MS = 5000;
 /** Copies that start within this time of each other, as in a deployment, are meant to run side by side, ms. */
 const DEPLOYMENT_MS = 60_000;
 
-/** It is disabled, and neither a trigger nor another unit starts it. */
+/** The unit is disabled, and neither a trigger nor another unit starts it. */
 export const missesBoot = ({ relations, units }: ClusterFacts, node: NodeName, unit: UnitFacts): boolean =>
   isDisabled(unit) &&
   unit.triggers === undefined &&
@@ -48,7 +48,7 @@ type Copy = Pick<InstanceState, 'node'> & { readonly unit: UnitFacts };
 const startedAt = (facts: ClusterFacts, { node, unit }: Copy): number =>
   (unit.activeEnterMs && ourTimeAt(facts.clocks.get(node) ?? [], unit.activeEnterMs)) ?? -Infinity;
 
-/** Each of them was seen to run well after the last one had started. */
+/** Each copy was seen to run well after the last one had started. */
 const runTogether = (facts: ClusterFacts, copies: readonly Copy[]): boolean => {
   const lastMs = Math.max(...copies.map((copy) => startedAt(facts, copy)));
   return copies.every(
@@ -56,18 +56,18 @@ const runTogether = (facts: ClusterFacts, copies: readonly Copy[]): boolean => {
   );
 };
 
-/** Its manager has started it, and still watches it. */
+/** The cluster manager has started this copy, and still watches it. */
 const isControlled = (facts: ClusterFacts, { node, unit: { manager } }: Copy): boolean =>
   manager !== undefined && runsManager(facts.units.get(node), manager) !== false;
 
-/** Where the service belongs now; undefined for one that the boot starts. `readings`: its instances, each judged alone. */
+/** Where the service belongs now; undefined for one that the boot starts. `instances`: its instances, each judged alone. */
 export const placedOf = (
   { facts, previous, nowMs }: JudgeInput,
   service: Service,
-  readings: readonly JudgedInstance[],
+  instances: readonly JudgedInstance[],
 ): Placed | undefined => {
   const before = previous?.services.get(service.name)?.placed;
-  const isHinted = readings.some(({ unit }) => unit && (unit.manager !== undefined || isDisabled(unit)));
+  const isHinted = instances.some(({ unit }) => unit && (unit.manager !== undefined || isDisabled(unit)));
   if (
     (!isHinted && before === undefined) ||
     service.quorum ||
@@ -76,11 +76,11 @@ export const placedOf = (
   )
     return undefined;
   // Neither the drop-in nor the state at boot grows old with the snapshot.
-  const known = readings.flatMap(({ node }): Copy[] => {
+  const known = instances.flatMap(({ node }): Copy[] => {
     const unit = unitOn({ facts }, node, service.unit);
     return unit === undefined || isMissing(unit) ? [] : [{ node, unit }];
   });
-  const running = readings.flatMap(({ node, unit, unreachable }): Copy[] =>
+  const running = instances.flatMap(({ node, unit, unreachable }): Copy[] =>
     unit === undefined || unreachable || isDownForGood(unit) || isStopping(unit) ? [] : [{ node, unit }],
   );
   const marked = known.find(({ unit }) => unit.manager !== undefined)?.unit.manager;
@@ -108,11 +108,11 @@ export const placedOf = (
 };
 
 const judged = (
-  reading: JudgedInstance,
+  instance: JudgedInstance,
   verdict: JudgedInstance['verdict'],
   reason: Reason,
 ): JudgedInstance => ({
-  ...reading,
+  ...instance,
   verdict,
   reason,
   word: reasonCell(reason),
@@ -123,31 +123,34 @@ const judged = (
 export const withPlacement = (
   facts: ClusterFacts,
   { manager, nodes, copies = [] }: Placed,
-  readings: readonly JudgedInstance[],
+  instances: readonly JudgedInstance[],
 ): readonly JudgedInstance[] => {
   const isDown = ({ unit, unreachable }: JudgedInstance): boolean =>
     unit !== undefined && !unreachable && isDownForGood(unit);
-  const running = readings.filter((one) => one.unit !== undefined && !one.unreachable && !isDown(one)).length;
-  const failed = readings.filter(({ unit }) => hasFailed(unit));
-  const installed = readings.filter(({ unit }) => !isMissing(unit));
-  // Where it has failed tells most about why it runs nowhere, then where it ran last. It may run on a node not yet polled.
-  const [blamed = readings] = [
+  const running = instances.filter(
+    (one) => one.unit !== undefined && !one.unreachable && !isDown(one),
+  ).length;
+  const failed = instances.filter(({ unit }) => hasFailed(unit));
+  const installed = instances.filter(({ unit }) => !isMissing(unit));
+  // If the service runs nowhere, blame the nodes where it has failed, else those where it ran last. It may run on a
+  // node not yet polled.
+  const [blamed = instances] = [
     running === 0 ? failed : [],
-    readings.filter(({ node }) => nodes.includes(node)),
-    readings.filter(({ unit }) => unit === undefined),
+    instances.filter(({ node }) => nodes.includes(node)),
+    instances.filter(({ unit }) => unit === undefined),
     installed,
   ].filter(({ length }) => length > 0);
   const isComplete = running >= Math.max(1, nodes.length);
-  return readings.map((reading) => {
-    if (copies.includes(reading.node))
-      return judged(reading, 'degraded', { kind: 'duplicate', nodes: copies });
-    if (!isDown(reading)) return reading;
-    if (isComplete || !blamed.includes(reading))
-      return { ...judged(reading, 'ok', { kind: 'standby' }), checks: [], stale: false };
-    if (running > 0 || reading.reason?.kind !== 'stopped') return reading;
-    const by = manager ?? managerOn(facts.units.get(reading.node));
+  return instances.map((instance) => {
+    if (copies.includes(instance.node))
+      return judged(instance, 'degraded', { kind: 'duplicate', nodes: copies });
+    if (!isDown(instance)) return instance;
+    if (isComplete || !blamed.includes(instance))
+      return { ...judged(instance, 'ok', { kind: 'standby' }), checks: [], stale: false };
+    if (running > 0 || instance.reason?.kind !== 'stopped') return instance;
+    const by = manager ?? managerOn(facts.units.get(instance.node));
     return by === undefined
-      ? reading
-      : judged(reading, 'down', { kind: 'stopped', how: 'unplaced', manager: by });
+      ? instance
+      : judged(instance, 'down', { kind: 'stopped', how: 'unplaced', manager: by });
   });
 };

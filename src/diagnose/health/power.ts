@@ -31,7 +31,7 @@ const BOOTING: ReadonlySet<SshFailureKind> = new Set([
  * Why ssh is down, and since when. Undefined when ssh was not tried, and while it is up. After a reconnection it counts
  * as up from the first new snapshot on.
  */
-const absent = (
+const sshOutage = (
   link: LinkState | undefined,
   snapshot: NodeUnits | undefined,
 ): { kind?: SshFailureKind; sinceMs?: number } | undefined => {
@@ -65,7 +65,7 @@ const lastOf = (
 const isShuttingDown = (snapshot: NodeUnits | undefined, nowMs: number): boolean =>
   snapshot !== undefined && isSystemStopping(snapshot) && nowMs - snapshot.atMs <= STOPPING_FRESH_MS;
 
-/** Its last poll brought an answer, good or bad: a service that still answers may still vote. */
+/** The check's last poll brought an answer, good or bad: a service that still answers may still vote. */
 export const isAnswering = ({ last }: CheckFacts): boolean =>
   last !== undefined && (last.ok || isAnswer(last.failure.kind));
 
@@ -75,7 +75,7 @@ export const isBooting = ({ reason }: { readonly reason: Reason | undefined }): 
 
 /** ssh has not reported since the host was last away, and nothing says that it will not. */
 export const isSnapshotDue = (link: LinkState | undefined, snapshot: NodeUnits | undefined): boolean => {
-  const gone = absent(link, snapshot);
+  const gone = sshOutage(link, snapshot);
   if (gone === undefined) return link?.state === 'up' && snapshot === undefined;
   return gone.kind === undefined || BOOTING.has(gone.kind);
 };
@@ -84,7 +84,7 @@ export const isSnapshotDue = (link: LinkState | undefined, snapshot: NodeUnits |
 export const hasBootGrace = ({ firstPollMs }: JudgeOptions): boolean => firstPollMs > 0;
 
 /** `stopping`, or the time since which the host refuses as one that boots; undefined if it does neither. */
-const signOf = (
+const powerSignOf = (
   checks: readonly CheckFacts[],
   snapshot: NodeUnits | undefined,
   link: LinkState | undefined,
@@ -95,10 +95,10 @@ const signOf = (
   // A failure at the jump host says nothing about the node behind it.
   if (link !== undefined && sshFailureOf(link)?.atJump === true) return undefined;
   const isStillBooting = hasBootGrace(common) && before === 'booting' && isSnapshotDue(link, snapshot);
-  const gone = absent(link, snapshot) ?? (isStillBooting ? {} : undefined);
+  const gone = sshOutage(link, snapshot) ?? (isStillBooting ? {} : undefined);
   if (gone === undefined) {
-    const isOver = link?.state === 'up' && isShuttingDown(snapshot, nowMs) && !checks.some(isAnswering);
-    return isOver ? 'stopping' : undefined;
+    const hasShutDown = link?.state === 'up' && isShuttingDown(snapshot, nowMs) && !checks.some(isAnswering);
+    return hasShutDown ? 'stopping' : undefined;
   }
   if (gone.kind !== undefined && !BOOTING.has(gone.kind)) return undefined;
   // ssh has never worked: the host can only be booting if it has refused ssh, too.
@@ -130,7 +130,7 @@ export const powerOf = (
   nowMs: number,
   before: NodeState | undefined,
 ): Pick<NodeState, 'power' | 'refusingSinceMs'> => {
-  const sign = signOf(checks, snapshot, link, options, nowMs, before?.power);
+  const sign = powerSignOf(checks, snapshot, link, options, nowMs, before?.power);
   if (sign === 'stopping') return { power: sign };
   const keptMs = before?.refusingSinceMs;
   if (sign === undefined) {

@@ -26,7 +26,7 @@ export const unheardByNode = (
   return Map.groupBy(all, ({ to }) => to);
 };
 
-/** The same for each service of a node that has such connections. */
+/** The unanswered connections to a node, by the service whose port they are for. */
 export const unheardServices = (
   node: ClusterNode,
   services: readonly Service[],
@@ -40,15 +40,15 @@ export const unheardServices = (
     return own.length === 0 ? [] : [{ service: service.name, from, port }];
   });
 
-/** The nodes whose link is slow, with its round trip, ms. If most are slow, that is the way to this host. */
+/** The nodes whose link is slow, with its round trip, ms. If most are slow, the route to this host is at fault. */
 export const slowLinks = (
   processStats: ClusterFacts['processStats'],
 ): ReadonlyMap<NodeName, SlowLinkFault> => {
   const slow = [...processStats].flatMap(([node, { roundTripMs: ms }]) =>
     ms === undefined ? [] : [[node, { kind: 'slow-link', ms }] as const],
   );
-  const told = [...processStats.values()].filter(({ isRefused }) => !isRefused);
-  return new Map(2 * slow.length < told.length ? slow : []);
+  const answered = [...processStats.values()].filter(({ isRefused }) => !isRefused);
+  return new Map(2 * slow.length < answered.length ? slow : []);
 };
 
 /** A process that cannot work is down, although the kernel accepts connections for it. Undefined for other units. */
@@ -62,19 +62,19 @@ export const judgeProcess = ({ processes }: NodeContext, unit: UnitFacts): Insta
 /** The kernels tell more than a check does, which sees only a timeout, or nothing at all. */
 export const withProcessStats = (
   { nodeContext, service }: InstanceInput,
-  words: InstanceVerdict,
+  judged: InstanceVerdict,
   unit: UnitFacts | undefined,
 ): InstanceVerdict => {
-  if (unit === undefined || !isUp(unit) || !nodeContext.reachable) return words;
+  if (unit === undefined || !isUp(unit) || !nodeContext.reachable) return judged;
   const stuck = judgeProcess(nodeContext, unit);
-  const { verdict } = words;
+  const { verdict } = judged;
   // Without file descriptors, it still serves those who are connected, and may still lead its group.
   const hasAnswers = verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp');
   if (stuck?.reason?.kind === 'process' && stuck.reason.fault === 'no-files' && hasAnswers)
     return { ...stuck, verdict: 'degraded' };
   const unheard = nodeContext.unheard.find((one) => one.service === service.name);
   if (stuck !== undefined || unheard === undefined || !['ok', 'degraded', 'down'].includes(verdict))
-    return stuck ?? words;
+    return stuck ?? judged;
   return plainVerdict(verdict === 'ok' ? 'degraded' : verdict, {
     kind: 'unheard',
     from: unheard.from,

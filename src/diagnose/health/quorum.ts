@@ -30,8 +30,8 @@ export type Member = Pick<
 export const votesNeeded = (expected: number): number => Math.floor(expected / 2) + 1;
 
 /**
- * Never polled, or not for a while, or closed to this host: it may be voting. A member on an unreachable node does not
- * count.
+ * The member may be voting unseen: it was never polled, or not for a while, or is closed to this host. A member on an
+ * unreachable node does not count.
  */
 const mayVote = (member: Member): boolean =>
   !isVoting(member) &&
@@ -39,8 +39,8 @@ const mayVote = (member: Member): boolean =>
     member.checks?.some(({ reason }) => reason?.kind === 'shut-out') === true) &&
   !member.unreachable;
 
-/** On its way up, and without a leader: its node boots, it starts, or it is still electing within its start time. */
-const isComing = (member: Member, service: Service, watchedMs: number): boolean =>
+/** The member has no leader yet: its node boots, it starts, or it still elects within its start time. */
+const isComingUp = (member: Member, service: Service, watchedMs: number): boolean =>
   !leadsOrFollows(member) &&
   (isBooting(member) ||
     member.verdict === 'starting' ||
@@ -73,18 +73,18 @@ const isSettled = (voters: readonly Member[]): boolean => settledForMs(voters) >
 /** `outside`: how many members are not in the inventory; each of them may vote. */
 type Size = { readonly expected: number; readonly needed: number; readonly outside: number };
 
-type Environment = {
+type QuorumContext = {
   /** See `hasBootGrace`. */
   readonly hasGrace: boolean;
   /** The search could not read all nodes, so there may be more members. */
   readonly hasUnreadNodes: boolean;
-  /** A service that it needs has lost its quorum, so no new leader can be chosen. */
+  /** A service that the group needs has lost its quorum, so no new leader can be chosen. */
   readonly needsLostQuorum: boolean;
 };
 
 /** A group at one judgement. `members`: those with a vote. `watchedMs`: how long this process has been polling. */
 type Group = Size &
-  Omit<Environment, 'hasGrace'> & {
+  Omit<QuorumContext, 'hasGrace'> & {
     readonly service: Service;
     readonly members: readonly Member[];
     readonly previous: QuorumState | undefined;
@@ -144,24 +144,25 @@ export const reportsRoles = ({ checks }: Service): boolean =>
   checks.some((check) => fieldsOf(check).some(({ role }) => role === 'raft'));
 
 /** Something else chooses who leads, as for databases with one writer: without that one, the group does not work. */
-const hasWriter = (service: Service): boolean => service.quorum?.votes !== undefined && reportsRoles(service);
+const isSingleWriter = (service: Service): boolean =>
+  service.quorum?.votes !== undefined && reportsRoles(service);
 
-/** Such a group hands its leadership over, and has no leader meanwhile. */
+/** A single-writer group hands its leadership over, and has no leader meanwhile. */
 const HANDOVER_MS = 10_000;
 
 const latestPollMs = (voters: readonly Member[]): number =>
   Math.max(0, ...voters.map(({ raftSeenMs }) => raftSeenMs ?? 0));
 
-/** When such a group was first seen without a leader; undefined if it has one. */
+/** When a single-writer group was first seen without a leader; undefined if it has one. */
 const unledSince = ({ service, members, outside, previous }: Group): number | undefined => {
   const voters = members.filter(isVoting);
-  if (!hasWriter(service) || outside > 0 || voters.length === 0) return undefined;
+  if (!isSingleWriter(service) || outside > 0 || voters.length === 0) return undefined;
   if (voters.some(({ raft }) => raft === 'leader')) return undefined;
   // The clock may have been set back.
   return Math.min(previous?.unledSinceMs ?? Infinity, latestPollMs(voters));
 };
 
-/** The standing of such a group while nobody is seen to lead it. Once lost, it is lost until somebody is. */
+/** The standing of a single-writer group while nobody is seen to lead it. Once lost, it is lost until somebody is. */
 const unledStanding = (
   { service, members, previous, watchedMs, hasUnreadNodes, needsLostQuorum }: Group,
   sinceMs: number,
@@ -173,7 +174,7 @@ const unledStanding = (
   if (isHandingOver && wasLed) return 'held';
   // The leader may be where nobody sees it.
   if (hasUnreadNodes || members.some((member) => member.unreachable || mayVote(member))) return 'unknown';
-  const isBeginning = members.some((member) => isComing(member, service, watchedMs));
+  const isBeginning = members.some((member) => isComingUp(member, service, watchedMs));
   return isHandingOver || (isBeginning && previous?.everHeld !== true) ? 'forming' : 'lost';
 };
 
@@ -231,7 +232,7 @@ const faultsOf = (
 const comingOf = ({ service, members, previous, watchedMs }: Group): readonly Member[] =>
   members.filter(
     (member) =>
-      isComing(member, service, watchedMs) &&
+      isComingUp(member, service, watchedMs) &&
       !(previous?.standing === 'lost' && (member.unit?.restarts ?? 0) > 0),
   );
 
@@ -274,10 +275,10 @@ const whilePoweringOn = (
   return { standing: coming.length > 0 ? 'forming' : 'unknown', begunAfterMs };
 };
 
-/** These make a member degraded although its checks pass. */
+/** These reasons make a member degraded although its checks pass. */
 const BESIDE_CHECKS: readonly (string | undefined)[] = ['unheard', 'host', 'process'];
 
-/** Where no answer tells the roles, such a member has a vote. One that only refuses clients keeps it. */
+/** The member works. Where no check reports roles, that counts as a vote. One that only refuses clients keeps it. */
 export const isWorking = ({
   verdict,
   reason,
@@ -310,13 +311,13 @@ export const judgeQuorum = (
   readings: readonly Member[],
   previous: QuorumState | undefined,
   watchedMs: number,
-  { hasGrace, ...environment }: Environment,
+  { hasGrace, ...context }: QuorumContext,
 ): QuorumState => {
   const instances = withRoles(service, readings);
   const members = instances.filter(isVoter);
   const voteless = instances.filter((member) => !isVoter(member));
   const size = sizeOf(service, members, voteless, previous);
-  const group = { service, members, previous, watchedMs, ...environment, ...size };
+  const group = { service, members, previous, watchedMs, ...context, ...size };
   const { expected, needed } = group;
   const voters = members.filter(isVoting);
   const unledSinceMs = unledSince(group);

@@ -34,10 +34,10 @@ export const splitIn = (service: Pick<ServiceState, 'verdict' | 'quorum'>): Spli
   if (quorum?.standing !== 'held' || (verdict !== 'down' && verdict !== 'degraded')) return undefined;
   const dispute = quorum.faults.find((fault) => fault.kind === 'size-disagreement');
   if (dispute === undefined) return undefined;
-  const odd = outvoted(dispute.sizes);
+  const minority = outvoted(dispute.sizes);
   return {
     kind: 'sizes',
-    nodes: quorum.members.filter((node) => odd.includes(node)),
+    nodes: quorum.members.filter((node) => minority.includes(node)),
     sizes: dispute.sizes,
   };
 };
@@ -65,7 +65,7 @@ type MemberState = Pick<InstanceState, 'node' | 'verdict' | 'word' | 'reason' | 
  * Marks a healthy member as degraded while its group is split over its answer. Its dependents and the vote count use
  * its own verdict.
  */
-const atOdds = <T extends MemberState>(member: T, { kind, nodes, sizes }: Split): T => {
+const asDisputed = <T extends MemberState>(member: T, { kind, nodes, sizes }: Split): T => {
   const reason: Reason =
     kind === 'two-leaders' ? { kind, nodes } : { kind: 'odd-size', nodes: [member.node], sizes };
   return { ...member, verdict: 'degraded', word: reasonCell(reason), reason, split: kind };
@@ -80,7 +80,7 @@ export const withSplit = <T extends MemberState>(
   return split === undefined
     ? members
     : members.map((member) =>
-        member.verdict === 'ok' && split.nodes.includes(member.node) ? atOdds(member, split) : member,
+        member.verdict === 'ok' && split.nodes.includes(member.node) ? asDisputed(member, split) : member,
       );
 };
 

@@ -10,30 +10,30 @@ import { type InstanceInput, type InstanceVerdict, joinChecks, plainVerdict } fr
 import { isLateStart, judgeUnit, startingFor } from './unit-verdict.ts';
 
 /** A check that is not healthy, and its newest result. */
-type Bad = { readonly reading: JudgedCheck; readonly last: ProbeResult };
+type FailingCheck = { readonly check: JudgedCheck; readonly last: ProbeResult };
 
-const badOf = (input: InstanceInput, readings: readonly JudgedCheck[]): readonly Bad[] =>
-  readings.flatMap((reading) => {
-    const { status } = reading;
+const failingChecks = (input: InstanceInput, results: readonly JudgedCheck[]): readonly FailingCheck[] =>
+  results.flatMap((check) => {
+    const { status } = check;
     if (status !== 'answering' && status !== 'silent' && status !== 'pending') return [];
-    const last = input.checks.get(reading.state.id)?.last;
-    return last === undefined ? [] : [{ reading, last }];
+    const last = input.checks.get(check.state.id)?.last;
+    return last === undefined ? [] : [{ check, last }];
   });
 
 /** Wrong answers, silence and broken connections can end with the start; a bad certificate does not. */
-const mayPass = ({ last }: Bad): boolean =>
+const mayPass = ({ last }: FailingCheck): boolean =>
   last.ok || isAnswer(last.failure.kind) || isSilence(last.failure.kind) || last.failure.kind === 'protocol';
 
-const readingsOf = (bad: readonly Bad[]): readonly JudgedCheck[] => bad.map(({ reading }) => reading);
+const resultsOf = (bad: readonly FailingCheck[]): readonly JudgedCheck[] => bad.map(({ check }) => check);
 
-const answering = (bad: readonly Bad[]): readonly JudgedCheck[] =>
-  readingsOf(bad).filter((reading) => reading.status === 'answering');
+const answering = (bad: readonly FailingCheck[]): readonly JudgedCheck[] =>
+  resultsOf(bad).filter((check) => check.status === 'answering');
 
 /** The verdict for an instance whose own answer says why it is not ready yet. */
 const startingText = (answered: readonly JudgedCheck[], total: number): InstanceVerdict => ({
   reason: joinChecks(answered, total),
   verdict: 'starting',
-  explainable: answered.every((reading) => reading.explainable),
+  explainable: answered.every((check) => check.explainable),
   waiting: true,
 });
 
@@ -61,7 +61,7 @@ const isProven = ({ before }: InstanceInput, unit: UnitFacts): boolean =>
 const justActive = (
   input: InstanceInput,
   unit: UnitFacts,
-  bad: readonly Bad[],
+  bad: readonly FailingCheck[],
   total: number,
 ): InstanceVerdict | undefined => {
   if (input.snapshot === undefined || isLooping(unit) || isProven(input, unit)) return undefined;
@@ -76,7 +76,7 @@ const justActive = (
   const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs ?? unit.activeEnterMs, nowMs) ?? 0;
   // Until its port opens, failing checks are normal.
   const isExpected = isActiveAtOnce(unit.type ?? service.type);
-  const because = isExpected ? undefined : joinChecks(readingsOf(young), total);
+  const because = isExpected ? undefined : joinChecks(resultsOf(young), total);
   return {
     verdict: 'starting',
     reason: { ...startingFor(service, elapsedMs), ...(because === undefined ? {} : { because }) },
@@ -92,18 +92,16 @@ const justActive = (
 export const comingUp = (
   input: InstanceInput,
   unit: UnitFacts,
-  readings: readonly JudgedCheck[],
+  results: readonly JudgedCheck[],
 ): InstanceVerdict | undefined => {
-  const bad = badOf(input, readings);
+  const bad = failingChecks(input, results);
   if (input.snapshot === undefined || bad.length === 0 || !bad.every(mayPass)) return undefined;
-  if (isUp(unit)) return justActive(input, unit, bad, readings.length);
+  if (isUp(unit)) return justActive(input, unit, bad, results.length);
 
   const start = judgeUnit(input.service, unit, input.snapshot, input.nowMs);
   if (start === undefined || start.verdict === 'down') return undefined;
   const answered = answering(bad);
-  return start.verdict === 'starting' && answered.length > 0
-    ? startingText(answered, readings.length)
-    : start;
+  return start.verdict === 'starting' && answered.length > 0 ? startingText(answered, results.length) : start;
 };
 
 /**
@@ -130,11 +128,11 @@ export const provenStart = (
  */
 export const awaitingFirstPoll = (
   input: InstanceInput,
-  readings: readonly JudgedCheck[],
+  results: readonly JudgedCheck[],
 ): InstanceVerdict | undefined => {
-  const bad = badOf(input, readings).filter(({ reading }) => reading.status !== 'pending');
+  const bad = failingChecks(input, results).filter(({ check }) => check.status !== 'pending');
   if (!input.nodeContext.awaitsFirstPoll || bad.length === 0 || !bad.every(mayPass)) return undefined;
   if (answering(bad).length > 0) return undefined;
-  const because = joinChecks(readingsOf(bad), readings.length);
+  const because = joinChecks(resultsOf(bad), results.length);
   return plainVerdict('unknown', { kind: 'systemd-not-asked', because });
 };

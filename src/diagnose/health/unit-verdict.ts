@@ -107,7 +107,7 @@ const down = (reason: Reason): UnitVerdict => ({
 const wholeSeconds = (ms: number): number => Math.floor(ms / 1000) * 1000;
 
 const startOf = ({ startMs }: Service, elapsedMs: number | undefined): { readonly start?: StartProgress } =>
-  elapsedMs === undefined ? {} : { start: { elapsedMs: wholeSeconds(elapsedMs), documentedMs: startMs } };
+  elapsedMs === undefined ? {} : { start: { elapsedMs: wholeSeconds(elapsedMs), expectedMs: startMs } };
 
 /** The reason for a start that has taken `elapsedMs` so far; undefined: unknown. */
 export const startingFor = (service: Service, elapsedMs: number | undefined): ReasonOf<'starting'> => ({
@@ -115,7 +115,7 @@ export const startingFor = (service: Service, elapsedMs: number | undefined): Re
   ...startOf(service, elapsedMs),
 });
 
-/** A start takes too long after twice its documented time, or after `TimeoutStartSec=`. */
+/** A start takes too long after twice its expected time, or after `TimeoutStartSec=`. */
 export const isLateStart = (service: Service, unit: UnitFacts, elapsedMs: number): boolean =>
   elapsedMs > 2 * service.startMs ||
   elapsedMs > (unit.timeoutStartMs ?? service.timeoutStartMs ?? Number.POSITIVE_INFINITY);

@@ -12,7 +12,7 @@ import { freshPoll, isActivating, isStopping, SNAPSHOT_FRESH_MS } from '../../mo
 import { staleAfterMs } from './check-verdict.ts';
 import type { JudgeInput, NodeContext } from './judge-input.ts';
 import type { JudgedInstance } from './judge-instance.ts';
-import { NO_CONTEXT } from './node-contexts.ts';
+import { NO_CONTEXT } from './node-verdict.ts';
 
 /** Walks both maps side by side, because they usually hold the same checks in the same order. */
 const checksThatDiffer = (before: ClusterFacts, facts: ClusterFacts, found: Set<NodeName>): void => {
@@ -26,7 +26,7 @@ const checksThatDiffer = (before: ClusterFacts, facts: ClusterFacts, found: Set<
   for (const other of others) found.add(other.target.node);
 };
 
-const tellsOfNetwork = ({ processStats }: ClusterFacts): boolean =>
+const reportsNetworkFault = ({ processStats }: ClusterFacts): boolean =>
   [...processStats.values()].some(
     ({ unanswered, roundTripMs }) => unanswered.length > 0 || roundTripMs !== undefined,
   );
@@ -40,7 +40,7 @@ export const nodesWithNewFacts = (
   const found = new Set<NodeName>();
   // What one node says of its connections is about the others.
   const isOfOthers =
-    before.processStats !== facts.processStats && (tellsOfNetwork(before) || tellsOfNetwork(facts));
+    before.processStats !== facts.processStats && (reportsNetworkFault(before) || reportsNetworkFault(facts));
   if (before.startedAtMs !== facts.startedAtMs || isOfOthers) return new Set(nodes.map(({ name }) => name));
   if (before.checks !== facts.checks) checksThatDiffer(before, facts, found);
   const compare = <T>(old: ReadonlyMap<NodeName, T>, now: ReadonlyMap<NodeName, T>): void => {
@@ -56,8 +56,8 @@ export const nodesWithNewFacts = (
 };
 
 type CachedInstance = {
-  readonly reading: JudgedInstance;
-  /** From this moment on, time alone may change the reading; -Infinity: it always may. */
+  readonly instance: JudgedInstance;
+  /** From this moment on, time alone may change the verdict; -Infinity: it always may. */
   readonly untilMs: number;
 };
 
@@ -70,8 +70,9 @@ export type Instances = {
 /** The results of one judgement, by placement or by node. */
 type Results = {
   readonly contexts: readonly NodeContext[];
-  readonly readings: readonly CachedInstance[];
-  /** Each reading after the other instances are considered. */
+  /** Each instance judged on its own, before its dependencies may explain it. */
+  readonly unexplained: readonly CachedInstance[];
+  /** Each instance after the other instances are considered. */
   readonly members: readonly JudgedInstance[];
   readonly instances: Instances;
   readonly nodes: readonly NodeState[];
@@ -86,7 +87,7 @@ type Kept = Results & {
 
 const NO_RESULTS: Results = {
   contexts: [],
-  readings: [],
+  unexplained: [],
   members: [],
   instances: { list: [], byId: new Map() },
   nodes: [],
@@ -104,22 +105,22 @@ const isLasting = ({ answers, awaitsFirstPoll, power, isUndecided, steps }: Node
  * old, except while systemd counts the seconds until its next attempt, or of its stop.
  */
 const showsTime = ({ verdict, reason, unit, ageMs }: JudgedInstance): boolean => {
-  // Nothing is known of it that could grow old.
+  // Nothing is known of the instance that could grow old.
   if (reason?.kind === 'unseen' && ageMs === undefined && unit === undefined) return false;
   if (verdict === 'ok') return reason?.kind === 'certificate-ends';
   return verdict !== 'down' || isActivating(unit) || isStopping(unit);
 };
 
 /**
- * Until when a reading is valid without new facts; -Infinity: it is not. The text of a starting instance counts
- * seconds; a healthy or down instance depends only on the age of its data.
+ * Until when an instance's verdict is valid without new facts; -Infinity: it is not. The text of a starting instance
+ * counts seconds; a healthy or down instance depends only on the age of its data.
  */
 const holdsUntil = (
-  reading: JudgedInstance,
+  instance: JudgedInstance,
   { node, checks }: Placement,
   { facts, options, nowMs }: JudgeInput,
 ): number => {
-  if (showsTime(reading)) return Number.NEGATIVE_INFINITY;
+  if (showsTime(instance)) return Number.NEGATIVE_INFINITY;
   let untilMs = Number.POSITIVE_INFINITY;
   let newestMs: number | undefined;
   let everyMs: number | undefined;
@@ -132,12 +133,12 @@ const holdsUntil = (
     newestMs = Math.max(newestMs ?? last.atMs, last.atMs);
     untilMs = Math.min(untilMs, last.atMs + staleAfterMs(last, intervalMs, options.lag) + 1);
   }
-  if (newestMs !== undefined && reading.ageMs !== undefined) {
-    untilMs = Math.min(untilMs, newestMs + reading.ageMs + (everyMs ?? options.intervalMs));
+  if (newestMs !== undefined && instance.ageMs !== undefined) {
+    untilMs = Math.min(untilMs, newestMs + instance.ageMs + (everyMs ?? options.intervalMs));
   }
   const snapshot = freshPoll(facts.units.get(node), nowMs);
   if (snapshot !== undefined) untilMs = Math.min(untilMs, snapshot.atMs + SNAPSHOT_FRESH_MS + 1);
-  const { certificateNotAfterMs: endMs } = reading;
+  const { certificateNotAfterMs: endMs } = instance;
   if (endMs !== undefined) untilMs = Math.min(untilMs, endMs - options.certificateWarnMs);
   return untilMs;
 };
@@ -190,18 +191,18 @@ export const cacheFor = (input: JudgeInput, places: Placements) => {
         (node, at) => share(last.contexts[at], judge(node, at)),
       ),
 
-    readings: (
+    unexplained: (
       contexts: readonly NodeContext[],
       judge: (place: Placement, nodeContext: NodeContext) => JudgedInstance,
     ): readonly CachedInstance[] =>
       cached(
         places.all,
-        last.readings,
+        last.unexplained,
         ({ untilMs }, place) =>
           nowMs < untilMs && last.contexts[place.at] === contexts[place.at] && !hasNewFacts(place),
         (place) => {
-          const reading = judge(place, contexts[place.at] ?? NO_CONTEXT);
-          return { reading, untilMs: holdsUntil(reading, place, input) };
+          const instance = judge(place, contexts[place.at] ?? NO_CONTEXT);
+          return { instance, untilMs: holdsUntil(instance, place, input) };
         },
       ),
 

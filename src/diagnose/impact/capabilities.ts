@@ -20,9 +20,9 @@ import type {
 import { outText, type ServiceImpact, type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
 
 /** "Raft quorum (3/5)" → "Raft quorum". The documented numbers are replaced by those of this cluster. */
-const bare = (text: string): string => text.replace(/ \([^()]*\)$/u, '');
+const withoutNumbers = (text: string): string => text.replace(/ \([^()]*\)$/u, '');
 
-const fitting = (service: Service, when: Mitigation['when'], id: CapabilityId): string | undefined =>
+const mitigationText = (service: Service, when: Mitigation['when'], id: CapabilityId): string | undefined =>
   service.mitigations.find(
     (one) => one.when === when && (one.capabilities === undefined || one.capabilities.includes(id)),
   )?.text;
@@ -46,18 +46,18 @@ const mitigationInForce = (
 ): Wording | undefined => {
   const { kind, working, total, out } = impact;
   if (kind === 'lost' || kind === 'failing') {
-    const text = fitting(service, 'loss', id);
+    const text = mitigationText(service, 'loss', id);
     return text === undefined ? undefined : { words: text, brief: text, least: text };
   }
   if (kind === 'starting' || kind === 'unseen' || impact.risk?.kind === 'split') return undefined;
   if (out.length === 0) return undefined;
   const quorum = services.get(service.name)?.quorum;
   if (quorum !== undefined) {
-    const text = fitting(service, 'quorum', id);
+    const text = mitigationText(service, 'quorum', id);
     if (text === undefined || quorum.votes >= quorum.expected) return undefined;
-    return counted(bare(text), quorum.votes, quorum.expected, 'hold');
+    return counted(withoutNumbers(text), quorum.votes, quorum.expected, 'hold');
   }
-  const text = fitting(service, 'instances', id);
+  const text = mitigationText(service, 'instances', id);
   return text === undefined ? undefined : counted(text, working, total, working === 1 ? 'works' : 'work');
 };
 
@@ -95,7 +95,7 @@ const effectOf = (row: ImpactRow, impact: ServiceImpact): CapabilityStatus => {
 };
 
 /** True if a failure of the service affects the capability; a ✓ row says that it does not. */
-const hasSay = (service: Service, id: CapabilityId): boolean =>
+const affectsCapability = (service: Service, id: CapabilityId): boolean =>
   service.impact.some((row) => row.severity !== 'works' && row.capabilities.includes(id));
 
 /** The sentence of a row while it is true. While the service still does a part of its work, only that can be said. */
@@ -180,7 +180,7 @@ export const judgeCapabilities = (state: ServiceVerdicts): readonly CapabilitySt
     const status = hasNoData ? 'unknown' : sum;
     const causes = status === 'works' ? [] : parts.filter((part) => hasNoData || isShown(part.effect, sum));
     const mitigation = parts
-      .filter((part) => part.effect === sum && hasSay(part.service, id))
+      .filter((part) => part.effect === sum && affectsCapability(part.service, id))
       .map((part) => mitigationInForce(part.service, part.impact, id, state.services))
       .find((words) => words !== undefined);
     return [

@@ -8,15 +8,15 @@ import { takesNoWrites } from '../health/host-faults.ts';
 import { ownVerdict } from '../health/split.ts';
 import { type ServiceVerdicts, serviceImpactsOf } from './service-impact.ts';
 
-const isWell = (instance: InstanceState): boolean => ownVerdict(instance) === 'ok';
+const isHealthy = (instance: InstanceState): boolean => ownVerdict(instance) === 'ok';
 
-/** Something is wrong there, or may be, for which no service stands. */
+/** Something is or may be wrong on the node that no service's verdict shows. */
 const hasOwnTrouble = ({ reason, hostFaults, failedUnits = [] }: NodeState): boolean =>
   reason?.kind === 'node-unread' || failedUnits.length > 0 || hostFaults.some(takesNoWrites);
 
 /**
- * The members that are left do all of its work, writes included. Others that run prove nothing by themselves: they may be
- * standbys, or hold other data.
+ * The members that are left do all of the service's work, writes included. Others that run prove nothing by themselves:
+ * they may be standbys, or hold other data.
  */
 const isTakenOver = (
   { name, quorum: rule, mitigations }: Service,
@@ -32,7 +32,7 @@ const isTakenOver = (
   const leaders = members.filter(({ raft }) => raft === 'leader');
   // A majority elects another leader in a moment. Any other change of the leader is an outage.
   const willElect = isForecast && isMajority && leaders.length === 0;
-  if (hasRoles && !willElect && !leaders.some(isWell)) return false;
+  if (hasRoles && !willElect && !leaders.some(isHealthy)) return false;
   return (
     isMajority || (quorum !== undefined && hasRoles) || mitigations.some(({ when }) => when === 'instances')
   );
@@ -44,11 +44,11 @@ const isTakenOver = (
  */
 export const hasNoUserImpact = (state: ServiceVerdicts, only?: readonly ServiceName[]): boolean => {
   const { topology, services } = state;
-  // Nobody has said what its users do.
+  // No topology file says what the cluster's users do.
   if (topology.isFound) return false;
   if (only === undefined && [...state.nodes.values()].some(hasOwnTrouble)) return false;
   const impacts = serviceImpactsOf(state);
-  const failing = (name: ServiceName) => membersOf(state, name).filter((one) => !isWell(one));
+  const failing = (name: ServiceName) => membersOf(state, name).filter((one) => !isHealthy(one));
   return topology.services.every((service) => {
     const { name } = service;
     const impact = impacts.get(name);
@@ -57,13 +57,13 @@ export const hasNoUserImpact = (state: ServiceVerdicts, only?: readonly ServiceN
     if ((impact.kind !== 'works' && impact.kind !== 'at-risk') || impact.risk?.kind === 'split') return false;
     const out = failing(name);
     if (out.length === 0 && services.get(name)?.verdict === 'ok') return true;
-    // If it fails where all that it needs is well, a fault below it may have spread.
-    const isBeside = ({ node }: InstanceState): boolean =>
+    // If the service fails where all that it needs is healthy, a fault below it may have spread.
+    const hasFailingDependencyHere = ({ node }: InstanceState): boolean =>
       below.some((one) => failing(one).some((at) => at.node === node));
     return (
       service.impact.length > 0 &&
       !service.impact.some(({ perNode, severity }) => perNode && severity !== 'works') &&
-      (below.length === 0 || out.every(isBeside)) &&
+      (below.length === 0 || out.every(hasFailingDependencyHere)) &&
       isTakenOver(service, state, only !== undefined)
     );
   });

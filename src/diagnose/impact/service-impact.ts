@@ -48,7 +48,7 @@ export type ServiceImpact = Wording & {
 
 type Member = InstanceState & { readonly unreachable: boolean };
 
-/** It answers all checks, perhaps slowly: it is degraded for another reason, such as what systemd says of its unit. */
+/** The instance answers all checks, perhaps slowly, and is degraded for another reason, such as its unit. */
 const doesAnswer = (member: Member): boolean =>
   member.verdict === 'degraded' &&
   member.checks.every((check) => check.verdict === 'ok' || check.reason?.kind === 'slow');
@@ -63,7 +63,7 @@ const isPartlyBlocked = ({ verdict, checks }: InstanceState): boolean =>
 const isOut = (member: Member): boolean =>
   member.verdict === 'down' || member.verdict === 'blocked' || member.unreachable;
 
-/** It boots, and was never seen up: nothing that ran there is known to be lost. A single poll cannot tell. */
+/** The node boots, and was never seen up: nothing that ran there is known to be lost. A single poll cannot tell. */
 const isNew = (node: NodeState | undefined): boolean =>
   node?.power === 'booting' &&
   node.refusingSinceMs !== undefined &&

@@ -50,7 +50,7 @@ export const clauses = (states: readonly { readonly title: string }[], what: str
  * A capability that still works. The impact matrix marks it ✓ for a service that is involved, and nothing else affects
  * it.
  */
-const spared = (
+const unaffectedCapability = (
   topology: Topology,
   capabilities: readonly CapabilityState[],
 ): CapabilityState | undefined => {
@@ -61,13 +61,13 @@ const spared = (
   const worst = capabilities.some(({ state }) => state === 'lost') ? 'lost' : 'degraded';
   const worse = capabilities.filter(({ state }) => state === worst);
   const hurt = new Set(worse.map((state) => state.id));
-  const guilty = new Set(worse.flatMap((state) => state.because));
+  const responsible = new Set(worse.flatMap((state) => state.because));
   const touching = topology.services.filter((service) =>
     service.impact.some((row) => row.capabilities.some((id) => hurt.has(id))),
   );
   const ordered = [
-    ...touching.filter((service) => guilty.has(service.name)),
-    ...touching.filter((service) => !guilty.has(service.name)),
+    ...touching.filter((service) => responsible.has(service.name)),
+    ...touching.filter((service) => !responsible.has(service.name)),
   ];
   const rows = ordered.flatMap(({ impact }) => impact).filter(({ severity }) => severity === 'works');
   return rows.flatMap((row) => row.capabilities).flatMap((id) => works.get(id) ?? [])[0];
@@ -116,7 +116,7 @@ const riskSummary = (topology: Topology, capabilities: readonly CapabilityState[
     : [`${alone.length} services have only one instance left.`];
 };
 
-/** Before what one more failure would do, where `hasNoUserImpact` allows it. */
+/** Introduces what one more failure would do. Use it only where `hasNoUserImpact` holds. */
 export const noImpactYetText = (risk: string): string => `No user impact yet. ${risk}`;
 
 /**
@@ -135,7 +135,7 @@ export const usersLines = (
   const risks = riskSummary(topology, capabilities);
   if (lost.length === 0 && degraded.length === 0) return risks;
 
-  const kept = isAllSeen ? spared(topology, capabilities) : undefined;
+  const kept = isAllSeen ? unaffectedCapability(topology, capabilities) : undefined;
   const tail = kept === undefined ? '' : ` ${asSentence(kept.title)} are not affected.`;
   const worse = clauses(degraded, 'are degraded.');
   if (lost.length === 0) {
@@ -181,11 +181,11 @@ const lossLine = (
 ): string | undefined => {
   const failing = new Set(causes.flatMap(({ services }) => services));
   // Only a sentence that is true now is the title of its effect.
-  const felt = judgeEffects(state).filter(
+  const noticed = judgeEffects(state).filter(
     (effect) => effect.state === 'lost' || (effect.state === 'degraded' && effect.title === effect.id),
   );
-  const own = felt.filter(({ because }) => because.some((name) => failing.has(name)));
-  const above = felt.filter(({ because }) =>
+  const own = noticed.filter(({ because }) => because.some((name) => failing.has(name)));
+  const above = noticed.filter(({ because }) =>
     because.some((name) => hardClosure(topology, name).some((below) => failing.has(below))),
   );
   const all = own.length > 0 ? own : above;

@@ -54,13 +54,13 @@ export const isBelowError = (text: string): boolean => BELOW_ERROR.test(text);
 export const isErrorText = (text: string): boolean =>
   !isBelowError(text) && (ERROR_TEXT.test(text) || ERROR_NAME.test(text));
 
-/** Its priority or its words make the line an error. */
+/** The line is an error, by its priority or its words. */
 export const isError = ({ priority, text }: LogLine): boolean => priority <= ERROR || isErrorText(text);
 
 /** The line may tell why something failed. */
 export const mayExplain = (line: LogLine): boolean => line.priority <= WARNING || isError(line);
 
-/** Its processes gave up, or systemd did before them. What was logged before a kill is not its reason. */
+/** The unit's processes gave up, or systemd did before them. What was logged before a kill is not its reason. */
 export const gaveUp = (unit: UnitFacts, lines: readonly LogLine[]): boolean =>
   hasGivenUp(unit) || hadGivenUp(unit, failedRun(unit, lines), lines);
 

@@ -1,4 +1,4 @@
-/** Errors that another start does not mend, as programs and systemd report them, and what mends them. */
+/** Errors that another start does not fix, as programs and systemd report them, and what fixes them. */
 import type { LogLine } from '../../model/observation.ts';
 import { isBelowError, isErrorText } from './error-line.ts';
 
@@ -11,8 +11,8 @@ export type Obstacle = {
   readonly ask?: 'disks' | 'clock';
 };
 
-type Sign = Obstacle & {
-  readonly says: RegExp;
+type ErrorPattern = Obstacle & {
+  readonly pattern: RegExp;
   /** What the line has to say beside. */
   readonly about?: RegExp;
   /** Takes the place of `first` if the line names a file. */
@@ -25,20 +25,20 @@ type Sign = Obstacle & {
 
 const CONFIGURATION = /\/etc\/|\b(?:conf|cfg|cn?f|ya?ml|toml|ini|directive|configuration file)\b/iu;
 
-const SIGNS: readonly Sign[] = [
+const ERROR_PATTERNS: readonly ErrorPattern[] = [
   {
-    says: /failed to load environment files/iu,
+    pattern: /failed to load environment files/iu,
     why: 'its environment file cannot be read',
     first: 'restore its EnvironmentFile=',
   },
   {
-    says: /address (?:is )?already in use|EADDRINUSE/iu,
+    pattern: /address (?:is )?already in use|EADDRINUSE/iu,
     why: 'another process uses its port',
     first: 'stop the process on its port (ss -ltnp)',
     isOfNode: true,
   },
   {
-    says: /can(?:no|')t assign requested address|EADDRNOTAVAIL/iu,
+    pattern: /can(?:no|')t assign requested address|EADDRNOTAVAIL/iu,
     about: /\b(?:bind|listen)/iu,
     why: 'its node lacks the address that it listens on',
     first: 'correct its address (ip addr)',
@@ -46,13 +46,13 @@ const SIGNS: readonly Sign[] = [
   {
     // The kernel reports a full table of watches like a full disk, and one watcher too many like too many open files. But a
     // watcher may also find the disk full when it writes, and a path may have its name.
-    says: /no space left on device|ENOSPC|too many open files|EMFILE/iu,
+    pattern: /no space left on device|ENOSPC|too many open files|EMFILE/iu,
     about: /^(?!.*\bwrit(?:e|ing)\b).*(inotify|(?<![/.-])\bwatch(?:e[rs]s?|ing)?\b)/iu,
     why: 'it may watch no more files',
     first: 'raise the limits fs.inotify.* (sysctl)',
   },
   {
-    says: /no space left on device|ENOSPC|disk quota exceeded/iu,
+    pattern: /no space left on device|ENOSPC|disk quota exceeded/iu,
     why: 'its disk is full',
     first: 'free space on its disk (df -h, df -i)',
     ask: 'disks',
@@ -60,71 +60,74 @@ const SIGNS: readonly Sign[] = [
   },
   {
     // The sandbox of a unit (`ProtectSystem=`) makes folders read-only, too. A faulty disk is known from its node.
-    says: /read-only file ?system|EROFS/iu,
+    pattern: /read-only file ?system|EROFS/iu,
     why: 'a folder that it writes to is read-only',
     first: 'make its folder writable (findmnt, unit file)',
   },
   {
-    says: /certificate (?:has )?expired|certificate is not yet valid/iu,
+    pattern: /certificate (?:has )?expired|certificate is not yet valid/iu,
     why: 'a certificate that it needs is refused',
     first: 'renew the certificate that it needs',
     ask: 'clock',
   },
   {
     // Many programs make a self-signed certificate at their start, which is no error.
-    says: /certificate verify failed|certificate is not valid|(?:error|failed|problem|reason): self.signed certificate|self.signed certificate in certificate chain|unable to (?:verify the first|get (?:local )?issuer) certificate|x509:|unable to load (?:the )?(?:certificate|private key)/iu,
+    pattern:
+      /certificate verify failed|certificate is not valid|(?:error|failed|problem|reason): self.signed certificate|self.signed certificate in certificate chain|unable to (?:verify the first|get (?:local )?issuer) certificate|x509:|unable to load (?:the )?(?:certificate|private key)/iu,
     why: 'a certificate that it needs is refused',
     first: 'replace that certificate, or trust its issuer',
   },
   {
-    says: /could not resolve|name or service not known|temporary failure in name resolution|no such host|\bENOTFOUND|EAI_AGAIN/iu,
+    pattern:
+      /could not resolve|name or service not known|temporary failure in name resolution|no such host|\bENOTFOUND|EAI_AGAIN/iu,
     why: 'a name that it needs does not resolve there',
     first: 'fix DNS on its node, or the name in its settings',
   },
   {
-    says: /too many open files|EMFILE|ENFILE/iu,
+    pattern: /too many open files|EMFILE|ENFILE/iu,
     why: 'it may open no more files',
     first: 'raise LimitNOFILE=',
   },
   {
-    says: /can't start new thread|cannot fork|unable to create (?:new )?native thread/iu,
+    pattern: /can't start new thread|cannot fork|unable to create (?:new )?native thread/iu,
     why: 'it may start no more processes',
     first: 'raise TasksMax= or LimitNPROC=',
   },
   {
-    says: /resource temporarily unavailable|EAGAIN/iu,
+    pattern: /resource temporarily unavailable|EAGAIN/iu,
     about: /fork|clone|thread|spawn/iu,
     why: 'it may start no more processes',
     first: 'raise TasksMax= or LimitNPROC=',
   },
   {
-    says: /cannot allocate memory|ENOMEM|bad_alloc|MemoryError|OutOfMemoryError|out of memory/iu,
+    pattern: /cannot allocate memory|ENOMEM|bad_alloc|MemoryError|OutOfMemoryError|out of memory/iu,
     why: 'it got no more memory',
     first: 'free memory on its node, or raise its limit',
     isOfNode: true,
   },
   {
     // Not for a socket in a folder, which is a matter of its mode.
-    says: /permission denied|EACCES/iu,
+    pattern: /permission denied|EACCES/iu,
     about: /^(?!.*(?:unix|\.sock\b)).*(\bbind|\blisten|make_sock)/iu,
     why: 'it has no right to its port',
     first: 'allow its port (CAP_NET_BIND_SERVICE)',
   },
   {
-    says: /permission denied|EACCES/iu,
+    pattern: /permission denied|EACCES/iu,
     why: 'it has no permission for a file that it needs',
     first: 'correct owner and mode of its files',
     onFile: (path) => `give it access to ${path}`,
   },
   {
-    says: /no such file or directory|ENOENT/iu,
+    pattern: /no such file or directory|ENOENT/iu,
     why: 'a file that it needs is missing',
     first: 'restore the missing file',
     onFile: (path) => `restore ${path}`,
   },
   {
     // A line number, or else the usual words.
-    says: /\bline(?=:? \d)|(?<=\.(?:conf|cfg|cn?f|ya?ml|toml|ini)|\/etc\/[\w./@+-]{1,100}):(?=\d)|(?:unknown|unrecogni[sz]ed|bad|invalid) (?:configuration )?(?:directive|keyword|option|parameter)|(?:syntax|pars(?:e|ing)) error|(?:error|failed|cannot|unable)(?: \w+)? pars/iu,
+    pattern:
+      /\bline(?=:? \d)|(?<=\.(?:conf|cfg|cn?f|ya?ml|toml|ini)|\/etc\/[\w./@+-]{1,100}):(?=\d)|(?:unknown|unrecogni[sz]ed|bad|invalid) (?:configuration )?(?:directive|keyword|option|parameter)|(?:syntax|pars(?:e|ing)) error|(?:error|failed|cannot|unable)(?: \w+)? pars/iu,
     // Requests have parameters, too.
     about: CONFIGURATION,
     file: CONFIGURATION,
@@ -140,8 +143,8 @@ const LINE = /\bline:? (\d{1,6})/iu;
 /** Programs name themselves at the beginning of their lines. */
 const PROGRAM = /\/s?bin\//u;
 
-/** The step for a sign, with the file that its line names. */
-const firstFor = ({ first, onFile, file }: Sign, text: string): string => {
+/** The first step for a known error, with the file that its line names. */
+const firstFor = ({ first, onFile, file }: ErrorPattern, text: string): string => {
   const files = [...text.matchAll(FILE)].filter(([all]) => file?.test(all) ?? true);
   const [, path, line = LINE.exec(text)?.[1]] =
     files.find(([all]) => !PROGRAM.test(all)) ?? files.at(-1) ?? [];
@@ -157,11 +160,13 @@ const GOES_ON =
   /\b(?:ignor(?:ed|ing)|skipp(?:ed|ing)|continuing|falling back|reverting|using (?:the )?defaults?)\b/iu;
 
 /** `before`: the lines before it. */
-const signIn = (text: string, before: readonly LogLine[] = []): Sign | undefined => {
+const patternIn = (text: string, before: readonly LogLine[] = []): ErrorPattern | undefined => {
   if (GOES_ON.test(text) || isBelowError(text)) return undefined;
   const place = TRACEBACK_END.test(text) ? before.findLast((line) => !PLACE_MARK.test(line.text)) : undefined;
   const context = place === undefined ? text : `${place.text} ${text}`;
-  return SIGNS.find(({ says, about }) => says.test(text) && (about === undefined || about.test(context)));
+  return ERROR_PATTERNS.find(
+    ({ pattern, about }) => pattern.test(text) && (about === undefined || about.test(context)),
+  );
 };
 
 /** What follows from the error before it: "could not create any sockets", "aborting", "errors found in configuration". */
@@ -176,24 +181,27 @@ const isOwnError = (text: string): boolean =>
  * The newest known error, and the first line that tells it, if possible with a file. Undefined if the program went on and
  * failed for another reason.
  */
-const findSign = (lines: readonly LogLine[]): { readonly sign: Sign; readonly line: LogLine } | undefined => {
-  const signs = lines.map(({ text }, at) => signIn(text, lines.slice(0, at)));
-  const last = signs.findLastIndex((sign) => sign !== undefined);
-  const sign = signs[last];
-  if (sign === undefined || lines.slice(last + 1).some(({ text }) => isOwnError(text))) return undefined;
-  const own = lines.filter((_, at) => signs[at] === sign);
-  const line = own.find(({ text }) => firstFor(sign, text) !== sign.first) ?? own[0];
-  return line && { sign, line };
+const findPattern = (
+  lines: readonly LogLine[],
+): { readonly match: ErrorPattern; readonly line: LogLine } | undefined => {
+  const signs = lines.map(({ text }, at) => patternIn(text, lines.slice(0, at)));
+  const last = signs.findLastIndex((match) => match !== undefined);
+  const match = signs[last];
+  if (match === undefined || lines.slice(last + 1).some(({ text }) => isOwnError(text))) return undefined;
+  const own = lines.filter((_, at) => signs[at] === match);
+  const line = own.find(({ text }) => firstFor(match, text) !== match.first) ?? own[0];
+  return line && { match, line };
 };
 
-export const knownLine = (lines: readonly LogLine[]): LogLine | undefined => findSign(lines)?.line;
+export const knownLine = (lines: readonly LogLine[]): LogLine | undefined => findPattern(lines)?.line;
 
-export const blamesNode = (lines: readonly LogLine[]): boolean => findSign(lines)?.sign.isOfNode === true;
+export const blamesNode = (lines: readonly LogLine[]): boolean => findPattern(lines)?.match.isOfNode === true;
 
 export const knownError = (lines: readonly LogLine[]): Obstacle | undefined => {
-  const { sign, line } = findSign(lines) ?? {};
+  const { match, line } = findPattern(lines) ?? {};
   return (
-    sign && line && { why: sign.why, first: firstFor(sign, line.text), ...(sign.ask && { ask: sign.ask }) }
+    match &&
+    line && { why: match.why, first: firstFor(match, line.text), ...(match.ask && { ask: match.ask }) }
   );
 };
 

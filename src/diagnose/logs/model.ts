@@ -1,4 +1,4 @@
-/** Types of logs: what each node sends, the rows that are kept, and what journals tell of times that nobody recorded. */
+/** Types of logs: what each node sends, the rows that are kept, and what journals report times that nobody recorded. */
 
 import type { ClusterEvent } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';

@@ -1,4 +1,4 @@
-/** Tells new log lines from usual ones: those that a unit also logged while it was healthy, here or on a peer. Pure. */
+/** Separates new log lines from those that a unit also logged while healthy, here or on a peer. Pure. */
 
 import type { ClusterFacts } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -41,22 +41,22 @@ const EARLY_MS = 5000;
 
 /** Until when a run was healthy, by the node's clock. */
 const healthyUntilMs = (run: readonly LogLine[]): number => {
-  const said = run.filter(({ from }) => from === 'systemd');
-  const failure = said.find(({ priority }) => priority <= WARNING);
+  const bySystemd = run.filter(({ from }) => from === 'systemd');
+  const failure = bySystemd.find(({ priority }) => priority <= WARNING);
   if (failure !== undefined) return failure.atMs - COMPLAINS_MS;
-  return (said.find(({ text }) => text.startsWith('Stopping '))?.atMs ?? Infinity) - EARLY_MS;
+  return (bySystemd.find(({ text }) => text.startsWith('Stopping '))?.atMs ?? Infinity) - EARLY_MS;
 };
 
 /** `agoMs`: infinite for a line of an earlier boot. */
 export type AgedLine = { readonly line: LogLine; readonly agoMs: number };
 
-/** `agoMs`: since when; undefined if that is not known. `run`: the newest InvocationID. */
+/** `agoMs`: how long ago the fault began; undefined if that is not known. `run`: the newest InvocationID. */
 export type FaultOnset = { readonly agoMs: number | undefined; readonly run: string | undefined };
 
-/** What the judgement needs of a unit's journal. `read`: oldest first. `unwell`: undefined for a healthy peer. */
+/** What the judgement needs of a unit's journal. `read`: oldest first. `onset`: undefined for a healthy peer. */
 export const sampleOf = (
   read: readonly AgedLine[],
-  unwell?: FaultOnset,
+  onset?: FaultOnset,
 ): Pick<LogSample, 'usual' | 'lines'> => {
   const runs = Map.groupBy(
     read.map(({ line }) => line),
@@ -64,17 +64,17 @@ export const sampleOf = (
   );
   const untilMs = new Map([...runs].map(([run, lines]) => [run, healthyUntilMs(lines)]));
   const isBefore = ({ line, agoMs }: AgedLine): boolean =>
-    unwell === undefined ||
-    (unwell.agoMs === undefined
-      ? line.invocation !== undefined && line.invocation !== unwell.run
-      : agoMs > unwell.agoMs + EARLY_MS);
+    onset === undefined ||
+    (onset.agoMs === undefined
+      ? line.invocation !== undefined && line.invocation !== onset.run
+      : agoMs > onset.agoMs + EARLY_MS);
   const healthy = read
     .filter((one) => isBefore(one) && one.line.atMs < (untilMs.get(one.line.invocation) ?? 0))
     .map(({ line }) => line);
   const usual = new Set(healthy.filter(({ from }) => from === 'unit').map(hashOf));
-  if (unwell === undefined) return { usual: [...usual], lines: [] };
+  if (onset === undefined) return { usual: [...usual], lines: [] };
   const lines = read
-    .filter(({ agoMs }) => agoMs <= (unwell.agoMs ?? COMPLAINS_MS) + EARLY_MS)
+    .filter(({ agoMs }) => agoMs <= (onset.agoMs ?? COMPLAINS_MS) + EARLY_MS)
     .map(({ line }) => line)
     .filter((line) => line.from === 'systemd' || (mayExplain(line) && isNew(line, usual)));
   return { ...(healthy.length > 0 && { usual: [...usual] }), lines: lines.slice(-LOG_LINES_KEPT) };
@@ -85,7 +85,7 @@ export type LogFacts = Pick<ClusterFacts, 'pushed' | 'logSamples'>;
 const sampleOn = (facts: LogFacts, node: NodeName, unit: UnitName): LogSample | undefined =>
   facts.logSamples.get(node)?.find((sample) => sample.unit === unit);
 
-/** From all nodes; undefined if none has seen the unit healthy. */
+/** The hashes of the unit's usual lines, from all nodes; undefined if none has seen the unit healthy. */
 const usualOf = (facts: LogFacts, unit: UnitName): ReadonlySet<string> | undefined => {
   const known = [...facts.logSamples.keys()].flatMap((node) => {
     const usual = sampleOn(facts, node, unit)?.usual;

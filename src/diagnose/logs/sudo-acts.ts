@@ -87,10 +87,10 @@ const ELSEWHERE =
 
 const unitOf = (word: string): string => (SUFFIX.test(word) || word.endsWith('*') ? word : `${word}.service`);
 
-type PreparedAction = Pick<SudoAct, 'words' | 'verb' | 'units'>;
+type ParsedCommand = Pick<SudoAct, 'words' | 'verb' | 'units'>;
 
 /** What a command changes; undefined when it changes nothing, or when that cannot be told. */
-const prepare = (command: string): PreparedAction | undefined => {
+const parseCommand = (command: string): ParsedCommand | undefined => {
   const [path = '', ...args] = command.trim().split(/\s+/u);
   const program = PROGRAM.exec(path)?.[1];
   if (program === undefined || args.length > MAX_WORDS || args.some((word) => ELSEWHERE.test(word))) return;
@@ -113,7 +113,7 @@ const prepare = (command: string): PreparedAction | undefined => {
 };
 
 /** Whether this command, without its path, starts or stops something. */
-export const isSudoAct = (command: string): boolean => prepare(`/${command}`) !== undefined;
+export const isSudoAct = (command: string): boolean => parseCommand(`/${command}`) !== undefined;
 
 /**
  * Parses `alice : TTY=pts/0 ; PWD=/home/alice ; USER=root ; COMMAND=/usr/bin/systemctl restart chainfire` and nothing
@@ -136,13 +136,13 @@ const sudoCallIn = (message: string) => {
   return { user, command, isAsRoot: fields.get('USER') === 'root' };
 };
 
-/** The same, if the command starts or stops something. */
+/** Parses a message of sudo, if its command starts or stops something. */
 export const parseSudoMessage = (
   message: string,
-): (PreparedAction & { readonly user: string }) | undefined => {
+): (ParsedCommand & { readonly user: string }) | undefined => {
   const call = sudoCallIn(message);
-  const prepared = call?.isAsRoot ? prepare(call.command) : undefined;
-  return call && prepared && { user: call.user, ...prepared };
+  const parsed = call?.isAsRoot ? parseCommand(call.command) : undefined;
+  return call && parsed && { user: call.user, ...parsed };
 };
 
 /** The fields of one line of `journalctl -o json`. */
@@ -210,7 +210,7 @@ export const parseSudoCalls = (stdout: string) =>
     return call ? [{ atMs, ...call }] : [];
   });
 
-/** Those that start or stop something. */
+/** The commands in the sudo log that start or stop something. */
 export const parseSudoActs = (stdout: string, node: NodeName, time?: NodeTime): readonly SudoAct[] =>
   sudoMessages(stdout, time)
     .flatMap(({ atMs, message }) => {

@@ -67,7 +67,7 @@ const restartFirst = (service: ServiceName, node: NodeName | undefined, why: str
   ...(node === undefined ? {} : { instead: instanceId(service, node) }),
 });
 
-const mendFirst = ({ first, why }: Obstacle): Safer => ({ words: `${first} first: ${why}` });
+const fixFirst = ({ first, why }: Obstacle): Safer => ({ words: `${first} first: ${why}` });
 
 /** Of the units that the action starts, the first that was stopped and misses something that no start brings, such as a mount. */
 const missingFor = ({ target, units, starts }: Plan, cluster: Cluster) =>
@@ -80,7 +80,7 @@ const missingFor = ({ target, units, starts }: Plan, cluster: Cluster) =>
 const findSafer = (plan: Plan, cluster: Cluster): Safer | undefined => {
   const { target, verb } = plan;
   const missing = missingFor(plan, cluster);
-  if (missing !== undefined) return mendFirst(missing);
+  if (missing !== undefined) return fixFirst(missing);
   // No other suggestion for stop, start and the others: a stop is the operator's own decision, and a start brings up what
   // it needs.
   if (target.kind !== 'instance' || (verb !== 'restart' && verb !== 'rerun')) return undefined;
@@ -96,7 +96,7 @@ const findSafer = (plan: Plan, cluster: Cluster): Safer | undefined => {
     };
   }
   const obstacle = diskObstacle(instance?.reason) ?? obstacleOn(cluster.facts, target.node, plan.unit);
-  if (obstacle !== undefined) return mendFirst(obstacle);
+  if (obstacle !== undefined) return fixFirst(obstacle);
   const lacks = cluster.services.get(target.service)?.lacks;
   if (lacks !== undefined) {
     const [down] = downMembers(cluster, lacks);
@@ -124,7 +124,7 @@ export const saferThan = (plan: Plan, cluster: Cluster): string | undefined =>
   findSafer(plan, cluster)?.words;
 
 /**
- * The same for several plans. Suggestions to restart an instance that is itself among the targets are left out: the
+ * `saferThan` for several plans. Suggestions to restart an instance that is itself among the targets are left out: the
  * rollout orders them.
  */
 export const saferThanAll = (plans: readonly Plan[], cluster: Cluster): string | undefined => {

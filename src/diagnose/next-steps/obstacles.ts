@@ -39,7 +39,7 @@ import { before, type Proposal, proposedUnit, READ_LOG } from './proposal.ts';
 const STARTS_IN_VAIN = 5;
 /** A run that is shorter has not got through its start. */
 const AT_ONCE_MS = 10_000;
-/** It failed for want of another service, which may be back by now. */
+/** The unit failed for want of another service, which may be back by now. */
 const NO_ANSWER = /refused|timed? ?out|unreachable|no route|unavailable/iu;
 
 /** Another start does not help a unit that needs more memory than it gets. */
@@ -67,7 +67,7 @@ const diskFirst = (fault: DiskFault): Obstacle => ({
   first: HOST_FIRST[fault.kind](fault.mount),
 });
 
-/** With less, hardly any certificate is refused. */
+/** With a smaller clock error, hardly any certificate is refused. */
 const REFUSED_CLOCK_MS = 60_000;
 
 /** By a wrong clock, good certificates are not valid yet, or no longer. */
@@ -99,7 +99,7 @@ export const knownFailure = (
   return disk === undefined || others.length > 0 ? found : diskFirst(disk);
 };
 
-/** Its program gives up as soon as it is started. A oneshot does its work meanwhile, so that says nothing about it. */
+/** The unit's program gives up as soon as it is started. Never true for a oneshot, which is meant to end. */
 const failsAtOnce = (unit: UnitFacts, lines: readonly LogLine[]): boolean =>
   unit.inactiveExitMs !== undefined &&
   unit.type !== 'oneshot' &&
@@ -135,7 +135,7 @@ export const obstacleOf = (
   };
 };
 
-/** A disk on which a service cannot write; undefined if that is not what ails it. */
+/** A disk on which a service cannot write; undefined if the reason is another one. */
 export const diskObstacle = (reason: Reason | undefined): Obstacle | undefined =>
   reason?.kind === 'host' ? diskFirst(reason.fault) : undefined;
 
@@ -152,8 +152,8 @@ export const missingUnit = (
 ): Obstacle | undefined => {
   const unit = unitIn(facts.units.get(node), name);
   const { logs, jobEnds } = facts.pushed.get(node) ?? {};
-  const said = logs?.get(name)?.findLast(({ from }) => from === 'systemd')?.text ?? '';
-  const isDropped = lackedDependency(jobEnds?.get(name)) || DROPPED.test(said);
+  const lastLine = logs?.get(name)?.findLast(({ from }) => from === 'systemd')?.text ?? '';
+  const isDropped = lackedDependency(jobEnds?.get(name)) || DROPPED.test(lastLine);
   if (!isInactive(unit) || !isDropped) return undefined;
   const failed = facts.hosts.get(node)?.now.failedUnits ?? [];
   const [mount, ...others] = failed.filter((one) => one.endsWith('.mount'));

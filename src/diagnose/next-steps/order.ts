@@ -1,4 +1,4 @@
-/** Puts steps into the order in which they help most: first those that give a quorum back, last resorts last, and among the members of a service the sound ones first. */
+/** Sorts steps: first those that give a quorum back, then those not tried in vain, last resorts last. */
 
 import type { Cluster, InstanceState, QuorumState } from '../../model/cluster.ts';
 import type { InstanceId, NodeName } from '../../model/inventory.ts';
@@ -10,7 +10,7 @@ import { isVoter, leadsOrFollows } from '../../model/votes.ts';
 import { obstacleOn } from './obstacles.ts';
 import { byPosition, type NextStep, type Proposal } from './proposal.ts';
 
-/** A start that did not help. `agoMs` is 0 while systemd goes on trying; a start by hand sets `restarts` back. */
+/** A start that did not help. `agoMs` is 0 while systemd goes on trying; a manual start sets `restarts` back. */
 type Try = { readonly agoMs: number; readonly restarts: number };
 
 /** A unit that started this lately, and is still a problem, has had its restart. */
@@ -18,7 +18,7 @@ const LATELY_MS = 300_000;
 /** Tries that are closer count as one: else the order would change with each poll. */
 const SAME_TRY_MS = 5000;
 
-/** Undefined if nothing speaks against a start: the unit was stopped, or ended once after it had worked. */
+/** The last start of the step's unit that did not help, whoever tried it; undefined if there was none. */
 const lastTry = (cluster: Cluster, { action, about = action?.target }: Proposal): Try | undefined => {
   const unit = about && subjectUnit(cluster, about);
   const snapshot = about && cluster.facts.units.get(about.node);
@@ -35,8 +35,8 @@ const isLater = (one: Try, other: Try): boolean =>
   one.agoMs + other.agoMs === 0 ? one.restarts + 1 < other.restarts : one.agoMs + SAME_TRY_MS < other.agoMs;
 
 /**
- * For each step: 0 if it is sound, else from 1 to below 2, the higher the later it was tried. A step is no better than
- * those that must come before it on its node.
+ * For each step: 0 if it was not tried in vain, else from 1 to below 2, the higher the later it was tried. A step is no
+ * better than those that must come before it on its node.
  */
 const doubtsOf = (cluster: Cluster, proposals: readonly Proposal[]): ((one: Proposal) => number) => {
   const tries = proposals.flatMap((one) => {
@@ -44,7 +44,7 @@ const doubtsOf = (cluster: Cluster, proposals: readonly Proposal[]): ((one: Prop
     return tried === undefined ? [] : [{ one, tried }];
   });
   const own = tries.map(({ one, tried }) => {
-    // What a person must mend stays before the start that it holds up.
+    // What a person must fix stays before the start that it holds up.
     const earlier = one.action === undefined ? [] : tries.filter((other) => isLater(tried, other.tried));
     return { one, doubt: 1 + earlier.length / tries.length };
   });
@@ -71,7 +71,7 @@ const lostQuorums = (cluster: Cluster): readonly QuorumState[] =>
   [...cluster.services.values()].flatMap(({ quorum }) => (quorum?.standing === 'lost' ? [quorum] : []));
 
 /** For each service that lost its quorum: the fewest proposals that give it back. */
-const regaining = (
+const quorumSteps = (
   cluster: Cluster,
   proposals: readonly Proposal[],
   doubt: Doubt,
@@ -86,13 +86,13 @@ const regaining = (
         .map(({ node, verdict }) => ({
           proposal,
           node,
-          isSound: verdict === 'starting' || verdict === 'unknown',
+          mayComeBack: verdict === 'starting' || verdict === 'unknown',
         })),
     );
-    const effort = ({ proposal, node, isSound }: (typeof members)[number]): number => {
+    const effort = ({ proposal, node, mayComeBack }: (typeof members)[number]): number => {
       const elsewhere = chosen.has(node) ? 0 : 1;
       // A node that is off is a better hope than a member whose start has failed.
-      if (proposal.action === undefined) return elsewhere + (isSound ? 2 : 10);
+      if (proposal.action === undefined) return elsewhere + (mayComeBack ? 2 : 10);
       return elsewhere + (proposal.lastResort ? 2 : 0) + 3 * doubt(proposal);
     };
     const wanted = members
@@ -151,7 +151,7 @@ const FAILING: ReadonlySet<InstanceState['verdict']> = new Set([
 ]);
 
 /** For each instance with a problem, the index of the step that solves it; -1 if none does. */
-const clearing = (
+const clearingSteps = (
   { topology, instances }: Cluster,
   steps: readonly Proposal[],
   /** For each service that lost its quorum, the index of the step that gives it back. */
@@ -188,7 +188,7 @@ const clearing = (
 /** Puts the proposals in order, and says for each what it regains and clears. */
 export const orderSteps = (cluster: Cluster, proposals: readonly Proposal[]): readonly NextStep[] => {
   const doubt = doubtsOf(cluster, proposals);
-  const quorums = regaining(cluster, proposals, doubt);
+  const quorums = quorumSteps(cluster, proposals, doubt);
   const steps = ordered(cluster, proposals, quorums, doubt);
   const places = new Map(steps.map((one, index) => [one, index]));
   const regainedAt = new Map(
@@ -197,7 +197,7 @@ export const orderSteps = (cluster: Cluster, proposals: readonly Proposal[]): re
       Math.max(-1, ...wanted.map((one) => places.get(one) ?? -1)),
     ]),
   );
-  const cleared = Map.groupBy(clearing(cluster, steps, regainedAt), (index) => index);
+  const cleared = Map.groupBy(clearingSteps(cluster, steps, regainedAt), (index) => index);
   return steps.map(({ position: _position, brings: _brings, isVague: _isVague, ...step }, index) => ({
     ...step,
     regains: [...quorums.keys()].filter((service) => regainedAt.get(service) === index),

@@ -26,7 +26,7 @@ export const placerOf = (cluster: Cluster, node: NodeName, unit: UnitFacts): Pla
 export const leftToManagers = (cluster: Cluster, proposals: readonly Proposal[]): readonly Proposal[] => {
   const steps = new Map<string, Proposal>();
   for (const one of proposals) {
-    const { action, expectedMs: _, ...byHand } = one;
+    const { action, expectedMs: _, ...withoutAction } = one;
     const target = action?.verb === 'restart' || action?.verb === 'rerun' ? action.target : undefined;
     const unit = target && subjectUnit(cluster, target);
     const placer = unit && placerOf(cluster, target.node, unit);
@@ -38,7 +38,7 @@ export const leftToManagers = (cluster: Cluster, proposals: readonly Proposal[])
     const id = `manager ${target.service}`;
     const { nodes = [], brings = [] } = steps.get(id) ?? {};
     steps.set(id, {
-      ...byHand,
+      ...withoutAction,
       id,
       about: target,
       words: `ask ${manager} about ${target.service} (${MANAGERS[manager].status})`,

@@ -28,9 +28,9 @@ export type NextStep = {
   readonly cause: CauseId;
   /** The action that the console can run; absent if a person has to do it. */
   readonly action?: ActionRequest;
-  /** For a step by hand: what it is about, so that its log can be read here. */
+  /** For a manual step: what it is about, so that its log can be read here. */
   readonly about?: ActionTarget;
-  /** It is a step by hand only because the guard refuses its action. */
+  /** The step is manual only because the guard refuses its action. */
   readonly isRefused?: true;
   /** "rerun chainfire on node02", "renew the certificate of node02". */
   readonly words: string;
@@ -40,7 +40,7 @@ export type NextStep = {
   readonly lastResort: boolean;
   /** In the inventory's order. */
   readonly nodes: readonly NodeName[];
-  /** Documented time until everything that it starts is back, ms; absent if that is not known. */
+  /** Expected time until everything that it starts is back, ms; absent if that is not known. */
   readonly expectedMs?: number;
   /** The step is only to wait: something starts or recovers by itself. */
   readonly isWait?: true;
@@ -85,7 +85,7 @@ export type Proposal = Omit<NextStep, 'regains' | 'clears'> & {
   readonly position: StartPosition;
   /** Instances that the step should bring back. */
   readonly brings: readonly InstanceState[];
-  /** It only sends to the log. */
+  /** The step only says to read the log. */
   readonly isVague?: boolean;
 };
 

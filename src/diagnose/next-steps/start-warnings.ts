@@ -1,18 +1,20 @@
 /** Finds what an operator should know before units are started again, although it is no reason to refuse. Pure. */
 
-import type { Plan } from '../../model/action.ts';
-import { unitLabel } from '../../model/actions/action-name.ts';
+import type { Plan, Skipped } from '../../model/action.ts';
+import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { RootCause } from '../../model/cause.ts';
-import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import type { Cluster, ClusterFacts, InstanceState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
 import { membersOf } from '../../model/lookup.ts';
+import type { NodeUnits, StartLimit, UnitFacts } from '../../model/observation.ts';
 import type { Reason } from '../../model/reason.ts';
+import { formatAge, plural } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { unitIn } from '../../model/unit.ts';
+import { isBetweenTries, isUp, skippedBy, unitIn } from '../../model/unit.ts';
 import { failedStarts, nextStartFault } from '../health/next-start.ts';
 import { hostFaultText } from '../reasons/host-text.ts';
 import { reasonText } from '../reasons/text.ts';
@@ -69,4 +71,105 @@ export const startWarning = (plans: readonly Plan[], cluster: Cluster): string |
   );
   const all = [...new Set([...ofUnits, ...ofNodes])];
   return all.length <= 2 ? all.join('; ') || undefined : `${all[0]}; +${all.length - 1} more`;
+};
+
+/** Before the action: "systemd would stop iam and not start it again: ConditionPathExists=/etc/iam.yaml is not met". */
+export const skippedText = ({ verb }: Pick<Plan, 'verb'>, { unit, condition }: Skipped): string => {
+  const name = unitLabel(unit);
+  const what = verbs[verb].interrupts ? `stop ${name} and not start it again` : `not start ${name}`;
+  return `systemd would ${what}: ${condition} is not met`;
+};
+
+const WHY: Readonly<Record<NonNullable<ReturnType<typeof skippedBy>>, string>> = {
+  condition: 'a condition of its unit is not met',
+  assertion: 'an assertion of its unit is not met',
+};
+
+/** After the action: "ConditionPathExists=/etc/iam.yaml is not met"; undefined if systemd did not skip the start. */
+export const whySkipped = (unit: UnitFacts, skips: readonly Skipped[] = []): string | undefined => {
+  const known = skips.find((one) => one.unit === unit.unit);
+  if (known !== undefined) return `${known.condition} is not met`;
+  const by = skippedBy(unit);
+  return by && WHY[by];
+};
+
+/** The start limits that may stop the plan: the account may not clear them, so its commands do not do it first. */
+export const startLimits = (
+  plan: Plan,
+  { relations }: Pick<ClusterFacts, 'relations'>,
+): ReadonlyMap<UnitName, StartLimit> => {
+  if (!verbs[plan.verb].needsHealth || plan.verb === 'run') return new Map();
+  const started = new Set([...plan.units, ...plan.takesAlong, ...plan.starts]);
+  const cleared = new Set(plan.commands.slice(0, -1).flat());
+  return new Map(
+    relations
+      .get(plan.target.node)
+      ?.flatMap(({ unit, startLimit }) =>
+        startLimit !== undefined && started.has(unit) && !cleared.has(unit) ? [[unit, startLimit]] : [],
+      ),
+  );
+};
+
+/**
+ * "fiberlb was started 5 times in 5 m: …"; undefined when more than this one start is left, as far as is known. systemd
+ * may count fewer: it forgets all starts at once.
+ */
+const limitWarning = (plan: Plan, facts: ClusterFacts, nowMs: number): string | undefined => {
+  for (const [unit, { starts, withinMs }] of startLimits(plan, facts)) {
+    const all = facts.starts.get(plan.target.node)?.get(unit) ?? [];
+    const count = all.filter((atMs) => atMs > nowMs - withinMs).length;
+    const isLast = count > 0 && count === starts - 1;
+    if (count < starts && !isLast) continue;
+    const name = plan.units.length === 1 && plan.unit === unit ? targetName(plan.target) : unitLabel(unit);
+    const next = isLast
+      ? `if this start fails, systemd may refuse the next one for up to ${formatAge(withinMs)}`
+      : 'systemd may refuse to start it again';
+    return `${name} was started ${plural(count, 'time')} in ${formatAge(withinMs)}: ${next}, and this account may not run systemctl reset-failed`;
+  }
+  return undefined;
+};
+
+export const startLimitDoubt = (
+  plans: readonly Plan[],
+  facts: ClusterFacts,
+  nowMs: number,
+): string | undefined =>
+  plans.map((plan) => limitWarning(plan, facts, nowMs)).find((words) => words !== undefined);
+
+/** How often systemd is known to have started the unit within the time that counts; there may be more. */
+const startsWithin = (
+  unit: UnitFacts,
+  { monotonicMs = 0 }: NodeUnits,
+  { withinMs }: StartLimit,
+  starts: readonly number[],
+  nowMs: number,
+): number => {
+  const { crashes } = unit;
+  const known = starts.filter((atMs) => atMs > nowMs - withinMs).length;
+  const isRecent = crashes?.firstMs !== undefined && monotonicMs - crashes.firstMs < withinMs;
+  // After each of these crashes, systemd has started it again; after the last one, it is about to.
+  return Math.max(known, isRecent ? crashes.count - (isBetweenTries(unit) ? 1 : 0) : 0);
+};
+
+/** "4 starts in 5 m, 5 are allowed: …" for a unit with at most one start left; undefined for others, and for stopped ones. */
+export const lastStartNote = (
+  facts: Pick<ClusterFacts, 'relations' | 'starts' | 'units'>,
+  node: NodeName,
+  unit: UnitFacts,
+  nowMs: number,
+): string | undefined => {
+  const limit = facts.relations.get(node)?.find((one) => one.unit === unit.unit)?.startLimit;
+  const snapshot = facts.units.get(node);
+  const isTried = isUp(unit) || isBetweenTries(unit);
+  if (limit === undefined || snapshot === undefined || !isTried) return undefined;
+  const starts = facts.starts.get(node)?.get(unit.unit) ?? [];
+  const count = startsWithin(unit, snapshot, limit, starts, nowMs);
+  // A limit of one start is a wish, and no sign of trouble.
+  if (limit.starts < 2 || count < limit.starts - 1) return undefined;
+  const next =
+    count < limit.starts
+      ? `start it only once more, and then not for up to ${formatAge(limit.withinMs)}`
+      : `not start it after its ${isUp(unit) ? 'next' : 'last'} crash`;
+  const times = `${plural(count, 'start')} in ${formatAge(limit.withinMs)}, ${limit.starts} are allowed`;
+  return `${times}: systemd may ${next}; systemctl reset-failed clears the count`;
 };

@@ -23,7 +23,7 @@ export const taggedNodes = ({ all, tag }: SharedTag, count: number): string =>
 export const uncertaintySeconds = ({ fromMs, toMs }: RootCause['changed']): number =>
   Math.max(1, Math.ceil((toMs - fromMs) / 2000));
 
-/** It was so in our first look already, and nobody noted since when. */
+/** The fault was there at the first poll already, and nobody noted since when. */
 export const isAgeUnknown = (
   { isOlder, changed }: Pick<RootCause, 'isOlder' | 'changed'>,
   { startedAtMs }: Pick<ClusterFacts, 'startedAtMs'>,

@@ -105,13 +105,13 @@ export const CHECK_ROWS: CellRows<CheckReason> = {
   'no-field': { text: ({ field }) => `no ${field} field`, cell: '' },
   recovering: { text: ({ passes, needed }) => `answers again, ${passes} of ${needed}`, cell: 'again' },
   failing: {
-    text: ({ failures, needed, after, because }, say) =>
+    text: ({ failures, needed, after, because }, format) =>
       after === 'nothing'
-        ? `${failures} of ${needed} failures: ${say.text(because)}`
-        : `${say.text(because)}, ${failures} of ${needed}`,
-    short: (reason, say) =>
-      reason.after === 'nothing' ? `${reason.failures} of ${reason.needed} failures` : say.text(reason),
-    cell: ({ because }, say) => say.cell(because),
+        ? `${failures} of ${needed} failures: ${format.text(because)}`
+        : `${format.text(because)}, ${failures} of ${needed}`,
+    short: (reason, format) =>
+      reason.after === 'nothing' ? `${reason.failures} of ${reason.needed} failures` : format.text(reason),
+    cell: ({ because }, format) => format.cell(because),
   },
   unseen: { text: 'no data yet', cell: 'no data' },
   stale: { text: ({ ageMs }) => `stale ${formatAge(ageMs)}`, cell: 'stale' },

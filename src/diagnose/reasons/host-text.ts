@@ -2,7 +2,7 @@
 import type { HostFault, ScarceResource } from '../../model/host.ts';
 import { formatAge, formatLatency } from '../../model/text/durations.ts';
 
-/** Of a node that does not tell of itself. */
+/** The texts for a node that reports neither disks nor memory. */
 export const SILENT = {
   words: 'the node does not tell of its disks and its memory',
   remedy: 'if its key has a forced command, take the filter anew from docs/security.md',

@@ -10,19 +10,19 @@ export const POWER: Readonly<Record<PowerTransition, string>> = { stopping: 'shu
 
 const nodeText = (
   { overdue, instances, steps, host, failedUnits = [] }: ReasonOf<'node'>,
-  say: ReasonFormat,
+  format: ReasonFormat,
 ): string => {
   const instancesText =
     instances === undefined
       ? ''
       : 'service' in instances
-        ? `${instances.service}: ${say.text(instances.because)}`
+        ? `${instances.service}: ${format.text(instances.because)}`
         : instances.map(({ verdict, count }) => `${count} ${verdict}`).join(', ');
   const stepsText =
     steps === undefined
       ? ''
       : 'name' in steps
-        ? `${steps.name} ${say.text(steps.because)}`
+        ? `${steps.name} ${format.text(steps.because)}`
         : `${plural(steps.count, 'step')} not done`;
   return joined(
     overdue === undefined ? '' : `answers ssh, but none of ${overdue} checks in time`,
@@ -73,8 +73,8 @@ export const CAUSE_ROWS: ReasonRows<CauseReason> = {
       ),
   },
   'end-fault': {
-    text: ({ fault, hosts, ports, because }, say) =>
-      OUR_SIDE_FAULTS[fault].text({ hosts, ports, said: say.text(because) }),
+    text: ({ fault, hosts, ports, because }, format) =>
+      OUR_SIDE_FAULTS[fault].text({ hosts, ports, checkText: format.text(because) }),
   },
   'slow-link': { text: hostFaultText },
   'cut-off': { text: ({ from }) => `no connections between it and ${listNodes(from)}` },
@@ -89,7 +89,7 @@ export const CAUSE_ROWS: ReasonRows<CauseReason> = {
   recurs: { text: ({ why }) => why },
   'each-leads': { text: 'each claims to be the leader' },
   'step-holds': {
-    text: ({ because, steps }, say) => `${say.text(because)}, blocks ${plural(steps, 'step')}`,
+    text: ({ because, steps }, format) => `${format.text(because)}, blocks ${plural(steps, 'step')}`,
   },
   'start-overdue': { text: 'more than twice its usual start time' },
   'still-starting': { text: 'still starting' },

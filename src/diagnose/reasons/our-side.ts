@@ -1,11 +1,11 @@
 /** The faults on our side (this host, the network, the configuration): a row for each, with its words and its remedy. */
 import type { OurSideFault, Reason } from '../../model/reason.ts';
 
-/** Where the failing checks go. `said`: what the first of them reports. */
+/** Where the failing checks go. `checkText`: what the first of them reports. */
 type FailingChecks = {
   readonly hosts: readonly string[];
   readonly ports: readonly number[];
-  readonly said: string;
+  readonly checkText: string;
 };
 
 type FaultScope = FailingChecks & {
@@ -85,7 +85,7 @@ export const OUR_SIDE_FAULTS: Readonly<Record<OurSideFault, OurSideFaultRow>> = 
   },
   // The checks go over ssh, which does not carry them to the node.
   ssh: {
-    text: ({ said }) => said,
+    text: ({ checkText }) => checkText,
     sentences: ({ where, unseen }) => [
       `ssh does not carry the checks to ${where}: ${unseen}`,
       `ssh does not carry checks to ${where}.`,
@@ -104,12 +104,12 @@ export const OUR_SIDE_FAULTS: Readonly<Record<OurSideFault, OurSideFaultRow>> = 
   // Nothing answers on the port, although the service works.
   port: {
     hint: 'wrong port?',
-    text: ({ said, ports }) => `${said}${onPorts(ports)}: wrong port?`,
-    sentences: ({ only, where, said, ports }) =>
+    text: ({ checkText, ports }) => `${checkText}${onPorts(ports)}: wrong port?`,
+    sentences: ({ only, where, checkText, ports }) =>
       only === undefined
         ? [`Every port on ${where} refuses, but systemd reports active units.`]
         : [
-            `${only} cannot be checked: ${said}${onPorts(ports)}, ${where}.`,
+            `${only} cannot be checked: ${checkText}${onPorts(ports)}, ${where}.`,
             `${only} cannot be checked on ${where}.`,
           ],
     remedy: correctPort,
@@ -139,13 +139,13 @@ export const OUR_SIDE_FAULTS: Readonly<Record<OurSideFault, OurSideFaultRow>> = 
     remedy: ({ detail }) => ['set tls.serverName to what the certificates name', detail],
   },
   handshake: {
-    text: ({ said }) => said,
+    text: ({ checkText }) => checkText,
     sentences: ({ where }) => [`No endpoint on ${where} completes TLS with this host.`],
     remedy: ({ detail }) => ['set tls.cert and tls.key, if the nodes need them', detail],
   },
   // Every node answers slowly.
   slow: {
-    text: ({ said }) => said,
+    text: ({ checkText }) => checkText,
     sentences: () => ['Everything is slow from here.'],
     remedy: ({ where }) => [`measure the link to ${where}: ping, mtr`, 'everything is slow from here'],
   },

@@ -1,7 +1,7 @@
 /** The columns of a reason's row. */
 import type { Reason } from '../../model/reason.ts';
 
-/** The columns of any reason, for one that is inside another; empty without a reason. */
+/** Formats any reason, for a row whose reason contains another; empty without a reason. */
 export type ReasonFormat = Readonly<
   Record<'text' | 'short' | 'cell', (reason: Reason | undefined) => string>
 > & {
@@ -9,7 +9,7 @@ export type ReasonFormat = Readonly<
 };
 
 /** A fixed text, or one that is made from the reason. */
-export type ReasonText<R> = string | ((reason: R, say: ReasonFormat) => string);
+export type ReasonText<R> = string | ((reason: R, format: ReasonFormat) => string);
 
 export type ReasonRow<R> = {
   /** One line: "slow 1.5 s", "no quorum 1/3". */
@@ -21,13 +21,13 @@ export type ReasonRow<R> = {
   /** The reason without the details that the instance's own row shows. Default: the reason itself. */
   readonly summary?: (reason: R) => Reason;
   /** The reason without values that change at every poll, so that its cause stays the same. Default: the reason itself. */
-  readonly steady?: (reason: R, isDown: boolean, say: ReasonFormat) => Reason;
+  readonly steady?: (reason: R, isDown: boolean, format: ReasonFormat) => Reason;
 };
 
 /** A row for each of these reasons. */
 export type ReasonRows<R extends Reason> = { readonly [One in R as One['kind']]: ReasonRow<One> };
 
-/** The same for reasons that an instance can have, which need a `cell`. */
+/** `ReasonRows` for reasons that an instance can have, which need a `cell`. */
 export type CellRows<R extends Reason> = {
   readonly [One in R as One['kind']]: ReasonRow<One> & { readonly cell: ReasonText<One> };
 };

@@ -18,27 +18,27 @@ const DISK_CELL = {
 
 export const INSTANCE_ROWS: CellRows<InstanceReason> = {
   'this-end': {
-    text: ({ fault, because }, say) => {
+    text: ({ fault, because }, format) => {
       const { hint } = OUR_SIDE_FAULTS[fault];
-      return hint === undefined ? say.text(because) : `${say.text(because)}: ${hint}`;
+      return hint === undefined ? format.text(because) : `${format.text(because)}: ${hint}`;
     },
-    short: ({ because }, say) => say.short(because),
-    cell: ({ because }, say) => say.cell(because),
+    short: ({ because }, format) => format.short(because),
+    cell: ({ because }, format) => format.cell(because),
   },
   checks: {
-    text: ({ checks, total, first }, say) =>
-      `${checks} of ${total} checks${first === undefined ? '' : `: ${first.name} ${say.text(first.because)}`}`,
+    text: ({ checks, total, first }, format) =>
+      `${checks} of ${total} checks${first === undefined ? '' : `: ${first.name} ${format.text(first.because)}`}`,
     cell: ({ checks, total, first }) => first?.name ?? `${checks}/${total}`,
     summary: ({ kind, checks, total }) => ({ kind, checks, total }),
   },
   units: {
-    text: ({ down, total, first }, say) =>
-      `${down} of ${total} units: ${unitLabel(first.unit)} ${say.text(first.because)}`,
+    text: ({ down, total, first }, format) =>
+      `${down} of ${total} units: ${unitLabel(first.unit)} ${format.text(first.because)}`,
     cell: ({ down, total }) => `${total - down}/${total} up`,
     // The first unit is down, even where the instance is not.
-    steady: (reason, _, say) => ({
+    steady: (reason, _, format) => ({
       ...reason,
-      first: { ...reason.first, because: say.steady(reason.first.because, true) },
+      first: { ...reason.first, because: format.steady(reason.first.because, true) },
     }),
   },
   unchecked: { text: 'no health check', cell: 'no data' },
@@ -59,18 +59,21 @@ export const INSTANCE_ROWS: CellRows<InstanceReason> = {
   },
   'asked-again': { text: 'no answer, trying again', cell: 'no answer' },
   'systemd-not-asked': {
-    text: ({ because }, say) => joined(say.text(because), 'no systemd data yet'),
-    cell: ({ because }, say) => say.cell(because),
+    text: ({ because }, format) => joined(format.text(because), 'no systemd data yet'),
+    cell: ({ because }, format) => format.cell(because),
   },
   'unmet-step': {
-    text: ({ lacks, step }, say) => {
-      const more = step === undefined ? '' : `: ${step.name} ${say.text(step.because)}`;
+    text: ({ lacks, step }, format) => {
+      const more = step === undefined ? '' : `: ${step.name} ${format.text(step.because)}`;
       return `${lacks === 'join' ? 'not joined' : 'not set up'}${more}`;
     },
     cell: ({ lacks }) => `no ${lacks}`,
     summary: ({ kind, lacks }) => ({ kind, lacks }),
   },
-  'despite-step': { text: ({ step, because }, say) => `ok, but ${step} ${say.text(because)}`, cell: '' },
+  'despite-step': {
+    text: ({ step, because }, format) => `ok, but ${step} ${format.text(because)}`,
+    cell: '',
+  },
   'despite-service': { text: ({ service }) => `ok, but ${service} is down`, cell: '' },
   'certificate-ends': {
     text: ({ in: when, ms }) =>
@@ -99,11 +102,11 @@ export const SERVICE_ROWS: ReasonRows<ServiceReason> = {
   count: { text: ({ count, total, are }) => `${count} of ${total} ${are === 'unseen' ? 'unknown' : are}` },
   'all-stale': { text: 'stale', cell: 'stale' },
   'partly-blocked': {
-    text: (reason, say) => `${say.short(reason)}${reason.by === undefined ? '' : ` by ${reason.by}`}`,
+    text: (reason, format) => `${format.short(reason)}${reason.by === undefined ? '' : ` by ${reason.by}`}`,
     short: ({ count, total, blocked }) => `${count}/${total}, ${blocked} blocked`,
   },
   'partly-unseen': {
-    text: (reason, say) => `${say.short(reason)}: ${listNodes(reason.nodes)}`,
+    text: (reason, format) => `${format.short(reason)}: ${listNodes(reason.nodes)}`,
     short: ({ count, total, nodes }) => `${count}/${total}, ${nodes.length} unknown`,
   },
   votes: {

@@ -19,14 +19,14 @@ const ROWS: ReasonRows<Reason> = {
 const rowFor = ({ kind }: Reason) => ROWS[kind] as ReasonRow<Reason>;
 
 const fill = (words: ReasonText<Reason>, reason: Reason): string =>
-  typeof words === 'string' ? words : words(reason, SAY);
+  typeof words === 'string' ? words : words(reason, FORMAT);
 
 /** Leaves out the details that the instance's own row shows, so that "1 of 2 checks" or "not joined" remains. */
 export const withoutDetail = (reason: Reason): Reason => rowFor(reason).summary?.(reason) ?? reason;
 
 /** Leaves out values that change at every poll, such as the number of restarts. `isDown`: its instance is down. */
 export const withoutChanging = (reason: Reason | undefined, isDown: boolean): Reason | undefined =>
-  reason && (rowFor(reason).steady?.(reason, isDown, SAY) ?? reason);
+  reason && (rowFor(reason).steady?.(reason, isDown, FORMAT) ?? reason);
 
 /** One line for a row: "slow 1.5 s", "no quorum 1/3"; empty without a reason. */
 export const reasonText = (reason: Reason | undefined): string =>
@@ -43,4 +43,9 @@ export const shortText = (reason: Reason | undefined): string => {
 export const reasonCell = (reason: Reason | undefined): string =>
   reason === undefined ? '' : fill(rowFor(reason).cell ?? '', reason);
 
-const SAY: ReasonFormat = { text: reasonText, short: shortText, cell: reasonCell, steady: withoutChanging };
+const FORMAT: ReasonFormat = {
+  text: reasonText,
+  short: shortText,
+  cell: reasonCell,
+  steady: withoutChanging,
+};

@@ -30,8 +30,8 @@ export const restartWarning = (unit: UnitFacts | undefined): string | undefined 
 };
 
 /** "0:07 of 0:10". */
-const startText = ({ elapsedMs, documentedMs }: StartProgress): string =>
-  `${formatElapsed(elapsedMs)} of ${formatElapsed(documentedMs)}`;
+const startText = ({ elapsedMs, expectedMs }: StartProgress): string =>
+  `${formatElapsed(elapsedMs)} of ${formatElapsed(expectedMs)}`;
 
 /** `withState`: whether the text says "failed" as well. */
 export const failedText = (
@@ -133,8 +133,8 @@ export const UNIT_ROWS: CellRows<UnitReason> = {
   overrun: { text: 'still runs though its next run is due', cell: 'hangs?' },
   waiting: { text: waitingText, cell: 'waiting' },
   starting: {
-    text: ({ start, because }, say) =>
-      joined(start === undefined ? 'starting' : startText(start), say.text(because)),
+    text: ({ start, because }, format) =>
+      joined(start === undefined ? 'starting' : startText(start), format.text(because)),
     cell: ({ start }) => (start === undefined ? 'starting' : formatElapsed(start.elapsedMs)),
   },
   'just-active': { text: 'just came up', cell: 'starting' },

@@ -46,7 +46,7 @@ const entryItem = (cluster: Cluster, node: NodeName, entry: BootEntry): WaitItem
     ok: entry.state === 'done',
     words: wordsOf(cluster, entry),
     elapsedMs: entry.elapsedMs,
-    documentedMs: entry.documentedMs,
+    expectedMs: entry.expectedMs,
     ...(isFailed && unit?.restarts !== undefined ? { count: unit.restarts } : {}),
   };
 };

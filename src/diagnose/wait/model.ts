@@ -60,7 +60,7 @@ export type WaitItem = {
   /** "0:07 of 0:15", "exit 1, 2 restarts"; may be empty. */
   readonly words: string;
   readonly elapsedMs?: number;
-  readonly documentedMs?: number;
+  readonly expectedMs?: number;
   /** The number of restarts of a failed unit: a change is printed although the state stays the same. */
   readonly count?: number;
 };

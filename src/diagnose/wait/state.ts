@@ -1,14 +1,33 @@
-/** Evaluates a goal: reached, not yet reached with what is missing, or finally failed; and what is new about it. */
+/** Evaluates a goal: whether it is reached, what is missing and what holds that up, and what is new. */
 
 import type { Cluster } from '../../model/cluster.ts';
-import type { NodeName } from '../../model/inventory.ts';
+import { instanceId, type NodeName } from '../../model/inventory.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import { hasEnoughResults } from '../../model/topology/check-schedule.ts';
 import { topologyAt } from '../../model/topology/same-unit.ts';
-import { confirm, mayPass, type Suspect, suspectAmong, type WaitMemory, withRequired } from './final.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { BootEntry } from '../first-boot/model.ts';
+import { bootProgress } from '../first-boot/progress.ts';
+import { reasonText } from '../reasons/text.ts';
+import {
+  confirm,
+  currentSnapshot,
+  mayPass,
+  type Suspect,
+  suspectAmong,
+  type WaitMemory,
+  withRequired,
+} from './final.ts';
 import { isOfSystemd, itemsOf } from './items.ts';
-import type { WaitGoal, WaitItem, WaitOutcome, WaitState } from './model.ts';
-import { NOT_SEEN } from './model.ts';
+import {
+  type FinalFailure,
+  NOT_SEEN,
+  type WaitGoal,
+  type WaitHolder,
+  type WaitItem,
+  type WaitOutcome,
+  type WaitState,
+} from './model.ts';
 
 export type WaitStep = {
   readonly items: readonly WaitItem[];
@@ -18,7 +37,7 @@ export type WaitStep = {
 };
 
 /** The states in order of importance, most important first. */
-const TELLING: readonly WaitState[] = [
+const BY_IMPORTANCE: readonly WaitState[] = [
   'failed',
   'failing',
   'left-behind',
@@ -36,9 +55,9 @@ const TELLING: readonly WaitState[] = [
 ];
 
 const rank = ({ what, state }: WaitItem): number => {
-  const found = TELLING.indexOf(state);
+  const found = BY_IMPORTANCE.indexOf(state);
   // The cluster's item only sums up the others, so it comes last.
-  return (found === -1 ? TELLING.length : found) + (what === 'cluster' ? TELLING.length + 1 : 0);
+  return (found === -1 ? BY_IMPORTANCE.length : found) + (what === 'cluster' ? BY_IMPORTANCE.length + 1 : 0);
 };
 
 /** The units that have finally failed among those that the missing items need. */
@@ -114,7 +133,7 @@ const keyOf = ({ what, node, name }: WaitItem): string => `${what} ${node ?? ''}
  * Neither printed nor remembered: unknown items, those that are healthy but not yet confirmed, and nodes without a
  * first snapshot. For an unreachable node the reason is printed later.
  */
-const isUntold = ({ state, words }: WaitItem): boolean =>
+const isUnreported = ({ state, words }: WaitItem): boolean =>
   state === 'unknown' || state === 'settling' || (state === 'unseen' && words === NOT_SEEN);
 
 /** The changes from `reported` to `items`, in the order of the items, and what counts as printed from now on. */
@@ -126,7 +145,7 @@ export const changesSince = (
   const changes: WaitChange[] = [];
   for (const item of items) {
     const key = keyOf(item);
-    if (isUntold(item)) continue;
+    if (isUnreported(item)) continue;
     const { state, count = 0 } = item;
     const known = reported.get(key);
     next.set(key, { state, count });
@@ -135,4 +154,89 @@ export const changesSince = (
     if (isWorthALine) changes.push({ ...item, ...(known === undefined ? {} : { from: known.state }) });
   }
   return { changes, reported: next };
+};
+
+const holderIn = (entries: readonly BootEntry[], item: WaitItem): WaitHolder | undefined => {
+  const entry = entries.find((one) => one.unit === item.unit);
+  const holder = entries.find((one) => one.name === entry?.waitsFor);
+  if (holder === undefined || item.node === undefined) return undefined;
+  return { node: item.node, name: holder.name, words: holder.words };
+};
+
+const blockerOf = (cluster: Cluster, { node, name }: WaitItem): WaitHolder | undefined => {
+  const blocker = node === undefined ? undefined : cluster.instances.get(instanceId(name, node))?.blockedBy;
+  if (blocker === undefined) return undefined;
+  const { service, node: at } = blocker;
+  const state =
+    at === undefined ? cluster.services.get(service) : cluster.instances.get(instanceId(service, at));
+  return { name: service, node: at, words: reasonText(state?.reason) };
+};
+
+/** Only nodes with a fresh snapshot can hold up the boot. */
+const bootHolder = (
+  cluster: Cluster,
+  goal: Extract<WaitGoal, { readonly kind: 'ready' }>,
+): WaitHolder | undefined => {
+  const progress = bootProgress(
+    cluster,
+    goal.nodes.filter((name) => currentSnapshot(cluster, name) !== undefined),
+  );
+  const { heldBy } = progress;
+  const entry = progress.nodes
+    .find(({ node }) => node === heldBy?.node)
+    ?.entries.find(({ unit }) => unit === heldBy?.unit);
+  return heldBy === undefined || entry === undefined
+    ? undefined
+    : { node: heldBy.node, name: entry.name, words: entry.words };
+};
+
+/**
+ * What holds up the first of `missing` for which that is known; the most important items come first. Undefined when no
+ * other unit holds them up.
+ */
+export const holderOf = (
+  cluster: Cluster,
+  goal: WaitGoal,
+  missing: readonly WaitItem[],
+): WaitHolder | undefined => {
+  if (goal.kind === 'ready') return bootHolder(cluster, goal);
+  for (const item of missing) {
+    const { node } = item;
+    if (node === undefined) continue;
+    const blocker = blockerOf(cluster, item);
+    if (blocker !== undefined) return blocker;
+    if (currentSnapshot(cluster, node) === undefined) continue;
+    const [boot] = bootProgress(cluster, [node]).nodes;
+    const holder = boot === undefined ? undefined : holderIn(boot.entries, item);
+    if (holder !== undefined) return holder;
+  }
+  return undefined;
+};
+
+/** Commands to run on the node that fix the unit or show more about it; without `sudo`. */
+export const remedyFor = (
+  { kind, unit }: FinalFailure,
+  readyUnit: UnitName,
+): readonly (readonly string[])[] => {
+  switch (kind) {
+    case 'failed':
+      // systemd may refuse a start until the count of failed starts is reset.
+      return [
+        ['systemctl', 'reset-failed', unit],
+        ['systemctl', 'restart', unit],
+      ];
+    case 'left-behind':
+      return [['systemctl', 'start', readyUnit]];
+    case 'masked':
+      return [
+        ['systemctl', 'unmask', unit],
+        ['systemctl', 'start', unit],
+      ];
+    case 'not-found':
+    case 'broken':
+    case 'skipped':
+      return [['systemctl', 'status', unit]];
+    default:
+      return kind satisfies never;
+  }
 };

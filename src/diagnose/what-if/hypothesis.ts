@@ -153,9 +153,9 @@ export const withoutFunction = (
 ): ClusterFacts => {
   const { facts, options } = cluster;
   const checks = new Map<CheckId, CheckFacts>();
-  const speaking = new Set<InstanceId>();
+  const reportingLink = new Set<InstanceId>();
   for (const known of facts.checks.values()) {
-    if (fieldsTo(known, lost).length > 0) speaking.add(known.target.instance);
+    if (fieldsTo(known, lost).length > 0) reportingLink.add(known.target.instance);
   }
   for (const [id, known] of facts.checks) {
     const { instance, service } = known.target;
@@ -170,7 +170,7 @@ export const withoutFunction = (
       changes[field] = isElecting && !isVotelessRole(role) ? 'candidate' : role;
     }
     for (const name of links) changes[name] = 'disconnected';
-    const isSilentNeed = needs.has(instance) && !speaking.has(instance);
+    const isSilentNeed = needs.has(instance) && !reportingLink.has(instance);
     if (!isElecting && links.length === 0 && !isSilentNeed) continue;
     checks.set(id, failing(known, unavailable(known, changes, cluster.atMs), options));
   }

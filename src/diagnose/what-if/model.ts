@@ -83,7 +83,7 @@ export type Consequences = {
   readonly quorums: readonly QuorumChange[];
   readonly losses: readonly Loss[];
   readonly capabilities: readonly CapabilityChange[];
-  /** The same for sentences that belong to no capability: `title` is the sentence. */
+  /** Like `capabilities`, for sentences that belong to no capability: `title` is the sentence. */
   readonly effects: readonly CapabilityChange[];
   /** Services of which an instance stops or no longer does its work. */
   readonly touched: readonly ServiceName[];

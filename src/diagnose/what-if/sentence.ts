@@ -27,7 +27,7 @@ export const newEffects = ({ effects }: Pick<StopEffects, 'effects'>): readonly 
 
 type Evidence = Pick<StopEffects, 'touched' | 'isHarmless'>;
 
-/** Said in place of "no user impact": "impact not described". Undefined if there is evidence for that claim. */
+/** Shown in place of "no user impact": "impact not described". Undefined if there is evidence for that claim. */
 export const doubtText = (topology: Topology, { touched, isHarmless }: Evidence): string | undefined => {
   const names = touched.filter((name) => serviceByName(topology, name)?.impact.length === 0);
   if (names.length === 0) return isHarmless ? undefined : 'impact not known';
@@ -35,14 +35,14 @@ export const doubtText = (topology: Topology, { touched, isHarmless }: Evidence)
   return `impact not described${names.length === touched.length ? '' : `: ${of}`}`;
 };
 
-/** Said where no loss is forecast: "No user impact." */
+/** Shown where no loss is forecast: "No user impact." */
 export const noImpactText = (topology: Topology, found: Evidence): string =>
   asSentence(`${doubtText(topology, found) ?? 'no user impact'}.`);
 
-const broken = ({ quorums }: StopEffects): readonly QuorumChange[] =>
+const brokenQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ was, becomes }) => becomes === 'lost' && was !== 'lost');
 
-const hanging = ({ quorums }: StopEffects): readonly QuorumChange[] =>
+const uncertainQuorums = ({ quorums }: StopEffects): readonly QuorumChange[] =>
   quorums.filter(({ becomes }) => becomes === 'unknown');
 
 const lostAlready = ({ quorums }: StopEffects): readonly QuorumChange[] =>
@@ -54,8 +54,8 @@ export const weightOf = (found: StopEffects): StopSeverity => {
   if (cascades.length === 0) {
     return stop.kind !== 'service' && unreachable.includes(stop.node) ? 'unseen' : 'nothing';
   }
-  if (broken(found).length + worsened(found).length + newEffects(found).length > 0) return 'harm';
-  const isDoubtful = hanging(found).length + lostAlready(found).length + found.gone.length > 0;
+  if (brokenQuorums(found).length + worsened(found).length + newEffects(found).length > 0) return 'harm';
+  const isDoubtful = uncertainQuorums(found).length + lostAlready(found).length + found.gone.length > 0;
   return isDoubtful ? 'risk' : 'safe';
 };
 
@@ -83,7 +83,7 @@ const votesText = ({ during, expected }: QuorumChange): string => `${during} of 
 const works = ({ verdict }: InstanceState): boolean => verdict === 'ok' || verdict === 'degraded';
 
 /** What keeps working: the remaining votes, or the instances. */
-const staying = ({ topology }: Cluster, { quorums, stop, during }: StopEffects): string => {
+const remainingText = ({ topology }: Cluster, { quorums, stop, during }: StopEffects): string => {
   const [first, ...others] = quorums;
   if (first !== undefined) {
     const isSame = others.every((other) => votesText(other) === votesText(first));
@@ -95,7 +95,7 @@ const staying = ({ topology }: Cluster, { quorums, stop, during }: StopEffects):
 };
 
 const harmText = (cluster: Cluster, found: StopEffects): readonly string[] => {
-  const [quorum] = broken(found);
+  const [quorum] = brokenQuorums(found);
   const users = usersText(cluster.topology, found);
   const usersLines = users.length > 0 ? users : [noImpactText(cluster.topology, found)];
   if (quorum !== undefined) {
@@ -106,7 +106,7 @@ const harmText = (cluster: Cluster, found: StopEffects): readonly string[] => {
   }
   const gone = found.gone.map((name) => serviceTitle(cluster.topology, name));
   const isHeld = found.quorums.length > 0 && found.quorums.every(({ becomes }) => becomes === 'held');
-  const votes = isHeld ? staying(cluster, found) : '';
+  const votes = isHeld ? remainingText(cluster, found) : '';
   return [
     ...(gone.length === 0 ? [] : [`No ${sentenceList(gone)} would be left.`]),
     ...usersLines,
@@ -121,7 +121,7 @@ export const votersText = ({ unseen }: QuorumChange): string =>
     : `${sentenceList(unseen)} ${unseen.length === 1 ? 'votes' : 'vote'}`;
 
 const riskSummary = ({ topology }: Cluster, found: StopEffects): string => {
-  const [hangs] = hanging(found);
+  const [hangs] = uncertainQuorums(found);
   if (hangs !== undefined) {
     const title = serviceTitle(topology, hangs.service);
     return `${title} keeps its quorum only if ${votersText(hangs)}: ${votesText(hangs)} seen.`;
@@ -150,7 +150,7 @@ export const sentenceOf = (cluster: Cluster, found: StopEffects, weight: StopSev
       return riskSummary(cluster, found);
     case 'safe': {
       const safe = found.unreachable.length === 0 && found.isHarmless ? 'Safe' : 'Safe as far as is known';
-      return `${safe}: ${staying(cluster, found)}, ${doubtText(cluster.topology, found) ?? 'no user impact'}.`;
+      return `${safe}: ${remainingText(cluster, found)}, ${doubtText(cluster.topology, found) ?? 'no user impact'}.`;
     }
     default:
       return weight satisfies never;

@@ -43,10 +43,10 @@ const fileText = (path: string): string => {
   return `${path.slice(at + 1)} in ${path.slice(0, at)}`;
 };
 
-type Told = NodeChange & { readonly text: string };
+type ChangeWithText = NodeChange & { readonly text: string };
 
 /** Of a large burst only a part is known, so it is not counted. */
-const toldOf = (node: NodeName, changes: readonly Change[]): readonly Told[] =>
+const toldOf = (node: NodeName, changes: readonly Change[]): readonly ChangeWithText[] =>
   [...Map.groupBy(changes, ({ kind }) => kind).values()]
     .flatMap((same) =>
       runsOf(same, (one, next) => !['file', 'package'].includes(one.kind) || next.atMs - one.atMs > BURST_MS),

@@ -11,7 +11,7 @@ import { isFault } from './seen-causes.ts';
 import { brokenIn, isTrouble } from './troubled-times.ts';
 
 /** What the top of the screen said, and the tree below it, while none of that changed. */
-export type Said = {
+export type HeadlineSpan = {
   readonly fromMs: number;
   readonly toMs: number;
   readonly verdict: Verdict;
@@ -39,7 +39,7 @@ export const GUESS_MS = 3000;
 export const blamedIn = ({ causes, headline }: Cluster): RootCause | undefined =>
   causes.find(({ id }) => id === headline.causes?.[0]?.ids[0]) ?? causes[0];
 
-export const saidOf = (cluster: Cluster, fromMs: number, toMs: number): Said => {
+export const saidOf = (cluster: Cluster, fromMs: number, toMs: number): HeadlineSpan => {
   const { sentence, users = '', cause, causes } = cluster.headline;
   const first = blamedIn(cluster);
   const isOnly = first !== undefined && cause !== undefined && causes?.[0]?.ids.length === 1;
@@ -63,12 +63,12 @@ export const saidOf = (cluster: Cluster, fromMs: number, toMs: number): Said => 
   };
 };
 
-export const isSaidAlike = (one: Said, other: Said): boolean =>
+export const isSaidAlike = (one: HeadlineSpan, other: HeadlineSpan): boolean =>
   JSON.stringify({ ...one, fromMs: other.fromMs, toMs: other.toMs }) === JSON.stringify(other);
 
 /** Each change of the sentence, without the first polls and without guesses. */
-export const sentencesOf = (all: readonly Said[], worst: Said): readonly Said[] => {
-  const isChange = ({ sentence }: Said, at: number, some: readonly Said[]): boolean =>
+export const sentencesOf = (all: readonly HeadlineSpan[], worst: HeadlineSpan): readonly HeadlineSpan[] => {
+  const isChange = ({ sentence }: HeadlineSpan, at: number, some: readonly HeadlineSpan[]): boolean =>
     sentence !== some[at - 1]?.sentence;
   const firstMs = all.find(({ verdict }) => isTrouble(verdict))?.fromMs ?? 0;
   return all
@@ -81,7 +81,8 @@ export const sentencesOf = (all: readonly Said[], worst: Said): readonly Said[] 
     .filter(isChange);
 };
 
-const lastedMs = (all: readonly Said[]): number => all.reduce((sum, one) => sum + one.toMs - one.fromMs, 0);
+const lastedMs = (all: readonly HeadlineSpan[]): number =>
+  all.reduce((sum, one) => sum + one.toMs - one.fromMs, 0);
 
 /** The one with the largest numbers, of which earlier ones count first. Of equal ones, the first. */
 const greatest = <T>(all: readonly T[], weigh: (one: T) => readonly number[]): T | undefined =>
@@ -93,7 +94,7 @@ const greatest = <T>(all: readonly T[], weigh: (one: T) => readonly number[]): T
  * The worst sentence, at the time when it stood longest. How long something lasted only decides between equally bad
  * ones. Undefined if nothing was wrong.
  */
-export const worstOf = (all: readonly Said[]): Said | undefined => {
+export const worstOf = (all: readonly HeadlineSpan[]): HeadlineSpan | undefined => {
   const troubled = all.filter(({ verdict }) => isTrouble(verdict));
   const worst = greatest([...Map.groupBy(troubled, ({ sentence }) => sentence).values()], (same) => [
     Number(lastedMs(same) >= GUESS_MS),
@@ -112,21 +113,24 @@ export const ONSET_MS = 10_000;
  * When the worst began, and when nothing was left of it. What was wrong before it, such as a planned stop, is no part of
  * it, and neither is what came after the cluster was well.
  */
-export const spanOf = (all: readonly Said[], worst: Said): { fromMs: number; toMs?: number } => {
-  const isLikeWorst = ({ verdict, faulty }: Said): boolean =>
+export const spanOf = (
+  all: readonly HeadlineSpan[],
+  worst: HeadlineSpan,
+): { fromMs: number; toMs?: number } => {
+  const isLikeWorst = ({ verdict, faulty }: HeadlineSpan): boolean =>
     (worst.verdict === 'down' ? verdict === 'down' : isTrouble(verdict)) &&
     (worst.blamed?.subjects.some((name) => faulty.includes(name)) ?? true);
   const { fromMs: worstMs } = all.find(isLikeWorst) ?? worst;
   const onsetMs = worstMs - ONSET_MS;
   const before = all.findLast(({ fromMs }) => fromMs < onsetMs);
   const standing = before !== undefined && isTrouble(before.verdict) ? before.faulty : [];
-  const isNew = ({ verdict, faulty }: Said): boolean =>
+  const isNew = ({ verdict, faulty }: HeadlineSpan): boolean =>
     isTrouble(verdict) && (standing.length === 0 || faulty.some((name) => !standing.includes(name)));
-  const isOver = (one: Said): boolean =>
+  const isOver = (one: HeadlineSpan): boolean =>
     one.verdict === 'ok' ||
     (standing.length > 0 && one.verdict === before?.verdict && one.broken <= before.broken && !isNew(one));
   // Between a fault and what it has left, all may look well for one poll.
-  const holds = ({ fromMs }: Said, next?: Said): boolean =>
+  const holds = ({ fromMs }: HeadlineSpan, next?: HeadlineSpan): boolean =>
     next === undefined || next.fromMs - fromMs >= GUESS_MS || !isNew(next);
   const after = all.slice(all.findLastIndex(isLikeWorst) + 1);
   return {

@@ -7,7 +7,7 @@ import { hasNoUserImpact } from '../../diagnose/impact/evidence.ts';
 import type { Change, Changes } from '../../model/change.ts';
 import type { CapabilityState, Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { GUESS_MS, isSaidAlike, type Said, saidOf, spanOf, worstOf } from './headlines.ts';
+import { GUESS_MS, type HeadlineSpan, isSaidAlike, saidOf, spanOf, worstOf } from './headlines.ts';
 import { createSeenCauses, isFirstLook, type Judged, type SeenCause } from './seen-causes.ts';
 import { createTracker, type Span } from './tracker.ts';
 import { isTrouble } from './troubled-times.ts';
@@ -26,7 +26,7 @@ export type Loss = Span & {
 
 /** Its span is that of the worst headline: see `spanOf`. */
 export type Incident = Span & {
-  readonly worst: Said;
+  readonly worst: HeadlineSpan;
   /** The last moment that is known of it. */
   readonly seenMs: number;
   /** When the cluster was well again. Later than `toMs`, or absent, if something less serious was still wrong then. */
@@ -34,7 +34,7 @@ export type Incident = Span & {
   /** There was evidence all the time that users noticed nothing. */
   readonly isHarmless: boolean;
   /** Oldest first. */
-  readonly headlines: readonly Said[];
+  readonly headlines: readonly HeadlineSpan[];
   /** What the nodes remember from `BEFORE_MS` before its cause on, oldest first. */
   readonly changes: readonly (Change & { readonly node: NodeName })[];
   /** The nodes that have told their changes since its cause began, and those of them that could not read their journal. */
@@ -72,7 +72,7 @@ const isOld = ({ nowMs, facts, cluster }: Judged): boolean =>
   cluster.causes.some(({ changed }) => changed.fromMs <= facts.startedAtMs);
 
 /** When nothing was down or started any more, if something was. */
-const calmIn = (headlines: readonly Said[]): number | undefined =>
+const calmIn = (headlines: readonly HeadlineSpan[]): number | undefined =>
   headlines.some(({ broken }) => broken > 0)
     ? headlines[headlines.findLastIndex((one) => one.verdict === 'down' || one.broken + one.starting > 0) + 1]
         ?.fromMs
@@ -82,7 +82,7 @@ const calmIn = (headlines: readonly Said[]): number | undefined =>
 export const createIncident = () => {
   const losses = createTracker<Omit<Loss, keyof Span>>();
   const causes = createSeenCauses();
-  const headlines: Said[] = [];
+  const headlines: HeadlineSpan[] = [];
   const gaps: Gap[] = [];
   /** A console that is opened anew has not asked yet. */
   const changes = new Map<NodeName, Changes>();

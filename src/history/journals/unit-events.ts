@@ -19,7 +19,7 @@ export type NodeOfRecords = {
 };
 
 type Change = UnitRecord['change'];
-type Told = { readonly to: Verdict; readonly words: string };
+type RecordMeaning = { readonly to: Verdict; readonly words: string };
 type Last = { readonly kind: Change['kind']; readonly atMs: number; readonly event: number };
 
 const failure = (result: string, exit: Extract<Change, { readonly kind: 'exited' }> | undefined): string => {
@@ -27,7 +27,7 @@ const failure = (result: string, exit: Extract<Change, { readonly kind: 'exited'
   return how === '' ? 'failed' : `failed, ${how}`;
 };
 
-const plainWords: Readonly<Record<Exclude<Change['kind'], 'exited' | 'failed'>, Told>> = {
+const plainWords: Readonly<Record<Exclude<Change['kind'], 'exited' | 'failed'>, RecordMeaning>> = {
   booted: { to: 'ok', words: 'booted' },
   started: { to: 'ok', words: 'started' },
   finished: { to: 'ok', words: 'finished' },
@@ -97,7 +97,7 @@ export const unitEvents = (records: readonly UnitRecord[], of: NodeOfRecords): r
     const relation = relationTo(last, change.kind, atMs);
     if (relation === 'same') continue;
     const exit = exits.get(unit);
-    const told: Told =
+    const told: RecordMeaning =
       change.kind === 'failed'
         ? { to: 'down', words: failure(change.result, exit) }
         : plainWords[change.kind];

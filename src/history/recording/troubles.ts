@@ -1,7 +1,7 @@
 /** Finds the times of a recording in which the cluster was not well. */
 import { setImmediate } from 'node:timers/promises';
 import type { ClusterEvent } from '../../model/cluster.ts';
-import { type Said, saidOf, worstOf } from '../incident/headlines.ts';
+import { type HeadlineSpan, saidOf, worstOf } from '../incident/headlines.ts';
 import {
   calmStretches,
   createLastTrouble,
@@ -40,7 +40,7 @@ export const lastTroubleIn = async (
   }
   const trouble = found();
   if (trouble === undefined) return undefined;
-  const said: Said[] = [];
+  const said: HeadlineSpan[] = [];
   for (const { fromMs, toMs } of calmStretches(changes, trouble, JUDGED)) {
     const moment = await recording.at(toMs - 1);
     if (moment !== undefined) said.push(saidOf(moment.cluster, fromMs, toMs));

@@ -319,7 +319,7 @@ const leadOf = ({ sudo, account }: Pick<Named, 'sudo' | 'account'>): readonly st
 /**
  * The commands to run on the node. One systemctl call names all units, so that systemd orders them.
  *
- * systemd counts every start towards the start limit, also those by hand. Beyond it, a restart stops a healthy unit and
+ * systemd counts every start towards the start limit, also manual ones. Beyond it, a restart stops a healthy unit and
  * systemd refuses to start it again. The count cannot be read, so `reset-failed` always clears it first.
  */
 export const verbCommands = (

@@ -89,7 +89,7 @@ export type CheckBase = {
   readonly slowMs?: number;
 };
 
-/** What is wrong with a setting, as it reads after the written value, and how to mend it. */
+/** What is wrong with a setting, as it reads after the written value, and how to fix it. */
 export type Mistake = readonly [message: string, remedy: string];
 
 type TextSchema = z.ZodType<string, string>;

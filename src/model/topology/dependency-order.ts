@@ -13,7 +13,7 @@ export type DependencyOrder = {
   readonly onlyHere: ReadonlySet<ServiceName>;
   /** Services that it needs on any node. */
   readonly needs: readonly ServiceName[];
-  /** The same, but it works without them, only worse. */
+  /** Like `needs`, but the service works without them, only worse. */
   readonly helpful: readonly ServiceName[];
   /** Services that it probably cannot work without. */
   readonly guesses: readonly ServiceName[];

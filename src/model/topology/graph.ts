@@ -20,14 +20,14 @@ export type Dependency = {
 };
 
 /**
- * Those that need it work without it, only worse, as without a cache: the topology names what its loss degrades, and
- * nothing that it takes away.
+ * The dependents of a service with this impact work without it, only worse, as without a cache: the topology names what
+ * its loss degrades, and nothing that it takes away.
  */
 export const isDispensable = (impact: readonly Pick<ImpactRow, 'severity'>[]): boolean =>
   impact.some(({ severity }) => severity === 'degraded') &&
   impact.every(({ severity }) => severity !== 'lost');
 
-/** What it needs on any node, in two parts: what it cannot work without, and what it only works better with. */
+/** What a service needs on any node, in two parts: what it cannot work without, and what it only works better with. */
 export const needsOf = (
   topology: Topology,
   { needs }: Pick<Service, 'needs'>,
@@ -43,7 +43,7 @@ export const needsOf = (
 export const isSystemOrJob = (service: Pick<Service, 'system' | 'job'> | undefined): boolean =>
   service?.system === true || service?.job === true;
 
-/** It shares one row with the rest of the operating system, as long as all is well there. */
+/** The service shares one row with the rest of the operating system, as long as all is well there. */
 export const isFolded = ({ system, level }: Service): boolean => system === true && level === SYSTEM_LEVEL;
 
 /** The services of the cluster itself. */
@@ -300,7 +300,7 @@ export const watchedUnits = (
 };
 
 /**
- * Documented time until the last of `units` is up, ms. Each unit starts once those of `units` that it depends on are
+ * Expected time until the last of `units` is up, ms. Each unit starts once those of `units` that it depends on are
  * up.
  */
 export const expectedMs = (topology: Topology, units: readonly UnitName[]): number => {

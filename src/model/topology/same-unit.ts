@@ -58,7 +58,7 @@ export const topologyOn = (topology: Topology, node: Pick<ClusterNode, 'services
 
 type Placed = { readonly topology: Topology; readonly inventory: Inventory };
 
-/** The same for the name of a node. */
+/** `topologyOn` for the name of a node. */
 export const topologyAt = ({ topology, inventory }: Placed, node: NodeName): Topology =>
   servicesAlike(topology).size === 0
     ? topology

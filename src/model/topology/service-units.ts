@@ -32,7 +32,7 @@ export const unitNames = ({ unit, moreUnits = [] }: Named): readonly UnitName[] 
 export const hasUnit = ({ unit, moreUnits }: Named, name: UnitName): boolean =>
   fits(unit, name) || moreUnits?.some((other) => fits(other, name)) === true;
 
-/** It may consist of more than one unit on a node. */
+/** The service may consist of more than one unit on a node. */
 export const hasSeveralUnits = ({ unit, moreUnits }: Named): boolean =>
   moreUnits !== undefined || isPattern(unit);
 

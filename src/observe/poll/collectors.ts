@@ -5,7 +5,7 @@
 
 import type { UnitRecord } from '../../diagnose/logs/model.ts';
 import type { SudoAct } from '../../diagnose/logs/sudo-acts.ts';
-import { startLimits } from '../../diagnose/next-steps/start-limit.ts';
+import { startLimits } from '../../diagnose/next-steps/start-warnings.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { Plan } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';

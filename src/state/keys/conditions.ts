@@ -105,7 +105,7 @@ export const needsStop = (state: AppState): true | string =>
 export const needsOwnStep = (state: AppState): true | string => {
   const step = selectedStep(state);
   if (step === undefined) return 'there are no next steps';
-  return step.action === undefined ? 'this step must be done by hand' : true;
+  return step.action === undefined ? 'this step must be done manually' : true;
 };
 
 /** The cluster of now counts, also while the screen is paused. */

@@ -1,12 +1,10 @@
 /** Builds the labelled entries of the confirmation for one action, as many as the level of detail allows. */
 
+import { untriedFiles } from '../../act/plan/hazards.ts';
 import { foreignActionTexts } from '../../act/plan/risk.ts';
-import { untriedFiles } from '../../act/plan/untried-files.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { saferThan } from '../../diagnose/next-steps/alternatives.ts';
-import { skippedText } from '../../diagnose/next-steps/skipped-text.ts';
-import { startLimitDoubt } from '../../diagnose/next-steps/start-limit.ts';
-import { startWarning } from '../../diagnose/next-steps/start-warnings.ts';
+import { skippedText, startLimitDoubt, startWarning } from '../../diagnose/next-steps/start-warnings.ts';
 import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';

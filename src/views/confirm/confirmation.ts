@@ -102,7 +102,7 @@ const NARROW_LABELS: readonly string[] = [
   'recent',
   'meanwhile',
   'safer',
-  'by hand',
+  'manual',
   'leaves',
   'starts',
   'also starts',

@@ -77,7 +77,7 @@ const fixEntries = ({ steps }: RolloutPlan, cluster: Cluster, space: number): re
   );
   const more = others.length === 0 ? '' : `, and ${others.length} more`;
   return [
-    ...plainWhen('by hand', hand && `${hand.words} (${hand.why})${more}`, 'degraded'),
+    ...plainWhen('manual', hand && `${hand.words} (${hand.why})${more}`, 'degraded'),
     ...plainWhen('starts', starts.length === 0 ? undefined : unitsText(starts, cluster.topology, space)),
   ];
 };

@@ -16,10 +16,10 @@ import { Cell, Label } from '../parts/text.tsx';
 import { Title, UnitDrift } from './fields.tsx';
 import { LogSection } from './log-section.tsx';
 
-const timeText = ({ elapsedMs, documentedMs }: BootEntry): string =>
+const timeText = ({ elapsedMs, expectedMs }: BootEntry): string =>
   [
     elapsedMs === undefined ? '' : formatTook(elapsedMs),
-    documentedMs === undefined ? '' : `documented ${formatTook(documentedMs)}`,
+    expectedMs === undefined ? '' : `expected ${formatTook(expectedMs)}`,
   ]
     .filter((part) => part !== '')
     .join(', ');

@@ -2,7 +2,7 @@
 
 import { Fragment } from 'react';
 import { contradiction } from '../../diagnose/health/unit-verdict.ts';
-import { lastStartNote } from '../../diagnose/next-steps/start-limit.ts';
+import { lastStartNote } from '../../diagnose/next-steps/start-warnings.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import { memoryItems } from '../../diagnose/reasons/unit-end.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';

@@ -52,7 +52,7 @@ export const wrongText = (step: StepState, unit: UnitFacts): readonly string[] =
 };
 
 const DROPPED =
-  "journalctl -b | grep 'ordering cycle' shows whether systemd dropped its start; a start by hand brings it up";
+  "journalctl -b | grep 'ordering cycle' shows whether systemd dropped its start; a manual start brings it up";
 
 /** How to bring up a unit that systemd cannot start or has not started. */
 export const adviceFor = (unit: UnitFacts): string => {

@@ -82,7 +82,7 @@ const readyAnswer = (progress: BootProgress, nowMs: number): Answer => {
     second:
       slowest === undefined
         ? ''
-        : `slowest ${slowest.name} on ${slowest.node}: ${formatTook(slowest.tookMs)}, documented ${formatTook(slowest.documentedMs)}`,
+        : `slowest ${slowest.name} on ${slowest.node}: ${formatTook(slowest.tookMs)}, expected ${formatTook(slowest.expectedMs)}`,
   };
 };
 

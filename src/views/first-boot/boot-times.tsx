@@ -28,10 +28,10 @@ export const BootSummary = ({ steps }: Props) => {
       <Table
         rows={shown.map((step) => ({
           [shown.length < steps.length ? 'LONGEST STEPS' : 'STEP']: step.name,
-          DOCUMENTED: tookText(step.documentedMs),
+          EXPECTED: tookText(step.expectedMs),
           FASTEST: tookText(step.fastestMs),
           SLOWEST: tookText(step.slowest?.tookMs),
-          'AGAINST DOCUMENTED': driftNote(step).text,
+          'AGAINST EXPECTED': driftNote(step).text,
         }))}
       />
     </Box>
@@ -55,11 +55,11 @@ export const PastBoot = ({ steps }: Props) => {
           <Cell width={nameWidth} tone="column">
             STEP
           </Cell>
-          <Time tone="column">DOCUMENTED</Time>
+          <Time tone="column">EXPECTED</Time>
           <Time tone="column">FASTEST</Time>
           <Time tone="column">SLOWEST</Time>
           <Box paddingLeft={2}>
-            <Label tone="column">AGAINST DOCUMENTED</Label>
+            <Label tone="column">AGAINST EXPECTED</Label>
           </Box>
         </Row>
       )}
@@ -69,7 +69,7 @@ export const PastBoot = ({ steps }: Props) => {
           return (
             <>
               <Cell width={nameWidth}>{step.name}</Cell>
-              <Time>{tookText(step.documentedMs)}</Time>
+              <Time>{tookText(step.expectedMs)}</Time>
               {!compact && <Time>{tookText(step.fastestMs)}</Time>}
               <Time tone={compact ? tone : 'plain'}>{tookText(step.slowest?.tookMs)}</Time>
               {!compact && (

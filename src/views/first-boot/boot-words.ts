@@ -21,31 +21,31 @@ export const bootTone = (state: BootState): Tone => BOOT_VERDICTS[state] ?? 'fai
 const OVER_MS = 2000;
 
 /** Time beyond the documented duration, if it is long enough to report; otherwise undefined. */
-const overMs = (tookMs: number | undefined, documentedMs: number | undefined): number | undefined =>
-  tookMs !== undefined && documentedMs !== undefined && tookMs - documentedMs >= OVER_MS
-    ? tookMs - documentedMs
+const overMs = (tookMs: number | undefined, expectedMs: number | undefined): number | undefined =>
+  tookMs !== undefined && expectedMs !== undefined && tookMs - expectedMs >= OVER_MS
+    ? tookMs - expectedMs
     : undefined;
 
 /** The text beside an entry's bar. */
-export const entryText = ({ state, words, waitsFor, elapsedMs, documentedMs }: BootEntry): string => {
+export const entryText = ({ state, words, waitsFor, elapsedMs, expectedMs }: BootEntry): string => {
   if (waitsFor !== undefined) return `waits for ${waitsFor}`;
-  const over = state === 'done' ? overMs(elapsedMs, documentedMs) : undefined;
-  return over === undefined ? words : `${words}, ${formatTook(over)} longer than documented`;
+  const over = state === 'done' ? overMs(elapsedMs, expectedMs) : undefined;
+  return over === undefined ? words : `${words}, ${formatTook(over)} longer than expected`;
 };
 
 /** "0:04 longer on node03", "as documented", or why the step is not done. */
 export const driftNote = ({
   undone,
   slowest,
-  documentedMs,
+  expectedMs,
 }: DriftRow): { readonly text: string; readonly tone: Tone } => {
   if (undone !== undefined) return { text: `${undone.node}: ${undone.words}`, tone: bootTone(undone.state) };
-  if (documentedMs === undefined) return { text: 'not documented', tone: 'faint' };
+  if (expectedMs === undefined) return { text: 'no expected time', tone: 'faint' };
   if (slowest === undefined) return { text: 'not known', tone: 'faint' };
-  const over = overMs(slowest.tookMs, documentedMs);
+  const over = overMs(slowest.tookMs, expectedMs);
   if (over !== undefined) return { text: `${formatTook(over)} longer on ${slowest.node}`, tone: 'late' };
   return {
-    text: slowest.tookMs < documentedMs / 2 ? 'less than half of it' : 'as documented',
+    text: slowest.tookMs < expectedMs / 2 ? 'less than half of it' : 'as expected',
     tone: 'plain',
   };
 };

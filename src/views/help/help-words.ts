@@ -17,7 +17,7 @@ import { topFrame } from '../../state/state.ts';
 export const MEANINGS: readonly (readonly [Verdict, string])[] = [
   ['ok', 'every check passes'],
   ['degraded', 'it answers, but wrongly or too slowly'],
-  ['starting', 'no answer yet, within its documented start time'],
+  ['starting', 'no answer yet, within its expected start time'],
   ['late', 'still starting after twice that time'],
   ['down', 'it fails, and no dependency explains why'],
   ['blocked', 'it fails because a dependency fails; that dependency is named'],

@@ -5,7 +5,7 @@ import { changeText } from '../../diagnose/clues/changes.ts';
 import type { Clue } from '../../diagnose/clues/clues.ts';
 import { byService, evidenceName } from '../../diagnose/reasons/cause-text.ts';
 import { type Act, actsBehind, wholeOf } from '../../history/incident/acts.ts';
-import { type Said, sentencesOf } from '../../history/incident/headlines.ts';
+import { type HeadlineSpan, sentencesOf } from '../../history/incident/headlines.ts';
 import { BEFORE_MS, type Incident, type Loss } from '../../history/incident/incident.ts';
 import type { SeenCause } from '../../history/incident/seen-causes.ts';
 import type { Span } from '../../history/incident/tracker.ts';
@@ -20,7 +20,7 @@ import { journalBlocks, type Unrecorded } from './journal-blocks.ts';
 import { timelineOf } from './timeline.ts';
 import { actText, type Clock, durationText, heading, listSome, text } from './words.ts';
 
-export type Told = {
+export type ReportInput = {
   readonly incident: Incident;
   /** What operators did in this time, and shortly before, oldest first. */
   readonly acts: readonly Act[];
@@ -135,7 +135,10 @@ const linesUnder = ({ log, clues }: SeenCause): readonly string[] => [
   ...clues.map(({ label, text: words }) => `${CLUES[label]}: ${words}`),
 ];
 
-const causeBlocks = ({ incident: { causes }, acts, evidence }: Told, clock: Clock): readonly Block[] => {
+const causeBlocks = (
+  { incident: { causes }, acts, evidence }: ReportInput,
+  clock: Clock,
+): readonly Block[] => {
   const [first, ...others] = causes;
   if (first === undefined) return [text('No cause was found.')];
   const taken = listSome(byService(first.explains));
@@ -218,7 +221,7 @@ const OPEN = [
 ];
 
 /** What was said again and again is told once, with its last time. */
-const saidOnce = (said: readonly Said[], clock: Clock): readonly { atMs: number; what: string }[] =>
+const saidOnce = (said: readonly HeadlineSpan[], clock: Clock): readonly { atMs: number; what: string }[] =>
   [...Map.groupBy(said, ({ sentence }) => sentence)].flatMap(([sentence, same]) => {
     if (same.length <= OFTEN) return same.map(({ fromMs }) => ({ atMs: fromMs, what: sentence }));
     const last = same.at(-1)?.fromMs ?? 0;
@@ -226,7 +229,7 @@ const saidOnce = (said: readonly Said[], clock: Clock): readonly { atMs: number;
     return same.slice(0, 1).map(({ fromMs }) => ({ atMs: fromMs, what: `${sentence} ${again}` }));
   });
 
-const incidentBlocks = (told: Told, clock: Clock): readonly Block[] => {
+const incidentBlocks = (told: ReportInput, clock: Clock): readonly Block[] => {
   const { incident, acts, screens } = told;
   const [cause] = incident.causes;
   const happened = [
@@ -293,7 +296,7 @@ export const reportTitle = (cluster: string, fromMs: number, zone: TimeZone): st
 /** Times are local, and to the second. */
 export const reportBlocks = (
   title: string,
-  all: readonly Told[],
+  all: readonly ReportInput[],
   zone: TimeZone,
   unrecorded: Unrecorded = { events: [], unread: [] },
 ): readonly Block[] => {

@@ -1,6 +1,6 @@
 /** Draws an incident as lanes on one line of time, with the letters of a screen. Pure. */
 import type { Act } from '../../history/incident/acts.ts';
-import type { Said } from '../../history/incident/headlines.ts';
+import type { HeadlineSpan } from '../../history/incident/headlines.ts';
 import type { Incident } from '../../history/incident/incident.ts';
 import { PALETTES } from '../../hooks/screen/palettes.ts';
 import type { Verdict } from '../../model/cluster.ts';
@@ -39,7 +39,7 @@ const NAME_COLUMNS = 14;
 const run = (text: string, fill = FOREGROUND): Run => ({ text, columns: width(text), fill });
 
 const lanesOf = ({ headlines, changes }: Incident, acts: readonly Act[], fromMs: number): readonly Lane[] => {
-  const lane = (name: string, verdictOf: (said: Said) => Verdict): Lane => ({
+  const lane = (name: string, verdictOf: (said: HeadlineSpan) => Verdict): Lane => ({
     name,
     parts: headlines.map((said) => ({ ...said, mark: VERDICTS[verdictOf(said)] })),
   });

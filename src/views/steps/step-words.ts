@@ -11,9 +11,9 @@ import { type AppState, shown } from '../../state/state.ts';
 export const sureSteps = (state: AppState): readonly NextStep[] =>
   nextStepsOf(state).filter(({ lastResort }) => !lastResort);
 
-/** "0:30" or "by hand"; empty if the time is not known. */
+/** "0:30" or "manual"; empty if the time is not known. */
 export const timeText = ({ action, expectedMs }: NextStep): string => {
-  if (action === undefined) return 'by hand';
+  if (action === undefined) return 'manual';
   return expectedMs === undefined || expectedMs === 0 ? '' : formatElapsed(expectedMs);
 };
 
@@ -32,19 +32,19 @@ export const howText = (state: AppState, step: NextStep): string => {
   if (step.action !== undefined) return '';
   const key = keyLabel(state, 'logs');
   return step.about === undefined || key === undefined
-    ? 'by hand'
-    : `by hand; ${key} shows the log of ${targetName(step.about)}`;
+    ? 'manual'
+    : `manual; ${key} shows the log of ${targetName(step.about)}`;
 };
 
-/** "4 steps, 1 by hand. Do each one after the one before it has worked." */
+/** "4 steps, 1 manual. Do each one after the one before it has worked." */
 export const summaryText = (steps: readonly NextStep[]): string => {
   const hands = steps.filter(({ action }) => action === undefined).length;
-  if (steps.length === 1) return hands === 0 ? '1 step' : '1 step, by hand';
+  if (steps.length === 1) return hands === 0 ? '1 step' : '1 step, manual';
   const order =
     steps.filter(({ lastResort }) => !lastResort).length > 1
       ? 'Do each one after the one before it has worked.'
       : 'The last resort is for when nothing else helps.';
-  return `${steps.length} steps${hands === 0 ? '' : `, ${hands} by hand`}. ${order}`;
+  return `${steps.length} steps${hands === 0 ? '' : `, ${hands} manual`}. ${order}`;
 };
 
 /** The key of the fix works here and now. */

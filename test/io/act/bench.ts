@@ -135,7 +135,7 @@ export const bench = async (
     auditFile,
     actions,
     poller,
-    // With the documented start times, a test that waits for a timeout would take too long.
+    // With the expected start times, a test that waits for a timeout would take too long.
     planOf: (request) => ({
       ...planAction({
         ...request,

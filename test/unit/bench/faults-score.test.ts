@@ -93,7 +93,7 @@ test('the kind is right only if the first cause or its clues tell it, at the rig
 });
 
 test('a step by hand helps if it leads to the repair; an action, if it was seen to', () => {
-  const step = 'NEXT 1 check the firewall of node03 by hand';
+  const step = 'NEXT 1 check the firewall of node03 manual';
   expect(told({ kind: 'port' }, step).doesStepHelp).toBe(true);
   expect(told({ kind: 'stop' }, step).doesStepHelp).toBe(false);
   expect(told({ kind: 'stop' }).doesStepHelp).toBeUndefined();

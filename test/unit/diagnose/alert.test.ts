@@ -15,7 +15,7 @@ const toldIn = (...states: readonly Cluster[]): readonly string[] => {
   let told = NO_ALERTS;
   return states.flatMap((one) => {
     const next = nextAlert(told, one);
-    told = next.told;
+    told = next.state;
     return next.alert === undefined ? [] : [`${one.atMs} ${next.alert.verdict}`];
   });
 };
@@ -83,7 +83,7 @@ describe('an operator who does not look', () => {
     let told = NO_ALERTS;
     const sentences = states.map((one) => {
       const next = nextAlert(told, one);
-      told = next.told;
+      told = next.state;
       return next.alert?.sentence;
     });
     expect(sentences[3]).toBe('c: refused');

@@ -76,7 +76,7 @@ describe('planned work', () => {
     const cluster = judged(world);
     expect(cluster.headline).toMatchObject({ verdict: 'degraded', unplanned: 'ok' });
     expect(plannedSteps(cluster)).toEqual([]);
-    const due = { ...NO_ALERTS, unwellSinceMs: world.nowMs - 6000 };
+    const due = { ...NO_ALERTS, degradedSinceMs: world.nowMs - 6000 };
     expect(nextAlert(due, judged(before)).alert).toBeDefined();
     expect(nextAlert(due, cluster).alert).toBeUndefined();
     expect(unplanned(broken(['fiberlb@node02'], FAILED, later(world, HOUR)))).toBeUndefined();

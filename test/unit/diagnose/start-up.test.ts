@@ -83,7 +83,7 @@ describe('a service that has just started', () => {
       word: 'no leader',
       raft: 'candidate',
     });
-    // The documented start time is 10 s. After twice that, the wrong answer counts.
+    // The expected start time is 10 s. After twice that, the wrong answer counts.
     expect(chainUp(world, activeFor(10_000, 10_000)).verdict).toBe('starting');
     expect(chainUp(world, activeFor(10_001, 10_000))).toMatchObject({
       verdict: 'degraded',

@@ -42,14 +42,14 @@ it('do not ask for the last resort after the step before it has worked', () => {
 it('lead from a step by hand to the log that it is about', () => {
   const screen = mount(sampleStore('quorum-lost'));
   screen.press('N');
-  expect(screen.text()).toMatch(/do it +by hand; L shows the log of chainfire@node02/u);
+  expect(screen.text()).toMatch(/do it +manual; L shows the log of chainfire@node02/u);
   expect(screen.text()).toMatch(/^ F fix {2}L logs /mu);
 });
 
 it('say in words what a step fixes, and name the key for all steps', () => {
   const text = textOf(<NextSteps rows={2} />, sampleStore('quorum-lost').getState(), { columns: 100 });
   expect(text.split('\n')).toEqual([
-    expect.stringMatching(/^NEXT {3}1 read its log: chainfire@node02 by hand +F fix {2}N all 4 steps$/u),
+    expect.stringMatching(/^NEXT {3}1 read its log: chainfire@node02 {2}manual +F fix {2}N all 4 steps$/u),
     '       2 rerun chainfire on node02         0:30  fixes 8 instances',
   ]);
   expect(textOf(<NextSteps rows={2} />, sampleStore('healthy').getState())).toBe('');

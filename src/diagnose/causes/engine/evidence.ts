@@ -25,7 +25,7 @@ import { createTracer, type NextLink } from './trace.ts';
 /** A limit against endless chains; no real chain is as long as this. */
 const MOST_LINKS = 12;
 /**
- * The most telling log line since the unit's newest start: its own last warning, else any last warning, else the last
+ * The most relevant log line since the unit's newest start: its own last warning, else any last warning, else the last
  * line.
  */
 const lastLog = (cluster: Cluster, node: NodeName, unit: UnitName = ''): string => {
@@ -37,8 +37,8 @@ const lastLog = (cluster: Cluster, node: NodeName, unit: UnitName = ''): string 
   return logLine === undefined ? '' : `, last log: ${logLine.text}`;
 };
 
-/** What the instance itself reports, whatever the cause is. */
-const ownWords = ({ verdict, reason, checks, blockedBy, unit }: InstanceState): string => {
+/** The text of what the instance itself reports, whatever the cause is. */
+const symptomText = ({ verdict, reason, checks, blockedBy, unit }: InstanceState): string => {
   if (verdict !== 'blocked') return reasonText(reason);
   if (unit !== undefined && isIdle(unit)) {
     return `${unit.inactiveEnterMs ? 'stopped with' : 'not started without'} ${blockedBy?.service ?? 'it'}`;
@@ -50,7 +50,7 @@ const ownWords = ({ verdict, reason, checks, blockedBy, unit }: InstanceState): 
 /** `cause`: set if the instance is a subject of it. Then the link quotes its log. */
 const instanceLink = (cluster: Cluster, instance: InstanceState, cause?: CauseId): Evidence => {
   const log = cause === undefined ? '' : lastLog(cluster, instance.node, unitNameAt(cluster, instance));
-  return { subject: instanceSubject(instance), words: `${ownWords(instance)}${log}`, cause };
+  return { subject: instanceSubject(instance), words: `${symptomText(instance)}${log}`, cause };
 };
 
 const stepLink = (cluster: Cluster, step: StepState, node: NodeName, cause?: CauseId): Evidence => {

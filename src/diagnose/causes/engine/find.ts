@@ -24,7 +24,7 @@ export type FoundCauses = {
   readonly culprits: Tracer['culprits'];
 };
 
-/** The instances that need a cause: those that fail, and those of which a fault keeps us from knowing anything. */
+/** The instances that need a cause: they fail, or a fault keeps them from being checked. */
 const troubledInstances = (cluster: JudgedCluster): readonly InstanceState[] => {
   const gone = new Set(
     [...cluster.nodes.values()].flatMap(({ name, reachable }) => (reachable ? [] : [name])),
@@ -33,8 +33,8 @@ const troubledInstances = (cluster: JudgedCluster): readonly InstanceState[] => 
   const isBeginning = cluster.atMs - cluster.facts.startedAtMs < cluster.options.firstPollMs;
   const found: InstanceState[] = [];
   for (const instance of cluster.instances.values()) {
-    const isUntold = instance.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined;
-    if (!hasProblem(instance) && !isUntold && !gone.has(instance.node)) continue;
+    const isUncheckable = instance.verdict === 'unknown' && ourSideFaultOf(instance.reason) !== undefined;
+    if (!hasProblem(instance) && !isUncheckable && !gone.has(instance.node)) continue;
     if (!isBeginning || !awaitsOthers(instance, cluster)) found.push(instance);
   }
   return found;
@@ -50,10 +50,10 @@ const serviceRoots = (service: ServiceState, cluster: JudgedCluster, tracer: Tra
     return missing.map(instanceRoot);
   // The group may have a problem, although each of its members is healthy and it lacks nothing that it needs.
   if (lacks !== undefined || (verdict !== 'down' && verdict !== 'degraded')) return [];
-  const isSound = membersOf(cluster, name).every(
+  const areMembersHealthy = membersOf(cluster, name).every(
     (one) => !hasProblem(one) && !isOutOfReach(cluster, one.node),
   );
-  return isSound ? [groupRoot(name)] : [];
+  return areMembersHealthy ? [groupRoot(name)] : [];
 };
 
 /** The service is down or blocked, and has two leaders or no instance that works. */
@@ -81,7 +81,7 @@ export const findCauses = (cluster: JudgedCluster): FoundCauses => {
 
   const lost = lostServices(cluster);
   const behindLoss = new Set(lost.flatMap(tracer.culprits).map(draftBehind));
-  const isGrave = (draft: RuledDraft): boolean =>
+  const causesOutage = (draft: RuledDraft): boolean =>
     behindLoss.has(draft) ||
     draft.roots.some(({ subject }) => subject?.kind === 'service' && lost.includes(subject.service));
 
@@ -91,7 +91,7 @@ export const findCauses = (cluster: JudgedCluster): FoundCauses => {
     const instances = affected.get(draft) ?? [];
     const subjects = new Set(instancesAmong(cluster, draft.subjects));
     const cause = finishCause(draft, cluster, {
-      verdict: draft.isOurs ? 'unknown' : isGrave(draft) ? 'down' : (draft.rule.verdict ?? 'degraded'),
+      verdict: draft.isOurs ? 'unknown' : causesOutage(draft) ? 'down' : (draft.rule.verdict ?? 'degraded'),
       explains: instances.flatMap((instance) => (subjects.has(instance) ? [] : [instance.id])),
     });
     for (const { id } of instances) because.set(id, cause.id);

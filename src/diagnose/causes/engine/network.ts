@@ -13,7 +13,10 @@ const isMetByNodes = ({ reason, nodes }: RootCause, cluster: JudgedCluster): boo
   reason.from !== undefined ||
   nodes.some((node) => triesTo(cluster, node, reason.port).some(({ isThrough }) => !isThrough));
 
-/** The one of `causes` that concerns its own nodes, its group, or what it needs. A whole node concerns all that run on it. */
+/**
+ * The network fault among `causes` that concerns the nodes, the group or the dependencies of `cause`. A fault of a
+ * whole node concerns every service on it.
+ */
 export const networkBehind = (
   cause: RootCause,
   causes: readonly RootCause[],

@@ -1,4 +1,4 @@
-/** Keeps a fault that comes again and again one cause, also between its episodes. Pure. */
+/** Keeps a recurring fault as one cause, also between its episodes. Pure. */
 
 import { causeId, hasSubject, instanceSubject, type RootCause } from '../../../model/cause.ts';
 import type { InstanceState, JudgedCluster } from '../../../model/cluster.ts';
@@ -23,16 +23,16 @@ const LEAST_PAUSE_MS = 5000;
 /** What fails this soon after a start belongs to that start, ms. */
 const AFTER_START_MS = 15_000;
 
-type Place = Pick<FaultSeries, 'nodes' | 'services'>;
+type SeriesScope = Pick<FaultSeries, 'nodes' | 'services'>;
 
-const overlaps = (one: Place, other: Place): boolean =>
+const overlaps = (one: SeriesScope, other: SeriesScope): boolean =>
   one.services.some((name) => other.services.includes(name)) &&
   one.nodes.some((name) => other.nodes.includes(name));
 
 /** A failing check only shows that something is wrong: beside another fault in its place, it is a part of that. */
 const isPartOf = (
-  one: Place & Pick<FaultSeries, 'kind'>,
-  other: Place & Pick<FaultSeries, 'kind'>,
+  one: SeriesScope & Pick<FaultSeries, 'kind'>,
+  other: SeriesScope & Pick<FaultSeries, 'kind'>,
 ): boolean => ruleFor(one).passes === true && ruleFor(other).passes !== true && overlaps(one, other);
 
 /** When somebody last started each service, by our clock. */
@@ -48,10 +48,10 @@ const startsIn = oncePerCluster(({ instances, facts, atMs }) => {
 });
 
 /**
- * Somebody has booted one of its nodes, or started one of its services or what they use. That explains its last episode,
- * or may have cured it.
+ * Somebody has booted a node of the series, or started one of its services or their dependencies. That explains its
+ * last episode, or may have cured it.
  */
-const isHandled = ({ services, nodes, lastMs }: FaultSeries, cluster: JudgedCluster): boolean => {
+const wasRestartedSince = ({ services, nodes, lastMs }: FaultSeries, cluster: JudgedCluster): boolean => {
   const { topology, facts } = cluster;
   const related = services.flatMap((name) => [
     name,
@@ -64,15 +64,15 @@ const isHandled = ({ services, nodes, lastMs }: FaultSeries, cluster: JudgedClus
   );
 };
 
-const isWell = ({ services, nodes }: FaultSeries, cluster: JudgedCluster): boolean =>
+const isHealthyAgain = ({ services, nodes }: FaultSeries, cluster: JudgedCluster): boolean =>
   services.every((name) =>
     membersOf(cluster, name).every(
       ({ node, verdict }) => verdict === 'ok' || (nodes.length > 0 && !nodes.includes(node)),
     ),
   );
 
-/** It has been quiet for long enough, or it has stayed: then it no longer comes and goes. */
-const isOver = (series: FaultSeries, nowMs: number): boolean => {
+/** The series has ended: the fault has stayed away for long enough, or has become permanent. */
+const hasEnded = (series: FaultSeries, nowMs: number): boolean => {
   const { count, lastMs, endedMs } = series;
   const quietMs = count < EPISODES_TO_RECUR ? APART_MS : quietMsOf(everyMsOf(series));
   return lastMs > nowMs || nowMs - (endedMs ?? lastMs) >= quietMs;
@@ -87,19 +87,19 @@ const withEpisode = (known: FaultSeries | undefined, cause: RootCause, nowMs: nu
   return { kind, subjects, nodes, services, why: reasonText(reason), ...rhythm };
 };
 
-/** The memory after this judgement. It leaves out what is no fault, what somebody did, and what systemd counts. */
-const remember = (
+/** The series to remember. Leaves out what is no fault, what somebody did, and what systemd counts. */
+const nextSeries = (
   before: readonly FaultSeries[],
   causes: readonly RootCause[],
   cluster: JudgedCluster,
 ): readonly FaultSeries[] => {
   const { atMs } = cluster;
-  const known = new Map(before.filter((one) => !isOver(one, atMs)).map((one) => [causeId(one), one]));
+  const known = new Map(before.filter((one) => !hasEnded(one, atMs)).map((one) => [causeId(one), one]));
   const absent = [...known].flatMap(([id, one]) => {
-    if (causes.some((cause) => cause.id === id) || isHandled(one, cluster)) return [];
+    if (causes.some((cause) => cause.id === id) || wasRestartedSince(one, cluster)) return [];
     if (one.endedMs !== undefined) return one;
     if (causes.some((cause) => isPartOf(one, cause))) return [];
-    return isWell(one, cluster) ? { ...one, endedMs: atMs } : one;
+    return isHealthyAgain(one, cluster) ? { ...one, endedMs: atMs } : one;
   });
   const open = [...causes, ...absent.filter(({ endedMs }) => endedMs === undefined)];
   const faults = causes.filter((cause) => {
@@ -130,11 +130,11 @@ const crashesOf = ({ node, unit }: InstanceState, cluster: JudgedCluster) => {
   if (unit?.crashes === undefined || snapshot === undefined) return undefined;
   const crashes = withJournal(unit.crashes, logLinesOn(cluster, node, unit.unit));
   const upMs = elapsedOnNode(snapshot, unit.activeEnterMs, cluster.atMs) ?? 0;
-  const isOver =
+  const hasEnded =
     !isCrashing(unit) && (crashes.lastMs < BOOT_MS || upMs >= quietMsOf(everyMsOf(crashes) ?? crashes.gapMs));
   const clock = cluster.facts.clocks.get(node) ?? [];
   const notedMs = ourTimeAt(clock, crashes.lastMs);
-  if (crashes.count < RESTARTS_TO_LOOP || isOver || notedMs === undefined) return undefined;
+  if (crashes.count < RESTARTS_TO_LOOP || hasEnded || notedMs === undefined) return undefined;
   const lastMs = Math.min(notedMs, cluster.atMs);
   // In whole seconds, so that the cause stays the same from one reading of the node's clock to the next.
   const whole = (ms: number): number => Math.floor(ms / 1000) * 1000;
@@ -167,7 +167,7 @@ const crashSeries = (cluster: JudgedCluster): readonly FaultSeries[] => {
 };
 
 /** The cause between two episodes. */
-const paused = (series: FaultSeries, { options }: JudgedCluster): RootCause => {
+const pausedCause = (series: FaultSeries, { options }: JudgedCluster): RootCause => {
   const { subjects, nodes, services, why, count, firstMs, lastMs } = series;
   const what = subjects.every(({ kind }) => kind === 'node') ? '' : listNames(services);
   return {
@@ -198,22 +198,24 @@ export const withSeries = (
   cluster: JudgedCluster,
   before: readonly FaultSeries[],
 ): FoundCauses & { readonly series: readonly FaultSeries[] } => {
-  const series = remember(before, found.causes, cluster);
+  const series = nextSeries(before, found.causes, cluster);
   const recurs = [...crashSeries(cluster), ...series.filter(({ count }) => count >= EPISODES_TO_RECUR)];
   if (recurs.length === 0) return { ...found, series };
   const causes = [...found.causes];
   const renamed = new Map<string, string>();
-  // Without new data, nobody knows that it pauses.
+  // Without new data, nobody knows that the fault pauses.
   const isSeen = ({ services }: FaultSeries): boolean =>
     services.length === 0 || services.some((name) => membersOf(cluster, name).some(({ stale }) => !stale));
   for (const one of recurs) {
-    const whole = paused(one, cluster);
+    const whole = pausedCause(one, cluster);
     const same = causes.find(({ id }) => id === whole.id);
     const now = same ?? causes.find((cause) => cause.rhythm === undefined && isEpisodeOf(one, cause));
     if (now === undefined) {
       const isExplained = instancesAmong(cluster, one.subjects).some(({ id }) => found.because.has(id));
-      const isTold = one.subjects.some((subject) => causes.some((cause) => hasSubject(cause, subject)));
-      if (isSeen(one) && !isExplained && !isTold) causes.push(whole);
+      const hasOtherCause = one.subjects.some((subject) =>
+        causes.some((cause) => hasSubject(cause, subject)),
+      );
+      if (isSeen(one) && !isExplained && !hasOtherCause) causes.push(whole);
       continue;
     }
     const { sinceMs, changed } = whole.sinceMs < now.changed.fromMs ? whole : now;

@@ -35,32 +35,33 @@ const givesNoVote = (instance: InstanceState, cluster: JudgedCluster): boolean =
   !isWorking(instance) &&
   (instance.verdict !== 'unknown' || isOutOfReach(cluster, instance.node));
 
-const isUnled = (reason: InstanceState['reason']): boolean =>
+const suggestsNoLeader = (reason: InstanceState['reason']): boolean =>
   reason?.kind === 'answer' || (reason?.kind === 'no-answer' && reason.failure === 'timeout');
 
 /**
- * It works, but says that it is not healthy or has no leader, as any member does that hears too few others. A question
- * that needs a leader may hang meanwhile. One that contradicts its group has another fault.
+ * The member runs, but says that it is not healthy or has no leader, as any member does that hears too few others. A
+ * request that needs a leader may hang meanwhile. One that contradicts its group has another fault.
  */
-const isAlone = ({ verdict, raft, checks, split }: InstanceState): boolean =>
+const isWithoutPeers = ({ verdict, raft, checks, split }: InstanceState): boolean =>
   verdict === 'degraded' &&
   split === undefined &&
-  (raft === 'candidate' || checks.every((check) => check.verdict !== 'failing' || isUnled(check.reason)));
+  (raft === 'candidate' ||
+    checks.every((check) => check.verdict !== 'failing' || suggestsNoLeader(check.reason)));
 
-/** Whether it is at fault is open until the other members of its group have been polled. */
+/** Whether the member is at fault is not known until the other members of its group have been polled. */
 export const awaitsOthers = (instance: InstanceState, cluster: JudgedCluster): boolean =>
-  cluster.services.get(instance.service)?.quorum?.standing === 'unknown' && isAlone(instance);
+  cluster.services.get(instance.service)?.quorum?.standing === 'unknown' && isWithoutPeers(instance);
 
 const findCulprits = (cluster: JudgedCluster, service: ServiceName): readonly InstanceState[] => {
   const members = membersOf(cluster, service);
   const { quorum } = cluster.services.get(service) ?? {};
   if (quorum !== undefined) {
     const voters = members.filter(isVoter);
-    const mute = voters.filter((member) => givesNoVote(member, cluster));
+    const notVoting = voters.filter((member) => givesNoVote(member, cluster));
     // A member that answers, but only that it has no quorum, is no reason for the loss if the others are.
-    const silent = mute.filter((member) => !isAlone(member));
+    const silent = notVoting.filter((member) => !isWithoutPeers(member));
     if (voters.length - silent.length < quorum.needed) return silent;
-    if (mute.length > 0) return mute;
+    if (notVoting.length > 0) return notVoting;
     const leaderless = voters.filter((member) => !leadsOrFollows(member));
     // All answer. Those that have just started took the leader with them, and will elect the next one.
     const starting = leaderless.filter(({ verdict }) => verdict === 'starting');
@@ -76,7 +77,7 @@ const findCulprits = (cluster: JudgedCluster, service: ServiceName): readonly In
 /** The member only lacks partners: too few members have a leader for this one to have one. */
 const lacksPartners = (instance: InstanceState, quorum: QuorumState, cluster: JudgedCluster): boolean => {
   if (instance.verdict !== 'degraded') return false;
-  const isCutOff = quorum.standing === 'lost' && isAlone(instance);
+  const isCutOff = quorum.standing === 'lost' && isWithoutPeers(instance);
   if (!isCutOff && instance.raft !== 'candidate' && instance.raft !== 'learner') return false;
   return membersOf(cluster, quorum.service).filter(leadsOrFollows).length < quorum.needed;
 };
@@ -97,10 +98,10 @@ const CLAIMS = RULES.flatMap(({ claims }) => claims ?? []);
 
 /** The end of the chain, if a rule claims it; the first rule wins. */
 const claimed = (
-  ask: (claims: NonNullable<CauseRule['claims']>) => Root | undefined,
+  claim: (claims: NonNullable<CauseRule['claims']>) => Root | undefined,
 ): NextLink | undefined => {
   for (const claims of CLAIMS) {
-    const root = ask(claims);
+    const root = claim(claims);
     if (root !== undefined) return endAt(root);
   }
   return undefined;

@@ -10,7 +10,7 @@ import { reasonText, withoutChanging } from '../../reasons/text.ts';
 import { type CauseDraft, type FaultyInstance, instanceRoot } from './rule.ts';
 import { earliestBeforeStart, firstChange, unhealthySince } from './timing.ts';
 
-/** Its reason without values that change at every poll, such as the number of restarts or the latency. */
+/** The instance's reason without values that change at every poll, such as the number of restarts or the latency. */
 export const steadyReason = ({ verdict, reason }: InstanceState): Reason | undefined =>
   withoutChanging(reason, verdict === 'down');
 

@@ -44,11 +44,11 @@ export const ruleRoot = (sort: string, which = ''): Root => ({ key: `${sort}: ${
 
 /** What a rule knows of an instance that it recognises; `{}` if that is nothing more than its kind. */
 type InstanceFault = {
-  /** Said in place of the instance's own reason. */
+  /** Shown in place of the instance's own reason. */
   readonly reason?: Reason;
   /** Faults of one kind are never one cause if this differs. */
   readonly variant?: string;
-  /** When it broke, by our clock, if something else than its unit tells that. */
+  /** When the instance broke, by our clock, if that is known from something other than its unit. */
   readonly brokeAtMs?: number;
 };
 
@@ -58,26 +58,26 @@ export type FaultyInstance = {
   readonly rule: CauseRule;
   readonly fault: InstanceFault;
   readonly changed: ChangeInterval;
-  /** Set if it broke before our start, and somebody else noted when. */
+  /** When the instance broke, if that was before the console started and systemd or a certificate has the time. */
   readonly beforeStartMs: number | undefined;
 };
 
 /** A cause before its effects are known, which takes all causes. */
 export type CauseDraft<Details = RootCause['details']> = {
   readonly subjects: readonly Subject[];
-  /** These give the cause its services. */
+  /** The instances from which the cause takes its services. */
   readonly instances: readonly InstanceState[];
   /** The affected nodes, and when each of them changed. */
   readonly nodes: ReadonlyMap<NodeName, ChangeInterval>;
   /** The "chainfire" of "chainfire on node02"; empty if it is about the nodes themselves. */
   readonly what: string;
-  /** Said in place of "on". */
+  /** Replaces "on" in `where`. */
   readonly preposition?: string;
-  /** Said in place of the names of the nodes. */
+  /** Replaces the names of the nodes in `where`. */
   readonly place?: string;
   readonly reason: Reason | undefined;
   readonly sinceMs: number;
-  /** Set if it began before our start, and somebody else noted when. */
+  /** When the fault began, if that was before the console started and systemd or a certificate has the time. */
   readonly beforeStartMs?: number | undefined;
   /** The cause explains every instance whose chain ends at one of these. */
   readonly roots: readonly Root[];
@@ -137,27 +137,27 @@ type Claims = {
 
 /** What the rest of the program needs to know of a kind of cause. Each is false or absent for an ordinary one. */
 type Traits = {
-  /** Its verdict, in place of `degraded`, as long as no service is lost because of it. */
+  /** The verdict of the cause, in place of `degraded`, as long as no service is lost because of it. */
   readonly verdict?: 'late' | 'starting';
-  /** It ends by itself once the services have noticed that what they need is back. */
+  /** The fault ends by itself once the services have noticed that what they need is back. */
   readonly passes?: true;
   /** Something comes up, which is no fault: it has no place in a report. */
   readonly isUnderWay?: true;
-  /** It has passed for now, and is expected back: every present fault comes before it. */
+  /** The fault has passed for now, and is expected back: every present fault comes before it. */
   readonly isPaused?: true;
-  /** It can explain a lost service none of whose members is at fault. */
+  /** The cause can explain a lost service none of whose members is at fault. */
   readonly isOfGroup?: true;
-  /** It keeps nodes or services from talking. No restart helps those that suffer from it. */
+  /** The fault keeps nodes or services from talking. No restart helps those that suffer from it. */
   readonly isOfNetwork?: true;
-  /** Nothing is known of the instances that it explains: they may work. */
+  /** Nothing is known of the instances that the cause explains: they may work. */
   readonly hidesInstances?: true;
-  /** Its units are down, and have been since their last stop. What requires them may need a bring-up. */
+  /** The units of the cause are down, and have been since their last stop. What requires them may need a bring-up. */
   readonly hasUnitsDown?: true;
-  /** Nothing is wrong with its units but that nobody has started them. */
+  /** Nothing is wrong with the units of the cause except that nobody has started them. */
   readonly needsOnlyStart?: true;
-  /** Somebody has probably done it, so a report asks the node's journal who. */
+  /** Somebody has probably caused the fault on purpose, so a report asks the node's journal who. */
   readonly isDeliberate?: true;
-  /** It is what an earlier cause has left. A report counts it towards that one, and says this of it. */
+  /** Set if an earlier cause has left this fault: a report counts it towards that one, with this text. */
   readonly aftermath?: string;
 };
 
@@ -188,10 +188,10 @@ export type CauseRule<Details = RootCause['details']> = Traits & {
   evidence?(cause: RootCause<Details>, cluster: Cluster, instance: InstanceState): readonly Evidence[];
   /** `isDecisive`: some service serves nobody because of this cause alone. Undefined if it is no headline. */
   headline(cause: RootCause<Details>, cluster: JudgedCluster, isDecisive: boolean): CauseHeadline | undefined;
-  /** Its sentence in a report, if the headline says more than a reader needs afterwards. */
+  /** The sentence about the cause in a report, if the headline says more than a reader needs afterwards. */
   recap?(cause: RootCause<Details>, cluster: Cluster): string;
 
-  /** What could be done about it, in any order. */
+  /** What could be done about the cause, in any order. */
   steps?(cause: RootCause<Details>, cluster: Cluster): readonly Proposal[];
   /** How to start one of its subjects alone. The engine proposes a bring-up instead where more is down on the node. */
   start?(cause: RootCause<Details>, cluster: Cluster, subject: Subject): Proposal | undefined;

@@ -40,7 +40,7 @@ export const withoutSuffix = (unit: UnitName): string => unit.replace(/\.(?:serv
 export const placeText = ({ nodes, shared }: RootCause, total: number): string =>
   shared === undefined ? onNodes(nodes, total) : taggedNodes(shared, nodes.length);
 
-/** The same to begin a sentence: with a capital letter, except for names of nodes. */
+/** `placeText` for the start of a sentence: with a capital letter, except for names of nodes. */
 export const capitalPlaceText = (cause: RootCause, { nodes }: JudgedCluster): string => {
   const place = placeText(cause, nodes.size);
   return cause.shared === undefined ? place : asSentence(place);
@@ -49,7 +49,7 @@ export const capitalPlaceText = (cause: RootCause, { nodes }: JudgedCluster): st
 /** Shown instead of the effect on users if it cannot be seen from here. */
 export const OTHERS_MAY_SEE = 'If it works for others, the fault is between this host and the nodes.';
 
-/** What is left; with "No user impact" before it only on evidence. */
+/** The count of what still works, with "No user impact" before it only on evidence. */
 const left = (cluster: JudgedCluster, count: string, alone = count): string =>
   hasNoUserImpact(cluster) ? `No user impact: ${count}` : alone;
 
@@ -60,13 +60,13 @@ const worksOn = ({ title, members }: PlacedService): string =>
 export const otherNodesText = (cluster: JudgedCluster): string => {
   if (hasNoUserImpact(cluster)) return 'No user impact: the other nodes still work.';
   const services = [...cluster.services.keys()].flatMap((name) => placedService(cluster, name) ?? []);
-  const unled = services.find(
+  const leaderless = services.find(
     ({ quorum }) => quorum?.standing === 'unknown' && quorum.unledSinceMs !== undefined,
   );
-  if (unled !== undefined) return `It is not known here whether ${unled.name} has a leader.`;
-  const isOpen = ({ verdict, node }: InstanceState): boolean =>
+  if (leaderless !== undefined) return `It is not known here whether ${leaderless.name} has a leader.`;
+  const isUnknown = ({ verdict, node }: InstanceState): boolean =>
     verdict === 'unknown' && !isOutOfReach(cluster, node);
-  if (services.some(({ members }) => members.some(isOpen)))
+  if (services.some(({ members }) => members.some(isUnknown)))
     return 'The state of the other nodes is not known yet.';
   const share = ({ members }: PlacedService): number =>
     members.filter(({ verdict }) => verdict === 'ok').length / members.length;
@@ -81,7 +81,7 @@ export const tightestQuorum = ({ services }: JudgedCluster): QuorumState | undef
     .flatMap(({ quorum }) => (quorum?.standing === 'held' && quorum.votes < quorum.expected ? [quorum] : []))
     .toSorted((a, b) => a.votes - a.needed - (b.votes - b.needed))[0];
 
-/** For users, while whole nodes are out. */
+/** The line about users while whole nodes are out. */
 export const nodeLossText = (cluster: JudgedCluster): string => {
   const tightest = tightestQuorum(cluster);
   return tightest !== undefined && tightest.votes === tightest.needed && hasNoUserImpact(cluster)
@@ -102,8 +102,9 @@ export const remainingServiceText = (service: PlacedService, cluster: JudgedClus
   if (quorum?.standing === 'forming')
     return `No quorum yet, ${quorum.votes} of ${quorum.expected}, ${quorum.needed} needed.`;
   // Without a leader the votes are there, but nobody decides.
-  const isLed = quorum?.faults.every((fault) => fault.kind !== 'no-leader') ?? true;
-  if (!isLed || members.every((one) => ownVerdict(one) !== 'ok')) return 'It still answers, but is degraded.';
+  const hasLeader = quorum?.faults.every((fault) => fault.kind !== 'no-leader') ?? true;
+  if (!hasLeader || members.every((one) => ownVerdict(one) !== 'ok'))
+    return 'It still answers, but is degraded.';
   const count = `${worksOn(service)}.`;
   return left(cluster, quorum ? `quorum ${quorum.votes} of ${quorum.expected}.` : count, count);
 };
@@ -122,7 +123,7 @@ export const noImpactText = (service: PlacedService | undefined, cluster: Judged
   return service === undefined ? 'No user impact.' : `No user impact: ${service.title} is healthy.`;
 };
 
-/** What the only failing check says, not that it is one of two. */
+/** The reason of the only failing check, in place of "1 of 2 checks". */
 export const soleCheckReason = (reason: Reason | undefined): Reason | undefined =>
   reason?.kind === 'checks' && reason.checks === 1 ? (reason.first?.because ?? reason) : reason;
 

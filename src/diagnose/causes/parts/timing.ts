@@ -18,7 +18,7 @@ const failureChange = (
     ? undefined
     : { fromMs: Math.min(lastOk?.atMs ?? startedAtMs, firstFailure.atMs), toMs: firstFailure.atMs };
 
-/** When its newest run of slow answers began. */
+/** When the check's newest run of slow answers began. */
 const slowChange = (facts: CheckFacts): ChangeInterval | undefined => {
   const { history } = facts;
   const last = history.findLastIndex(({ ok, totalMs }) => !ok || totalMs <= slowLimitMs(facts));
@@ -53,7 +53,7 @@ export const pollBefore = (
   toMs: sinceMs,
 });
 
-/** The same with the interval of this instance's slowest check. */
+/** `pollBefore` with the interval of this instance's slowest check. */
 export const checkBefore = (
   sinceMs: number,
   { checks }: InstanceState,
@@ -105,8 +105,8 @@ export const UNCERTAIN_MS = 1000;
 type Dated = { readonly changed: ChangeInterval; readonly beforeStartMs: number | undefined };
 
 /**
- * Of something that broke before anybody watched, our polls only show that it was so from the start on. Then the time
- * counts that systemd or a certificate has noted (`notedMs`), else what we have `seen`.
+ * When something broke. If that was before the console started, the time counts that systemd or a certificate has noted
+ * (`notedMs`); otherwise what the polls have `seen`.
  */
 export const dateChange = (
   notedMs: number | undefined,

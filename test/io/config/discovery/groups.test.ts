@@ -7,7 +7,7 @@ import { describe } from '../../../../src/config/discovery/describe.ts';
 import { discover } from '../../../../src/config/discovery/discover.ts';
 import { draftOf } from '../../../../src/config/discovery/draft.ts';
 import { groupUnits } from '../../../../src/config/discovery/group-units.ts';
-import { askGroup, groupsIn, type Said } from '../../../../src/config/discovery/groups.ts';
+import { askGroup, type GroupAnswer, groupsIn } from '../../../../src/config/discovery/groups.ts';
 import { type DiscoveryResult, topologyText } from '../../../../src/config/discovery/write-files.ts';
 import { knownSoftware } from '../../../../src/config/topology/known.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
@@ -218,7 +218,10 @@ it.each(['0.0.0.0', '127.0.0.1', 'localhost', '[::]', '0:0:0:0:0:0:0:0'])(
 
 const said = (members: Readonly<Record<string, readonly string[]>>) =>
   new Map([
-    ['etcd.service', new Map(Object.entries(members).map(([node, ids]): [string, Said] => [node, { ids }]))],
+    [
+      'etcd.service',
+      new Map(Object.entries(members).map(([node, ids]): [string, GroupAnswer] => [node, { ids }])),
+    ],
   ]);
 
 const groupsOf = (members: Readonly<Record<string, readonly string[]>>) =>
@@ -240,7 +243,7 @@ it('joins the members that know each other, and names a group by its nodes', () 
 it('cuts the long name of a group between two characters', () => {
   const name = `${'x'.repeat(38)}🦀🦀`;
   const members = new Map([
-    ...['a', 'b'].map((node): [string, Said] => [node, { name, ids: [name] }]),
+    ...['a', 'b'].map((node): [string, GroupAnswer] => [node, { name, ids: [name] }]),
     ['c', { name: 'cart', ids: ['cart'] }],
   ]);
   const [first] = groupsIn(new Map([['patroni.service', members]])).get('patroni.service') ?? [];

@@ -35,8 +35,8 @@ const refusals = (
   });
 };
 
-const jobOn = (world: World, phase: Action['phase'], isOver = phase === 'watching'): Action => ({
-  ...(isOver ? { isOver } : {}),
+const jobOn = (world: World, phase: Action['phase'], hasReturned = phase === 'watching'): Action => ({
+  ...(hasReturned ? { hasReturned } : {}),
   id: '1',
   plan: planRestart({
     cluster: world.cluster(),

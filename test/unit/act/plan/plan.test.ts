@@ -81,7 +81,7 @@ describe('the plan of a restart', () => {
     );
   });
 
-  it('includes the units that require it, and adds up the documented start times', () => {
+  it('includes the units that require it, and adds up the expected start times', () => {
     const planned = plan(healthyWorld(inventoryOf(3), NOW), 'chainfire@node02');
     expect(planned.takesAlong).toEqual([
       'flaredb.service',
@@ -155,7 +155,9 @@ describe('the plan of a restart', () => {
         cluster: world.cluster(),
         instance,
         sudo: true,
-        running: [{ id: '1', plan: plan(world, other), phase, startedAtMs: NOW, words: '', isOver: true }],
+        running: [
+          { id: '1', plan: plan(world, other), phase, startedAtMs: NOW, words: '', hasReturned: true },
+        ],
       });
 
     it('does not count the vote that the other restart takes away', () => {

@@ -41,11 +41,11 @@ describe('the gate between two batches', () => {
   it('also waits for the members that earlier batches restored', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
     const before = baselineOf(world.cluster());
-    const mended = baselineOf(world.cluster(), before, [
+    const fixed = baselineOf(world.cluster(), before, [
       { kind: 'instance', service: 'chainfire', node: 'node03' },
     ]);
     expect(sight(world, before)).toEqual({ open: true });
-    expect(sight(world, mended)).toMatchObject({ words: 'waiting for quorum 3/3: chainfire has 2' });
+    expect(sight(world, fixed)).toMatchObject({ words: 'waiting for quorum 3/3: chainfire has 2' });
   });
 
   it('does not wait for a vote that only the next batch can bring back', () => {

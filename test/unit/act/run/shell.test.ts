@@ -11,7 +11,7 @@ const bench = (change: Partial<ShellsOptions> = {}, end: ChildEnd = { kind: 'exi
   const happened: unknown[] = [];
   let nowMs = 1000;
   const shells = createShells({
-    wayTo: () => way,
+    routeTo: () => way,
     audit: {
       write: async (record: AuditRecord): Promise<AuditResult> => {
         happened.push(record);
@@ -47,10 +47,10 @@ describe('a shell', () => {
   it.each<[string, Partial<ShellsOptions>, RegExp]>([
     ['of a read-only console', { readOnly: true }, /^read-only/],
     ['without the reason that is asked for', { needsReason: true }, /^a reason must be given/],
-    ['without ssh', { wayTo: undefined }, /ssh is off/],
+    ['without ssh', { routeTo: undefined }, /ssh is off/],
     [
       'without a connection',
-      { wayTo: () => ({ ok: false, reason: 'Connection refused – is sshd up' }) },
+      { routeTo: () => ({ ok: false, reason: 'Connection refused – is sshd up' }) },
       /^no shell on node02: Connection refused/,
     ],
   ])('%s does not start and is not audited', async (_what, change, reason) => {
@@ -97,7 +97,7 @@ describe('a shell', () => {
       /^no shell on node02: ssh: not found$/,
     ],
   ])('is reported as failed when it was ended by %s', async (_what, end, over, words) => {
-    const { happened, open } = bench({ wayTo: () => over }, end);
+    const { happened, open } = bench({ routeTo: () => over }, end);
     const notice = await open();
     expect(notice.tone).toBe('bad');
     expect(notice.text).toMatch(words);

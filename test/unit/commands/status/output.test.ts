@@ -85,7 +85,7 @@ describe('next steps and drift', () => {
   test('include what a next step fixes and why', () => {
     const world = seenAs((target, atMs) => (target.node === 'node02' ? fail(atMs, 'timeout') : undefined));
     expect(textOf(world)).toMatch(
-      /\nNext\n {2}1 {2}check power and network of node02 {2}by hand {2}fixes 9 instances {2}no answer to any check\n/u,
+      /\nNext\n {2}1 {2}check power and network of node02 {2}manual {2}fixes 9 instances {2}no answer to any check\n/u,
     );
     expect(jsonOf(world).next).toMatchObject([
       {

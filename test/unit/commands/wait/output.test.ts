@@ -27,7 +27,7 @@ const starting: WaitItem = {
   ok: false,
   words: '0:07 of 0:15',
   elapsedMs: 7000,
-  documentedMs: 15_000,
+  expectedMs: 15_000,
 };
 const text = textWriter(options);
 const endOf = (end: Partial<WaitEnd>): string =>

@@ -73,7 +73,7 @@ describe('a fault that only polls see', () => {
       const all = watch(times(count, silentOn('fiberlb@node01')), 1);
       let before = NO_ALERTS;
       const alerts = all.flatMap((cluster) => {
-        const { told, alert } = nextAlert(before, cluster);
+        const { state: told, alert } = nextAlert(before, cluster);
         before = told;
         return alert?.verdict ?? [];
       });

@@ -36,7 +36,7 @@ describe('a first boot', () => {
   test('counts its times from the start of the chain, by the clock of the node', () => {
     const progress = progressOf(firstBoot(6));
     const chainfire = entryOf(progress, 'chainfire');
-    expect(chainfire).toMatchObject({ state: 'done', beginMs: 0, documentedMs: 10_000, words: '0:10' });
+    expect(chainfire).toMatchObject({ state: 'done', beginMs: 0, expectedMs: 10_000, words: '0:10' });
     expect(chainfire.endMs).toBeCloseTo(10_112.84, 1);
     expect(entryOf(progress, 'flaredb')).toMatchObject({
       state: 'starting',
@@ -208,9 +208,9 @@ describe('a finished boot', () => {
     const progress = progressOf(ready);
     expect(progress).toMatchObject({ phase: 'ready', done: 15, total: 15, past: false });
     expect(progress.tookMs).toBeCloseTo(25_502, 0);
-    expect(progress.slowest).toMatchObject({ name: 'chainfire', node: 'node01', documentedMs: 10_000 });
+    expect(progress.slowest).toMatchObject({ name: 'chainfire', node: 'node01', expectedMs: 10_000 });
     const rows = new Map(progress.drift.map((row) => [row.name, row]));
-    expect(rows.get('flaredb')).toMatchObject({ documentedMs: 15_000, nodes: 1, done: 1 });
+    expect(rows.get('flaredb')).toMatchObject({ expectedMs: 15_000, nodes: 1, done: 1 });
     expect(rows.get('flaredb')?.slowest?.tookMs).toBeCloseTo(5148, -2);
     // A unit of Type=simple is active as soon as it is executed: systemd does not know how long its start took.
     expect(rows.get('iam')?.slowest).toBeUndefined();

@@ -27,10 +27,10 @@ const expectSound = (progress: BootProgress): void => {
   }
   for (const { entries, remainingMs } of progress.nodes) {
     expect(remainingMs ?? 0).toBeGreaterThanOrEqual(0);
-    for (const { state, beginMs, endMs, elapsedMs, documentedMs, expected } of entries) {
+    for (const { state, beginMs, endMs, elapsedMs, expectedMs, expected } of entries) {
       for (const ms of [beginMs, endMs, elapsedMs]) expect(ms ?? 0).toBeGreaterThanOrEqual(0);
       if (expected !== undefined) expect(expected.endMs).toBeGreaterThanOrEqual(expected.beginMs);
-      if (state === 'late') expect(elapsedMs).toBeGreaterThan(2 * (documentedMs ?? Infinity));
+      if (state === 'late') expect(elapsedMs).toBeGreaterThan(2 * (expectedMs ?? Infinity));
     }
   }
 };

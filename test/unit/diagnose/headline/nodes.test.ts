@@ -19,7 +19,7 @@ const sshFails = (world: World, kind: SshFailureKind, ...nodes: readonly string[
 
 /** Whether anybody is paged if it stays like this. */
 const pages = (world: World): boolean => {
-  const { told, alert } = nextAlert(NO_ALERTS, judged(world));
+  const { state: told, alert } = nextAlert(NO_ALERTS, judged(world));
   return (alert ?? nextAlert(told, judged(later(world, 5000))).alert) !== undefined;
 };
 

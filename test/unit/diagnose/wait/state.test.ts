@@ -2,9 +2,8 @@
 
 import { describe, expect, test } from 'vitest';
 import { bootProgress } from '../../../../src/diagnose/first-boot/progress.ts';
-import { holderOf } from '../../../../src/diagnose/wait/holder.ts';
 import type { WaitGoal } from '../../../../src/diagnose/wait/model.ts';
-import { isLookedAt, waitState } from '../../../../src/diagnose/wait/state.ts';
+import { holderOf, isLookedAt, waitState } from '../../../../src/diagnose/wait/state.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { LinkState, SshFailureKind } from '../../../../src/model/observation.ts';
 import { watchBoot } from '../../../helpers/boot-cluster.ts';

@@ -1,7 +1,7 @@
 /** Tests what an incident is said to be about, where its consequences are seen first, or for longer. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { type Said, saidOf, worstOf } from '../../../../src/history/incident/headlines.ts';
+import { type HeadlineSpan, saidOf, worstOf } from '../../../../src/history/incident/headlines.ts';
 import { parseShow } from '../../../../src/observe/systemd/show.ts';
 import { looked, round, rounds, silentOn, worldOf } from '../../diagnose/world.ts';
 
@@ -16,7 +16,7 @@ const POLL_MS = 2000;
 type Polls = readonly [count: number, on02: readonly string[], on03: readonly string[]];
 
 const blameFor = (...story: readonly Polls[]) => {
-  const headlines: Said[] = [];
+  const headlines: HeadlineSpan[] = [];
   const said: string[] = [];
   let world = rounds(worldOf(), 4);
   for (const [count, ...failed] of story) {
