@@ -159,7 +159,7 @@ const readFields = (
       case 'cluster-size':
         if (typeof value === 'number') clusterSize = value;
         break;
-      // Only a comparison with the other members gives these two a meaning: see health/replication.ts.
+      // Only a comparison with the other members gives these two a meaning: see health/judge-services.ts.
       case 'position':
       case 'replicas':
       case 'info':
