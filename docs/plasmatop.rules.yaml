@@ -23,7 +23,7 @@ groups:
         for: 1m
         annotations: { summary: 'Users cannot use {{ $labels.capability }}' }
       - alert: ServiceNotWell
-        expr: sum by (service) (plasmatop_service_verdict{verdict=~"down|late|degraded"}) >= 1 unless on (service) (plasmatop_cause{planned="true"} unless on () plasmatop_cause{planned=""})
+        expr: sum by (service) (plasmatop_service_verdict{verdict=~"down|late|degraded"}) >= 1 unless on (service) (plasmatop_cause{maintenance="true"} unless on () plasmatop_cause{maintenance=""})
         for: 5m
         annotations: { summary: '{{ $labels.service }} is not healthy' }
       - alert: CertificateEnds

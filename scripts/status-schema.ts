@@ -87,7 +87,7 @@ const cause = z.strictObject({
     .literal(true)
     .optional()
     .describe('it began before plasmatop was started; systemd or the certificate tells when'),
-  isPlanned: z.literal(true).optional().describe('planned work covers all of it'),
+  inMaintenance: z.literal(true).optional().describe('maintenance covers all of it'),
   rhythm: z
     .strictObject({ count: z.number(), firstMs: ms.optional(), lastMs: ms })
     .optional()
@@ -454,10 +454,10 @@ export const statusSchema = z
     capabilities: z.array(capability),
     path,
     causes: z.array(cause).describe('worst first'),
-    unplanned: headline.shape.verdict
+    verdictWithoutMaintenance: headline.shape.verdict
       .optional()
-      .describe('the verdict without planned work, if only that has failed; the exit code follows it'),
-    planned: z.array(
+      .describe('the verdict without maintenance, if only that has failed; the exit code follows it'),
+    maintenance: z.array(
       z.strictObject({ target: z.string(), by: z.string(), reason: z.string().optional(), untilMs: ms }),
     ),
     contradictions: z.array(contradiction),

@@ -51,7 +51,7 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers => {
       session().rollouts?.execute(effect.plan, reasonIn(effect)) ?? refuseWithoutSsh(),
     'steer-rollout': ({ id, how }) => session().rollouts?.[how](id),
     'cancel-action': ({ id }) => session().runner?.cancel(id),
-    'plan-work': ({ request }) => session().recordMaintenance(request),
+    maintenance: ({ request }) => session().recordMaintenance(request),
     'open-logs': ({ request }) => logs.open(request),
     'close-logs': () => logs.close(),
     'save-logs': async ({ session, title, rows }) => {

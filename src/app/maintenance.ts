@@ -1,7 +1,7 @@
-/** Reads planned work from the audit file, and writes changes to it. */
+/** Reads maintenance from the audit file, and writes changes to it. */
 
 import { randomUUID } from 'node:crypto';
-import { maintenanceObservations, workIn } from '../act/audit/maintenance.ts';
+import { maintenanceIn, maintenanceObservations } from '../act/audit/maintenance.ts';
 import type { Audit } from '../act/audit-file/audit.ts';
 import { readAuditSince } from '../act/audit-file/read.ts';
 import { type Policy, policyObjections } from '../act/run/policy.ts';
@@ -13,16 +13,16 @@ import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import type { Observation } from '../model/observation.ts';
 import { formatAge } from '../model/text/durations.ts';
 
-/** An audit that cannot be read plans nothing: every fault then pages. */
+/** The maintenance in the audit, as facts. If the audit cannot be read there is none: every fault then pages. */
 export const readMaintenance = async (
   config: Config,
   nowMs: number,
-  tell: (problem: string) => void,
+  report: (problem: string) => void,
   known?: Iterable<NodeName>,
 ): Promise<readonly Observation[]> => {
   const { entries, problem } = await readAuditSince(config.audit.file, nowMs - MAX_MAINTENANCE_MS);
-  if (problem !== undefined) tell(`planned work may be missing: ${problem}`);
-  return maintenanceObservations(workIn(entries, config), nowMs, known);
+  if (problem !== undefined) report(`maintenance may be missing: ${problem}`);
+  return maintenanceObservations(maintenanceIn(entries, config), nowMs, known);
 };
 
 type Writing = {
@@ -34,12 +34,12 @@ type Writing = {
 
 /** Resolves with the reason if it is refused, or cannot be written. */
 export const writeMaintenance = async (
-  { works, forMs, reason }: MaintenanceRequest,
+  { scopes, forMs, reason }: MaintenanceRequest,
   { gate, audit, cluster, nowMs }: Writing,
 ): Promise<string | undefined> => {
   const [objection] = policyObjections(gate, reason);
   if (objection !== undefined) return objection;
-  for (const { target, runs, cause } of works) {
+  for (const { target, runs, cause } of scopes) {
     const written = await audit.write({
       phase: 'outcome',
       id: randomUUID(),
@@ -50,8 +50,12 @@ export const writeMaintenance = async (
       reason,
       outcome: 'succeeded',
       ...(forMs === undefined
-        ? { verb: 'end-work', words: 'no longer planned' }
-        : { verb: 'plan-work', words: `planned for ${formatAge(forMs)}`, untilMs: nowMs + forMs }),
+        ? { verb: 'end-maintenance', words: 'maintenance ended' }
+        : {
+            verb: 'begin-maintenance',
+            words: `maintenance for ${formatAge(forMs)}`,
+            untilMs: nowMs + forMs,
+          }),
       cause,
       before: runs && Object.fromEntries(runs),
     });

@@ -46,7 +46,7 @@ import { reconsider } from './reconsider.ts';
  * How long to wait at the end for the audit to record the running actions, and then for the copies in the system log.
  */
 const LAST_RECORDS_MS = 1000;
-/** A stop must be known as planned work before its fault is told, which takes five seconds. */
+/** A stop must be known as maintenance before its fault is told, which takes five seconds. */
 const MAINTENANCE_POLL_MS = 1000;
 
 export type SessionOptions = {
@@ -81,7 +81,7 @@ export type ClusterSession = {
   readonly showPlan: (request: ActionRequest) => void;
   readonly showRollout: (request: RolloutRequest | FixRequest) => void;
   /** Writes a maintenance, or its end, to the audit, and reads it back as a fact. A failure becomes a notice. */
-  readonly recordMaintenance: (request: EffectOf<'plan-work'>['request']) => Promise<void>;
+  readonly recordMaintenance: (request: EffectOf<'maintenance'>['request']) => Promise<void>;
   /** Runs the collectors whose data only the events view shows. */
   readonly collectEvents: () => void;
   readonly start: () => void;
@@ -281,7 +281,7 @@ export const createSession = ({
   let stopWatchingMaintenance: (() => void) | undefined;
   const observeMaintenance = async (): Promise<void> => {
     const tell = (text: string) => store.dispatch({ kind: 'notice', text, tone: 'bad' });
-    const observations = await readMaintenance(config, clock.now(), tell, facts().planned.keys());
+    const observations = await readMaintenance(config, clock.now(), tell, facts().maintenance.keys());
     if (stopWatchingMaintenance !== undefined) for (const one of observations) observe(one);
   };
 

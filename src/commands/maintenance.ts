@@ -1,6 +1,6 @@
-/** `plasmatop maintenance add|list|remove`: planned work, for scripts. */
+/** `plasmatop maintenance add|list|remove`: maintenance, for scripts. */
 
-import { workIn } from '../act/audit/maintenance.ts';
+import { maintenanceIn } from '../act/audit/maintenance.ts';
 import { openAudit } from '../act/audit-file/audit.ts';
 import { policyObjections } from '../act/run/policy.ts';
 import { writeMaintenance } from '../app/maintenance.ts';
@@ -15,9 +15,9 @@ import { nodeByName } from '../model/lookup.ts';
 import {
   activeMaintenance,
   DEFAULT_MAINTENANCE_MS,
-  workAt,
-  workNames,
-  workText,
+  maintenanceNames,
+  maintenanceScope,
+  maintenanceText,
 } from '../model/maintenance.ts';
 import type { Maintenance, MaintenanceRequest } from '../model/maintenance-schema.ts';
 import { alignColumns } from '../model/text/columns.ts';
@@ -27,12 +27,12 @@ import { type CommandContext, defineCommand, exitCode, refusal } from './command
 import { choice, duration, jsonLines, nodes, text } from './command-line/flags.ts';
 import { openLinks } from './live.ts';
 import { loadConfigFor } from './load-config.ts';
-import { workJson } from './status/json.ts';
+import { maintenanceJson } from './status/json.ts';
 import { readTargets } from './targets.ts';
 
 const flags = {
-  for: { type: duration, help: 'how long the work takes (default 1h)' },
-  reason: { type: text('TEXT'), help: 'what the work is' },
+  for: { type: duration, help: 'how long the maintenance takes (default 1h)' },
+  reason: { type: text('TEXT'), help: 'what the maintenance is' },
   ...nodes,
   ...jsonLines,
 } as const;
@@ -40,25 +40,25 @@ const flags = {
 type Context = CommandContext<typeof flags>;
 
 /** Only the nodes know whether a unit has failed, or was started again. */
-const look = async (config: Config, context: Context): Promise<Cluster> => {
+const pollCluster = async (config: Config, context: Context): Promise<Cluster> => {
   const links = openLinks(config, context);
   return pollOnce(config, links, { ...context, onFault: () => {} }).finally(() => links?.close());
 };
 
-/** Work that has run out is listed for so long. */
+/** Maintenance that has run out is listed for so long. */
 const LISTED_MS = 86_400_000;
 
 const recorded = async (config: Config, context: Context): Promise<readonly Maintenance[]> => {
   const { entries, bad } = await readEntries(config.audit.file, context);
   tellSkipped(bad, context);
-  return workIn(entries, config).filter(({ untilMs }) => context.clock.now() - untilMs < LISTED_MS);
+  return maintenanceIn(entries, config).filter(({ untilMs }) => context.clock.now() - untilMs < LISTED_MS);
 };
 
 const list = async (config: Config, context: Context): Promise<void> => {
-  const works = await recorded(config, context);
+  const windows = await recorded(config, context);
   const nowMs = context.clock.now();
-  const needsLook = works.some(({ runs, untilMs }) => runs !== undefined && untilMs > nowMs);
-  const holding = needsLook ? activeMaintenance(await look(config, context)) : works;
+  const needsPoll = windows.some(({ runs, untilMs }) => runs !== undefined && untilMs > nowMs);
+  const holding = needsPoll ? activeMaintenance(await pollCluster(config, context)) : windows;
   const stateOf = ({ target, untilMs }: Maintenance): string => {
     if (nodeByName(config.inventory, target.node) === undefined) return 'its node is gone';
     if (untilMs <= nowMs) return 'has run out';
@@ -67,12 +67,14 @@ const list = async (config: Config, context: Context): Promise<void> => {
       : 'its run is over';
   };
   const lines = context.flags.json
-    ? works.map((work) => JSON.stringify({ ...workJson(work), state: stateOf(work) }))
+    ? windows.map((maintenance) =>
+        JSON.stringify({ ...maintenanceJson(maintenance), state: stateOf(maintenance) }),
+      )
     : alignColumns(
-        works.map((work) => [
-          targetName(work.target),
-          stateOf(work),
-          workText(work, nowMs, localZone(nowMs)),
+        windows.map((maintenance) => [
+          targetName(maintenance.target),
+          stateOf(maintenance),
+          maintenanceText(maintenance, nowMs, localZone(nowMs)),
         ]),
       );
   for (const line of lines) context.stdout.write(`${line}\n`);
@@ -84,30 +86,31 @@ const toAdd = async (
   context: Context,
 ): Promise<MaintenanceRequest> => {
   const { for: forMs = DEFAULT_MAINTENANCE_MS } = context.flags;
-  if (forMs === 0) throw refusal('work cannot be planned for no time', 'Leave out --for, or write 30m.');
+  if (forMs === 0) throw refusal('maintenance cannot last no time', 'Leave out --for, or write 30m.');
   // A start takes every kind of target.
   const { targets } = readTargets('start', names, [], config);
   if (targets.every(({ kind }) => kind === 'node'))
-    return { works: targets.map((target) => ({ target })), forMs };
-  const cluster = await look(config, context);
-  return { works: targets.map((target) => workAt(cluster, target)), forMs };
+    return { scopes: targets.map((target) => ({ target })), forMs };
+  const cluster = await pollCluster(config, context);
+  return { scopes: targets.map((target) => maintenanceScope(cluster, target)), forMs };
 };
 
-/** By the names in the audit, so that work on a node that is gone can be removed, too; else as `add` reads them. */
+/** By the names in the audit, so that maintenance on a node that is gone can be removed, too; else as `add` reads them. */
 const toRemove = async (
   names: readonly string[],
   config: Config,
   context: Context,
 ): Promise<MaintenanceRequest> => {
   const all = await recorded(config, context);
-  const works = names.flatMap((name) => {
+  const scopes = names.flatMap((name) => {
     const listed = all.filter(({ target }) => [targetName(target), targetWord(target)].includes(name));
     const meant = listed.length > 0 ? [] : readTargets('start', [name], [], config).targets;
     const named = [...listed, ...all.filter(({ target }) => meant.some((one) => isSameSubject(one, target)))];
-    if (named.length === 0) throw refusal(`no work is planned on ${name}`, 'See: plasmatop maintenance list');
+    if (named.length === 0)
+      throw refusal(`there is no maintenance on ${name}`, 'See: plasmatop maintenance list');
     return named.map(({ target }) => ({ target }));
   });
-  return { works };
+  return { scopes };
 };
 
 export const command = defineCommand({
@@ -126,7 +129,7 @@ export const command = defineCommand({
         ['SERVICE@NODE', 'a service on one node; if its unit has failed, only that failure'],
         ['SERVICE', 'a service on all its nodes'],
       ],
-      after: 'Planned work pages nobody, and ranks last. It never covers a lost quorum or a lost service.',
+      after: 'Maintenance pages nobody, and ranks last. It never covers a lost quorum or a lost service.',
     },
   ],
   examples: [
@@ -134,8 +137,8 @@ export const command = defineCommand({
       'plasmatop maintenance add node02 --for 30m --reason kernel',
       'faults of node02 page nobody for half an hour',
     ],
-    ['plasmatop maintenance remove node02', 'end that work'],
-    ['plasmatop maintenance list', 'what is planned, by whom, and until when'],
+    ['plasmatop maintenance remove node02', 'end that maintenance'],
+    ['plasmatop maintenance list', 'what is in maintenance, by whom, and until when'],
   ],
   exits: [
     ['0', 'done'],
@@ -168,9 +171,9 @@ export const command = defineCommand({
     const problem = await writeMaintenance(request, { gate, audit, cluster, nowMs: context.clock.now() });
     await audit.settled();
     if (problem !== undefined) throw refusal(problem, '', exitCode.cannotCreate);
-    const { works, forMs } = request;
-    const now = forMs === undefined ? 'no longer planned' : `planned for ${formatAge(forMs)}`;
-    if (!context.flags.json) context.stdout.write(`${workNames(works)}: ${now}\n`);
+    const { scopes, forMs } = request;
+    const now = forMs === undefined ? 'maintenance ended' : `maintenance for ${formatAge(forMs)}`;
+    if (!context.flags.json) context.stdout.write(`${maintenanceNames(scopes)}: ${now}\n`);
     return exitCode.ok;
   },
 });

@@ -203,7 +203,7 @@ export const judge = (input: JudgeInput): Cluster => {
   const { series, ...all } = input.isHypothetical
     ? { ...present, series: [] }
     : withSeries(present, judged, previous?.series ?? []);
-  const found = facts.planned.size === 0 ? all : { ...all, causes: withMaintenance(all.causes, judged) };
+  const found = facts.maintenance.size === 0 ? all : { ...all, causes: withMaintenance(all.causes, judged) };
   const isPausing = found.causes.length > present.causes.length;
   const told = isPausing ? { ...judged, verdict: worst([verdict, 'degraded']) } : judged;
   const caused = listed(withCauses(shown.list, found.because), shown);

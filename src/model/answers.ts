@@ -20,7 +20,7 @@ export const REPLACES: { readonly [Name in AnswerName]: (answer: NodeAnswers[Nam
   starts: always,
   logSamples: always,
   diagnostics: always,
-  planned: always,
+  maintenance: always,
   processStats: always,
   manifest: always,
   changes: always,

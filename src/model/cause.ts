@@ -105,8 +105,8 @@ export type RootCause<Details = object | undefined> = {
   readonly rhythm?: Recurrence;
   /** The services of the cause lacked this service until a moment ago, and still recover. */
   readonly after?: ServiceName;
-  /** Planned work covers all of it: it ranks last, has no steps and pages nobody. */
-  readonly isPlanned?: true;
+  /** Maintenance covers all of it: it ranks last, has no steps and pages nobody. */
+  readonly inMaintenance?: true;
   /** What only causes of its kind have. */
   readonly details: Details;
   /** Instances that have a problem because of this cause, and are not subjects themselves. */

@@ -400,8 +400,8 @@ export type CauseParts = {
 export type Headline = {
   /** What people and scripts are told: the verdict of the cluster, but never `ok` while a unit has failed anywhere. */
   readonly verdict: Verdict;
-  /** The verdict without planned work; set only if that work is all that has failed. */
-  readonly unplanned?: Verdict;
+  /** The verdict without maintenance; set only if maintenance covers all that has failed. */
+  readonly verdictWithoutMaintenance?: Verdict;
   /** A problem on this host that affects everything shown about the nodes; shown first. */
   readonly here?: string;
   readonly sentence: string;

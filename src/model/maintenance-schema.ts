@@ -1,4 +1,4 @@
-/** Planned work: somebody has said that a node, a service on it, or one failure needs nobody's attention for a time. */
+/** Maintenance: somebody has said that a node, a service on it, or one failure needs nobody's attention for a time. */
 import * as z from 'zod';
 import { mapOf, type Shape } from './schema.ts';
 import { targetSchema } from './target.ts';
@@ -17,9 +17,10 @@ export const maintenanceSchema = z.object({
 });
 export type Maintenance = Shape<typeof maintenanceSchema>;
 
-/** What the operator asks for. Without `forMs`, the work on these targets ends. */
+/** What the operator asks for. Without `forMs`, the maintenance on these targets ends. */
 export type MaintenanceRequest = {
-  readonly works: readonly Pick<Maintenance, 'target' | 'runs' | 'cause'>[];
+  /** What each window covers. */
+  readonly scopes: readonly Pick<Maintenance, 'target' | 'runs' | 'cause'>[];
   readonly forMs?: number;
   readonly reason?: string;
 };

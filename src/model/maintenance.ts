@@ -1,4 +1,4 @@
-/** Decides what planned work covers, and words it. It changes no verdict, no vote and no impact. */
+/** Decides what maintenance covers, and words it. It changes no verdict, no vote and no impact. */
 
 import type { ActionTarget } from './action.ts';
 import { targetName } from './actions/action-name.ts';
@@ -30,7 +30,7 @@ const isDownSince = (unit: UnitFacts | undefined, run: string | undefined): bool
 /** How far a time of a node may be off on our clock. */
 const SLACK_MS = 1000;
 
-/** The unit is down as the work has left it. After a stop, it has neither started nor failed. */
+/** The unit is down as the maintenance has left it. After a stop, it has neither started nor failed. */
 const holdsDown = (cluster: Observed, { target, runs, stoppedMs }: Maintenance, name: UnitName): boolean => {
   const unit = unitOn(cluster, target.node, name);
   if (!isDownSince(unit, runs?.get(name))) return false;
@@ -41,11 +41,12 @@ const holdsDown = (cluster: Observed, { target, runs, stoppedMs }: Maintenance, 
   return !isLater(unit?.inactiveExitMs) && (!hasFailed(unit) || isLater(unit?.inactiveEnterMs) === false);
 };
 
-const workOn = (cluster: Observed, node: NodeName): readonly Maintenance[] =>
-  (cluster.facts.planned.get(node) ?? []).filter(
-    (work) =>
-      work.untilMs > cluster.atMs &&
-      (work.runs === undefined || [...work.runs.keys()].some((unit) => holdsDown(cluster, work, unit))),
+const maintenanceOnNode = (cluster: Observed, node: NodeName): readonly Maintenance[] =>
+  (cluster.facts.maintenance.get(node) ?? []).filter(
+    (maintenance) =>
+      maintenance.untilMs > cluster.atMs &&
+      (maintenance.runs === undefined ||
+        [...maintenance.runs.keys()].some((unit) => holdsDown(cluster, maintenance, unit))),
   );
 
 type Caused = JudgedCluster & { readonly causes?: readonly RootCause[] };
@@ -53,29 +54,30 @@ type Caused = JudgedCluster & { readonly causes?: readonly RootCause[] };
 const causeKind = ({ causes }: Caused, subject: Subject): string | undefined =>
   causes?.find(({ subjects }) => subjects.some((one) => isSameSubject(one, subject)))?.kind;
 
-/** The work that holds now. */
+/** The maintenance windows that hold now. */
 export const activeMaintenance = (cluster: Observed): readonly Maintenance[] =>
-  [...cluster.facts.planned.keys()].flatMap((node) => workOn(cluster, node));
+  [...cluster.facts.maintenance.keys()].flatMap((node) => maintenanceOnNode(cluster, node));
 
 /** The stop or the acknowledged failure because of which this unit is down. */
 export const maintenanceOnUnit = (
   cluster: Observed,
   node: NodeName,
   unit: UnitName,
-): Maintenance | undefined => workOn(cluster, node).find((work) => holdsDown(cluster, work, unit));
+): Maintenance | undefined =>
+  maintenanceOnNode(cluster, node).find((maintenance) => holdsDown(cluster, maintenance, unit));
 
-/** The work that covers the subject. A fault of a group as a whole is never planned. */
+/** The maintenance that covers the subject. A fault of a group as a whole is never covered. */
 export const maintenanceFor = (cluster: Caused, subject: Subject, kind?: string): Maintenance | undefined =>
   subject.kind === 'service'
     ? undefined
-    : (workOn(cluster, subject.node).find(
+    : (maintenanceOnNode(cluster, subject.node).find(
         ({ target, runs, cause }) =>
           runs === undefined &&
           (target.kind === 'node' || isSameSubject(target, subject)) &&
           (cause === undefined || cause === (kind ?? causeKind(cluster, subject))),
       ) ?? maintenanceOnUnit(cluster, subject.node, subjectUnitName(cluster, subject) ?? ''));
 
-const isPlanned = (
+const inMaintenance = (
   { kind, verdict, subjects, services, explains }: RootCause,
   cluster: JudgedCluster,
 ): boolean => {
@@ -85,7 +87,7 @@ const isPlanned = (
     subjects.length > 0 &&
     (verdict !== 'down' || (isJob && explains.length === 0)) &&
     subjects.every((subject) => maintenanceFor(cluster, subject, kind)) &&
-    // What only waits for it is part of the work. What has broken beside it is not.
+    // What only waits for it is part of the maintenance. What has broken beside it is not.
     explains
       .flatMap((id) => cluster.instances.get(id) ?? [])
       .filter(({ verdict, unit }) => verdict === 'down' || (unit !== undefined && isFailing(unit)))
@@ -93,15 +95,20 @@ const isPlanned = (
   );
 };
 
-/** The causes, with those last that planned work covers in full. One that costs a quorum or a service is never covered. */
+/** The causes, with those last that maintenance covers in full. One that costs a quorum or a service is never covered. */
 export const withMaintenance = (causes: readonly RootCause[], cluster: JudgedCluster): readonly RootCause[] =>
-  maintenanceLast(causes.map((cause) => (isPlanned(cause, cluster) ? { ...cause, isPlanned: true } : cause)));
+  maintenanceLast(
+    causes.map((cause) => (inMaintenance(cause, cluster) ? { ...cause, inMaintenance: true } : cause)),
+  );
 
 export const maintenanceLast = (causes: readonly RootCause[]): readonly RootCause[] =>
-  causes.toSorted((a, b) => Number(a.isPlanned ?? false) - Number(b.isPlanned ?? false));
+  causes.toSorted((a, b) => Number(a.inMaintenance ?? false) - Number(b.inMaintenance ?? false));
 
-/** Work on a unit that has failed is about that failure, and work on another fault about its kind: the next one pages. */
-export const workAt = (cluster: Caused, target: ActionTarget): MaintenanceRequest['works'][number] => {
+/** Maintenance on a unit that has failed is about that failure, and maintenance on another fault about its kind: the next one pages. */
+export const maintenanceScope = (
+  cluster: Caused,
+  target: ActionTarget,
+): MaintenanceRequest['scopes'][number] => {
   const unit = subjectUnit(cluster, target);
   const cause = target.kind === 'node' ? undefined : causeKind(cluster, target);
   return unit?.invocation && hasFailed(unit)
@@ -109,22 +116,28 @@ export const workAt = (cluster: Caused, target: ActionTarget): MaintenanceReques
     : { target, ...(cause && { cause }) };
 };
 
-export const workNames = (works: MaintenanceRequest['works']): string =>
-  listNames(works.map(({ target }) => targetName(target)));
+export const maintenanceNames = (scopes: MaintenanceRequest['scopes']): string =>
+  listNames(scopes.map(({ target }) => targetName(target)));
 
 /** "by mara: kernel". */
-export const workOwner = ({ by, reason }: Maintenance): string => `by ${by}${reason ? `: ${reason}` : ''}`;
+export const maintenanceOwner = ({ by, reason }: Maintenance): string =>
+  `by ${by}${reason ? `: ${reason}` : ''}`;
 
 const DAY_MS = 86_400_000;
 
-/** "planned until 14:30 by mara: kernel". */
-export const workText = (work: Maintenance, nowMs: number, zone: TimeZone): string => {
-  const until = formatDateTime(work.untilMs, zone).slice(work.untilMs - nowMs < DAY_MS ? 11 : 0, 16);
-  return `planned until ${until} ${workOwner(work)}`;
+/** "maintenance until 14:30 by mara: kernel". */
+export const maintenanceText = (maintenance: Maintenance, nowMs: number, zone: TimeZone): string => {
+  const until = formatDateTime(maintenance.untilMs, zone).slice(
+    maintenance.untilMs - nowMs < DAY_MS ? 11 : 0,
+    16,
+  );
+  return `maintenance until ${until} ${maintenanceOwner(maintenance)}`;
 };
 
-/** "node02 · planned until 14:30 by mara: kernel". Targets with the same words share a line. */
-export const workLines = (cluster: Observed, zone: TimeZone): readonly string[] =>
-  [...Map.groupBy(activeMaintenance(cluster), (work) => workText(work, cluster.atMs, zone))].map(
-    ([text, works]) => `${workNames(works)} · ${text}`,
-  );
+/** "node02 · maintenance until 14:30 by mara: kernel". Targets with the same words share a line. */
+export const maintenanceLines = (cluster: Observed, zone: TimeZone): readonly string[] =>
+  [
+    ...Map.groupBy(activeMaintenance(cluster), (maintenance) =>
+      maintenanceText(maintenance, cluster.atMs, zone),
+    ),
+  ].map(([text, windows]) => `${maintenanceNames(windows)} · ${text}`);

@@ -428,7 +428,7 @@ export const nodeAnswersSchema = z.object({
   logSamples: z.array(logSampleSchema),
   diagnostics: diagnosticsSchema,
   /** The audit file answers this one for the node. */
-  planned: z.array(maintenanceSchema),
+  maintenance: z.array(maintenanceSchema),
   processStats: processStatsSchema,
   manifest: manifestSchema,
   /** Oldest first. */

@@ -1,4 +1,4 @@
-/** The shape of what an action, or planned work, is about. */
+/** The shape of what an action, or maintenance, is about. */
 import * as z from 'zod';
 
 export const targetSchema = z.discriminatedUnion('kind', [

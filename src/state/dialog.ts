@@ -27,7 +27,7 @@ export const questionOf = (dialog: Dialog): 'reason' | 'typed' | 'yes' => {
 
 /** True for a dialog without a plan: it asks only for a yes. */
 export const isPlain = (dialog: Dialog): dialog is PlainDialog =>
-  dialog.kind === 'shell' || dialog.kind === 'steer' || dialog.kind === 'work';
+  dialog.kind === 'shell' || dialog.kind === 'steer' || dialog.kind === 'maintenance';
 
 /** The plan that a yes would run; undefined for a dialog without one. */
 export const planOf = (dialog: Dialog): Plan | RolloutPlan | undefined =>
@@ -71,7 +71,7 @@ export const replanned = (
 /** True once a reason is typed, otherwise why the dialog cannot go on. */
 export const reasonGiven = ({ mode, ui: { dialog } }: AppState): true | string => {
   const isMissing =
-    dialog?.kind === 'work'
+    dialog?.kind === 'maintenance'
       ? mode.needsReason && !maintenanceRequest(dialog).reason
       : dialog?.why?.text.trim() === '';
   return isMissing ? 'a reason is required (audit.reason)' : true;
@@ -103,8 +103,8 @@ export const giveReason = (state: AppState): Outcome => {
   const { dialog } = state.ui;
   // The key table already refuses this. The check is repeated here so that nothing can go on without a reason.
   if (dialog?.why === undefined || reasonGiven(state) !== true) return withoutEffects(state);
-  if (dialog.kind === 'work') {
-    const effect: Effect = { kind: 'plan-work', request: maintenanceRequest(dialog) };
+  if (dialog.kind === 'maintenance') {
+    const effect: Effect = { kind: 'maintenance', request: maintenanceRequest(dialog) };
     return { state: withUi(state, { dialog: undefined }), effects: [effect] };
   }
   const why: Why = { text: sanitiseLine(dialog.why.text, REASON_MAX), given: true };
@@ -127,7 +127,7 @@ export const isAnswerable = (dialog: Dialog | undefined): true | string => {
 export const confirm = (state: AppState): Outcome => {
   const { dialog } = state.ui;
   // The key table already refuses this. The check is repeated here so that nothing can run unconfirmed.
-  if (dialog === undefined || dialog.kind === 'work' || isAnswerable(dialog) !== true)
+  if (dialog === undefined || dialog.kind === 'maintenance' || isAnswerable(dialog) !== true)
     return withoutEffects(state);
   if (dialog.kind === 'shell') {
     const effect: Effect = { kind: 'shell', node: dialog.node, ...reasonOf(dialog) };

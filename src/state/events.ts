@@ -111,7 +111,7 @@ export type Command =
   | 'shell'
   | 'log-in'
   | 'page-action'
-  | 'plan-work'
+  | 'maintenance'
   | 'hold-rollout'
   | 'continue-rollout'
   | 'mark'
@@ -279,8 +279,8 @@ export type Effect =
   /** `reason`: typed by the operator, where one is required. */
   | { readonly kind: 'run-plan'; readonly plan: Plan; readonly reason?: string }
   | { readonly kind: 'cancel-action'; readonly id: string }
-  /** Writes planned work, or its end, to the audit; it comes back as a fact. */
-  | { readonly kind: 'plan-work'; readonly request: MaintenanceRequest }
+  /** Writes maintenance, or its end, to the audit; it comes back as a fact. */
+  | { readonly kind: 'maintenance'; readonly request: MaintenanceRequest }
   /** As `plan`, answered with `planned-rollout`. */
   | { readonly kind: 'plan-rollout'; readonly request: RolloutRequest | FixRequest }
   | { readonly kind: 'run-rollout'; readonly plan: RolloutPlan; readonly reason?: string }

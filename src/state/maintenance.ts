@@ -1,4 +1,4 @@
-/** The key for planned work: what it is about, what its question asks for, and the notice when work runs out. */
+/** The key for maintenance: what it is about, what its dialog asks for, and the notice when maintenance runs out. */
 
 import type { ActionTarget } from '../model/action.ts';
 import { instanceSubject, isSameSubject } from '../model/cause.ts';
@@ -9,8 +9,8 @@ import {
   DEFAULT_MAINTENANCE_MS,
   MAX_MAINTENANCE_MS,
   maintenanceFor,
-  workAt,
-  workNames,
+  maintenanceNames,
+  maintenanceScope,
 } from '../model/maintenance.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
 import { refOf } from '../model/resource-ref.ts';
@@ -24,7 +24,7 @@ const selectedTargets = (state: AppState): readonly ActionTarget[] => {
   return ref?.kind === 'node' || ref?.kind === 'instance' || ref?.kind === 'step' ? [ref] : [];
 };
 
-/** Plans work on the selected row, or ends it. Of a service with faults, only those are meant. */
+/** Begins maintenance on the selected row, or ends it. Of a service with faults, only those are meant. */
 export const maintenanceDialog = (state: AppState): MaintenanceDialog | undefined => {
   const { cluster } = state;
   const all = selectedTargets(state);
@@ -32,16 +32,18 @@ export const maintenanceDialog = (state: AppState): MaintenanceDialog | undefine
   const faulty = cluster.causes
     .flatMap(({ subjects }) => all.filter((target) => subjects.some((one) => isSameSubject(one, target))))
     .filter((target) => !maintenanceFor(cluster, target));
-  const planned = activeMaintenance(cluster).filter(({ target }) =>
+  const active = activeMaintenance(cluster).filter(({ target }) =>
     all.some((one) => isSameSubject(one, target)),
   );
-  const ends = planned.length > 0 && faulty.length === 0;
-  const works = ends ? planned : (faulty.length > 0 ? faulty : all).map((target) => workAt(cluster, target));
-  return { kind: 'work', works, ends, why: { text: '', given: false } };
+  const ends = active.length > 0 && faulty.length === 0;
+  const scopes = ends
+    ? active
+    : (faulty.length > 0 ? faulty : all).map((target) => maintenanceScope(cluster, target));
+  return { kind: 'maintenance', scopes, ends, why: { text: '', given: false } };
 };
 
 /** The typed text is the reason. It may begin with a duration: "2h kernel". */
-export const maintenanceRequest = ({ works, ends, why }: MaintenanceDialog): MaintenanceRequest => {
+export const maintenanceRequest = ({ scopes, ends, why }: MaintenanceDialog): MaintenanceRequest => {
   const words = (why?.text ?? '').trim().split(' ');
   const typedMs = ends ? undefined : parseDuration(words[0] ?? '');
   const reason =
@@ -50,12 +52,14 @@ export const maintenanceRequest = ({ works, ends, why }: MaintenanceDialog): Mai
       .join(' ')
       .trim() || undefined;
   return ends
-    ? { works, reason }
-    : { works, reason, forMs: Math.min(typedMs || DEFAULT_MAINTENANCE_MS, MAX_MAINTENANCE_MS) };
+    ? { scopes, reason }
+    : { scopes, reason, forMs: Math.min(typedMs || DEFAULT_MAINTENANCE_MS, MAX_MAINTENANCE_MS) };
 };
 
-/** Undefined unless work has run out between the two. */
+/** Undefined unless maintenance has run out between the two. */
 export const runOutNotice = (before: Cluster, now: Cluster): string | undefined => {
-  const over = activeMaintenance(before).filter(({ untilMs }) => untilMs <= now.atMs);
-  return over.length === 0 ? undefined : `planned work has run out, faults page again: ${workNames(over)}`;
+  const expired = activeMaintenance(before).filter(({ untilMs }) => untilMs <= now.atMs);
+  return expired.length === 0
+    ? undefined
+    : `maintenance has run out, faults page again: ${maintenanceNames(expired)}`;
 };

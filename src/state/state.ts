@@ -92,9 +92,9 @@ export type SteerDialog = Question & {
   readonly name: string;
 };
 
-/** Asks for the reason of planned work, or of its end. It changes no node, so it needs no yes. */
+/** Asks for the reason of maintenance, or of its end. It changes no node, so it needs no yes. */
 export type MaintenanceDialog = Question &
-  Pick<MaintenanceRequest, 'works'> & { readonly kind: 'work'; readonly ends: boolean };
+  Pick<MaintenanceRequest, 'scopes'> & { readonly kind: 'maintenance'; readonly ends: boolean };
 
 /** A question without a plan: it has no text to type, and no pages. */
 export type PlainDialog = ShellDialog | SteerDialog | MaintenanceDialog;

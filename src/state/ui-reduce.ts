@@ -171,7 +171,7 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
         withUi(state, { dialog: { kind: 'shell', node: resolved.node, ...whyOf(state) } }),
       );
     }
-    case 'plan-work':
+    case 'maintenance':
       return withoutEffects(withUi(state, { dialog: maintenanceDialog(state) }));
     case 'log-in':
       return { state: withUi(state, { away: true }), effects: [{ kind: 'log-in' }] };

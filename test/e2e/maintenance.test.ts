@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { runInside } from './inside.ts';
 
 const clusters = () => {
-  const directory = mkdtempSync(join(tmpdir(), 'pt-planned-'));
+  const directory = mkdtempSync(join(tmpdir(), 'pt-maintenance-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const cluster = (net: string) => {
     const file = join(directory, `${net}.yaml`);
@@ -21,7 +21,7 @@ const clusters = () => {
   return { staging: cluster('192.0.2'), production: cluster('198.51.100') };
 };
 
-it('holds only for the cluster that it was planned on', async () => {
+it('holds only for the cluster that it was added to', async () => {
   const { staging, production } = clusters();
   await staging('add', 'web');
   expect((await staging('list')).stdout).toMatch(/^web +holds/u);
@@ -31,7 +31,7 @@ it('holds only for the cluster that it was planned on', async () => {
 it('is removed by the tag that it was added by', async () => {
   const { staging } = clusters();
   await staging('add', '@rack0', 'db');
-  expect(await staging('remove', '@rack0')).toMatchObject({ exitCode: 0, stdout: 'web: no longer planned' });
+  expect(await staging('remove', '@rack0')).toMatchObject({ exitCode: 0, stdout: 'web: maintenance ended' });
   expect((await staging('list')).stdout).toMatch(/^db +holds[^\n]*$/u);
-  expect((await staging('remove', '@rack0')).stderr).toContain('no work is planned on @rack0');
+  expect((await staging('remove', '@rack0')).stderr).toContain('there is no maintenance on @rack0');
 });

@@ -1,4 +1,4 @@
-/** Keeps planned work in the audit, so that every console with that file sees it. Pure. */
+/** Keeps maintenance in the audit, so that every console with that file sees it. Pure. */
 
 import type { ActionTarget } from '../../model/action.ts';
 import type { Inventory } from '../../model/inventory.ts';
@@ -26,35 +26,37 @@ const STOPPING_MS = 300_000;
 const STARTS = ['start', 'restart', 'rerun', 'bring-up'];
 
 /** Takes what was started out of the stops before it. */
-const endStops = (works: Map<string, Maintenance>, { target, node, units, starts }: AuditEntry): void => {
-  for (const [key, work] of works) {
-    if (work.stoppedMs === undefined || work.target.node !== node) continue;
-    const left = [...(work.runs ?? [])].filter(([unit]) => !units.includes(unit) && !starts.includes(unit));
-    if (left.length === 0 || key === `stop ${target}`) works.delete(key);
-    else works.set(key, { ...work, runs: new Map(left) });
+const endStops = (windows: Map<string, Maintenance>, { target, node, units, starts }: AuditEntry): void => {
+  for (const [key, maintenance] of windows) {
+    if (maintenance.stoppedMs === undefined || maintenance.target.node !== node) continue;
+    const left = [...(maintenance.runs ?? [])].filter(
+      ([unit]) => !units.includes(unit) && !starts.includes(unit),
+    );
+    if (left.length === 0 || key === `stop ${target}`) windows.delete(key);
+    else windows.set(key, { ...maintenance, runs: new Map(left) });
   }
 };
 
-/** The work that nobody has ended, also if it has run out. A stop counts as planned work. `entries`: oldest first. */
-export const workIn = (
+/** The maintenance that nobody has ended, also if it has run out. A stop counts as maintenance. `entries`: oldest first. */
+export const maintenanceIn = (
   entries: readonly AuditEntry[],
   { topology, inventory }: Described,
 ): readonly Maintenance[] => {
-  const works = new Map<string, Maintenance>();
+  const windows = new Map<string, Maintenance>();
   for (const entry of entries) {
     const { verb, target, targets, user, reason, atMs, before, cause, end } = entry;
     // Each step of a rollout has its own entry.
     if (!isOfCluster(entry, inventory) || targets !== undefined) continue;
-    // Work silences faults, so it needs proof that it is about this very machine. An entry without ids has none.
+    // Maintenance silences faults, so it needs proof that it is about this very machine. An entry without ids has none.
     const node = nodeByName(inventory, entry.node);
     if (node !== undefined && node.id !== entry.nodeId) continue;
     if (end !== undefined && end.outcome !== 'succeeded') continue;
-    if (end !== undefined && STARTS.includes(verb)) endStops(works, entry);
+    if (end !== undefined && STARTS.includes(verb)) endStops(windows, entry);
     const isStop = verb === 'stop' && before.size > 0;
-    if (verb === 'end-work') for (const key of [target, `stop ${target}`]) works.delete(key);
-    if (verb !== 'plan-work' && !isStop) continue;
-    // A stop does not shorten the work that it is part of.
-    works.set(isStop ? `stop ${target}` : target, {
+    if (verb === 'end-maintenance') for (const key of [target, `stop ${target}`]) windows.delete(key);
+    if (verb !== 'begin-maintenance' && !isStop) continue;
+    // A stop does not shorten the maintenance that it is part of.
+    windows.set(isStop ? `stop ${target}` : target, {
       target: targetOf(entry, topology),
       by: personOf(user),
       reason: reason ?? (isStop ? 'stopped' : undefined),
@@ -67,21 +69,21 @@ export const workIn = (
       ...(cause && { cause }),
     });
   }
-  return [...works.values()];
+  return [...windows.values()];
 };
 
-/** The work that has not run out, as facts of its nodes. `known`: nodes that had some, and may have none now. */
+/** The maintenance that has not run out, as facts of its nodes. `known`: nodes that had some, and may have none now. */
 export const maintenanceObservations = (
-  works: readonly Maintenance[],
+  windows: readonly Maintenance[],
   nowMs: number,
   known: Iterable<string> = [],
-): readonly AnswerObservation<'planned'>[] => {
+): readonly AnswerObservation<'maintenance'>[] => {
   const byNode = Map.groupBy(
-    works.filter(({ untilMs }) => untilMs > nowMs),
+    windows.filter(({ untilMs }) => untilMs > nowMs),
     ({ target }) => target.node,
   );
   return [...new Set([...byNode.keys(), ...known])].map((node) => ({
-    kind: 'planned',
+    kind: 'maintenance',
     node,
     answer: byNode.get(node) ?? [],
   }));

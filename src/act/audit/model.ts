@@ -93,10 +93,10 @@ export type ShellRecord = {
 /** InvocationIDs by unit. */
 type Invocations = Readonly<Record<UnitName, string>>;
 
-/** Planned work begins or ends. Nothing is sent, so there is no intent. */
+/** Maintenance begins or ends. Nothing is sent, so there is no intent. */
 type MaintenanceRecord = Pick<ActionCommon, 'id' | 'ts' | 'cluster' | 'target' | 'node' | 'reason'> & {
   readonly phase: 'outcome';
-  readonly verb: 'plan-work' | 'end-work';
+  readonly verb: 'begin-maintenance' | 'end-maintenance';
   readonly outcome: 'succeeded';
   readonly words: string;
   readonly untilMs?: number;
@@ -209,7 +209,7 @@ export type AuditEntry = RecordIdentity & {
   readonly starts: readonly UnitName[];
   readonly expectedMs: number;
   readonly before: ReadonlyMap<UnitName, string>;
-  /** When planned work runs out. */
+  /** When maintenance runs out. */
   readonly untilMs?: number;
   readonly cause?: string;
   readonly end?: AuditEnd;

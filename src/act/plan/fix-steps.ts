@@ -21,8 +21,8 @@ export const consideredSteps = (cluster: Cluster): readonly NextStep[] => {
   return sure.length > 0 ? sure : steps;
 };
 
-/** The plan would start a unit that somebody keeps down as planned work. */
-const undoesWork = (
+/** The plan would start a unit that somebody keeps down for maintenance. */
+const undoesMaintenance = (
   cluster: Cluster,
   { target: { node }, starts }: Pick<Plan, 'target' | 'starts'>,
 ): boolean =>
@@ -39,7 +39,7 @@ export const whyUnproved = (
   cluster: Cluster,
   plan: Pick<Plan, 'target' | 'starts' | 'hazards'>,
 ): string | undefined =>
-  undoesWork(cluster, plan) ? 'it would start a unit that is down as planned work' : plan.hazards?.[0];
+  undoesMaintenance(cluster, plan) ? 'it would start a unit that is down for maintenance' : plan.hazards?.[0];
 
 /** `whyUnproved` for an action that has no plan yet. */
 export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string | undefined => {

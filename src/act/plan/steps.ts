@@ -6,7 +6,7 @@ import type { ActionRequest } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { subjectUnit } from '../../model/lookup.ts';
-import { maintenanceFor, maintenanceOnUnit, workOwner } from '../../model/maintenance.ts';
+import { maintenanceFor, maintenanceOnUnit, maintenanceOwner } from '../../model/maintenance.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasFailed, isFailing, runsMainCommand } from '../../model/unit.ts';
@@ -67,12 +67,13 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
     const before = up.get(action.target.node) ?? [];
     const guarded = askGuard(whenUp(cluster, action, before), action);
     const { affected } = guarded;
-    const work =
+    const maintenance =
       maintenanceFor(cluster, action.target) ??
       [...affected.units, ...affected.starts].flatMap(
         (unit) => maintenanceOnUnit(cluster, action.target.node, unit) ?? [],
       )[0];
-    const refusal = work === undefined ? objectionTo(guarded) : `planned work ${workOwner(work)}`;
+    const refusal =
+      maintenance === undefined ? objectionTo(guarded) : `maintenance ${maintenanceOwner(maintenance)}`;
     if (refusal !== undefined) refused.set(id, refusal);
     else up.set(action.target.node, [...before, ...affected.units, ...affected.starts]);
   }

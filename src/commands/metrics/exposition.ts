@@ -147,10 +147,10 @@ const fillReasons = ({ set }: Gauges, { cluster }: Known): void => {
     if (blockedBy !== undefined)
       set('plasmatop_instance_blocked_by', { ...labels, by: blockedBy.service }, 1);
   }
-  for (const { kind, services, nodes, isPlanned } of cluster.causes) {
+  for (const { kind, services, nodes, inMaintenance } of cluster.causes) {
     for (const node of nodes)
       for (const service of services.length === 0 ? [''] : services)
-        set('plasmatop_cause', { kind, service, node, ...(isPlanned && { planned: 'true' }) }, 1);
+        set('plasmatop_cause', { kind, service, node, ...(inMaintenance && { maintenance: 'true' }) }, 1);
   }
 };
 

@@ -152,8 +152,8 @@ export const METRICS = {
   },
   plasmatop_cause: {
     kind: 'gauge',
-    help: '1 for each node and service that a root cause is about; the service is empty if it is about the node. Only planned work has the label planned',
-    labels: ['kind', 'service', 'node', 'planned'],
+    help: '1 for each node and service that a root cause is about; the service is empty if it is about the node. Only maintenance has the label maintenance',
+    labels: ['kind', 'service', 'node', 'maintenance'],
   },
   plasmatop_causes: {
     kind: 'gauge',

@@ -44,14 +44,14 @@ const causeJson = (cause: RootCause, cluster: Cluster) => ({
   why: causeText(cause),
   clues: cluesOf(cause, cluster),
   ...pick(cause, 'log', 'obstacle', 'sinceMs', 'isOlder', 'changed', 'shared', 'rhythm', 'after', 'explains'),
-  isPlanned: cause.isPlanned,
+  inMaintenance: cause.inMaintenance,
   // What its rule makes public.
   ...cause.details,
 });
 
-export const workJson = (work: Maintenance) => ({
-  target: subjectName(work.target),
-  ...pick(work, 'by', 'reason', 'untilMs'),
+export const maintenanceJson = (maintenance: Maintenance) => ({
+  target: subjectName(maintenance.target),
+  ...pick(maintenance, 'by', 'reason', 'untilMs'),
 });
 
 const quorumJson = (quorum: QuorumState) => ({
@@ -145,14 +145,14 @@ export const statusJson = (cluster: Cluster): string => {
     cluster: inventory.cluster,
     atMs: cluster.atMs,
     verdict: headline.verdict,
-    unplanned: headline.unplanned,
+    verdictWithoutMaintenance: headline.verdictWithoutMaintenance,
     headline: pick(headline, 'verdict', 'here', 'sentence', 'users', 'depth', 'cause', 'remedy'),
     counts: cluster.counts,
     insecure: cluster.insecure,
     capabilities: cluster.capabilities.map(capabilityJson),
     path: pathJson(cluster),
     causes: cluster.causes.map((cause) => causeJson(cause, cluster)),
-    planned: activeMaintenance(cluster).map(workJson),
+    maintenance: activeMaintenance(cluster).map(maintenanceJson),
     contradictions: cluster.contradictions.map((one) => pick(one, 'id', 'kind', 'words', 'instances')),
     services: [...cluster.services.values()].map(serviceJson),
     instances: [...cluster.instances.values()].map(instanceJson),

@@ -19,7 +19,7 @@ import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { RootCause } from '../../model/cause.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
 import { checkRouteOf, instancesAmong, isStandby } from '../../model/lookup.ts';
-import { workLines } from '../../model/maintenance.ts';
+import { maintenanceLines } from '../../model/maintenance.ts';
 import { alignColumns } from '../../model/text/columns.ts';
 import { formatAge, formatElapsed, plural } from '../../model/text/durations.ts';
 import { onNodes } from '../../model/text/name-lists.ts';
@@ -148,7 +148,7 @@ export const statusText = (cluster: Cluster, zone: TimeZone = 0): string => {
   if (headline.users) head.push(`  users  ${headline.users}`);
   if (headline.depth) head.push(`  proof  ${headline.depth}`);
   if (headline.cause) head.push(`  ${cluster.verdict === 'ok' ? 'note ' : 'cause'}  ${headline.cause}`);
-  head.push(...workLines(cluster, zone).map((line) => `  work   ${line}`));
+  head.push(...maintenanceLines(cluster, zone).map((line) => `  note   ${line}`));
   if (headline.remedy) head.push(`  next   ${headline.remedy}`);
   const nodes = inventory.nodes.length <= 12 ? inventory.nodes : [];
   const rows = [['SERVICE', 'STATE', 'REASON', ...nodes.map(({ name }) => name)]];

@@ -18,7 +18,7 @@ export const command = defineCommand({
     ['plasmatop status --json | jq -r .headline.sentence', 'only the summary'],
   ],
   exits: [
-    ['0', 'ok, or only planned work'],
+    ['0', 'ok, or only maintenance'],
     ['1', 'degraded, starting or late'],
     ['2', 'down or blocked'],
     ['3', 'unknown'],
@@ -45,7 +45,7 @@ export const command = defineCommand({
       context.stdout.write(
         context.flags.json ? statusJson(cluster) : statusText(cluster, localZone(cluster.atMs)),
       );
-      return verdictExit(cluster.headline.unplanned ?? cluster.headline.verdict);
+      return verdictExit(cluster.headline.verdictWithoutMaintenance ?? cluster.headline.verdict);
     } finally {
       await links?.close();
     }

@@ -319,7 +319,7 @@ const guarded = (cluster: Cluster, proposals: readonly Proposal[], guard?: Guard
  * none that can be repaired. Pure: nothing is run. What is shown comes from `plannedSteps`, which has the guard.
  */
 export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] => {
-  const causes = cluster.causes.filter(({ isPlanned }) => !isPlanned);
+  const causes = cluster.causes.filter(({ inMaintenance }) => !inMaintenance);
   if (causes.length === 0 && cluster.causes.length > 0) return [];
   const direct = causes.flatMap((cause) => {
     const rule = ruleFor(cause);

@@ -53,8 +53,8 @@ export const NO_ALERTS: AlertState = { grade: 'healthy', atMs: new Map() };
 /** A cause as bad as the cluster that began well after the last alert: whoever knows of that one expects nothing new. */
 const newCause = ({ grade, atMs }: AlertState, causes: readonly RootCause[]): RootCause | undefined =>
   causes.find(
-    ({ id, verdict, sinceMs, isPlanned }) =>
-      !isPlanned &&
+    ({ id, verdict, sinceMs, inMaintenance }) =>
+      !inMaintenance &&
       GRADES[verdict] === grade &&
       !atMs.has(id) &&
       sinceMs - Math.max(...atMs.values()) >= REPEAT_MS,
@@ -67,11 +67,11 @@ const remembered = ({ grade, atMs }: AlertState, isHealthy: boolean, nowMs: numb
 /** The alert for the present state, if there is one, and the state after it. */
 export const nextAlert = (state: AlertState, cluster: Cluster): Next => {
   const { headline, causes } = cluster;
-  if (headline.unplanned === undefined) return alertFor(state, cluster);
-  // A fault that somebody has acknowledged is not over, so no alert is sent. It is news again when the work ends.
+  if (headline.verdictWithoutMaintenance === undefined) return alertFor(state, cluster);
+  // A fault that somebody has acknowledged is not over, so no alert is sent. It is news again when the maintenance ends.
   if (state.grade === 'healthy' || causes.some(({ id }) => id === state.about)) return { state: NO_ALERTS };
-  if (headline.unplanned === 'unknown') return { state };
-  const sentence = `Only planned work is left. ${headline.sentence}`;
+  if (headline.verdictWithoutMaintenance === 'unknown') return { state };
+  const sentence = `Only maintenance is left. ${headline.sentence}`;
   return alertFor(state, { ...cluster, verdict: 'ok', causes: [], headline: { ...headline, sentence } });
 };
 

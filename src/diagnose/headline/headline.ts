@@ -237,7 +237,7 @@ const hasLoss = ({ topology, services, capabilities }: JudgedCluster): boolean =
 const besideMaintenance = (headline: Headline, cluster: JudgedCluster, found: FoundCauses): Headline => {
   const { causes, because } = found;
   if (headline.verdict === 'ok' || activeMaintenance(cluster).length === 0) return headline;
-  if (causes.some(({ isPlanned }) => !isPlanned) || hasLoss(cluster)) return headline;
+  if (causes.some(({ inMaintenance }) => !inMaintenance) || hasLoss(cluster)) return headline;
   const rest = [...cluster.instances.values()].filter(
     (one) => one.verdict !== 'ok' && !because.has(one.id) && !maintenanceFor(cluster, instanceSubject(one)),
   );
@@ -249,14 +249,19 @@ const besideMaintenance = (headline: Headline, cluster: JudgedCluster, found: Fo
         : node,
   );
   if (rest.length > 0 || others.some(({ verdict }) => verdict === 'unknown'))
-    return { ...headline, unplanned: 'unknown' };
-  // A warning has no cause, so it would not be seen behind the planned one.
+    return { ...headline, verdictWithoutMaintenance: 'unknown' };
+  // A warning has no cause, so it would not be seen behind the one in maintenance.
   const beside = { ...cluster, nodes: new Map(others.map((node) => [node.name, node])) };
   const warning = failedUnits(beside) ?? withoutSshd(beside);
   if (warning === undefined)
-    return headline.verdict === 'unknown' ? headline : { ...headline, unplanned: 'ok' };
+    return headline.verdict === 'unknown' ? headline : { ...headline, verdictWithoutMaintenance: 'ok' };
   if (causes.length === 0) return headline;
-  return { ...headline, sentence: warning.sentence, shorter: undefined, unplanned: warning.verdict };
+  return {
+    ...headline,
+    sentence: warning.sentence,
+    shorter: undefined,
+    verdictWithoutMaintenance: warning.verdict,
+  };
 };
 
 /** "etcd is back, and Patroni is recovering: no leader." Undefined if one of the causes has nothing to do with that. */
@@ -312,7 +317,7 @@ const clusterLines = (cluster: JudgedCluster, found: FoundCauses): Headline => {
     const ownText = isAside(top, topology) ? 'Whether users notice is not known.' : top.users;
     const users = impact.length > 0 || ownText === undefined ? impact : [ownText];
     const all = maintenanceLast(faultsOf(ranked, found));
-    const present = all.filter((cause) => !ruleFor(cause).isPaused && !cause.isPlanned);
+    const present = all.filter((cause) => !ruleFor(cause).isPaused && !cause.inMaintenance);
     const root = top.causes.length > 0 && present.length > 0 ? likelyRoot(present, cluster) : undefined;
     const faults = root === undefined ? all : [...new Set([root, ...all])];
     const first = root === undefined || top.causes.includes(root) ? top.causes : [root];

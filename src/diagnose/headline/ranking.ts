@@ -171,7 +171,7 @@ const worstFirst = (
     return {
       candidate,
       key: [
-        Number(candidate.causes.length > 0 && candidate.causes.every(({ isPlanned }) => isPlanned)),
+        Number(candidate.causes.length > 0 && candidate.causes.every(({ inMaintenance }) => inMaintenance)),
         Number(candidate.causes.some((cause) => ruleFor(cause).isPaused)),
         Number(isAside(candidate, topology)),
         urgency(candidate),

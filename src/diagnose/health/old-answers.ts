@@ -39,7 +39,7 @@ const headlineOf = ({ verdict, headline }: Cluster, oldMs: number): Headline => 
   const isLoss = verdict === 'down' || verdict === 'blocked';
   return {
     ...headline,
-    ...(headline.unplanned === 'ok' && { unplanned: 'unknown' }),
+    ...(headline.verdictWithoutMaintenance === 'ok' && { verdictWithoutMaintenance: 'unknown' }),
     ...(!isLoss && {
       users: `User impact is not known: ${age}.`,
       shorter: { ...headline.shorter, users: [] },

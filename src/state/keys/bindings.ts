@@ -123,7 +123,7 @@ const toggleTitle = (state: AppState, { title }: Binding): string => {
 
 /** A key that toggles something is named after what it would do now. */
 export const titleOf = (state: AppState, binding: Binding): string => {
-  if (binding.command === 'give-reason' && state.ui.dialog?.kind === 'work') return 'save';
+  if (binding.command === 'give-reason' && state.ui.dialog?.kind === 'maintenance') return 'save';
   if (binding.command === 'cancel' && isRefused(state)) return 'close';
   if (binding.command === 'cancel-action' && selectedRollout(state) !== undefined) return 'end';
   if (binding.command === 'cancel-action' && selectedAction(state)?.phase === 'waiting') return 'cancel';

@@ -76,7 +76,7 @@ export const Question = ({ reason, prompt, isNarrow }: QuestionProps) => (
         {isNarrow ? 'A reason is required.' : 'A reason is required; the audit keeps it.'}
       </Label>
     )}
-    {prompt.kind === 'work' && <Label tone="faint">Nothing is sent to a node.</Label>}
+    {prompt.kind === 'maintenance' && <Label tone="faint">Nothing is sent to a node.</Label>}
     {prompt.kind === 'refused' && <Label tone="down">It cannot run now.</Label>}
     {prompt.kind === 'yes-or-no' && <YesOrNo isNarrow={isNarrow} />}
     {prompt.kind === 'name' && <TypeName {...prompt} />}

@@ -4,7 +4,7 @@ import { riskWords } from '../../act/plan/risk.ts';
 import { rolloutTitle } from '../../act/plan/rollout-text.ts';
 import type { Size } from '../../hooks/screen/layout.ts';
 import { actionTitle } from '../../model/actions/action-name.ts';
-import { workNames } from '../../model/maintenance.ts';
+import { maintenanceNames } from '../../model/maintenance.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
 import { isPlain, questionOf } from '../../state/dialog.ts';
 import { maintenanceRequest } from '../../state/maintenance.ts';
@@ -64,10 +64,10 @@ export type NamePrompt = {
   readonly riskAbove: readonly string[];
 };
 
-export type Prompt = NamePrompt | { readonly kind: 'reason' | 'work' | 'refused' | 'yes-or-no' };
+export type Prompt = NamePrompt | { readonly kind: 'reason' | 'maintenance' | 'refused' | 'yes-or-no' };
 
 export const promptFor = (dialog: Dialog, columns: number): Prompt => {
-  if (dialog.kind === 'work') return { kind: 'work' };
+  if (dialog.kind === 'maintenance') return { kind: 'maintenance' };
   if (questionOf(dialog) === 'reason') return { kind: 'reason' };
   if (isPlain(dialog)) return { kind: 'yes-or-no' };
   const { refusals, typed: name, risk } = dialog.plan;
@@ -139,10 +139,10 @@ const STEERS: Readonly<
   },
 };
 
-const workEntries = (dialog: MaintenanceDialog): readonly Entry[] => {
-  const { works, forMs } = maintenanceRequest(dialog);
+const maintenanceEntries = (dialog: MaintenanceDialog): readonly Entry[] => {
+  const { scopes, forMs } = maintenanceRequest(dialog);
   if (forMs === undefined) return [{ label: 'then', text: 'its faults page again', tone: 'plain' }];
-  const what = works.every(({ runs }) => runs) ? 'this failure, not the next one' : 'its faults';
+  const what = scopes.every(({ runs }) => runs) ? 'this failure, not the next one' : 'its faults';
   return [
     { label: 'silences', text: `${what}; never a lost quorum or service`, tone: 'plain' },
     {
@@ -161,8 +161,8 @@ export const dialogTitle = (dialog: Dialog): string => {
       return rolloutTitle(dialog.plan);
     case 'shell':
       return `Shell on ${dialog.node}`;
-    case 'work':
-      return `${dialog.ends ? 'End planned work' : 'Planned work'} on ${workNames(dialog.works)}`;
+    case 'maintenance':
+      return `${dialog.ends ? 'End maintenance' : 'Maintenance'} on ${maintenanceNames(dialog.scopes)}`;
     case 'steer':
       return `${STEERS[dialog.how].title} ${dialog.name}`;
     default:
@@ -183,8 +183,8 @@ export const dialogEntries = (
       return rolloutEntries(dialog, state, detail, columns);
     case 'shell':
       return [{ label: 'opens', text: `a login on ${dialog.node}; exit or Ctrl-D returns`, tone: 'plain' }];
-    case 'work':
-      return workEntries(dialog);
+    case 'maintenance':
+      return maintenanceEntries(dialog);
     case 'steer':
       return [{ ...STEERS[dialog.how], tone: 'plain' }];
     default:

@@ -7,7 +7,7 @@ import { oldAfterMs } from '../../diagnose/health/old-answers.ts';
 import { usersBrief } from '../../diagnose/impact/user-impact.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { CauseParts, Cluster, Headline } from '../../model/cluster.ts';
-import { workLines } from '../../model/maintenance.ts';
+import { maintenanceLines } from '../../model/maintenance.ts';
 import { formatAge, formatClock, formatDateTime } from '../../model/text/durations.ts';
 import { anySignalEveryMs } from '../../model/topology/check-schedule.ts';
 import { driftOf, firstCluesOf } from '../../state/derived.ts';
@@ -204,15 +204,15 @@ const causeNotes = (
   ]);
 };
 
-/** The lines of the causes that are not planned: the line of its work stands for a planned one. */
+/** The lines of the causes outside maintenance. For the others, the line of their maintenance stands. */
 const openCauses = ({ causes, headline }: Cluster): Headline['causes'] =>
   headline.causes?.filter(
-    ({ ids }) => !ids.every((id) => causes.some((one) => one.id === id && one.isPlanned)),
+    ({ ids }) => !ids.every((id) => causes.some((one) => one.id === id && one.inMaintenance)),
   );
 
-/** All planned work in at most `rows` lines. */
-const plannedLines = (state: AppState, columns: number, rows: number): readonly string[] => {
-  const all = workLines(shown(state).cluster, state.timeZone);
+/** All maintenance in at most `rows` lines. */
+const fittedMaintenanceLines = (state: AppState, columns: number, rows: number): readonly string[] => {
+  const all = maintenanceLines(shown(state).cluster, state.timeZone);
   return all.slice(0, Math.max(0, rows)).map((line, index) => {
     const more = index === rows - 1 && all.length > rows ? ` · +${all.length - rows} more` : '';
     return `${clip(line, columns - width(more))}${more}`;
@@ -225,7 +225,10 @@ export const notesOf = (state: AppState, columns: number, rows: number): readonl
   const spare = rows - notes.reduce((sum, { lines }) => sum + lines.length, 0);
   // A fault keeps a row for its next step.
   const free = openCauses(shown(state).cluster)?.length ? Math.min(1, spare - 1) : spare;
-  return [...notes, ...plannedLines(state, columns, free).map((line) => ({ label: 'work', lines: [line] }))];
+  return [
+    ...notes,
+    ...fittedMaintenanceLines(state, columns, free).map((line) => ({ label: 'note', lines: [line] })),
+  ];
 };
 
 const faultNotes = (state: AppState, columns: number, rows: number): readonly Note[] => {
@@ -260,6 +263,6 @@ export const compactWords = (state: AppState, columns: number, rows: number): Co
   if (causes === undefined) add(remarkOf(state, columns)?.[1]);
   else for (const { lines } of causeNotes(causes, columns, free)) add(lines.join('\n'));
   add(remedyOf(state));
-  for (const line of plannedLines(state, columns, free)) add(line);
+  for (const line of fittedMaintenanceLines(state, columns, free)) add(line);
   return { sentence, rest };
 };

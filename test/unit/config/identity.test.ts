@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { workIn } from '../../../src/act/audit/maintenance.ts';
+import { maintenanceIn } from '../../../src/act/audit/maintenance.ts';
 import { identityIn, isOfCluster } from '../../../src/act/audit/model.ts';
 import { readAudit } from '../../../src/act/audit/read.ts';
 import { keepIdentity } from '../../../src/config/identity.ts';
@@ -26,12 +26,16 @@ const operator = () => {
   };
 };
 
-const workOn = (node: string, { inventory }: Config, ids: object = identityIn(inventory, { node })) => {
+const maintenanceOnNode = (
+  node: string,
+  { inventory }: Config,
+  ids: object = identityIn(inventory, { node }),
+) => {
   const record = {
     id: '1',
     ts: '2026-01-01T00:00:00Z',
     phase: 'outcome',
-    verb: 'plan-work',
+    verb: 'begin-maintenance',
     outcome: 'succeeded',
   };
   return readAudit([JSON.stringify({ ...record, cluster: inventory.cluster, node, ...ids })]).entries;
@@ -53,7 +57,7 @@ it('survives added, removed and reordered nodes, a new name, and a choice of nod
     load({}, '', { nodes: 'queue,mail' }),
   ];
   expect(later.map(({ record }) => record.directory)).toEqual(later.map(() => first.record.directory));
-  for (const config of later) expect(workIn(workOn('mail', first), config)).toHaveLength(1);
+  for (const config of later) expect(maintenanceIn(maintenanceOnNode('mail', first), config)).toHaveLength(1);
 });
 
 it.each([
@@ -67,8 +71,10 @@ it.each([
   const staging = load({ cluster: 'shop', nodes }, behind('a'));
   const production = load({ cluster: 'shop', nodes: others }, sshConfig);
   expect(production.record.directory).not.toBe(staging.record.directory);
-  expect(workOn('web', staging).map((entry) => isOfCluster(entry, production.inventory))).toEqual([false]);
-  expect(workIn(workOn('web', staging), production)).toEqual([]);
+  expect(maintenanceOnNode('web', staging).map((entry) => isOfCluster(entry, production.inventory))).toEqual([
+    false,
+  ]);
+  expect(maintenanceIn(maintenanceOnNode('web', staging), production)).toEqual([]);
 });
 
 it('shares work between operators with their own accounts, files and pasts', () => {
@@ -76,8 +82,8 @@ it('shares work between operators with their own accounts, files and pasts', () 
   alice({ nodes: ['web', 'db'] }, behind('a', 'alice'));
   const hers = alice({ nodes }, behind('a', 'alice'));
   const his = bob({ nodes, cluster: 'shop' }, behind('a', 'bob'));
-  expect(workIn(workOn('db', hers), his)).toHaveLength(1);
-  expect(workIn(workOn('db', his), hers)).toHaveLength(1);
+  expect(maintenanceIn(maintenanceOnNode('db', hers), his)).toHaveLength(1);
+  expect(maintenanceIn(maintenanceOnNode('db', his), hers)).toHaveLength(1);
 });
 
 it('does not carry work over to another machine of the same name', () => {
@@ -85,14 +91,14 @@ it('does not carry work over to another machine of the same name', () => {
   const before = load({ nodes });
   const after = load({ nodes }, 'Host web\n HostName 10.0.0.7\n');
   expect(after.inventory.id).toBe(before.inventory.id);
-  expect(workIn(workOn('web', before), after)).toEqual([]);
+  expect(maintenanceIn(maintenanceOnNode('web', before), after)).toEqual([]);
 });
 
 it('keeps a record without ids in the history, but lets it silence nothing', () => {
   const config = operator()({ nodes });
-  const old = workOn('web', config, {});
+  const old = maintenanceOnNode('web', config, {});
   expect(old.map((entry) => isOfCluster(entry, config.inventory))).toEqual([true]);
-  expect(workIn(old, config)).toEqual([]);
+  expect(maintenanceIn(old, config)).toEqual([]);
 });
 
 it('keeps two clusters apart after one look at both together', () => {
@@ -108,5 +114,5 @@ it('keeps two clusters apart after one look at both together', () => {
 it('shares work between operators whose ProxyCommand has their own account and key', () => {
   const through = (user: string) => `Host *\n ProxyCommand ssh -i /home/${user}/key -W %h:%p ${user}@gate\n`;
   const [hers, his] = [operator()({ nodes }, through('alice')), operator()({ nodes }, through('bob'))];
-  expect(workIn(workOn('db', hers), his)).toHaveLength(1);
+  expect(maintenanceIn(maintenanceOnNode('db', hers), his)).toHaveLength(1);
 });

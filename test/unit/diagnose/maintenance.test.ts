@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { maintenanceObservations, workIn } from '../../../src/act/audit/maintenance.ts';
+import { maintenanceIn, maintenanceObservations } from '../../../src/act/audit/maintenance.ts';
 import { readAudit } from '../../../src/act/audit/read.ts';
 import { auditLine } from '../../../src/act/audit-file/audit.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
 import { writeMaintenance } from '../../../src/app/maintenance.ts';
 import { NO_ALERTS, nextAlert } from '../../../src/diagnose/headline/alert.ts';
 import type { ActionTarget } from '../../../src/model/action.ts';
-import { workAt } from '../../../src/model/maintenance.ts';
+import { maintenanceScope } from '../../../src/model/maintenance.ts';
 import type { MaintenanceRequest } from '../../../src/model/maintenance-schema.ts';
 import type { UnitFacts } from '../../../src/model/observation.ts';
 import type { Effect } from '../../../src/state/events.ts';
@@ -52,10 +52,10 @@ const linesOf = async (
 };
 
 const factsOf = (place: Place, lines: readonly string[]) =>
-  maintenanceObservations(workIn(readAudit(lines).entries, place), place.nowMs);
+  maintenanceObservations(maintenanceIn(readAudit(lines).entries, place), place.nowMs);
 
-const planned = async (world: World, target: ActionTarget): Promise<World> => {
-  const request = { works: [workAt(judged(world), target)], forMs: HOUR, reason: 'kernel' };
+const withWindow = async (world: World, target: ActionTarget): Promise<World> => {
+  const request = { scopes: [maintenanceScope(judged(world), target)], forMs: HOUR, reason: 'kernel' };
   return seen(world, factsOf(world, ['{"damaged', ...(await linesOf(world, request))]));
 };
 
@@ -66,43 +66,43 @@ const broken = (ids: readonly string[], facts: Partial<UnitFacts> = FAILED, from
     rounds(seen(from, LINKS), 4, silentOn(...ids)),
   );
 
-const unplanned = (world: World) => judged(world).headline.unplanned;
+const verdictWithoutMaintenance = (world: World) => judged(world).headline.verdictWithoutMaintenance;
 
-describe('planned work', () => {
+describe('maintenance', () => {
   it('pages nobody and has no steps, but is not green, and runs out', async () => {
     const before = broken(['fiberlb@node02']);
     expect(plannedSteps(judged(before))).not.toEqual([]);
-    const world = await planned(before, NODE02);
+    const world = await withWindow(before, NODE02);
     const cluster = judged(world);
-    expect(cluster.headline).toMatchObject({ verdict: 'degraded', unplanned: 'ok' });
+    expect(cluster.headline).toMatchObject({ verdict: 'degraded', verdictWithoutMaintenance: 'ok' });
     expect(plannedSteps(cluster)).toEqual([]);
     const due = { ...NO_ALERTS, degradedSinceMs: world.nowMs - 6000 };
     expect(nextAlert(due, judged(before)).alert).toBeDefined();
     expect(nextAlert(due, cluster).alert).toBeUndefined();
-    expect(unplanned(broken(['fiberlb@node02'], FAILED, later(world, HOUR)))).toBeUndefined();
+    expect(verdictWithoutMaintenance(broken(['fiberlb@node02'], FAILED, later(world, HOUR)))).toBeUndefined();
   });
 
   it('ranks last beside a fault of another node, which pages', async () => {
-    const cluster = judged(await planned(broken(['chainfire@node02', 'fiberlb@node03']), NODE02));
-    expect(cluster.headline.unplanned).toBeUndefined();
+    const cluster = judged(await withWindow(broken(['chainfire@node02', 'fiberlb@node03']), NODE02));
+    expect(cluster.headline.verdictWithoutMaintenance).toBeUndefined();
     expect(cluster.headline.cause).toMatch(/^fiberlb on node03/u);
-    expect(cluster.causes.at(-1)).toMatchObject({ nodes: ['node02'], isPlanned: true });
+    expect(cluster.causes.at(-1)).toMatchObject({ nodes: ['node02'], inMaintenance: true });
   });
 
   it('leaves its part of a shared cause to a person', async () => {
-    const cluster = judged(await planned(broken(['fiberlb@node02', 'fiberlb@node03']), NODE02));
-    expect(cluster.headline.unplanned).toBeUndefined();
+    const cluster = judged(await withWindow(broken(['fiberlb@node02', 'fiberlb@node03']), NODE02));
+    expect(cluster.headline.verdictWithoutMaintenance).toBeUndefined();
     const steps = plannedSteps(cluster);
     expect(steps).toContainEqual(
-      expect.objectContaining({ nodes: ['node02'], why: 'planned work by mara: kernel' }),
+      expect.objectContaining({ nodes: ['node02'], why: 'maintenance by mara: kernel' }),
     );
     expect(steps.flatMap(({ action }) => action?.target.node ?? [])).toEqual(['node03']);
   });
 
   it('never covers a lost quorum', async () => {
-    const world = await planned(broken(['chainfire@node02', 'chainfire@node03']), NODE02);
-    const { headline, causes } = judged(await planned(world, { kind: 'node', node: 'node03' }));
-    expect([headline.verdict, headline.unplanned, causes[0]?.isPlanned]).toEqual([
+    const world = await withWindow(broken(['chainfire@node02', 'chainfire@node03']), NODE02);
+    const { headline, causes } = judged(await withWindow(world, { kind: 'node', node: 'node03' }));
+    expect([headline.verdict, headline.verdictWithoutMaintenance, causes[0]?.inMaintenance]).toEqual([
       'down',
       undefined,
       undefined,
@@ -110,9 +110,11 @@ describe('planned work', () => {
   });
 
   it('covers an old failure, but not the next one', async () => {
-    const world = await planned(broken(['fiberlb@node02']), FIBERLB);
-    expect(unplanned(world)).toBe('ok');
-    expect(unplanned(broken(['fiberlb@node02'], { ...FAILED, invocation: 'b' }, world))).toBeUndefined();
+    const world = await withWindow(broken(['fiberlb@node02']), FIBERLB);
+    expect(verdictWithoutMaintenance(world)).toBe('ok');
+    expect(
+      verdictWithoutMaintenance(broken(['fiberlb@node02'], { ...FAILED, invocation: 'b' }, world)),
+    ).toBeUndefined();
   });
 
   it('follows from a stop, until the unit has run again', () => {
@@ -122,7 +124,7 @@ describe('planned work', () => {
     });
     const inRun = (invocation: string) => {
       const world = broken(['fiberlb@node02'], { active: 'inactive', sub: 'dead', invocation });
-      return unplanned(seen(world, factsOf(world, [stop])));
+      return verdictWithoutMaintenance(seen(world, factsOf(world, [stop])));
     };
     expect([inRun('a'), inRun('b')]).toEqual(['ok', undefined]);
   });
@@ -145,7 +147,7 @@ describe('planned work', () => {
     const whenUnit = (facts: (monotonicMs: number) => Partial<UnitFacts>) => {
       const { monotonicMs = 0 } = judged(broken(['fiberlb@node02'])).facts.units.get('node02') ?? {};
       const down = broken(['fiberlb@node02'], { ...FAILED, inactiveExitMs: 1, ...facts(monotonicMs) });
-      return unplanned(seen(down, factsOf(down, [stop])));
+      return verdictWithoutMaintenance(seen(down, factsOf(down, [stop])));
     };
     expect(whenUnit(() => ({ inactiveEnterMs: 2 }))).toBe('ok');
     expect(whenUnit((now) => ({ inactiveEnterMs: now }))).toBeUndefined();
@@ -153,9 +155,9 @@ describe('planned work', () => {
   });
 
   it('covers a failing check, but not the crash after it', async () => {
-    const world = await planned(broken(['fiberlb@node02'], {}), FIBERLB);
-    expect(unplanned(world)).toBe('ok');
-    expect(unplanned(broken(['fiberlb@node02'], FAILED, world))).toBeUndefined();
+    const world = await withWindow(broken(['fiberlb@node02'], {}), FIBERLB);
+    expect(verdictWithoutMaintenance(world)).toBe('ok');
+    expect(verdictWithoutMaintenance(broken(['fiberlb@node02'], FAILED, world))).toBeUndefined();
   });
 
   it('takes four keys for a node, is told in the header, and is ended by the same key', async () => {
@@ -163,17 +165,17 @@ describe('planned work', () => {
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
     const screen = mount(store);
-    expect(screen.press('2', 'j', 'm')).toContain('Planned work on node02');
+    expect(screen.press('2', 'j', 'm')).toContain('Maintenance on node02');
     screen.press('\r');
-    const request = { works: [{ target: NODE02 }], forMs: HOUR };
-    expect(effects).toEqual([{ kind: 'plan-work', request }]);
+    const request = { scopes: [{ target: NODE02 }], forMs: HOUR };
+    expect(effects).toEqual([{ kind: 'maintenance', request }]);
     const state = store.getState();
     expect(await linesOf(state, request, true)).toEqual([]);
     const lines = await linesOf(state, { ...request, reason: 'kernel' });
     store.dispatch({ kind: 'observed', observations: factsOf(state, lines), nowMs: state.nowMs });
-    expect(screen.text()).toMatch(/node02 · planned until \d\d:02 by mara: kernel/u);
-    expect(screen.press('m')).toContain('End planned work on node02');
-    expect(factsOf(state, [...lines, ...(await linesOf(state, { works: request.works }))])).toEqual([]);
+    expect(screen.text()).toMatch(/node02 · maintenance until \d\d:02 by mara: kernel/u);
+    expect(screen.press('m')).toContain('End maintenance on node02');
+    expect(factsOf(state, [...lines, ...(await linesOf(state, { scopes: request.scopes }))])).toEqual([]);
     store.dispatch({ kind: 'tick', nowMs: state.nowMs + HOUR });
     expect(store.getState().ui.notice?.text).toMatch(/has run out.*node02/u);
   });

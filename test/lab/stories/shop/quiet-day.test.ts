@@ -78,13 +78,13 @@ it.skipIf(inject('whyNoLab') !== '')('answers the questions of a quiet day in on
   expect(await workers()).toEqual(after);
 
   await fromTree('2', 'j', 'm');
-  await screen.until(/Planned work on node02/);
+  await screen.until(/Maintenance on node02/);
   screen.press('enter');
-  await screen.until(/node02 · planned until/);
-  const { planned } = JSON.parse((await at.run('status', '--json')).stdout) as {
-    planned: readonly { target: string; untilMs: number }[];
+  await screen.until(/node02 · maintenance until/);
+  const { maintenance } = JSON.parse((await at.run('status', '--json')).stdout) as {
+    maintenance: readonly { target: string; untilMs: number }[];
   };
   expect(
-    planned.map(({ target, untilMs }) => [target, Math.ceil((untilMs - Date.now()) / 600_000) * 10]),
+    maintenance.map(({ target, untilMs }) => [target, Math.ceil((untilMs - Date.now()) / 600_000) * 10]),
   ).toEqual([['node02', 60]]);
 });

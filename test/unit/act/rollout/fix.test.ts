@@ -253,7 +253,7 @@ it('the guard accepts the first action of any broken cluster, and the keys ask f
   expect(withAction).toBeGreaterThan(enough(50));
 });
 
-it('starts no unit that was stopped as planned work', () => {
+it('starts no unit that was stopped as maintenance', () => {
   const incident = startIncident();
   incident.systemctl('node03', 'stop', CHAINFIRE);
   incident.wait();
@@ -269,6 +269,6 @@ it('starts no unit that was stopped as planned work', () => {
   expect(shown?.plan.starts).toContain('flaredb.service');
   expect(steps.flatMap(({ plan }) => plan.starts)).not.toContain('flaredb.service');
   expect(leftOut).toEqual([
-    { target: shown?.plan.target, why: 'it would start a unit that is down as planned work' },
+    { target: shown?.plan.target, why: 'it would start a unit that is down for maintenance' },
   ]);
 });

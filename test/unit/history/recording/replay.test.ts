@@ -77,7 +77,8 @@ test('a recording from before the newer questions is read', () => {
   const { files } = recorded(world, [{ nowMs: world.nowMs + 2000, observations: [] }]);
   const [header = '', start = '', ...rest] = linesOf(files[0] ?? '');
   const old = JSON.parse(start);
-  for (const name of ['planned', 'manifest', 'changes', 'diagnostics', 'logSamples']) delete old.facts[name];
+  for (const name of ['maintenance', 'manifest', 'changes', 'diagnostics', 'logSamples'])
+    delete old.facts[name];
   const [moment] = momentsOf([header, JSON.stringify(old), ...rest]);
-  expect(moment?.cluster.facts.planned).toEqual(new Map());
+  expect(moment?.cluster.facts.maintenance).toEqual(new Map());
 });
