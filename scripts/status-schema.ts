@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { RULES } from '../src/diagnose/causes/rules.ts';
+import { VERBS } from '../src/model/actions/verbs.ts';
 
 const verdict = z.enum(['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown']);
 const ms = z.number().describe('ms; times since the epoch, by the clock of the host that asks');
@@ -416,9 +417,10 @@ const nextStep = z.strictObject({
   id: z.string(),
   cause: z.string().describe('id of the cause that it mends'),
   action: z
-    .strictObject({ verb: z.enum(['restart', 'rerun', 'bring-up']), target })
+    .strictObject({ verb: z.enum(VERBS), target })
     .optional()
     .describe('what the console can do; absent: a manual step'),
+  command: z.string().optional().describe('the command line that does the action'),
   words: z.string(),
   why: z.string(),
   lastResort: z.boolean(),

@@ -4,8 +4,10 @@ import { plannedSteps } from '../../act/plan/steps.ts';
 import { cluesOf } from '../../diagnose/clues/clues.ts';
 import { findDrift } from '../../diagnose/drift.ts';
 import { requestPath } from '../../diagnose/impact/request-path.ts';
+import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
 import { causeText } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
+import { actionCommand } from '../../model/actions/action-name.ts';
 import { type RootCause, subjectName } from '../../model/cause.ts';
 import type {
   CapabilityState,
@@ -52,6 +54,12 @@ const causeJson = (cause: RootCause, cluster: Cluster) => ({
 export const maintenanceJson = (maintenance: Maintenance) => ({
   target: subjectName(maintenance.target),
   ...pick(maintenance, 'by', 'reason', 'untilMs'),
+});
+
+const stepJson = (step: NextStep) => ({
+  ...pick(step, 'id', 'cause', 'action', 'words', 'why', 'lastResort', 'nodes', 'expectedMs'),
+  ...pick(step, 'regains', 'clears'),
+  command: step.action && actionCommand(step.action),
 });
 
 const quorumJson = (quorum: QuorumState) => ({
@@ -157,21 +165,7 @@ export const statusJson = (cluster: Cluster): string => {
     services: [...cluster.services.values()].map(serviceJson),
     instances: [...cluster.instances.values()].map(instanceJson),
     nodes: [...cluster.nodes.values()].map((node) => nodeJson(node, cluster)),
-    next: plannedSteps(cluster).map((step) =>
-      pick(
-        step,
-        'id',
-        'cause',
-        'action',
-        'words',
-        'why',
-        'lastResort',
-        'nodes',
-        'expectedMs',
-        'regains',
-        'clears',
-      ),
-    ),
+    next: plannedSteps(cluster).map(stepJson),
     drift: findDrift({ topology, inventory, relations: facts.relations }).map((one) =>
       pick(one, 'unit', 'on', 'kind', 'expected', 'found', 'nodes', 'of'),
     ),

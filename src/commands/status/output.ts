@@ -16,6 +16,7 @@ import {
   uncertaintySeconds,
 } from '../../diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
+import { actionCommand } from '../../model/actions/action-name.ts';
 import type { RootCause } from '../../model/cause.ts';
 import type { Cluster, Verdict } from '../../model/cluster.ts';
 import { checkRouteOf, instancesAmong, isStandby } from '../../model/lookup.ts';
@@ -111,7 +112,8 @@ const causeLines = (cluster: Cluster): readonly string[] => {
 };
 
 /**
- * Lines like `  1  rerun chainfire on node02  0:10  fixes 7 instances  failed, exit 3`, in the order in which the steps help.
+ * Lines like `  1  rerun chainfire on node02  0:10  fixes 7 instances  failed, exit 3`, in the order in which the steps
+ * help. Below an action stands its command.
  */
 const nextLines = (cluster: Cluster): readonly string[] => {
   const steps = plannedSteps(cluster);
@@ -123,7 +125,11 @@ const nextLines = (cluster: Cluster): readonly string[] => {
     clears === 0 ? '-' : `fixes ${plural(clears, 'instance')}`,
     lastResort ? `${why}; last resort` : why,
   ]);
-  return ['', 'Next', ...alignColumns(rows)];
+  const lines = alignColumns(rows).flatMap((line, index) => {
+    const action = steps[index]?.action;
+    return action === undefined ? [line] : [line, `       ${actionCommand(action)}`];
+  });
+  return ['', 'Next', ...lines];
 };
 
 const failedUnitLines = ({ nodes }: Cluster): readonly string[] => {

@@ -1,6 +1,7 @@
 /** Names actions and their targets. Every view, notice and outcome uses these texts. */
 import type { ActionRequest, ActionTarget, PendingJob, Verb } from '../action.ts';
-import { verbs } from './verbs.ts';
+import { shellQuote } from '../text/shell-quote.ts';
+import { commandFor, verbs } from './verbs.ts';
 
 /** "chainfire@node02", "flaredb-cluster-join@node03", "node02". */
 export const targetName = (target: ActionTarget): string =>
@@ -33,6 +34,10 @@ export const verbPhrase = (verb: Verb | 'fix'): string =>
 /** "restart chainfire@node02". */
 export const actionName = ({ verb, target, own }: ActionRequest): string =>
   `${own?.name ?? verb} ${targetName(target)}`;
+
+/** The action as the operator can paste it: "plasmatop start node02". */
+export const actionCommand = ({ verb, target }: ActionRequest): string =>
+  `${commandFor(verb)} ${shellQuote(targetName(target))}`;
 
 /** What a whole node stands for: a node itself is not started or stopped, but the services on it are. */
 const ON_NODE = { services: 'all services on ', units: 'all on ', 'boot-target': '' } as const;

@@ -17,7 +17,8 @@ import { instanceAt } from '../../model/lookup.ts';
 import { plural, sentenceList } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
-import { isUserUnit, unitsOf } from '../../model/topology/service-units.ts';
+import { isUserUnit, systemdName, unitsOf } from '../../model/topology/service-units.ts';
+import { hitStartLimit } from '../../model/unit.ts';
 import { bootOf } from '../../state/boot.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-words.ts';
@@ -161,9 +162,19 @@ export const mayRunEntries = ({
     ? [{ label: 'possible', text: 'now: the reason for the refusal is gone', tone: 'ok' }]
     : listed('refused', plan.refusals, 'down');
 
-/** Warns of a start limit that the account has no right to clear. */
+/** "iam has hit its start limit: reset-failed clears it first"; undefined unless a command of the plans does that. */
+const clearedLimitText = (plans: readonly Plan[], facts: ClusterFacts): string | undefined => {
+  const [unit] = plans.flatMap(({ target, commands }) => {
+    const cleared = commands.slice(0, -1).flat();
+    const units = facts.units.get(target.node)?.units ?? [];
+    return units.filter((one) => hitStartLimit(one) && cleared.includes(systemdName(one.unit)));
+  });
+  return unit && `${unitLabel(unit.unit)} has hit its start limit: reset-failed clears it first`;
+};
+
+/** Warns of a start limit that the account has no right to clear, or names one that is cleared. */
 export const limitEntries = (plans: readonly Plan[], facts: ClusterFacts, nowMs: number): readonly Entry[] =>
-  plainWhen('limit', startLimitDoubt(plans, facts, nowMs), 'degraded');
+  plainWhen('limit', startLimitDoubt(plans, facts, nowMs) ?? clearedLimitText(plans, facts), 'degraded');
 
 /** Warns of units that systemd would not start now. `isNamed`: the node is said, too. */
 export const skipEntries = (plans: readonly Plan[], isNamed = false): readonly Entry[] =>

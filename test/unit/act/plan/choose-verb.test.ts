@@ -4,6 +4,7 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import type { ActionTarget, Verb } from '../../../../src/model/action.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { limitEntries } from '../../../../src/views/confirm/confirm-entries.ts';
 import { healthyWorld, inventoryOf } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
@@ -90,6 +91,20 @@ describe('the verb that a target needs', () => {
     ]);
     const rights = new Map([['node02', { by: 'sudo', atMs: NOW, may } as const]]);
     expect(sent({ ...cluster, facts: { ...cluster.facts, rights } }, 'start', node())).toBe(START);
+  });
+
+  it('says that it clears a start limit, of its own units alone', () => {
+    const cluster = clusterWith({ 'fiberlb.service': FAILED, 'iam.service': DEAD });
+    const said = (name: string) =>
+      limitEntries(
+        [planAction({ verb: 'start', target: service(name), cluster, sudo: true })],
+        cluster.facts,
+        NOW,
+      );
+    expect(said('fiberlb')).toMatchObject([
+      { text: 'fiberlb has hit its start limit: reset-failed clears it first' },
+    ]);
+    expect(said('iam')).toEqual([]);
   });
 
   it('is one for all targets: the plain one if they differ', () => {
