@@ -2,7 +2,7 @@
 
 import type { Command, HelpSection } from '../src/commands/command.ts';
 import { everywhere, type Flags, nodes, type Row } from '../src/commands/command-line/flags.ts';
-import { flagText } from '../src/commands/command-line/help.ts';
+import { exitRows, flagText } from '../src/commands/command-line/help.ts';
 import { COMMANDS, type CommandName, loadCommand, summarise } from '../src/commands/command-line/list.ts';
 import { usageLine } from '../src/commands/command-line/parse.ts';
 
@@ -26,7 +26,12 @@ export const commandReferences = (): Promise<readonly CommandReference[]> =>
     COMMANDS.map(async (name) => {
       const command = await loadCommand(name);
       const { flags, sections = [], without = [] } = command;
-      const spec = { ...command, usage: usageLine(name, command), help: summarise(name) };
+      const spec = {
+        ...command,
+        usage: usageLine(name, command),
+        help: summarise(name),
+        exits: command.exits && exitRows(command.exits),
+      };
       return { name, spec, flags: rowsOf(flags), sections, without };
     }),
   );

@@ -3,7 +3,7 @@
  * process.exit.
  */
 import { homedir } from 'node:os';
-import { type Environment, runArgs } from './commands/run-words.ts';
+import { type ProcessAccess, runArgs } from './commands/run-words.ts';
 import { systemClock } from './lib/clock.ts';
 
 declare const PLASMATOP_VERSION: string;
@@ -40,7 +40,7 @@ const interrupted = (): void => {
 const { env, stdout, stderr } = process;
 const environment = { env, cwd: process.cwd(), home: homedir(), stdout, stderr };
 
-const begin: Environment['begin'] = (command) => {
+const begin: ProcessAccess['begin'] = (command) => {
   // The caller has not read the result: what follows `wait | head` must not take exit code 0 for success.
   if (command.answersByExitCode) readerGone = 128 + SIGPIPE;
   process.on('SIGINT', interrupted);

@@ -1,4 +1,4 @@
-/** Asks the operator questions on the terminal. */
+/** Prompts the operator on the terminal: for a line, a confirmation or a password. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
@@ -9,33 +9,22 @@ import type { CommandContext } from './command.ts';
 const QUIET_MS = 400;
 const CTRL_C = '\u0003';
 
-/** Both ends are a terminal: a question can be read and answered. */
+/** Both ends are a terminal: a prompt can be read and answered. */
 export const canAsk = ({ stdin, stderr }: CommandContext): boolean =>
   stdin.isTTY === true && stderr.isTTY === true;
 
 /** Reads one line and trims it; undefined when the input ended or a signal came. */
-export const readLine = ({ stdin, stopped }: CommandContext): Promise<string | undefined> =>
-  new Promise((resolve) => {
-    // Without terminal mode Ctrl-C stays a signal.
-    const lines = createInterface({ input: stdin, terminal: false });
-    const onStopped = (): void => lines.close();
-    let answer: string | undefined;
-    lines.once('line', (line) => {
-      answer = line.trim();
-      lines.close();
-    });
-    lines.once('close', () => {
-      stopped.removeEventListener('abort', onStopped);
-      stdin.pause();
-      resolve(answer);
-    });
-    stopped.addEventListener('abort', onStopped, { once: true });
-    if (stopped.aborted) lines.close();
-  });
+export const readLine = async ({ stdin, stopped }: CommandContext): Promise<string | undefined> => {
+  // Without terminal mode Ctrl-C stays a signal.
+  const lines = createInterface({ input: stdin, terminal: false, signal: stopped });
+  const first = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  return first.done ? undefined : first.value.trim();
+};
 
 /**
  * Reads and drops input until no key is pressed for a while: keys that were meant for something else must not answer
- * the question, even if they end in a y. Ctrl-C stays a signal.
+ * the prompt, even if they end in a y. Ctrl-C stays a signal.
  */
 const untilQuiet = ({ stdin, stopped }: CommandContext): Promise<void> =>
   new Promise((resolve) => {
@@ -61,14 +50,14 @@ const untilQuiet = ({ stdin, stopped }: CommandContext): Promise<void> =>
  * Asks, and returns true only for an explicit yes, or for the exact word that the plan wants typed. `where`: the
  * environment's banner.
  */
-export const askToGoOn = async (
+export const askConfirmation = async (
   context: CommandContext,
   typed: string | undefined,
   why: string,
   where: string | undefined,
 ): Promise<boolean> => {
   const { stderr } = context;
-  // The operator can read the plan meanwhile. The question appears only once an answer counts.
+  // The operator can read the plan meanwhile. The prompt appears only once an answer counts.
   await untilQuiet(context);
   const banner = where === undefined ? '' : `[${where}] `;
   stderr.write(typed === undefined ? `${banner}Go on? [y/N] ` : `${banner}${why}Type ${typed} to go on: `);
@@ -78,7 +67,7 @@ export const askToGoOn = async (
 };
 
 /**
- * The question appears only when nothing typed is shown any more. `printf` is part of the shell, so the answer never
+ * The prompt appears only when nothing typed is shown any more. `printf` is part of the shell, so the answer never
  * becomes the argument of a process.
  */
 const READ_HIDDEN = [
@@ -87,17 +76,16 @@ const READ_HIDDEN = [
   'IFS= read -r said && printf %s "$said"',
 ].join('; ');
 
-type HiddenQuestion = {
-  readonly question: string;
-  /** The file descriptor of the terminal on which to ask. */
-  readonly on: 1 | 2;
-  /** Gets the process that reads. */
-  readonly onChild?: (child: ChildProcess) => void;
-};
-
-/** Reads a line without showing it; undefined when the operator cancelled, or without a terminal. Never rejects. */
-export const readHidden = async ({ question, on, onChild }: HiddenQuestion): Promise<string | undefined> => {
-  const child = spawn('sh', ['-c', READ_HIDDEN, 'sh', question], { stdio: ['inherit', 'pipe', on] });
+/**
+ * Reads a line without showing it; undefined when the operator cancelled, or without a terminal. Never rejects.
+ * `terminal`: the file descriptor on which the prompt appears. `onChild` gets the process that reads.
+ */
+export const readHidden = async (
+  prompt: string,
+  terminal: 1 | 2,
+  onChild?: (child: ChildProcess) => void,
+): Promise<string | undefined> => {
+  const child = spawn('sh', ['-c', READ_HIDDEN, 'sh', prompt], { stdio: ['inherit', 'pipe', terminal] });
   onChild?.(child);
   const ended = new Promise<boolean>((resolve) => {
     child.once('error', () => resolve(false));

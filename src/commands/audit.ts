@@ -9,7 +9,7 @@ import { isUnresolved } from '../act/outcome/unresolved.ts';
 import type { Config } from '../config/types.ts';
 import { utcOffsetMinutes } from '../lib/clock.ts';
 import { codeOf } from '../lib/error-code.ts';
-import type { Action, ActionOutcome } from '../model/action.ts';
+import { type Action, outcomeSchema } from '../model/action.ts';
 import { ALL_VERBS } from '../model/actions/verbs.ts';
 import { pick } from '../model/pick.ts';
 import { alignColumns } from '../model/text/columns.ts';
@@ -29,16 +29,6 @@ import {
 } from './command-line/flags.ts';
 import { firstDataMs, untilState, withApp } from './live.ts';
 import { readConfig } from './load-config.ts';
-
-const OUTCOMES: readonly ActionOutcome[] = [
-  'succeeded',
-  'failed',
-  'not-healthy',
-  'timeout',
-  'refused',
-  'cancelled',
-  'unknown',
-];
 
 const userWord = ({ user }: AuditEntry): string =>
   user.sudoUser === undefined ? user.name : `${user.sudoUser} as ${user.name}`;
@@ -146,7 +136,7 @@ export const readEntries = async (path: string, { stderr }: CommandContext): Pro
   }
 };
 
-export const tellSkipped = (bad: number, { stderr }: CommandContext): void => {
+export const warnSkipped = (bad: number, { stderr }: CommandContext): void => {
   const [is, was] = bad === 1 ? ['is', 'was'] : ['are', 'were'];
   if (bad > 0)
     stderr.write(`plasmatop: ${plural(bad, 'line')} of the audit ${is} not valid and ${was} skipped\n`);
@@ -160,7 +150,7 @@ export const command = defineCommand({
     verb: { type: choice('VERB', 'a verb', ALL_VERBS), help: 'only this kind of action: restart, stop, …' },
     user: { type: text('NAME'), help: 'only by this user, or by a user who became it with sudo' },
     outcome: {
-      type: choice('WORD', 'an outcome', OUTCOMES),
+      type: choice('WORD', 'an outcome', outcomeSchema.options),
       help: 'only with this result: failed, unknown, …',
     },
     open: { help: 'only actions without a result; asks the nodes how they ended' },
@@ -177,9 +167,7 @@ export const command = defineCommand({
   ],
   exits: [
     ['0', 'printed, even if nothing matched'],
-    ['64', 'wrong usage'],
     ['66', 'the file cannot be read'],
-    ['78', 'wrong configuration'],
   ],
   takesFleet: true,
   run: async (context) => {
@@ -194,7 +182,7 @@ export const command = defineCommand({
       ? shown.map((entry) => auditJson(entry, found))
       : auditLines(shown, utcOffsetMinutes, found);
     for (const line of lines) stdout.write(`${line}\n`);
-    tellSkipped(bad, context);
+    warnSkipped(bad, context);
     return exitCode.ok;
   },
 });

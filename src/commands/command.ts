@@ -75,7 +75,7 @@ type CommandSpec<Own extends Flags, Word> = {
   readonly sections?: readonly HelpSection[];
   /** Shell command lines, and what each is for. A test parses each, and runs it against the demo. */
   readonly examples: readonly Row[];
-  /** What its exit codes mean, if it has others than 0 and an error. */
+  /** What its own exit codes mean. The help adds those of wrong usage and a wrong configuration. */
   readonly exits?: readonly Row[];
   /** Its exit code is its answer: if nobody has read its output, that code must not be 0. */
   readonly answersByExitCode?: true;

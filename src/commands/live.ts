@@ -29,7 +29,7 @@ export const openLinks = (config: Config, context: Pick<CommandContext, 'clock'>
 
 /**
  * Lends an app to `work`, which starts it, and stops it afterwards. Its connections use ssh's batch mode: there may be
- * no operator to answer questions.
+ * no operator to answer prompts.
  */
 export const withApp = async <Result>(
   options: Pick<AppOptions, 'config' | 'askPassword' | 'onObserved' | 'onMoment'>,
@@ -53,9 +53,12 @@ const FIRST_DATA_MS = 15_000;
 const AT_ONCE = 8;
 const FIRST_DATA_MAX_MS = 60_000;
 
+/** How long so many nodes may take to log in and answer, ms. */
+export const loginMs = (nodes: number): number => FIRST_DATA_MS * Math.ceil(nodes / AT_ONCE);
+
 /** How long to wait for the first data of all nodes, ms. */
 export const firstDataMs = ({ inventory }: Config): number =>
-  Math.min(FIRST_DATA_MAX_MS, FIRST_DATA_MS * Math.ceil(inventory.nodes.length / AT_ONCE));
+  Math.min(FIRST_DATA_MAX_MS, loginMs(inventory.nodes.length));
 
 export const untilAborted = (signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => {

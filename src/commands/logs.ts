@@ -32,14 +32,11 @@ import {
   type ValueType,
   wholeNumber,
 } from './command-line/flags.ts';
-import { connect } from './live.ts';
+import { connect, loginMs } from './live.ts';
 import { loadConfigFor } from './load-config.ts';
 import { asciiOnly } from './output.ts';
 import { hasSsh, readNodeWord, readTargets } from './targets.ts';
 
-/** Time to connect to eight nodes and take a snapshot. No more than eight log in at once, so more nodes take longer. */
-const SNAPSHOT_MS = 15_000;
-const SNAPSHOTS_AT_ONCE = 8;
 const LATE_MS = 1000;
 /** The first lines of all nodes are sorted together. A node that has not answered by then is not waited for. */
 const FIRST_MS = 3000;
@@ -106,18 +103,10 @@ const flags = {
 type Context = CommandContext<typeof flags>;
 
 const unitsToRead = ({ topology, inventory }: Config, target: ActionTarget): readonly UnitName[] => {
-  switch (target.kind) {
-    case 'instance':
-      return [serviceByName(topology, target.service) ?? []].flat().flatMap(unitNames);
-    case 'step':
-      return [stepByName(topology, target.step)?.unit ?? []].flat();
-    case 'node':
-      return inventory.nodes
-        .filter(({ name }) => name === target.node)
-        .flatMap((node) => watchedUnits(topology, node));
-    default:
-      return target satisfies never;
-  }
+  if (target.kind === 'step') return [stepByName(topology, target.step)?.unit ?? []].flat();
+  if (target.kind === 'instance')
+    return [serviceByName(topology, target.service) ?? []].flat().flatMap(unitNames);
+  return inventory.nodes.flatMap((node) => (node.name === target.node ? watchedUnits(topology, node) : []));
 };
 
 /** The units to read on each node, and the nodes that are left out because they have no ssh. Throws a `Refusal`. */
@@ -204,16 +193,16 @@ const logs = async (context: Context): Promise<number> => {
       ? rowJson
       : (row: LogRow) => (config.ui.ascii ? asciiOnly(rowLine(row)) : rowLine(row));
     const print = (rows: readonly LogRow[]): string => rows.map((row) => `${format(row)}\n`).join('');
-    const reading = { ...narrowed, links, config, parts, merge: createLogMerge(snapshots), print };
+    const reader = { ...narrowed, links, config, parts, merge: createLogMerge(snapshots), print };
     if (grep !== undefined) {
-      const isWhole = await search(grep, reading, context);
+      const isWhole = await search(grep, reader, context);
       return isWhole && leftOut.length === 0 ? exitCode.ok : exitCode.unknown;
     }
     if (!flags.follow) {
-      const isWhole = await readOnce(reading, context);
+      const isWhole = await readOnce(reader, context);
       return isWhole && parts.length === wanted.length ? exitCode.ok : exitCode.unknown;
     }
-    return await followUntilStopped(reading, context, (opened) => {
+    return await followUntilStopped(reader, context, (opened) => {
       sessions = opened;
     });
   } finally {
@@ -243,7 +232,7 @@ const createLogMerge = (snapshots: Snapshots) => {
   };
 };
 
-type JournalReading = ReturnType<typeof narrowJournal> & {
+type JournalReader = ReturnType<typeof narrowJournal> & {
   readonly links: Links;
   readonly config: Config;
   readonly parts: readonly LogPart[];
@@ -257,7 +246,7 @@ const takeSnapshots = async (
   parts: readonly LogPart[],
   { clock, stopped }: CommandContext,
 ): Promise<Snapshots> => {
-  const timeoutMs = SNAPSHOT_MS * Math.ceil(parts.length / SNAPSHOTS_AT_ONCE);
+  const timeoutMs = loginMs(parts.length);
   const snapshots = parts.map(
     async ({ node, units }): Promise<readonly (readonly [NodeName, NodeUnits])[]> => {
       const link = links.link(node);
@@ -297,7 +286,7 @@ const complain = (
 
 /** Prints the newest lines of all nodes; returns false when a node could not be read. */
 const readOnce = async (
-  { links, config, parts, lines, ask, merge, print }: JournalReading,
+  { links, config, parts, lines, ask, merge, print }: JournalReader,
   context: CommandContext,
 ): Promise<boolean> => {
   const { stdout, stopped, clock } = context;
@@ -340,7 +329,7 @@ const readOnce = async (
 /** Prints the newest matches of all nodes; returns false when a node was not searched in full. */
 const search = async (
   pattern: string,
-  { links, config, parts, merge, print }: JournalReading,
+  { links, config, parts, merge, print }: JournalReader,
   context: Context,
 ): Promise<boolean> => {
   const { stdout, stderr, stopped, clock, flags } = context;
@@ -387,7 +376,7 @@ const newest = (rows: readonly LogRow[], count: number): readonly LogRow[] => {
 
 /** Prints each new line until a signal comes. */
 const followUntilStopped = (
-  { links, config, parts, lines, ask, merge, print }: JournalReading,
+  { links, config, parts, lines, ask, merge, print }: JournalReader,
   context: CommandContext,
   opened: (sessions: LogSessions) => void,
 ): Promise<number> =>
@@ -475,7 +464,6 @@ export const command = defineCommand({
   exits: [
     ['0', 'all journals were read'],
     ['3', 'a node could not be read, or was not searched in full'],
-    ['64', 'wrong usage'],
     ['78', 'wrong configuration, or no ssh to any node'],
   ],
   run: logs,

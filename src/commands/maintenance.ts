@@ -22,7 +22,7 @@ import {
 import type { Maintenance, MaintenanceRequest } from '../model/maintenance-schema.ts';
 import { alignColumns } from '../model/text/columns.ts';
 import { formatAge } from '../model/text/durations.ts';
-import { readEntries, tellSkipped } from './audit.ts';
+import { readEntries, warnSkipped } from './audit.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
 import { choice, duration, jsonLines, nodes, text } from './command-line/flags.ts';
 import { openLinks } from './live.ts';
@@ -50,7 +50,7 @@ const LISTED_MS = 86_400_000;
 
 const recorded = async (config: Config, context: Context): Promise<readonly Maintenance[]> => {
   const { entries, bad } = await readEntries(config.audit.file, context);
-  tellSkipped(bad, context);
+  warnSkipped(bad, context);
   return maintenanceIn(entries, config).filter(({ untilMs }) => context.clock.now() - untilMs < LISTED_MS);
 };
 
@@ -142,11 +142,9 @@ export const command = defineCommand({
   ],
   exits: [
     ['0', 'done'],
-    ['64', 'wrong usage'],
     ['66', 'the audit cannot be read'],
     ['73', 'the audit cannot be written'],
     ['77', 'read-only, or a required reason is missing'],
-    ['78', 'wrong configuration'],
   ],
   run: async (context) => {
     const [what = 'list', ...names] = context.words;

@@ -1,4 +1,4 @@
-/** Formats what commands print for people and for programs. Pure. */
+/** Formats what commands print for people and for programs. */
 import { sanitiseLine } from '../model/text/sanitise.ts';
 
 const LINE_CHARS = 1000;
@@ -11,6 +11,13 @@ export const printedLine = (text: string, ascii: boolean): string => {
   const clean = sanitiseLine(text, LINE_CHARS).trimEnd();
   return `${ascii ? asciiOnly(clean) : clean}\n`;
 };
+
+/** Writes to `stdout` as long as it has a reader: after that, the stream takes no more. */
+export const lineWriter =
+  (stdout: NodeJS.WriteStream) =>
+  (line: string): void => {
+    if (stdout.writable) stdout.write(line);
+  };
 
 /** A line of a stream of JSON objects. The field `v` counts breaking changes. */
 export const jsonLine = (atMs: number, fields: object): string =>

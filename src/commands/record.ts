@@ -11,7 +11,6 @@ export const command = defineCommand({
   examples: [['plasmatop record', 'as a service, so that the night is recorded; see docs/recording.md']],
   exits: [
     ['73', 'the recording cannot be written'],
-    ['78', 'wrong configuration'],
     ['130, 143', 'stopped by Ctrl-C or SIGTERM, the normal end'],
   ],
   run: async (context) => {

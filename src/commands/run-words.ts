@@ -3,14 +3,15 @@ import { resolve } from 'node:path';
 import { type Command, type CommandContext, exitCode, Refusal } from './command.ts';
 import { type Invocation, parseCommandLine } from './command-line/parse.ts';
 
-export type Environment = Pick<CommandContext, 'env' | 'cwd' | 'home' | 'stdout' | 'stderr'> & {
+/** What the process gives to the command line. */
+export type ProcessAccess = Pick<CommandContext, 'env' | 'cwd' | 'home' | 'stdout' | 'stderr'> & {
   readonly version: string;
   /** Called when a command starts, but not for help, the version or wrong usage. */
   readonly begin: (command: Command) => Omit<CommandContext, 'flags' | 'words'>;
 };
 
 /** The exit code of `work`; or that of its refusal, which is printed. */
-const orRefused = async ({ stderr }: Environment, work: () => Promise<number>): Promise<number> => {
+const orRefused = async ({ stderr }: ProcessAccess, work: () => Promise<number>): Promise<number> => {
   try {
     return await work();
   } catch (error) {
@@ -22,31 +23,31 @@ const orRefused = async ({ stderr }: Environment, work: () => Promise<number>): 
 
 const runCommand = async (
   { name, command, flags, words }: Invocation,
-  environment: Environment,
+  access: ProcessAccess,
 ): Promise<number> => {
   const { takesFleet } = command;
-  const context = { ...environment.begin(command), flags, words, takesFleet } as CommandContext;
+  const context = { ...access.begin(command), flags, words, takesFleet } as CommandContext;
   const file = context.flags['debug-log'];
   if (file === undefined) return command.run(context);
   const { withDebugLog } = await import('./debug-log.ts');
   return withDebugLog(
     { file: resolve(context.cwd, file), now: () => context.clock.now() },
-    { command: name, version: environment.version },
-    () => orRefused(environment, () => command.run(context)),
+    { command: name, version: access.version },
+    () => orRefused(access, () => command.run(context)),
   );
 };
 
-const runWords = async (words: readonly string[], environment: Environment): Promise<number> => {
+const runWords = async (words: readonly string[], access: ProcessAccess): Promise<number> => {
   const print = (text: string): number => {
-    environment.stdout.write(text);
+    access.stdout.write(text);
     return exitCode.ok;
   };
-  const printVersion = (): number => print(`plasmatop ${environment.version}\n`);
+  const printVersion = (): number => print(`plasmatop ${access.version}\n`);
   const loadHelp = () => import('./command-line/help.ts');
 
   const [first, ...rest] = words;
   if (first === '__complete') {
-    return print(await (await import('./command-line/complete.ts')).completionLines(rest, environment));
+    return print(await (await import('./command-line/complete.ts')).completionLines(rest, access));
   }
   // These need no command, and do not wait for the console to load.
   if (rest.length === 0 && (first === '--version' || first === '-V')) return printVersion();
@@ -56,11 +57,11 @@ const runWords = async (words: readonly string[], environment: Environment): Pro
   const invocation = await parseCommandLine(words);
   const { name, command, isNamed, flags } = invocation;
   if (flags.version) return printVersion();
-  if (!flags.help) return runCommand(invocation, environment);
+  if (!flags.help) return runCommand(invocation, access);
   const { commandHelp, programHelp } = await loadHelp();
   return print(isNamed ? commandHelp(name, command) : programHelp());
 };
 
 /** Runs the command in `words`, the arguments without the program's name. */
-export const runArgs = (words: readonly string[], environment: Environment): Promise<number> =>
-  orRefused(environment, () => runWords(words, environment));
+export const runArgs = (words: readonly string[], access: ProcessAccess): Promise<number> =>
+  orRefused(access, () => runWords(words, access));

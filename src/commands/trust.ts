@@ -51,7 +51,6 @@ export const command = defineCommand({
   exits: [
     ['0', 'trusted, or the file needs no trust'],
     ['73', 'the trust cannot be saved'],
-    ['78', 'wrong configuration'],
   ],
   run: trust,
 });

@@ -172,7 +172,7 @@ const phaseSchema = z.enum(['waiting', 'audit', 'running', 'watching', 'done']);
 /** `waiting`: nothing was sent yet, because other actions come first. */
 export type ActionPhase = Shape<typeof phaseSchema>;
 
-const outcomeSchema = z.enum([
+export const outcomeSchema = z.enum([
   'succeeded',
   'failed',
   'not-healthy',

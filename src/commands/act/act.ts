@@ -24,11 +24,9 @@ import { withApp } from '../live.ts';
 import { loadConfigFor } from '../load-config.ts';
 import { readTargets } from '../targets.ts';
 
-const ROLLING = 'restart and reload';
-
 const flags = {
   ...onNode,
-  rolling: { help: `for ${ROLLING}: one target after the other, each when the last is healthy` },
+  rolling: { help: 'for restart and reload: one target after the other, each when the last is healthy' },
   batch: { type: wholeNumber(1, 9999), help: 'with --rolling: N targets at a time (default 1)' },
   'all-at-once': { help: 'all targets at the same time' },
   'dry-run': { help: 'show what would run and its effects; change nothing' },
@@ -57,9 +55,7 @@ const ACTION_EXITS: readonly Row[] = [
   ['1', 'it ran but failed, or is not healthy; or not all targets are done'],
   ['2', 'refused; nothing was sent'],
   ['3', 'result unknown: the connection was lost, or watching ended early'],
-  ['64', 'wrong usage'],
   ['77', 'read-only or not confirmed; nothing was sent'],
-  ['78', 'wrong configuration'],
   ['130, 143', 'a signal ended the watching; the action itself continues'],
 ];
 
@@ -77,7 +73,7 @@ export const chooseBatch = (
     throw refusal('--rolling and --all-at-once cannot be combined', 'Remove one of them.');
   if (batch !== undefined && !rolling) throw refusal('--batch needs --rolling', 'Add --rolling.');
   if (rolling && !canRoll(verb)) {
-    throw refusal(`--rolling does not work with ${verb}`, `It works with ${ROLLING}. Remove --rolling.`);
+    throw refusal(`--rolling does not work with ${verb}`, 'It works with restart and reload. Remove it.');
   }
   if (count === 1) return undefined;
   if (interrupts && !rolling && !allAtOnce) {
@@ -120,7 +116,7 @@ const act = async (verb: Verb, words: readonly string[], context: Context): Prom
   }
   const { planAndRun } = await import('./plan-and-run.ts');
   const order = { ...named, verb, batch, reason, timeoutMs, isDryRun, yes, confirm };
-  const askPassword = canAsk(context) ? (question: string) => readHidden({ question, on: 2 }) : undefined;
+  const askPassword = canAsk(context) ? (prompt: string) => readHidden(prompt, 2) : undefined;
   return withApp({ config, askPassword }, context, (app) => planAndRun(app, order, context));
 };
 

@@ -58,7 +58,7 @@ const LABEL_WIDTH = 'also restarts'.length;
 /** The longest word of a phase. */
 const PHASE_WIDTH = 'not-healthy'.length;
 
-/** The job's outcome, or its phase until there is one. */
+/** The action's outcome, or its phase until there is one. */
 const actionState = ({ phase, outcome }: Action): ActionPhase | ActionOutcome => outcome ?? phase;
 
 /**

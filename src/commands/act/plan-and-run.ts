@@ -13,9 +13,10 @@ import { plural, sentenceList } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { hasEnoughResults } from '../../model/topology/check-schedule.ts';
 import type { AppState } from '../../state/state.ts';
-import { askToGoOn, canAsk } from '../ask.ts';
+import { askConfirmation, canAsk } from '../ask.ts';
 import { type CommandContext, exitCode } from '../command.ts';
 import { firstDataMs, untilState } from '../live.ts';
+import { lineWriter } from '../output.ts';
 import type { NamedTargets } from '../targets.ts';
 import { type ActEnd, type ActWriter, changeKey, jsonWriter, textWriter } from './output.ts';
 import { type Ended, type PreparedAction, preparedRollout, preparedSingle } from './prepared-action.ts';
@@ -58,7 +59,7 @@ const missingText = ({ facts, inventory, options }: AppState): string => {
 
 /**
  * Waits until every endpoint, and every systemd that ssh reaches, has been polled, so that the plan rests on data.
- * Connections to the nodes in `needed` are retried until the time is up; the plan then says what was in the way. Returns
+ * Connections to the nodes in `needed` are retried until the time is up; the plan then says what prevented them. Returns
  * what is still missing, if that is too much for a plan.
  */
 const untilSeen = async (
@@ -77,7 +78,7 @@ const untilSeen = async (
     ({ facts }: AppState): boolean =>
       needed.every((node) => facts.links.get(node)?.state !== 'up' || facts[answer].has(node));
   if (asksRights(config())) await untilState(store, has('rights'), ANSWER_MS, stopped);
-  // Only the process stats tell of a suspended process.
+  // Only the process stats show a suspended process.
   if (verb === 'thaw') await untilState(store, has('processStats'), ANSWER_MS, stopped);
   // Only its next answer shows whether a replica of a busy primary keeps up.
   const isCompared = ({ cluster }: AppState): boolean =>
@@ -112,7 +113,7 @@ export const consentFor = (
       : 'this action needs a confirmation, and there is no terminal to ask on',
     remedy:
       typed === undefined
-        ? 'Nothing was sent. Add --yes to run it without a question.'
+        ? 'Nothing was sent. Add --yes to run it without a prompt.'
         : `Nothing was sent. Read the plan above, then add --confirm ${typed}.`,
   };
 };
@@ -131,10 +132,7 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
   const options = { verb, title, targets, utcOffsetMinutes, ascii: config.ui.ascii };
   const forPeople = textWriter(options);
   const writer: ActWriter = isJson ? jsonWriter(options) : forPeople;
-  const write = (line: string): void => {
-    // A reader that has gone leaves a stream that takes no more.
-    if (stdout.writable) stdout.write(line);
-  };
+  const write = lineWriter(stdout);
   const end = (how: Omit<ActEnd, 'actions'> & Partial<Pick<ActEnd, 'actions'>>): number => {
     write(writer.end({ actions: [], ...how }, clock.now()));
     return how.exitCode;
@@ -142,14 +140,12 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
   const nothing = (outcome: ActEnd['outcome'], code: number, words: string): number =>
     end({ outcome, exitCode: code, words: `${words}; nothing was sent` });
 
+  if (missing === undefined && !stopped.aborted) {
+    const plans = targets.map((target) => app.plan({ verb, target }));
+    await Promise.all([app.refreshOthers(), app.askObstacles(plans)]);
+  }
   if (stopped.aborted) return nothing('stopped', exitCode.unknown, 'stopped while checking the cluster');
   if (missing !== undefined) return nothing('unseen', exitCode.unknown, `no answer in time from ${missing}`);
-
-  await Promise.all([
-    app.refreshOthers(),
-    app.askObstacles(targets.map((target) => app.plan({ verb, target }))),
-  ]);
-  if (stopped.aborted) return nothing('stopped', exitCode.unknown, 'stopped while checking the cluster');
   const prepared =
     batch === undefined
       ? preparedSingle(app, verb, targets[0])
@@ -176,14 +172,9 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
     );
   }
   if (consent === 'ask') {
-    // With --json the plan on stdout is for programs, so the operator reads it on stderr before the question.
+    // With --json the plan on stdout is for programs, so the operator reads it on stderr before the prompt.
     if (isJson) stderr.write(planFor(forPeople));
-    const isYes = await askToGoOn(
-      context,
-      prepared.typed,
-      prepared.risk === '' ? '' : `${prepared.risk} `,
-      config.ui.banner?.text,
-    );
+    const isYes = await askConfirmation(context, prepared.typed, prepared.risk, config.ui.banner?.text);
     if (stopped.aborted) return nothing('stopped', exitCode.noPermission, 'stopped before it was confirmed');
     if (!isYes) return nothing('unconfirmed', exitCode.noPermission, 'not confirmed');
   }
@@ -217,7 +208,7 @@ const untilEnded = async (
 type Reporter = { readonly change: (action: Action) => void; readonly waits: (words: string) => void };
 
 /**
- * Writes a line for each change of a job that lasts, and for its end if there are several jobs. Returns the function
+ * Writes a line for each change of an action that lasts, and for its end if there are several actions. Returns the function
  * that ends this.
  */
 const reportChanges = ({ store }: App, hasEnds: boolean, report: Reporter): (() => void) => {
@@ -231,14 +222,14 @@ const reportChanges = ({ store }: App, hasEnds: boolean, report: Reporter): (() 
     report.change(action);
   };
   const unsubscribe = store.subscribe(({ actions, rollouts }: AppState) => {
-    // Oldest first, so that the end of one job is written before the start of the next.
+    // Oldest first, so that the end of one action is written before the start of the next.
     for (const action of actions.toReversed()) {
       const key = changeKey(action);
       const last = lastReports.get(action.id);
       clearTimeout(waiting.get(action.id));
-      // The end of a single job is the command's last line, which also has the result.
-      const isUntold = action.phase === 'audit' || (action.phase === 'done' && !hasEnds);
-      if (isUntold || last?.key === key) continue;
+      // The end of a single action is the command's last line, which also has the result.
+      const isSkipped = action.phase === 'audit' || (action.phase === 'done' && !hasEnds);
+      if (isSkipped || last?.key === key) continue;
       if (last?.phase !== action.phase) say(action, key);
       else waiting.set(action.id, setTimeout(say, LASTING_MS, action, key));
     }

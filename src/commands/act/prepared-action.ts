@@ -2,13 +2,12 @@
 
 import { foreignActionsSentence, riskWords } from '../../act/plan/risk.ts';
 import { rolloutTitle } from '../../act/plan/rollout-text.ts';
-import type { Runner } from '../../act/run/run.ts';
 import type { App } from '../../app/app.ts';
 import type { Action, ActionOutcome, ActionTarget, Plan, QuorumForecast } from '../../model/action.ts';
 import { actionTitle, targetName } from '../../model/actions/action-name.ts';
 import type { Verb } from '../../model/actions/verbs.ts';
 import { pick } from '../../model/pick.ts';
-import type { Rollout, RolloutPlan, RolloutRequest } from '../../model/rollout.ts';
+import type { RolloutPlan, RolloutRequest } from '../../model/rollout.ts';
 import { entriesOf } from '../../views/confirm/confirm-entries.ts';
 import { rolloutEntries } from '../../views/confirm/rollout-entries.ts';
 import { exitCode } from '../command.ts';
@@ -27,31 +26,23 @@ export type PreparedAction = {
   readonly refusals: readonly string[];
   /** What other consoles are doing at the same time, and what that means for the risk; empty when there are none. */
   readonly beside: string;
-  readonly typed: string | undefined;
-  /** Why the plan wants a name typed; empty when it does not. */
+  /** The name that the operator must type to confirm; absent if a yes is enough. */
+  readonly typed?: string;
+  /** Why the plan wants a name typed, with a space at its end; empty when it does not. */
   readonly risk: string;
   readonly run: (reason: string | undefined) => Promise<Ended>;
   /** Ends the tracking and cancels what has not begun; what was sent goes on. */
   readonly stop: () => void;
 };
 
-const exitOf = (outcome: ActionOutcome | undefined): number => {
-  switch (outcome) {
-    case 'succeeded':
-      return exitCode.ok;
-    case 'failed':
-    case 'not-healthy':
-    case 'timeout':
-      return exitCode.notDone;
-    case 'refused':
-      return exitCode.refused;
-    case 'cancelled':
-    case 'unknown':
-    case undefined:
-      return exitCode.unknown;
-    default:
-      return outcome satisfies never;
-  }
+const EXITS: Readonly<Record<ActionOutcome, number>> = {
+  succeeded: exitCode.ok,
+  failed: exitCode.notDone,
+  'not-healthy': exitCode.notDone,
+  timeout: exitCode.notDone,
+  refused: exitCode.refused,
+  cancelled: exitCode.unknown,
+  unknown: exitCode.unknown,
 };
 
 const quorumJson = (forecast: QuorumForecast) =>
@@ -70,7 +61,17 @@ const planFields = (plan: Plan): object => ({
   danger: plan.risk,
 });
 
-const cancelAll = (runner: Runner | undefined): void => {
+/** What the confirmation needs to know of the plans that would run. */
+const confirmationOf = (app: App, plans: readonly Plan[]): Pick<PreparedAction, 'beside' | 'risk'> => {
+  const risk = plans.find((plan) => plan.risk !== undefined)?.risk;
+  const others = new Map(plans.flatMap(({ beside = [] }) => beside.map((one) => [one.id, one])));
+  return {
+    beside: foreignActionsSentence([...others.values()], risk, app.store.getState().cluster.atMs),
+    risk: risk === undefined ? '' : `${riskWords(risk).sentence} `,
+  };
+};
+
+const cancelAll = ({ runner }: App): void => {
   for (const { id } of runner?.running() ?? []) runner?.cancel(id);
 };
 
@@ -88,17 +89,15 @@ export const preparedSingle = (app: App, verb: Verb, target: ActionTarget): Prep
     title: actionTitle(plan),
     entries: entriesOf({ kind: 'confirm', plan, typed: '' }, app.store.getState(), 'full', COLUMNS),
     fields: planFields(plan),
-    refusals: plan.refusals,
-    beside: foreignActionsSentence(plan.beside ?? [], plan.risk, app.store.getState().cluster.atMs),
-    typed: plan.typed,
-    risk: plan.risk === undefined ? '' : riskWords(plan.risk).sentence,
+    ...pick(plan, 'refusals', 'typed'),
+    ...confirmationOf(app, [plan]),
     run: async (reason) => {
       if (app.runner === undefined) return NO_SSH;
       const action = await app.runner.execute(plan, { reason });
       const { outcome = 'unknown', words } = action;
-      return { outcome, words, exitCode: exitOf(outcome), actions: [action] };
+      return { outcome, words, exitCode: EXITS[outcome], actions: [action] };
     },
-    stop: () => cancelAll(app.runner),
+    stop: () => cancelAll(app),
   };
 };
 
@@ -123,12 +122,9 @@ const rolloutFields = (plan: RolloutPlan): object => ({
   leftOut: plan.leftOut.map(({ target, why }) => ({ target: targetName(target), why })),
 });
 
-const jobsOf = ({ steps }: Rollout): readonly Action[] =>
-  steps.flatMap((step) => (step.state === 'ended' ? [step.action] : []));
-
 /** The exit code of a rollout that stopped. A target that failed counts more than one whose outcome is unknown. */
 const stoppedExit = (actions: readonly Action[], isAborted: boolean): number => {
-  const codes = actions.map(({ outcome }) => exitOf(outcome)).filter((code) => code !== exitCode.ok);
+  const codes = actions.map(({ outcome = 'unknown' }) => EXITS[outcome]);
   for (const code of [exitCode.notDone, exitCode.unknown]) if (codes.includes(code)) return code;
   if (isAborted) return exitCode.unknown;
   // Refused at or before the first step: nothing was sent. Refused later, or stopped at a gate: it is half done.
@@ -138,24 +134,20 @@ const stoppedExit = (actions: readonly Action[], isAborted: boolean): number => 
 /** One verb over several targets. */
 export const preparedRollout = (app: App, request: RolloutRequest): PreparedAction => {
   const plan = app.planRollout(request);
-  const risk = plan.steps.find((step) => step.plan.risk !== undefined)?.plan.risk;
-  const beside = [
-    ...new Map(plan.steps.flatMap((step) => (step.plan.beside ?? []).map((one) => [one.id, one]))).values(),
-  ];
   let isAborted = false;
   return {
     title: rolloutTitle(plan),
     entries: rolloutEntries({ plan }, app.store.getState(), 'full', COLUMNS),
     fields: rolloutFields(plan),
-    refusals: plan.refusals,
-    beside: foreignActionsSentence(beside, risk, app.store.getState().cluster.atMs),
-    typed: plan.typed,
-    risk: risk === undefined ? '' : riskWords(risk).sentence,
+    ...pick(plan, 'refusals', 'typed'),
+    ...confirmationOf(
+      app,
+      plan.steps.map((step) => step.plan),
+    ),
     run: async (reason) => {
       if (app.rollouts === undefined) return NO_SSH;
-      const rollout = await app.rollouts.execute(plan, { reason });
-      const { state, words } = rollout;
-      const actions = jobsOf(rollout);
+      const { state, words, steps } = await app.rollouts.execute(plan, { reason });
+      const actions = steps.flatMap((step) => (step.state === 'ended' ? [step.action] : []));
       return state === 'done'
         ? { outcome: 'succeeded', words, exitCode: exitCode.ok, actions }
         : {
@@ -168,7 +160,7 @@ export const preparedRollout = (app: App, request: RolloutRequest): PreparedActi
     stop: () => {
       isAborted = true;
       void app.rollouts?.close();
-      cancelAll(app.runner);
+      cancelAll(app);
     },
   };
 };

@@ -4,16 +4,14 @@
  * typed.
  */
 import { join } from 'node:path';
+import type { Environment } from '../../config/paths.ts';
 import { commandTargets, isVerb } from '../../model/actions/verbs.ts';
-import type { CommandContext } from '../command.ts';
 import type { Row, ValueType } from './flags.ts';
 import { COMMANDS, summarise } from './list.ts';
 import { allFlags, locateCommand, tokenise } from './parse.ts';
 
 const PLAIN_WORD = /^[\x21-\x7e]+$/u;
 const MAX_CANDIDATES = 2000;
-
-type Environment = Pick<CommandContext, 'env' | 'cwd' | 'home'>;
 
 /**
  * `files`: the shell completes them by itself. `open`: no space is added after the word, because more may follow, as in

@@ -52,6 +52,17 @@ export const programHelp = (): string => {
   ].join('\n\n')}\n`;
 };
 
+const COMMON_EXITS: readonly Row[] = [
+  ['64', 'wrong usage'],
+  ['78', 'wrong configuration'],
+];
+
+/** All exit codes of a command that has some of its own, in their order. */
+export const exitRows = (own: readonly Row[]): readonly Row[] =>
+  [...new Map([...COMMON_EXITS, ...own])].toSorted(
+    ([a], [b]) => Number.parseInt(a, 10) - Number.parseInt(b, 10),
+  );
+
 export const commandHelp = (name: CommandName, command: Command): string => {
   const { flags, sections = [], examples, exits } = command;
   return `${[
@@ -62,7 +73,7 @@ export const commandHelp = (name: CommandName, command: Command): string => {
       ...(after === undefined ? [] : [paragraph(after)]),
     ]),
     ['Examples', ...examples.map(([line, why]) => `  ${line}\n      ${why}`)].join('\n'),
-    ...(exits === undefined ? [] : [table('Exit codes', exits)]),
+    ...(exits === undefined ? [] : [table('Exit codes', exitRows(exits))]),
     table('Flags of every command', flagRows(commonFlags(command))),
   ].join('\n\n')}\n`;
 };

@@ -65,7 +65,7 @@ export const runConsole = async (
     source,
     runtimeDir: tmpdir(),
     onMoment: recording.onMoment,
-    askPassword: async (question) => asking.ask?.(question),
+    askPassword: async (prompt) => asking.ask?.(prompt),
   });
   const endNotices = notifyOn(app, context);
   try {

@@ -18,7 +18,7 @@ export const earlierActs = async (
   const wanted = entries.filter(
     (entry) => isOfCluster(entry, inventory) && entry.atMs < untilMs && entry.atMs >= untilMs - RECENT_MS,
   );
-  // A rollout tells for its steps.
+  // A rollout stands for its steps.
   return actsOf(wanted, [], [])
     .filter(({ partOf }) => partOf === undefined)
     .toReversed();

@@ -57,7 +57,7 @@ export const followFleet =
         const { problem, remedy } = looked;
         store.dispatch({ kind: 'fleet', report: { ...before, trouble: { problem, remedy } } });
       }
-      // A question that takes long is asked less often.
+      // A query that takes long is sent less often.
       const tookMs = clock.monotonic() - begunMs;
       const paceMs = Math.min(MOST_PACE_MS, Math.max(LEAST_PACE_MS, prometheus.scrapeMs / 2));
       return Math.max(paceMs - tookMs, 2 * tookMs);
@@ -68,7 +68,7 @@ export const followFleet =
         await pause(pauseMs, end.signal);
       }
     };
-    const tell = (text: string): void => store.dispatch({ kind: 'notice', text, tone: 'bad' });
+    const notify = (text: string): void => store.dispatch({ kind: 'notice', text, tone: 'bad' });
     const watch = async (node: NodeName): Promise<void> => {
       const { prometheus, topology, cluster, file } = app.config();
       if (prometheus === undefined || opened.has(node)) return;
@@ -77,7 +77,7 @@ export const followFleet =
       await client.close();
       if (end.signal.aborted) return;
       if (!found.ok) {
-        tell(`${found.problem}: ${found.remedy}`);
+        notify(`${found.problem}: ${found.remedy}`);
         return;
       }
       const next = new Map(opened);
@@ -85,7 +85,7 @@ export const followFleet =
       const loaded = loadWith(file, next.values());
       // A name that cannot be an address must not keep later changes of the file from being loaded.
       if (!loaded.ok && reload(file).ok) {
-        tell(`${node} cannot be watched: ${loaded.problems[0]?.message}`);
+        notify(`${node} cannot be watched: ${loaded.problems[0]?.message}`);
         return;
       }
       opened = next;

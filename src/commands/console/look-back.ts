@@ -124,7 +124,7 @@ export const lookBackOn = (
   };
 
   /** Tells an operator who comes late what was wrong, and what was done. */
-  const tellEarlier = async (): Promise<void> => {
+  const reportEarlier = async (): Promise<void> => {
     const [{ earlierActs, earlierTrouble }] = await Promise.all([import('./earlier.ts'), load()]);
     const { inventory, facts } = store.getState();
     const { audit, record } = config();
@@ -134,7 +134,7 @@ export const lookBackOn = (
     if (trouble !== undefined && !hasLookedBack) store.dispatch({ kind: 'earlier', trouble });
   };
 
-  const early = setTimeout(() => void tellEarlier().catch(() => {}), LOAD_AFTER_MS).unref();
+  const early = setTimeout(() => void reportEarlier().catch(() => {}), LOAD_AFTER_MS).unref();
   return {
     travel: ({ to }) => {
       if (leave === undefined) void enter(to);

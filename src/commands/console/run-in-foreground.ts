@@ -24,7 +24,7 @@ export type ForegroundRunner = {
   /** Leaves the terminal to `work`; undefined if that was not possible. Never rejects. */
   readonly lend: <Result>(work: () => Promise<Result>) => Promise<Result | undefined>;
   /** Asks for a line that is not shown; undefined when the operator cancelled. Never rejects. */
-  readonly askHidden: (question: string) => Promise<string | undefined>;
+  readonly askHidden: (prompt: string) => Promise<string | undefined>;
   /** Ends the running program, and lets no other start. */
   readonly close: () => void;
 };
@@ -83,12 +83,12 @@ export const createForegroundRunner = (
   return {
     close: end,
     lend,
-    askHidden: (question) =>
+    askHidden: (prompt) =>
       lend(async () => {
         const onChild = (reader: ChildProcess): void => {
           child = reader;
         };
-        const typed = await readHidden({ question, on: 1, onChild });
+        const typed = await readHidden(prompt, 1, onChild);
         child = undefined;
         return typed;
       }),

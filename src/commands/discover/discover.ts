@@ -13,7 +13,7 @@ import { hasConfig, tryConfig } from '../load-config.ts';
 import { trustWritten } from '../trust.ts';
 import { differences } from './differences.ts';
 import { findAll, isBuiltin } from './find-services.ts';
-import { answeredIn, askSettings, type Settings, settingsText } from './questions.ts';
+import { answeredIn, askSettings, type Settings, settingsText } from './prompts.ts';
 import { checkPlace, saveFile } from './save.ts';
 
 const TOPOLOGY_FILE = 'topology.yaml';
@@ -74,7 +74,7 @@ const discover = async (context: Context): Promise<number> => {
   const sayNext = (step: string): void => {
     if (out !== '-') stdout.write(`next: ${step}\n`);
   };
-  // Looked at before the questions and the search, so that they are not in vain.
+  // Looked at before the prompts and the search, so that they are not in vain.
   if (!diff && out !== '-')
     for (const name of [TOPOLOGY_FILE, CONFIG_FILE]) checkPlace(resolve(cwd, out, name), force);
 
@@ -148,8 +148,7 @@ export const command = defineCommand({
     ['1', 'with --diff: there are differences'],
     ['69', 'no node could be asked over ssh'],
     ['73', 'a file exists already, or cannot be written'],
-    ['77', 'the questions were cancelled'],
-    ['78', 'wrong configuration'],
+    ['77', 'the prompts were cancelled'],
   ],
   run: discover,
 });

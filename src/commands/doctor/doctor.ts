@@ -49,7 +49,7 @@ const ssh = async (doctor: Doctor, node: ClusterNode): Promise<readonly Finding[
   const { config, context, links } = doctor;
   const login = await loginFindings(node, config, context, links);
   const link = links.link(node.name);
-  if (!login.isIn || link === undefined) {
+  if (!login.isLoggedIn || link === undefined) {
     const isUsed = config.ssh.enabled && node.ssh !== undefined;
     return [...login.findings, ...(isUsed ? [skipped('the rest', 'cannot be checked without ssh')] : [])];
   }
@@ -67,7 +67,7 @@ const sectionOf = async (doctor: Doctor, node: ClusterNode): Promise<Section> =>
     (node.via === undefined && (await doctor.links.link(node.name)?.isIndirect()) === true);
   const named = nameFinding(node, context, !isOverSsh);
   const loggedIn = ssh(doctor, node);
-  const [name, way, answers] = await Promise.all([
+  const [name, login, answers] = await Promise.all([
     named,
     loggedIn,
     // Without an address every endpoint would report the same failure, and so it would before the login.
@@ -77,7 +77,7 @@ const sectionOf = async (doctor: Doctor, node: ClusterNode): Promise<Section> =>
         : endpoints.addAll(targets.map((target) => () => endpointPoll(doctor, target))),
     ),
   ]);
-  return { title: node.name, findings: [name, ...way, ...answers] };
+  return { title: node.name, findings: [name, ...login, ...answers] };
 };
 
 const flags = { ...onNode, ...nodes, ...json };
@@ -150,8 +150,6 @@ export const command = defineCommand({
     ['0', 'no problems'],
     ['1', 'warnings: the console works, with limits'],
     ['2', 'something does not work'],
-    ['64', 'wrong usage'],
-    ['78', 'wrong configuration'],
   ],
   takesFleet: true,
   run: doctor,

@@ -79,6 +79,6 @@ export const endpointFinding = (
       `plasmatop explain ${service}; plasmatop status`,
       ms,
     );
-  const way = result.fromNode === undefined ? '' : ', over ssh';
-  return ok(service, `${where}${way}${lasts}${result.insecure ? ', not verified' : ''}`, ms);
+  const route = result.fromNode === undefined ? '' : ', over ssh';
+  return ok(service, `${where}${route}${lasts}${result.insecure ? ', not verified' : ''}`, ms);
 };

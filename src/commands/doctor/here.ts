@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import type { Config } from '../../config/types.ts';
 import { isUtf8, localeOf } from '../../model/appearance.ts';
 import { THIS_HOST } from '../../model/inventory.ts';
+import { plural } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { effectiveSsh } from '../../observe/ssh/effective.ts';
 import { runProcess } from '../../observe/ssh/run.ts';
@@ -13,7 +14,7 @@ import { bad, type Finding, ok } from './finding.ts';
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8).padStart(4, '0');
 
 const configFinding = ({ file, inventory }: Config): Finding => {
-  const nodes = inventory.nodes.length === 1 ? '1 node' : `${inventory.nodes.length} nodes`;
+  const nodes = plural(inventory.nodes.length, 'node');
   if (file === undefined) return ok('config', `no file: ${nodes}`);
   const words = `${file}, mode ${modeOf(file)}, ${nodes}`;
   // Anyone who can write to this file can name an ssh_config in it, and an ssh_config can run programs as the operator.
@@ -54,7 +55,7 @@ const knownHostsFinding = async (
   const files = found.ssh.knownHosts.filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile());
   const [own = ''] = found.ssh.knownHosts;
   if (files.length > 0) return [ok('known hosts', files.join(', '))];
-  const remedy = 'connect to each node once by hand and compare its fingerprint';
+  const remedy = 'connect to each node once manually and compare its fingerprint';
   return [bad('warning', 'known hosts', `${own} does not exist: no host key is known`, remedy)];
 };
 

@@ -2,6 +2,7 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { Config } from '../../config/types.ts';
+import { codeOf } from '../../lib/error-code.ts';
 import { hostPort } from '../../model/checks/kinds.ts';
 import { type ClusterNode, THIS_HOST } from '../../model/inventory.ts';
 import type { SshFailure } from '../../model/observation.ts';
@@ -32,7 +33,7 @@ export const nameFinding = async (
       : bad('failed', 'name', `the resolver did not answer for ${address}`, remedy, ms);
   } catch (error) {
     if (!isNeeded) return ok('name', `${address} is not known here: its checks go over ssh`);
-    const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
+    const code = codeOf(error) || String(error);
     return bad(
       'failed',
       'name',
@@ -43,7 +44,7 @@ export const nameFinding = async (
   }
 };
 
-const wayText = (ssh: EffectiveSsh): string => {
+const routeText = (ssh: EffectiveSsh): string => {
   const through =
     ssh.jump === undefined ? (ssh.proxied ? ' through a ProxyCommand' : '') : ` through ${ssh.jump}`;
   return `${ssh.user}@${hostPort(ssh.hostName, ssh.port)}${through}`;
@@ -54,7 +55,7 @@ const keyFinding = ({ key, method }: LoginResult): Finding =>
     ? ok('key', `none: by ${method ?? 'nothing'}`)
     : ok('key', `${key.print} of ${sanitiseLine(key.from, 120)}`);
 
-/** What the operator has to do by hand, as a command for this node where possible. */
+/** What the operator has to do manually, as a command for this node where possible. */
 const remedyOf = (
   failure: SshFailure,
   { ssh = '' }: ClusterNode,
@@ -72,7 +73,7 @@ const remedyOf = (
     case 'host-key-changed':
       return `find out why; if the node was rebuilt: ssh-keygen ${where}-R '${known}'`;
     case 'host-key-unknown':
-      return `connect once by hand and compare the fingerprint: ssh ${flags}${ssh}`;
+      return `connect once manually and compare the fingerprint: ssh ${flags}${ssh}`;
     case 'auth':
       return `install your key there: ssh-copy-id ${flags}${ssh}; or run ssh-add, if your key has a passphrase`;
     default:
@@ -83,10 +84,10 @@ const remedyOf = (
 const isAboutHostKey = ({ kind, atJump }: SshFailure): boolean =>
   atJump !== true && (kind === 'host-key-changed' || kind === 'host-key-unknown');
 
-const hostKeyFinding = ({ hostKey, knownFrom, certified, failure }: LoginResult, cure: string): Finding => {
+const hostKeyFinding = ({ hostKey, knownFrom, certified, failure }: LoginResult, remedy: string): Finding => {
   const print = hostKey ?? 'no key was shown';
   if (failure !== undefined && isAboutHostKey(failure))
-    return bad('failed', 'host key', `${print}: ${failure.detail}`, cure);
+    return bad('failed', 'host key', `${print}: ${failure.detail}`, remedy);
   if (hostKey === undefined) return skipped('host key', print);
   const by = certified ? ', signed by a known authority' : '';
   return knownFrom === undefined
@@ -95,7 +96,7 @@ const hostKeyFinding = ({ hostKey, knownFrom, certified, failure }: LoginResult,
 };
 
 /** The findings, and whether commands can be sent to the node. */
-export type LoginFindings = { readonly findings: readonly Finding[]; readonly isIn: boolean };
+export type LoginFindings = { readonly findings: readonly Finding[]; readonly isLoggedIn: boolean };
 
 /** Logs in once, over a connection of its own. */
 export const loginFindings = async (
@@ -107,31 +108,27 @@ export const loginFindings = async (
   const { clock, stopped } = context;
   const target = node.ssh;
   if (!config.ssh.enabled || target === undefined) {
-    return { findings: [ok('ssh', 'not used: only its endpoints are checked')], isIn: false };
+    return { findings: [ok('ssh', 'not used: only its endpoints are checked')], isLoggedIn: false };
   }
-  if (target === THIS_HOST) return { findings: [ok('ssh', 'not used: it is this host')], isIn: true };
+  if (target === THIS_HOST) return { findings: [ok('ssh', 'not used: it is this host')], isLoggedIn: true };
   const { configFile, user, options } = config.ssh;
-  const common = {
-    target,
-    options,
-    configFile,
-    user,
-  };
-  const effective = await effectiveSsh(common, clock, stopped);
+  const effective = await effectiveSsh({ target, options, configFile, user }, clock, stopped);
   if (!effective.ok) {
     const remedy = 'correct ssh_config or the ssh section of the configuration';
-    return { findings: [bad('failed', 'ssh', effective.reason, remedy)], isIn: false };
+    return { findings: [bad('failed', 'ssh', effective.reason, remedy)], isLoggedIn: false };
   }
   const { ssh } = effective;
   const login = await links.testLogin(node.name, stopped);
   const { failure, durationMs } = login;
-  const cure = failure === undefined ? '' : remedyOf(failure, node, ssh, config);
-  const hostKey = hostKeyFinding(login, cure);
+  const remedy = failure === undefined ? '' : remedyOf(failure, node, ssh, config);
+  const hostKey = hostKeyFinding(login, remedy);
   if (failure === undefined) {
-    return { findings: [ok('ssh', wayText(ssh), durationMs), keyFinding(login), hostKey], isIn: true };
+    return {
+      findings: [ok('ssh', routeText(ssh), durationMs), keyFinding(login), hostKey],
+      isLoggedIn: true,
+    };
   }
-  const words = `${wayText(ssh)}: ${failure.detail}`;
-  return isAboutHostKey(failure)
-    ? { findings: [bad('failed', 'ssh', words, 'see host key below', durationMs), hostKey], isIn: false }
-    : { findings: [bad('failed', 'ssh', words, cure, durationMs), hostKey], isIn: false };
+  const words = `${routeText(ssh)}: ${failure.detail}`;
+  const advice = isAboutHostKey(failure) ? 'see host key below' : remedy;
+  return { findings: [bad('failed', 'ssh', words, advice, durationMs), hostKey], isLoggedIn: false };
 };

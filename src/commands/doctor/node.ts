@@ -86,7 +86,7 @@ const rightsFinding = (
   const check = ssh.sudo ? 'sudo' : 'rights';
   if (rights === undefined || rights.by === 'unknown') {
     const there = node.ssh === THIS_HOST ? '' : `ssh ${node.ssh ?? node.name} `;
-    const remedy = `try it by hand: ${there}${ssh.sudo ? 'sudo -n -l' : 'id'}`;
+    const remedy = `try it manually: ${there}${ssh.sudo ? 'sudo -n -l' : 'id'}`;
     return bad('warning', check, 'the node did not report what the account may do', remedy, ms);
   }
   const words = rightsText(rights);

@@ -1,5 +1,5 @@
 /** The doctor's findings as text. Pure. */
-import { formatLatency } from '../../model/text/durations.ts';
+import { formatLatency, plural } from '../../model/text/durations.ts';
 import { tableLines } from '../table-lines.tsx';
 import { countOf, type Finding, type FindingState, type Section } from './finding.ts';
 
@@ -30,7 +30,7 @@ export const summaryText = (sections: readonly Section[]): string => {
   const left = countOf(sections, 'skipped');
   const parts = [
     `${countOf(sections, 'ok')} ok`,
-    ...(warnings === 0 ? [] : [`${warnings} ${warnings === 1 ? 'warning' : 'warnings'}`]),
+    ...(warnings === 0 ? [] : [plural(warnings, 'warning')]),
     `${countOf(sections, 'failed')} failed`,
     ...(left === 0 ? [] : [`${left} could not be checked`]),
   ];

@@ -24,14 +24,14 @@ const FAULTS = [
   'leader-elsewhere',
 ] as const satisfies readonly QuorumFault['kind'][];
 
-export type Watched = {
+export type ExpositionOptions = {
   readonly version: string;
   readonly topology: Topology;
   readonly inventory: Inventory;
 };
 
 /** The state at one moment. */
-export type Known = {
+export type ScrapedState = {
   readonly cluster: Cluster;
   readonly facts: ClusterFacts;
   readonly options: Pick<JudgeOptions, 'lag'>;
@@ -42,7 +42,7 @@ export type Exposition = {
   readonly contentType: string;
   /** Adds these observations to the counters. */
   readonly count: (observations: readonly Observation[]) => void;
-  readonly text: (known: Known) => Promise<string>;
+  readonly text: (state: ScrapedState) => Promise<string>;
 };
 
 type Labels = Readonly<Record<string, string>>;
@@ -94,7 +94,7 @@ const fillQuorum = ({ set, setWord }: Gauges, quorum: QuorumState): void => {
   }
 };
 
-const fillCluster = (gauges: Gauges, { cluster, options }: Known): void => {
+const fillCluster = (gauges: Gauges, { cluster, options }: ScrapedState): void => {
   const { set, setWord } = gauges;
   setWord('plasmatop_cluster_verdict', {}, cluster.headline.verdict);
   set('plasmatop_insecure', {}, cluster.insecure ? 1 : 0);
@@ -133,7 +133,7 @@ const UNIT_RESULTS = [
 const knownWord = (words: readonly string[], word: string): string => (words.includes(word) ? word : 'other');
 
 /** Why an instance is not well. Healthy ones have no such series, so that they cost nothing. */
-const fillReasons = ({ set }: Gauges, { cluster }: Known): void => {
+const fillReasons = ({ set }: Gauges, { cluster }: ScrapedState): void => {
   for (const { service, node, verdict, sinceMs, blockedBy, unit, raft } of cluster.instances.values()) {
     const labels = { service, node };
     if (raft !== undefined) set('plasmatop_raft_role', { ...labels, role: raft }, 1);
@@ -154,7 +154,7 @@ const fillReasons = ({ set }: Gauges, { cluster }: Known): void => {
   }
 };
 
-const fillInstances = ({ set, setWord }: Gauges, { cluster, facts, nowMs }: Known): void => {
+const fillInstances = ({ set, setWord }: Gauges, { cluster, facts, nowMs }: ScrapedState): void => {
   for (const { service, node, verdict, certificateNotAfterMs } of cluster.instances.values()) {
     const labels = { service, node };
     setWord('plasmatop_instance_verdict', labels, verdict);
@@ -181,8 +181,8 @@ const fillInstances = ({ set, setWord }: Gauges, { cluster, facts, nowMs }: Know
 
 const KIB = 1024;
 
-/** What the nodes report of themselves. A node that has not answered for long, or does not tell a value, has none. */
-const fillHosts = ({ set }: Gauges, { facts, nowMs }: Known): void => {
+/** What the nodes report of themselves. A node that has not answered for long, or does not report a value, has none. */
+const fillHosts = ({ set }: Gauges, { facts, nowMs }: ScrapedState): void => {
   const setIf = (name: MetricName, labels: Labels, value: number | undefined): void => {
     if (value !== undefined) set(name, labels, value);
   };
@@ -201,7 +201,10 @@ const fillHosts = ({ set }: Gauges, { facts, nowMs }: Known): void => {
 };
 
 /** Counts observations; those of unconfigured checks and nodes are ignored. */
-const createCounters = (registry: Registry, { topology, inventory }: Watched): Exposition['count'] => {
+const createCounters = (
+  registry: Registry,
+  { topology, inventory }: ExpositionOptions,
+): Exposition['count'] => {
   const counter = (name: MetricName): Counter => {
     const { help, labels } = METRICS[name];
     return new Counter({ name, help, labelNames: [...labels], registers: [registry] });
@@ -243,7 +246,7 @@ const createCounters = (registry: Registry, { topology, inventory }: Watched): E
   };
 };
 
-export const createExposition = (watched: Watched): Exposition => {
+export const createExposition = (watched: ExpositionOptions): Exposition => {
   const { version, topology, inventory } = watched;
   const registry = new Registry();
   const gauges = createGauges(registry);
@@ -251,15 +254,15 @@ export const createExposition = (watched: Watched): Exposition => {
   return {
     contentType: registry.contentType,
     count,
-    text: (known) => {
+    text: (state) => {
       // Removes series that are no longer known; otherwise they would keep their last value for ever.
       gauges.reset();
       const names = { version, cluster: inventory.cluster, topology: topology.name };
       gauges.set('plasmatop_build_info', names, 1);
-      fillCluster(gauges, known);
-      fillInstances(gauges, known);
-      fillReasons(gauges, known);
-      fillHosts(gauges, known);
+      fillCluster(gauges, state);
+      fillInstances(gauges, state);
+      fillReasons(gauges, state);
+      fillHosts(gauges, state);
       return registry.metrics();
     },
   };

@@ -42,38 +42,27 @@ export const authority = ({ host, port }: ListenAddress): string =>
 export const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 
-/** Explains why the address cannot be used, and what helps. */
+/** Why the address cannot be used, and what helps. `code`: that of the error of `listen`. */
 export const listenTrouble = (
   address: ListenAddress,
-  code: string | undefined,
-): { readonly message: string; readonly remedy: string } => {
+  code = 'unknown error',
+): readonly [message: string, remedy: string] => {
+  const { host, port } = address;
   const where = authority(address);
   switch (code) {
     case 'EADDRINUSE':
-      return {
-        message: `${where} is taken`,
-        remedy: `Another "plasmatop metrics" may be running: ss -ltnp 'sport = :${address.port}' tells. Or name another port with --listen.`,
-      };
+      return [
+        `${where} is taken`,
+        `Another "plasmatop metrics" may be running: ss -ltnp 'sport = :${port}' shows it. Or name another port with --listen.`,
+      ];
     case 'EACCES':
-      return {
-        message: `${where} may not be listened on`,
-        remedy: 'Name a port from 1024 on with --listen.',
-      };
+      return [`${where} may not be listened on`, 'Name a port from 1024 on with --listen.'];
     case 'EADDRNOTAVAIL':
-      return {
-        message: `${address.host} is no address of this machine`,
-        remedy: 'Name one that is with --listen; ip address shows them.',
-      };
+      return [`${host} is no address of this machine`, 'Name one with --listen; ip address shows them.'];
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
-      return {
-        message: `${address.host} is not known to the resolver`,
-        remedy: 'Name an address with --listen, as in 127.0.0.1:9808.',
-      };
+      return [`${host} is not known to the resolver`, 'Name an address, as in --listen 127.0.0.1:9808.'];
     default:
-      return {
-        message: `${where} cannot be listened on: ${code ?? 'unknown error'}`,
-        remedy: 'Name another one with --listen.',
-      };
+      return [`${where} cannot be listened on: ${code}`, 'Name another one with --listen.'];
   }
 };

@@ -35,9 +35,7 @@ export const command = defineCommand({
     ['plasmatop metrics --rules > plasmatop.rules.yaml', 'for thousands of nodes; see docs/fleet.md'],
   ],
   exits: [
-    ['64', 'wrong usage'],
     ['69', 'cannot listen on the address'],
-    ['78', 'wrong configuration'],
     ['130, 143', 'stopped by Ctrl-C or SIGTERM, the normal end'],
   ],
   run: async (context) => {
@@ -67,10 +65,7 @@ export const command = defineCommand({
         text: () => exposition.text(app.store.getState()),
         health: () => healthOf(app),
       });
-      if (!listening.ok) {
-        const { message, remedy } = listenTrouble(address, listening.code);
-        throw refusal(message, remedy, exitCode.unavailable);
-      }
+      if (!listening.ok) throw refusal(...listenTrouble(address, listening.code), exitCode.unavailable);
       if (!isLoopback(address.host)) {
         stderr.write('plasmatop: anyone who can reach this address can read the metrics\n');
       }

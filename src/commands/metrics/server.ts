@@ -96,7 +96,7 @@ export const serveMetrics = ({
     },
     (request, response) => {
       handle(request, response).catch(() => {
-        if (!response.headersSent) answer(response, 500, 'The metrics could not be told.\n');
+        if (!response.headersSent) answer(response, 500, 'The metrics could not be collected.\n');
         else response.destroy();
       });
     },

@@ -71,20 +71,20 @@ const troubledIn = ({ causes, fromMs, toMs, wellMs }: ReportInput['incident']): 
   toMs: wellMs ?? toMs,
 });
 
-/** Adds what was done by hand on the nodes, where nothing else tells who stopped or started something. */
-export const withActsByHand = async (
-  told: readonly ReportInput[],
+/** Adds what was done manually on the nodes, where nothing else shows who stopped or started something. */
+export const withManualActs = async (
+  incidents: readonly ReportInput[],
   audit: readonly AuditEntry[],
   config: Config,
   context: CommandContext,
 ): Promise<readonly ReportInput[]> => {
-  const nodes = told.flatMap(({ incident, acts }) => nodesToAsk(incident.causes, acts));
-  const fromMs = Math.min(...told.map(({ incident }) => troubledIn(incident).fromMs)) - AROUND_MS;
+  const nodes = incidents.flatMap(({ incident, acts }) => nodesToAsk(incident.causes, acts));
+  const fromMs = Math.min(...incidents.map(({ incident }) => troubledIn(incident).fromMs)) - AROUND_MS;
   const answers = await collectSince(config, nodes, 'sudo-log', fromMs, context);
   const logged = config.inventory.nodes.flatMap(({ name }) => answers.get(name)?.sudoActs ?? []);
-  const byHand = asActs(manualActs(logged, audit), (node) => topologyAt(config, node));
-  return told.map((one) => {
-    const own = byHand.filter(({ atMs }) => isWithin(atMs, troubledIn(one.incident)));
+  const manual = asActs(manualActs(logged, audit), (node) => topologyAt(config, node));
+  return incidents.map((one) => {
+    const own = manual.filter(({ atMs }) => isWithin(atMs, troubledIn(one.incident)));
     return { ...one, acts: [...one.acts, ...own].toSorted((a, b) => a.atMs - b.atMs) };
   });
 };

@@ -28,18 +28,18 @@ import { type CommandContext, defineCommand, exitCode, refusal, wrongConfig } fr
 import { file, nodes, TIMES, time } from '../command-line/flags.ts';
 import { tryConfig } from '../load-config.ts';
 import { loadWithInk } from '../load-ink.ts';
-import { AROUND_MS, isWithin, readJournals, withActsByHand } from './journals.ts';
+import { AROUND_MS, isWithin, readJournals, withManualActs } from './journals.ts';
 
-/** A node that was out of reach has its ssh connection again so much later, and tells only then whether it had booted. */
+/** A node that was out of reach has its ssh connection again so much later, and shows only then whether it had booted. */
 const AFTER_MS = 30_000;
 /** So long after a headline, its log line and its clues are there. */
-const TOLD_MS = 5000;
+const CLUES_MS = 5000;
 const MINUTE_MS = 60_000;
 
 /** Chains are looked up for no more instances: those of one service look alike. */
 const CHAINS = 12;
 
-/** The longest way from something that users need to the cause of the worst moment. */
+/** The longest chain from something that users need to the cause of the worst moment. */
 const evidenceIn = ({ cluster }: Moment, cause: SeenCause | undefined): readonly Evidence[] => {
   const blamed = blamedIn(cluster);
   // Something else may have been blamed then.
@@ -47,7 +47,7 @@ const evidenceIn = ({ cluster }: Moment, cause: SeenCause | undefined): readonly
   return longestEvidence(cluster, blamed.explains.slice(-CHAINS));
 };
 
-const tell = async (
+const readIncident = async (
   recording: Recording,
   span: Span,
   audit: readonly AuditEntry[],
@@ -69,7 +69,7 @@ const tell = async (
     moment === undefined ? [] : [{ atMs: moment.nowMs, what, screen: screenOf(moment) }];
   const { fromMs, wellMs } = found;
   const worst = await recording.at(
-    Math.max(found.worst.fromMs, Math.min(found.worst.fromMs + TOLD_MS, found.worst.toMs - 1)),
+    Math.max(found.worst.fromMs, Math.min(found.worst.fromMs + CLUES_MS, found.worst.toMs - 1)),
   );
   const isWorstAtOnce = found.worst.fromMs - fromMs < AROUND_MS;
   return {
@@ -129,22 +129,22 @@ const open = async (path: string, nowMs: number): Promise<Recording | { readonly
 };
 
 /** The incidents that were recorded and were not over by then. */
-const tellAll = async (
+const recordedIncidents = async (
   recording: Recording,
   fromMs: number,
   audit: readonly AuditEntry[],
 ): Promise<readonly ReportInput[]> => {
   const troubles = await troublesIn(recording);
   const spans = troubles.filter(({ toMs = Number.POSITIVE_INFINITY }) => toMs >= fromMs);
-  const told: ReportInput[] = [];
+  const incidents: ReportInput[] = [];
   for (const span of spans) {
-    const one = await tell(recording, span, audit);
-    if (one !== undefined) told.push(one);
+    const one = await readIncident(recording, span, audit);
+    if (one !== undefined) incidents.push(one);
   }
-  return told;
+  return incidents;
 };
 
-/** What the nodes' journals tell of the times without a recording; nothing if no unit was in trouble then. */
+/** What the nodes' journals show of the times without a recording; nothing if no unit was in trouble then. */
 const unrecorded = async (
   config: Config,
   fromMs: number,
@@ -205,13 +205,13 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
   }
   const audit =
     config === undefined || recording === undefined ? [] : await auditOf(config.audit.file, recording);
-  const recorded = recording === undefined ? [] : await tellAll(recording, fromMs, audit);
-  const told =
+  const recorded = recording === undefined ? [] : await recordedIncidents(recording, fromMs, audit);
+  const incidents =
     config === undefined || named !== undefined
       ? recorded
-      : await withActsByHand(recorded, audit, config, context);
+      : await withManualActs(recorded, audit, config, context);
   for (const problem of recording?.problems ?? []) stderr.write(`plasmatop: ${problem}\n`);
-  const firstMs = told[0]?.incident.fromMs ?? missed.events[0]?.atMs;
+  const firstMs = incidents[0]?.incident.fromMs ?? missed.events[0]?.atMs;
   if (firstMs === undefined) {
     const { unread } = missed;
     if (unread.length > 0) stderr.write(`plasmatop: the journal of ${sentenceList(unread)} cannot be read\n`);
@@ -221,7 +221,7 @@ const report = async (context: CommandContext<typeof flags>): Promise<number> =>
   const zone = localZone(firstMs);
   const cluster = recording?.cluster ?? config?.inventory.cluster ?? '';
   const title = reportTitle(cluster, firstMs, zone);
-  const blocks = reportBlocks(title, told, zone, missed);
+  const blocks = reportBlocks(title, incidents, zone, missed);
   const out = context.flags.out;
   const text = out?.endsWith('.html') ? toHtml(title, blocks) : toMarkdown(blocks);
   return deliver(text, context, out === undefined ? undefined : resolve(cwd, out));

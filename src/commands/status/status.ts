@@ -22,8 +22,6 @@ export const command = defineCommand({
     ['1', 'degraded, starting or late'],
     ['2', 'down or blocked'],
     ['3', 'unknown'],
-    ['64', 'wrong usage'],
-    ['78', 'wrong configuration'],
   ],
   takesFleet: true,
   run: async (context) => {

@@ -16,7 +16,7 @@ export type WaitEnd = {
   readonly missing: readonly WaitItem[];
   readonly heldBy?: WaitHolder;
   readonly failed?: FinalFailure & { readonly remedy: string };
-  /** The entry of the first boot that exceeded its documented time most. */
+  /** The entry of the first boot that exceeded its expected time most. */
   readonly slowest?: { readonly name: string; readonly node: string; readonly tookMs: number };
 };
 

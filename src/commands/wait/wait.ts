@@ -25,6 +25,7 @@ import { type CommandContext, defineCommand, exitCode, refusal } from '../comman
 import { duration, jsonLines, nodes, text } from '../command-line/flags.ts';
 import { firstDataMs, withApp } from '../live.ts';
 import { searchConfig } from '../load-config.ts';
+import { lineWriter } from '../output.ts';
 import { hasSsh, isStep, placeUnit, readUnitWord, unitWords } from '../targets.ts';
 import { jsonWriter, textWriter, type WaitEnd, type WaitWriter } from './output.ts';
 
@@ -121,7 +122,6 @@ export const command = defineCommand({
     ['0', 'the condition is met'],
     ['1', 'timeout'],
     ['2', 'failed: systemd will not try again'],
-    ['64', 'wrong usage'],
     ['78', 'wrong configuration, or no ssh to any node'],
   ],
   answersByExitCode: true,
@@ -160,10 +160,7 @@ const untilItHolds = (
     const beganAtMs = clock.now();
     const options = { title, goal, topology, inventory, utcOffsetMinutes, ascii: config.ui.ascii };
     const writer: WaitWriter = context.flags.json ? jsonWriter(options) : textWriter(options);
-    const write = (line: string): void => {
-      // When the reader is gone, stdout takes no more output.
-      if (stdout.writable) stdout.write(line);
-    };
+    const write = lineWriter(stdout);
 
     let reported: Reported = new Map();
     let memory: WaitMemory = new Map();

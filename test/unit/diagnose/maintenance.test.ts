@@ -4,6 +4,7 @@ import { readAudit } from '../../../src/act/audit/read.ts';
 import { auditLine } from '../../../src/act/audit-file/audit.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
 import { writeMaintenance } from '../../../src/app/maintenance.ts';
+import { statusText } from '../../../src/commands/status/output.ts';
 import { NO_ALERTS, nextAlert } from '../../../src/diagnose/headline/alert.ts';
 import type { ActionTarget } from '../../../src/model/action.ts';
 import { maintenanceScope } from '../../../src/model/maintenance.ts';
@@ -71,7 +72,7 @@ const verdictWithoutMaintenance = (world: World) => judged(world).headline.verdi
 describe('maintenance', () => {
   it('pages nobody and has no steps, but is not green, and runs out', async () => {
     const before = broken(['fiberlb@node02']);
-    expect(plannedSteps(judged(before))).not.toEqual([]);
+    expect(statusText(judged(before))).toMatch(/\n {2}1 .*\n +plasmatop restart chainfire@node02\n/u);
     const world = await withWindow(before, NODE02);
     const cluster = judged(world);
     expect(cluster.headline).toMatchObject({ verdict: 'degraded', verdictWithoutMaintenance: 'ok' });

@@ -42,7 +42,7 @@ describe('the listen address', () => {
 
   it('has a remedy for every error that prevents listening', () => {
     for (const code of ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL', 'ENOTFOUND', 'EWHATEVER', undefined]) {
-      expect(listenTrouble({ host: '::1', port: 80 }, code).remedy).toContain('--listen');
+      expect(listenTrouble({ host: '::1', port: 80 }, code)[1]).toContain('--listen');
     }
   });
 });

@@ -36,7 +36,7 @@ const loadSettings = (settings: Settings, context: CommandContext): LoadedConfig
 const withoutPlaces = (problems: readonly Problem[]): readonly Problem[] =>
   problems.map(({ path, message, remedy }) => ({ path, message, remedy }));
 
-/** What the questions would ask, as the file has it: a configuration that replaces this one keeps it. */
+/** What the prompts would ask, as the file has it: a configuration that replaces this one keeps it. */
 export const answeredIn = (file: string): Settings =>
   Object.fromEntries(
     Object.entries<unknown>(parse(readFileSync(file, 'utf8')) ?? {}).filter(([key]) =>
@@ -51,7 +51,7 @@ const readNode = (word: string): unknown => {
 };
 
 /**
- * Asks each question until the loader accepts its answer. `cluster`: the value of --cluster. Rejects with a `Refusal`
+ * Repeats each prompt until the loader accepts its answer. `cluster`: the value of --cluster. Rejects with a `Refusal`
  * when the input ends or a signal comes.
  */
 export const askSettings = async (
@@ -59,13 +59,13 @@ export const askSettings = async (
   cluster: string | undefined,
 ): Promise<{ readonly settings: Settings; readonly config: Config }> => {
   const { stderr, cwd, home, flags } = context;
-  // No answer could mend a wrong flag.
+  // No answer could fix a wrong flag.
   const byFlags = loadSettings({ nodes: ['node01'], ...(cluster !== undefined && { cluster }) }, context);
   if (!byFlags.ok) throw wrongConfig(withoutPlaces(byFlags.problems));
   let settings: Settings = {};
-  const ask = async (question: string, read: (typed: string) => Settings): Promise<Config> => {
+  const ask = async (prompt: string, read: (typed: string) => Settings): Promise<Config> => {
     for (;;) {
-      stderr.write(`${question} `);
+      stderr.write(`${prompt} `);
       const typed = await readLine(context);
       if (typed === undefined) {
         stderr.write('\n');
@@ -80,8 +80,8 @@ export const askSettings = async (
       stderr.write(`${formatProblems(withoutPlaces(loaded.problems))}\n`);
     }
   };
-  const askOptional = (question: string, read: (typed: string) => Settings): Promise<Config> =>
-    ask(question, (typed) => (typed === '' ? {} : read(typed)));
+  const askOptional = (prompt: string, read: (typed: string) => Settings): Promise<Config> =>
+    ask(prompt, (typed) => (typed === '' ? {} : read(typed)));
 
   await ask('Nodes, as name or name=address, separated by spaces:\n ', (typed) => ({
     nodes: typed
