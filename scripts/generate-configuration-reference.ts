@@ -114,7 +114,7 @@ export const configurationReference = (): string => {
     '',
     'Generated from `src/config/schema.ts` by `scripts/generate-configuration-reference.ts`; change the schema, not this file. [configuration.md](configuration.md) says how the file is found, has a complete example, and lists what is refused.',
     '',
-    'A duration is `500ms`, `2s`, `1m`, `1h` or a number of milliseconds, at most 24h; a size is `512KiB`, `10MiB`, `1GiB` or a number of bytes. Relative paths start at the directory of the file; `~/` is the home directory. [plasmatop.schema.json](plasmatop.schema.json) is the JSON Schema for editors.',
+    'A duration is `500ms`, `2s`, `1m`, `1h` or a number of milliseconds, at most 24h. Relative paths start at the directory of the file; `~/` is the home directory. [plasmatop.schema.json](plasmatop.schema.json) is the JSON Schema for editors.',
   ].join('\n');
   return `${[head, ...configBlocks().map(section)].join('\n\n')}\n`;
 };

@@ -357,7 +357,6 @@ const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason 
   readOnly,
   source,
   needsReason,
-  batch: config.actions.batch,
   keys: config.ui.keys,
   ...(config.commands && { commands: config.commands }),
   banner: config.ui.banner,
@@ -369,9 +368,7 @@ const modeOf = (config: Config, source: Mode['source'], { readOnly, needsReason 
 /** Why the console has no past to show. */
 const unrecordedBecause = ({ isFleet, record }: Config): Pick<Mode, 'unrecorded'> => {
   if (isFleet) return { unrecorded: 'only Prometheus has the past of these nodes' };
-  return record.enabled
-    ? {}
-    : { unrecorded: 'recording is off: record.enabled is false in the configuration' };
+  return record.enabled ? {} : { unrecorded: 'recording is off: recordHours is 0 in the configuration' };
 };
 
 const placesOf = ({ topology, inventory }: Config) => ({ topology, inventory });
@@ -380,7 +377,7 @@ const placesOf = ({ topology, inventory }: Config) => ({ topology, inventory });
  * The parts of the configuration that need a new session when they change. The display and the policy adapt without
  * one.
  */
-const sessionPartOf = ({ file, files, ui, commands, actions, notify, record, ...rest }: Config) => rest;
+const sessionPartOf = ({ file, files, ui, commands, notify, record, ...rest }: Config) => rest;
 
 /** Whether the settings for ssh connections are the same. */
 const isSameSsh = (one: Config, other: Config): boolean => {

@@ -115,7 +115,7 @@ export const asksRights = ({ ssh, readOnly }: Pick<Config, 'ssh' | 'readOnly'>):
  * at the normal one, so that its state is known soon. A command is also after each change of its result.
  */
 const firstPolls = ({ spec }: CheckTarget, poll: Config['poll']) => {
-  const { fall, rise } = scheduleOf(spec, poll);
+  const { fall } = scheduleOf(spec, poll);
   let isConfirmed = false;
   let inRow = { ok: true, polls: 0 };
   return {
@@ -123,7 +123,7 @@ const firstPolls = ({ spec }: CheckTarget, poll: Config['poll']) => {
     /** Returns true when enough earlier polls had the same result. */
     count: (ok: boolean): boolean => {
       inRow = { ok, polls: inRow.ok === ok ? inRow.polls + 1 : 1 };
-      const needed = ok ? rise : fall;
+      const needed = ok ? 1 : fall;
       isConfirmed = inRow.polls >= needed || (isConfirmed && spec.kind !== 'command');
       return inRow.polls > needed;
     },

@@ -390,13 +390,13 @@ const withGate = <T extends object>(gate: Policy, options: T): T & Policy =>
 
 /** Opens the audit file at the first action, because watching must not need a writable disk. */
 const lazyAudit = (
-  { audit: { file, maxSize, keep, syslog }, inventory }: Config,
+  { audit: { file, syslog }, inventory }: Config,
   clock: Clock,
   onTrouble: (words: string) => void,
 ): Pick<Audit, 'write' | 'writeOnce' | 'settled'> => {
   let opened: ReturnType<typeof openAudit> | undefined;
   const open = (): Promise<Audit> => {
-    opened ??= openAudit(file, undefined, { maxSize, keep, syslog, clock, onTrouble, inventory });
+    opened ??= openAudit(file, undefined, { syslog, clock, onTrouble, inventory });
     return opened;
   };
   return {

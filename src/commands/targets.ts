@@ -54,7 +54,7 @@ export const readNodeWord = (word: string, inventory: Inventory): readonly NodeN
   const tagged = nodesTagged(inventory, tag);
   if (tagged.length > 0) return tagged;
   const tags = tagText(inventory);
-  const remedy = tags.length === 0 ? 'Add tags or groups in the configuration.' : suggestName(word, tags);
+  const remedy = tags.length === 0 ? 'Add tags to the nodes in the configuration.' : suggestName(word, tags);
   throw refusal(`no node has the tag "${tag}"`, remedy);
 };
 

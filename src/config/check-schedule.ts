@@ -1,9 +1,6 @@
-/**
- * Reads the schedule of the checks (interval, timeout, `fall`, `rise`) from `poll`, and applies the `services` block,
- * which changes the address, schedule and thresholds of a service or of one of its checks.
- */
+/** Reads the schedule of the checks from `poll`, and applies the `services` block, which changes it for single services. */
 import { COMMAND_LIMITS } from '../model/checks/kinds.ts';
-import type { CheckSpec, OwnSchedule, Service, Topology } from '../model/topology.ts';
+import type { CheckSpec, Service, Topology } from '../model/topology.ts';
 import type { ConfigFile } from './schema.ts';
 import { suggestName } from './topology/names.ts';
 import type { Report } from './topology/source.ts';
@@ -19,8 +16,6 @@ type ScheduleLevel = {
   readonly written: {
     readonly interval?: number;
     readonly timeout?: number;
-    readonly fall?: number;
-    readonly rise?: number;
   };
 };
 
@@ -69,40 +64,12 @@ const timesOf = (levels: readonly ScheduleLevel[], report: Report) => {
 export const readPoll = (poll: NonNullable<ConfigFile['poll']>, report: Report): Config['poll'] => {
   const level: ScheduleLevel = { path: ['poll'], written: poll };
   checkInterval(level, report);
-  return { ...timesOf([level], report), fall: poll.fall ?? 2, rise: poll.rise ?? 1 };
+  return { ...timesOf([level], report), fall: poll.fall ?? 2 };
 };
 
-/** The values of a service or check that differ from `poll`. `own` holds its levels, the most specific first. */
-const ownSchedule = (
-  own: readonly ScheduleLevel[],
-  { written, read }: { readonly written: ScheduleLevel['written']; readonly read: Config['poll'] },
-  report: Report,
-): OwnSchedule => {
-  const saysTimes = levelWith(own, 'interval') !== undefined || levelWith(own, 'timeout') !== undefined;
-  const times = saysTimes ? timesOf([...own, { path: ['poll'], written }], report) : read;
-  const fall = levelWith(own, 'fall')?.value ?? read.fall;
-  const rise = levelWith(own, 'rise')?.value ?? read.rise;
-  return {
-    ...(times.intervalMs === read.intervalMs ? {} : { intervalMs: times.intervalMs }),
-    ...(times.timeoutMs === read.timeoutMs ? {} : { timeoutMs: times.timeoutMs }),
-    ...(fall === read.fall ? {} : { fall }),
-    ...(rise === read.rise ? {} : { rise }),
-  };
-};
+type ServiceSettings = NonNullable<ConfigFile['services']>[string];
 
-type Written = NonNullable<ConfigFile['services']>[string];
-
-/** Drops repeated problems: all checks of a service report the same fault in its common settings. */
-const reportOnce = (report: Report): Report => {
-  const reported = new Set<string>();
-  return (path, message, remedy) => {
-    const id = JSON.stringify([path, message]);
-    if (!reported.has(id)) report(path, message, remedy);
-    reported.add(id);
-  };
-};
-
-/** Returns the topology with these settings. `reportUnknown` gets the services and checks that it does not have. */
+/** Returns the topology with these settings. `reportUnknown` gets the services that it does not have. */
 export const withThresholds = (
   topology: Topology,
   { services: written = {}, poll = {} }: Pick<ConfigFile, 'services' | 'poll'>,
@@ -117,33 +84,21 @@ export const withThresholds = (
     if (!names.includes(name))
       reportUnknown(['services', name], `there is no service ${name}`, suggestName(name, names));
   }
-  const withOwn = (service: Service, own: Written): Service => {
-    const path = ['services', service.name];
-    const ids = service.checks.map(({ id }) => id);
-    for (const id of Object.keys(own.checks ?? {})) {
-      if (!ids.includes(id))
-        reportUnknown([...path, 'checks', id], `${service.name} has no check ${id}`, suggestName(id, ids));
-    }
-    const common: ScheduleLevel = { path, written: own };
-    checkInterval(common, report);
-    const once = reportOnce(report);
+  const withOwn = (service: Service, own: ServiceSettings): Service => {
+    const level: ScheduleLevel = { path: ['services', service.name], written: own };
+    checkInterval(level, report);
+    const hasOwnTimes = (own.interval ?? own.timeout) !== undefined;
+    const times = hasOwnTimes ? timesOf([level, { path: ['poll'], written: poll }], report) : read;
     const checks = service.checks.map((check): CheckSpec => {
-      const special = own.checks?.[check.id];
-      const level: ScheduleLevel = { path: [...path, 'checks', check.id], written: special ?? {} };
-      checkInterval(level, report);
-      const slowMs = special?.slow ?? own.slow;
-      const host = special?.host ?? own.host;
-      const schedule = ownSchedule([level, common], { written: poll, read }, once);
-      const { minIntervalMs, maxTimeoutMs } = COMMAND_LIMITS;
-      const { intervalMs = minIntervalMs, timeoutMs = maxTimeoutMs } =
-        check.kind === 'command' ? schedule : {};
+      const { minIntervalMs = 0, maxTimeoutMs = Number.POSITIVE_INFINITY } =
+        check.kind === 'command' ? COMMAND_LIMITS : {};
       return {
         ...check,
-        ...(slowMs === undefined ? {} : { slowMs }),
-        ...(host === undefined ? {} : { host }),
-        ...schedule,
-        ...(intervalMs < minIntervalMs && { intervalMs: minIntervalMs }),
-        ...(timeoutMs > maxTimeoutMs && { timeoutMs: maxTimeoutMs }),
+        ...(own.slow !== undefined && { slowMs: own.slow }),
+        ...(times.intervalMs !== read.intervalMs && {
+          intervalMs: Math.max(minIntervalMs, times.intervalMs),
+        }),
+        ...(times.timeoutMs !== read.timeoutMs && { timeoutMs: Math.min(maxTimeoutMs, times.timeoutMs) }),
       };
     });
     return { ...service, checks };

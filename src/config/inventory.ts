@@ -9,7 +9,7 @@ import { servicesAlike, unitInBoth } from '../model/topology/same-unit.ts';
 import { systemdName } from '../model/topology/service-units.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
 import { isNodeName, isUserName } from './scalars.ts';
-import type { ConfigFile, NodeEntry } from './schema.ts';
+import type { NodeEntry } from './schema.ts';
 import { isAddress, suggestName } from './topology/names.ts';
 import type { Report } from './topology/source.ts';
 
@@ -17,7 +17,7 @@ type Common = {
   readonly topology: Topology;
   /** `tls.serverName`, for nodes without one of their own. */
   readonly serverName?: string;
-  /** The way of the checks, for nodes without one of their own. */
+  /** The route of the checks, for nodes without one of their own. */
   readonly via?: NodeEntry['via'];
 };
 
@@ -51,28 +51,15 @@ export const sameUnits = (topology: Topology, names: readonly ServiceName[]): re
   );
 };
 
-type Groups = NonNullable<ConfigFile['groups']>;
-
-/** Adds the node's groups to its tags: a group is a tag that is written beside the nodes instead of at each. */
-const withGroups = (entry: NodeEntry, groups: Groups): NodeEntry => {
-  const own = entry.tags ?? [];
-  const others = Object.keys(groups).filter((group) => groups[group]?.includes(entry.name));
-  return { ...entry, tags: [...new Set([...own, ...others])] };
-};
-
-/**
- * Builds the inventory from `nodes`. Reports duplicate nodes, unknown services, unused ports and groups with unknown
- * nodes.
- */
+/** Builds the inventory from `nodes`. Reports duplicate nodes, unknown services and unused ports. */
 export const buildInventory = (
   source: Common & {
     readonly cluster: string;
     readonly entries: readonly NodeEntry[];
-    readonly groups: Groups;
     readonly report: Report;
   },
 ): Inventory => {
-  const { topology, entries, groups, report } = source;
+  const { topology, entries, report } = source;
   const services = topology.services.map((service) => service.name);
   const ports = new Set(
     topology.services.flatMap((service) => [...service.ports, ...service.checks].map(({ port }) => port)),
@@ -116,15 +103,9 @@ export const buildInventory = (
       }
     }
   });
-  for (const [group, names] of Object.entries(groups)) {
-    names.forEach((name, at) => {
-      if (!seen.has(name))
-        report(['groups', group, at], `there is no node ${name}`, suggestName(name, [...seen]));
-    });
-  }
   return {
     cluster: source.cluster,
-    nodes: entries.map((entry) => nodeOf(source, withGroups(entry, groups))),
+    nodes: entries.map((entry) => nodeOf(source, entry)),
   };
 };
 

@@ -8,11 +8,12 @@ import type { Config } from './types.ts';
  * takes a second or two, and a few more to a node that is still booting.
  */
 const FIRST_POLL_MS = 10_000;
-const DAY_MS = 86_400_000;
+/** How long before its end a certificate is warned of: 14 days. */
+const CERTIFICATE_WARN_MS = 14 * 86_400_000;
 
-export const judgeOptionsOf = ({ poll, tls, ignoredUnits }: Config): JudgeOptions => ({
+export const judgeOptionsOf = ({ poll, ignoredUnits }: Config): JudgeOptions => ({
   ...poll,
   firstPollMs: FIRST_POLL_MS,
-  certificateWarnMs: tls.warnDays * DAY_MS,
+  certificateWarnMs: CERTIFICATE_WARN_MS,
   ...(ignoredUnits.length > 0 && { ignoredUnits }),
 });

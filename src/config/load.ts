@@ -21,8 +21,9 @@ import {
   requestedFile,
 } from './paths.ts';
 import { SSH_CONFIG_MAX_KIB } from './read-text.ts';
+import { explainRemoved } from './removed-settings.ts';
 import { NO_OTHERS, namedFiles, readSafeText, type SafeText } from './safe-file.ts';
-import { type ConfigFile, configSchema, type NodeEntry } from './schema.ts';
+import { type ConfigFile, configSchema, DEFAULT_RECORD_HOURS, type NodeEntry } from './schema.ts';
 import { builtinTopology } from './topology/builtin.ts';
 import { learnSoftware } from './topology/known.ts';
 import { loadTopology } from './topology/load.ts';
@@ -73,7 +74,7 @@ export const loadConfig = (options: LoadOptions): Assembled => {
 
   const parsed =
     file === undefined ? undefined : parseYaml({ ...file, file: file.path, schema: configSchema });
-  if (parsed?.ok === false) return parsed;
+  if (parsed?.ok === false) return { ok: false, problems: parsed.problems.map(explainRemoved) };
   const mistakes = learnSoftware(knownFolders(options));
   if (mistakes.length > 0) return { ok: false, problems: mistakes };
 
@@ -218,7 +219,7 @@ const assemble = (
 
   const poll = readPoll(written.poll ?? {}, report);
   const isFound = (options.topologyFile ?? written.topology) === FOUND;
-  // A service or a check may be found later.
+  // A service may be found later.
   const topology = withThresholds(documented, written, poll, report, isFound ? () => {} : report);
   const cluster = written.cluster ?? topology.name;
   const isTopologyNamed = !isFound && (options.topologyFile ?? written.topology) !== undefined;
@@ -231,7 +232,6 @@ const assemble = (
       written.nodes ? withFound(written.nodes, options.discovered?.nodes) : (options.discovered?.nodes ?? []),
       withFound(named.entries, options.discovered?.nodes),
     ),
-    groups: written.groups ?? {},
     report,
   });
   let inventory: Inventory = all;
@@ -265,8 +265,8 @@ const assemble = (
     );
   const pem = readPemFiles(written.tls, ['tls'], files);
   const credentials = readCredentials(written.services ?? {}, files);
-  const { ui, notify, audit, banner } = written;
-  const { config: sshConfig, connectTimeout, ...ssh } = written.ssh;
+  const { notify, audit, banner, recordHours } = written;
+  const { config: sshConfig, ...ssh } = written.ssh;
   const route = { options: ssh.options, ...(sshConfig !== undefined && { configFile: locate(sshConfig) }) };
   const { inventory: identified, nodeIds } = withIdentity(
     inventory,
@@ -318,28 +318,32 @@ const assemble = (
     ...(isFleet ? { isFleet } : {}),
     ...(prometheus === undefined ? {} : { prometheus }),
     poll,
-    tls: { ...pem, warnDays: written.tls.warnDays, insecure: options.insecure || written.tls.insecure },
+    tls: { ...pem, insecure: options.insecure || written.tls.insecure },
     credentials,
     ssh: {
       ...ssh,
       ...route,
-      connectTimeoutMs: connectTimeout,
+      connectTimeoutMs: connectTimeoutMs(ssh.options),
     },
     ui: {
-      ascii: options.ascii ?? ui.ascii ?? !isUtf8(options.env),
-      color: options.color ?? ui.color,
-      theme: ui.theme,
-      screenReader: options.screenReader ?? ui.screenReader,
+      ascii: options.ascii ?? !isUtf8(options.env),
+      color: options.color ?? true,
+      theme: written.theme,
+      screenReader: options.screenReader ?? false,
       keys: readKeys(written, commands, report),
-      ...(banner === undefined ? {} : { banner: { text: banner.text, color: banner.color ?? 'red' } }),
+      ...(banner !== undefined && { banner }),
     },
     notify: { ...notify, command: program === undefined ? command : command.with(0, program) },
-    record: { ...written.record, directory: join(recordingsDirectory(options), identified.id), nodeIds },
+    record: {
+      enabled: recordHours > 0,
+      hours: recordHours || DEFAULT_RECORD_HOURS,
+      directory: join(recordingsDirectory(options), identified.id),
+      nodeIds,
+    },
     // A flag can switch read-only mode on, but not off.
     readOnly: options.readOnly || written.readOnly,
     logs: { directory: logsDirectory(options) },
     audit: { ...audit, file: audit.file === undefined ? defaultAuditFile(options) : locate(audit.file) },
-    actions: written.actions,
     ...(commands.length > 0 && { commands }),
   };
   if (problems.length > 0) return { ok: false, problems: sortProblems(problems) };
@@ -354,6 +358,14 @@ const assemble = (
       texts,
     ),
   };
+};
+
+const DEFAULT_CONNECT_SECONDS = 5;
+
+/** plasmatop derives its own deadlines from ssh's ConnectTimeout, so it has to know the value. */
+const connectTimeoutMs = (options: readonly string[]): number => {
+  const seconds = options.find((option) => /^ConnectTimeout=/iu.test(option))?.split('=')[1];
+  return 1000 * Number(seconds ?? DEFAULT_CONNECT_SECONDS);
 };
 
 /** Has the same effect as `ssh: false` at each node. */

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { BINDINGS } from '../state/keys/bindings.ts';
 import { remappable } from '../state/keys/remap.ts';
-import { lineSchema, portSchema, shortNameSchema } from './topology/fields.ts';
+import { lineSchema, portSchema } from './topology/fields.ts';
 import { isAddress } from './topology/names.ts';
 import { checkedText, withRemedy } from './topology/source.ts';
 
@@ -22,6 +22,7 @@ const SSH_OPTIONS = [
   'BindInterface',
   'CertificateFile',
   'Compression',
+  'ConnectTimeout',
   'HostName',
   'IdentitiesOnly',
   'IdentityAgent',
@@ -90,6 +91,8 @@ const sshOptionFault = (
       remedy: `put it in ssh_config; allowed are ${SSH_OPTIONS.join(', ')} and StrictHostKeyChecking=yes`,
     };
   }
+  if (name === 'connecttimeout' && !/^[1-9]\d{0,3}$/u.test(value))
+    return { message: 'is not a number of seconds', remedy: 'write it as ConnectTimeout=30' };
   if (name === 'proxyjump') {
     return JUMP_HOSTS.test(value)
       ? undefined
@@ -183,21 +186,27 @@ export const portsSchema = z
  */
 const MAX_IN_ROW = 20;
 
-/** A number of polls in a row. */
-export const times = (what: string) => {
-  const error = withRemedy('is not a count', `write how many ${what} in a row, from 1 to ${MAX_IN_ROW}`);
-  const tooMany = withRemedy(
-    'is more looks than may be asked for: only so many are remembered',
-    `write how many ${what} in a row, from 1 to ${MAX_IN_ROW}, or a longer interval`,
-  );
-  return z.int({ error }).min(1, { error }).max(MAX_IN_ROW, { error: tooMany });
-};
+const notACount = withRemedy('is not a count', `write how many failures in a row, from 1 to ${MAX_IN_ROW}`);
+const tooManyPolls = withRemedy(
+  'is more polls than are remembered',
+  `write how many failures in a row, from 1 to ${MAX_IN_ROW}, or a longer interval`,
+);
 
-/** A whole number from 1 to `max`. */
-export const count = (max: number, what: string, remedy: string) => {
-  const error = withRemedy(`is not a number of ${what}`, remedy);
-  return z.int({ error }).min(1, { error }).max(max, { error });
-};
+/** A number of failed polls in a row. */
+export const fallSchema = z
+  .int({ error: notACount })
+  .min(1, { error: notACount })
+  .max(MAX_IN_ROW, { error: tooManyPolls });
+
+const notHours = withRemedy(
+  'is not a number of hours',
+  'write how many hours are kept, such as 24, or 0 to record nothing',
+);
+
+export const hoursSchema = z
+  .int({ error: notHours })
+  .min(0, { error: notHours })
+  .max(24 * 366, { error: notHours });
 
 export const sshOptionSchema = z
   .string()
@@ -223,18 +232,6 @@ export const keysSchema = z
     z.union([chordSchema, z.array(chordSchema).nonempty()], { error: notKeys }),
   )
   .meta({ title: 'command: key' });
-
-const notAGroup = withRemedy(
-  'is not a name of a group',
-  'use lower-case letters, digits, "-", "_" and ".", starting with a letter or digit',
-);
-const emptyGroup = withRemedy('holds no node', 'list the names of its nodes: storage: [node01, node02]');
-
-export const groupsSchema = z
-  .record(shortNameSchema, z.array(nodeNameSchema).nonempty({ error: emptyGroup }), {
-    error: (issue) => (issue.code === 'invalid_key' ? notAGroup : undefined),
-  })
-  .meta({ title: 'name: list of nodes' });
 
 const isHttpUrl = (text: string): boolean => {
   const url = URL.parse(text);

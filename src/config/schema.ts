@@ -3,14 +3,14 @@
  * docs/configuration-reference.md. load.ts handles files, references and defaults that depend on each other.
  */
 import * as z from 'zod';
-import { BANNER_COLORS, THEMES } from '../model/appearance.ts';
+import { THEMES } from '../model/appearance.ts';
 import {
   addressSchema,
   bannerTextSchema,
   chordSchema,
-  count,
+  fallSchema,
   fileSchema,
-  groupsSchema,
+  hoursSchema,
   keysSchema,
   labelSchema,
   nodeNameSchema,
@@ -19,18 +19,10 @@ import {
   serverNameSchema,
   sshOptionSchema,
   sshSchema,
-  times,
   urlSchema,
   userSchema,
 } from './scalars.ts';
-import {
-  durationSchema,
-  lineSchema,
-  listenSchema,
-  orWord,
-  shortNameSchema,
-  sizeSchema,
-} from './topology/fields.ts';
+import { durationSchema, lineSchema, orWord, shortNameSchema } from './topology/fields.ts';
 import { strict, withRemedy } from './topology/source.ts';
 
 type About = {
@@ -128,9 +120,13 @@ const nodeSchema = strict({
     'Destination for ssh: an alias of ssh_config, a host name, an address or ssh://user@host:port. Default: the address. this-host: the commands run here, without ssh. false: no ssh to this node; only its health endpoints are checked, and no action can run there.',
     { examples: ['ops@node02'] },
   ),
-  via: key(viaSchema, 'The way of the health checks to this node. Default: the value of via for all nodes.', {
-    examples: ['ssh'],
-  }),
+  via: key(
+    viaSchema,
+    'The route of the health checks to this node. Default: the value of via for all nodes.',
+    {
+      examples: ['ssh'],
+    },
+  ),
   services: key(
     z.array(shortNameSchema),
     'Services that run on this node. Default: all services of the topology.',
@@ -153,42 +149,9 @@ const nodeSchema = strict({
   ),
 }).meta({ description: 'A node with all its settings.' });
 
-const listenKey = (above: string) =>
-  key(
-    listenSchema,
-    `Address where the service listens, as its node sees it; the checks then go over ssh. {address} is replaced by the address of the node. Default: the value of ${above}.`,
-    { examples: ['127.0.0.1'] },
-  );
+export const DEFAULT_RECORD_HOURS = 24;
 
-/**
- * Schedule settings that a service or one of its checks may override; `above` names the level that applies otherwise.
- */
-const ownSchedule = (above: string) => ({
-  interval: key(durationSchema, `Time between two checks, at least 100ms. Default: the value of ${above}.`, {
-    examples: ['10s'],
-  }),
-  timeout: key(
-    durationSchema,
-    `Longest time to wait for an answer. Must be shorter than the interval. Default: the value of ${above}.`,
-    { examples: ['800ms'] },
-  ),
-  fall: key(
-    times('failures'),
-    `Failures in a row until a check counts as failing. Default: the value of ${above}.`,
-    {
-      examples: [3],
-    },
-  ),
-  rise: key(
-    times('passes'),
-    `Passes in a row until a check counts as passing again. Default: the value of ${above}.`,
-    {
-      examples: [2],
-    },
-  ),
-});
-
-/** plasmatop.yaml with its fixed defaults: durations are in ms, and sizes in bytes. */
+/** plasmatop.yaml with its fixed defaults: durations are in ms. */
 export const configSchema = strict({
   cluster: key(lineSchema, 'Name of the cluster, shown in the header. Default: the name of the topology.', {
     examples: ['prod-tokyo'],
@@ -205,18 +168,13 @@ export const configSchema = strict({
     'The nodes to watch. A plain name is also used as address and for ssh, and every service runs there. Required, unless --nodes or --inventory is given.',
     { examples: [['node01', 'node02', 'node03']] },
   ),
-  groups: key(
-    groupsSchema,
-    'Tags written as lists of nodes: each node of a group gets the name of the group as a tag.',
-    { examples: [{ storage: ['node01', 'node02'] }] },
-  ),
   prometheus: key(
     prometheusSchema,
     'An existing Prometheus, or Thanos, Mimir or VictoriaMetrics, that watches the nodes. Without nodes, the console shows what it reports, for clusters that are too large to watch from one host. A node is watched directly once you open it.',
   ),
   via: key(
     viaSchema,
-    'The way of the health checks. direct: from this host to the ports of the nodes. ssh: from each node itself, over its ssh connection, to 127.0.0.1 there or, if that refuses, to its address. Use it if the network lets only ssh through, or the services listen on loopback only. Default: direct, but ssh for a node behind a jump host whose ports are closed to this host.',
+    'The route of the health checks. direct: from this host to the ports of the nodes. ssh: from each node itself, over its ssh connection, to 127.0.0.1 there or, if that refuses, to its address. Use it if the network lets only ssh through, or the services listen on loopback only. Default: direct, but ssh for a node behind a jump host whose ports are closed to this host.',
     { examples: ['ssh'] },
   ),
   poll: key(
@@ -228,11 +186,10 @@ export const configSchema = strict({
         { default: '1500ms' },
       ),
       fall: key(
-        times('failures'),
+        fallSchema,
         'Failures in a row until a check counts as failing. A failure is no answer or a wrong one. A single failure shows in its row, but does not change the status. To wait longer, use a longer interval: 20 is the largest value.',
         { default: 2 },
       ),
-      rise: key(times('passes'), 'Passes in a row until a check counts as passing again.', { default: 1 }),
     }),
     'How often the nodes are checked, and how many results change a status.',
   ),
@@ -245,7 +202,6 @@ export const configSchema = strict({
           'A service that answers slower than this is degraded. Default: the value of the topology, or 750ms.',
           { examples: ['50ms'] },
         ),
-        host: listenKey('the topology'),
         headers: key(
           fileSchema,
           'File with HTTP headers for the health checks, such as a token: one "Name: value" per line, as curl -H @FILE reads it. Others must not be able to read it.',
@@ -264,22 +220,15 @@ export const configSchema = strict({
         key: key(fileSchema, 'Private key of this client certificate, as PEM without a passphrase.', {
           examples: ['etcd-client-key.pem'],
         }),
-        ...ownSchedule('poll'),
-        checks: key(
-          z.record(
-            z.string(),
-            strict({
-              slow: key(
-                durationSchema,
-                'An answer slower than this is degraded. Default: the value of the service.',
-                { examples: ['20ms'] },
-              ),
-              host: listenKey('the service'),
-              ...ownSchedule('the service'),
-            }),
-          ),
-          'Settings for single checks of this service, by check id. `plasmatop explain SERVICE` lists the ids.',
-          { examples: [{ dns: { slow: '20ms', fall: 3 } }] },
+        interval: key(
+          durationSchema,
+          'Time between two checks, at least 100ms. Default: the value of poll.',
+          { examples: ['10s'] },
+        ),
+        timeout: key(
+          durationSchema,
+          'Longest time to wait for an answer. Must be shorter than the interval. Default: the value of poll.',
+          { examples: ['800ms'] },
         ),
       }),
     ),
@@ -299,11 +248,6 @@ export const configSchema = strict({
       key: key(fileSchema, 'Private key of the client certificate, as PEM without a passphrase.', {
         examples: ['client-key.pem'],
       }),
-      warnDays: setting(
-        count(365, 'days', 'write a number of days, from 1 to 365'),
-        'Warn this many days before a certificate expires.',
-        14,
-      ),
       insecure: setting(z.boolean(), 'true: do not verify certificates. The screen warns about it.', false),
       serverName: key(
         serverNameSchema,
@@ -320,9 +264,14 @@ export const configSchema = strict({
       user: key(userSchema, 'User name on the nodes. Default: the value of ssh_config.', {
         examples: ['ops'],
       }),
-      options: setting(z.array(sshOptionSchema), 'Options for ssh -o that say where and how to log in.', [], {
-        examples: [['ServerAliveInterval=5']],
-      }),
+      options: setting(
+        z.array(sshOptionSchema),
+        'Options for ssh -o that say where and how to log in. ConnectTimeout is 5 seconds unless it is set here.',
+        [],
+        {
+          examples: [['ServerAliveInterval=5']],
+        },
+      ),
       sudo: setting(
         z.boolean(),
         'Run actions as sudo -n systemctl …; false: run them as the ssh user.',
@@ -343,61 +292,24 @@ export const configSchema = strict({
         'Ask sudo on each node (with sudo: false, polkit) in advance which actions the user may run. false: try them without asking.',
         true,
       ),
-      connectTimeout: setting(durationSchema, 'Longest time to wait for an ssh connection.', '5s'),
-      maxChannels: setting(
-        // The default of MaxSessions in sshd is 10.
-        count(10, 'channels', 'write a number from 1 to 10'),
-        'Commands that may run at the same time over one connection. The default limit of sshd is 10.',
-        4,
-      ),
     },
     'The ssh connections to the nodes. They use the OpenSSH client of this host.',
   ),
-  ui: block(
-    {
-      ascii: key(
-        z.boolean(),
-        'true: use ASCII characters only. Default: true if the locale (LC_ALL, LC_CTYPE or LANG) is not UTF-8.',
-      ),
-      color: setting(
-        z
-          .union([z.boolean(), z.literal('auto')], {
-            error: withRemedy('is not a choice of colour', 'write true, false or auto'),
-          })
-          .meta({ title: 'true, false or auto' }),
-        'auto: use colours on a terminal, unless NO_COLOR is set.',
-        'auto',
-      ),
-      screenReader: setting(
-        z.boolean(),
-        'true: print sentences for a screen reader instead of a screen. --screen-reader and INK_SCREEN_READER=true do the same.',
-        false,
-      ),
-      theme: setting(
-        z.enum(THEMES),
-        'Colours of the screen. default suits dark and light backgrounds. light needs a light one, colour-blind a dark one.',
-        'default',
-      ),
-    },
-    'The look of the screen.',
+  theme: setting(
+    z.enum(THEMES),
+    'Colours of the screen. default suits dark and light backgrounds. light needs a light one, colour-blind a dark one.',
+    'default',
   ),
   banner: key(
-    orWord(
-      'text',
-      strict({
-        text: bannerTextSchema.meta({ description: 'Text of the banner.', examples: ['PRODUCTION'] }),
-        color: key(z.enum(BANNER_COLORS), 'Background colour. Default: red.'),
-      }).meta({ description: 'A banner with its colour.' }),
-    ),
-    'Name of this environment, shown beside the name of the cluster and in every question before an action. A plain text is red.',
-    { examples: ['PRODUCTION', { text: 'STAGING', color: 'blue' }] },
+    bannerTextSchema,
+    'Name of this environment, shown in red beside the name of the cluster and in every confirmation.',
+    { examples: ['PRODUCTION'] },
   ),
   notify: block(
     {
-      bell: setting(z.boolean(), 'true: ring the bell of the terminal.', false),
       terminal: setting(
         z.boolean(),
-        'true: let the terminal show a notification (OSC 9 and OSC 777). In tmux, this needs allow-passthrough.',
+        'true: ring the bell of the terminal, and let it show a notification (OSC 9 and OSC 777). In tmux, this needs allow-passthrough.',
         false,
       ),
       command: setting(
@@ -409,21 +321,10 @@ export const configSchema = strict({
     },
     'What an open console does when the cluster breaks or recovers, at most once a minute for each cause.',
   ),
-  record: block(
-    {
-      enabled: setting(z.boolean(), 'false: record nothing.', true),
-      hours: setting(
-        count(24 * 366, 'hours', 'write how many hours are kept: 24'),
-        'How many hours are kept. Hours in which nothing was recorded do not count.',
-        24,
-      ),
-      megabytes: setting(
-        count(1_000_000, 'megabytes', 'write how many megabytes it may take: 200'),
-        'How much space the recording of one cluster may take, in MB. The oldest part is deleted first.',
-        200,
-      ),
-    },
-    'An open console records what it observes, so that you can look at the past: plasmatop replay.',
+  recordHours: setting(
+    hoursSchema,
+    'How many hours of what an open console observes are kept for plasmatop replay, in at most 200 MB for each 24 hours. Hours in which nothing was recorded do not count. 0: record nothing.',
+    DEFAULT_RECORD_HOURS,
   ),
   keys: key(
     keysSchema,
@@ -446,32 +347,12 @@ export const configSchema = strict({
     { examples: [['fwupd-refresh.service', 'session-*.scope']] },
   ),
   readOnly: setting(z.boolean(), 'true: refuse every action on the cluster.', false),
-  actions: block(
-    {
-      batch: setting(
-        count(100, 'targets', 'write how many go at a time, from 1 to 100'),
-        'How many targets a rolling restart from the console handles at the same time. The command line uses --batch.',
-        1,
-      ),
-    },
-    'How actions run.',
-  ),
   audit: block(
     {
       file: key(
         fileSchema,
         'File with one JSON line before and one after each action. Default: $XDG_STATE_HOME/plasmatop/audit.jsonl.',
         { examples: ['audit.jsonl'] },
-      ),
-      maxSize: setting(
-        sizeSchema,
-        'Largest size of the file. When it is reached, the file is renamed to FILE.1, FILE.1 to FILE.2, and so on.',
-        '10MiB',
-      ),
-      keep: setting(
-        count(100, 'files', 'write how many old files are kept, from 1 to 100'),
-        'Number of old files to keep.',
-        10,
       ),
       syslog: setting(
         z.boolean(),

@@ -69,11 +69,9 @@ const ownCommands = ({ services }: Topology): readonly string[] => {
 type Settings = { readonly value: ConfigFile; readonly written: unknown };
 
 const powersOf = ({ value, written }: Settings, topology: Topology | undefined): readonly Power[] => {
-  const { ssh, notify, audit, record, tls, prometheus, services = {}, commands = [] } = value;
+  const { ssh, notify, audit, recordHours, tls, prometheus, services = {}, commands = [] } = value;
   const power = (at: readonly string[], value: string | undefined, does: string): readonly Power[] =>
     value === undefined || value === '' ? [] : [{ at, does: does.replace('%', () => JSON.stringify(value)) }];
-  const limit = (block: string, key: string, amount: number, does: string): readonly Power[] =>
-    Object(written)[block]?.[key] === undefined ? [] : power([block, key], String(amount), does);
   const [sends, logsIn] = ['sends the headers in %', 'logs in with the key %'];
   const sshConfig = ssh.config === '/dev/null' ? undefined : ssh.config;
   return [
@@ -82,11 +80,10 @@ const powersOf = ({ value, written }: Settings, topology: Topology | undefined):
     ...power(['notify', 'command'], notify.command.join(' '), 'runs % on this host'),
     ...commands.flatMap(({ run }) => power(['commands'], remoteCommand(run), 'runs % on the nodes')),
     ...power(['audit', 'file'], audit.file, 'writes to %'),
-    // What is beyond these limits is deleted, also of the cluster whose name the file has taken.
-    ...limit('audit', 'keep', audit.keep, 'keeps only % audit files'),
-    ...limit('audit', 'maxSize', audit.maxSize, 'keeps only % bytes in each audit file'),
-    ...limit('record', 'hours', record.hours, 'keeps only % hours of recordings'),
-    ...limit('record', 'megabytes', record.megabytes, 'keeps only % MB of recordings'),
+    // Older hours are deleted, also those of another cluster on the same nodes. 0 records nothing, and deletes nothing.
+    ...(recordHours > 0 && Object.hasOwn(Object(written), 'recordHours')
+      ? power(['recordHours'], String(recordHours), 'keeps only % hours of recordings')
+      : []),
     ...power(['tls', 'key'], tls.key, logsIn),
     ...power(['prometheus', 'headers'], prometheus?.headers, sends),
     ...Object.entries(services).flatMap(([name, { headers, key }]) => [

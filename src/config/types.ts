@@ -1,7 +1,7 @@
 /** The configuration that the program runs with: file, flags and defaults combined. Times are in ms. */
 
 import type { OwnCommand } from '../model/actions/own-command.ts';
-import type { Banner, ThemeName } from '../model/appearance.ts';
+import type { ThemeName } from '../model/appearance.ts';
 import type { CheckSchedule } from '../model/cluster.ts';
 import type { Inventory } from '../model/inventory.ts';
 import type { ServiceName, Topology } from '../model/topology.ts';
@@ -16,13 +16,14 @@ type Block<Name extends keyof ConfigFile, Replaced extends string = never, Own =
 
 type UiConfig = {
   readonly ascii: boolean;
-  readonly color: boolean | 'auto';
+  /** False with `--no-color`. */
+  readonly color: boolean;
   readonly theme: ThemeName;
   /** Write lines for a screen reader instead of drawing the screen. */
   readonly screenReader: boolean;
   /** For each command, the keys that replace its default ones. */
   readonly keys: ReadonlyMap<string, readonly string[]>;
-  readonly banner?: Banner;
+  readonly banner?: string;
 };
 
 export type Config = {
@@ -44,21 +45,27 @@ export type Config = {
   readonly prometheus?: PrometheusConfig;
   readonly poll: CheckSchedule;
   /** The files are read when the configuration is loaded. */
-  readonly tls: ProbeTls & { readonly warnDays: number };
+  readonly tls: ProbeTls;
   /** None of it is shown or written anywhere. */
   readonly credentials: ReadonlyMap<ServiceName, Credentials>;
   readonly ssh: Block<
     'ssh',
-    'config' | 'connectTimeout' | 'options',
+    'config' | 'options',
     { configFile?: string; connectTimeoutMs: number; options: readonly string[] }
   >;
   readonly ui: UiConfig;
   readonly notify: Block<'notify', 'command', { command: readonly string[] }>;
-  /** `nodeIds`: of all nodes of the cluster, also if only some are watched; see identity.ts. */
-  readonly record: Block<'record'> & { readonly directory: string; readonly nodeIds: readonly string[] };
+  readonly record: {
+    /** Whether an open console records. `plasmatop record` always does. */
+    readonly enabled: boolean;
+    /** How many recorded hours are kept; never 0. */
+    readonly hours: number;
+    readonly directory: string;
+    /** Of all nodes of the cluster, also if only some are watched; see identity.ts. */
+    readonly nodeIds: readonly string[];
+  };
   readonly readOnly: boolean;
   readonly audit: Block<'audit', 'file', { file: string }>;
-  readonly actions: Block<'actions'>;
   /** The operator's own commands. Their keys are in `ui.keys`. */
   readonly commands?: readonly OwnCommand[];
   /** `directory`: where logs are saved. */

@@ -1,16 +1,9 @@
-/** The themes and colours that a configuration may name, and the characters that the terminal can show. */
+/** The themes that a configuration may name, and the characters that the terminal can show. */
 
 /** `default` suits dark and light backgrounds, `light` needs a light one, and `colour-blind` a dark one. */
 export const THEMES = ['default', 'light', 'colour-blind'] as const;
 
 export type ThemeName = (typeof THEMES)[number];
-
-export const BANNER_COLORS = ['red', 'orange', 'yellow', 'green', 'blue', 'magenta', 'grey'] as const;
-
-export type BannerColor = (typeof BANNER_COLORS)[number];
-
-/** Names the environment in a label that is always visible: "PRODUCTION". */
-export type Banner = { readonly text: string; readonly color: BannerColor };
 
 /** The first of these variables that is set. */
 export const localeOf = (env: Readonly<Record<string, string | undefined>>): string =>

@@ -115,8 +115,6 @@ export type ClusterFacts = LatestAnswers & {
 export type CheckSchedule = {
   /** Failures in a row until a check counts as failing. */
   readonly fall: number;
-  /** Passes in a row until it counts as passing again. */
-  readonly rise: number;
   readonly intervalMs: number;
   /** How long a check waits for its answer, ms. */
   readonly timeoutMs: number;

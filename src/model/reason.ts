@@ -67,8 +67,6 @@ export type CheckReason =
     }
   /** The check passes, but its answer lacks this field. */
   | { readonly kind: 'no-field'; readonly field: string }
-  /** The check passes again, but not often enough yet to count as passing. */
-  | { readonly kind: 'recovering'; readonly passes: number; readonly needed: number }
   /**
    * The check fails, but not often enough yet to count as silent. `after`: its result before that; with `refusal` the
    * service answered, but turned its callers away.

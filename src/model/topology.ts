@@ -48,7 +48,6 @@ export type OwnSchedule = {
   readonly intervalMs?: number;
   readonly timeoutMs?: number;
   readonly fall?: number;
-  readonly rise?: number;
 };
 
 export type CheckSpec = AnyCheck & OwnSchedule;

@@ -62,13 +62,12 @@ export const runOwn = (state: AppState, command: OwnKey): Outcome => {
     const nodes = targets.map(({ node }) => node);
     return showReading(state, { kind: 'output', service: name, node: undefined, run: { own, nodes } });
   }
-  const { batch = 1 } = state.mode;
   return {
     state,
     effects: [
       targets.length === 1
         ? { kind: 'plan', request: { verb: 'run', own, target } }
-        : { kind: 'plan-rollout', request: { verb: 'run', own, targets, name, batch } },
+        : { kind: 'plan-rollout', request: { verb: 'run', own, targets, name, batch: 1 } },
     ],
   };
 };

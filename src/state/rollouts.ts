@@ -37,10 +37,9 @@ const ONE_AT_A_TIME = 1;
 /** The rollout that the verb would start: over the marks, otherwise over the instances that the selected row covers. */
 export const severalOf = (state: AppState, verb: Verb): RolloutRequest | undefined => {
   if (!usesMarks(verb)) return undefined;
-  const { batch = ONE_AT_A_TIME } = state.mode;
   const marked = markedFor(state, verb);
   if (marked.length > 1) {
-    return { verb, targets: marked, name: `${marked.length} marked`, batch };
+    return { verb, targets: marked, name: `${marked.length} marked`, batch: ONE_AT_A_TIME };
   }
   const resolved = marked.length === 0 ? resolveTarget(state, verb) : undefined;
   if (resolved?.kind !== 'several' || resolved.of === undefined) return undefined;
@@ -49,7 +48,7 @@ export const severalOf = (state: AppState, verb: Verb): RolloutRequest | undefin
     verb,
     targets: nodes.map((node) => ({ kind: 'instance', service, node })),
     name: `${service} on ${nodes.length} nodes`,
-    batch,
+    batch: ONE_AT_A_TIME,
   };
 };
 

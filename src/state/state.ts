@@ -7,7 +7,6 @@ import type { Act } from '../history/incident/acts.ts';
 import type { OverTrouble } from '../history/incident/troubled-times.ts';
 import type { Action, Plan } from '../model/action.ts';
 import type { OwnCommand } from '../model/actions/own-command.ts';
-import type { Banner } from '../model/appearance.ts';
 import type { Cluster, ClusterEvent, ClusterFacts, JudgeOptions, Verdict } from '../model/cluster.ts';
 import type { InstanceId, Inventory, NodeName } from '../model/inventory.ts';
 import type { MaintenanceRequest } from '../model/maintenance-schema.ts';
@@ -170,12 +169,11 @@ export type Mode = {
   readonly source: 'live' | 'demo' | 'past';
   /** Every action requires a reason. */
   readonly needsReason?: boolean;
-  /** How many targets of a rollout are handled at a time; 1 by default. */
-  readonly batch?: number;
   /** The operator's own keys. */
   readonly keys?: KeyMap;
   readonly commands?: readonly OwnCommand[];
-  readonly banner?: Banner;
+  /** Names the environment in a label that is always visible: "PRODUCTION". */
+  readonly banner?: string;
   /** Only Prometheus knows the nodes. */
   readonly isFleet?: true;
   /** The configuration comes from command-line flags alone: there is no file to read again. */

@@ -283,7 +283,7 @@ export const startHostileNodes = async (
     topology: 'topology.yaml',
     nodes: Object.keys(nodes).map((name) => ({ name, address: '127.0.0.1', ssh: name })),
     tls: { ca: 'ca.pem', serverName: 'localhost' },
-    ssh: { config: write('ssh_config', hosts.join('\n')), connectTimeout: '2s' },
+    ssh: { config: write('ssh_config', hosts.join('\n')), options: ['ConnectTimeout=2'] },
     audit: { file: 'audit.jsonl' },
   });
   return {

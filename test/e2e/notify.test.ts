@@ -19,7 +19,7 @@ beforeAll(async () => {
       told = join(directory, 'told');
       const script = `printf '%s|%s|%s\\n' "$PLASMATOP_VERDICT" "$PLASMATOP_SENTENCE" "$PLASMATOP_CAUSE" >>${told}`;
       const command = JSON.stringify(['sh', '-c', script]);
-      return `${patient(text, directory)}notify: { bell: true, terminal: true, command: ${command} }\n`;
+      return `${patient(text, directory)}notify: { terminal: true, command: ${command} }\n`;
     },
   });
 });

@@ -48,7 +48,7 @@ const configure = async ({
   const lines = [
     'topology: topology.yaml',
     'nodes: [{ name: node01, address: node01.invalid, ssh: node01 }]',
-    `ssh: { config: ${sshd.configFile}, options: [${options}], connectTimeout: 30s }`,
+    `ssh: { config: ${sshd.configFile}, options: [ConnectTimeout=30, ${options}] }`,
     written,
   ];
   writeFileSync(file, lines.join('\n'));

@@ -1,8 +1,6 @@
 /** Tests a check with its own schedule beside others without one, in `status` and on the screen. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type DemoCluster, runProgram, startDemoCluster } from './demo-cluster.ts';
-import { openConsole } from './driver.ts';
-import { selectInstance } from './select.ts';
 import { variantOf } from './variant.ts';
 
 type Instance = {
@@ -39,29 +37,6 @@ describe('a check with its own schedule', () => {
       const others = (await instancesIn(files.configFile)).filter(({ id }) => id !== 'lightningstor@node02');
       expect(others.flatMap(({ checks }) => checks.map(({ verdict }) => verdict))).not.toContain('failing');
     } finally {
-      files.remove();
-    }
-  });
-
-  it('does not count as down before its own number of failures, and its page shows the schedule', async () => {
-    const files = variantOf(cluster, {
-      // ssh is off, because systemd would report the stopped unit at once.
-      config: (text) =>
-        `${text.replace('ssh: {', 'ssh: { enabled: false,')}services: { fiberlb: { interval: 3s, checks: { health: { fall: 20, rise: 2 } } } }\n`,
-    });
-    const session = openConsole({ args: ['--config', files.configFile], columns: 120, rows: 40 });
-    try {
-      await session.until(/\d of 9 services|All 9 services|degraded/);
-      await cluster.ssh('node03', 'sudo -n systemctl stop fiberlb.service flashdns.service');
-      await session.until(/FlashDNS is down on node03/);
-      expect(session.text()).not.toMatch(/FiberLB is down/);
-      await selectInstance(session, 'fiberlb', 'node03');
-      session.press('enter');
-      await session.until(/schedule +every 3 s · within 1\.5 s · fails after 20 · ok after 2/);
-      await session.until(/fails since/);
-      expect(session.text()).not.toMatch(/fiberlb@node03[^\n]*down/);
-    } finally {
-      session.dispose();
       files.remove();
     }
   });

@@ -46,7 +46,7 @@ describe('a change of the ssh settings', () => {
     await cluster.ssh('node02', 'logger -t fiberlb x; systemctl kill -s SEGV fiberlb');
     await session.until(/fiberlb\.service: Failed with result[\s\S]*listening on/);
     const [before, listening] = [await masters(), count('listening on')];
-    change('sudo: true', 'sudo: true, maxChannels: 5');
+    change('sudo: true', 'sudo: true, options: [ConnectTimeout=6]');
     await session.until(/the changed configuration holds now/);
     await reconnected(before);
     await session.until(/LOG fiberlb on node02 .*following/);
@@ -64,7 +64,7 @@ describe('a change of the ssh settings', () => {
     await cluster.ssh('node03', 'systemctl kill -s SEGV novanet');
     await session.until(/novanet\.service: Failed with result/);
     const before = await masters();
-    change('sudo: true', 'sudo: true, maxChannels: 5');
+    change('sudo: true', 'sudo: true, options: [ConnectTimeout=6]');
     await session.until(/the changed configuration holds now/);
     await reconnected(before);
     await cluster.ssh('node03', 'systemctl kill -s SEGV novanet');

@@ -63,7 +63,7 @@ describe('a changed configuration', () => {
   it('changes theme and keys on the screen', async () => {
     await open();
     expect(session.output()).not.toContain('38;5;75');
-    change((text) => `${text}ui: { theme: colour-blind }\nkeys: { help: H }\n`);
+    change((text) => `${text}theme: colour-blind\nkeys: { help: H }\n`);
     await session.until(/H help/);
     session.press('H');
     await session.until(/HELP/);

@@ -9,7 +9,8 @@ import type { DemoCluster } from './demo-cluster.ts';
 type Edit = (text: string, directory: string) => string;
 
 /** Gives ssh more time to connect, for tests that do not measure how soon it connects. */
-export const patient: Edit = (text) => text.replace('sudo: true }', 'sudo: true, connectTimeout: 30s }');
+export const patient: Edit = (text) =>
+  text.replace('sudo: true }', 'sudo: true, options: [ConnectTimeout=30] }');
 
 export type Variant = {
   readonly directory: string;

@@ -144,7 +144,7 @@ describe('a banner', () => {
       [38, 10],
     ] as const) {
       const verdict = async (banner: boolean): Promise<readonly string[]> => {
-        const mode = { ...FLAGS, ...(banner ? { banner: { text, color: 'blue' } as const } : {}) };
+        const mode = { ...FLAGS, ...(banner ? { banner: text } : {}) };
         const store = sampleStore('quorum-lost', mode);
         const screen = await openScreen(store, columns, rows);
         await screen.press('p');
@@ -159,7 +159,7 @@ describe('a banner', () => {
   });
 
   it('is inverse without colours, and in brackets in plain ASCII or without escape codes', async () => {
-    const banner = { text: 'PRODUCTION', color: 'red' } as const;
+    const banner = 'PRODUCTION';
     const mono = await openScreen(sampleStore('healthy', { banner }), 40, 15, {
       ascii: false,
       color: 'mono',

@@ -241,7 +241,7 @@ const DOWN = '\u001b[B';
 /** Moves the cursor to node02 under the first service. */
 const DOWN_TO_NODE02 = ['l', 'j', 'j'];
 
-const PRODUCTION = { text: 'PRODUCTION', color: 'red' } as const;
+const PRODUCTION = 'PRODUCTION';
 
 const SHOTS: readonly Shot[] = [
   { name: 'tree-healthy', situation: 'healthy' },

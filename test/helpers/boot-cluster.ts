@@ -81,7 +81,6 @@ export const watchBoot = ({
     inventory,
     options: {
       fall: 2,
-      rise: 1,
       intervalMs: 2000,
       timeoutMs: 1500,
       firstPollMs: 10_000,

@@ -351,7 +351,6 @@ const play = (situation: Situation): AppStore => {
     inventory,
     options: {
       fall: 2,
-      rise: 1,
       intervalMs: INTERVAL_MS,
       timeoutMs: 1500,
       firstPollMs: 10_000,

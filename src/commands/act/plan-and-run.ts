@@ -174,7 +174,7 @@ export const planAndRun = async (app: App, order: Order, context: CommandContext
   if (consent === 'ask') {
     // With --json the plan on stdout is for programs, so the operator reads it on stderr before the prompt.
     if (isJson) stderr.write(planFor(forPeople));
-    const isYes = await askConfirmation(context, prepared.typed, prepared.risk, config.ui.banner?.text);
+    const isYes = await askConfirmation(context, prepared.typed, prepared.risk, config.ui.banner);
     if (stopped.aborted) return nothing('stopped', exitCode.noPermission, 'stopped before it was confirmed');
     if (!isYes) return nothing('unconfirmed', exitCode.noPermission, 'not confirmed');
   }

@@ -2,7 +2,6 @@
 import { dirname } from 'node:path';
 import type { App } from '../../app/app.ts';
 import { canPlaceCursor } from '../../app/terminal/terminal-control.ts';
-import type { Config } from '../../config/types.ts';
 import { type Alert, NO_ALERTS, nextAlert } from '../../diagnose/headline/alert.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import type { CommandContext } from '../command.ts';
@@ -18,15 +17,10 @@ const throughTmux = (text: string): string =>
 const notification = (cluster: string, text: string): string =>
   `\u001b]9;${cluster}: ${text}\u0007\u001b]777;notify;plasmatop ${cluster};${text.replaceAll(';', ',')}\u0007`;
 
-/** What the terminal gets; empty if the configuration wants nothing from it. */
-const terminalAlert = (
-  alert: Alert,
-  cluster: string,
-  { bell, terminal }: Config['notify'],
-  isInTmux: boolean,
-): string => {
-  const text = terminal ? notification(cluster, alert.sentence) : '';
-  return `${bell ? '\u0007' : ''}${isInTmux && text !== '' ? throughTmux(text) : text}`;
+/** The bell, and a notification. */
+const terminalAlert = (alert: Alert, cluster: string, isInTmux: boolean): string => {
+  const text = notification(cluster, alert.sentence);
+  return `\u0007${isInTmux ? throughTmux(text) : text}`;
 };
 
 /** Runs the operator's command; resolves with the reason if it fails. */
@@ -58,10 +52,8 @@ export const notifyOn = ({ store, config }: App, { env, stdout, stopped }: Comma
     const { alert } = next;
     if (alert === undefined) return;
     const { notify, file: written = '/' } = config();
-    if (stdout.isTTY && canPlaceCursor(env.TERM)) {
-      const text = terminalAlert(alert, inventory.cluster, notify, env.TMUX !== undefined);
-      if (text !== '') stdout.write(text);
-    }
+    if (notify.terminal && stdout.isTTY && canPlaceCursor(env.TERM))
+      stdout.write(terminalAlert(alert, inventory.cluster, env.TMUX !== undefined));
     const [file, ...args] = notify.command;
     if (file === undefined) return;
     const facts = {

@@ -6,6 +6,11 @@ import type { Config } from '../../config/types.ts';
 import type { Recorder } from '../../history/recording/writer.ts';
 import type { Clock } from '../../lib/clock.ts';
 
+const MEGABYTES_A_DAY = 200;
+
+/** What the recording of one cluster may take. Less than a day gets the space of a whole one. */
+const limitsFor = (hours: number) => ({ hours, megabytes: MEGABYTES_A_DAY * Math.max(1, hours / 24) });
+
 export type ConsoleRecording = {
   readonly onMoment: NonNullable<AppOptions['onMoment']>;
   /** Resolves when everything is on the disk. */
@@ -29,7 +34,7 @@ export const recordConsole = (
   const open = async (directory: string): Promise<void> => {
     const { createRecorder } = await import('../../history/recording/writer.ts');
     if (directory !== place) return;
-    const limits = () => config().record;
+    const limits = () => limitsFor(config().record.hours);
     recorder = createRecorder({ clock, directory, limits, pid: process.pid, onStopped, onNews });
   };
   return {

@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Config } from '../../config/types.ts';
-import { isUtf8, localeOf } from '../../model/appearance.ts';
+import { localeOf } from '../../model/appearance.ts';
 import { THIS_HOST } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -116,7 +116,7 @@ const socketFinding = (runtimeDir: string): Finding => {
 
 const COLORS: Readonly<Record<number, string>> = { 4: '16 colours', 8: '256 colours', 24: 'true colour' };
 
-const terminalFinding = ({ ui }: Config, { stdout, stdin, env }: CommandContext): Finding => {
+const terminalFinding = ({ stdout, stdin, env }: CommandContext): Finding => {
   const locale = localeOf(env);
   const name = locale === '' ? 'no locale is set' : `locale ${sanitiseLine(locale, 40)}`;
   if (!(stdin.isTTY && stdout.isTTY)) return ok('terminal', `none; ${name}`);
@@ -124,10 +124,6 @@ const terminalFinding = ({ ui }: Config, { stdout, stdin, env }: CommandContext)
   if (stdout.columns < 40 || stdout.rows < 15)
     return bad('warning', 'terminal', `${size}: small`, 'make it at least 40x15; 80x24 shows more');
   const colors = COLORS[stdout.getColorDepth()] ?? 'no colour';
-  if (!isUtf8(env) && !ui.ascii) {
-    const remedy = 'if symbols are garbled: remove ui.ascii, or set a UTF-8 locale such as LANG=C.UTF-8';
-    return bad('warning', 'terminal', `${size}, ${colors}; ${name}, which is not UTF-8`, remedy);
-  }
   return ok('terminal', `${size}, ${colors}; ${name}`);
 };
 
@@ -143,5 +139,5 @@ export const localFindings = async (
   ...(await knownHostsFinding(config, context)),
   auditFinding(config),
   socketFinding(runtimeDir),
-  terminalFinding(config, context),
+  terminalFinding(context),
 ];

@@ -240,13 +240,12 @@ const titleOf = ({ services, outside = [] }: Topology, name: string): string =>
   (name === 'client' ? 'External Client' : name);
 
 /** The check's own settings: ", slow above 50 ms, every 10 s, answers within 800 ms". */
-const paceText = ({ slowMs, intervalMs, timeoutMs, fall, rise }: CheckSpec): string =>
+const paceText = ({ slowMs, intervalMs, timeoutMs, fall }: CheckSpec): string =>
   [
     slowMs === undefined ? '' : `, slow above ${slowMs} ms`,
     intervalMs === undefined ? '' : `, every ${formatSpan(intervalMs)}`,
     timeoutMs === undefined ? '' : `, answers within ${formatSpan(timeoutMs)}`,
     fall === undefined ? '' : `, fails after ${fall} in a row`,
-    rise === undefined ? '' : `, ok after ${rise} in a row`,
   ].join('');
 
 const checkTables = (topology: Topology, check: CheckSpec): Part[] => [

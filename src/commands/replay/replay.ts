@@ -46,7 +46,7 @@ const configOf = (own: Config, { topology, inventory }: Moment): Config => {
     cluster: inventory.cluster,
     readOnly: true,
     ssh: { ...config.ssh, enabled: false },
-    notify: { bell: false, terminal: false, command: [] },
+    notify: { terminal: false, command: [] },
     record: { ...config.record, enabled: false },
   };
 };

@@ -32,33 +32,6 @@ export const durationSchema = z
   })
   .meta({ title: 'duration' });
 
-const SIZE = /^(\d+(?:\.\d+)?)\s*(KiB|MiB|GiB)$/u;
-const UNIT_BYTES: Readonly<Record<string, number>> = { KiB: 1024, MiB: 1024 ** 2, GiB: 1024 ** 3 };
-const MIN_SIZE = 64 * 1024;
-const MAX_SIZE = 1024 ** 3;
-const notASize = withRemedy(
-  'is not a size',
-  'write it as 512KiB, 10MiB or 1GiB, at least 64KiB, at most 1GiB',
-);
-
-/** A size, converted to bytes. */
-export const sizeSchema = z
-  .union(
-    [
-      z.string().meta({ pattern: asWritten(SIZE) }),
-      z.number().meta({ minimum: MIN_SIZE, maximum: MAX_SIZE }),
-    ],
-    { error: notASize },
-  )
-  .transform((value, context) => {
-    const [, amount, unit = ''] = typeof value === 'string' ? (SIZE.exec(value.trim()) ?? []) : [];
-    const bytes = typeof value === 'number' ? value : Number(amount) * (UNIT_BYTES[unit] ?? Number.NaN);
-    if (bytes >= MIN_SIZE && bytes <= MAX_SIZE) return Math.round(bytes);
-    context.addIssue({ code: 'custom', message: notASize });
-    return z.NEVER;
-  })
-  .meta({ title: 'size' });
-
 /** Control characters, line breaks, and characters that are invisible or change the direction of text. */
 const UNPRINTABLE = /[\x00-\x1f\x7f-\x9f\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/u;
 

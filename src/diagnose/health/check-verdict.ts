@@ -51,25 +51,21 @@ export const staleAfterMs = (last: ProbeResult, intervalMs: number, lag: JudgeOp
 type Trend = 'pending' | 'passing' | 'wrong' | 'silent';
 
 /**
- * `fall` failures in a row make the check fail: `silent` when none of them brought an answer, else `wrong`. `rise`
- * passes in a row end both. A silent check that gives a wrong answer becomes `wrong` at once.
+ * `fall` failures in a row make the check fail: `silent` when none of them brought an answer, else `wrong`. One
+ * pass ends both. A silent check that gives a wrong answer becomes `wrong` at once.
  */
 const trendOf = (facts: CheckFacts, pace: CheckSchedule): Trend => {
-  if (facts.passesInRow >= Math.max(1, pace.rise)) return 'passing';
   let trend: Trend = 'pending';
-  let passes = 0;
   let failures = 0;
   let silences = 0;
   for (const sample of facts.history) {
     if (sample.ok) {
-      passes += 1;
       failures = 0;
       silences = 0;
-      if (trend === 'pending' || passes >= pace.rise) trend = 'passing';
+      trend = 'passing';
       continue;
     }
     const isAnswered = isAnswer(sample.failure);
-    passes = 0;
     failures += 1;
     silences = isAnswered ? 0 : silences + 1;
     if (silences >= pace.fall) trend = 'silent';
@@ -124,19 +120,6 @@ const judgePassing = (facts: CheckFacts, read: ProbeResult, pace: CheckSchedule)
   return { ...common, status: 'passing', verdict: 'ok', reason, explainable: false };
 };
 
-/** A pass after a failure, but fewer than `rise` so far: the old status remains. */
-const judgeRecovering = (
-  facts: CheckFacts,
-  trend: 'wrong' | 'silent',
-  pace: CheckSchedule,
-): CheckJudgement => ({
-  ...PLAIN,
-  ...(trend === 'silent'
-    ? { status: 'silent', verdict: 'failing' }
-    : { status: 'answering', verdict: 'degraded' }),
-  reason: { kind: 'recovering', passes: facts.passesInRow, needed: pace.rise },
-});
-
 const isLastRefusal = ({ target, lastAnswer }: CheckFacts): boolean =>
   lastAnswer !== undefined && isRefusal(readAnswer(target.spec, lastAnswer).reason);
 
@@ -186,13 +169,10 @@ const judgeFailed = (
   }
 };
 
-const judgeSeen = (facts: CheckFacts, last: ProbeResult, pace: CheckSchedule): CheckJudgement => {
-  const trend = trendOf(facts, pace);
-  if (facts.failuresInRow > 0) return judgeFailed(facts, last, trend, pace);
-  return trend === 'wrong' || trend === 'silent'
-    ? judgeRecovering(facts, trend, pace)
+const judgeSeen = (facts: CheckFacts, last: ProbeResult, pace: CheckSchedule): CheckJudgement =>
+  facts.failuresInRow > 0
+    ? judgeFailed(facts, last, trendOf(facts, pace), pace)
     : judgePassing(facts, last, pace);
-};
 
 /** The failure is not that of the service. After a single one of ssh, the last pass still counts. */
 const saysNothing = (kind: ProbeFailureKind, facts: CheckFacts, pace: CheckSchedule): boolean =>

@@ -103,7 +103,6 @@ export const CHECK_ROWS: CellRows<CheckReason> = {
   },
   answer: { text: answerText, cell: answerCell },
   'no-field': { text: ({ field }) => `no ${field} field`, cell: '' },
-  recovering: { text: ({ passes, needed }) => `answers again, ${passes} of ${needed}`, cell: 'again' },
   failing: {
     text: ({ failures, needed, after, because }, format) =>
       after === 'nothing'

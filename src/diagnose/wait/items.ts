@@ -5,7 +5,6 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceId, type NodeName } from '../../model/inventory.ts';
 import { sshFailureOf, unitOn } from '../../model/lookup.ts';
 import { formatAge, formatTook, plural } from '../../model/text/durations.ts';
-import { scheduleOf } from '../../model/topology/check-schedule.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isStopping, unitIn } from '../../model/unit.ts';
@@ -125,12 +124,11 @@ const quorumItem = (cluster: Cluster, service: ServiceName): WaitItem[] => {
 const quorumItems = (cluster: Cluster): WaitItem[] =>
   cluster.topology.services.flatMap(({ name }) => quorumItem(cluster, name));
 
-/** Every check has passed as often in a row as `rise` requires, and systemd is not stopping the unit. */
-const isSettled = ({ topology, facts, options }: Cluster, instance: InstanceState): boolean =>
+/** Every check passed its last poll, and systemd is not stopping the unit. */
+const isSettled = ({ topology, facts }: Cluster, instance: InstanceState): boolean =>
   !isStopping(instance.unit) &&
   (serviceByName(topology, instance.service)?.checks ?? []).every(
-    (spec) =>
-      (facts.checks.get(`${instance.id}#${spec.id}`)?.passesInRow ?? 0) >= scheduleOf(spec, options).rise,
+    (spec) => (facts.checks.get(`${instance.id}#${spec.id}`)?.passesInRow ?? 0) > 0,
   );
 
 const instanceItem = (cluster: Cluster, service: ServiceName, node: NodeName): WaitItem => {

@@ -27,7 +27,7 @@ export type WaitGoal =
 
 /**
  * `failing`: it failed, and systemd tries again. `absent`: the node has no such step. `unseen`, `seen`, `lost`: whether
- * the node's systemd can be reached. `settling`: healthy, but not yet as often in a row as the setting `rise` requires,
+ * the node's systemd can be reached. `settling`: healthy, but a check failed its last poll,
  * or its unit is being stopped.
  */
 export type WaitState =

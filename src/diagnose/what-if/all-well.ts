@@ -16,7 +16,6 @@ const UP_MS = 86_400_000;
 /** One poll is enough for a verdict. */
 const OPTIONS: JudgeOptions = {
   fall: 1,
-  rise: 1,
   intervalMs: 1000,
   timeoutMs: 1000,
   firstPollMs: 0,

@@ -1,5 +1,5 @@
 /** Defines the colours of each theme. A test checks their contrast on the intended background, and colour blindness. */
-import type { BannerColor, ThemeName } from '../../model/appearance.ts';
+import type { ThemeName } from '../../model/appearance.ts';
 
 /** `#rrggbb`, and the same or the nearest of xterm's 256 colours. */
 export type Color = readonly [hex: string, index: number];
@@ -103,12 +103,8 @@ export type Ground = { readonly ground: Color; readonly text: Color; readonly ba
 export const PAST: Ground = { ground: ['#005f5f', 23], text: WHITE, basic: 'cyan' };
 
 /** Text and background of a banner. They are the same in every theme, because a banner draws both. */
-export const BANNERS: Readonly<Record<BannerColor, Ground>> = {
+export const BANNERS: Readonly<Record<'red' | 'orange' | 'yellow', Ground>> = {
   red: { ground: ['#af0000', 124], text: WHITE, basic: 'red' },
   orange: { ground: ['#ff8700', 208], text: BLACK, basic: 'redBright' },
   yellow: { ground: ['#ffd700', 220], text: BLACK, basic: 'yellow' },
-  green: { ground: ['#005f00', 22], text: WHITE, basic: 'green' },
-  blue: { ground: ['#005faf', 25], text: WHITE, basic: 'blue' },
-  magenta: { ground: ['#87005f', 89], text: WHITE, basic: 'magenta' },
-  grey: { ground: ['#585858', 240], text: WHITE, basic: 'white' },
 };

@@ -1,6 +1,6 @@
 /** Defines glyphs and tones (text styles). A verdict always has a glyph and a word; colour only repeats them. */
 import type { BoxProps, TextProps } from 'ink';
-import type { BannerColor, ThemeName } from '../../model/appearance.ts';
+import type { ThemeName } from '../../model/appearance.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import {
   BANNERS,
@@ -24,7 +24,7 @@ export type ThemeOptions = {
   readonly name?: ThemeName;
 };
 
-type BannerTone = `banner-${BannerColor}`;
+type BannerTone = `banner-${keyof typeof BANNERS}`;
 
 /** What can fill a whole row: the cursor, or a colour that is seen from across the room. */
 export type BarTone = 'cursor' | BannerTone;
@@ -171,10 +171,6 @@ const LOOKS: Readonly<Record<Tone, Look>> = {
   'banner-red': { ground: BANNERS.red },
   'banner-orange': { ground: BANNERS.orange },
   'banner-yellow': { ground: BANNERS.yellow },
-  'banner-green': { ground: BANNERS.green },
-  'banner-blue': { ground: BANNERS.blue },
-  'banner-magenta': { ground: BANNERS.magenta },
-  'banner-grey': { ground: BANNERS.grey },
 };
 
 const hasOwnColors = (mode: ColorMode): boolean => mode === 'truecolor' || mode === '256';
@@ -239,16 +235,16 @@ export const createTheme = ({ ascii, isUtf8 = true, color, name = 'default' }: T
 };
 
 /**
- * The colour mode for a terminal. `wanted` is the configured value; `depth` is what the terminal supports, in bits
+ * The colour mode for a terminal. `wanted` is false with `--no-color`; `depth` is what the terminal supports, in bits
  * (`tty.WriteStream.getColorDepth()`); `noColor` is true when NO_COLOR is set to anything.
  */
 export const colorModeFor = (options: {
-  readonly wanted: boolean | 'auto';
+  readonly wanted: boolean;
   readonly noColor: boolean;
   readonly depth: number;
 }): ColorMode => {
-  if (options.depth <= 1) return options.wanted === true ? '16' : options.noColor ? 'mono' : 'none';
-  if (options.wanted === false || (options.wanted === 'auto' && options.noColor)) return 'mono';
+  if (options.depth <= 1) return options.noColor ? 'mono' : 'none';
+  if (!options.wanted || options.noColor) return 'mono';
   if (options.depth >= 24) return 'truecolor';
   return options.depth >= 8 ? '256' : '16';
 };

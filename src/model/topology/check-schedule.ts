@@ -5,23 +5,22 @@ import type { CheckSpec, Service, ServiceName, Topology } from '../topology.ts';
 
 /** Returns `common` itself when the check has no settings of its own: this runs for every check at every judgement. */
 export const scheduleOf = (spec: CheckSpec, common: CheckSchedule): CheckSchedule => {
-  const { fall, rise, intervalMs, timeoutMs } = spec;
-  if ((fall ?? rise ?? intervalMs ?? timeoutMs) === undefined) return common;
+  const { fall, intervalMs, timeoutMs } = spec;
+  if ((fall ?? intervalMs ?? timeoutMs) === undefined) return common;
   return {
     fall: fall ?? common.fall,
-    rise: rise ?? common.rise,
     intervalMs: intervalMs ?? common.intervalMs,
     timeoutMs: timeoutMs ?? common.timeoutMs,
   };
 };
 
-/** True when the check has passed or failed as many times in a row as its schedule requires. */
+/** True when the check has passed, or has failed as many times in a row as its schedule requires. */
 export const hasEnoughResults = (
   { target, passesInRow, failuresInRow }: CheckFacts,
   common: CheckSchedule,
 ): boolean => {
-  const { fall, rise } = scheduleOf(target.spec, common);
-  return passesInRow >= rise || failuresInRow >= fall;
+  const { fall } = scheduleOf(target.spec, common);
+  return passesInRow > 0 || failuresInRow >= fall;
 };
 
 /** How often a service can show something new: the interval of its most frequent check, ms. */
@@ -74,8 +73,7 @@ export const stableMs = (
   const paces = checks.length === 0 ? [common] : checks.map((spec) => scheduleOf(spec, common));
   return Math.max(
     ...paces.map(
-      ({ fall, rise, intervalMs }) =>
-        Math.max(MIN_STABLE_POLLS, fall, rise) * Math.min(intervalMs, common.intervalMs),
+      ({ fall, intervalMs }) => Math.max(MIN_STABLE_POLLS, fall) * Math.min(intervalMs, common.intervalMs),
     ),
   );
 };

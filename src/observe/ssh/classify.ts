@@ -81,7 +81,7 @@ const RULES: readonly Rule[] = [
   {
     kind: 'busy',
     says: /Session open refused by peer|session request failed/u,
-    remedy: 'raise MaxSessions on the node, or lower ssh.maxChannels',
+    remedy: 'raise MaxSessions on the node',
   },
   {
     kind: 'refused',

@@ -23,6 +23,9 @@ import { guardConnections, sweepConnections } from './sweep.ts';
 import type { Link, ShellRoute } from './types.ts';
 import { waitAtMost } from './wait.ts';
 
+/** Leaves room for the feeds and a shell below sshd's default of 10 sessions. */
+const MAX_CHANNELS = 4;
+
 /** With the default `MaxStartups 10:30:100`, a bastion starts to drop connections beyond ten at once. */
 const COLD_CONNECTS = 8;
 /**
@@ -43,7 +46,8 @@ export type SshSettings = {
   readonly options: readonly string[];
   readonly connectTimeoutMs: number;
   /** How many commands may run at once over one connection. */
-  readonly maxChannels: number;
+  /** Commands that may run at a time over one connection; by default `MAX_CHANNELS`. */
+  readonly maxChannels?: number;
 };
 
 export type LinkNode = { readonly name: NodeName; readonly target: string };
@@ -171,7 +175,7 @@ export const createLinks = ({
   const add = ({ name, target }: LinkNode): void => {
     targets.set(name, target);
     if (target === THIS_HOST) {
-      const local = createLocalLink(name, ssh.maxChannels, clock);
+      const local = createLocalLink(name, ssh.maxChannels ?? MAX_CHANNELS, clock);
       locals.set(name, local);
       // The caller does not have the links yet.
       queueMicrotask(() => onState(name, local.state()));
@@ -187,7 +191,7 @@ export const createLinks = ({
       node: name,
       endpoint,
       isIndirect: (signal) => isIndirect(to, clock, signal),
-      maxChannels: ssh.maxChannels,
+      maxChannels: ssh.maxChannels ?? MAX_CHANNELS,
       limit,
       clock,
       onFewSessions: () => onFewSessions?.(name),

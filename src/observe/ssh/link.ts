@@ -244,7 +244,7 @@ export const createLink = (deps: LinkDeps): ManagedLink => {
       return unsent({
         kind: 'busy',
         detail: `${deps.maxChannels} commands are running already, none ended within ${seconds(timeoutMs)}`,
-        remedy: 'wait for them, or raise ssh.maxChannels (sshd allows MaxSessions, 10 by default)',
+        remedy: 'wait for them',
       });
     } finally {
       stopWaiting();

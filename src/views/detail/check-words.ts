@@ -55,13 +55,8 @@ export const failureText = (result: ProbeResult, columns: number): string => {
   return clip(`${failure.detail} ${body}`.trim(), 2 * columns - 10);
 };
 
-/** The check's schedule and thresholds, own or default: "every 2 s, within 1.5 s, fails after 2, ok after 1". */
+/** The check's schedule and thresholds, own or default: "every 2 s, within 1.5 s, fails after 2". */
 export const paceItems = ({ options }: AppState, { target }: CheckFacts): readonly string[] => {
-  const { intervalMs, timeoutMs, fall, rise } = scheduleOf(target.spec, options);
-  return [
-    `every ${formatSpan(intervalMs)}`,
-    `within ${formatSpan(timeoutMs)}`,
-    `fails after ${fall}`,
-    `ok after ${rise}`,
-  ];
+  const { intervalMs, timeoutMs, fall } = scheduleOf(target.spec, options);
+  return [`every ${formatSpan(intervalMs)}`, `within ${formatSpan(timeoutMs)}`, `fails after ${fall}`];
 };

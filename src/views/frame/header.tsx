@@ -59,7 +59,7 @@ const Title = () => {
   const taken = (...texts: readonly string[]): number =>
     texts.reduce((sum, text) => sum + width(text) + gap, 0);
   const forBanner = columns - 2 - taken(...[...flags, ...time].map(([text]) => text));
-  const free = forBanner - (state.mode.banner === undefined ? 0 : taken(`[${state.mode.banner.text}]`)) + gap;
+  const free = forBanner - (state.mode.banner === undefined ? 0 : taken(`[${state.mode.banner}]`)) + gap;
   const isAlone = flags.length === 0 && state.mode.banner === undefined;
   return (
     <Row paddingX={1} columnGap={gap}>

@@ -44,6 +44,6 @@ export const Banner = ({ maxWidth }: { readonly maxWidth: number }) => {
   const banner = useSelector(({ mode }) => mode.banner);
   const { hasGrounds, ascii } = useTheme();
   if (banner === undefined) return null;
-  const text = clip(banner.text, Math.max(BANNER_MIN_COLUMNS, maxWidth) - 2);
-  return <Label tone={`banner-${banner.color}`}>{hasGrounds && !ascii ? ` ${text} ` : `[${text}]`}</Label>;
+  const text = clip(banner, Math.max(BANNER_MIN_COLUMNS, maxWidth) - 2);
+  return <Label tone="banner-red">{hasGrounds && !ascii ? ` ${text} ` : `[${text}]`}</Label>;
 };

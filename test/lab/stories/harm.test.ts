@@ -31,7 +31,7 @@ describe.skipIf(inject('whyNoLab') !== '')('watching', () => {
     write('ssh_config', `Host node01 node03\n  ProxyJump node02\n${usual}`);
     write('one.yaml', '{ name: shop, services: [{ name: iam, unit: iam.service }] }');
     const config =
-      '{ topology: one.yaml, nodes: [node01, node03], ssh: { config: ssh_config }, record: { enabled: false } }';
+      '{ topology: one.yaml, nodes: [node01, node03], ssh: { config: ssh_config }, recordHours: 0 }';
     const at = configDesk(write('plasmatop.yaml', config));
     expect((await at.run('status')).stdout).toContain('it wants a code or a password');
 

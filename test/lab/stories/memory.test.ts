@@ -48,7 +48,7 @@ topology: ${topology}
 nodes: [${node}]
 poll: { interval: 5s }
 readOnly: true
-ssh: { config: ${join(labDirectory(), 'ssh_config')}, connectTimeout: 30s }
+ssh: { config: ${join(labDirectory(), 'ssh_config')}, options: [ConnectTimeout=30] }
 audit: { file: ${join(directory, 'audit.jsonl')} }
 `,
         { mode: 0o600 },

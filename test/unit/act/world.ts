@@ -12,7 +12,6 @@ import { expectedTargets, watchedUnits } from '../../../src/model/topology/graph
 export const topology = builtinTopology();
 export const options: JudgeOptions = {
   fall: 2,
-  rise: 1,
   intervalMs: 2000,
   timeoutMs: 1500,
   firstPollMs: 0,

@@ -87,24 +87,18 @@ it('lets a command rest during an action, unless its unit moves', async () => {
   expect(polled).toEqual([false, true, true]);
 });
 
-it('uses the interval of the check, else of its service, else the general one', () => {
-  const all = tasksOf([
-    'poll: { interval: 3s }',
-    'services:',
-    '  flashdns: { interval: 10s, checks: { dns: { interval: 500ms } } }',
-  ]);
+it('uses the interval of the service, else the general one', () => {
+  const all = tasksOf(['poll: { interval: 3s }', 'services:', '  flashdns: { interval: 10s }']);
   const every = new Map(all.map(({ id, intervalMs }) => [id, intervalMs]));
-  expect(every.get('flashdns@node01#dns')).toBe(500);
   expect(every.get('flashdns@node01#https')).toBe(10_000);
   expect(every.get('iam@node01#health')).toBe(3000);
 });
 
 it.each([
   ['fails', [false, false, true, false], [2000, 600_000, 600_000, 600_000]],
-  ['passes', [true, true, true, false], [2000, 2000, 600_000, 600_000]],
-  ['cannot decide', [true, false, true, false], [2000, 2000, 2000, 2000]],
+  ['passes', [true, true, true, false], [600_000, 600_000, 600_000, 600_000]],
 ])('polls a slow check at the general interval until its first verdict: %s', async (_, looks, paces) => {
-  const task = tasksOf(['services: { iam: { interval: 10m, fall: 2, rise: 3 } }'], looks).find(
+  const task = tasksOf(['services: { iam: { interval: 10m } }'], looks).find(
     ({ id }) => id === 'iam@node01#health',
   );
   for (const pace of paces) {
@@ -117,7 +111,7 @@ it('marks an answer as routine only when it brings nothing new and is not awaite
   const told: (boolean | undefined)[] = [];
   let isAwaited = false;
   const looks = [true, true, true, false, true, true, true, true];
-  const task = tasksOf(['services: { iam: { rise: 2 } }'], looks, {
+  const task = tasksOf([], looks, {
     observe: (_, isRoutine) => told.push(isRoutine),
     isAwaited: () => isAwaited,
   }).find(({ id }) => id === 'iam@node01#health');
@@ -125,7 +119,7 @@ it('marks an answer as routine only when it brings nothing new and is not awaite
     isAwaited = index === looks.length - 1;
     await task?.run(new AbortController().signal);
   }
-  expect(told).toEqual([false, false, true, false, false, false, true, false]);
+  expect(told).toEqual([false, true, true, false, false, true, true, false]);
 });
 
 it('does not mark an answer as routine when its content changes or it is slow', async () => {

@@ -21,9 +21,7 @@ describe('the schema of plasmatop.yaml', () => {
   it.each([
     'nodes: [node01, { name: node02 }]',
     'poll: { interval: 500, timeout: "1.5 s" }',
-    'audit: { maxSize: 1048576 }',
     'nodes: [{ name: a, ssh: false, ports: { 2379: 12379 } }]',
-    'ui: { color: auto }',
   ])('accepts %s', (text) => {
     expect(takes(parse(text))).toBe(true);
   });
@@ -39,10 +37,8 @@ describe('the schema of plasmatop.yaml', () => {
     'poll: { interval: 0 }',
     'poll: { fall: 21 }',
     'poll:',
-    'audit: { maxSize: 10MB }',
     'readOnly: "yes"',
     'ssh: { options: [ServerAliveInterval] }',
-    'ui: { color: blue }',
   ])('refuses %s', (text) => {
     expect(takes(parse(text))).toBe(false);
   });

@@ -71,22 +71,16 @@ describe('the thresholds for warnings', () => {
 
   it('come from the topology, unless the file sets them for a service', () => {
     const plain = config('nodes: [a]');
-    const own = config('nodes: [a]\nservices: { flashdns: { slow: 50ms } }\ntls: { warnDays: 30 }');
+    const own = config('nodes: [a]\nservices: { flashdns: { slow: 50ms } }');
     expect(slowOf(own, 'flashdns')).toEqual([50, 50]);
     expect(slowOf(own, 'iam')).toEqual(slowOf(plain, 'iam'));
-    const one = config('nodes: [a]\nservices: { flashdns: { slow: 50ms, checks: { dns: { slow: 20ms } } } }');
-    const ids = one.topology.services.find(({ name }) => name === 'flashdns')?.checks.map(({ id }) => id);
-    expect(slowOf(one, 'flashdns')).toEqual(ids?.map((id) => (id === 'dns' ? 20 : 50)));
-    expect(judgeOptionsOf(own).certificateWarnMs).toBe(30 * 86_400_000);
     expect(judgeOptionsOf(plain).certificateWarnMs).toBe(14 * 86_400_000);
   });
 
   it.each([
     ['services: { flashdsn: { slow: 50ms } }', /there is no service flashdsn/u, /flashdns/u],
-    ['services: { flashdns: { checks: { dsn: { slow: 1s } } } }', /flashdns has no check dsn/u, /dns/u],
     ['services: { flashdns: { slow: fast } }', /is not a duration/u, /500ms/u],
     ['services: { flashdns: { slwo: 5s } }', /unknown key "slwo"/u, /slow/u],
-    ['tls: { warnDays: 0 }', /is not a number of days/u, /1 to 365/u],
   ])('are refused with an unknown name or a wrong value: %s', (text, message, remedy) => {
     const [first] = problems(`nodes: [a]\n${text}`);
     expect(first?.message).toMatch(message);
@@ -99,75 +93,49 @@ describe('the check schedule of a service', () => {
   const scheduleOf = (of: Config, name: string) =>
     of.topology.services
       .find((service) => service.name === name)
-      ?.checks.map(({ id, intervalMs, timeoutMs, fall, rise }) => [id, intervalMs, timeoutMs, fall, rise]);
+      ?.checks.map(({ id, intervalMs, timeoutMs }) => [id, intervalMs, timeoutMs]);
   const none = undefined;
 
-  it('uses the settings of the check, else of the service, else of all', () => {
-    const own = config(
-      'nodes: [a]\npoll: { fall: 3 }\nservices: { flashdns: { interval: 10s, fall: 4, rise: 2, checks: { dns: { timeout: 5s, fall: 3 } } } }',
-    );
+  it('uses the settings of the service, else those of all', () => {
+    const own = config('nodes: [a]\nservices: { flashdns: { interval: 10s, timeout: 5s } }');
     expect(scheduleOf(own, 'flashdns')).toEqual([
-      ['dns', 10_000, 5000, none, 2],
-      ['https', 10_000, none, 4, 2],
+      ['dns', 10_000, 5000],
+      ['https', 10_000, 5000],
     ]);
-    expect(scheduleOf(own, 'iam')).toEqual([['health', none, none, none, none]]);
+    expect(scheduleOf(own, 'iam')).toEqual([['health', none, none]]);
   });
 
   it('derives the timeout from the interval if no timeout is set', () => {
     const quick = config('nodes: [a]\nservices: { iam: { interval: 1s } }');
-    expect(scheduleOf(quick, 'iam')).toEqual([['health', 1000, 750, none, none]]);
+    expect(scheduleOf(quick, 'iam')).toEqual([['health', 1000, 750]]);
     const slow = config('nodes: [a]\npoll: { interval: 1s }\nservices: { iam: { interval: 10s } }');
     expect(slow.poll.timeoutMs).toBe(750);
-    expect(scheduleOf(slow, 'iam')).toEqual([['health', 10_000, 1500, none, none]]);
+    expect(scheduleOf(slow, 'iam')).toEqual([['health', 10_000, 1500]]);
   });
 
   it.each([
     [
-      'services: { flashdns: { checks: { dns: { timeout: 3s } } } }',
-      'the timeout (3000 ms, services.flashdns.checks.dns.timeout) must be shorter than the interval (2000 ms, by default)',
-      'services.flashdns.checks.dns.timeout',
+      'services: { flashdns: { timeout: 3s } }',
+      'the timeout (3000 ms, services.flashdns.timeout) must be shorter than the interval (2000 ms, by default)',
+      'services.flashdns.timeout',
     ],
     [
       'poll: { timeout: 1500ms, interval: 5s }\nservices: { flashdns: { interval: 1s } }',
       'the timeout (1500 ms, poll.timeout) must be shorter than the interval (1000 ms, services.flashdns.interval)',
       'services.flashdns.interval',
     ],
-    [
-      'services: { flashdns: { timeout: 4s, interval: 5s, checks: { https: { interval: 4s } } } }',
-      'the timeout (4000 ms, services.flashdns.timeout) must be shorter than the interval (4000 ms, services.flashdns.checks.https.interval)',
-      'services.flashdns.checks.https.interval',
-    ],
     ['services: { iam: { interval: 50ms } }', 'an interval of 50 ms is too short', 'services.iam.interval'],
-    [
-      'services: { iam: { checks: { health: { rise: 21 } } } }',
-      '"21" is more looks than may be asked for: only so many are remembered',
-      'services.iam.checks.health.rise',
-    ],
-    [
-      'services: { iam: { checks: { health: { timeot: 1s } } } }',
-      'unknown key "timeot"',
-      'services.iam.checks.health.timeot',
-    ],
-    [
-      'services: { iam: { checks: { helth: { fall: 3 } } } }',
-      'iam has no check helth',
-      'services.iam.checks.helth',
-    ],
   ])('has one problem reported for %s', (text, message, path) => {
     expect(problems(`nodes: [a]\n${text}`).map((one) => [one.message, one.path])).toEqual([[message, path]]);
   });
 });
 
-describe('node groups', () => {
-  const nodes = 'nodes: [{ name: node01, tags: [rack-r07] }, node02, node03]\n';
-
-  it('become tags of their nodes, and @ selects them in --nodes', () => {
-    write('plasmatop.yaml', `${nodes}groups: { storage: [node02, node01], edge: [node03] }`);
-    expect(good().inventory.nodes.map(({ tags }) => tags)).toEqual([
-      ['rack-r07', 'storage'],
-      ['storage'],
-      ['edge'],
-    ]);
+describe('tags', () => {
+  it('select their nodes with @ in --nodes', () => {
+    write(
+      'plasmatop.yaml',
+      'nodes: [{ name: node01, tags: [rack-r07, storage] }, { name: node02, tags: [storage] }, node03]',
+    );
     const names = (flag: string): readonly string[] =>
       good({ nodes: flag }).inventory.nodes.map(({ name }) => name);
     expect(names('@storage')).toEqual(['node01', 'node02']);
@@ -177,36 +145,42 @@ describe('node groups', () => {
       remedy: 'did you mean @storage?',
     });
   });
+});
 
+describe('a removed setting', () => {
   it.each([
-    ['groups: { storage: [node1] }', /there is no node node1/u],
-    ['groups: { "Sto rage": [node01] }', /is not a name of a group/u],
-    ['groups: { storage: [] }', /holds no node/u],
-  ])('are refused with a wrong name, an unknown node or no node: %s', (text, message) => {
-    const [first] = problems(`${nodes}${text}`);
-    expect(first?.message).toMatch(message);
-    expect(first?.line).toBe(2);
+    ['ui: { theme: light }', 'ui', /theme: at the top level/u],
+    ['record: { hours: 1 }', 'record', /recordHours/u],
+    ['ssh: { connectTimeout: 30s }', 'ssh.connectTimeout', /ConnectTimeout=30/u],
+    ['services: { iam: { checks: { health: { fall: 3 } } } }', 'services.iam.checks', /topology file/u],
+  ])('is refused with what holds now: %s', (text, path, remedy) => {
+    expect(problems(`nodes: [a]\n${text}`)).toMatchObject([
+      { line: 2, path, message: 'this setting was removed', remedy: expect.stringMatching(remedy) },
+    ]);
   });
 });
 
+it('takes the time for an ssh connection from the options of ssh', () => {
+  expect(config('nodes: [a]\nssh: { options: [connecttimeout=30] }').ssh.connectTimeoutMs).toBe(30_000);
+});
+
+it('records nothing for 0 hours, and keeps what was recorded', () => {
+  expect(config('nodes: [a]\nrecordHours: 0').record).toMatchObject({ enabled: false, hours: 24 });
+});
+
 describe('the banner', () => {
-  it('is a text, red by default', () => {
+  it('is a text', () => {
     expect(config('nodes: [a]').ui).not.toHaveProperty('banner');
-    expect(config('nodes: [a]\nbanner: PRODUCTION').ui.banner).toEqual({ text: 'PRODUCTION', color: 'red' });
-    expect(config('nodes: [a]\nbanner: { text: LAB, color: blue }').ui.banner).toEqual({
-      text: 'LAB',
-      color: 'blue',
-    });
+    expect(config('nodes: [a]\nbanner: PRODUCTION').ui.banner).toBe('PRODUCTION');
   });
 
   it.each([
-    ['banner: { text: "  " }', /1 to 20 characters/u],
+    ['banner: "  "', /1 to 20 characters/u],
+    ['banner: { text: LAB, color: blue }', /must be text/u],
     [`banner: ${'X'.repeat(21)}`, /1 to 20 characters/u],
     ['banner: "a\\u001b[31m"', /control character/u],
-    ['banner: { text: LAB, color: purple }', /none of red, orange, yellow, green, blue, magenta, grey/u],
-    ['banner: { color: red }', /"text" is missing/u],
-    ['ui: { theme: high-contrast }', /none of default, light, colour-blind/u],
-  ])('is refused with a wrong text or colour, and so is a wrong theme: %s', (text, message) => {
+    ['theme: high-contrast', /none of default, light, colour-blind/u],
+  ])('is refused with a wrong text, and so is a wrong theme: %s', (text, message) => {
     const [first] = problems(`nodes: [a]\n${text}`);
     expect(first?.message).toMatch(message);
     expect(first?.line).toBe(2);
@@ -275,7 +249,7 @@ describe('the documentation', () => {
     expect(loaded).toMatchObject({
       file: join(directory, 'plasmatop.yaml'),
       cluster: 'prod-tokyo',
-      poll: { intervalMs: 2000, timeoutMs: 1500, fall: 2, rise: 1 },
+      poll: { intervalMs: 2000, timeoutMs: 1500, fall: 2 },
       tls: { ca: ca.cert, cert: client.cert, key: client.key, insecure: false },
       ssh: {
         enabled: true,
@@ -287,15 +261,11 @@ describe('the documentation', () => {
         follow: true,
         checkRights: true,
         connectTimeoutMs: 5000,
-        maxChannels: 4,
       },
-      ui: { ascii: false, color: 'auto' },
+      ui: { ascii: false, color: true },
       readOnly: false,
-      actions: { batch: 1 },
       audit: {
         file: join(directory, 'audit.jsonl'),
-        maxSize: 10 * 1024 * 1024,
-        keep: 10,
         syslog: false,
         reason: false,
       },
@@ -309,7 +279,7 @@ describe('the documentation', () => {
         services: ['chainfire', 'flaredb', 'iam', 'flashdns'],
         ports: new Map([[2379, 12_379]]),
         serverName: 'node02.prod.example',
-        tags: ['rack-r07', 'storage'],
+        tags: ['rack-r07'],
       },
       { name: 'node03', address: '10.0.0.13' },
     ]);
@@ -324,7 +294,7 @@ describe('the documentation', () => {
     const shown = config(example);
     expect(shown.poll).toEqual(poll);
     const { banner, ...rest } = shown.ui;
-    expect(banner).toEqual({ text: 'PRODUCTION', color: 'red' });
+    expect(banner).toBe('PRODUCTION');
     expect({ ...rest, keys: ui.keys }).toEqual(ui);
     expect(shown.readOnly).toBe(readOnly);
     expect(shown.tls.insecure).toBe(tls.insecure);
@@ -588,12 +558,10 @@ describe('command-line flags', () => {
     write('plasmatop.yaml', 'nodes: [a]');
     expect(good({ env }).ui.ascii).toBe(ascii);
     expect(good({ env, ascii: true }).ui.ascii).toBe(true);
-    write('plasmatop.yaml', 'nodes: [a]\nui: { ascii: false }');
-    expect(good({ env }).ui.ascii).toBe(false);
   });
 
   it('override the file, but do not switch off its read-only mode', () => {
-    write('plasmatop.yaml', 'nodes: [a]\nreadOnly: true\nui: { color: true }');
+    write('plasmatop.yaml', 'nodes: [a]\nreadOnly: true');
     expect(good({ readOnly: false, insecure: true, ascii: true, color: false })).toMatchObject({
       readOnly: true,
       tls: { insecure: true },
@@ -713,13 +681,6 @@ describe('configured values', () => {
     ]);
   });
 
-  it('say where a service listens, or one of its checks', () => {
-    const text =
-      'nodes: [a]\nservices: { flashdns: { host: 127.0.0.1, checks: { dns: { host: "{address}" } } } }';
-    const flashdns = config(text).topology.services.find(({ name }) => name === 'flashdns');
-    expect(flashdns?.checks.map(({ host }) => host)).toEqual(['{address}', '127.0.0.1']);
-  });
-
   it('prefer the server name of a node to the common one', () => {
     const { nodes } = config(
       'nodes: [{ name: a, serverName: "x.{node}" }, b]\ntls: { serverName: common }',
@@ -743,11 +704,9 @@ const MISTAKES: readonly (readonly [string, string, RegExp, RegExp])[] = [
   ],
   ['poll: { interval: 1s, timeout: 3s }', 'poll.timeout', /must be shorter/u, /shorten/u],
   ['poll: { fall: 0 }', 'poll.fall', /"0" is not a count/u, /1 to 20/u],
-  ['poll: { fall: 21 }', 'poll.fall', /"21" is more looks .* only so many are remembered/u, /1 to 20/u],
-  ['poll: { rise: 100 }', 'poll.rise', /"100" is more looks/u, /1 to 20/u],
-  ['poll: { rise: 1.5 }', 'poll.rise', /"1.5" is not a count/u, /1 to 20/u],
+  ['poll: { fall: 21 }', 'poll.fall', /"21" is more polls than are remembered/u, /1 to 20/u],
+  ['poll: { fall: 100 }', 'poll.fall', /"100" is more polls/u, /1 to 20/u],
   ['via: tunnel', 'via', /"tunnel"/u, /direct/u],
-  ['services: { iam: { host: "a b" } }', 'services.iam.host', /not an address/u, /127\.0\.0\.1/u],
   ['services: { iam: { headers: nope } }', 'services.iam.headers', /no such file/u, /Name: value/u],
   ['services: { iam: { cert: client.pem } }', 'services.iam.cert', /"cert" without "key"/u, /add "key:"/u],
   ['services: { iam: { ca: plasmatop.yaml } }', 'services.iam.ca', /holds no PEM certificate/u, /openssl/u],
@@ -763,9 +722,7 @@ const MISTAKES: readonly (readonly [string, string, RegExp, RegExp])[] = [
   ['ssh: { config: nope }', 'ssh.config', /cannot be read: no such file/u, /ssh_config/u],
   ['ssh: { user: -x }', 'ssh.user', /not a user name/u, /starting with a letter/u],
   ['ssh: { user: "a b" }', 'ssh.user', /not a user name/u, /letters/u],
-  ['ssh: { maxChannels: 11 }', 'ssh.maxChannels', /not a number of channels/u, /1 to 10/u],
-  ['actions: { batch: 0 }', 'actions.batch', /not a number of targets/u, /1 to 100/u],
-  ['ssh: { connectTimeout: never }', 'ssh.connectTimeout', /not a duration/u, /2s/u],
+  ['ssh: { options: [ConnectTimeout=0] }', 'ssh.options[0]', /not a number of seconds/u, /=30/u],
   [
     'ssh: { options: ["ProxyCommand=nc %h %p"] }',
     'ssh.options[0]',
@@ -803,12 +760,7 @@ const MISTAKES: readonly (readonly [string, string, RegExp, RegExp])[] = [
   ],
   ['ssh: { options: ["ProxyJump=-J"] }', 'ssh.options[0]', /list of jump hosts/u, /ProxyJump=/u],
   ['ssh: { options: ["ProxyJump=a;b"] }', 'ssh.options[0]', /list of jump hosts/u, /ProxyJump=/u],
-  ['ui: { color: blue }', 'ui.color', /not a choice of colour/u, /true, false or auto/u],
-  ['ui: { ascii: 1 }', 'ui.ascii', /must be true or false/u, /true or false/u],
   ['readOnly: maybe', 'readOnly', /must be true or false/u, /true or false/u],
-  ['audit: { maxSize: 10MB }', 'audit.maxSize', /is not a size/u, /10MiB/u],
-  ['audit: { maxSize: 100 }', 'audit.maxSize', /is not a size/u, /at least 64KiB/u],
-  ['audit: { keep: 0 }', 'audit.keep', /is not a number of files/u, /from 1 to 100/u],
   ['audit: { file: "" }', 'audit.file', /is empty/u, /write a text/u],
   ['cluster: "a\\e]0;x"', 'cluster', /control character/u, /plain text/u],
   ['cluster: 5', 'cluster', /must be text/u, /write text/u],

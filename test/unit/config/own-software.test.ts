@@ -98,12 +98,12 @@ describe('a configuration for found services', () => {
   it('applies its settings to those that are found, and needs no trust for their commands', () => {
     write(
       'plasmatop.yaml',
-      'topology: found\nnodes: [node01]\nservices: { etcd: { fall: 5 }, later: { fall: 3 } }',
+      'topology: found\nnodes: [node01]\nservices: { etcd: { slow: 5s }, later: { slow: 3s } }',
     );
     expect(load({}).needsDiscovery).toBe(true);
     const { services } = load({ discovered: describeCluster(found()) }).topology;
     expect(services.find(({ name }) => name === 'etcd')?.checks).toMatchObject([
-      { fall: 5, intervalMs: 10_000 },
+      { slowMs: 5000, intervalMs: 10_000 },
     ]);
   });
 

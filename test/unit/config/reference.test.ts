@@ -71,6 +71,10 @@ const written = (path: string, value?: string): string => {
     : `${outer}: ${around.reduce((text, block) => `{ ${block}: ${text} }`, `{ ${own} }`)}\n`;
 };
 
+it('has at most 70 settings, blocks included: a new one must replace an old one', () => {
+  expect(keys.length).toBeLessThanOrEqual(70);
+});
+
 describe('every configuration key', () => {
   it('is described in full sentences', () => {
     expect(keys.length).toBeGreaterThan(40);

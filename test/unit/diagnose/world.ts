@@ -19,7 +19,6 @@ import type { Topology } from '../../../src/model/topology.ts';
 export const START = 1_765_400_000_000;
 export const OPTIONS: JudgeOptions = {
   fall: 2,
-  rise: 1,
   intervalMs: 2000,
   timeoutMs: 1500,
   firstPollMs: 10_000,

@@ -70,9 +70,9 @@ describe('a new configuration', () => {
     const store = sampleStore('healthy');
     run(store, 'pause');
     const { facts, cluster, options, held } = store.getState();
-    const mode = { ...store.getState().mode, banner: { text: 'LAB', color: 'blue' } as const };
+    const mode = { ...store.getState().mode, banner: 'LAB' };
     configure(store, { mode, options: { ...options } });
-    expect(store.getState().mode.banner?.text).toBe('LAB');
+    expect(store.getState().mode.banner).toBe('LAB');
     expect(store.getState().facts).toBe(facts);
     expect(store.getState().cluster.instances).toBe(cluster.instances);
     expect(store.getState().held).toBe(held);

@@ -142,10 +142,3 @@ describe('a running rollout', () => {
     expect(availability(store.getState(), quit)).toBe(true);
   });
 });
-
-it('uses the configured batch size', () => {
-  const store = sampleStore('healthy', { batch: 2 });
-  withPlanner(store);
-  press(store, ['r']);
-  expect(asked(store)).toMatchObject({ name: 'chainfire on 3 nodes', batch: 2 });
-});

@@ -24,7 +24,6 @@ const check = {
   intervalMs: number.optional(),
   timeoutMs: number.optional(),
   fall: number.optional(),
-  rise: number.optional(),
 };
 const fields = z.array(
   z.object({
@@ -187,7 +186,6 @@ export const lagSchema = z.object({
 
 export const optionsSchema = z.object({
   fall: number,
-  rise: number,
   intervalMs: number,
   timeoutMs: number,
   firstPollMs: number,

@@ -17,7 +17,7 @@ beforeAll(() => {
   writeFileSync(join(directory, 'other.yaml'), 'nodes: [omega]\n');
   writeFileSync(
     join(directory, 'tagged.yaml'),
-    'nodes:\n  - { name: alpha, tags: [rack-1, "two words"] }\n  - { name: beta, services: [iam], tags: [edge] }\ngroups: { storage: [alpha, beta] }\n',
+    'nodes:\n  - { name: alpha, tags: [rack-1, "two words", storage] }\n  - { name: beta, services: [iam], tags: [edge, storage] }\n',
   );
   writeFileSync(join(directory, 'wrong.yaml'), 'nodes: [{ name: "$(touch /tmp/pwned)" }]\nnonsense: 1\n');
 });

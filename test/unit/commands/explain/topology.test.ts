@@ -186,7 +186,7 @@ describe('every text of explain', () => {
           startMs: 300_000,
           checks: [
             { kind: 'tcp', id: 'port', port: 7, slowMs: 20 },
-            { kind: 'tcp', id: 'own', port: 8, intervalMs: 10_000, timeoutMs: 1500, fall: 3, rise: 2 },
+            { kind: 'tcp', id: 'own', port: 8, intervalMs: 10_000, timeoutMs: 1500, fall: 3 },
           ],
           impact: [],
           mitigations: [],
@@ -196,7 +196,7 @@ describe('every text of explain', () => {
     const text = explainService(bare, 'lone') ?? '';
     expect(text).toContain('TCP port 7 accepts, slow above 20 ms');
     expect(text.replace(/\s+/gu, ' ')).toContain(
-      'TCP port 8 accepts, every 10 s, answers within 1.5 s, fails after 3 in a row, ok after 2 in a row',
+      'TCP port 8 accepts, every 10 s, answers within 1.5 s, fails after 3 in a row',
     );
     expect(text).toContain('about 5 m');
     expect(text).not.toContain('undefined');

@@ -28,7 +28,6 @@ const configOf = (nodes: readonly ClusterNode[], enabled = true) => ({
     follow: true,
     checkRights: true,
     connectTimeoutMs: 1,
-    maxChannels: 1,
   },
 });
 const three = configOf([node('node01'), node('node02', { services: ['chainfire', 'flaredb'] }), withoutSsh]);

@@ -316,19 +316,6 @@ describe('an instance that is down', () => {
     expect(instance(world, VMC)).toMatchObject({ verdict: 'degraded', reason: saying('refused, 1 of 2') });
     expect(instance(round(world, only(VMC, refused)), VMC).verdict).toBe('down');
   });
-
-  test('is ok again after as many passes as `rise` requires', () => {
-    const base = worldOf(3);
-    const strict: World = { ...base, options: { ...base.options, rise: 2 } };
-    const down = rounds(rounds(strict, 3), 2, only(VMC, refused));
-    expect(instance(round(down), VMC)).toMatchObject({
-      verdict: 'down',
-      reason: saying('answers again, 1 of 2'),
-    });
-    expect(instance(rounds(down, 2), VMC).verdict).toBe('ok');
-    // A pass between failures is not recovery.
-    expect(instance(round(round(down), only(VMC, refused)), VMC).verdict).toBe('down');
-  });
 });
 
 describe('an unknown instance', () => {

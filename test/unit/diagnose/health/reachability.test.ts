@@ -4,7 +4,7 @@ import { answering } from '../../../../src/diagnose/health/reachability.ts';
 import type { CheckFacts } from '../../../../src/model/cluster.ts';
 import { fail, judged, pass, seen, worldOf } from '../world.ts';
 
-const schedule = { intervalMs: 2000, timeoutMs: 1500, rise: 1, fall: 2 };
+const schedule = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
 
 /** The facts of one check of node01 after these results. */
 const after = (results: Parameters<typeof seen>[1]): CheckFacts => {

@@ -95,7 +95,6 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
     inventory,
     options: {
       fall: 2,
-      rise: 1,
       intervalMs: 2000,
       timeoutMs: 1500,
       firstPollMs: 10_000,

@@ -130,14 +130,12 @@ describe('a missing item', () => {
     );
   });
 
-  test('is a recovered instance that has passed fewer checks than `rise` requires', () => {
-    const well = wellWorld();
-    const world = rounds({ ...well, options: { ...well.options, rise: 3 } }, 1, (target, atMs) =>
+  test('is a healthy instance whose last poll has failed', () => {
+    const world = rounds(wellWorld(), 1, (target, atMs) =>
       target.id.startsWith(`iam@${NODE3}`) ? fail(atMs, 'refused') : undefined,
     );
-    const after = rounds(world, 1);
-    expect(missingOf(after, healthy)).toContain(`instance ${NODE3} iam settling`);
-    expect(missingOf(rounds(after, 2), healthy)).toEqual([]);
+    expect(missingOf(world, healthy)).toContain(`instance ${NODE3} iam settling`);
+    expect(missingOf(rounds(world, 1), healthy)).toEqual([]);
   });
 
   test('is a step only on nodes that have its unit, unless the goal names one node', () => {

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { BANNERS, type Hue, PALETTES } from '../../../../src/hooks/screen/palettes.ts';
 import { type ColorMode, createTheme } from '../../../../src/hooks/screen/theme.ts';
-import { BANNER_COLORS, THEMES, type ThemeName } from '../../../../src/model/appearance.ts';
+import { THEMES, type ThemeName } from '../../../../src/model/appearance.ts';
 import { type ColourVision, contrast, distance, xtermColor } from '../../../helpers/colour.ts';
 import { painted } from '../../../helpers/painted.tsx';
 
@@ -83,17 +83,20 @@ describe.each(THEMES)('the theme %s', (name) => {
 });
 
 describe('a banner', () => {
-  it.each(BANNER_COLORS)('in %s is readable in true colour and in 256 colours', (name) => {
-    const { ground, text } = BANNERS[name];
-    expect(contrast(text[0], ground[0])).toBeGreaterThanOrEqual(4.5);
-    expect(contrast(xtermColor(text[1]), xtermColor(ground[1]))).toBeGreaterThanOrEqual(4.5);
-    const paint = (color: ColorMode): string =>
-      painted(createTheme({ ascii: false, color }), `banner-${name}`, 'X');
-    expect(paint('256')).toContain(`48;5;${ground[1]}m`);
-    expect(paint('16')).toContain('\u001b[7m');
-    expect(paint('mono')).toMatch(/^(?:\u001b\[[17]m){2}X/u);
-    expect(paint('none')).toBe('X');
-  });
+  it.each(['red', 'orange', 'yellow'] as const)(
+    'in %s is readable in true colour and in 256 colours',
+    (name) => {
+      const { ground, text } = BANNERS[name];
+      expect(contrast(text[0], ground[0])).toBeGreaterThanOrEqual(4.5);
+      expect(contrast(xtermColor(text[1]), xtermColor(ground[1]))).toBeGreaterThanOrEqual(4.5);
+      const paint = (color: ColorMode): string =>
+        painted(createTheme({ ascii: false, color }), `banner-${name}`, 'X');
+      expect(paint('256')).toContain(`48;5;${ground[1]}m`);
+      expect(paint('16')).toContain('\u001b[7m');
+      expect(paint('mono')).toMatch(/^(?:\u001b\[[17]m){2}X/u);
+      expect(paint('none')).toBe('X');
+    },
+  );
 });
 
 describe('the colour-blind theme', () => {

@@ -48,13 +48,12 @@ describe('the theme', () => {
   );
 
   it.each([
-    [{ wanted: 'auto', noColor: false, depth: 24 }, 'truecolor'],
-    [{ wanted: 'auto', noColor: false, depth: 8 }, '256'],
-    [{ wanted: 'auto', noColor: false, depth: 4 }, '16'],
-    [{ wanted: 'auto', noColor: true, depth: 24 }, 'mono'],
-    [{ wanted: true, noColor: true, depth: 24 }, 'truecolor'],
+    [{ wanted: true, noColor: false, depth: 24 }, 'truecolor'],
+    [{ wanted: true, noColor: false, depth: 8 }, '256'],
+    [{ wanted: true, noColor: false, depth: 4 }, '16'],
+    [{ wanted: true, noColor: true, depth: 24 }, 'mono'],
     [{ wanted: false, noColor: false, depth: 24 }, 'mono'],
-    [{ wanted: 'auto', noColor: false, depth: 1 }, 'none'],
+    [{ wanted: true, noColor: false, depth: 1 }, 'none'],
   ] as const)('chooses a colour mode: %j gives %s', (options, mode) => {
     expect(colorModeFor(options)).toBe(mode);
   });

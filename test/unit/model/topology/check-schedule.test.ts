@@ -4,7 +4,6 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { carriedFacts } from '../../../../src/diagnose/facts/fold-facts.ts';
-import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { isLookedAt } from '../../../../src/diagnose/wait/state.ts';
 import { whileOut } from '../../../../src/diagnose/what-if/what-if.ts';
 import {
@@ -51,8 +50,8 @@ const IAM = 'iam@node02';
 const BOTH = silentOn(VMC, IAM);
 
 describe('a check with its own schedule', () => {
-  test('is down after its own number of failures, and ok after its own number of passes', () => {
-    const start = rounds(worldOf(3, undefined, paced({ plasmavmc: { fall: 4, rise: 3 } })), 3);
+  test('is down after its own number of failures, and ok after one pass', () => {
+    const start = rounds(worldOf(3, undefined, paced({ plasmavmc: { fall: 4 } })), 3);
     const two = rounds(start, 2, BOTH);
     expect(instanceIn(two, IAM).verdict).toBe('down');
     expect(instanceIn(two, VMC).verdict).toBe('ok');
@@ -60,8 +59,7 @@ describe('a check with its own schedule', () => {
     expect(instanceIn(four, VMC).verdict).not.toBe('ok');
     const once = round(four);
     expect(instanceIn(once, IAM).verdict).toBe('ok');
-    expect(reasonText(instanceIn(once, VMC).checks[0]?.reason)).toBe('answers again, 1 of 3');
-    expect(instanceIn(rounds(once, 2), VMC).verdict).toBe('ok');
+    expect(instanceIn(once, VMC).verdict).toBe('ok');
   });
 
   test('keeps its node reachable until it has timed out as often as its schedule requires', () => {
@@ -210,7 +208,7 @@ test('time spans follow the schedules of the checks, and the common schedule is 
   expect(stableMs(topology, OPTIONS, ['plasmavmc'])).toBe(4000);
   // The 30 s interval does not count, because a caller that waits for a service requests extra polls.
   expect(stableMs(topology, OPTIONS, ['iam', 'plasmavmc'])).toBe(4000);
-  expect(stableMs(paced({ iam: { intervalMs: 30_000, rise: 5 } }), OPTIONS, ['iam'])).toBe(10_000);
+  expect(stableMs(paced({ iam: { intervalMs: 30_000, fall: 5 } }), OPTIONS, ['iam'])).toBe(10_000);
   expect(stableMs(topology, OPTIONS, ['flashdns'])).toBe(4000);
   expect(stableMs(paced({ flashdns: { intervalMs: 500 } }), OPTIONS, ['flashdns'])).toBe(1000);
 });

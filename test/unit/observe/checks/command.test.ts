@@ -56,7 +56,7 @@ describe('a command', () => {
       history: [],
     };
     const facts = [passed, passed, ...kinds.map((kind) => failed(1, kind, ''))].reduce(keepVerdicts, empty);
-    const common = { intervalMs: 2000, timeoutMs: 1500, fall: 2, rise: 1 };
+    const common = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
     expect(judgeCheck(empty.target.id, 'sign', facts, common, 2).state.verdict).toBe(verdict);
     // The longest pause after a hang does not make it stale.
     if (kinds[0] === 'hung')
