@@ -1,14 +1,16 @@
 /** The actions view: actions and rollouts with how they ended, and the jobs that the nodes' systemd has queued. */
-import { Box, Spacer } from 'ink';
+
+import { Spacer } from 'ink';
 import { Fragment, memo } from 'react';
 import { stepLabel } from '../../act/plan/rollout-text.ts';
 import type { Act } from '../../history/incident/acts.ts';
+import type { Viewport } from '../../hooks/screen/layout.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { targetName, unitLabel } from '../../model/actions/action-name.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import type { Rollout, RolloutStep, StepRole } from '../../model/rollout.ts';
 import { formatClock, formatElapsed, formatTook } from '../../model/text/durations.ts';
@@ -16,6 +18,7 @@ import type { QueueRow } from '../../state/actions.ts';
 import { actionOfStep } from '../../state/rollouts.ts';
 import type { Entry } from '../../state/state.ts';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
+import { Cells, type Columns, Headings, StaticTable } from '../parts/data-table.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
 import { ListRow, RowDetails } from '../parts/list.tsx';
 import { Glyph } from '../parts/status.tsx';
@@ -37,22 +40,6 @@ import {
 const NAME_COLUMNS = 37;
 const TIME_COLUMNS = 8;
 
-const ActionHeading = () => (
-  <Row paddingLeft={3} paddingRight={1}>
-    <Cell tone="column" width={NAME_COLUMNS} marginRight={1}>
-      ACTION
-    </Cell>
-    {rowsPerAction(useViewport().columns) === 1 && <Cell tone="column">OUTCOME</Cell>}
-    <Spacer />
-    <Cell tone="column" width={TIME_COLUMNS}>
-      SENT
-    </Cell>
-    <Cell tone="column" width={TIME_COLUMNS} align="right">
-      TOOK
-    </Cell>
-  </Row>
-);
-
 type ActionRowProps = {
   readonly verdict: Verdict;
   readonly name: string;
@@ -64,24 +51,37 @@ type ActionRowProps = {
   readonly isSelected?: boolean;
 };
 
-const ActionRow = memo(({ verdict, name, words, tone, sent, took, isSelected }: ActionRowProps) => {
-  const { columns, compact } = useViewport();
+/** In few columns, the outcome has a row of its own. */
+const actionColumns = ({ columns, compact }: Viewport): Columns<ActionRowProps> => {
   const isOneRow = rowsPerAction(columns) === 1;
-  const outcome = <Label tone={tone}>{words}</Label>;
+  return [
+    { width: 1, cell: ({ verdict }) => <Glyph verdict={verdict} /> },
+    { title: 'ACTION', width: isOneRow ? NAME_COLUMNS : undefined, cell: ({ name }) => name },
+    isOneRow && { title: 'OUTCOME', tone: ({ tone }) => tone, cell: ({ words }) => words },
+    !compact && { title: 'SENT', width: TIME_COLUMNS, gap: 0, tone: 'faint', cell: ({ sent }) => sent },
+    {
+      title: 'TOOK',
+      width: 'fit',
+      minWidth: compact ? 0 : TIME_COLUMNS,
+      gap: 1,
+      align: 'right',
+      cell: ({ took }) => took,
+    },
+  ];
+};
+
+const ActionRow = memo((row: ActionRowProps) => {
+  const viewport = useViewport();
   return (
     <>
-      <ListRow isSelected={isSelected}>
-        <Box flexGrow={1} flexBasis={0} gap={1} marginRight={1}>
-          <Glyph verdict={verdict} />
-          {isOneRow ? <Cell width={NAME_COLUMNS}>{name}</Cell> : <Label>{name}</Label>}
-          {isOneRow && outcome}
-        </Box>
-        {!compact && <Cell tone="faint">{sent}</Cell>}
-        <Cell minWidth={compact ? 0 : TIME_COLUMNS} align="right" marginRight={1}>
-          {took}
-        </Cell>
+      <ListRow isSelected={row.isSelected}>
+        <Cells columns={actionColumns(viewport)} item={row} />
       </ListRow>
-      {!isOneRow && <Row paddingLeft={5}>{outcome}</Row>}
+      {rowsPerAction(viewport.columns) > 1 && (
+        <Row paddingLeft={5}>
+          <Label tone={row.tone}>{row.words}</Label>
+        </Row>
+      )}
     </>
   );
 });
@@ -129,16 +129,22 @@ const StepState = ({ rollout, step }: RolloutProps & { readonly step: RolloutSte
 
 const RolloutSteps = ({ rollout }: RolloutProps) => {
   const { rows } = useViewport();
-  const labelOf = ({ plan }: RolloutStep): string => stepLabel(rollout.plan, plan.target);
-  const labelWidth = Math.min(LABEL_MAX_COLUMNS, Math.max(...rollout.steps.map(labelOf).map(width)));
-  return rollout.steps.slice(0, rows).map((step) => (
-    <Row key={targetName(step.plan.target)} paddingLeft={5} gap={1}>
-      <Cell width={labelWidth} marginRight={1}>
-        {labelOf(step)}
-      </Cell>
-      <StepState rollout={rollout} step={step} />
-    </Row>
-  ));
+  const columns: Columns<RolloutStep> = [
+    {
+      width: 'fit',
+      maxWidth: LABEL_MAX_COLUMNS,
+      gap: 2,
+      cell: ({ plan }) => stepLabel(rollout.plan, plan.target),
+    },
+    {
+      cell: (step) => (
+        <Row gap={1} width="100%">
+          <StepState rollout={rollout} step={step} />
+        </Row>
+      ),
+    },
+  ];
+  return <StaticTable columns={columns} items={rollout.steps.slice(0, rows)} indent={5} />;
 };
 
 type Selectable = { readonly isSelected: boolean };
@@ -232,15 +238,15 @@ const NoActions = () => (
 
 export const ActionsView = () => {
   const state = useAppState();
-  const { columns, compact } = useViewport();
+  const viewport = useViewport();
   const { selected } = useSelection();
-  const items = actionItems(state, columns);
+  const items = actionItems(state, viewport.columns);
   const chosen = items.find(({ id }) => id === selected);
   const earlier = state.earlierActs.filter((act) => !state.actions.some(({ id }) => id === act.id));
   const listRows = totalHeight(items);
   return (
     <>
-      {!compact && <ActionHeading />}
+      {!viewport.compact && <Headings columns={actionColumns(viewport)} />}
       {items.length === 0 && earlier.length === 0 ? (
         <NoActions />
       ) : (

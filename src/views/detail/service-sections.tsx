@@ -1,4 +1,5 @@
 /** The sections of a service's page: dependencies, quorum, instances, and what its loss or its stop would mean. */
+
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { capabilityWord } from '../../diagnose/impact/capabilities.ts';
 import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
@@ -21,36 +22,30 @@ import { hasUnit, unitNames } from '../../model/topology/service-units.ts';
 import type { Service } from '../../model/topology.ts';
 import { whatIfOf } from '../../state/what-if.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
+import { type Columns, StaticTable } from '../parts/data-table.tsx';
 import { Field, Section, useIsPreview } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
-import { width } from '../text.ts';
 import { ItemsField, Note } from './fields.tsx';
 
 /** From this width on, the reason of an unhealthy neighbour is shown beside it. */
 const REASONS_FROM_COLUMNS = 60;
 
-const Neighbour = ({ service, by }: Pick<Dependency, 'service' | 'by'>) => {
-  const { verdict = 'unknown', reason } = useCluster().services.get(service) ?? {};
-  const isWide = useViewport().columns >= REASONS_FROM_COLUMNS;
+const Neighbours = ({ label, all }: { readonly label: string; readonly all: readonly Dependency[] }) => {
+  const { services } = useCluster();
+  const verdictOf = ({ service }: Dependency) => services.get(service)?.verdict ?? 'unknown';
+  const troubleText = (one: Dependency) =>
+    verdictOf(one) !== 'ok' && (reasonText(services.get(one.service)?.reason) || verdictOf(one));
+  const columns: Columns<Dependency> = [
+    { width: 1, cell: (one) => <Glyph verdict={verdictOf(one)} /> },
+    { width: 'fit', minWidth: 13, cell: ({ service }) => service },
+    { width: 'fit', gap: 2, tone: (one) => (isHard(one) ? 'plain' : 'faint'), cell: ({ by }) => by },
+    useViewport().columns >= REASONS_FROM_COLUMNS && { tone: verdictOf, cell: troubleText },
+  ];
   return (
-    <Row gap={1}>
-      <Glyph verdict={verdict} />
-      <Cell minWidth={13}>{service}</Cell>
-      <Cell tone={isHard({ by }) ? 'plain' : 'faint'} marginRight={1}>
-        {by}
-      </Cell>
-      {isWide && verdict !== 'ok' && <Label tone={verdict}>{reasonText(reason) || verdict}</Label>}
-    </Row>
+    <Field label={label}>{all.length > 0 && <StaticTable columns={columns} items={all} indent={0} />}</Field>
   );
 };
-
-const Neighbours = ({ label, all }: { readonly label: string; readonly all: readonly Dependency[] }) => (
-  <Field label={label}>
-    {all.length > 0 &&
-      all.map(({ service, by }) => <Neighbour key={`${service} ${by}`} service={service} by={by} />)}
-  </Field>
-);
 
 type Props = { readonly service: Service };
 
@@ -158,7 +153,7 @@ export const AboutSection = ({ service }: Props) => {
 
 /** If there are more instances than this, healthy ones are only counted. */
 const ALL_SHOWN = 12;
-/** From this width on, an instance with a reason has space for its latency, too. */
+/** From this width on, the latencies have space beside the reasons. */
 const LATENCY_FROM_COLUMNS = 60;
 
 type InstanceListProps = {
@@ -174,26 +169,19 @@ export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
   const notable =
     instances.length > ALL_SHOWN ? instances.filter(({ verdict }) => verdict !== 'ok') : instances;
   const listed = notable.slice(0, ALL_SHOWN);
-  const nameColumns = Math.max(6, ...listed.map((instance) => width(instance[namedBy])));
+  const latency = ({ latencyMs }: InstanceState) =>
+    latencyMs === undefined ? none : formatLatency(latencyMs);
+  const hasLatency = !isPreview && (isWide || listed.every(({ reason }) => reason === undefined));
+  const columns: Columns<InstanceState> = [
+    { width: 1, cell: ({ verdict }) => <Glyph verdict={verdict} /> },
+    { width: 'fit', minWidth: 6, gap: 2, cell: (instance) => instance[namedBy] },
+    { width: 9, gap: 0, tone: ({ verdict }) => verdict, cell: ({ verdict }) => verdict },
+    hasLatency && { width: 7, gap: 2, align: 'right', tone: 'faint', cell: latency },
+    { cell: ({ raft, reason }) => [raft, reasonText(reason)].filter(Boolean).join(', ') },
+  ];
   return (
     <Stack paddingLeft={1}>
-      {listed.map(({ id, verdict, latencyMs, raft, reason, [namedBy]: name }) => (
-        <Row key={id}>
-          <Glyph verdict={verdict} />
-          <Cell width={nameColumns} marginLeft={1} marginRight={2}>
-            {name}
-          </Cell>
-          <Cell width={9} tone={verdict}>
-            {verdict}
-          </Cell>
-          {!isPreview && (isWide || reason === undefined) && (
-            <Cell width={7} marginRight={2} tone="faint" align="right">
-              {latencyMs === undefined ? none : formatLatency(latencyMs)}
-            </Cell>
-          )}
-          <Label>{[raft, reasonText(reason)].filter(Boolean).join(', ')}</Label>
-        </Row>
-      ))}
+      <StaticTable columns={columns} items={listed} indent={0} />
       {listed.length < notable.length && (
         <Cell tone="faint" marginLeft={2}>
           {notable.length - listed.length} more like these

@@ -1,6 +1,5 @@
 /** The events view: every change of a verdict, and what operators did and changed, newest first. */
-import { Box } from 'ink';
-import { memo } from 'react';
+
 import { isFromJournal } from '../../diagnose/logs/model.ts';
 import { isAct } from '../../history/incident/act-events.ts';
 import { isChange } from '../../history/incident/change-events.ts';
@@ -13,66 +12,24 @@ import { listNodes } from '../../model/text/name-lists.ts';
 import { eventRowId, eventRowsOf, eventSubject } from '../../state/rows.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
-import { EmptyList, List } from '../parts/list.tsx';
+import { type Columns, DataTable, StaticTable } from '../parts/data-table.tsx';
+import { EmptyList } from '../parts/list.tsx';
 import { Glyph, Status } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 
-type Props = { readonly event: ClusterEvent };
-
 /** From this width on, both verdicts of a change are words. */
 const WIDE_FROM_COLUMNS = 100;
-const AGE_COLUMNS = 7;
-
-/** The subject's column fits "lightningstor@node03". */
-const useColumns = () => {
-  const { arrow } = useTheme().symbols;
-  return useViewport().columns >= WIDE_FROM_COLUMNS
-    ? { subject: 25, change: 22, isWide: true }
-    : { subject: 20, change: 12 + arrow.length, isWide: false };
-};
-
-const EventHeading = () => {
-  const { subject, change } = useColumns();
-  return (
-    <Row paddingLeft={1}>
-      <Cell tone="column" width={8}>
-        TIME
-      </Cell>
-      <Cell tone="column" width={AGE_COLUMNS} align="right">
-        AGE
-      </Cell>
-      <Cell tone="column" width={subject} marginLeft={2} marginRight={1}>
-        WHAT
-      </Cell>
-      <Cell tone="column" width={change}>
-        CHANGE
-      </Cell>
-      <Label tone="column">WHY</Label>
-    </Row>
-  );
-};
-
-const Time = ({ event }: Props) => (
-  <Cell tone="faint">{useSelector((state) => formatClock(event.atMs, state.timeZone))}</Cell>
-);
 
 /** What changed after the shown moment of the past has a plus. */
 const ageText = (ageMs: number): string => (ageMs < 0 ? `+${formatAge(-ageMs)}` : formatAge(ageMs));
 
-const Age = ({ event }: Props) => (
-  <Cell tone="faint" width={AGE_COLUMNS} align="right">
-    {useSelector((state) => ageText(shown(state).nowMs - event.atMs))}
-  </Cell>
-);
-
 /** The new verdict, and the old one if it differs. If they are equal, only the reason has changed. */
-const Change = ({ event }: Props) => {
+const Change = ({ event, isWide }: { readonly event: ClusterEvent; readonly isWide: boolean }) => {
   const { into, arrow } = useTheme().symbols;
-  const { isWide } = useColumns();
   if (isAct(event)) return <Label tone="key">{`${into} ${event.act.verb}`}</Label>;
   if (isChange(event)) return <Label tone="key">{`${into} ${event.change.word}`}</Label>;
   const { to } = event;
-  // A journal tells of units, and nobody judged the service then.
+  // A journal only knows units, and nobody judged the service then.
   const isJudged = !isFromJournal(event);
   const from = isJudged && event.from !== to ? event.from : undefined;
   return (
@@ -92,39 +49,53 @@ const Change = ({ event }: Props) => {
   );
 };
 
-const CompactEvent = ({ event }: Props) => {
-  const { into } = useTheme().symbols;
-  return (
-    <Box gap={1}>
-      <Time event={event} />
-      {isAct(event) || isChange(event) ? <Cell tone="key">{into}</Cell> : <Glyph verdict={event.to} />}
-      <Cell width={18}>{eventSubject(event)}</Cell>
-      <Label tone={event.to}>
-        {isAct(event) && <Label tone="key">{event.act.verb} </Label>}
-        {event.reason}
-      </Label>
-    </Box>
-  );
+const useEventColumns = ({ hasAge }: { readonly hasAge: boolean }): Columns<ClusterEvent> => {
+  const { into, arrow } = useTheme().symbols;
+  const { columns, compact } = useViewport();
+  const timeZone = useSelector((state) => state.timeZone);
+  const nowMs = useSelector((state) => shown(state).nowMs);
+  const time = ({ atMs }: ClusterEvent): string => formatClock(atMs, timeZone);
+  if (compact) {
+    return [
+      { width: 8, tone: 'faint', cell: time },
+      {
+        width: 1,
+        tone: 'key',
+        cell: (event) => (isAct(event) || isChange(event) ? into : <Glyph verdict={event.to} />),
+      },
+      { width: 18, cell: eventSubject },
+      {
+        cell: (event) => (
+          <Label tone={event.to}>
+            {isAct(event) && <Label tone="key">{event.act.verb} </Label>}
+            {event.reason}
+          </Label>
+        ),
+      },
+    ];
+  }
+  const isWide = columns >= WIDE_FROM_COLUMNS;
+  return [
+    { title: 'TIME', width: 8, gap: hasAge ? 0 : 2, tone: 'faint', cell: time },
+    hasAge && {
+      title: 'AGE',
+      width: 7,
+      gap: 2,
+      align: 'right',
+      tone: 'faint',
+      cell: ({ atMs }) => ageText(nowMs - atMs),
+    },
+    // Fits "lightningstor@node03".
+    { title: 'WHAT', width: isWide ? 25 : 20, cell: eventSubject },
+    {
+      title: 'CHANGE',
+      width: isWide ? 22 : 12 + arrow.length,
+      gap: 0,
+      cell: (event) => <Change event={event} isWide={isWide} />,
+    },
+    { title: 'WHY', cell: ({ reason }) => reason },
+  ];
 };
-
-const EventRow = memo(({ event, hasAge = false }: Props & { readonly hasAge?: boolean }) => {
-  const { compact } = useViewport();
-  const { subject, change } = useColumns();
-  if (compact) return <CompactEvent event={event} />;
-  return (
-    <>
-      <Time event={event} />
-      {hasAge && <Age event={event} />}
-      <Cell width={subject} marginLeft={2} marginRight={1}>
-        {eventSubject(event)}
-      </Cell>
-      <Row width={change}>
-        <Change event={event} />
-      </Row>
-      <Label>{event.reason}</Label>
-    </>
-  );
-});
 
 /** A first result is no news, and neither is a change from unknown to healthy. */
 const isNews = ({ from, to }: ClusterEvent): boolean =>
@@ -137,8 +108,7 @@ const startTime = (state: AppState): string => formatClock(shown(state).facts.st
 
 export const EventsView = () => {
   const state = useAppState();
-  const { compact } = useViewport();
-  const events = eventRowsOf(state);
+  const columns = useEventColumns({ hasAge: true });
   const unread = [...shown(state).facts.changes].flatMap(([node, { hasJournal }]) =>
     hasJournal ? [] : node,
   );
@@ -149,14 +119,9 @@ export const EventsView = () => {
           <Label tone="faint">{`No journal of ${listNodes(unread.toSorted())}: boots, reloads and sudo are missing.`}</Label>
         </Row>
       )}
-      {!compact && <EventHeading />}
-      {events.length === 0 ? (
+      <DataTable columns={columns} items={eventRowsOf(state)} idOf={eventRowId}>
         <EmptyList>{`No change since the start at ${startTime(state)}.`}</EmptyList>
-      ) : (
-        <List items={events} idOf={eventRowId}>
-          {(event) => <EventRow event={event} hasAge />}
-        </List>
-      )}
+      </DataTable>
     </>
   );
 };
@@ -165,14 +130,16 @@ export const EventsView = () => {
 export const RecentEvents = ({ rows }: { readonly rows: number }) => {
   const state = useAppState();
   const events = recentEvents(state);
+  const columns = useEventColumns({ hasAge: false });
   return (
     <Stack paddingLeft={1}>
       {events.length === 0 && <Label tone="faint">None since the start at {startTime(state)}.</Label>}
-      {events.slice(0, Math.max(0, rows)).map((event) => (
-        <Row key={eventRowId(event)}>
-          <EventRow event={event} />
-        </Row>
-      ))}
+      <StaticTable
+        columns={columns}
+        items={events.slice(0, Math.max(0, rows))}
+        hasHeadings={false}
+        indent={0}
+      />
     </Stack>
   );
 };

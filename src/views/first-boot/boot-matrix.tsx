@@ -1,12 +1,12 @@
 /** All nodes of a boot at once: a row for each, and a mark for each of its steps. */
-import { Box } from 'ink';
+
 import { useAppState } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { isUnfolded, type MatrixRow, matrixRows } from '../../state/boot.ts';
 import { Row } from '../parts/boxes.tsx';
-import { List } from '../parts/list.tsx';
-import { Cell, Label } from '../parts/text.tsx';
+import { type Column, type Columns, DataTable } from '../parts/data-table.tsx';
+import { Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
 import { BootMark } from './boot-chart.tsx';
 import { type MatrixColumn, matrixColumns, NAME_COLUMNS, rowName, rowNote, stateIn } from './matrix.ts';
@@ -47,52 +47,34 @@ export const BootMatrix = () => {
   const hasHeadings = neededColumns <= viewport.columns;
   const gap = neededColumns + columns.length + NOTE_COLUMNS <= viewport.columns ? 2 : 1;
   const minRows = Math.min(rows.length, KEPT_ROWS, Math.max(1, viewport.rows - OTHER_ROWS));
-  return (
-    <>
-      {hasHeadings && (
-        <Row paddingLeft={3 + nameWidth}>
-          {columns.map((column) => (
-            <Cell key={column.names[0]} width={headedWidth(column) + gap} tone="column">
-              {column.heading}
-            </Cell>
-          ))}
+  const headed = columns.map(
+    (column): Column<MatrixRow> => ({
+      title: column.heading,
+      width: headedWidth(column),
+      gap,
+      cell: (row) => (
+        <Row flexGrow={1} justifyContent="center">
+          <Marks row={row} names={column.names} />
         </Row>
-      )}
-      <List
-        items={rows}
-        idOf={({ id }) => id}
-        isSnug
-        minRows={minRows}
-        isKept={(row) => row.kind === 'node' && isUnfolded(state, row)}
-      >
-        {(row) => (
-          <>
-            <Cell width={2} tone="faint">
-              {isUnfolded(state, row) ? symbols.unfolded : symbols.folded}
-            </Cell>
-            <Cell width={nameWidth} paddingRight={1} tone="strong">
-              {rowName(row)}
-            </Cell>
-            {hasHeadings ? (
-              columns.map((column) => (
-                <Row
-                  key={column.names[0]}
-                  width={headedWidth(column) + gap}
-                  paddingRight={gap}
-                  justifyContent="center"
-                >
-                  <Marks row={row} names={column.names} />
-                </Row>
-              ))
-            ) : (
-              <Marks row={row} names={columns.flatMap(({ names }) => names)} />
-            )}
-            <Box flexGrow={1} flexBasis={0} paddingLeft={1}>
-              <Label tone="faint">{rowNote(state, row)}</Label>
-            </Box>
-          </>
-        )}
-      </List>
-    </>
+      ),
+    }),
+  );
+  const names = columns.flatMap((column) => column.names);
+  const table: Columns<MatrixRow> = [
+    { width: 1, tone: 'faint', cell: (row) => (isUnfolded(state, row) ? symbols.unfolded : symbols.folded) },
+    { width: nameWidth - 1, tone: 'strong', cell: rowName },
+    ...(hasHeadings ? headed : []),
+    !hasHeadings && { width: names.length, gap: 0, cell: (row) => <Marks row={row} names={names} /> },
+    { tone: 'faint', cell: (row) => ` ${rowNote(state, row)}` },
+  ];
+  return (
+    <DataTable
+      columns={table}
+      items={rows}
+      idOf={({ id }) => id}
+      isSnug
+      minRows={minRows}
+      isKept={(row) => row.kind === 'node' && isUnfolded(state, row)}
+    />
   );
 };

@@ -1,14 +1,11 @@
 /** How long each step of a boot took, against its documented time. */
+
 import { Box } from 'ink';
 import type { DriftRow } from '../../diagnose/first-boot/model.ts';
-import type { Tone } from '../../hooks/screen/theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { driftId } from '../../state/boot.ts';
-import { Row } from '../parts/boxes.tsx';
-import { List } from '../parts/list.tsx';
+import { type Columns, DataTable } from '../parts/data-table.tsx';
 import { Table } from '../parts/table.tsx';
-import { Cell, Label } from '../parts/text.tsx';
-import { width } from '../text.ts';
 import { driftNote, tookText } from './boot-words.ts';
 
 type Props = { readonly steps: readonly DriftRow[] };
@@ -38,49 +35,23 @@ export const BootSummary = ({ steps }: Props) => {
   );
 };
 
-const Time = ({ tone, children }: { readonly tone?: Tone; readonly children: string }) => (
-  <Cell width={useViewport().compact ? 6 : 11} align="right" tone={tone}>
-    {children}
-  </Cell>
-);
-
 /** A boot that ended long ago: every step, with a cursor. Without space for the note, the time gets its colour. */
 export const PastBoot = ({ steps }: Props) => {
   const { compact } = useViewport();
-  const nameWidth = Math.min(compact ? 25 : 30, Math.max(4, ...steps.map(({ name }) => width(name))) + 2);
-  return (
-    <>
-      {!compact && (
-        <Row paddingLeft={1}>
-          <Cell width={nameWidth} tone="column">
-            STEP
-          </Cell>
-          <Time tone="column">EXPECTED</Time>
-          <Time tone="column">FASTEST</Time>
-          <Time tone="column">SLOWEST</Time>
-          <Box paddingLeft={2}>
-            <Label tone="column">AGAINST EXPECTED</Label>
-          </Box>
-        </Row>
-      )}
-      <List items={steps} idOf={driftId}>
-        {(step) => {
-          const { text, tone } = driftNote(step);
-          return (
-            <>
-              <Cell width={nameWidth}>{step.name}</Cell>
-              <Time>{tookText(step.expectedMs)}</Time>
-              {!compact && <Time>{tookText(step.fastestMs)}</Time>}
-              <Time tone={compact ? tone : 'plain'}>{tookText(step.slowest?.tookMs)}</Time>
-              {!compact && (
-                <Box paddingLeft={2}>
-                  <Label tone={tone}>{text}</Label>
-                </Box>
-              )}
-            </>
-          );
-        }}
-      </List>
-    </>
-  );
+  const time = { width: compact ? 6 : 11, gap: 0, align: 'right' } as const;
+  const noteTone = (step: DriftRow) => driftNote(step).tone;
+  const columns: Columns<DriftRow> = [
+    { title: 'STEP', width: 'fit', maxWidth: compact ? 23 : 28, gap: 2, cell: ({ name }) => name },
+    { ...time, title: 'EXPECTED', cell: (step) => tookText(step.expectedMs) },
+    !compact && { ...time, title: 'FASTEST', cell: (step) => tookText(step.fastestMs) },
+    {
+      ...time,
+      title: 'SLOWEST',
+      gap: 2,
+      tone: compact ? noteTone : 'plain',
+      cell: (step) => tookText(step.slowest?.tookMs),
+    },
+    !compact && { title: 'AGAINST EXPECTED', tone: noteTone, cell: (step) => driftNote(step).text },
+  ];
+  return <DataTable columns={columns} items={steps} idOf={driftId} hasHeadings={!compact} />;
 };

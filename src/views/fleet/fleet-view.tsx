@@ -1,4 +1,5 @@
 /** The home view if only Prometheus knows the nodes: each service with a mark for each group, and the unhealthy nodes. */
+
 import type { FleetService, Fleet as FleetState, Tally } from '../../diagnose/fleet/model.ts';
 import { worst } from '../../diagnose/health/rollup.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
@@ -8,8 +9,9 @@ import type { Verdict } from '../../model/cluster.ts';
 import { fleetRowsOf, nodeRowId } from '../../state/rows.ts';
 import { shown } from '../../state/state.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
+import { type Columns, DataTable, StaticTable } from '../parts/data-table.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
-import { EmptyList, List } from '../parts/list.tsx';
+import { EmptyList } from '../parts/list.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
@@ -32,12 +34,6 @@ const stateText = ({ total, down, starting, unknown }: FleetService): string => 
   const works = total - down - starting - unknown;
   return works === total ? `all ${total} work` : `${works} of ${total} work`;
 };
-
-const widest = (texts: readonly string[], least: number, most: number): number =>
-  Math.min(
-    most,
-    texts.reduce((columns, text) => Math.max(columns, width(text)), least),
-  );
 
 /** Groups that share a mark. */
 type Bundle = readonly string[];
@@ -80,38 +76,29 @@ const Services = ({ services, groups }: Pick<FleetState, 'services' | 'groups'>)
   const space = Math.max(0, rows - NODE_ROWS_LEAST - 2);
   const listed =
     services.length <= space ? services : services.filter(({ verdict }) => verdict !== 'ok').slice(0, space);
-  const nameColumns = widest(
-    listed.map(({ name }) => name),
-    'SERVICE'.length,
+  const nameColumns = Math.min(
     NAME_MAX,
+    Math.max('SERVICE'.length, ...listed.map(({ name }) => width(name))),
   );
   const bundles = bundled(groups, compact ? 0 : columns - nameColumns - STATE_COLUMNS - 5);
   const each = bundles[0]?.length ?? 0;
+  const table: Columns<FleetService> = [
+    { width: 1, cell: ({ verdict }) => <Glyph verdict={verdict} /> },
+    { title: 'SERVICE', width: nameColumns, cell: ({ name }) => name },
+    {
+      title: 'STATE',
+      width: STATE_COLUMNS,
+      tone: ({ verdict }) => (verdict === 'ok' ? 'plain' : verdict),
+      cell: stateText,
+    },
+    each > 0 && {
+      title: `${groups.length} GROUPS${each > 1 ? `, worst of ${each} each` : ''}`,
+      cell: (service) => <GroupMarks service={service} bundles={bundles} />,
+    },
+  ];
   return (
     <Stack paddingLeft={1} marginBottom={1}>
-      <Row paddingLeft={2} gap={1}>
-        <Cell tone="column" width={nameColumns}>
-          SERVICE
-        </Cell>
-        <Cell tone="column" width={STATE_COLUMNS}>
-          STATE
-        </Cell>
-        {each > 0 && (
-          <Label tone="column">
-            {groups.length} GROUPS{each > 1 && `, worst of ${each} each`}
-          </Label>
-        )}
-      </Row>
-      {listed.map((service) => (
-        <Row key={service.name} gap={1}>
-          <Glyph verdict={service.verdict} />
-          <Cell width={nameColumns}>{service.name}</Cell>
-          <Cell width={STATE_COLUMNS} tone={service.verdict === 'ok' ? 'plain' : service.verdict}>
-            {stateText(service)}
-          </Cell>
-          <GroupMarks service={service} bundles={bundles} />
-        </Row>
-      ))}
+      <StaticTable columns={table} items={listed} indent={0} />
       {listed.length < services.length && (
         <Cell tone="faint" marginLeft={2}>
           {services.length - listed.length} more
@@ -137,53 +124,28 @@ const UnhealthyNodes = () => {
       </Row>
     );
   }
-  const nodeColumns = widest(
-    rows.map(({ node }) => node),
-    'NODE'.length,
-    NODE_MAX,
-  );
-  const groupColumns = widest(
-    rows.map(({ group }) => group),
-    'GROUP'.length,
-    GROUP_MAX,
-  );
   const hasGroups = rows.some(({ group }) => group !== '');
-  return (
-    <>
-      <Row paddingLeft={3} gap={1}>
-        <Cell tone="column" width={nodeColumns}>
-          NODE
-        </Cell>
-        {hasGroups && (
-          <Cell tone="column" width={groupColumns}>
-            GROUP
-          </Cell>
-        )}
-        <Label tone="column">NOT HEALTHY: {rows.length}</Label>
-      </Row>
-      <List items={rows} idOf={({ node }) => nodeRowId(node)}>
-        {({ node, group, verdict, words }) => (
-          <>
-            <Glyph verdict={verdict} />
-            <Cell width={nodeColumns} marginX={1}>
-              {node}
-            </Cell>
-            {hasGroups && (
-              <Cell tone="faint" width={groupColumns} marginRight={1}>
-                {group}
-              </Cell>
-            )}
-            <Label tone={verdict}>{words}</Label>
-            {state.cluster.nodes.has(node) && (
-              <Cell tone="faint" marginLeft={2}>
-                watched directly
-              </Cell>
-            )}
-          </>
-        )}
-      </List>
-    </>
-  );
+  const columns: Columns<(typeof rows)[number]> = [
+    { width: 1, cell: ({ verdict }) => <Glyph verdict={verdict} /> },
+    { title: 'NODE', width: 'fit', maxWidth: NODE_MAX, cell: ({ node }) => node },
+    hasGroups && {
+      title: 'GROUP',
+      width: 'fit',
+      maxWidth: GROUP_MAX,
+      tone: 'faint',
+      cell: ({ group }) => group,
+    },
+    {
+      title: `NOT HEALTHY: ${rows.length}`,
+      cell: ({ node, verdict, words }) => (
+        <>
+          <Label tone={verdict}>{words}</Label>
+          {state.cluster.nodes.has(node) && <Cell tone="faint">{'  watched directly'}</Cell>}
+        </>
+      ),
+    },
+  ];
+  return <DataTable columns={columns} items={rows} idOf={({ node }) => nodeRowId(node)} />;
 };
 
 /** Nothing until Prometheus has answered. */

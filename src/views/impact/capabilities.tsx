@@ -6,7 +6,7 @@ import { useCluster } from '../../hooks/use-cluster.ts';
 import { useServiceTitle } from '../../hooks/use-service-title.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { CapabilityState, CapabilityStatus } from '../../model/cluster.ts';
-import { Row } from '../parts/boxes.tsx';
+import { type Column, type Columns, StaticTable } from '../parts/data-table.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { firstFitting, width } from '../text.ts';
@@ -24,31 +24,46 @@ const SHORT_TITLE_MAX = 22;
 const HELPS_MIN = 19;
 const HELPS_SHARE = 0.38;
 
-/** The widths decide which wording of a cause fits. */
-const useColumns = () => {
-  const longest = Math.max(10, ...useCluster().capabilities.map(({ title }) => width(title)));
-  const title = Math.min(longest, TITLE_MAX) + 1;
-  const rest = useViewport().columns - AROUND - title - STATE_COLUMNS;
-  const helps = Math.max(HELPS_MIN, Math.floor(rest * HELPS_SHARE));
-  return { title, because: Math.max(8, rest - helps), helps };
+const MARK: Column<CapabilityState> = {
+  width: 1,
+  cell: ({ state }) => <Glyph verdict={capabilityVerdict(state)} />,
 };
 
-export const CapabilityHeading = () => {
-  const { title, because } = useColumns();
-  return (
-    <Box paddingLeft={2}>
-      <Cell tone="column" width={title}>
-        CAPABILITY
-      </Cell>
-      <Cell tone="column" width={STATE_COLUMNS}>
-        STATE
-      </Cell>
-      <Cell tone="column" width={because}>
-        BECAUSE
-      </Cell>
-      <Label tone="column">WHAT HELPS</Label>
-    </Box>
-  );
+const stateTone = (state: CapabilityStatus) => (state === 'works' ? 'faint' : capabilityVerdict(state));
+
+/** The widths decide which wording of a cause fits. */
+export const useCapabilityColumns = (): Columns<CapabilityState> => {
+  const titleOf = useServiceTitle();
+  const longest = Math.max(10, ...useCluster().capabilities.map(({ title }) => width(title)));
+  const titleWidth = Math.min(longest, TITLE_MAX) + 1;
+  const rest = useViewport().columns - AROUND - titleWidth - STATE_COLUMNS;
+  const helps = Math.max(HELPS_MIN, Math.floor(rest * HELPS_SHARE));
+  const because = Math.max(8, rest - helps) - 1;
+  return [
+    MARK,
+    {
+      title: 'CAPABILITY',
+      width: titleWidth,
+      gap: 0,
+      tone: ({ state }) => (state === 'works' ? 'plain' : 'strong'),
+      cell: ({ title }) => title,
+    },
+    {
+      title: 'STATE',
+      width: STATE_COLUMNS,
+      gap: 0,
+      tone: ({ state }) => stateTone(state),
+      cell: ({ state }) => capabilityWord(state),
+    },
+    { title: 'BECAUSE', width: because, cell: (one) => becauseText(one, titleOf, because) },
+    // At 80 columns, the usual words need the right margin of the page, too.
+    {
+      title: 'WHAT HELPS',
+      gap: -1,
+      tone: ({ state }) => (state === 'works' ? 'faint' : 'plain'),
+      cell: (one) => helpWords(one, helps),
+    },
+  ];
 };
 
 export const CapabilitySummary = () => {
@@ -63,29 +78,6 @@ export const CapabilitySummary = () => {
   );
 };
 
-export const CapabilityRow = ({ capability }: { readonly capability: CapabilityState }) => {
-  const columns = useColumns();
-  const titleOf = useServiceTitle();
-  const verdict = capabilityVerdict(capability.state);
-  const works = capability.state === 'works';
-  return (
-    // At 80 columns, the usual words need the right margin, too.
-    <Row marginRight={-1}>
-      <Glyph verdict={verdict} />
-      <Cell width={columns.title} marginLeft={1} tone={works ? 'plain' : 'strong'}>
-        {capability.title}
-      </Cell>
-      <Cell width={STATE_COLUMNS} tone={works ? 'faint' : verdict}>
-        {capabilityWord(capability.state)}
-      </Cell>
-      <Cell width={columns.because} paddingRight={1}>
-        {becauseText(capability, titleOf, columns.because - 1)}
-      </Cell>
-      <Label tone={works ? 'faint' : 'plain'}>{helpWords(capability, columns.helps)}</Label>
-    </Row>
-  );
-};
-
 /** All capabilities of one state. */
 export const FoldedRow = ({
   status,
@@ -93,18 +85,15 @@ export const FoldedRow = ({
 }: {
   readonly status: CapabilityStatus;
   readonly titles: string;
-}) => {
-  const verdict = capabilityVerdict(status);
-  return (
-    <Box>
-      <Glyph verdict={verdict} />
-      <Cell width={STATE_COLUMNS} marginLeft={1} tone={status === 'works' ? 'faint' : verdict}>
-        {capabilityWord(status)}
-      </Cell>
-      <Paragraph>{titles}</Paragraph>
-    </Box>
-  );
-};
+}) => (
+  <Box>
+    <Glyph verdict={capabilityVerdict(status)} />
+    <Cell width={STATE_COLUMNS} marginLeft={1} tone={stateTone(status)}>
+      {capabilityWord(status)}
+    </Cell>
+    <Paragraph>{titles}</Paragraph>
+  </Box>
+);
 
 /** For narrow terminals: the capabilities that do not fully work, with the services that cause it. */
 export const ShortList = () => {
@@ -114,19 +103,17 @@ export const ShortList = () => {
   // If all are unknown, a list of them says nothing.
   if (affected.every(({ state }) => state === 'unknown')) return null;
   const titleColumns = Math.min(SHORT_TITLE_MAX, Math.max(...affected.map(({ title }) => width(title))));
-  return affected.map(({ title, state, because }) => {
+  const causesText = ({ because }: CapabilityState): string => {
     const names = because.map(titleOf);
-    return (
-      <Row key={title} gap={1}>
-        <Glyph verdict={capabilityVerdict(state)} />
-        <Cell width={titleColumns}>{title}</Cell>
-        <Label tone={capabilityVerdict(state)}>
-          {firstFitting(
-            [names.join(', '), `${names[0]} +${names.length - 1}`],
-            columns - AROUND - titleColumns - 2,
-          )}
-        </Label>
-      </Row>
+    return firstFitting(
+      [names.join(', '), `${names[0]} +${names.length - 1}`],
+      columns - AROUND - titleColumns - 2,
     );
-  });
+  };
+  const table: Columns<CapabilityState> = [
+    MARK,
+    { width: titleColumns, cell: ({ title }) => title },
+    { tone: ({ state }) => capabilityVerdict(state), cell: causesText },
+  ];
+  return <StaticTable columns={table} items={affected} indent={0} />;
 };

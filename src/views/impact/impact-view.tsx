@@ -1,4 +1,5 @@
 /** The impact view: the state of each capability and its cause, and how far a request gets. */
+
 import { Box } from 'ink';
 import type { RequestPath } from '../../diagnose/impact/request-path.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
@@ -7,17 +8,17 @@ import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { requestPathOf } from '../../state/derived.ts';
 import { Row, Stack } from '../parts/boxes.tsx';
+import { Headings, StaticTable } from '../parts/data-table.tsx';
 import { Page } from '../parts/page.tsx';
 import { Glyph } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { firstFitting, wrap } from '../text.ts';
 import {
   AROUND_FOLDED,
-  CapabilityHeading,
-  CapabilityRow,
   CapabilitySummary,
   FoldedRow,
   ShortList,
+  useCapabilityColumns,
 } from './capabilities.tsx';
 import { foldCapabilities } from './capability-words.ts';
 import { PathDiagram, pathStages } from './path-diagram.tsx';
@@ -60,7 +61,7 @@ const impactLayout = (rows: number, heights: Heights): Layout => {
 /** The label of a note, and the margins. */
 const AROUND_NOTE = 16;
 
-const Undescribed = () =>
+const NoCapabilities = () =>
   useCluster().capabilities.length === 0 && (
     <Paragraph>
       Name in the topology file what users do: under "capabilities", and in the "impact" of each service that
@@ -96,6 +97,7 @@ const FullImpact = ({ path }: { readonly path: RequestPath }) => {
   const { capabilities } = useCluster();
   const { columns, rows } = useViewport();
   const notes = useNotes(path);
+  const table = useCapabilityColumns();
   const stages = pathStages(path);
   const { affected, folded } = foldCapabilities(capabilities);
   const layout = impactLayout(rows - 1, {
@@ -109,12 +111,21 @@ const FullImpact = ({ path }: { readonly path: RequestPath }) => {
   const hasColumns = layout.isFolded
     ? affected.length > 0
     : capabilities.some(({ causes, mitigation }) => causes.length > 0 || mitigation !== undefined);
+  // The page's count of lines may take the end of this row.
+  const headings = (
+    <Stack width="100%" flexShrink={1} paddingRight={1}>
+      <Headings columns={table} indent={0} />
+    </Stack>
+  );
   return (
-    <Page title={hasColumns ? <CapabilityHeading /> : <CapabilitySummary />}>
-      <Undescribed />
-      {(layout.isFolded ? affected : capabilities).map((one) => (
-        <CapabilityRow key={one.title} capability={one} />
-      ))}
+    <Page title={hasColumns ? headings : <CapabilitySummary />}>
+      <NoCapabilities />
+      <StaticTable
+        columns={table}
+        items={layout.isFolded ? affected : capabilities}
+        hasHeadings={false}
+        indent={0}
+      />
       {layout.isFolded && folded.map((group) => <FoldedRow key={group.status} {...group} />)}
       <Stack marginTop={layout.gap} marginBottom={layout.isSpacious ? 1 : 0}>
         <Answer path={path} />
@@ -138,7 +149,7 @@ export const ImpactView = () => {
     <Page title={<CapabilitySummary />}>
       <Answer path={path} />
       <ShortList />
-      <Undescribed />
+      <NoCapabilities />
     </Page>
   ) : (
     <FullImpact path={path} />

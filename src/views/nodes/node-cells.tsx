@@ -1,7 +1,9 @@
+/** The columns of a node's row: its state, its ssh link, a cell for each service, and what its host uses. */
+
 import { Box } from 'ink';
 import { hostFaultText } from '../../diagnose/reasons/host-text.ts';
-import type { Tone } from '../../hooks/screen/theme.ts';
-import { useCluster } from '../../hooks/use-cluster.ts';
+import type { Viewport } from '../../hooks/screen/layout.ts';
+import type { Theme, Tone } from '../../hooks/screen/theme.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useTheme } from '../../hooks/use-theme.ts';
 import type { InstanceState, NodeState, Verdict } from '../../model/cluster.ts';
@@ -9,11 +11,13 @@ import { instanceId } from '../../model/inventory.ts';
 import { isStandby } from '../../model/lookup.ts';
 import { mainServices } from '../../model/topology/graph.ts';
 import { HOST_FIGURES, hostFigures } from '../../state/figures.ts';
-import { shown, topFrame } from '../../state/state.ts';
+import { type AppState, shown, topFrame } from '../../state/state.ts';
+import { FigureTitle } from '../figures.tsx';
+import type { Columns } from '../parts/data-table.tsx';
 import { Meter } from '../parts/status.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { isDead, linkLabel, shortWord } from '../verdict-words.ts';
-import { type Columns, HOST_GAP, WORDS_FROM } from './node-columns.ts';
+import { HOST_GAP, nodeWidths, shortTitles, WORDS_FROM } from './node-columns.ts';
 
 /** Only trouble has a colour. */
 export const calmTone = (verdict: Verdict | 'plain'): Tone =>
@@ -85,40 +89,56 @@ const HostUse = ({
 
 const SILENCE = { booting: 'boots?', stopping: 'stops', none: 'no reply' } as const;
 
-type Props = { readonly node: NodeState; readonly columns: Columns; readonly isSelected: boolean };
+type NodeItem = { readonly node: NodeState; readonly isSelected: boolean };
 
-export const NodeCells = ({ node, columns, isSelected }: Props) => {
-  const state = useAppState();
-  const { glyph } = useTheme();
-  const cluster = useCluster();
-  const { name, verdict, reachable } = node;
-  const { pushed, rights } = shown(state).facts;
-  const [link, linkTone] = linkLabel(node.link, pushed.get(name), rights.get(name));
-  return (
-    <>
-      <Cell width={columns.name} marginRight={1}>
-        {name}
-      </Cell>
-      <Cell width={columns.state} tone={calmTone(verdict)}>
-        {glyph(verdict)}
-        {columns.state > 2 && ` ${reachable ? verdict : SILENCE[node.power ?? 'none']}`}
-      </Cell>
-      {columns.link > 0 && (
-        <Cell width={columns.link} tone={calmTone(linkTone)}>
-          {link}
-        </Cell>
-      )}
-      {columns.cell > 0 &&
-        mainServices(state.topology).map((service) => (
-          <ServiceCell
-            key={service.name}
-            instance={cluster.instances.get(instanceId(service.name, name))}
-            width={columns.cell}
-            isDead={isDead(cluster, name)}
-            isCursor={isSelected && topFrame(state.ui).column === service.name}
-          />
-        ))}
-      {columns.host > 0 && <HostUse node={node} width={columns.host} />}
-    </>
+export const nodeColumns = (state: AppState, viewport: Viewport, { glyph }: Theme): Columns<NodeItem> => {
+  const widths = nodeWidths(state, viewport);
+  const { cluster, facts } = shown(state);
+  const { column: selectedService, sort } = topFrame(state.ui);
+  const services = widths.cell > 0 ? mainServices(state.topology) : [];
+  const titles = shortTitles(
+    services.map(({ title }) => title),
+    widths.cell - 1,
   );
+  const hasWords = widths.state > 2;
+  const stateText = ({ node: { verdict, reachable, power } }: NodeItem): string =>
+    hasWords ? `${glyph(verdict)} ${reachable ? verdict : SILENCE[power ?? 'none']}` : glyph(verdict);
+  const linkOf = ({ name, link }: NodeState) =>
+    linkLabel(link, facts.pushed.get(name), facts.rights.get(name));
+  return [
+    { title: 'NODE', width: widths.name, cell: ({ node }) => node.name },
+    {
+      title: hasWords && 'STATE',
+      width: widths.state,
+      gap: 0,
+      tone: ({ node }) => calmTone(node.verdict),
+      cell: stateText,
+    },
+    widths.link > 0 && {
+      title: 'SSH',
+      width: widths.link,
+      gap: 0,
+      tone: ({ node }) => calmTone(linkOf(node)[1]),
+      cell: ({ node }) => linkOf(node)[0],
+    },
+    ...services.map(({ name }, index) => ({
+      title: <Label tone={name === selectedService ? 'key' : 'column'}>{titles[index]}</Label>,
+      width: widths.cell,
+      gap: 0,
+      cell: ({ node, isSelected }: NodeItem) => (
+        <ServiceCell
+          instance={cluster.instances.get(instanceId(name, node.name))}
+          width={widths.cell}
+          isDead={isDead(cluster, node.name)}
+          isCursor={isSelected && name === selectedService}
+        />
+      ),
+    })),
+    widths.host > 0 && {
+      title: HOST_FIGURES.map((name) => (
+        <FigureTitle key={name} name={name} sort={sort} width={widths.host} />
+      )),
+      cell: ({ node }) => <HostUse node={node} width={widths.host} />,
+    },
+  ];
 };

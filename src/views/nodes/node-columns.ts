@@ -1,10 +1,11 @@
+/** Decides the widths of the nodes view's columns, and abbreviates their titles. */
 import type { Viewport } from '../../hooks/screen/layout.ts';
 import { mainServices } from '../../model/topology/graph.ts';
 import { HOST_FIGURES } from '../../state/figures.ts';
 import { type AppState, shown, topFrame } from '../../state/state.ts';
 import { clip, width } from '../text.ts';
 
-export type Columns = {
+type NodeWidths = {
   readonly name: number;
   readonly state: number;
   readonly link: number;
@@ -23,15 +24,12 @@ const HOST_BESIDE_WORDS = [
   [17, 10],
   [12, 10],
 ] as const;
-const HOST_BESIDE_MARKS = [
-  ...HOST_BESIDE_WORDS,
-  [12, 5],
-  [10, 3],
-] as const; /** It follows each figure but the last. */
+const HOST_BESIDE_MARKS = [...HOST_BESIDE_WORDS, [12, 5], [10, 3]] as const;
+/** Blanks after each figure of the host but the last. */
 export const HOST_GAP = 2;
 
 /** Column widths: name, state and link come first, and the services share the rest. */
-export const nodeColumns = (state: AppState, viewport: Viewport): Columns => {
+export const nodeWidths = (state: AppState, viewport: Viewport): NodeWidths => {
   const longest = Math.max(4, ...state.inventory.nodes.map((node) => width(node.name)));
   const name = Math.min(viewport.compact ? 10 : NAME_MAX, longest);
   const { cluster, facts } = shown(state);

@@ -7,21 +7,17 @@ import { useTheme } from '../../hooks/use-theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { nodesByTag } from '../../model/inventory.ts';
 import { plural } from '../../model/text/durations.ts';
-import { mainServices } from '../../model/topology/graph.ts';
-import { HOST_FIGURES } from '../../state/figures.ts';
 import type { NodeGroup } from '../../state/node-groups.ts';
 import { nodeRowId, nodeRowsOf, selectedGroup, selectedSubject, type TagRow } from '../../state/rows.ts';
-import { topFrame } from '../../state/state.ts';
 import { SubjectPage } from '../detail/subject-page.tsx';
-import { FigureTitle } from '../figures.tsx';
 import { Region, Row } from '../parts/boxes.tsx';
+import { Cells, Headings } from '../parts/data-table.tsx';
 import { EmptyList, List } from '../parts/list.tsx';
 import { Preview } from '../parts/page.tsx';
 import { Status } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { WORST_FIRST } from '../verdict-words.ts';
-import { calmTone, NodeCells } from './node-cells.tsx';
-import { type Columns, nodeColumns, shortTitles } from './node-columns.ts';
+import { calmTone, nodeColumns } from './node-cells.tsx';
 
 const NodeMap = () => {
   const inventory = useSelector((state) => state.inventory);
@@ -36,7 +32,7 @@ const NodeMap = () => {
             {members.map(({ name }) => {
               const verdict = nodes.get(name)?.verdict ?? 'unknown';
               return (
-                <Label key={name} tone={verdict === 'ok' ? 'faint' : verdict}>
+                <Label key={name} tone={calmTone(verdict)}>
                   {verdict === 'ok' ? symbols.dot : glyph(verdict)}
                 </Label>
               );
@@ -50,39 +46,6 @@ const NodeMap = () => {
 
 /** In fewer rows, a page says too little. */
 const PAGE_FROM_ROWS = 5;
-
-const Heading = ({ columns }: { readonly columns: Columns }) => {
-  const services = mainServices(useSelector(({ topology }) => topology));
-  const selected = useSelector(({ ui }) => topFrame(ui).column);
-  const sort = useSelector(({ ui }) => topFrame(ui).sort);
-  const titles = shortTitles(
-    services.map(({ title }) => title),
-    columns.cell - 1,
-  );
-  return (
-    <Row paddingLeft={1}>
-      <Cell tone="column" width={columns.name} marginRight={1}>
-        NODE
-      </Cell>
-      <Cell tone="column" width={columns.state}>
-        {columns.state > 2 && 'STATE'}
-      </Cell>
-      {columns.link > 0 && (
-        <Cell tone="column" width={columns.link}>
-          SSH
-        </Cell>
-      )}
-      {columns.cell > 0 &&
-        services.map(({ name }, index) => (
-          <Cell key={name} tone={name === selected ? 'key' : 'column'} width={columns.cell}>
-            {titles[index]}
-          </Cell>
-        ))}
-      {columns.host > 0 &&
-        HOST_FIGURES.map((name) => <FigureTitle key={name} name={name} sort={sort} width={columns.host} />)}
-    </Row>
-  );
-};
 
 /** A tag with the number of its nodes per verdict. */
 const TagCells = ({ words, nodes, counts }: TagRow) => (
@@ -148,16 +111,16 @@ const BelowList = () => {
 export const NodesView = () => {
   const state = useAppState();
   const rows = nodeRowsOf(state);
-  const columns = nodeColumns(state, useViewport());
+  const columns = nodeColumns(state, useViewport(), useTheme());
   return (
     <>
-      <Heading columns={columns} />
+      <Headings columns={columns} />
       {rows.length === 0 && <EmptyList>No nodes.</EmptyList>}
       <List items={rows} idOf={({ id }) => id} isHeading={({ kind }) => kind === 'tag'} isSnug>
         {(row, isSelected) => {
           if (row.kind === 'tag') return <TagCells {...row} />;
           if (row.kind === 'group') return <GroupCells group={row} />;
-          return <NodeCells node={row.node} columns={columns} isSelected={isSelected} />;
+          return <Cells columns={columns} item={{ node: row.node, isSelected }} />;
         }}
       </List>
       <BelowList />

@@ -27,7 +27,7 @@ export const ListRow = ({
   );
 };
 
-type ListProps<Item> = {
+export type ListProps<Item> = {
   readonly items: readonly Item[];
   /** The id by which the store knows the row. */
   readonly idOf: (item: Item) => ResourceId;

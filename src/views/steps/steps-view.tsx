@@ -1,15 +1,17 @@
 /** The steps that would repair what is broken: as a view of their own and, in short, beside another view. */
+
 import { Box, Spacer } from 'ink';
 import { DRIFT_REMEDY, driftLine } from '../../diagnose/drift.ts';
 import type { NextStep } from '../../diagnose/next-steps/proposal.ts';
 import { useCluster } from '../../hooks/use-cluster.ts';
 import { useSelection } from '../../hooks/use-selection.ts';
-import { useAppState } from '../../hooks/use-store.ts';
+import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { driftOf, nextStepId, nextStepsOf } from '../../state/derived.ts';
 import { Region, Row, Stack } from '../parts/boxes.tsx';
+import { type Columns, DataTable } from '../parts/data-table.tsx';
 import { KeyHint } from '../parts/key-hint.tsx';
-import { List, RowDetails } from '../parts/list.tsx';
+import { RowDetails } from '../parts/list.tsx';
 import { Field, Section } from '../parts/page.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { width } from '../text.ts';
@@ -35,15 +37,9 @@ const WHY_FROM_COLUMNS = 72;
 const SPARE_FOR = { fix: 16, time: 18, hint: 34, fixes: 54 } as const;
 const FIX_COLUMNS = 7;
 
-type StepProps = { readonly step: NextStep };
-
 const widest = (texts: readonly string[]): number => Math.max(...texts.map(width));
 
-const Time = ({ step }: StepProps) => (
-  <Cell tone={step.action === undefined ? 'faint' : 'plain'} width={TIME_COLUMNS} align="right">
-    {timeText(step)}
-  </Cell>
-);
+const timeTone = ({ action }: NextStep) => (action === undefined ? 'faint' : 'plain');
 
 /** The first steps, in at most `rows` rows; nothing if no step is sure to help. */
 export const NextSteps = ({ rows }: { readonly rows: number }) => {
@@ -63,7 +59,11 @@ export const NextSteps = ({ rows }: { readonly rows: number }) => {
       <Cell width={wordsWidth} flexShrink={1}>
         {step.words}
       </Cell>
-      {rest >= SPARE_FOR.time && <Time step={step} />}
+      {rest >= SPARE_FOR.time && (
+        <Cell tone={timeTone(step)} width={TIME_COLUMNS} align="right">
+          {timeText(step)}
+        </Cell>
+      )}
       {rest >= SPARE_FOR.fixes && step.clears > 0 && <Cell marginLeft={1}>fixes {fixedText(step)}</Cell>}
       {index === 0 && <Spacer />}
       {index === 0 && hasFix && <KeyHint command="fix">fix</KeyHint>}
@@ -77,57 +77,28 @@ export const NextSteps = ({ rows }: { readonly rows: number }) => {
 };
 
 const StepTable = ({ steps }: { readonly steps: readonly NextStep[] }) => {
-  const { columns, compact } = useViewport();
-  const number = String(steps.length).length;
-  const fixes = columns >= FIXES_FROM_COLUMNS ? widest(['FIXES', ...steps.map(fixedText)]) : 0;
-  const words = Math.min(WORDS_MAX_COLUMNS, columns - fixes - 15, widest(steps.map((step) => step.words)));
-  const hasWhy = columns >= WHY_FROM_COLUMNS;
+  const viewport = useViewport();
+  const fixes = viewport.columns >= FIXES_FROM_COLUMNS ? widest(['FIXES', ...steps.map(fixedText)]) : 0;
+  const maxWidth = Math.min(WORDS_MAX_COLUMNS, viewport.columns - fixes - 15);
+  const columns: Columns<NextStep> = [
+    { width: 'fit', align: 'right', tone: 'faint', cell: (step) => `${steps.indexOf(step) + 1}` },
+    { title: 'STEP', width: 'fit', maxWidth, cell: (step) => step.words },
+    { title: 'TIME', width: TIME_COLUMNS, gap: 2, align: 'right', tone: timeTone, cell: timeText },
+    fixes > 0 && { title: 'FIXES', width: fixes, gap: 2, cell: fixedText },
+    viewport.columns >= WHY_FROM_COLUMNS && { title: 'WHY', tone: 'faint', cell: whyText },
+  ];
   return (
-    <>
-      {!compact && (
-        <Row paddingLeft={number + 2} gap={1}>
-          <Cell tone="column" width={words}>
-            STEP
-          </Cell>
-          <Cell tone="column" width={TIME_COLUMNS} align="right">
-            TIME
-          </Cell>
-          {fixes > 0 && (
-            <Cell tone="column" width={fixes} marginX={1}>
-              FIXES
-            </Cell>
-          )}
-          {hasWhy && <Label tone="column">WHY</Label>}
-        </Row>
-      )}
-      <List items={steps} idOf={nextStepId} isSnug>
-        {(step) => (
-          <Box gap={1}>
-            <Cell tone="faint" width={number} align="right">
-              {steps.indexOf(step) + 1}
-            </Cell>
-            <Cell width={words}>{step.words}</Cell>
-            <Time step={step} />
-            {fixes > 0 && (
-              <Cell width={fixes} marginX={1}>
-                {fixedText(step)}
-              </Cell>
-            )}
-            {hasWhy && <Label tone="faint">{whyText(step)}</Label>}
-          </Box>
-        )}
-      </List>
-    </>
+    <DataTable columns={columns} items={steps} idOf={nextStepId} hasHeadings={!viewport.compact} isSnug />
   );
 };
 
-const StepDetails = ({ step }: StepProps) => (
+const StepDetails = ({ step }: { readonly step: NextStep }) => (
   <Section title={step.words}>
     <Field label="why">{step.why}</Field>
     <Field label="helps">{step.lastResort && 'maybe: it is the last resort'}</Field>
     <Field label="regains">{step.regains.map((name) => `the quorum of ${name}`).join(', ')}</Field>
     <Field label="fixes">{fixedText(step)}</Field>
-    <Field label="do it">{howText(useAppState(), step)}</Field>
+    <Field label="do it">{useSelector((state) => howText(state, step))}</Field>
   </Section>
 );
 

@@ -1,6 +1,6 @@
 /** The units view: all units and timers of all nodes, with equal ones in one row. */
-import { Box } from 'ink';
-import { useAppState, useSelector } from '../../hooks/use-store.ts';
+
+import { useAppState } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import type { Verdict } from '../../model/cluster.ts';
 import { formatAge, formatDateTime, formatSize } from '../../model/text/durations.ts';
@@ -9,23 +9,14 @@ import { hasFailed, isInactive, isRunning } from '../../model/unit.ts';
 import type { ListedUnit } from '../../model/unit-list.ts';
 import { type AppState, shown } from '../../state/state.ts';
 import { type UnitRow, unitRowsOf } from '../../state/units.ts';
-import { Row } from '../parts/boxes.tsx';
-import { EmptyList, List } from '../parts/list.tsx';
+import { type Columns, DataTable } from '../parts/data-table.tsx';
+import { EmptyList } from '../parts/list.tsx';
 import { Status } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 
 const WIDE_FROM_COLUMNS = 100;
 const NUMBERS_FROM_COLUMNS = 70;
 const [STATE, MEMORY, CPU] = [12, 9, 5];
-
-const useColumns = () => {
-  const { columns } = useViewport();
-  const isWide = columns >= WIDE_FROM_COLUMNS;
-  const hasNumbers = columns >= NUMBERS_FROM_COLUMNS;
-  const [nodes, since] = isWide ? [18, 31] : [10, 19];
-  const rest = 2 + STATE + nodes + (hasNumbers ? MEMORY + CPU + 1 + since : 0);
-  return { unit: Math.max(1, Math.min(50, columns - rest)), nodes, isWide, hasNumbers };
-};
 
 const verdictOf = (listed: ListedUnit): Verdict => {
   if (hasFailed(listed)) return 'down';
@@ -46,68 +37,63 @@ const sinceText = (state: AppState, listed: ListedUnit, isWide: boolean): string
     .join(', ');
 };
 
-const sizeText = (bytes: number): string => (bytes < 1024 ** 2 ? '<1 MiB' : formatSize(bytes));
+const memoryText = ({ listed: { bytes } }: UnitRow) =>
+  bytes !== undefined && (bytes < 1024 ** 2 ? '<1 MiB' : formatSize(bytes));
 
-const Unit = ({ row: { listed, node, nodes, parent } }: { readonly row: UnitRow }) => {
-  const columns = useColumns();
-  const since = useSelector((state) => sinceText(state, listed, columns.isWide));
-  const { sub, bytes, cpuPercent } = listed;
-  const unit = columns.isWide ? listed.unit : listed.unit.replace(/\.service$/u, '');
-  const more = nodes.length > 1 ? ` +${nodes.length - 1}` : '';
-  return (
-    <>
-      <Cell width={columns.unit} marginRight={1} wrap="truncate-middle" tone={parent ? 'faint' : 'plain'}>
-        {parent ? `  ${unit}` : unit}
-      </Cell>
-      {isInactive(listed) ? (
-        <Cell tone="faint" width={STATE}>
-          {'  inactive'}
-        </Cell>
-      ) : (
-        <Status verdict={verdictOf(listed)} width={STATE}>
-          {sub}
-        </Status>
-      )}
-      <Box width={columns.nodes} flexShrink={0}>
-        <Label>{node}</Label>
-        <Cell tone="faint">{more}</Cell>
-      </Box>
-      {columns.hasNumbers && (
+const cpuText = ({ listed: { cpuPercent } }: UnitRow) =>
+  cpuPercent !== undefined && `${Math.round(cpuPercent)}%`;
+
+const unitColumns = (state: AppState, viewportColumns: number): Columns<UnitRow> => {
+  const isWide = viewportColumns >= WIDE_FROM_COLUMNS;
+  const hasNumbers = viewportColumns >= NUMBERS_FROM_COLUMNS;
+  const [nodesWidth, sinceWidth] = isWide ? [18, 31] : [10, 19];
+  const others = 2 + STATE + nodesWidth + (hasNumbers ? MEMORY + CPU + 1 + sinceWidth : 0);
+  return [
+    {
+      title: 'UNIT',
+      width: Math.max(1, Math.min(50, viewportColumns - others)),
+      cell: ({ listed: { unit }, parent }) => (
+        <Label wrap="truncate-middle" tone={parent ? 'faint' : 'plain'}>
+          {`${parent ? '  ' : ''}${isWide ? unit : unit.replace(/\.service$/u, '')}`}
+        </Label>
+      ),
+    },
+    {
+      title: 'STATE',
+      width: STATE,
+      gap: 0,
+      tone: 'faint',
+      cell: ({ listed }) =>
+        isInactive(listed) ? (
+          '  inactive'
+        ) : (
+          <Status verdict={verdictOf(listed)} width={STATE}>
+            {listed.sub}
+          </Status>
+        ),
+    },
+    {
+      title: 'NODES',
+      width: nodesWidth,
+      gap: 0,
+      cell: ({ node, nodes }) => (
         <>
-          <Cell width={MEMORY} align="right">
-            {bytes === undefined ? '' : sizeText(bytes)}
-          </Cell>
-          <Cell width={CPU} align="right" marginRight={1}>
-            {cpuPercent === undefined ? '' : `${Math.round(cpuPercent)}%`}
-          </Cell>
-          <Label tone={hasFailed(listed) ? 'down' : 'faint'}>{since}</Label>
+          <Label>{node}</Label>
+          <Cell tone="faint">{nodes.length > 1 && ` +${nodes.length - 1}`}</Cell>
         </>
-      )}
-    </>
-  );
+      ),
+    },
+    hasNumbers && { title: 'MEMORY', width: MEMORY, gap: 0, align: 'right', cell: memoryText },
+    hasNumbers && { title: 'CPU', width: CPU, align: 'right', cell: cpuText },
+    hasNumbers && {
+      title: 'SINCE',
+      tone: ({ listed }) => (hasFailed(listed) ? 'down' : 'faint'),
+      cell: ({ listed }) => sinceText(state, listed, isWide),
+    },
+  ];
 };
 
-const Heading = () => {
-  const { unit, nodes, hasNumbers } = useColumns();
-  return (
-    <Row paddingLeft={1}>
-      <Cell tone="column" width={unit} marginRight={1}>
-        UNIT
-      </Cell>
-      <Cell tone="column" width={STATE}>
-        STATE
-      </Cell>
-      <Cell tone="column" width={nodes}>
-        NODES
-      </Cell>
-      {hasNumbers && (
-        <Label tone="column">{`${'MEMORY'.padStart(MEMORY)}${'CPU'.padStart(CPU)} SINCE`}</Label>
-      )}
-    </Row>
-  );
-};
-
-/** What the rows do not tell: "Not connected: node03." */
+/** What the rows leave out: "Not connected: node03." */
 const gapsOf = ({ inventory, unitLists, fleet }: AppState): string => {
   const gaps = inventory.nodes.flatMap(({ name }) => {
     const list = unitLists?.get(name);
@@ -129,8 +115,8 @@ const gapsOf = ({ inventory, unitLists, fleet }: AppState): string => {
 
 export const UnitsView = () => {
   const state = useAppState();
+  const columns = unitColumns(state, useViewport().columns);
   if (state.mode.source === 'past') return <EmptyList>The list of all units is not recorded.</EmptyList>;
-  const rows = unitRowsOf(state);
   const gaps = gapsOf(state);
   return (
     <>
@@ -139,14 +125,9 @@ export const UnitsView = () => {
           {gaps}
         </Paragraph>
       )}
-      <Heading />
-      {rows.length === 0 ? (
-        <EmptyList>No node has told its units.</EmptyList>
-      ) : (
-        <List items={rows} idOf={({ id }) => id}>
-          {(row) => <Unit row={row} />}
-        </List>
-      )}
+      <DataTable columns={columns} items={unitRowsOf(state)} idOf={({ id }) => id}>
+        <EmptyList>No node has reported its units.</EmptyList>
+      </DataTable>
     </>
   );
 };

@@ -23,7 +23,8 @@ import { serviceTitle } from '../../model/topology/graph.ts';
 import { selectedSubject } from '../../state/rows.ts';
 import { stopOf, whatIfOf } from '../../state/what-if.ts';
 import { ItemsField, Note, Title } from '../detail/fields.tsx';
-import { Row, Stack } from '../parts/boxes.tsx';
+import { Stack } from '../parts/boxes.tsx';
+import { type Columns, StaticTable } from '../parts/data-table.tsx';
 import { Field, Page, Section } from '../parts/page.tsx';
 import { Cell, Label } from '../parts/text.tsx';
 import { width } from '../text.ts';
@@ -63,18 +64,21 @@ const alikeCascades = (cascades: readonly Cascade[]) =>
 const UnitTree = ({ stops }: { readonly stops: readonly StoppedUnit[] }) => {
   const rows = cascadeRows(stops, useTheme().symbols);
   const nameColumns = Math.max(...rows.map(({ unit, prefix }) => width(prefix + unit.name)));
-  return rows.map(({ unit, prefix }) => (
-    <Row key={unit.unit} paddingLeft={1} gap={2}>
-      <Cell tone="faint" width={String(stops.length).length} align="right">
-        {stops.indexOf(unit) + 1}
-      </Cell>
-      <Cell width={nameColumns}>
-        <Label tone="faint">{prefix}</Label>
-        {unit.name}
-      </Cell>
-      <Label tone="faint">{stopNote(unit)}</Label>
-    </Row>
-  ));
+  const columns: Columns<CascadeRow> = [
+    { width: 'fit', gap: 2, align: 'right', tone: 'faint', cell: ({ unit }) => `${stops.indexOf(unit) + 1}` },
+    {
+      width: nameColumns,
+      gap: 2,
+      cell: ({ unit, prefix }) => (
+        <Label>
+          <Label tone="faint">{prefix}</Label>
+          {unit.name}
+        </Label>
+      ),
+    },
+    { tone: 'faint', cell: ({ unit }) => stopNote(unit) },
+  ];
+  return <StaticTable columns={columns} items={rows} />;
 };
 
 /** "On all 3 nodes 4 units stop per node, number 1 first" */
@@ -114,7 +118,7 @@ const WEIGHT: Readonly<Record<StopSeverity, string>> = {
   harm: 'harm',
 };
 
-const questionText = (stop: Stop): string => {
+const pageTitle = (stop: Stop): string => {
   switch (stop.kind) {
     case 'instance':
       return `What if ${stop.service} on ${stop.node} stopped?`;
@@ -179,26 +183,25 @@ const UserSection = ({ found }: { readonly found: WhatIf }) => {
   const { columns } = useViewport();
   const { capabilities } = found;
   const effects = newEffects(found);
-  const titleColumns = Math.max(0, ...capabilities.map(({ title }) => width(title)));
+  const table: Columns<WhatIf['capabilities'][number]> = [
+    { width: 'fit', maxWidth: Math.floor(columns / 2) - 2, gap: 2, cell: ({ title }) => title },
+    {
+      width: 20,
+      gap: 0,
+      tone: ({ during }) => (during === 'lost' ? 'strong' : 'plain'),
+      cell: ({ before, during }) => `${capabilityWord(before)} ${arrow} ${capabilityWord(during)}`,
+    },
+    columns >= BECAUSE_FROM_COLUMNS && {
+      tone: 'faint',
+      cell: ({ because }) => because.map((name) => serviceTitle(topology, name)).join(', '),
+    },
+  ];
   return (
     <Section title="Users">
       <Note>
         {capabilities.length + effects.length === 0 ? noImpactText(topology, found) : effects.join('\n')}
       </Note>
-      {capabilities.map(({ title, before, during, because }) => (
-        <Row key={title} paddingLeft={1}>
-          <Cell width={titleColumns} maxWidth={Math.floor(columns / 2) - 2} marginRight={2}>
-            {title}
-          </Cell>
-          <Cell
-            width={20}
-            tone={during === 'lost' ? 'strong' : 'plain'}
-          >{`${capabilityWord(before)} ${arrow} ${capabilityWord(during)}`}</Cell>
-          {columns >= BECAUSE_FROM_COLUMNS && (
-            <Label tone="faint">{because.map((name) => serviceTitle(topology, name)).join(', ')}</Label>
-          )}
-        </Row>
-      ))}
+      <StaticTable columns={table} items={capabilities} />
     </Section>
   );
 };
@@ -212,7 +215,7 @@ export const WhatIfView = () => {
   return (
     <Page
       title={
-        <Title name={questionText(stop)}>
+        <Title name={pageTitle(stop)}>
           <Cell tone="strong">{WEIGHT[weight]}</Cell>
         </Title>
       }

@@ -1,0 +1,119 @@
+/** Tables whose columns are data, so that a heading and its cells cannot drift apart. */
+import type { ReactNode } from 'react';
+import type { Tone } from '../../hooks/screen/theme.ts';
+import { width } from '../text.ts';
+import { Row } from './boxes.tsx';
+import { List, type ListProps } from './list.tsx';
+import { Cell } from './text.tsx';
+
+export type Column<Item> = {
+  readonly title?: ReactNode;
+  /** `fit`: as wide as its widest text, within `minWidth` and `maxWidth`. Without a width, it takes what is left. */
+  readonly width?: number | 'fit';
+  readonly minWidth?: number;
+  readonly maxWidth?: number;
+  /** Blanks after it: by default one, and none after the last column. */
+  readonly gap?: number;
+  readonly align?: 'right';
+  readonly tone?: Tone | ((item: Item) => Tone | undefined);
+  /** Text is cut to the width, and gets `tone` and `align`. Elements stand side by side, and style themselves. */
+  readonly cell: (item: Item) => ReactNode;
+};
+
+/** `false` stands for a column that is left out, as in `isWide && { … }`. */
+export type Columns<Item> = readonly (Column<Item> | false)[];
+
+type SizedColumn<Item> = Column<Item> & { readonly width?: number; readonly gap: number };
+
+const textWidth = (content: ReactNode): number => (typeof content === 'string' ? width(content) : 0);
+
+const sizeColumns = <Item,>(columns: Columns<Item>, items: readonly Item[]): readonly SizedColumn<Item>[] =>
+  columns
+    .filter((column) => column !== false)
+    .map((column, index, all) => {
+      const { title, cell, minWidth = 0, maxWidth = Infinity, gap = index < all.length - 1 ? 1 : 0 } = column;
+      if (column.width !== 'fit') return { ...column, gap, width: column.width };
+      const least = Math.max(minWidth, textWidth(title));
+      const widest = items.reduce((most, item) => Math.max(most, textWidth(cell(item))), least);
+      return { ...column, gap, width: Math.min(maxWidth, widest) };
+    });
+
+const drawCell = <Item,>(column: SizedColumn<Item>, key: number, content: ReactNode, tone?: Tone) => {
+  const { width, gap, align } = column;
+  const size = width === undefined ? { flexGrow: 1, flexBasis: 0 } : { width };
+  return typeof content === 'string' ? (
+    <Cell key={key} {...size} marginRight={gap} align={align} tone={tone}>
+      {content}
+    </Cell>
+  ) : (
+    <Row key={key} {...size} marginRight={gap}>
+      {content}
+    </Row>
+  );
+};
+
+type HeadingsProps<Item> = { readonly columns: Columns<Item>; readonly indent?: number };
+
+/** The row of titles. The default `indent` is that of a list's cursor. */
+export const Headings = <Item,>({ columns, indent = 1 }: HeadingsProps<Item>) => (
+  <Row paddingLeft={indent}>
+    {sizeColumns(columns, []).map((column, key) => drawCell(column, key, column.title, 'column'))}
+  </Row>
+);
+
+/** The cells of one item, for a view that arranges its rows itself. A `fit` column fits only this item. */
+export const Cells = <Item,>({ columns, item }: { readonly columns: Columns<Item>; readonly item: Item }) =>
+  sizeColumns(columns, [item]).map((column, key) => {
+    const { cell, tone } = column;
+    return drawCell(column, key, cell(item), typeof tone === 'function' ? tone(item) : tone);
+  });
+
+type TableProps<Item> = {
+  readonly columns: Columns<Item>;
+  readonly items: readonly Item[];
+  /** By default, if a column has a title. */
+  readonly hasHeadings?: boolean;
+};
+
+const hasTitles = <Item,>(columns: Columns<Item>): boolean =>
+  columns.some((column) => column !== false && column.title);
+
+/** A table with the view's cursor, which scrolls. `children` stand in place of the rows while there are none. */
+export const DataTable = <Item,>({
+  columns,
+  hasHeadings = hasTitles(columns),
+  children,
+  ...list
+}: TableProps<Item> & Omit<ListProps<Item>, 'children'> & { readonly children?: ReactNode }) => {
+  const sized = sizeColumns(columns, list.items);
+  return (
+    <>
+      {hasHeadings && <Headings columns={sized} />}
+      {list.items.length === 0 ? (
+        children
+      ) : (
+        <List {...list}>{(item) => <Cells columns={sized} item={item} />}</List>
+      )}
+    </>
+  );
+};
+
+/** A table without a cursor: it shows all its rows. */
+export const StaticTable = <Item,>({
+  columns,
+  items,
+  hasHeadings = hasTitles(columns),
+  indent = 1,
+}: TableProps<Item> & HeadingsProps<Item>) => {
+  const sized = sizeColumns(columns, items);
+  return (
+    <>
+      {hasHeadings && <Headings columns={sized} indent={indent} />}
+      {[...items.entries()].map(([place, item]) => (
+        <Row key={place} paddingLeft={indent}>
+          <Cells columns={sized} item={item} />
+        </Row>
+      ))}
+    </>
+  );
+};
