@@ -20,7 +20,12 @@ const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineCo
   test: {
     // A process for each file costs as much as all that the files do.
     isolate: false,
-    setupFiles: ['test/helpers/fast-ink.ts', 'test/helpers/cases.ts', 'test/helpers/tidy.ts'],
+    setupFiles: [
+      'test/helpers/fast-ink.ts',
+      'test/helpers/cases.ts',
+      'test/helpers/tidy.ts',
+      'test/helpers/draw-errors.ts',
+    ],
     testTimeout: TEST_MS,
     hookTimeout: TEST_MS,
     expect: { poll: { timeout: PATIENCE_MS } },

@@ -2,6 +2,7 @@
  * Reads the operator's keyboard: passes keys to the key table, and tells the store when no key was pressed for a while.
  */
 
+import { debugNote } from '../lib/debug-channel.ts';
 import { createQuietTimer } from '../lib/served.ts';
 import { awaitedQuiet } from '../state/dialog.ts';
 import { createDecoder, type Keys } from '../state/keys/decode.ts';
@@ -82,8 +83,23 @@ export const createKeyboard = ({ store, stdin, stdout, drawn, hasCodes }: Keyboa
     const give = ({ keys, isEscUndone }: Keys): void => {
       if (isEscUndone && beforeEsc !== undefined) store.dispatch({ kind: 'esc-undone', before: beforeEsc });
       const chords = keys.filter((key) => typeof key === 'string');
-      if (chords.length === keys.length) press(store, chords);
-      else for (const key of keys) typeof key === 'string' ? press(store, [key]) : paste(store, key.pasted);
+      const before = store.getState();
+      try {
+        if (chords.length === keys.length) press(store, chords);
+        else for (const key of keys) typeof key === 'string' ? press(store, [key]) : paste(store, key.pasted);
+      } catch (error) {
+        // The rows of a view that cannot be drawn fail its keys, too. Only a key that changed nothing is safe to drop.
+        if (store.getState() !== before) throw error;
+        debugNote(() => ({
+          what: 'key failed',
+          stack: error instanceof Error ? error.stack : String(error),
+        }));
+        store.dispatch({
+          kind: 'notice',
+          text: 'this key failed and did nothing: a bug to report',
+          tone: 'bad',
+        });
+      }
       quiet.onKey();
     };
     const onData = (chunk: string): void => {

@@ -1,46 +1,96 @@
 /** The whole screen: header, tabs, the current view, the open dialog, footer. */
 
 import { Box } from 'ink';
-import { useMemo } from 'react';
+import { type PropsWithChildren, useLayoutEffect, useMemo } from 'react';
 import { useFrame } from '../hooks/use-frame.ts';
-import { useSelector } from '../hooks/use-store.ts';
+import { useSelector, useStore } from '../hooks/use-store.ts';
 import { ViewportContext } from '../hooks/use-viewport.ts';
-import { topFrame } from '../state/state.ts';
 import { Confirm } from './confirm/confirm.tsx';
+import { CurrentView } from './current-view.tsx';
 import { Footer } from './frame/footer.tsx';
 import { Header, TinyScreen } from './frame/header.tsx';
 import { CutOffRollout, StatusLines } from './frame/status-lines.tsx';
 import { Tabs } from './frame/tabs.tsx';
 import { Palette } from './palette/palette.tsx';
-import { Region } from './parts/boxes.tsx';
-import { VIEWS } from './registry.ts';
+import { Region, Stack } from './parts/boxes.tsx';
+import { ErrorBoundary, REPORT_BUG } from './parts/error-boundary.tsx';
+import { Paragraph } from './parts/text.tsx';
+
+/**
+ * Stands for a confirmation that could not be drawn, and answers it with no: nobody can agree to what was not shown.
+ * What the operator is typing for it must not become keys of the view.
+ */
+const Decline = ({ message }: { readonly message: string }) => {
+  const { dispatch } = useStore();
+  const dialog = useSelector(({ ui }) => ui.dialog);
+  useLayoutEffect(() => {
+    if (dialog === undefined) return;
+    dispatch({ kind: 'declined', ignored: 'all' });
+    const text = `nothing was done: the confirmation could not be drawn (a bug to report): ${message}`;
+    dispatch({ kind: 'notice', text, tone: 'bad' });
+  }, [dispatch, dialog, message]);
+  return null;
+};
+
+/** A part around the view. If it throws, the error takes its place, in at most `rows` rows. */
+const Part = ({
+  name,
+  rows = 1,
+  children,
+}: PropsWithChildren<{ readonly name: string; readonly rows?: number }>) => {
+  const fallback = (message: string) => (
+    <Stack height={rows} paddingX={1} overflow="hidden">
+      <Paragraph
+        tone="down"
+        flexShrink={0}
+      >{`The ${name} could not be drawn: ${message}. ${REPORT_BUG}`}</Paragraph>
+    </Stack>
+  );
+  return (
+    <ErrorBoundary part={name} fallback={fallback}>
+      {children}
+    </ErrorBoundary>
+  );
+};
 
 /** It is below the view, not over it, so that the rows that it is about stay visible if there is space. */
 const Dialog = () => {
   const dialog = useSelector(({ ui }) => ui.dialog);
   const palette = useSelector(({ ui }) => ui.palette);
-  if (dialog !== undefined) return <Confirm dialog={dialog} />;
-  return palette === undefined ? null : <Palette typed={palette.text} />;
-};
-
-const CurrentView = () => {
-  const { View } = VIEWS[useSelector(({ ui }) => topFrame(ui).view)];
-  return <View />;
+  if (dialog === undefined)
+    return (
+      palette && (
+        <Part name="palette" rows={3}>
+          <Palette typed={palette.text} />
+        </Part>
+      )
+    );
+  return (
+    <ErrorBoundary part="confirmation" fallback={(message) => <Decline message={message} />}>
+      <Confirm dialog={dialog} />
+    </ErrorBoundary>
+  );
 };
 
 const Screen = ({ headerRows }: { readonly headerRows: number }) => (
   <>
-    <Header rows={headerRows} />
-    <CutOffRollout />
-    <Tabs />
+    <Part name="header" rows={headerRows}>
+      <Header rows={headerRows} />
+      <CutOffRollout />
+    </Part>
+    <Part name="tabs">
+      <Tabs />
+    </Part>
     <Region>
       <Region>
         <CurrentView />
       </Region>
       <Dialog />
     </Region>
-    <StatusLines />
-    <Footer />
+    <Part name="footer">
+      <StatusLines />
+      <Footer />
+    </Part>
   </>
 );
 
@@ -50,7 +100,13 @@ export const App = () => {
   return (
     <Box flexDirection="column" width={columns} height={rows} overflow="hidden">
       <ViewportContext value={viewport}>
-        {kind === 'tiny' ? <TinyScreen /> : <Screen headerRows={headerRows} />}
+        {kind === 'tiny' ? (
+          <Part name="header" rows={rows}>
+            <TinyScreen />
+          </Part>
+        ) : (
+          <Screen headerRows={headerRows} />
+        )}
       </ViewportContext>
     </Box>
   );

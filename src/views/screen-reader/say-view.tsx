@@ -20,6 +20,7 @@ import { targetOf } from '../../state/subjects.ts';
 import { Question, Title } from '../confirm/confirm.tsx';
 import { dialogEntries, promptFor } from '../confirm/confirmation.ts';
 import { type Entry, LABEL_COLUMNS } from '../confirm/entry.ts';
+import { CurrentView } from '../current-view.tsx';
 import { VIEWS } from '../registry.ts';
 import { renderLines } from '../render-lines.tsx';
 import { asciiOnly } from '../text.ts';
@@ -88,10 +89,10 @@ export const sayRows = (state: AppState): readonly string[] => {
 /** The whole view as lines, then the row under the cursor. */
 export const sayView = (state: AppState): readonly string[] => {
   const { view } = topFrame(state.ui);
-  const { name, View } = VIEWS[view];
-  if (view === 'logs') return sayLines(spoken(<View />, state, { rows: LOG_LINES }));
+  const { name } = VIEWS[view];
+  if (view === 'logs') return sayLines(spoken(<CurrentView />, state, { rows: LOG_LINES }));
   if (scrolls(view))
-    return sayLines(spoken(<View />, state, view === 'help' && showsHelpCard(state.ui) ? NARROW : {}));
+    return sayLines(spoken(<CurrentView />, state, view === 'help' && showsHelpCard(state.ui) ? NARROW : {}));
   const ids = rowIds(state, topFrame(state.ui));
   if (ids.length === 0) return [`${name}: nothing here.`];
   return [`${name}: ${plural(ids.length, 'row')}.`, ...sayRows(state), `On: ${sayRow(state)}`];

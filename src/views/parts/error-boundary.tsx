@@ -1,0 +1,53 @@
+/** Keeps an error in one part of the screen from ending the console. */
+import { Component, type PropsWithChildren, type ReactNode } from 'react';
+import { useSelector } from '../../hooks/use-store.ts';
+import { debugNote } from '../../lib/debug-channel.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { type AppState, topFrame } from '../../state/state.ts';
+
+/** What the operator can do about such an error. */
+export const REPORT_BUG = 'This is a bug in plasmatop: please report it, with a --debug-log.';
+
+const MESSAGE_MAX = 200;
+
+type Props = PropsWithChildren<{
+  /** Names the part in the debug log. */
+  readonly part: string;
+  /** Stands in the part's place. `message` is one sanitised line: an error may quote what a node has sent. */
+  readonly fallback: (message: string) => ReactNode;
+}>;
+
+type State = { readonly attempt?: string; readonly message?: string };
+
+/** React gives errors only to classes. */
+class Catcher extends Component<Props & { readonly attempt: string }, State> {
+  override state: State = {};
+  #logged: string | undefined;
+
+  static getDerivedStateFromError = (error: unknown): State => ({
+    message: sanitiseLine(String(error), MESSAGE_MAX),
+  });
+
+  static getDerivedStateFromProps = ({ attempt }: State, state: State): State =>
+    attempt === state.attempt ? state : { attempt, message: undefined };
+
+  override componentDidCatch(error: unknown): void {
+    const stack = (error instanceof Error && error.stack) || String(error);
+    if (stack !== this.#logged) debugNote(() => ({ what: 'not drawn', part: this.props.part, stack }));
+    this.#logged = stack;
+  }
+
+  override render(): ReactNode {
+    const { message } = this.state;
+    return message === undefined ? this.props.children : this.props.fallback(message);
+  }
+}
+
+/** Changes with the view, the cursor and the second. Not with every state: drawing changes that, and would never end. */
+const attemptOf = ({ ui, nowMs }: AppState): string => {
+  const { view, subject, anchor } = topFrame(ui);
+  return [view, subject, anchor?.id, Math.floor(nowMs / 1000)].join(' ');
+};
+
+/** Shows `fallback` while its children throw. It tries them again each second, and when the view or the cursor changes. */
+export const ErrorBoundary = (props: Props) => <Catcher {...props} attempt={useSelector(attemptOf)} />;

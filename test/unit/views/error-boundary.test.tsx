@@ -1,0 +1,85 @@
+/** An error while one part of the screen is drawn stays in that part. */
+import { expect, it } from 'vitest';
+import type { AppState } from '../../../src/state/state.ts';
+import { createStoreFrom } from '../../../src/state/store.ts';
+import { sayView } from '../../../src/views/screen-reader/say-view.tsx';
+import { takeDrawErrors } from '../../helpers/draw-errors.ts';
+import { mount } from '../../helpers/mount.tsx';
+import { withPlanner } from '../../helpers/planner.ts';
+import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
+
+/** A copy of `value` that throws when `key` is read, as long as `isBroken` says so. */
+const breaking = <Value extends object>(value: Value, key: keyof Value, isBroken = () => true): Value =>
+  Object.defineProperty({ ...value }, key, {
+    get: () => {
+      if (isBroken()) throw new Error('boom\u001b[2J');
+      return value[key];
+    },
+  });
+
+const healthy = (): AppState => sampleStore('healthy').getState();
+
+it('shows the error of a view in its place, and the keys lead out of it', () => {
+  const state = healthy();
+  const store = createStoreFrom({ ...state, facts: breaking(state.facts, 'changes') });
+  const { press } = mount(store, 100);
+  const text = press('3');
+  expect(text).toContain('The view "Events, newest first" could not be drawn: Error: boom');
+  expect(text).not.toContain('\u001b[2J');
+  expect(text).toMatch(/goes on watching.*bug.*\n.*tab opens another view/u);
+  expect(text).toContain(state.cluster.headline.sentence);
+  expect(text).toContain('2 nodes');
+  const stack = expect.stringContaining('boom');
+  expect(takeDrawErrors()).toContainEqual({ what: 'not drawn', part: 'events', stack });
+  press('j');
+  expect(store.getState().ui.notice?.text).toContain('this key failed');
+  expect(press('2')).toMatch(/NODE +STATE/u);
+  expect(press('3', '\t')).not.toContain('could not be drawn');
+  takeDrawErrors();
+});
+
+it('draws a broken header again as soon as it works', () => {
+  let isBroken = true;
+  const state = healthy();
+  const store = createStoreFrom({
+    ...state,
+    inventory: breaking(state.inventory, 'cluster', () => isBroken),
+  });
+  const { text } = mount(store);
+  expect(text()).toContain('The header could not be drawn: Error: boom');
+  expect(text()).toContain('chainfire');
+  expect(takeDrawErrors()).toMatchObject([{ part: 'header' }]);
+  isBroken = false;
+  store.dispatch({ kind: 'tick', nowMs: NOW_MS + 5000 });
+  expect(text()).not.toContain('could not be drawn');
+});
+
+it('never accepts a yes for a confirmation that could not be drawn', () => {
+  const store = sampleStore('healthy');
+  const effects = withPlanner(store);
+  const { press, text } = mount(store, 120);
+  press('l', 'j', 'j', 'r');
+  const { dialog } = store.getState().ui;
+  if (dialog?.kind !== 'confirm') throw new Error('no confirmation');
+  press('n');
+  // The second time, nothing else has changed since the error.
+  for (const _ of [1, 2]) {
+    store.dispatch({ kind: 'planned', plan: breaking(dialog.plan, 'commandLines'), recent: [] });
+    expect(text()).toContain('nothing was done: the confirmation could not be drawn');
+    store.dispatch({ kind: 'quiet' });
+    press('\u0019');
+  }
+  expect(effects.map(({ kind }) => kind)).not.toContain('run-plan');
+  expect(takeDrawErrors()).toMatchObject([{ part: 'confirmation' }, { part: 'confirmation' }]);
+  for (const key of ['r', '\u0019']) press(key);
+  expect(effects.map(({ kind }) => kind)).toContain('run-plan');
+});
+
+it('reads the error of a page out, for a screen reader', () => {
+  const store = sampleStore('healthy');
+  store.dispatch({ kind: 'command', command: 'view-impact' });
+  const state = store.getState();
+  const lines = sayView({ ...state, cluster: breaking(state.cluster, 'capabilities') });
+  expect(lines[0]).toContain('The view "Impact" could not be drawn');
+  expect(takeDrawErrors()).toHaveLength(1);
+});
