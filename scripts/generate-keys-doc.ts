@@ -17,7 +17,7 @@ const SECTIONS: readonly (readonly [string, readonly Scope[]])[] = [
   ['Impact', ['impact']],
   ['Units', ['units']],
   ['Next steps', ['steps']],
-  ['Detail page, what-if page and help', ['detail', 'what-if', 'reading', 'help']],
+  ['Detail page, what-if page and help', ['detail', 'what-if', 'remote-page', 'help']],
   ['Logs', ['logs']],
   ['While the palette is open', ['palette']],
   ['While typing a filter', ['filter']],

@@ -77,7 +77,7 @@ export type App = {
   readonly config: () => Config;
   /**
    * Handles a changed configuration file. An invalid one is reported and changes nothing. A valid one is applied at
-   * once or, while an action runs or a question is open, after that has ended. Restrictions on actions apply at once in
+   * once or, while an action runs or a confirmation is open, after that has ended. Restrictions on actions apply at once in
    * any case. `says`: the notice when it is applied.
    */
   readonly reload: (loaded: LoadedConfig, says?: string) => Reloaded;
@@ -411,6 +411,6 @@ const reloadBlocker = (
   if (rollout !== undefined) return `${rolloutName(rollout.plan)} has ended`;
   const action = runner?.running()[0];
   if (action !== undefined) return `${actionName(action.plan)} has ended`;
-  if (state.ui.dialog !== undefined) return 'the question is answered';
+  if (state.ui.dialog !== undefined) return 'the confirmation is answered';
   return state.ui.away ? 'the terminal is back' : undefined;
 };

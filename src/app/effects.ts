@@ -6,9 +6,9 @@ import type { NodeName } from '../model/inventory.ts';
 import type { Links } from '../observe/ssh/control.ts';
 import type { createLogSessions } from '../observe/systemd/log-sessions.ts';
 import { type EffectHandlers, type EffectOf, runEffect } from '../state/events.ts';
-import { isWanted } from '../state/reading.ts';
+import { isRemotePageOpen } from '../state/remote-page.ts';
 import type { AppStore } from '../state/store.ts';
-import { readPage } from './readings/read.ts';
+import { readPage } from './remote-pages/read.ts';
 import { saveLogs } from './save-logs.ts';
 import type { ClusterSession } from './session.ts';
 
@@ -58,12 +58,12 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers => {
       const words = await saveLogs({ directory: config().logs.directory, title, rows, nowMs: clock.now() });
       store.dispatch({ kind: 'logs-saved', session, words });
     },
-    read: async ({ request }) => {
+    'read-remote-page': async ({ request }) => {
       // Nodes that still wait for their turn are not asked for a page that is closed.
       const whileOpen = (node: NodeName) =>
-        isWanted(store.getState(), request) ? links()?.link(node) : undefined;
+        isRemotePageOpen(store.getState(), request) ? links()?.link(node) : undefined;
       const lines = await readPage(request, store.getState().cluster, whileOpen);
-      store.dispatch({ kind: 'read', reading: { request, lines } });
+      store.dispatch({ kind: 'remote-page', remotePage: { request, lines } });
     },
     'read-journals': (effect) => {
       session().collectEvents();

@@ -16,7 +16,7 @@ type Planners = {
 
 const openPlan = ({ ui: { dialog } }: AppState): Plan | RolloutPlan | undefined => dialog && planOf(dialog);
 
-/** What makes a new version of the plan a new question. */
+/** What makes a new version of the plan a new confirmation. */
 const weightOf = (plan: Plan | RolloutPlan): unknown => [
   plan.refusals,
   ('targets' in plan ? plan.steps.map((step) => step.plan) : [plan]).map(({ skips, hazards, effects }) => [

@@ -15,7 +15,7 @@ export const useStore = (): StateStore => {
 
 const drawn = new WeakMap<StateStore, AppState>();
 
-/** The newest state that is worth a frame. Without this, a calm screen would be rendered anew after each poll. */
+/** The newest state that is worth a frame. Without this, a healthy screen would be rendered anew after each poll. */
 const worthAFrame = (store: StateStore): AppState => {
   const [before, now] = [drawn.get(store), store.getState()];
   if (before === now || (before !== undefined && isStill(before, now))) return before;

@@ -73,8 +73,8 @@ export const queueRowsOf = (state: AppState): readonly QueueRow[] => {
       // A pushed event may have ended the job since the list was read.
       const unit = unitIn(snapshot, job.unit);
       const target = targetOf(unitSubject(state, job.unit, node));
-      const isOver = unit !== undefined && unit.job !== job.id;
-      if (isOver || (target === undefined && job.state === 'waiting')) return [];
+      const hasJobEnded = unit !== undefined && unit.job !== job.id;
+      if (hasJobEnded || (target === undefined && job.state === 'waiting')) return [];
       return [{ id: `queued:${job.id}@${node}`, node, job, ...(target !== undefined && { target }) }];
     });
   });

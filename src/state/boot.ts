@@ -6,7 +6,7 @@ import type { NodeName } from '../model/inventory.ts';
 import { formatTook } from '../model/text/durations.ts';
 import { nodeRanges } from '../model/text/name-lists.ts';
 import { oncePer, shownCluster } from './derived.ts';
-import type { AppState, ResourceId } from './state.ts';
+import type { AppState, ResourceId, Ui } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 
 /** The boot progress that the screen shows now. */
@@ -39,12 +39,8 @@ export const bootLines = (state: AppState, { node, entries, at }: NodeBoot): rea
   );
 };
 
-const CHOSEN = 'boot:';
 /** The operator has folded the chart. No node has an empty name. */
 const NO_NODE = '';
-
-const chosenNode = ({ ui }: AppState): NodeName | undefined =>
-  [...ui.unfolded].find((id) => id.startsWith(CHOSEN))?.slice(CHOSEN.length);
 
 const anchoredRow = ({ ui }: AppState): ResourceId | undefined =>
   ui.stack.find(({ view }) => view === 'first-boot')?.anchor?.id;
@@ -59,13 +55,9 @@ export const holderRow = (state: AppState): ResourceId | undefined => {
 export const unfoldedBoot = (state: AppState): NodeBoot | undefined => {
   const { nodes, heldBy } = bootOf(state);
   const target = targetOf(anchoredRow(state));
-  const name = chosenNode(state) ?? (target?.kind === 'node' ? undefined : target?.node) ?? heldBy?.node;
+  const name = state.ui.bootNode ?? (target?.kind === 'node' ? undefined : target?.node) ?? heldBy?.node;
   return nodes.find(({ node }) => node === name);
 };
-
-/** The set of unfolded rows with the chart of this node, and of no other. */
-export const unfoldBoot = ({ ui }: AppState, node: NodeName): ReadonlySet<ResourceId> =>
-  new Set([...[...ui.unfolded].filter((id) => !id.startsWith(CHOSEN)), `${CHOSEN}${node}`]);
 
 /** A row of the matrix: one node, or several that are folded into it. */
 export type MatrixRow = {
@@ -132,15 +124,12 @@ export const bootRowIds = (state: AppState): readonly ResourceId[] => {
 export const isUnfolded = (state: AppState, { id, kind, nodes }: MatrixRow): boolean =>
   kind === 'node' ? nodes[0] === unfoldedBoot(state) : state.ui.unfolded.has(id);
 
-/** The set of unfolded rows after this row of the matrix is toggled; undefined for other rows. */
-export const toggledBoot = (
-  state: AppState,
-  id: ResourceId | undefined,
-): ReadonlySet<ResourceId> | undefined => {
+/** What changes when this row of the matrix is toggled; undefined for other rows. */
+export const toggledBoot = (state: AppState, id: ResourceId | undefined): Partial<Ui> | undefined => {
   const row = matrixRows(state).find((one) => one.id === id);
   if (row === undefined) return undefined;
-  if (row.kind !== 'node') return state.ui.unfolded.symmetricDifference(new Set([row.id]));
-  return unfoldBoot(state, isUnfolded(state, row) ? NO_NODE : row.nodes[0].node);
+  if (row.kind !== 'node') return { unfolded: state.ui.unfolded.symmetricDifference(new Set([row.id])) };
+  return { bootNode: isUnfolded(state, row) ? NO_NODE : row.nodes[0].node };
 };
 
 const nodeText = ({ node, done, entries, at }: NodeBoot): string =>

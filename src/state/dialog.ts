@@ -1,4 +1,4 @@
-/** Handles the open question (dialog): what it asks for, the text typed into it, and the effect of the answer. */
+/** Handles the open confirmation: what it asks for, the text typed into it, and the effect of the answer. */
 
 import { rolloutName } from '../act/plan/rollout-text.ts';
 import type { Plan } from '../model/action.ts';
@@ -18,7 +18,7 @@ const REASON_MAX = 200;
 export const UNSEEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
 
 /** A dialog asks for a reason first if one is required, then for the name if one must be typed, otherwise for a yes. */
-export const questionOf = (dialog: Dialog): 'reason' | 'typed' | 'yes' => {
+export const awaitedInput = (dialog: Dialog): 'reason' | 'typed' | 'yes' => {
   if (dialog.why?.given === false) return 'reason';
   const plan = planOf(dialog);
   // A refused plan can only be closed, by any key that says no.
@@ -37,10 +37,10 @@ export const planOf = (dialog: Dialog): Plan | RolloutPlan | undefined =>
 export const requestName = (plan: Plan | RolloutPlan): string =>
   'targets' in plan ? rolloutName(plan) : actionName(plan);
 
-/** What a yes would confirm. A new plan in the same dialog is a new question. */
+/** What a yes would confirm. A new plan in the same dialog is a new confirmation. */
 export const askedOf = (dialog: Dialog): unknown => planOf(dialog) ?? dialog.kind;
 
-/** True once the keyboard was quiet while this question was shown, so that a yes is meant for it. */
+/** True once the keyboard was quiet while this confirmation was shown, so that a yes is meant for it. */
 const isSeen = (dialog: Dialog): boolean => dialog.seen === askedOf(dialog);
 
 /** The reason to ask for, where the configuration requires one and the plan is not refused. */
@@ -48,7 +48,7 @@ export const whyOf = ({ mode }: AppState, refusals: readonly string[] = []): { r
   mode.needsReason === true && refusals.length === 0 ? { why: { text: '', given: false } } : {};
 
 /**
- * Replaces the plan in the dialog by its new version. This is a new question: text typed before, or being typed
+ * Replaces the plan in the dialog by its new version. This is a new confirmation: text typed before, or being typed
  * now, does not answer it.
  */
 export const replanned = (
@@ -77,13 +77,13 @@ export const reasonGiven = ({ mode, ui: { dialog } }: AppState): true | string =
   return isMissing ? 'a reason is required (audit.reason)' : true;
 };
 
-/** Edits the text typed into the dialog. A yes-or-no question takes no text. */
+/** Edits the text typed into the dialog. A yes-or-no confirmation takes no text. */
 export const editDialog = (dialog: Dialog, edit: (text: string) => string): Dialog => {
   if (dialog.why?.given === false) {
     const text = edit(dialog.why.text).replace(UNSEEN, '');
     return { ...dialog, why: { text: [...text].slice(0, REASON_MAX).join(''), given: false } };
   }
-  if (isPlain(dialog) || questionOf(dialog) !== 'typed') return dialog;
+  if (isPlain(dialog) || awaitedInput(dialog) !== 'typed') return dialog;
   return { ...dialog, typed: [...edit(dialog.typed)].slice(0, TYPED_MAX).join('') };
 };
 
@@ -98,7 +98,7 @@ export const turnDialog = (state: AppState, by: 1 | -1): AppState => {
 const reasonOf = ({ why }: Dialog): { readonly reason?: string } =>
   why === undefined ? {} : { reason: why.text };
 
-/** Accepts the reason and goes on to the question itself. */
+/** Accepts the reason and goes on to ask for the yes. */
 export const giveReason = (state: AppState): Outcome => {
   const { dialog } = state.ui;
   // The key table already refuses this. The check is repeated here so that nothing can go on without a reason.
@@ -111,16 +111,16 @@ export const giveReason = (state: AppState): Outcome => {
   return withoutEffects(withUi(state, { dialog: { ...dialog, why } }));
 };
 
-/** True once the question has everything that it asks for, otherwise what is missing. */
+/** True once the confirmation has everything that it asks for, otherwise what is missing. */
 export const isAnswerable = (dialog: Dialog | undefined): true | string => {
-  if (dialog === undefined || questionOf(dialog) === 'reason') return 'nothing to confirm';
+  if (dialog === undefined || awaitedInput(dialog) === 'reason') return 'nothing to confirm';
   if (!isPlain(dialog)) {
     const { plan, typed } = dialog;
     const [refusal] = plan.refusals;
     if (refusal !== undefined) return `refused: ${refusal}`;
     if (plan.typed !== undefined && plan.typed !== typed) return `type ${plan.typed} to go on`;
   }
-  return isSeen(dialog) ? true : 'too fast: read the question first';
+  return isSeen(dialog) ? true : 'too fast: read the confirmation first';
 };
 
 /** Runs what the dialog shows, once everything that it asks for is given. */
@@ -158,16 +158,16 @@ type Wait = { readonly of: unknown; readonly ms: number };
 
 /** What waits for a quiet keyboard, and how long it must be quiet; undefined if nothing waits. */
 export const awaitedQuiet = ({ ui: { dialog, ignored } }: AppState): Wait | undefined => {
-  if (dialog !== undefined && questionOf(dialog) !== 'reason' && !isSeen(dialog)) {
+  if (dialog !== undefined && awaitedInput(dialog) !== 'reason' && !isSeen(dialog)) {
     return { of: askedOf(dialog), ms: QUIET_MS };
   }
   return ignored && { of: ignored, ms: ignored === 'answers' ? AGAIN_MS : QUIET_MS };
 };
 
-/** Runs when the keyboard was quiet: the open question accepts an answer, and ignored keys count again. */
+/** Runs when the keyboard was quiet: the open confirmation accepts an answer, and ignored keys count again. */
 export const afterQuiet = (state: AppState): AppState => {
   const { dialog } = state.ui;
-  const isAsked = dialog !== undefined && questionOf(dialog) !== 'reason';
+  const isAsked = dialog !== undefined && awaitedInput(dialog) !== 'reason';
   return withUi(state, {
     ignored: undefined,
     ...(isAsked ? { dialog: { ...dialog, seen: askedOf(dialog) } } : {}),

@@ -17,6 +17,7 @@ import type { UnitLists } from '../model/unit-list.ts';
 import type { MainView } from './main-views.ts';
 import type {
   AppState,
+  BodySize,
   ConfigStatus,
   Ignored,
   Mode,
@@ -24,7 +25,6 @@ import type {
   NoticeTone,
   Present,
   ResourceId,
-  Room,
   Ui,
 } from './state.ts';
 
@@ -171,7 +171,7 @@ export type AppEvent =
   | { readonly kind: 'acts-by-hand'; readonly acts: readonly Act[] }
   /** As `earlier` in the state. */
   | { readonly kind: 'earlier'; readonly trouble: OverTrouble | undefined }
-  /** What is told of now while this store shows the past. */
+  /** What the screen says of now while this store shows the past. */
   | { readonly kind: 'now'; readonly now: Present }
   /** The operator comes from the past or goes there, and looks at the same place as before, which is in `ui`. */
   | { readonly kind: 'look-as'; readonly ui: Ui }
@@ -202,7 +202,7 @@ export type AppEvent =
   /** Lines for the logs view, and the status of their nodes. */
   | { readonly kind: 'logs'; readonly update: LogBatches }
   /** The answer to the effect `read`. */
-  | { readonly kind: 'read'; readonly reading: RemotePage }
+  | { readonly kind: 'remote-page'; readonly remotePage: RemotePage }
   /** The result of the effect `save-logs`. */
   | { readonly kind: 'logs-saved'; readonly session: number; readonly words: string }
   /** A new configuration applies from now on. */
@@ -227,10 +227,10 @@ export type AppEvent =
   | { readonly kind: 'quiet' }
   /** The previous Esc was the first byte of another key; `before` is the state before that Esc. */
   | { readonly kind: 'esc-undone'; readonly before: AppState }
-  /** The question was answered with no, or by a key that is no answer; in that case `notice` says so. */
+  /** The confirmation was answered with no, or by a key that is no answer; in that case `notice` says so. */
   | { readonly kind: 'declined'; readonly ignored: Ignored | undefined; readonly notice?: string }
   /** The terminal was resized. */
-  | ({ readonly kind: 'resized' } & Room)
+  | ({ readonly kind: 'resized' } & BodySize)
   /** The number of lines of the open page, for scrolling. */
   | { readonly kind: 'measured'; readonly lines: number }
   /** As `hint` in the state. */
@@ -288,8 +288,8 @@ export type Effect =
   /** Reads these journals instead of the previous ones; answered with repeated `logs` events. */
   | { readonly kind: 'open-logs'; readonly request: LogRequest }
   | { readonly kind: 'close-logs' }
-  /** Reads the lines of a page from the nodes; answered with the event `read`. */
-  | { readonly kind: 'read'; readonly request: RemotePageRequest }
+  /** Reads the lines of a page from the nodes; answered with the event `remote-page`. */
+  | { readonly kind: 'read-remote-page'; readonly request: RemotePageRequest }
   /** Writes the rows to a new file; answered with the event `logs-saved`. */
   | {
       readonly kind: 'save-logs';

@@ -4,7 +4,7 @@ type MainViewSpec = {
   readonly title: string;
   /** A sentence for the help and the docs. */
   readonly help: string;
-  /** It has no rows and no cursor: the keys scroll it. */
+  /** The view has no rows and no cursor: the keys scroll it. */
   readonly scrolls?: true;
 };
 

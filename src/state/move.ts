@@ -69,11 +69,13 @@ export const pinned = (before: AppState, { state, effects }: Outcome): AppState 
   const { view } = topFrame(before.ui);
   const isBoot = view === 'first-boot' && holderRow(before) !== undefined;
   if (!isBoot && (view !== 'tree' || before.cluster.causes.length === 0)) return state;
-  const { stack, dialog, palette, marks, unfolded } = state.ui;
+  const { stack, dialog, palette, marks, unfolded, bootNode } = state.ui;
   const frame = stack.find((one) => one.view === view);
   if (frame === undefined || frame.anchor !== undefined) return state;
   const isOpened = stack.some((one) => isPage(one.view) && one.view !== 'help');
-  const isChanged = marks !== before.ui.marks || (isBoot && unfolded !== before.ui.unfolded);
+  const isChanged =
+    marks !== before.ui.marks ||
+    (isBoot && (unfolded !== before.ui.unfolded || bootNode !== before.ui.bootNode));
   if (effects.length === 0 && !isOpened && (dialog ?? palette) === undefined && !isChanged) return state;
   const { anchor } = topFrame(selectId(before, selectedRow(before)).ui);
   const pin = (one: ViewState): ViewState => (one === frame ? { ...one, anchor } : one);

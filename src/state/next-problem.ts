@@ -3,7 +3,7 @@ import type { BootEntry, BootState } from '../diagnose/first-boot/model.ts';
 import { worst } from '../diagnose/health/rollup.ts';
 import { nextPlace, nextProblem, type Position } from '../diagnose/tree/rows.ts';
 import type { Verdict } from '../model/cluster.ts';
-import { bootLines, bootNodeId, bootOf, driftId, unfoldBoot } from './boot.ts';
+import { bootLines, bootNodeId, bootOf, driftId } from './boot.ts';
 import { move, selectId } from './move.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { nodeRowsOf, selectedRow, treeRowsOf } from './rows.ts';
@@ -48,7 +48,7 @@ const atBootProblem = (state: AppState, from: string | undefined): AppState | un
   const id = nextPlace(places, from);
   const node = places.find((place) => place.id === id)?.node;
   if (id === undefined || node === undefined) return undefined;
-  return selectId(withUi(state, { unfolded: unfoldBoot(state, node) }), id);
+  return selectId(withUi(state, { bootNode: node }), id);
 };
 
 const at = (state: AppState, id: string | undefined): AppState | undefined =>

@@ -8,7 +8,7 @@ import { nodeRanges } from '../model/text/name-lists.ts';
 import type { ResourceId } from './state.ts';
 
 export type NodeGroup = {
-  /** It stays the same while nodes join and leave. */
+  /** The id stays the same while nodes join and leave. */
   readonly id: ResourceId;
   /** "node[062-065]", "196 others". */
   readonly name: string;

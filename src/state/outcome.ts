@@ -1,6 +1,6 @@
 /** Defines the result of an event, and helpers to build it. */
 import type { Effect } from './events.ts';
-import type { AppState, Room, Ui, ViewState } from './state.ts';
+import type { AppState, BodySize, Ui, ViewState } from './state.ts';
 
 /** The new state, the requested effects, and a notice to show. */
 export type Outcome = {
@@ -21,7 +21,7 @@ export const replaceTop = (ui: Ui, frame: ViewState): Ui['stack'] => {
 };
 
 /** The same state if nothing has changed. */
-export const withRoom = (state: AppState, { bodyRows, compact, roomy = false }: Room): AppState => {
+export const withBodySize = (state: AppState, { bodyRows, compact, roomy = false }: BodySize): AppState => {
   const { ui } = state;
   return ui.bodyRows === bodyRows && ui.compact === compact && ui.roomy === roomy
     ? state

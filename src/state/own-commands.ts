@@ -4,7 +4,7 @@ import type { ActionTarget } from '../model/action.ts';
 import type { OwnCommand } from '../model/actions/own-command.ts';
 import { markedTargets } from './marks.ts';
 import { type Outcome, withoutEffects } from './outcome.ts';
-import { showReading } from './reading.ts';
+import { showRemotePage } from './remote-page.ts';
 import { selectedSubject, selectedUnit } from './rows.ts';
 import type { AppState } from './state.ts';
 import { stopOf } from './what-if.ts';
@@ -60,7 +60,7 @@ export const runOwn = (state: AppState, command: OwnKey): Outcome => {
   const name = ownText(own, targets);
   if (!own.changes) {
     const nodes = targets.map(({ node }) => node);
-    return showReading(state, { kind: 'output', service: name, node: undefined, run: { own, nodes } });
+    return showRemotePage(state, { kind: 'output', service: name, node: undefined, run: { own, nodes } });
   }
   return {
     state,

@@ -2,7 +2,6 @@
 import { refOf } from '../model/resource-ref.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import type { ServiceName } from '../model/topology.ts';
-import { unfoldBoot } from './boot.ts';
 import type { Choice, Command } from './events.ts';
 import { selectId } from './move.ts';
 import { type Outcome, replaceTop, withoutEffects, withUi } from './outcome.ts';
@@ -43,7 +42,7 @@ const place = (state: AppState, id: ResourceId): AppState | undefined => {
       return at(withUi(there, { stack: replaceTop(there.ui, frame) }), 'nodes', id);
     }
     case 'step':
-      return at(withUi(state, { unfolded: unfoldBoot(state, target.node) }), 'first-boot', id);
+      return at(withUi(state, { bootNode: target.node }), 'first-boot', id);
     case 'instance':
       return at(revealed(state, id, target.service), 'tree', id);
     case undefined: {

@@ -7,7 +7,7 @@ import { withUi } from './outcome.ts';
 import { eventRowId } from './rows.ts';
 import { type AppState, frameOf, type Present, shown, type Ui, type ViewState } from './state.ts';
 
-/** What is told of now while the past is shown. */
+/** What the screen says of now while the past is shown. */
 export const presentOf = (state: AppState): Present => {
   const { verdict, headline } = state.cluster;
   return { verdict, sentence: headline.sentence, running: runningEntries(state) };
@@ -31,7 +31,17 @@ export const withLater = (state: AppState, later: readonly ClusterEvent[]): AppS
 
 /** How the operator looks at the cluster: this stays the same on the way into the past and back. */
 const viewOf = (ui: Ui): Partial<Ui> => ({
-  ...pick(ui, 'unfolded', 'filter', 'helpSearch', 'helpInFull', 'onlyBroken', 'treeMode', 'byTag'),
+  ...pick(
+    ui,
+    'unfolded',
+    'bootNode',
+    'filter',
+    'helpSearch',
+    'helpInFull',
+    'onlyBroken',
+    'treeMode',
+    'byTag',
+  ),
   // Now may come by itself while the operator types: the letters must not become keys.
   palette: ui.palette,
 });

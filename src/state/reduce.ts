@@ -16,7 +16,7 @@ import type { AppEvent } from './events.ts';
 import { closeLogs, reopenLogs, takeBatches, takeSaved } from './logs/reduce.ts';
 import { runOutNotice } from './maintenance.ts';
 import { pinned } from './move.ts';
-import { type Outcome, replaceTop, withoutEffects, withRoom, withUi } from './outcome.ts';
+import { type Outcome, replaceTop, withBodySize, withoutEffects, withUi } from './outcome.ts';
 import { runChoice } from './palette.ts';
 import { lookAs, withLater } from './past.ts';
 import { resolveTarget } from './resolve-target.ts';
@@ -62,7 +62,7 @@ const configured = (state: AppState, { topology, inventory, options, mode }: Con
   return { ...judged, held: undefined, ui: { ...judged.ui, marks: new Set(marks) } };
 };
 
-/** A restored question waits for a quiet keyboard again before it accepts a yes. */
+/** A restored confirmation waits for a quiet keyboard again before it accepts a yes. */
 const askedAgain = (dialog: Dialog | undefined): Dialog | undefined =>
   dialog && { ...dialog, seen: undefined };
 
@@ -138,7 +138,7 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => {
       return withoutEffects(withUi(state, { dialog: replanned(state, event) }));
     case 'recent': {
       const { dialog } = state.ui;
-      // The question may have been answered or replaced in the meantime.
+      // The confirmation may have been answered or replaced in the meantime.
       const isOpen =
         dialog !== undefined && !isPlain(dialog) && requestName(dialog.plan) === requestName(event.plan);
       return withoutEffects(
@@ -149,10 +149,12 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => {
     }
     case 'logs':
       return withoutEffects(takeBatches(state, event.update));
-    case 'read':
+    case 'remote-page':
       // Another page may have been opened in the meantime.
       return withoutEffects(
-        event.reading.request === state.reading?.request ? { ...state, reading: event.reading } : state,
+        event.remotePage.request === state.remotePage?.request
+          ? { ...state, remotePage: event.remotePage }
+          : state,
       );
     case 'logs-saved':
       return withoutEffects(takeSaved(state, event.session, event.words));
@@ -187,7 +189,7 @@ export const reduce = (state: AppState, event: AppEvent): Outcome => {
     case 'refused':
       return withoutEffects(withNotice(keepView(state), event.reason, 'refused'));
     case 'resized':
-      return withoutEffects(withRoom(state, event));
+      return withoutEffects(withBodySize(state, event));
     case 'measured':
       return withoutEffects(measured(state, event.lines));
     case 'hint':
@@ -256,15 +258,15 @@ const dialogOf = (
   event: Extract<AppEvent, { readonly kind: 'planned' | 'planned-rollout' }>,
 ): Dialog => {
   const { recent = [] } = event;
-  const question = { typed: '', ...whyOf(state, event.plan.refusals), ...(recent.length > 0 && { recent }) };
-  if (event.kind === 'planned-rollout') return { kind: 'rollout', plan: event.plan, ...question };
+  const inputs = { typed: '', ...whyOf(state, event.plan.refusals), ...(recent.length > 0 && { recent }) };
+  if (event.kind === 'planned-rollout') return { kind: 'rollout', plan: event.plan, ...inputs };
   const { plan } = event;
   const resolved = resolveTarget(state, plan.verb);
   const isOffered =
     plan.own === undefined &&
     resolved.kind === 'only' &&
     targetName(resolved.target) === targetName(plan.target);
-  return { kind: 'confirm', plan, ...question, ...(isOffered && { chosen: resolved.why }) };
+  return { kind: 'confirm', plan, ...inputs, ...(isOffered && { chosen: resolved.why }) };
 };
 
 /** Keeps the selected row at the same place on the screen when rows appear or disappear above it. */

@@ -60,7 +60,7 @@ export const verbAtBoot = (state: AppState): Verb => {
     : 'disable';
 };
 
-/** Plans a reload in place of the restart that the open question is about; undefined unless all its units can reload. */
+/** Plans a reload in place of the restart that the open confirmation is about; undefined unless all its units can reload. */
 export const reloadInstead = ({ ui: { dialog }, facts }: AppState): Effect | undefined => {
   if (dialog === undefined || isPlain(dialog) || dialog.plan.verb !== 'restart') return undefined;
   const plans = dialog.kind === 'confirm' ? [dialog.plan] : dialog.plan.steps.map(({ plan }) => plan);

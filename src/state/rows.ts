@@ -38,7 +38,7 @@ import { subjectOf } from './subjects.ts';
 import { foldedLevelsOf, unfoldedOf } from './unfolded.ts';
 import { type UnitRow, unitRowSubject, unitRowsOf } from './units.ts';
 
-/** Each act once, newest first: those of this and other consoles, and those by hand. A rollout tells for its steps. */
+/** Each act once, newest first: those of this and other consoles, and those by hand. A rollout stands for its steps. */
 const actEventsOf = (state: AppState): readonly ActEvent[] => {
   const { actions, rollouts, later, laterActs, mode } = state;
   const self = mode.source === 'past' ? 'the recording console' : 'this console';
@@ -198,7 +198,7 @@ const changeEventsOf = oncePer(
  */
 export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
   const matches = filterOf(state.ui.filter.text);
-  const isWanted = (event: ClusterEvent): boolean =>
+  const matchesFilter = (event: ClusterEvent): boolean =>
     matches?.(
       isAct(event)
         ? `${event.act.what} ${event.reason}`
@@ -209,7 +209,7 @@ export const eventRowsOf = oncePerState((state): readonly ClusterEvent[] => {
   const older = state.journals.filter(({ atMs }) => atMs < facts.startedAtMs);
   const withActs = inOrderOfTime([...state.later, ...events, ...older], actEventsOf(state));
   return inOrderOfTime(withActs, changeEventsOf(state)).filter(
-    (event) => !(state.ui.onlyBroken && event.to === 'ok') && isWanted(event),
+    (event) => !(state.ui.onlyBroken && event.to === 'ok') && matchesFilter(event),
   );
 });
 
@@ -312,9 +312,13 @@ export const selectedSubject = (state: AppState): ResourceId | undefined => {
   const id = frame.view === 'detail' || frame.view === 'what-if' ? frame.subject : selectedRow(state);
   if (id === undefined) return undefined;
   switch (frame.view) {
-    case 'nodes':
-      if (refOf(id)?.kind !== 'node') return undefined;
-      return frame.column === undefined ? id : `instance:${frame.column}@${id.slice('node:'.length)}`;
+    case 'nodes': {
+      const ref = refOf(id);
+      if (ref?.kind !== 'node') return undefined;
+      return frame.column === undefined
+        ? id
+        : subjectOf({ kind: 'instance', service: frame.column, node: ref.node });
+    }
     case 'events':
       return eventTarget(state, selectedEvent(state));
     case 'actions': {

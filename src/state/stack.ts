@@ -41,8 +41,8 @@ export const openWhatIf = (state: AppState): AppState => {
 
 /** In the first-boot view nodes unfold; services and steps open as a page. */
 export const toggle = (state: AppState): AppState => {
-  const unfolded = toggledBoot(state, selectedRow(state));
-  return unfolded === undefined ? open(state) : withUi(state, { unfolded });
+  const change = toggledBoot(state, selectedRow(state));
+  return change === undefined ? open(state) : withUi(state, change);
 };
 
 /** Opens or closes the help, and clears its search. */

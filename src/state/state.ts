@@ -19,7 +19,7 @@ import type { UnitLists, UnitSort } from '../model/unit-list.ts';
 import type { LogsState } from './logs/state.ts';
 import { MAIN_VIEW_SPECS, MAIN_VIEWS, type MainView } from './main-views.ts';
 
-export type ViewId = MainView | 'detail' | 'what-if' | 'reading' | 'steps' | 'logs' | 'help';
+export type ViewId = MainView | 'detail' | 'what-if' | 'remote-page' | 'steps' | 'logs' | 'help';
 
 /**
  * Names what a row or a detail page is about: `level:1`, `service:chainfire`, `instance:chainfire@node02`,
@@ -54,14 +54,14 @@ export type Notice = { readonly text: string; readonly tone: NoticeTone; readonl
 /** The operator's reason. Where the configuration requires one, it is asked for before anything else. */
 export type Why = { readonly text: string; readonly given: boolean };
 
-type Question = {
+type Confirmation = {
   readonly why?: Why;
-  /** The question that was on screen while the keyboard was quiet: only that one accepts a yes. */
+  /** The confirmation that was on screen while the keyboard was quiet: only that one accepts a yes. */
   readonly seen?: unknown;
 };
 
 /** Holds the plan as it was shown: rows may change while the dialog is open, the plan does not. */
-export type ActionDialog = Question & {
+export type ActionDialog = Confirmation & {
   readonly kind: 'confirm';
   readonly plan: Plan;
   /** Why this instance is the target although it was not the selected row: "the only one of 3 that is down". */
@@ -81,10 +81,10 @@ export type RolloutDialog = Omit<ActionDialog, 'kind' | 'plan' | 'chosen'> & {
 };
 
 /** Asks before a shell opens on a node: what is typed there runs there. */
-type ShellDialog = Question & { readonly kind: 'shell'; readonly node: NodeName };
+type ShellDialog = Confirmation & { readonly kind: 'shell'; readonly node: NodeName };
 
 /** Asks before a rollout is resumed or ended, a waiting action is taken back, or an action is no longer watched. */
-export type SteerDialog = Question & {
+export type SteerDialog = Confirmation & {
   readonly kind: 'steer';
   readonly how: 'resume' | 'abort' | 'take-back' | 'unwatch';
   readonly id: string;
@@ -95,14 +95,14 @@ export type SteerDialog = Question & {
 export type MaintenanceDialog = Question &
   Pick<MaintenanceRequest, 'scopes'> & { readonly kind: 'maintenance'; readonly ends: boolean };
 
-/** A question without a plan: it has no text to type, and no pages. */
+/** A confirmation without a plan: it has no text to type, and no pages. */
 export type PlainDialog = ShellDialog | SteerDialog | MaintenanceDialog;
 
 export type Dialog = ActionDialog | RolloutDialog | PlainDialog;
 
 /**
  * Keys that are ignored until the keyboard is quiet. `all`: every key, because it was typed for another program.
- * `text`: characters that continue a text which closed a question. `answers`: a second no after the question.
+ * `text`: characters that continue a text which closed a confirmation. `answers`: a second no after the confirmation.
  */
 export type Ignored = 'all' | 'text' | 'answers';
 
@@ -121,6 +121,8 @@ export type Ui = {
   /** Cursor and scroll position of views that are not on the stack. */
   readonly remembered: ReadonlyMap<ViewId, ViewState>;
   readonly unfolded: ReadonlySet<ResourceId>;
+  /** The node whose boot chart the operator has chosen; empty if the chart was folded. */
+  readonly bootNode?: NodeName;
   readonly filter: { readonly text: string; readonly editing: boolean };
   /** The search in the help. */
   readonly helpSearch: { readonly text: string; readonly editing: boolean };
@@ -157,7 +159,7 @@ export type Ui = {
 };
 
 /** What the size of the terminal decides. A terminal is not large unless `roomy` is set. */
-export type Room = Pick<Ui, 'bodyRows' | 'compact'> & Partial<Pick<Ui, 'roomy'>>;
+export type BodySize = Pick<Ui, 'bodyRows' | 'compact'> & Partial<Pick<Ui, 'roomy'>>;
 
 /** Configured keys by command name, in the notation of src/state/keys. An empty list leaves the command without a key. */
 export type KeyMap = ReadonlyMap<string, readonly string[]>;
@@ -187,7 +189,7 @@ export type Entry =
   | { readonly kind: 'action'; readonly action: Action }
   | { readonly kind: 'rollout'; readonly rollout: Rollout };
 
-/** What is told of now while a live console shows the past. */
+/** What the screen says of now while a live console shows the past. */
 export type Present = {
   readonly verdict: Verdict;
   readonly sentence: string;
@@ -224,16 +226,16 @@ export type AppState = Shown & {
   readonly actions: readonly Action[];
   /** Newest first. */
   readonly rollouts: readonly Rollout[];
-  /** A rollout whose console ended before it did, as the audit tells. */
+  /** A rollout whose console ended before it did, according to the audit. */
   readonly cutOff?: CutOffRollout;
   /** Set while the logs view is open. */
   readonly logs: LogsState | undefined;
   /** Number of logs opened so far. */
   readonly logSessions: number;
-  /** What the nodes have told since the units view was opened. */
+  /** What the nodes have reported since the units view was opened. */
   readonly unitLists?: UnitLists;
   /** The page that was last read from the nodes. */
-  readonly reading?: RemotePage;
+  readonly remotePage?: RemotePage;
   readonly ui: Ui;
   readonly mode: Mode;
   readonly config: ConfigStatus | undefined;
@@ -241,9 +243,9 @@ export type AppState = Shown & {
   readonly timeZone: TimeZone;
   /** Set while paused: what the screen shows. The rest of the state is still updated. */
   readonly held: Shown | undefined;
-  /** What the nodes' journals tell, newest first; empty until the operator wants to know. */
+  /** Events from the nodes' journals, newest first; empty until the operator wants to know. */
   readonly journals: readonly JournalEvent[];
-  /** What was done in the hours before the console was opened, newest first, as the audit tells. */
+  /** What was done in the hours before the console was opened, newest first, according to the audit. */
   readonly earlierActs: readonly Act[];
   /** What people did with sudo on the nodes themselves; empty until the operator wants to know. */
   readonly actsByHand: readonly Act[];
@@ -267,7 +269,7 @@ export const frameOf = (view: ViewId, subject?: ResourceId): ViewState => ({
 
 /** True for pages that open on top of another view: they scroll, and have no rows. */
 export const isPage = (view: ViewId): boolean =>
-  view === 'detail' || view === 'what-if' || view === 'reading' || view === 'logs' || view === 'help';
+  view === 'detail' || view === 'what-if' || view === 'remote-page' || view === 'logs' || view === 'help';
 
 /** True for views without rows, whose keys scroll. */
 export const scrolls = (view: ViewId): boolean =>

@@ -1,8 +1,8 @@
-/** Tells when a new state is not worth a frame. Pure. */
+/** Decides when a new state is not worth a frame. Pure. */
 import { openEntries } from './actions.ts';
 import { type AppState, topFrame } from './state.ts';
 
-/** No number on a calm screen is older than this. */
+/** No number on a healthy screen is older than this. */
 const STILL_MS = 5000;
 
 /** What every poll changes. */

@@ -15,7 +15,7 @@ import { fold, move, moveColumn, pageStep, toFirst, unfold } from './move.ts';
 import { goToNextProblem } from './next-problem.ts';
 import { type Outcome, withoutEffects, withUi } from './outcome.ts';
 import { isOwnKey, type OwnKey, runOwn } from './own-commands.ts';
-import { openReading } from './reading.ts';
+import { openRemotePage } from './remote-page.ts';
 import { resolveShellNode } from './resolve-target.ts';
 import {
   hasEnded,
@@ -100,7 +100,7 @@ const run = (state: AppState, command: OtherCommand): Outcome => {
       return withoutEffects(openWhatIf(state));
     case 'differences':
     case 'unit-file':
-      return openReading(state, command);
+      return openRemotePage(state, command);
     case 'back': {
       const after = back(state);
       // Nothing is left to close but the past itself.

@@ -53,7 +53,7 @@ const Part = ({
   );
 };
 
-/** It is below the view, not over it, so that the rows that it is about stay visible if there is space. */
+/** The dialog is below the view, not over it, so that the rows that it is about stay visible if there is space. */
 const Dialog = () => {
   const dialog = useSelector(({ ui }) => ui.dialog);
   const palette = useSelector(({ ui }) => ui.palette);

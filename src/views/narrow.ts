@@ -1,4 +1,4 @@
-/** Tells text whose width is its length. Nearly all text is like that. */
+/** Recognises text whose width is its length. Nearly all text is like that. */
 
 /** Characters that take one column each: ASCII, all lines and blocks, and the console's own marks. */
 const NARROW = /^[\x20-\x7e\u00a0\u2500-\u259f●◐◌◔✖⊘◆★·▸▾❯›–…±←→✓]*$/u;

@@ -10,7 +10,7 @@ import { HelpView } from './help/help-view.tsx';
 import { ImpactView } from './impact/impact-view.tsx';
 import { LogsView } from './logs/logs-view.tsx';
 import { NodesView } from './nodes/nodes-view.tsx';
-import { ReadingView } from './reading/reading-view.tsx';
+import { RemotePageView } from './remote-page-view.tsx';
 import { StepsView } from './steps/steps-view.tsx';
 import { HomeView } from './tree/home-view.tsx';
 import { UnitsView } from './units/units-view.tsx';
@@ -32,7 +32,7 @@ export const VIEWS: Readonly<Record<ViewId, Entry>> = {
   units: { name: 'Units', View: UnitsView },
   detail: { name: 'Page', View: DetailView },
   'what-if': { name: 'What if', View: WhatIfView },
-  reading: { name: 'Files', View: ReadingView },
+  'remote-page': { name: 'Files', View: RemotePageView },
   steps: { name: 'Next steps', View: StepsView },
   logs: { name: 'Logs', View: LogsView },
   help: { name: 'Help', View: HelpView },

@@ -75,7 +75,7 @@ describe('a changed configuration', () => {
     await askRestart(session, 'fiberlb', 'node02');
     change((text) => `${text}readOnly: true\n`);
     await session.until(/READ-ONLY/);
-    await session.until(/takes effect when the question is answered/);
+    await session.until(/takes effect when the confirmation is answered/);
     session.press('ctrl-y');
     await session.until(/read-only: nothing can be changed from here/);
     session.press('n');

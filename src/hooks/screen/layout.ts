@@ -1,6 +1,6 @@
 /** Computes how many rows and columns each part of the screen gets. Pure, and the same for every renderer. */
 
-import type { Room } from '../../state/state.ts';
+import type { BodySize } from '../../state/state.ts';
 
 export type Size = { readonly columns: number; readonly rows: number };
 
@@ -55,7 +55,7 @@ export const frameFor = ({ columns, rows }: Size, showsCauses = false): Frame =>
 const ROOMY = { columns: 140, rows: 45 } as const;
 
 /** What the state has to know of the frame. */
-export const roomOf = ({ kind, columns, rows, listRows }: Frame): Room => ({
+export const bodySizeOf = ({ kind, columns, rows, listRows }: Frame): BodySize => ({
   bodyRows: listRows,
   compact: kind !== 'full',
   roomy: columns >= ROOMY.columns && rows >= ROOMY.rows,

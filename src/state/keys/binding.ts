@@ -19,6 +19,8 @@ export type Binding = {
   readonly chords: readonly Chord[];
   readonly command: Command;
   readonly scopes: readonly Scope[];
+  /** `move`: it moves a cursor or opens the palette, which does not list it. `tab`: it opens a view that has a tab. */
+  readonly kind?: 'move' | 'tab';
   /** Label in the footer: two words. Of keys with the same title, the first screen of the help lists only the first. */
   readonly title: string;
   /** Label in the footer of a narrow terminal: one word. */

@@ -5,7 +5,7 @@
 
 import { unitSet } from '../../model/topology/service-units.ts';
 import { isUnfolded, matrixRows } from '../boot.ts';
-import { planOf, questionOf } from '../dialog.ts';
+import { awaitedInput, planOf } from '../dialog.ts';
 import type { Command } from '../events.ts';
 import { selectedRollout } from '../rollouts.ts';
 import { selectedAction, selectedGroup, selectedRow } from '../rows.ts';
@@ -59,7 +59,7 @@ const SCOPES = { reason: 'confirm-reason', typed: 'confirm-typed', yes: 'confirm
 /** The scopes that are active now, nearest first. An open input or dialog hides the view beneath it. */
 export const liveScopes = (state: AppState): readonly Scope[] => {
   const { dialog, filter, palette } = state.ui;
-  if (dialog !== undefined) return [SCOPES[questionOf(dialog)]];
+  if (dialog !== undefined) return [SCOPES[awaitedInput(dialog)]];
   if (palette !== undefined) return ['palette'];
   if (state.logs?.search.typing === true && topFrame(state.ui).view === 'logs') return ['logs-search'];
   if (searchesHelp(state)) return ['help-search'];

@@ -141,8 +141,8 @@ export const createDecoder = (): Decoder => {
     read: (chunk, nowMs) => {
       const isPasting = begun.startsWith(PASTE);
       // A paste may pause for any time. But if its end marker is lost, Esc or Ctrl-C must free the keyboard again.
-      const isOver = isPasting ? chunk === ESC || chunk === '\u0003' : nowMs - lastMs > PART_MS;
-      if (isOver) begun = '';
+      const isAbandoned = isPasting ? chunk === ESC || chunk === '\u0003' : nowMs - lastMs > PART_MS;
+      if (isAbandoned) begun = '';
       const wasGiven = isGiven && begun !== '';
       lastMs = nowMs;
       const whole = begun + chunk;

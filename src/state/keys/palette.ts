@@ -9,7 +9,7 @@ import { parseClock } from '../../model/text/clock-time.ts';
 import { type Hit, search } from '../../model/text/fuzzy.ts';
 import type { AppEvent, Choice, Command } from '../events.ts';
 import { withUi } from '../outcome.ts';
-import { isOwnKey, ownOf, ownTargets, ownText } from '../own-commands.ts';
+import { ownOf, ownTargets, ownText } from '../own-commands.ts';
 import { withDetailOf } from '../palette.ts';
 import { resolveShellNode } from '../resolve-target.ts';
 import { severalOf, singleTarget } from '../rollouts.ts';
@@ -43,10 +43,6 @@ type PaletteEntry = {
 };
 
 export type PaletteHit = Hit<PaletteEntry>;
-
-/** Commands that move a cursor or step through the views, and those of the palette itself, are not listed. */
-const isMove = (command: Command): boolean =>
-  !isOwnKey(command) && /^(?:move|page|half-page|column|change)-|^palette|-view$/u.test(command);
 
 /** "chainfire on node02", "node02", "level 1"; undefined for rows without a name. */
 const subjectLabel = (id: ResourceId | undefined): string | undefined => {
@@ -103,8 +99,6 @@ const wordsOf = (state: AppState, binding: Binding): string => {
   }
 };
 
-const isView = (command: Command): boolean => command.startsWith('view-') || command === 'next-steps';
-
 /** Commands that work here but whose keys were removed by the configuration: they can still be found by name. */
 const keyless = (state: AppState): readonly Binding[] => {
   const keyed = new Set(bindingsOf(state).map(({ command }) => command));
@@ -119,7 +113,7 @@ const keyEntries = (state: AppState): readonly PaletteEntry[] => {
   const live = [...liveBindings(state), ...keyless(state)];
   const near = live.filter(({ scopes }) => !scopes.includes('view'));
   const shown = live.filter(
-    (binding) => !isMove(binding.command) && (near.includes(binding) || !hiddenBy(near, binding)),
+    (binding) => binding.kind !== 'move' && (near.includes(binding) || !hiddenBy(near, binding)),
   );
   const entries = shown
     .filter(({ command }, index) => shown.findIndex((other) => other.command === command) === index)
@@ -128,7 +122,7 @@ const keyEntries = (state: AppState): readonly PaletteEntry[] => {
       return {
         id: `${binding.command} ${words}`,
         words,
-        kind: isView(binding.command) ? 'view' : '',
+        kind: binding.kind === 'tab' || binding.command === 'next-steps' ? 'view' : '',
         chord: binding.chords[0],
         choice: { kind: 'command', command: binding.command },
         available: () => availability(state, binding),

@@ -3,7 +3,7 @@ import type { KeyMap } from '../state.ts';
 import type { Binding, Scope } from './binding.ts';
 import { type Chord, chordLabel } from './chords.ts';
 
-/** Scopes of an open input or question. */
+/** Scopes of an open input or confirmation. */
 export const INPUTS: readonly Scope[] = [
   'filter',
   'palette',
@@ -15,7 +15,7 @@ export const INPUTS: readonly Scope[] = [
 ];
 
 /**
- * True for keys that cannot be changed: answers to a question, text editing, and the way out. They are the same on
+ * True for keys that cannot be changed: answers to a confirmation, text editing, and the way out. They are the same on
  * every console, so that nobody says yes by mistake on an unfamiliar one.
  */
 export const isFixed = ({ scopes }: Binding): boolean => scopes.some((scope) => INPUTS.includes(scope));
@@ -129,7 +129,7 @@ const lethal = (table: readonly Binding[], keys: KeyMap): readonly KeyFault[] =>
             {
               command,
               index,
-              message: `${chordLabel(chord)} answers the question that ${command} asks: pressed twice, it would run`,
+              message: `${chordLabel(chord)} answers the confirmation that ${command} asks: pressed twice, it would run`,
               remedy: 'choose another key',
             },
           ]

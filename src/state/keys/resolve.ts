@@ -1,6 +1,6 @@
 /** Resolves a chord to its meaning in the current state. No other code decides this. */
 
-import { planOf, questionOf } from '../dialog.ts';
+import { awaitedInput, planOf } from '../dialog.ts';
 import type { AppEvent, Command } from '../events.ts';
 import type { AppState, Dialog } from '../state.ts';
 import { availability, bindingsOf, liveScopes, withKeyLabels } from './bindings.ts';
@@ -12,7 +12,7 @@ type Resolution =
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'refused'; readonly command: Command; readonly reason: string }
   | { readonly kind: 'text'; readonly text: string }
-  /** The key is no answer to the open question; this counts as a no. */
+  /** The key is no answer to the open confirmation; this counts as a no. */
   | { readonly kind: 'stray' }
   | { readonly kind: 'none' };
 
@@ -20,7 +20,7 @@ type Resolution =
 const isOfText = (chord: Chord): boolean =>
   textOf(chord) !== undefined || chord === 'enter' || chord === 'tab' || chord === 'backspace';
 
-/** True for a no given with a letter or enter: pressed once more, the key would act on the view behind the question. */
+/** True for a no given with a letter or enter: pressed once more, the key would act on the view behind the confirmation. */
 const isSecondNo = (state: AppState, chord: Chord): boolean =>
   isOfText(chord) &&
   bindingsOf(state).some(
@@ -40,7 +40,7 @@ const whileIgnored = (state: AppState, chord: Chord): Resolution | undefined => 
         ? {
             kind: 'refused',
             command: 'cancel',
-            reason: `the question is closed; ${chordLabel(chord)} counts again in a moment`,
+            reason: `the confirmation is closed; ${chordLabel(chord)} counts again in a moment`,
           }
         : undefined;
     default:
@@ -96,10 +96,10 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
   }
 };
 
-/** A new question has opened: keys typed before it appeared must not answer it. */
-const isNewQuestion = (now: Dialog | undefined, before: Dialog | undefined): boolean =>
+/** A new confirmation has opened: keys typed before it appeared must not answer it. */
+const isNewConfirmation = (now: Dialog | undefined, before: Dialog | undefined): boolean =>
   now !== undefined &&
-  (before === undefined || planOf(now) !== planOf(before) || questionOf(now) !== questionOf(before));
+  (before === undefined || planOf(now) !== planOf(before) || awaitedInput(now) !== awaitedInput(before));
 
 type Target = { readonly getState: () => AppState; readonly dispatch: (event: AppEvent) => void };
 
@@ -120,11 +120,11 @@ const pressOne = (target: Target, chord: Chord, isFirst: boolean, isAlone: boole
       ? { kind: 'refused', reason: withKeyLabels(state, 'other keys came with it: {confirm} alone is yes') }
       : eventOf(state, chord, resolution);
   if (event !== undefined) target.dispatch(event);
-  return command !== 'palette-choose' && !isNewQuestion(target.getState().ui.dialog, state.ui.dialog);
+  return command !== 'palette-choose' && !isNewConfirmation(target.getState().ui.dialog, state.ui.dialog);
 };
 
 /**
- * Presses the chords of one chunk of input in turn, and drops the rest once a new question opens. A yes counts only if
+ * Presses the chords of one chunk of input in turn, and drops the rest once a new confirmation opens. A yes counts only if
  * it is the chunk's only key: keys that arrive together were typed or pasted at an earlier screen. For the same reason,
  * only the first key of a chunk chooses a palette entry: the list must have been on screen.
  */

@@ -1,4 +1,4 @@
-/** The question before an action: what users lose, the votes, the exact command, and what it takes along. */
+/** The confirmation before an action: what users lose, the votes, the exact command, and what it takes along. */
 import { Spacer } from 'ink';
 import { useKeyLabel } from '../../hooks/use-key-label.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
@@ -66,9 +66,9 @@ const TypeName = ({ name, typed, words, riskBeside, riskAbove }: NamePrompt) => 
   </>
 );
 
-type QuestionProps = Narrow & { readonly reason: Why | undefined; readonly prompt: Prompt };
+type PromptRowsProps = Narrow & { readonly reason: Why | undefined; readonly prompt: Prompt };
 
-export const Question = ({ reason, prompt, isNarrow }: QuestionProps) => (
+export const PromptRows = ({ reason, prompt, isNarrow }: PromptRowsProps) => (
   <Stack>
     {reason && <Reason {...reason} isNarrow={isNarrow} />}
     {prompt.kind === 'reason' && (
@@ -100,7 +100,7 @@ export const Confirm = ({ dialog }: { readonly dialog: Dialog }) => {
         <Spacer />
         {more !== '' && <Label tone="faint">{more}</Label>}
       </Stack>
-      <Question reason={reason} prompt={prompt} isNarrow={isNarrow} />
+      <PromptRows reason={reason} prompt={prompt} isNarrow={isNarrow} />
     </Stack>
   );
   if (!hasPanel) {

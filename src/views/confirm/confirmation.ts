@@ -6,7 +6,7 @@ import type { Size } from '../../hooks/screen/layout.ts';
 import { actionTitle } from '../../model/actions/action-name.ts';
 import { maintenanceNames } from '../../model/maintenance.ts';
 import { formatAge, plural } from '../../model/text/durations.ts';
-import { isPlain, questionOf } from '../../state/dialog.ts';
+import { awaitedInput, isPlain } from '../../state/dialog.ts';
 import { maintenanceRequest } from '../../state/maintenance.ts';
 import type { AppState, Dialog, MaintenanceDialog, SteerDialog, Why } from '../../state/state.ts';
 import { width, wrap } from '../text.ts';

@@ -161,7 +161,7 @@ type InstanceListProps = {
   readonly namedBy: 'node' | 'service';
 };
 
-/** A preview has no latencies: they change with every poll, and a calm screen is still. */
+/** A preview has no latencies: they change with every poll, and a healthy screen is still. */
 export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
   const { none } = useTheme().symbols;
   const isPreview = useIsPreview();

@@ -205,7 +205,7 @@ const EachUnit = ({
   );
 };
 
-/** Of several units, the one that tells how the whole instance is comes in full. */
+/** Of several units, the one that decides the instance's verdict is shown in full. */
 export const UnitSection = ({ instance }: { readonly instance: InstanceState }) => {
   const state = useAppState();
   const { facts } = shown(state);

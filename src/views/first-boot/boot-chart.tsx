@@ -99,7 +99,7 @@ const StepBar = ({ entry, nowMs, axis }: StepBarProps) => {
   );
 };
 
-/** It takes at most half of the rows, and yields to the matrix. It scrolls to the step that fails or runs. */
+/** The chart takes at most half of the rows, and yields to the matrix. It scrolls to the step that fails or runs. */
 export const BootChart = ({ boot }: { readonly boot: NodeBoot }) => {
   const lines = bootLines(useAppState(), boot);
   const { columns, rows } = useViewport();

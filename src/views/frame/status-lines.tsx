@@ -29,7 +29,7 @@ export const ActionStatus = () => {
   if (entry === undefined || !hasActionStatus(state)) return null;
 
   const { verdict, name, progress, tone, isEnded, words: all } = summarize(entry, state.nowMs);
-  // The command is not repeated: it was in the question, and is in the actions view.
+  // The command is not repeated: it was in the confirmation, and is in the actions view.
   const words = entry.kind === 'action' && entry.action.phase === 'running' ? 'command running' : all;
   const more = others.length > 0 && `+${others.length} more`;
   const canDismiss = isEnded && state.ui.stack.length === 1;
@@ -68,7 +68,7 @@ export const ActionStatus = () => {
   );
 };
 
-/** Not while a question is open, which needs the rows. */
+/** Not while a confirmation is open, which needs the rows. */
 export const CutOffRollout = () => {
   const sentence = useSelector((state) =>
     state.ui.dialog === undefined ? cutOffSentence(state) : undefined,

@@ -35,7 +35,7 @@ const subjectName = (id: ResourceId): string => {
 
 /** Name of a view on the stack: the subject of a page without its kind, or the view's own name. */
 const nameOf = ({ view, subject }: ViewState): string => {
-  if (view === 'reading') return 'files';
+  if (view === 'remote-page') return 'files';
   return view === 'what-if'
     ? 'what if'
     : subject === undefined || !isPage(view)

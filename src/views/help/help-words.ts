@@ -85,7 +85,7 @@ const distinct = (bindings: readonly Binding[]): readonly Binding[] =>
   );
 
 /** The tabs show the keys of the views. */
-const isNoTab = ({ command }: Binding): boolean => !command.startsWith('view-');
+const isNoTab = ({ kind }: Binding): boolean => kind !== 'tab';
 
 /** The keys that work in the view beneath the help. */
 export const cardSections = (state: AppState, ascii: boolean): readonly KeySection[] => {
@@ -97,7 +97,7 @@ export const cardSections = (state: AppState, ascii: boolean): readonly KeySecti
   ].filter(({ keys }) => keys.length > 0);
 };
 
-/** The keys of the card, those of the help itself, and those of inputs and questions. */
+/** The keys of the card, those of the help itself, and those of inputs and confirmations. */
 export const allSections = (state: AppState, ascii: boolean): readonly KeySection[] => {
   const under = beneath(state);
   const { here, everywhere } = liveKeys(under);

@@ -20,7 +20,7 @@ import { isDead, linkLabel, shortWord } from '../verdict-words.ts';
 import { HOST_GAP, nodeWidths, shortTitles, WORDS_FROM } from './node-columns.ts';
 
 /** Only trouble has a colour. */
-export const calmTone = (verdict: Verdict | 'plain'): Tone =>
+export const troubleTone = (verdict: Verdict | 'plain'): Tone =>
   verdict === 'ok' || verdict === 'plain' ? 'faint' : verdict;
 
 /** A healthy cell is still: its latency is on its page. */
@@ -49,7 +49,7 @@ const ServiceCell = ({ instance, width, isDead, isCursor }: ServiceProps) => {
     <Cell
       width={width}
       paddingRight={isMarked ? 0 : 1}
-      tone={isCursor ? 'cursor' : calmTone(verdict ?? 'plain')}
+      tone={isCursor ? 'cursor' : troubleTone(verdict ?? 'plain')}
     >
       {mark}
       {isMarked && symbols.mark}
@@ -111,14 +111,14 @@ export const nodeColumns = (state: AppState, viewport: Viewport, { glyph }: Them
       title: hasWords && 'STATE',
       width: widths.state,
       gap: 0,
-      tone: ({ node }) => calmTone(node.verdict),
+      tone: ({ node }) => troubleTone(node.verdict),
       cell: stateText,
     },
     widths.link > 0 && {
       title: 'SSH',
       width: widths.link,
       gap: 0,
-      tone: ({ node }) => calmTone(linkOf(node)[1]),
+      tone: ({ node }) => troubleTone(linkOf(node)[1]),
       cell: ({ node }) => linkOf(node)[0],
     },
     ...services.map(({ name }, index) => ({

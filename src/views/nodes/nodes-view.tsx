@@ -17,7 +17,7 @@ import { Preview } from '../parts/page.tsx';
 import { Status } from '../parts/status.tsx';
 import { Cell, Label, Paragraph } from '../parts/text.tsx';
 import { WORST_FIRST } from '../verdict-words.ts';
-import { calmTone, nodeColumns } from './node-cells.tsx';
+import { nodeColumns, troubleTone } from './node-cells.tsx';
 
 const NodeMap = () => {
   const inventory = useSelector((state) => state.inventory);
@@ -32,7 +32,7 @@ const NodeMap = () => {
             {members.map(({ name }) => {
               const verdict = nodes.get(name)?.verdict ?? 'unknown';
               return (
-                <Label key={name} tone={calmTone(verdict)}>
+                <Label key={name} tone={troubleTone(verdict)}>
                   {verdict === 'ok' ? symbols.dot : glyph(verdict)}
                 </Label>
               );
@@ -74,19 +74,19 @@ const GroupCells = ({
   return (
     <Row gap={1} flexGrow={1} flexBasis={0}>
       <Cell tone="faint">{isFolded ? symbols.folded : symbols.unfolded}</Cell>
-      <Cell tone={calmTone(verdict)}>
+      <Cell tone={troubleTone(verdict)}>
         {glyph(verdict)}
         {nodes.some((node) => marked.has(node.name)) && symbols.mark}
       </Cell>
       <Cell maxWidth={Math.floor(columns / 2)} marginRight={1}>
         {name}
       </Cell>
-      <Label tone={calmTone(verdict)}>{words}</Label>
+      <Label tone={troubleTone(verdict)}>{words}</Label>
     </Row>
   );
 };
 
-const PageIfRoom = ({ id }: { readonly id: string | undefined }) =>
+const PageIfItFits = ({ id }: { readonly id: string | undefined }) =>
   useViewport().rows >= PAGE_FROM_ROWS && <SubjectPage id={id} />;
 
 /** The page of the selected row. A group has the map of all nodes, and the page of its first node if that has trouble. */
@@ -101,7 +101,7 @@ const BelowList = () => {
       {group && <NodeMap />}
       {id !== undefined && (
         <Preview>
-          <PageIfRoom id={id} />
+          <PageIfItFits id={id} />
         </Preview>
       )}
     </Region>

@@ -13,7 +13,7 @@ export const Row = (props: Props) => <Box height={1} flexShrink={0} {...props} /
 /** Rows below each other, which keep their heights. */
 export const Stack = (props: Props) => <Box flexDirection="column" flexShrink={0} {...props} />;
 
-/** Takes the space that its neighbours leave, cuts what does not fit, and tells its size through `useViewport`. */
+/** Takes the space that its neighbours leave, cuts what does not fit, and passes on its size through `useViewport`. */
 export const Region = ({ children, ...box }: Props) => {
   const { compact, rows: outerRows } = useViewport();
   const [ref, size] = useSize();

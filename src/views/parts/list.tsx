@@ -35,7 +35,7 @@ export type ListProps<Item> = {
   readonly isHeading?: (item: Item) => boolean;
   /** The list takes no more rows than it has items, and leaves the rest to what follows. */
   readonly isSnug?: boolean;
-  /** It keeps so many rows when space is short. */
+  /** The list keeps so many rows when space is short. */
   readonly minRows?: number;
   /** This item stays visible while the cursor is in another list. */
   readonly isKept?: (item: Item) => boolean;

@@ -20,7 +20,7 @@ export const Preview = ({ children }: PropsWithChildren) => (
 
 export const useIsPreview = (): boolean => use(PreviewContext);
 
-/** What a page tells only when it is opened: a preview has space for live facts alone. */
+/** What a page shows only when it is opened: a preview has space for live facts alone. */
 export const Background = ({ children }: PropsWithChildren) => (useIsPreview() ? null : children);
 
 /** A title that stays, and lines that scroll below it. It fills its viewport. */

@@ -1,4 +1,4 @@
-/** Tells in a report what was done, how each part of an incident ended, and how long that took. Pure. */
+/** Reports what was done, how each part of an incident ended, and how long that took. Pure. */
 
 import {
   type Act,
@@ -57,7 +57,7 @@ export const actionBlocks = (incident: Incident, acts: readonly Act[], clock: Cl
   ];
 };
 
-/** It was done on the node itself, or from another host or account: plasmatop has an audit on each. */
+/** The action was done on the node itself, or from another host or account: plasmatop has an audit on each. */
 const UNKNOWN = 'who did it is not known here';
 
 const endingText = (ending: Ending, acts: readonly Act[]): string => {

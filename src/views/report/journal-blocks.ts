@@ -1,4 +1,4 @@
-/** Tells in a report what the nodes' journals know of times that nobody recorded. Pure. */
+/** Reports what the nodes' journals know of times that nobody recorded. Pure. */
 
 import type { JournalEvent } from '../../diagnose/logs/model.ts';
 import { sentenceList } from '../../model/text/durations.ts';
@@ -6,7 +6,7 @@ import { eventSubject } from '../../state/rows.ts';
 import type { Block } from './document.ts';
 import { heading, text } from './words.ts';
 
-/** More is no report any more. The first ones tell how it began. */
+/** The limit of listed journal events. The first ones are kept: they show how the trouble began. */
 const ROWS_MAX = 500;
 
 export type Unrecorded = {

@@ -2,7 +2,7 @@
 import { styledCharsFromTokens, tokenize } from '@alcalzone/ansi-tokenize';
 import { createTheme, type Theme } from '../../hooks/screen/theme.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
-import { withRoom } from '../../state/outcome.ts';
+import { withBodySize } from '../../state/outcome.ts';
 import type { AppState } from '../../state/state.ts';
 import { Header } from '../frame/header.tsx';
 import { Rule } from '../parts/boxes.tsx';
@@ -60,6 +60,6 @@ const COMPACT_BELOW_COLUMNS = 60;
 /** The top of the screen, the services and the last changes, in as many rows as they need. */
 export const pictureOf = (moment: AppState, columns: number): readonly (readonly Run[])[] => {
   const compact = columns < COMPACT_BELOW_COLUMNS;
-  const state = withRoom(moment, { bodyRows: moment.ui.bodyRows, compact });
+  const state = withBodySize(moment, { bodyRows: moment.ui.bodyRows, compact });
   return renderLines(<Picture />, { state, theme: THEME, columns, compact }).map(runsOf);
 };

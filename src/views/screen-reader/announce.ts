@@ -5,7 +5,7 @@ import { rowLine } from '../../diagnose/logs/text.ts';
 import { actionName } from '../../model/actions/action-name.ts';
 import type { ClusterEvent, Verdict } from '../../model/cluster.ts';
 import { formatDateTime, sentenceList } from '../../model/text/durations.ts';
-import { isPlain, planOf, questionOf } from '../../state/dialog.ts';
+import { awaitedInput, isPlain, planOf } from '../../state/dialog.ts';
 import { logRows } from '../../state/logs/state.ts';
 import { eventSubject, rowIds, selectedRow } from '../../state/rows.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
@@ -147,7 +147,7 @@ const screenChanges = (before: AppState, after: AppState): readonly string[] => 
     const isNew =
       was.dialog === undefined ||
       planOf(was.dialog) !== planOf(dialog) ||
-      questionOf(was.dialog) !== questionOf(dialog);
+      awaitedInput(was.dialog) !== awaitedInput(dialog);
     return isNew ? sayDialog(after, dialog) : sayYesKey(before, after);
   }
   if (palette !== undefined) {
@@ -167,7 +167,7 @@ const screenChanges = (before: AppState, after: AppState): readonly string[] => 
   const isOtherHelp = helpSearch !== was.helpSearch || helpInFull !== was.helpInFull;
   if (isOtherHelp && !helpSearch.editing) return sayView(after);
   const rows = rowIds(after, topFrame(after.ui)).length - rowIds(before, topFrame(before.ui)).length;
-  if (after.ui.unfolded !== was.unfolded)
+  if (after.ui.unfolded !== was.unfolded || after.ui.bootNode !== was.bootNode)
     return [`${Math.abs(rows)} rows ${rows < 0 ? 'less' : 'more'}; ${sayRow(after)}`];
   const isMoved =
     selectedRow(after) !== selectedRow(before) ||

@@ -1,4 +1,4 @@
-/** Renders a view, its rows or a question as lines for a screen reader. */
+/** Renders a view, its rows or a confirmation as lines for a screen reader. */
 
 import type { ReactNode } from 'react';
 import { rolloutName } from '../../act/plan/rollout-text.ts';
@@ -17,7 +17,7 @@ import { rowText } from '../../state/row-text.ts';
 import { instanceOfSubject, rowIds, selectedRow, selectedSubject } from '../../state/rows.ts';
 import { type AppState, type Dialog, scrolls, shown, showsHelpCard, topFrame } from '../../state/state.ts';
 import { targetOf } from '../../state/subjects.ts';
-import { Question, Title } from '../confirm/confirm.tsx';
+import { PromptRows, Title } from '../confirm/confirm.tsx';
 import { dialogEntries, promptFor } from '../confirm/confirmation.ts';
 import { type Entry, LABEL_COLUMNS } from '../confirm/entry.ts';
 import { CurrentView } from '../current-view.tsx';
@@ -98,7 +98,7 @@ export const sayView = (state: AppState): readonly string[] => {
   return [`${name}: ${plural(ids.length, 'row')}.`, ...sayRows(state), `On: ${sayRow(state)}`];
 };
 
-/** The keys that now answer a question, including the default. */
+/** The keys that now answer a confirmation, including the default. */
 const sayKeys = (state: AppState, command?: Command): string =>
   liveBindings(state)
     .filter((one) => one.footer !== undefined && availability(state, one) === true)
@@ -106,7 +106,7 @@ const sayKeys = (state: AppState, command?: Command): string =>
     .map((one) => `${chordLabel(one.chords[0] ?? '', true)} for ${titleOf(state, one)}`)
     .join('; ');
 
-/** The key for yes, as soon as it works: some time after the question appears, or once a name is typed. */
+/** The key for yes, as soon as it works: some time after the confirmation appears, or once a name is typed. */
 export const sayYesKey = (before: AppState, after: AppState): readonly string[] => {
   const now = sayKeys(after, 'confirm');
   return now === '' || now === sayKeys(before, 'confirm') ? [] : [`${now}.`];
@@ -120,15 +120,15 @@ const entryLines = (entries: readonly Entry[]): readonly string[] => {
   return lines;
 };
 
-/** All of a question at once: it has no pages here. */
+/** All of a confirmation at once: it has no pages here. */
 export const sayDialog = (state: AppState, dialog: Dialog): readonly string[] => {
   const columns = SCREEN_READER_COLUMNS;
   return [
-    'Question.',
+    'Confirmation.',
     ...sayLines([
       ...spoken(<Title dialog={dialog} columns={columns} />, state),
       ...entryLines(dialogEntries(state, dialog, 'full', columns)),
-      ...spoken(<Question reason={dialog.why} prompt={promptFor(dialog, columns)} />, state),
+      ...spoken(<PromptRows reason={dialog.why} prompt={promptFor(dialog, columns)} />, state),
     ]),
     `Keys: ${sayKeys(state)}.`,
   ];

@@ -122,7 +122,7 @@ const NoSteps = () => {
 export const StepsView = () => {
   const steps = nextStepsOf(useAppState());
   const viewport = useViewport();
-  // Above a question, the few rows are for the steps that it is about.
+  // Above a confirmation, the few rows are for the steps that it is about.
   const compact = viewport.compact || viewport.rows < HEADED_FROM_ROWS;
   const { selected } = useSelection();
   if (steps.length === 0) return <NoSteps />;

@@ -41,14 +41,14 @@ const Mark = memo(({ verdict, words = '', width: columns }: MarkProps) => (
 type NameProps = {
   readonly branch: string;
   readonly name: string;
-  readonly isCalm: boolean;
+  readonly isPlain: boolean;
   readonly width: number;
 };
 
-const Name = memo(({ branch, name, isCalm, width: columns }: NameProps) => (
+const Name = memo(({ branch, name, isPlain, width: columns }: NameProps) => (
   <Box width={columns} flexShrink={0} columnGap={1}>
     <Cell tone="faint">{branch}</Cell>
-    <Label tone={isCalm ? 'plain' : 'strong'}>{name}</Label>
+    <Label tone={isPlain ? 'plain' : 'strong'}>{name}</Label>
   </Box>
 ));
 
@@ -125,7 +125,7 @@ const Service = ({ row, columns }: RowProps<ServiceRow>) => {
       <Name
         branch={branchText(row, false, useTheme())}
         name={row.service.name}
-        isCalm={verdict === 'ok'}
+        isPlain={verdict === 'ok'}
         width={name}
       />
       <Box width={state} flexShrink={0} columnGap={2}>
@@ -155,7 +155,7 @@ const Instance = ({ row, columns }: RowProps<Extract<TreeRow, { kind: 'instance'
       <Name
         branch={branchText(row, isMarked, theme)}
         name={isSorted ? instance.id : instance.node}
-        isCalm={!isMarked}
+        isPlain={!isMarked}
         width={columns.name}
       />
       <Mark

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { withUnits } from '../../../src/act/plan/steps.ts';
-import { readPage } from '../../../src/app/readings/read.ts';
+import { readPage } from '../../../src/app/remote-pages/read.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { withUnit } from '../../../src/config/more-units.ts';
 import { beginFile } from '../../../src/history/recording/encode.ts';
 import { type ClusterNode, THIS_HOST } from '../../../src/model/inventory.ts';
 import { formatProblems } from '../../../src/model/problem.ts';
-import { isWanted } from '../../../src/state/reading.ts';
+import { isRemotePageOpen } from '../../../src/state/remote-page.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { linksTo } from '../../helpers/open-links.ts';
 import { askedPlan, withPlanner } from '../../helpers/planner.ts';
@@ -73,14 +73,16 @@ it('fold equal output, clean it, and end what prints or runs without end', async
     const command = JSON.stringify({ name: 'look', key: 'B', run, changes: false, timeout });
     const { store, screen } = consoleWith(`nodes: [a]\ncommands: [${command}]`, true);
     screen.press('B');
-    const { reading, cluster } = store.getState();
-    if (reading === undefined) throw new Error('nothing is read');
-    const lines = await readPage(reading.request, cluster, (node) => (node === 'node03' ? undefined : link));
-    store.dispatch({ kind: 'read', reading: { ...reading, lines } });
+    const { remotePage, cluster } = store.getState();
+    if (remotePage === undefined) throw new Error('nothing is read');
+    const lines = await readPage(remotePage.request, cluster, (node) =>
+      node === 'node03' ? undefined : link,
+    );
+    store.dispatch({ kind: 'remote-page', remotePage: { ...remotePage, lines } });
     const page = screen.text();
-    expect(isWanted(store.getState(), reading.request)).toBe(true);
+    expect(isRemotePageOpen(store.getState(), remotePage.request)).toBe(true);
     screen.press('1');
-    expect(isWanted(store.getState(), reading.request)).toBe(false);
+    expect(isRemotePageOpen(store.getState(), remotePage.request)).toBe(false);
     return page;
   };
   expect(await pageOf(['sh', '-c', 'printf "\\033[2J%s" "$0"; exit 3', '$(id)'])).toMatch(

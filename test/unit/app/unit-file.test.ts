@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readPage } from '../../../src/app/readings/read.ts';
+import { readPage } from '../../../src/app/remote-pages/read.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 

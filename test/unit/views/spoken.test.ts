@@ -78,11 +78,11 @@ describe('the screen-reader mode', () => {
       remedy: 'none',
     };
     store.dispatch({ kind: 'config', update: { kind: 'bad', problems: [problem] } });
-    store.dispatch({ kind: 'config', update: { kind: 'waiting', until: 'the question is answered' } });
+    store.dispatch({ kind: 'config', update: { kind: 'waiting', until: 'the confirmation is answered' } });
     store.dispatch({ kind: 'config', update: undefined });
     expect(said).toEqual([
       'old configuration kept: plasmatop.yaml:4: adress: unknown key',
-      'the new configuration takes effect when the question is answered',
+      'the new configuration takes effect when the confirmation is answered',
     ]);
   });
 
@@ -91,7 +91,7 @@ describe('the screen-reader mode', () => {
     withPlanner(store);
     heard(store, 'l', 'j', 'j');
     const question = heard(store, 'r');
-    expect(question[0]).toBe('Question.');
+    expect(question[0]).toBe('Confirmation.');
     expect(question).toContain('Restart chainfire on node02');
     expect(question.join('\n')).toContain('ssh node02 -- sudo -n systemctl restart -- chainfire.service');
     expect(question.at(-2)).toBe('Go on? Ctrl-Y is yes, any other key is no.');

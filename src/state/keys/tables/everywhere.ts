@@ -38,6 +38,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
     chords: [':'],
     command: 'palette',
+    kind: 'move',
     scopes: ['view'],
     title: 'palette',
     help: 'Find any action, view, service, node or step by a few letters, and run it or go there.',
@@ -54,6 +55,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
     chords: ['<'],
     command: 'change-before',
+    kind: 'move',
     scopes: CLUSTER_VIEWS,
     title: 'change before',
     help: 'Show the past: the moment before the last change, or before the selected event. Again: before the change before. In the palette, @03:10 goes to that time.',
@@ -63,6 +65,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
     chords: ['>'],
     command: 'change-after',
+    kind: 'move',
     scopes: CLUSTER_VIEWS,
     title: 'change after',
     help: 'In the past: go to the next change. {pause} plays on from there.',
@@ -107,11 +110,19 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   },
   ...MAIN_VIEWS.map((view, index): Binding => {
     const { title, help } = MAIN_VIEW_SPECS[view];
-    return { chords: [String(index + 1)], command: `view-${view}`, scopes: ['view'], title, help };
+    return {
+      chords: [String(index + 1)],
+      command: `view-${view}`,
+      kind: 'tab',
+      scopes: ['view'],
+      title,
+      help,
+    };
   }),
   {
     chords: ['tab'],
     command: 'next-view',
+    kind: 'move',
     scopes: ['view'],
     title: 'switch view',
     help: 'Open the next view that has a tab; after the last, the first.',
@@ -119,6 +130,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
     chords: ['shift-tab'],
     command: 'previous-view',
+    kind: 'move',
     scopes: ['view'],
     title: 'switch view',
     help: 'Open the previous view that has a tab.',
@@ -126,14 +138,23 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
     chords: ['j', 'down'],
     command: 'move-down',
+    kind: 'move',
     scopes: ['view'],
     title: 'down',
     help: 'Move down one row.',
   },
-  { chords: ['k', 'up'], command: 'move-up', scopes: ['view'], title: 'up', help: 'Move up one row.' },
+  {
+    chords: ['k', 'up'],
+    command: 'move-up',
+    kind: 'move',
+    scopes: ['view'],
+    title: 'up',
+    help: 'Move up one row.',
+  },
   {
     chords: ['g', 'home'],
     command: 'move-first',
+    kind: 'move',
     scopes: ['view'],
     title: 'first',
     help: 'Go to the first row. In the events: follow new ones.',
@@ -141,6 +162,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
     chords: ['G', 'end'],
     command: 'move-last',
+    kind: 'move',
     scopes: ['view'],
     title: 'last',
     help: 'Go to the last row.',
@@ -148,6 +170,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
     chords: ['pagedown'],
     command: 'page-down',
+    kind: 'move',
     scopes: ['view'],
     title: 'turn page',
     help: 'Move down one page.',
@@ -155,6 +178,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
     chords: ['pageup'],
     command: 'page-up',
+    kind: 'move',
     scopes: ['view'],
     title: 'turn page',
     help: 'Move up one page.',
@@ -162,6 +186,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
     chords: ['ctrl-d'],
     command: 'half-page-down',
+    kind: 'move',
     scopes: ['view'],
     title: 'turn page',
     help: 'Move down half a page.',
@@ -169,6 +194,7 @@ export const EVERYWHERE_KEYS: readonly Binding[] = [
   {
     chords: ['ctrl-u'],
     command: 'half-page-up',
+    kind: 'move',
     scopes: ['view'],
     title: 'turn page',
     help: 'Move up half a page.',

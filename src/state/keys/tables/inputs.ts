@@ -1,4 +1,4 @@
-/** The keys of questions, of the palette and of text inputs. They are the same on every console. */
+/** The keys of confirmations, of the palette and of text inputs. They are the same on every console. */
 import { reasonGiven } from '../../dialog.ts';
 import { reloadInstead } from '../../rollouts.ts';
 import type { Binding } from '../binding.ts';
@@ -10,7 +10,7 @@ export const DIALOG_KEYS: readonly Binding[] = [
     command: 'give-reason',
     scopes: ['confirm-reason'],
     title: 'continue',
-    help: 'Continue to the question, after a reason is typed.',
+    help: 'Continue to the confirmation, after a reason is typed.',
     risk: true,
     footer: true,
     enabled: reasonGiven,
@@ -38,7 +38,7 @@ export const DIALOG_KEYS: readonly Binding[] = [
     scopes: ['confirm', 'confirm-typed'],
     title: 'yes, run it',
     short: 'yes',
-    help: 'Run what the dialog shows. If it asks for a name, type the name first. Wait a moment after the question appears: a key pressed too early does not count.',
+    help: 'Run what the dialog shows. If it asks for a name, type the name first. Wait a moment after the confirmation appears: a key pressed too early does not count.',
     risk: true,
     footer: true,
     enabled: confirmable,
@@ -93,6 +93,7 @@ export const PALETTE_KEYS: readonly Binding[] = [
   {
     chords: ['enter'],
     command: 'palette-choose',
+    kind: 'move',
     scopes: ['palette'],
     title: 'choose',
     help: 'Run the selected action, as its key would, or go to the selected place. If the action is off, it says why.',
@@ -101,6 +102,7 @@ export const PALETTE_KEYS: readonly Binding[] = [
   {
     chords: ['esc'],
     command: 'palette-close',
+    kind: 'move',
     scopes: ['palette'],
     title: 'close',
     help: 'Close the palette without doing anything.',
@@ -109,6 +111,7 @@ export const PALETTE_KEYS: readonly Binding[] = [
   {
     chords: ['down', 'ctrl-n', 'tab'],
     command: 'palette-down',
+    kind: 'move',
     scopes: ['palette'],
     title: 'next',
     help: 'Select the next entry.',
@@ -117,6 +120,7 @@ export const PALETTE_KEYS: readonly Binding[] = [
   {
     chords: ['up', 'ctrl-p', 'shift-tab'],
     command: 'palette-up',
+    kind: 'move',
     scopes: ['palette'],
     title: 'previous',
     help: 'Select the previous entry.',
@@ -125,6 +129,7 @@ export const PALETTE_KEYS: readonly Binding[] = [
   {
     chords: ['pagedown'],
     command: 'palette-page-down',
+    kind: 'move',
     scopes: ['palette'],
     title: 'page down',
     help: 'Move down one page.',
@@ -132,6 +137,7 @@ export const PALETTE_KEYS: readonly Binding[] = [
   {
     chords: ['pageup'],
     command: 'palette-page-up',
+    kind: 'move',
     scopes: ['palette'],
     title: 'page up',
     help: 'Move up one page.',

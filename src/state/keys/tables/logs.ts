@@ -138,6 +138,7 @@ export const LOGS_KEYS: readonly Binding[] = [
   {
     chords: ['G', 'end'],
     command: 'move-last',
+    kind: 'move',
     scopes: ['logs'],
     title: 'newest',
     help: 'Go to the newest line and follow.',
@@ -145,6 +146,7 @@ export const LOGS_KEYS: readonly Binding[] = [
   {
     chords: ['g', 'home'],
     command: 'move-first',
+    kind: 'move',
     scopes: ['logs'],
     title: 'oldest',
     help: 'Go to the oldest line that is kept.',

@@ -1,6 +1,6 @@
 /** Keys that open, filter and arrange rows. */
 import { MAIN_VIEWS } from '../../main-views.ts';
-import { needsPlaceToRead } from '../../reading.ts';
+import { needsPlaceToRead } from '../../remote-page.ts';
 import { type Binding, LISTS } from '../binding.ts';
 import {
   needsAction,
@@ -37,7 +37,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
   {
     chords: ['esc', 'q'],
     command: 'back',
-    scopes: ['detail', 'what-if', 'reading', 'logs', 'help'],
+    scopes: ['detail', 'what-if', 'remote-page', 'logs', 'help'],
     title: 'back',
     help: 'Return to the previous view.',
     footer: true,
@@ -182,6 +182,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
   {
     chords: ['l', 'right'],
     command: 'column-right',
+    kind: 'move',
     scopes: ['nodes'],
     title: 'next service',
     help: 'Select the next service of this node. {open} and {restart} then act on that service.',
@@ -190,6 +191,7 @@ export const LOOKING_KEYS: readonly Binding[] = [
   {
     chords: ['h', 'left'],
     command: 'column-left',
+    kind: 'move',
     scopes: ['nodes'],
     title: 'previous service',
     help: 'Select the previous service. Left of the first is the node itself.',

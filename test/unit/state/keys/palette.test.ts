@@ -36,6 +36,12 @@ describe('the command palette', () => {
     expect(words(store)).toContain('flaredb-cluster-join on node03');
   });
 
+  it('leaves out the keys that move, but not a command whose name begins like theirs', () => {
+    const commands = paletteHits(opened('healthy', ['4']).store.getState()).map(({ item }) => item.choice);
+    expect(commands).toContainEqual({ kind: 'command', command: 'page-action' });
+    expect(commands).not.toContainEqual({ kind: 'command', command: 'page-down' });
+  });
+
   it('names the number of nodes or marked rows that a command is for', () => {
     const { store } = opened('healthy', ['j']);
     expect(words(store)).toContain('restart flaredb on 3 nodes');

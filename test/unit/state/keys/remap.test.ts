@@ -111,7 +111,7 @@ describe('the check of configured keys', () => {
   it('refuses the key that answers yes for a command that acts', () => {
     for (const command of ['restart', 'stop', 'take-step', 'shell']) {
       expect(faults({ [command]: ['ctrl-y'] }), command).toEqual([
-        `${command}: Ctrl-Y answers the question that ${command} asks: pressed twice, it would run`,
+        `${command}: Ctrl-Y answers the confirmation that ${command} asks: pressed twice, it would run`,
       ]);
     }
   });

@@ -218,7 +218,7 @@ describe('a second no', () => {
     for (const again of [chord, 'n', 'n']) press(store, [again]);
     expect(selectedRow(store.getState())).toBe(row);
     expect(store.getState().ui.stack).toHaveLength(1);
-    expect(store.getState().ui.notice?.text).toContain('the question is closed');
+    expect(store.getState().ui.notice?.text).toContain('the confirmation is closed');
     press(store, ['r']);
     expect(askedPlan(store).target).toMatchObject({ service: 'chainfire' });
     press(store, ['n']);

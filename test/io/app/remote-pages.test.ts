@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
-import { readPage } from '../../../src/app/readings/read.ts';
+import { readPage } from '../../../src/app/remote-pages/read.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
 import type { Link } from '../../../src/observe/ssh/types.ts';
 import { mount } from '../../helpers/mount.tsx';
@@ -12,7 +12,7 @@ import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 /** `texts`: the configuration on each node. */
 const pageOf = async (...texts: readonly string[]): Promise<string> => {
-  const root = mkdtempSync(join(tmpdir(), 'plasmatop-reading-'));
+  const root = mkdtempSync(join(tmpdir(), 'plasmatop-remotePage-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const link = (node: string): Link => {
     const folder = join(root, node);
@@ -39,10 +39,10 @@ const pageOf = async (...texts: readonly string[]): Promise<string> => {
   const store = sampleStore('healthy');
   const screen = mount(store, 120, 40);
   expect(screen.press('d')).toContain('Asking the nodes.');
-  const { reading, cluster } = store.getState();
-  if (reading === undefined) throw new Error('nothing is read');
-  const lines = await readPage(reading.request, cluster, link);
-  store.dispatch({ kind: 'read', reading: { ...reading, lines } });
+  const { remotePage, cluster } = store.getState();
+  if (remotePage === undefined) throw new Error('nothing is read');
+  const lines = await readPage(remotePage.request, cluster, link);
+  store.dispatch({ kind: 'remote-page', remotePage: { ...remotePage, lines } });
   return screen.text();
 };
 

@@ -1,10 +1,10 @@
 /** The page whose lines are read from the nodes on demand. */
 
-import type { Tone } from '../../hooks/screen/theme.ts';
-import { useSelector } from '../../hooks/use-store.ts';
-import type { ReadLine, RemotePageKind } from '../../model/remote-page.ts';
-import { Page } from '../parts/page.tsx';
-import { Label, Paragraph } from '../parts/text.tsx';
+import type { Tone } from '../hooks/screen/theme.ts';
+import { useSelector } from '../hooks/use-store.ts';
+import type { ReadLine, RemotePageKind } from '../model/remote-page.ts';
+import { Page } from './parts/page.tsx';
+import { Label, Paragraph } from './parts/text.tsx';
 
 const TITLES: Readonly<Record<RemotePageKind, string>> = {
   differences: 'What differs between the nodes of',
@@ -19,10 +19,10 @@ const TONES: Readonly<Record<NonNullable<ReadLine['as']>, Tone>> = {
   removed: 'down',
 };
 
-export const ReadingView = () => {
-  const reading = useSelector((state) => state.reading);
-  if (reading === undefined) return <Label tone="faint"> The files of the nodes are not recorded.</Label>;
-  const { request, lines = [{ text: 'Asking the nodes.', as: 'note' }] } = reading;
+export const RemotePageView = () => {
+  const remotePage = useSelector((state) => state.remotePage);
+  if (remotePage === undefined) return <Label tone="faint"> The files of the nodes are not recorded.</Label>;
+  const { request, lines = [{ text: 'Asking the nodes.', as: 'note' }] } = remotePage;
   return (
     <Page title={<Label tone="strong">{`${TITLES[request.kind]} ${request.service}`}</Label>}>
       {[...lines.entries()].map(([place, { text, as }]) => (

@@ -19,18 +19,18 @@ export const needsPlaceToRead = (state: AppState): true | string => {
   return typeof place === 'string' ? place : true;
 };
 
-export const openReading = (state: AppState, kind: RemotePageKind): Outcome => {
+export const openRemotePage = (state: AppState, kind: RemotePageKind): Outcome => {
   const place = placeToRead(state);
   if (typeof place === 'string') return withoutEffects(state);
   const request = { kind, service: place.service, node: place.kind === 'instance' ? place.node : undefined };
-  return showReading(state, request);
+  return showRemotePage(state, request);
 };
 
-export const showReading = (state: AppState, request: RemotePageRequest): Outcome => ({
-  state: { ...push(state, frameOf('reading', selectedSubject(state))), reading: { request } },
-  effects: [{ kind: 'read', request }],
+export const showRemotePage = (state: AppState, request: RemotePageRequest): Outcome => ({
+  state: { ...push(state, frameOf('remote-page', selectedSubject(state))), remotePage: { request } },
+  effects: [{ kind: 'read-remote-page', request }],
 });
 
 /** False once its page is closed or replaced. */
-export const isWanted = ({ reading, ui }: AppState, request: RemotePageRequest): boolean =>
-  reading?.request === request && ui.stack.some(({ view }) => view === 'reading');
+export const isRemotePageOpen = ({ remotePage, ui }: AppState, request: RemotePageRequest): boolean =>
+  remotePage?.request === request && ui.stack.some(({ view }) => view === 'remote-page');
