@@ -2,7 +2,7 @@
  * Reads the operator's keyboard: passes keys to the key table, and tells the store when no key was pressed for a while.
  */
 
-import { debugNote } from '../lib/debug-channel.ts';
+import { debugError } from '../lib/debug-channel.ts';
 import { createQuietTimer } from '../lib/served.ts';
 import { awaitedQuiet } from '../state/dialog.ts';
 import { createDecoder, type Keys } from '../state/keys/decode.ts';
@@ -90,10 +90,7 @@ export const createKeyboard = ({ store, stdin, stdout, drawn, hasCodes }: Keyboa
       } catch (error) {
         // The rows of a view that cannot be drawn fail its keys, too. Only a key that changed nothing is safe to drop.
         if (store.getState() !== before) throw error;
-        debugNote(() => ({
-          what: 'key failed',
-          stack: error instanceof Error ? error.stack : String(error),
-        }));
+        debugError('key', error);
         store.dispatch({
           kind: 'notice',
           text: 'this key failed and did nothing: a bug to report',

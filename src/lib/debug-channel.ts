@@ -10,3 +10,11 @@ export const debugChannel = channel('plasmatop:debug');
 export const debugNote = (make: () => DebugNote): void => {
   if (debugChannel.hasSubscribers) debugChannel.publish(make());
 };
+
+/** Notes an error that the program survives. `where` names what threw it. */
+export const debugError = (where: string, error: unknown): void =>
+  debugNote(() => ({
+    what: 'error caught',
+    where,
+    stack: (error instanceof Error && error.stack) || String(error),
+  }));

@@ -1,18 +1,26 @@
 /** What every component needs above it. */
+
 import chalk from 'chalk';
 import type { PropsWithChildren } from 'react';
 import type { Theme } from '../hooks/screen/theme.ts';
 import { StoreContext } from '../hooks/use-store.ts';
 import { ThemeContext } from '../hooks/use-theme.ts';
 import type { StateStore } from '../state/store.ts';
+import { DrawErrorContext, type OnDrawError } from './parts/error-boundary.tsx';
 
 // Ink paints with chalk, which would guess the terminal's colours. The theme knows them, and asks for no others.
 chalk.level = 3;
 
-type Props = PropsWithChildren<{ readonly store: StateStore; readonly theme: Theme }>;
+type Props = PropsWithChildren<{
+  readonly store: StateStore;
+  readonly theme: Theme;
+  readonly onDrawError?: OnDrawError;
+}>;
 
-export const Providers = ({ store, theme, children }: Props) => (
+export const Providers = ({ store, theme, onDrawError, children }: Props) => (
   <StoreContext value={store}>
-    <ThemeContext value={theme}>{children}</ThemeContext>
+    <ThemeContext value={theme}>
+      <DrawErrorContext value={onDrawError}>{children}</DrawErrorContext>
+    </ThemeContext>
   </StoreContext>
 );

@@ -4,7 +4,7 @@ import { type DebugNote, debugChannel } from '../../src/lib/debug-channel.ts';
 
 const notes: DebugNote[] = [];
 const hear = (note: unknown): void => {
-  if (['not drawn', 'key failed'].includes((note as DebugNote).what)) notes.push(note as DebugNote);
+  if ((note as DebugNote).what === 'error caught') notes.push(note as DebugNote);
 };
 
 /** What the debug log got about such errors since the last call. A test that expects some must take them. */

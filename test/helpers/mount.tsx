@@ -1,4 +1,5 @@
 /** Renders components for tests of what they say, and of keys. Colours, widths and resizing need `frame.tsx`. */
+
 import { Box } from 'ink';
 import { render } from 'ink-testing-library';
 import type { ReactNode } from 'react';
@@ -6,6 +7,7 @@ import { onTestFinished } from 'vitest';
 import type { Viewport } from '../../src/hooks/screen/layout.ts';
 import { createTheme, type Theme } from '../../src/hooks/screen/theme.ts';
 import { useKeys } from '../../src/hooks/use-keys.ts';
+import { debugError } from '../../src/lib/debug-channel.ts';
 import { awaitedQuiet } from '../../src/state/dialog.ts';
 import type { AppState } from '../../src/state/state.ts';
 import type { AppStore } from '../../src/state/store.ts';
@@ -45,7 +47,7 @@ export const mount = (store: AppStore, columns = 80, rows = 24): Mounted => {
   const text = (): string => {
     // React would render a change of the store only in a later task.
     rerender(
-      <Providers store={store} theme={PLAIN}>
+      <Providers store={store} theme={PLAIN} onDrawError={debugError}>
         <WithKeys />
       </Providers>,
     );

@@ -1,9 +1,11 @@
 /** Mounts the app on the terminal, and takes it off for a while or for good. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { render, useApp, useWindowSize } from 'ink';
 import { useLayoutEffect } from 'react';
 import { createTheme, type ThemeOptions } from '../../hooks/screen/theme.ts';
 import { useKeys } from '../../hooks/use-keys.ts';
+import { debugError } from '../../lib/debug-channel.ts';
 import type { StateStore } from '../../state/store.ts';
 import { App } from '../../views/app.tsx';
 import { Providers } from '../../views/providers.tsx';
@@ -13,7 +15,7 @@ import { createFrameStream } from './frame-stream.ts';
 import { createTerminalControl, drainStdin, releaseStdin, type TerminalControl } from './terminal-control.ts';
 
 export type Screen = {
-  /** Resolves when the screen has left the terminal; rejects with the error that crashed a view. */
+  /** Resolves when the screen has left the terminal; rejects with an error that no part of the screen has caught. */
   readonly closed: Promise<void>;
   /** Closes the screen. While another program has the terminal, this waits until the terminal is back. */
   readonly close: () => void;
@@ -94,7 +96,7 @@ export const openScreen = ({ store, theme: first, stdin, stdout }: ScreenOptions
   // In ASCII mode nothing else may reach the terminal, not even the mark with which Ink cuts a text.
   const stream = createFrameStream(stdout, (frame) => (theme.ascii ? asciiOnly(frame, theme.isUtf8) : frame));
   const tree = () => (
-    <Providers store={store} theme={theme}>
+    <Providers store={store} theme={theme} onDrawError={debugError}>
       <Console control={control} isHeld={isHeld} onResize={stream.redraw} />
     </Providers>
   );

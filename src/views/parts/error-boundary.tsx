@@ -1,12 +1,16 @@
 /** Keeps an error in one part of the screen from ending the console. */
-import { Component, type PropsWithChildren, type ReactNode } from 'react';
+import { Component, createContext, type PropsWithChildren, type ReactNode, use } from 'react';
 import { useSelector } from '../../hooks/use-store.ts';
-import { debugNote } from '../../lib/debug-channel.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type AppState, topFrame } from '../../state/state.ts';
 
 /** What the operator can do about such an error. */
 export const REPORT_BUG = 'This is a bug in plasmatop: please report it, with a --debug-log.';
+
+export type OnDrawError = (part: string, error: unknown) => void;
+
+/** Called once for each error of a part, however often it repeats. */
+export const DrawErrorContext = createContext<OnDrawError | undefined>(undefined);
 
 const MESSAGE_MAX = 200;
 
@@ -20,9 +24,9 @@ type Props = PropsWithChildren<{
 type State = { readonly attempt?: string; readonly message?: string };
 
 /** React gives errors only to classes. */
-class Catcher extends Component<Props & { readonly attempt: string }, State> {
+class Catcher extends Component<Props & { readonly attempt: string; readonly onError?: OnDrawError }, State> {
   override state: State = {};
-  #logged: string | undefined;
+  #reported: string | undefined;
 
   static getDerivedStateFromError = (error: unknown): State => ({
     message: sanitiseLine(String(error), MESSAGE_MAX),
@@ -32,9 +36,8 @@ class Catcher extends Component<Props & { readonly attempt: string }, State> {
     attempt === state.attempt ? state : { attempt, message: undefined };
 
   override componentDidCatch(error: unknown): void {
-    const stack = (error instanceof Error && error.stack) || String(error);
-    if (stack !== this.#logged) debugNote(() => ({ what: 'not drawn', part: this.props.part, stack }));
-    this.#logged = stack;
+    if (String(error) !== this.#reported) this.props.onError?.(this.props.part, error);
+    this.#reported = String(error);
   }
 
   override render(): ReactNode {
@@ -50,4 +53,6 @@ const attemptOf = ({ ui, nowMs }: AppState): string => {
 };
 
 /** Shows `fallback` while its children throw. It tries them again each second, and when the view or the cursor changes. */
-export const ErrorBoundary = (props: Props) => <Catcher {...props} attempt={useSelector(attemptOf)} />;
+export const ErrorBoundary = (props: Props) => (
+  <Catcher {...props} attempt={useSelector(attemptOf)} onError={use(DrawErrorContext)} />
+);
