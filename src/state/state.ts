@@ -92,7 +92,7 @@ export type SteerDialog = Confirmation & {
 };
 
 /** Asks for the reason of maintenance, or of its end. It changes no node, so it needs no yes. */
-export type MaintenanceDialog = Question &
+export type MaintenanceDialog = Confirmation &
   Pick<MaintenanceRequest, 'scopes'> & { readonly kind: 'maintenance'; readonly ends: boolean };
 
 /** A confirmation without a plan: it has no text to type, and no pages. */

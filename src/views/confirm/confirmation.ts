@@ -68,7 +68,7 @@ export type Prompt = NamePrompt | { readonly kind: 'reason' | 'maintenance' | 'r
 
 export const promptFor = (dialog: Dialog, columns: number): Prompt => {
   if (dialog.kind === 'maintenance') return { kind: 'maintenance' };
-  if (questionOf(dialog) === 'reason') return { kind: 'reason' };
+  if (awaitedInput(dialog) === 'reason') return { kind: 'reason' };
   if (isPlain(dialog)) return { kind: 'yes-or-no' };
   const { refusals, typed: name, risk } = dialog.plan;
   if (refusals.length > 0) return { kind: 'refused' };
